@@ -6,7 +6,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use async_trait::async_trait;
 use aws_sdk_dynamodb::config::retry::RetryConfig;
-use aws_sdk_dynamodb::config::{Credentials, Region};
+use aws_sdk_dynamodb::config::{Credentials, Region, StalledStreamProtectionConfig};
 use aws_sdk_dynamodb::operation::create_table::builders::CreateTableFluentBuilder;
 use aws_sdk_dynamodb::types::{
     AttributeDefinition, AttributeValue, BillingMode, GlobalSecondaryIndex, KeySchemaElement, KeyType,
@@ -67,6 +67,8 @@ impl Engine {
             .credentials_provider(Credentials::new("test", "test", None, None, "tests"))
             .http_client(http)
             .sleep_impl(SharedAsyncSleep::new(TokioSleep::new()))
+            // The engine shares the test's processor time. On a busy machine both stand still for many seconds.
+            .stalled_stream_protection(StalledStreamProtectionConfig::disabled())
             .retry_config(retries);
         aws_sdk_dynamodb::Client::from_conf(config.build())
     }
