@@ -4,7 +4,7 @@ use bytes::Bytes;
 use sn17_core::duel;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{LoadSpec, QueueName, Stored, View};
-use sn17_core::matchmaking::{self, Draw};
+use sn17_core::matchmaking::{self, Draw, Pace};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, History, Item, Key, Neuron};
 use sn17_core::{Hotkey, TaskId};
 use sn17_wire::duels::DuelRecord;
@@ -53,21 +53,26 @@ impl App {
         }
         let backlog = self.ports.queue.backlog(QueueName::Judging).await?;
         self.turn_page().await;
+        let (now, policy) = (self.now(), &self.policy);
+        let active = self
+            .find_sessions(policy.duels.few_miners.below, &|_, session| session.is_active(now, policy))
+            .await?;
+        let pace = Pace::among(&active, now, policy);
         for made in 0..DUELS_AT_ONCE {
-            if self.make_duel(backlog).await?.is_none() {
+            if self.make_duel(backlog, pace.clone()).await?.is_none() {
                 return Ok(made);
             }
         }
         Ok(DUELS_AT_ONCE)
     }
 
-    async fn make_duel(&self, backlog: u64) -> PortResult<Option<DuelNonce>> {
+    async fn make_duel(&self, backlog: u64, pace: Pace) -> PortResult<Option<DuelNonce>> {
         let (now, policy) = (self.now(), self.policy);
         let text_share = policy.miners.text_share;
-        let prompts = (0..policy.duels.draws)
-            .map(|_| self.prompts.draw_any(self.random(), text_share, &self.prompt_check));
+        let prompts =
+            (0..pace.draws).map(|_| self.prompts.draw_any(self.random(), text_share, &self.prompt_check));
         let draw = Draw { task: TaskId::new(now, self.random()), prompts: prompts.collect(), backlog };
-        let decide = move |view: &_| matchmaking::decide(view, &draw, now, &policy);
+        let decide = move |view: &_| matchmaking::decide_at(view, &draw, &pace, now, &policy);
         transact(&*self.ports.ledger, self.decision_id(), now, matchmaking::load(), decide).await
     }
 

@@ -2,7 +2,7 @@
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use sn17_core::ledger::LoadSpec;
-use sn17_core::state::{Block, Key, Neuron, Roster};
+use sn17_core::state::{Block, Key, Neuron, Roster, Session};
 use sn17_core::{Hotkey, UnixMs, miner};
 
 use crate::App;
@@ -10,6 +10,10 @@ use crate::ports::{PortError, PortResult, transact};
 
 /// Number of neurons processed concurrently. With a table some milliseconds away, all 256 take seconds.
 const PARALLEL: usize = 8;
+/// Number of sessions that a search reads first. In a busy network they are enough.
+const SESSIONS_FIRST: usize = 16;
+/// Number of sessions that it reads together after these.
+const SESSIONS_AT_ONCE: usize = 80;
 
 /// The roster in use after a refresh.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,6 +83,29 @@ impl App {
     pub async fn noted_roster(&self) -> PortResult<Roster> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Roster])).await?;
         Ok(view.roster().map(|(_, roster)| roster.clone()).unwrap_or_default())
+    }
+
+    /// The sessions of registered miners that `is_wanted` holds for. Reads no further once there are `enough`.
+    pub(crate) async fn find_sessions(
+        &self,
+        enough: usize,
+        is_wanted: &(dyn Fn(&Hotkey, &Session) -> bool + Sync),
+    ) -> PortResult<Vec<Session>> {
+        let neurons = self.roster().await?;
+        let (first, rest) = neurons.split_at(SESSIONS_FIRST.min(neurons.len()));
+        let mut found = Vec::new();
+        for some in std::iter::once(first).chain(rest.chunks(SESSIONS_AT_ONCE)) {
+            if found.len() >= enough || some.is_empty() {
+                break;
+            }
+            let load = LoadSpec::keys(some.iter().map(|neuron| Key::Session(neuron.hotkey)));
+            let view = self.ports.ledger.read(self.now(), load).await?;
+            found.extend(some.iter().filter_map(|Neuron { hotkey, .. }| {
+                let (_, session) = view.session(hotkey)?;
+                is_wanted(hotkey, session).then(|| session.clone())
+            }));
+        }
+        Ok(found)
     }
 
     /// Applies a roster in this order: miners that left or were replaced lose session and record, the roster is

@@ -25,7 +25,7 @@ pub(crate) fn read(name: &Path) -> anyhow::Result<Policy> {
 
 fn read_file(file: &Path) -> anyhow::Result<Policy> {
     let text = TextFile::read(file, WRITTEN_BYTES_MAX)?;
-    let policy = serde_json::from_str(text.as_str()).map_err(|error| {
+    let policy = sn17_wire::policy::from_json(text.as_str()).map_err(|error| {
         match unknown_name(&error.to_string()).and_then(|name| proposal(name, text.as_str())) {
             Some(words) => text.fault(&error, &words),
             None => text.malformed(&error),

@@ -1,5 +1,7 @@
 //! Matchmaking: when a duel is created, and between which miners.
 
+mod pace;
+
 use alloc::vec;
 use alloc::vec::Vec;
 
@@ -11,6 +13,8 @@ use crate::state::{
     Side,
 };
 use crate::{TaskId, UnixMs};
+
+pub use pace::Pace;
 
 /// Maximum number of pairs considered for one duel. Each needs two items loaded, or four if ratings matter.
 const PAIRS_MAX: usize = 8;
@@ -53,6 +57,17 @@ impl View {
 /// Call this again as long as it replies with a nonce: a host that does so once a minute creates all duels that are
 /// allowed per minute.
 pub fn decide(view: &View, draw: &Draw, now: UnixMs, policy: &Policy) -> Step<Option<DuelNonce>> {
+    decide_at(view, draw, &Pace::fixed(&policy.duels), now, policy)
+}
+
+/// As [`decide`], at a pace that may follow from the active miners.
+pub fn decide_at(
+    view: &View,
+    draw: &Draw,
+    pace: &Pace,
+    now: UnixMs,
+    policy: &Policy,
+) -> Step<Option<DuelNonce>> {
     let rules = &policy.duels;
     if !policy.judge.enabled {
         return Step::Reply(None);
@@ -62,7 +77,7 @@ pub fn decide(view: &View, draw: &Draw, now: UnixMs, policy: &Policy) -> Step<Op
         let write = Write::create(Key::Matchmaker, Item::Matchmaker(first), None);
         return Step::Commit { writes: vec![write], reply: None };
     };
-    let is_early = now < matchmaker.since.plus_secs(rules.start_delay_secs) || now < matchmaker.next_at;
+    let is_early = now < matchmaker.since.plus_secs(pace.start_delay_secs) || now < matchmaker.next_at;
     if is_early || draw.backlog >= policy.judge.backlog_max {
         return Step::Reply(None);
     }
@@ -70,8 +85,8 @@ pub fn decide(view: &View, draw: &Draw, now: UnixMs, policy: &Policy) -> Step<Op
         return Step::Reply(None);
     };
     let nonce = DuelNonce(now.secs().max(matchmaker.last_nonce.0.saturating_add(1)));
-    let slots = slots(roster, rules.slots);
-    let pairs = pairs(nonce, draw, slots, roster, policy);
+    let slots = slots(roster, pace.slots);
+    let pairs = pairs(nonce, draw, slots, roster, pace, policy);
     let unseen: Vec<Key> =
         pairs.iter().flat_map(|pair| pair.keys(rules.choice)).filter(|key| !view.has_loaded(key)).collect();
     if !unseen.is_empty() {
@@ -79,7 +94,8 @@ pub fn decide(view: &View, draw: &Draw, now: UnixMs, policy: &Policy) -> Step<Op
     }
     let is_ready = |neuron: &Neuron| {
         let (row, session) = view.session(&neuron.hotkey)?;
-        session.may_duel(now, policy).then_some((row, session))
+        let may_duel = session.is_active(now, policy) && session.duels_waiting(now) < pace.pending_max;
+        may_duel.then_some((row, session))
     };
     let mut ready = pairs.iter().filter_map(|pair| Some((pair, is_ready(pair.left)?, is_ready(pair.right)?)));
     let gap = |pair: &Pair<'_>| (rating(view, pair.left, policy) - rating(view, pair.right, policy)).abs();
@@ -90,7 +106,7 @@ pub fn decide(view: &View, draw: &Draw, now: UnixMs, policy: &Policy) -> Step<Op
     let Some((pair, left, right)) = chosen else {
         return Step::Reply(None);
     };
-    let interval_ms = 60_000 / u64::from(rules.per_minute.max(1));
+    let interval_ms = pace.interval_ms;
     let not_before = now.plus_ms(interval_ms).0.saturating_sub(BURST_MS);
     let next_at = UnixMs(matchmaker.next_at.plus_ms(interval_ms).0.max(not_before));
     let matchmaker = Matchmaker { last_nonce: nonce, next_at, ..*matchmaker };
@@ -149,17 +165,21 @@ fn pairs<'a>(
     draw: &'a Draw,
     slots: u32,
     roster: &'a Roster,
+    pace: &Pace,
     policy: &Policy,
 ) -> Vec<Pair<'a>> {
     let neuron = |uid: u16| roster.neurons.iter().find(|neuron| neuron.uid == uid);
     let pair = |prompt: &'a Prompt| {
         let (left, right) = pair(nonce, &published_prompt(prompt), slots);
+        if pace.ready.as_ref().is_some_and(|ready| !ready.contains(&left) || !ready.contains(&right)) {
+            return None;
+        }
         let (left, right) = (neuron(left)?, neuron(right)?);
         let is_one_owner = left.coldkey.is_some() && left.coldkey == right.coldkey;
         let may_meet = left.uid != right.uid && (policy.fair_play.same_owner_duels || !is_one_owner);
         may_meet.then_some(Pair { prompt, left, right })
     };
-    draw.prompts.iter().take(policy.duels.draws).filter_map(pair).take(PAIRS_MAX).collect()
+    draw.prompts.iter().take(pace.draws).filter_map(pair).take(PAIRS_MAX).collect()
 }
 
 /// The number of uids that pairs are drawn from: the policy's, or as many as the metagraph uses.
@@ -179,11 +199,13 @@ fn side(neuron: &Neuron) -> Side {
 }
 
 impl Session {
-    /// Whether the miner has recently pulled a new task and has room for another waiting duel.
-    fn may_duel(&self, now: UnixMs, policy: &Policy) -> bool {
-        let is_active = now.ms_since(self.last_pull) <= policy.duels.inactive_secs.saturating_mul(1000);
-        let waiting = self.duels.iter().filter(|pending| now < pending.pull_until).count();
-        is_active && waiting < policy.duels.pending_max
+    /// Whether the miner has recently pulled a new task.
+    pub fn is_active(&self, now: UnixMs, policy: &Policy) -> bool {
+        now.ms_since(self.last_pull) <= policy.duels.inactive_secs.saturating_mul(1000)
+    }
+
+    fn duels_waiting(&self, now: UnixMs) -> usize {
+        self.duels.iter().filter(|pending| now < pending.pull_until).count()
     }
 
     /// The session with one more duel waiting, and without those that can no longer be pulled.

@@ -16,7 +16,9 @@ use crate::window::RewardRules;
 use checks::{Limit, setting};
 
 pub use checks::PolicyError;
-pub use competition::{DuelRules, FairPlayRules, JudgeRules, PairChoice, WeightRules, WeightScheme};
+pub use competition::{
+    DuelRules, FairPlayRules, FewMiners, JudgeRules, PairChoice, WeightRules, WeightScheme,
+};
 pub use lending::{GatewayRules, LendingRules, OrganicRoute};
 
 /// The parameters of the network's rules. `Default` follows the original validator and gateway of October 2025, adds
@@ -243,7 +245,11 @@ impl Policy {
             tasks: TaskRules { turn_tasks: 0, ..TaskRules::default() },
             submissions: SubmissionRules { upstream_feedback: true, ..SubmissionRules::default() },
             judge: JudgeRules::upstream(),
-            duels: DuelRules { choice: PairChoice::First, ..DuelRules::default() },
+            duels: DuelRules {
+                choice: PairChoice::First,
+                few_miners: FewMiners { below: 0, ..FewMiners::default() },
+                ..DuelRules::default()
+            },
             glicko: GlickoRules::upstream(),
             fair_play: FairPlayRules::upstream(),
             prompts: PromptRules::UPSTREAM,
@@ -291,6 +297,7 @@ impl Policy {
         setting!(self, duels.draws).at_least(1_usize)?;
         setting!(self, duels.slots).at_most(1_u32 << 16)?;
         setting!(self, duels.pending_max).at_most(64_usize)?;
+        setting!(self, duels.few_miners.tasks_percent).within(1_u32, 100_u32)?;
         setting!(self, duels.history_max).at_most(256_usize)?;
         setting!(self, duels.pull_secs).not_above(setting!(self, duels.open_secs))?;
         let created_in_minutes = u64::from(self.duels.per_minute).saturating_mul(self.duels.open_secs);

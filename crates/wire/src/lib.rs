@@ -11,6 +11,7 @@ pub mod duels;
 pub mod leaderboard;
 pub mod metagraph;
 pub mod names;
+pub mod policy;
 pub mod prompt;
 pub mod prompts;
 pub mod sr25519;

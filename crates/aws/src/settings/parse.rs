@@ -91,7 +91,7 @@ pub(super) fn edge_shards(text: &str) -> Result<u16, String> {
 }
 
 pub(super) fn policy(text: &str) -> Result<Policy, String> {
-    let policy: Policy = serde_json::from_str(text).map_err(|error| format!("is no policy: {error}"))?;
+    let policy = sn17_wire::policy::from_json(text).map_err(|error| format!("is no policy: {error}"))?;
     policy.validate().map_err(|error| format!("is no policy: {error}"))?;
     Ok(policy)
 }

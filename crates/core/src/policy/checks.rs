@@ -4,10 +4,10 @@ use core::fmt;
 
 /// A setting with its value: `setting!(policy, tasks.copies)`.
 macro_rules! setting {
-    ($policy:expr, $part:ident.$name:ident) => {
+    ($policy:expr, $part:ident$(.$name:ident)+) => {
         $crate::policy::checks::Setting::new(
-            concat!(stringify!($part), ".", stringify!($name)),
-            $policy.$part.$name,
+            concat!(stringify!($part), $(".", stringify!($name)),+),
+            $policy.$part$(.$name)+,
         )
     };
 }

@@ -34,6 +34,40 @@ pub struct DuelRules {
     pub lifetime_secs: u64,
     /// Maximum number of duels in a miner's rating history.
     pub history_max: usize,
+    /// How a network with few active miners departs from these numbers.
+    pub few_miners: FewMiners,
+}
+
+/// Duels in a network with few active miners. The defaults of `slots`, `start_delay_secs` and `per_minute` are made for 256,
+/// so there they give way to numbers that follow from the miners. Any other value of theirs holds.
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct FewMiners {
+    /// Miners are few if less than this many are active; 0 for never, as in the original.
+    pub below: usize,
+    /// Whether pairs are drawn from the uids up to the highest active one.
+    pub fit_slots: bool,
+    /// Whether the delay of the first duel is in proportion to the active miners.
+    pub fit_start_delay: bool,
+    /// Whether duels are made only as fast as the active miners can fight them.
+    pub fit_pace: bool,
+    /// The percentage of their tasks that are duels at that pace. With 100 the same pairs would meet again and again.
+    pub tasks_percent: u32,
+    /// Maximum number of duels that wait for one miner at that pace.
+    pub pending_max: usize,
+}
+
+impl Default for FewMiners {
+    fn default() -> Self {
+        Self {
+            below: 64,
+            fit_slots: true,
+            fit_start_delay: true,
+            fit_pace: true,
+            tasks_percent: 80,
+            pending_max: 2,
+        }
+    }
 }
 
 /// Which of the pairs that follow from a duel's prompts is chosen.
@@ -64,6 +98,7 @@ impl Default for DuelRules {
             open_secs: 3600,
             lifetime_secs: 30 * 24 * 3600,
             history_max: 48,
+            few_miners: FewMiners::default(),
         }
     }
 }

@@ -1,10 +1,10 @@
 //! The rules for a small network.
 
-use super::{DuelRules, FairPlayRules, MinerRules, Policy, TaskRules};
+use super::{FairPlayRules, MinerRules, Policy, TaskRules};
 
 impl Policy {
-    /// Rules for a network of two to ten miners: everybody has work all day, clients wait for minutes at most, and there
-    /// are duels from the start. Everything else is as in `Default`.
+    /// Rules for a network of two to ten miners: everybody has work all day, clients wait for minutes at most, and the
+    /// same miners may meet again and again. Everything else is as in `Default`.
     ///
     /// `docs/policy.md` gives the reason for each number.
     pub fn small() -> Self {
@@ -15,13 +15,6 @@ impl Policy {
                 assignable_secs: 1500,
                 deadline_secs: 1800,
                 ..TaskRules::default()
-            },
-            duels: DuelRules {
-                per_minute: 1,
-                start_delay_secs: 60,
-                slots: 0,
-                pending_max: 2,
-                ..DuelRules::default()
             },
             fair_play: FairPlayRules {
                 same_owner_duels: true,

@@ -9,6 +9,7 @@ mod ledger;
 mod lending;
 mod matchmaking;
 mod models;
+mod pace;
 mod policy;
 mod prompts;
 mod pull;
