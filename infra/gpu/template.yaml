@@ -262,13 +262,20 @@ Resources:
                   - sqs:GetQueueAttributes
                   - sqs:ReceiveMessage
                 Resource: !Ref ScoringQueueArn
-              # It opens files of strangers, so it sees neither keys nor the roster: duels, miners and tasks are all it needs.
+              # It opens files of strangers, so it sees no keys: duels, miners and tasks are all that it changes.
               - Sid: Items
                 Effect: Allow
                 Action: [dynamodb:BatchGetItem, dynamodb:GetItem, dynamodb:PutItem]
                 Resource: !Ref TableArn
                 Condition:
                   ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["D#*", "M#*", "T#*"] }
+              # Who is registered is public. It tells whether a task has anybody left to wait for.
+              - Sid: Roster
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !Ref TableArn
+                Condition:
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["X#roster"] }
               - Sid: SplatsAndPictures
                 Effect: Allow
                 Action: s3:GetObject

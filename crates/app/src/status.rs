@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use sn17_core::ledger::{Change, LoadSpec, QueueName, Step, View, Write};
+use sn17_core::policy::Policy;
 use sn17_core::state::{Item, Key, Neuron, Submission, SubmissionState, Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::ss58;
@@ -92,8 +93,10 @@ impl Memory {
     }
 }
 
-/// What a commit brings to an end. Neither a task nor a submission changes after that, so each is told once.
+/// What a commit brings about. Neither a task nor a submission changes after its end, so each is told once.
 enum News {
+    /// A task has a result, and nobody works on it.
+    Idle(TaskId, Box<Task>),
     Ended(EndedTask),
     /// A submission, and the hotkey that handed it in.
     Settled(SettledSubmission, Hotkey),
@@ -175,12 +178,13 @@ impl App {
     ) -> PortResult<R> {
         let news = Arc::new(Mutex::new(Vec::new()));
         let latest = Arc::clone(&news);
+        let policy = self.policy;
         let decide = move |view: &View| {
             let step = decide(view);
             // The decision may run again, and then only its last run counts.
             *lock(&latest) = match &step {
                 Step::Commit { writes, .. } => {
-                    writes.iter().filter_map(|write| news_of(view, write, now)).collect()
+                    writes.iter().filter_map(|write| news_of(view, write, now, &policy)).collect()
                 }
                 Step::Load(_) | Step::Reply(_) => Vec::new(),
             };
@@ -189,13 +193,18 @@ impl App {
         let reply = transact(&*self.ports.ledger, self.decision_id(), now, load, decide).await?;
         let news = std::mem::take(&mut *lock(&news));
         for news in news {
-            self.tell(news);
+            self.act_on(news).await;
         }
         Ok(reply)
     }
 
-    fn tell(&self, news: News) {
+    async fn act_on(&self, news: News) {
         match news {
+            News::Idle(id, task) => {
+                if let Err(error) = self.end_if_nobody_comes(id, &task).await {
+                    tracing::warn!(task.id = %id, %error, "a task could not be ended early; its timer ends it");
+                }
+            }
             News::Ended(EndedTask { id, outcome, reason, miners, results, open_secs }) => {
                 tracing::info!(
                     task.id = %id,
@@ -224,9 +233,12 @@ impl App {
     }
 }
 
-fn news_of(view: &View, write: &Write, now: UnixMs) -> Option<News> {
+fn news_of(view: &View, write: &Write, now: UnixMs, policy: &Policy) -> Option<News> {
     let Change::Put(item, _) = &write.change else { return None };
     match (write.key, item) {
+        (Key::Task(id), Item::Task(task)) if task.waits_for_miners(now, policy) => {
+            Some(News::Idle(id, Box::new(task.clone())))
+        }
         (Key::Task(id), Item::Task(task)) => ended(id, task).map(News::Ended),
         (Key::Submission(task, hotkey), Item::Submission(submission)) => {
             let (verdict, reason) = verdict_of(submission)?;

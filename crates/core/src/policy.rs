@@ -110,6 +110,8 @@ pub struct TaskRules {
     pub assignable_secs: u64,
     /// Seconds from the first accepted result to the final choice.
     pub first_result_secs: u64,
+    /// Whether a task ends before that, as soon as no active miner could still begin it. The original always waits.
+    pub ends_early: bool,
     /// Seconds after its creation at which a task ends at the latest.
     pub deadline_secs: u64,
     /// Seconds that an ended task and its results stay readable.
@@ -146,6 +148,7 @@ impl Default for TaskRules {
             copies: 4,
             assignable_secs: 300,
             first_result_secs: 30,
+            ends_early: true,
             deadline_secs: 600,
             lifetime_secs: 24 * 3600,
             open_max: 1_000_000,
@@ -242,7 +245,7 @@ impl Policy {
     pub fn upstream() -> Self {
         Self {
             miners: MinerRules { violation_interval_ms: 0, ..MinerRules::default() },
-            tasks: TaskRules { turn_tasks: 0, ..TaskRules::default() },
+            tasks: TaskRules { turn_tasks: 0, ends_early: false, ..TaskRules::default() },
             submissions: SubmissionRules { upstream_feedback: true, ..SubmissionRules::default() },
             judge: JudgeRules::upstream(),
             duels: DuelRules {

@@ -1,5 +1,7 @@
 //! The decisions on a client's task (an organic task), from its creation to its end.
 
+mod early_end;
+
 use alloc::format;
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -13,6 +15,8 @@ use crate::state::{
     TaskState, Webhook,
 };
 use crate::{Hotkey, TaskId, UnixMs};
+
+pub use early_end::end_early;
 
 /// The last moments before its end in which a task gets no new timer, in milliseconds. Otherwise a timer that fires early,
 /// because two hosts' clocks differ, would be set again and again. The sweep ends such a task.
@@ -146,9 +150,14 @@ impl Task {
     /// anybody to begin.
     fn is_all_work_done(&self, now: UnixMs, policy: &Policy) -> bool {
         let is_returned = self.results.iter().any(|result| self.has_loan(&result.hotkey));
-        let is_anybody_working = self.holders.iter().any(|holder| !holder.finished)
-            || self.loans.iter().any(|loan| !loan.finished);
-        !self.judging && !is_anybody_working && (is_returned || !self.can_anybody_begin(now, policy))
+        !self.is_worked_on() && (is_returned || !self.can_anybody_begin(now, policy))
+    }
+
+    /// Whether a miner, a validator or the judge has the task in hand.
+    fn is_worked_on(&self) -> bool {
+        self.judging
+            || self.holders.iter().any(|holder| !holder.finished)
+            || self.loans.iter().any(|loan| !loan.finished)
     }
 
     /// Whether somebody who has not had the task could still take it.

@@ -128,11 +128,17 @@ fn the_duelist_may_do_what_it_does_and_no_more() {
     assert_eq!(rights(template.properties("TaskRole")), rights_of(&expected));
 }
 
-/// What opens the files of strangers reaches the items that scoring changes, and no API key, roster or quota.
+/// What opens the files of strangers changes the items of scoring, and no API key, roster or quota. The roster it may read.
 #[test]
 fn the_scorer_may_touch_no_other_items_than_those_of_its_work() {
     let template = Template::load(WORKERS);
     let role = template.properties("TaskRole");
+    let of_roster = statements(role).find(|statement| statement["Sid"] == "Roster").unwrap();
+    assert_eq!(of_roster["Action"], "dynamodb:GetItem");
+    assert_eq!(
+        of_roster["Condition"]["ForAllValues:StringLike"]["dynamodb:LeadingKeys"],
+        json!([Place::of(&Key::Roster).partition])
+    );
     let of_items = statements(role).find(|statement| statement["Sid"] == "Items").unwrap();
     let patterns =
         of_items["Condition"]["ForAllValues:StringLike"]["dynamodb:LeadingKeys"].as_array().unwrap();

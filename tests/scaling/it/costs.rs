@@ -91,7 +91,8 @@ pub(crate) async fn settle(app: &sn17_app::App, task: TaskId, hotkey: sn17_core:
 
 /// Every operation, in the order of a task's life.
 pub(crate) async fn measure() -> Vec<Operation> {
-    let mut network = Network::start(|_| {}).await;
+    // Every miner counts as active, so that a task waits for all its copies.
+    let mut network = Network::start(|policy| policy.duels.inactive_secs = u64::MAX).await;
     let app = Arc::clone(&network.app);
     let mut operations = Vec::new();
     let (quota, free) = (key(&network, Some(1000)).await, key(&network, None).await);

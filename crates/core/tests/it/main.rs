@@ -4,6 +4,7 @@ mod arena;
 mod cluster;
 mod comparisons;
 mod duels;
+mod early_end;
 mod fair_play;
 mod ledger;
 mod lending;

@@ -348,3 +348,15 @@ async fn a_store_without_addresses_streams_whatever_the_size() {
     let result = world.get(&format!("/get_result?id={id}")).await;
     assert!(result.status == 200 && result.body == spz(2.0));
 }
+
+#[tokio::test]
+async fn a_task_ends_as_soon_as_no_miner_is_left_to_improve_it() {
+    let world = crate::world::world().await;
+    // Busy with a task of the network's own, and on cooldown after it.
+    world.pull(&miner(3)).await;
+    let id = world.task("a robot").await;
+    for (number, status) in [(1, "NoResult"), (2, "Success")] {
+        world.deliver(&miner(number), &spz(number.into()), measured(0.9, false).0).await;
+        assert_eq!(world.get(&format!("/get_status?id={id}")).await.json()["status"], status);
+    }
+}

@@ -123,7 +123,7 @@ fn prompts() -> PromptBook {
 }
 
 async fn build(
-    policy: Policy,
+    mut policy: Policy,
     options: HttpOptions,
     validator: Hotkey,
     now_ms: u64,
@@ -131,6 +131,8 @@ async fn build(
     prompts: PromptBook,
     check: PromptCheck,
 ) -> World {
+    // Miners come one after the other here. Those that have not pulled yet count as active, so tasks wait for them.
+    policy.duels.inactive_secs = u64::MAX;
     let (now, clock) = clock_at(now_ms);
     let store = Embedded::memory(clock.clone(), Options::default()).unwrap();
     let ports = Ports { ledger: Arc::new(store.clone()), blobs, queue: Arc::new(store.clone()) };
