@@ -25,6 +25,8 @@ use figures::Counted;
 
 /// Largest picture that a judge is shown, in bytes.
 pub(crate) const GRID_BYTES_MAX: u64 = 16 << 20;
+/// Seconds until a judge that is away is asked again.
+pub const AWAY_SECS: u64 = 15;
 
 /// One question to a judge: which of two results is the worse one.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -58,7 +60,10 @@ pub enum JudgeError {
     /// Its answer is not of the requested form.
     #[error("the judge's answer cannot be used: {0}")]
     Invalid(String),
-    /// It cannot be reached, or does not answer in time.
+    /// Its server is not there, as during a restart.
+    #[error("the judge is away: {0}")]
+    Away(String),
+    /// It fails, or does not answer in time.
     #[error("the judge does not answer: {0}")]
     Unavailable(String),
     /// It must not be asked for a while: it is rate-limited, over its budget, or has failed too many test questions.
@@ -72,11 +77,11 @@ pub enum JudgeError {
 }
 
 impl JudgeError {
-    /// Whether this counts as an attempt. A throttled judge has not been asked.
+    /// Whether this counts as an attempt. A judge that is throttled or away has not been asked.
     const fn is_a_try(&self) -> bool {
         match self {
             Self::Invalid(_) | Self::Unavailable(_) => true,
-            Self::Throttled { .. } => false,
+            Self::Away(_) | Self::Throttled { .. } => false,
         }
     }
 }
@@ -158,11 +163,12 @@ impl App {
     /// Those of the ports. The call must be repeated then.
     pub async fn pronounce(&self, judgement: &Judgement) -> PortResult<()> {
         let Judgement { case, ground, outcome } = judgement;
+        let told = if *ground == Ground::Failed { "no verdict".to_owned() } else { format!("{outcome:?}") };
         match case {
             Case::Duel { nonce, ruling } => {
                 if self.rule(*nonce, ruling.clone()).await? == Ruled::Now {
                     self.judging.note_verdict(*ground, *outcome);
-                    tracing::info!(duel = %nonce, ?outcome, reason = ground.label(), "a duel has ended");
+                    tracing::info!(duel = %nonce, outcome = %told, reason = ground.label(), "a duel has ended");
                 }
                 self.publish_duel(*nonce).await
             }
@@ -173,7 +179,7 @@ impl App {
                 let load = LoadSpec::keys([Key::Task(id)]);
                 self.transact(now, load, decide).await?;
                 self.judging.note_verdict(*ground, *outcome);
-                tracing::info!(task.id = %id, ?outcome, reason = ground.label(), "two results were compared");
+                tracing::info!(task.id = %id, outcome = %told, reason = ground.label(), "two results were compared");
                 Ok(())
             }
         }
@@ -264,7 +270,7 @@ impl App {
                 match self.compare(id, &task.prompt, entrants, seed, judge).await? {
                     Ok(Finding { outcome, ground, .. }) => (Comparison::Judged(outcome), ground, outcome),
                     // A client does not wait for an unreachable judge: it is a draw, as in the original network.
-                    Err(error) if is_last && error.is_a_try() => {
+                    Err(error) if (is_last && error.is_a_try()) || matches!(error, JudgeError::Away(_)) => {
                         tracing::warn!(task.id = %id, %error, "two results could not be compared");
                         (Comparison::Judged(Outcome::Draw), Ground::Failed, Outcome::Draw)
                     }
@@ -432,9 +438,13 @@ const fn is_in(entry: &Entry) -> bool {
 }
 
 fn later(what: impl std::fmt::Display, error: &JudgeError) -> Weighed {
-    tracing::warn!(contest = %what, %error, "two results could not be compared, trying again");
+    // All duels wait for a judge that is away; a line for each would flood the log.
+    if !matches!(error, JudgeError::Away(_)) {
+        tracing::warn!(contest = %what, %error, "two results could not be compared, trying again");
+    }
     Weighed::Over(match error {
         JudgeError::Throttled { retry_after_secs, .. } => Disposition::PutOff(*retry_after_secs),
+        JudgeError::Away(_) => Disposition::PutOff(AWAY_SECS),
         JudgeError::Invalid(_) | JudgeError::Unavailable(_) => Disposition::Retry,
     })
 }

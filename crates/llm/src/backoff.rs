@@ -11,8 +11,6 @@ const BACKOFF_FIRST: Duration = Duration::from_millis(500);
 const BACKOFF_MAX: Duration = Duration::from_secs(8);
 /// If a server's `Retry-After` exceeds this, the call gives up instead of waiting.
 pub(crate) const RETRY_AFTER_MAX: Duration = Duration::from_secs(10);
-/// The longest possible wait between two tries.
-pub(crate) const RETRY_WAIT_MAX: Duration = Duration::from_secs(11);
 
 /// How long to wait before the next try, after `tried` tries; `None` to give up.
 ///
@@ -62,7 +60,10 @@ mod tests {
     fn the_server_is_given_what_it_asks_for_and_no_more_than_the_maximum() {
         assert_eq!(wait(1, Some(Duration::from_secs(7)), 0), Some(Duration::from_secs(7)));
         let longest = wait(9, Some(RETRY_AFTER_MAX), MOST);
-        assert!(longest.is_some_and(|wait| wait > RETRY_AFTER_MAX && wait <= RETRY_WAIT_MAX), "{longest:?}");
+        assert!(
+            longest.is_some_and(|wait| wait > RETRY_AFTER_MAX && wait <= Duration::from_secs(11)),
+            "{longest:?}"
+        );
         assert_eq!(wait(1, Some(RETRY_AFTER_MAX + Duration::from_secs(1)), 0), None);
     }
 }

@@ -19,7 +19,7 @@ use tracing::{Instrument as _, field};
 use crate::backoff;
 use crate::budget::{Budget, Limit, Reserved, Short};
 use crate::client::{self, with_sources, without_mark};
-use crate::completion::{Completion, Reply};
+use crate::completion::{Completion, Reply, events};
 use crate::context::Context;
 use crate::endpoint::{Endpoint, EndpointError};
 use crate::gate::{Busy, Gate};
@@ -56,6 +56,8 @@ pub struct Chat {
     /// Parameters that the endpoint does not accept; the list grows with each refusal.
     omitted: Mutex<Vec<Parameter>>,
     context: Mutex<Context>,
+    /// What all calls have cost, if the endpoint says so.
+    cost: Mutex<Option<f64>>,
     host: Host,
 }
 
@@ -66,7 +68,10 @@ pub enum ChatError {
     /// configuration may be at fault.
     #[error("{0}")]
     Invalid(String),
-    /// The endpoint cannot be reached, does not answer in time or fails.
+    /// Nothing takes the connection, or the server says that its model is not there yet. No model has seen the question.
+    #[error("{0}")]
+    Away(String),
+    /// The endpoint does not answer in time, or fails.
     #[error("{0}")]
     Unavailable(String),
     /// The endpoint refuses such requests: the key is wrong, the model unknown, or a picture too large. Another call
@@ -98,7 +103,11 @@ struct Call {
 enum Fault {
     /// The reply is complete but unusable.
     Unusable { tokens: Option<u64>, reason: String },
-    /// No complete reply arrived.
+    /// There is no connection.
+    Unreachable(String),
+    /// The time is up.
+    Late(Duration),
+    /// The connection broke before the reply was complete.
     Lost(String),
     /// The endpoint answered with an error.
     Status {
@@ -149,7 +158,18 @@ impl Chat {
         let known = parameters::known(url.host_str().unwrap_or_default());
         let omitted = Mutex::new([known, &endpoint.omitted].concat());
         let context = Mutex::default();
-        Ok(Self { endpoint, url, client, gate, budget, shared: None, omitted, context, host })
+        Ok(Self {
+            endpoint,
+            url,
+            client,
+            gate,
+            budget,
+            shared: None,
+            omitted,
+            context,
+            cost: Mutex::default(),
+            host,
+        })
     }
 
     /// Uses a budget shared with other processes instead of the endpoint's own tokens per day.
@@ -174,9 +194,15 @@ impl Chat {
         self.budget().total()
     }
 
+    /// What all calls have cost in the endpoint's currency; none if it does not say.
+    pub fn cost(&self) -> Option<f64> {
+        *locked(&self.cost)
+    }
+
     /// Requests one completion, within the limits of the endpoint.
     ///
-    /// Tries again if no complete reply arrived, and after the statuses 408, 429 and 5xx. A complete reply is final.
+    /// Tries again if the connection fails, and after the statuses 408, 429 and 5xx. A complete reply is final. So is a
+    /// timeout: a slow server still works on the question, and would be slower with a second one.
     /// Dropping the future ends the call; the tokens reserved for it then count as spent.
     ///
     /// # Errors
@@ -268,19 +294,15 @@ impl Chat {
         let tokens_max = call.tokens_max;
         let _turn = self.gate.enter().await.map_err(ChatError::from)?;
         let reserved = self.reserve(tokens_max).await?;
-        let outcome = match timeout(self.endpoint.timeout, self.exchange(call)).await {
-            Ok(outcome) => outcome,
-            Err(_elapsed) => {
-                Err(Fault::Lost(format!("the model did not answer within {:?}", self.endpoint.timeout)))
-            }
-        };
+        let within = self.endpoint.timeout;
+        let outcome = timeout(within, self.exchange(call)).await.unwrap_or(Err(Fault::Late(within)));
         let tokens = match &outcome {
             Ok(completion) => completion.tokens,
             Err(Fault::Unusable { tokens, .. }) => tokens.unwrap_or(tokens_max),
             // The model may still be working, or may have answered without the reply arriving, so the tokens count as
             // spent.
-            Err(Fault::Lost(_)) => tokens_max,
-            Err(Fault::Status { .. }) => 0,
+            Err(Fault::Lost(_) | Fault::Late(_)) => tokens_max,
+            Err(Fault::Unreachable(_) | Fault::Status { .. }) => 0,
         };
         self.budget().settle(reserved, tokens);
         Ok(outcome)
@@ -318,7 +340,10 @@ impl Chat {
     /// Sends the request and reads the reply.
     async fn exchange(&self, call: &Call) -> Result<Completion, Fault> {
         let sent = self.client.post(self.url.clone()).body(call.body.clone()).send().await;
-        let mut response = sent.map_err(|error| Fault::Lost(with_sources(&error.without_url())))?;
+        let mut response = sent.map_err(|error| {
+            let fault = if error.is_connect() { Fault::Unreachable } else { Fault::Lost };
+            fault(with_sources(&error.without_url()))
+        })?;
         let status = response.status();
         let retry_after = backoff::retry_after(response.headers(), (self.host.now)());
         let mut reply = Vec::new();
@@ -338,6 +363,9 @@ impl Chat {
                 return Err(Fault::Unusable { tokens: None, reason });
             }
             reply.extend_from_slice(&chunk);
+        }
+        if let Some(joined) = events::joined(without_mark(&reply)) {
+            reply = joined.to_string().into_bytes();
         }
         let error = error_in(&reply);
         // A gateway such as OpenRouter sends status 200 before it knows whether its model answers, so the body may hold
@@ -359,10 +387,13 @@ impl Chat {
                 "the server cuts questions to its context, which has to be larger"
             );
         }
-        let tokens = reply.tokens();
+        if let Some(cost) = reply.cost() {
+            *locked(&self.cost).get_or_insert_default() += cost;
+        }
+        let (tokens, alternatives) = (reply.tokens(), reply.alternatives());
         let (text, is_cut) =
             reply.into_text(call.may_be_cut).map_err(|reason| Fault::Unusable { tokens, reason })?;
-        Ok(Completion { text, tokens: tokens.unwrap_or(call.tokens_max), is_cut })
+        Ok(Completion { text, tokens: tokens.unwrap_or(call.tokens_max), is_cut, alternatives })
     }
 
     /// The code of an error, if it is one word and not the key.
@@ -398,7 +429,7 @@ impl ErrorDetail {
     fn status(&self) -> StatusCode {
         let code = self.code.as_ref().and_then(Value::as_u64).and_then(|code| u16::try_from(code).ok());
         let status = code.and_then(|code| StatusCode::from_u16(code).ok());
-        status.filter(|status| status.as_u16() >= 400).unwrap_or(StatusCode::BAD_GATEWAY)
+        status.filter(|status| status.as_u16() >= 400).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR)
     }
 }
 
@@ -406,8 +437,8 @@ impl Fault {
     /// Whether another try may succeed.
     fn is_passing(&self) -> bool {
         match self {
-            Self::Unusable { .. } => false,
-            Self::Lost(_) => true,
+            Self::Unusable { .. } | Self::Late(_) => false,
+            Self::Unreachable(_) | Self::Lost(_) => true,
             Self::Status { status, .. } => {
                 matches!(*status, StatusCode::REQUEST_TIMEOUT | StatusCode::TOO_MANY_REQUESTS)
                     || status.is_server_error()
@@ -417,14 +448,14 @@ impl Fault {
 
     fn refused(&self) -> &[Parameter] {
         match self {
-            Self::Unusable { .. } | Self::Lost(_) => &[],
+            Self::Unusable { .. } | Self::Unreachable(_) | Self::Late(_) | Self::Lost(_) => &[],
             Self::Status { refused, .. } => refused,
         }
     }
 
     const fn retry_after(&self) -> Option<Duration> {
         match self {
-            Self::Unusable { .. } | Self::Lost(_) => None,
+            Self::Unusable { .. } | Self::Unreachable(_) | Self::Late(_) | Self::Lost(_) => None,
             Self::Status { retry_after, .. } => *retry_after,
         }
     }
@@ -433,6 +464,10 @@ impl Fault {
         let is_passing = self.is_passing();
         match self {
             Self::Unusable { reason, .. } => ChatError::Invalid(reason),
+            Self::Unreachable(reason) => ChatError::Away(reason),
+            Self::Late(within) => {
+                ChatError::Unavailable(format!("the model did not answer within {within:?}"))
+            }
             Self::Lost(reason) => ChatError::Unavailable(reason),
             Self::Status { status, code, retry_after, .. } => {
                 let code = code.map(|code| format!(" ({code})")).unwrap_or_default();
@@ -440,6 +475,10 @@ impl Fault {
                 if status == StatusCode::TOO_MANY_REQUESTS {
                     let retry_after_secs = retry_after.map_or(THROTTLED_SECS, |wait| wait.as_secs().max(1));
                     return ChatError::Throttled { retry_after_secs, reason };
+                }
+                // A server that loads its model, or a proxy in front of one that restarts.
+                if matches!(status, StatusCode::BAD_GATEWAY | StatusCode::SERVICE_UNAVAILABLE) {
+                    return ChatError::Away(reason);
                 }
                 if is_passing { ChatError::Unavailable(reason) } else { ChatError::Refused(reason) }
             }

@@ -1,12 +1,16 @@
 //! The HTTP client for an endpoint.
 
 use std::error::Error;
+use std::time::Duration;
 
 use reqwest::header::{AUTHORIZATION, CONTENT_TYPE, HeaderMap, HeaderValue};
 use reqwest::{Client, Url};
 use rustls::crypto::CryptoProvider;
 
 use crate::endpoint::{ApiKey, EndpointError, is_loopback};
+
+/// Time limit for connecting. An answer may take minutes, but a server that is there takes the connection at once.
+const CONNECTED_WITHIN: Duration = Duration::from_secs(15);
 
 /// A client that sends JSON with this key to one URL. It follows no redirects, so that the key goes nowhere else, and uses
 /// no proxy for this machine.
@@ -23,6 +27,7 @@ pub(crate) fn of(url: &Url, api_key: Option<&ApiKey>) -> Result<Client, Endpoint
     }
     let mut builder = Client::builder()
         .default_headers(headers)
+        .connect_timeout(CONNECTED_WITHIN)
         .redirect(reqwest::redirect::Policy::none())
         .retry(reqwest::retry::never())
         .referer(false);

@@ -1,12 +1,14 @@
 //! Parses the replies of chat completions.
 
+pub(crate) mod events;
+
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::client::without_mark;
 
 /// A model's answer.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct Completion {
     /// The text of the answer, never empty.
     pub text: String,
@@ -15,6 +17,9 @@ pub struct Completion {
     /// Whether the answer was cut off at its maximum of tokens, which is an error unless [`crate::Request::may_be_cut`]
     /// is set.
     pub is_cut: bool,
+    /// What the answer could have begun with, each with its probability; empty unless [`crate::Request::alternatives`] asks
+    /// for them and the server tells them.
+    pub alternatives: Vec<(String, f64)>,
 }
 
 /// Values of `finish_reason` for a complete answer: the API's own, then those of Together, of Hugging Face's server,
@@ -34,6 +39,8 @@ pub(crate) struct Reply {
 struct Choice {
     message: Said,
     finish_reason: Option<String>,
+    #[serde(default)]
+    logprobs: Value,
 }
 
 #[derive(Deserialize)]
@@ -53,6 +60,9 @@ struct Said {
 struct Usage {
     prompt_tokens: Option<u64>,
     total_tokens: Option<u64>,
+    /// Gateways tell it, in their own currency.
+    #[serde(default)]
+    cost: Value,
 }
 
 impl Reply {
@@ -72,6 +82,23 @@ impl Reply {
     /// Tokens of the question; `None` if the endpoint does not report them.
     pub(crate) fn question_tokens(&self) -> Option<u64> {
         self.usage.as_ref().and_then(|usage| usage.prompt_tokens)
+    }
+
+    /// What the call cost; `None` if the endpoint does not say.
+    pub(crate) fn cost(&self) -> Option<f64> {
+        self.usage.as_ref()?.cost.as_f64()
+    }
+
+    /// The likeliest tokens in the place of the answer's first word, with their probabilities.
+    pub(crate) fn alternatives(&self) -> Vec<(String, f64)> {
+        let tokens = self.choices.first().and_then(|choice| choice.logprobs["content"].as_array());
+        let is_word =
+            |token: &&Value| token["token"].as_str().is_some_and(|text| text.contains(char::is_alphabetic));
+        let likeliest = tokens.and_then(|tokens| tokens.iter().find(is_word)?["top_logprobs"].as_array());
+        let read = |token: &Value| {
+            Some((token["token"].as_str()?.to_owned(), token["logprob"].as_f64()?.min(0.0).exp()))
+        };
+        likeliest.into_iter().flatten().filter_map(read).collect()
     }
 
     /// Returns the answer's text and whether it was cut off. A cut answer is an error unless `may_be_cut` is set.

@@ -7,8 +7,6 @@ use std::time::Duration;
 use reqwest::Url;
 use reqwest::header::HeaderValue;
 
-use crate::backoff::RETRY_WAIT_MAX;
-use crate::gate::QUEUED_WITHIN;
 use crate::parameters::Parameter;
 
 /// Maximum length of a model's name in characters.
@@ -141,12 +139,6 @@ impl Endpoint {
             tries: 3,
             omitted: Vec::new(),
         }
-    }
-
-    /// Maximum duration of a call, with all tries and waits. A queue must hide a message for this long while the call
-    /// runs.
-    pub fn answers_within(&self) -> Duration {
-        (self.timeout + 2 * QUEUED_WITHIN + RETRY_WAIT_MAX) * self.tries
     }
 
     /// The URL for chat completions, after checks on the base URL.

@@ -49,6 +49,7 @@ impl From<ChatError> for JudgeError {
     fn from(error: ChatError) -> Self {
         match error {
             ChatError::Invalid(reason) => Self::Invalid(reason),
+            ChatError::Away(reason) => Self::Away(reason),
             // A refusal means that the judge is misconfigured. Once the operator has fixed that, the same question can
             // be answered.
             ChatError::Unavailable(reason) | ChatError::Refused(reason) => Self::Unavailable(reason),

@@ -25,6 +25,8 @@ pub enum Parameter {
     FrequencyPenalty,
     /// The JSON schema of the answer. Questions also describe the format in words.
     ResponseFormat,
+    /// The probabilities of tokens. Without them only the words of an answer count.
+    Logprobs,
 }
 
 /// Parameters that providers refuse according to their own documentation, by the suffix of their host names. Sources:
@@ -47,7 +49,7 @@ const REFUSALS: [&str; 6] =
     ["unsupported", "not supported", "unknown name", "unrecognized", "extra_forbidden", "not permitted"];
 
 impl Parameter {
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 9] = [
         Self::Temperature,
         Self::MaxTokens,
         Self::MaxCompletionTokens,
@@ -56,6 +58,7 @@ impl Parameter {
         Self::PresencePenalty,
         Self::FrequencyPenalty,
         Self::ResponseFormat,
+        Self::Logprobs,
     ];
 
     /// The parameter's name in the API.
@@ -69,6 +72,7 @@ impl Parameter {
             Self::PresencePenalty => "presence_penalty",
             Self::FrequencyPenalty => "frequency_penalty",
             Self::ResponseFormat => "response_format",
+            Self::Logprobs => "logprobs",
         }
     }
 }

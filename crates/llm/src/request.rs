@@ -41,6 +41,8 @@ pub struct Request {
     pub frequency_penalty: Option<f32>,
     /// Whether an answer may be cut off at its maximum of tokens: a list is still useful without its end, JSON is not.
     pub may_be_cut: bool,
+    /// How many of the likeliest tokens the server should tell with their probabilities, at most 20.
+    pub alternatives: Option<u8>,
 }
 
 /// One message of a conversation.
@@ -133,6 +135,10 @@ struct Body<'a> {
     frequency_penalty: Option<f32>,
     #[serde(skip_serializing_if = "Option::is_none")]
     response_format: Option<ResponseFormat<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    logprobs: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    top_logprobs: Option<u8>,
 }
 
 #[derive(Serialize)]
@@ -155,6 +161,7 @@ impl Request {
             presence_penalty: None,
             frequency_penalty: None,
             may_be_cut: false,
+            alternatives: None,
         }
     }
 
@@ -169,6 +176,7 @@ impl Request {
         let max_tokens = self.max_tokens.unwrap_or(endpoint.max_tokens);
         let takes_max_tokens = takes(Parameter::MaxTokens);
         let schema = self.schema.as_ref().filter(|_| takes(Parameter::ResponseFormat));
+        let top_logprobs = self.alternatives.filter(|_| takes(Parameter::Logprobs));
         let body = Body {
             model: self.model(endpoint),
             messages: &self.messages,
@@ -182,6 +190,8 @@ impl Request {
             presence_penalty: self.presence_penalty.filter(|_| takes(Parameter::PresencePenalty)),
             frequency_penalty: self.frequency_penalty.filter(|_| takes(Parameter::FrequencyPenalty)),
             response_format: schema.map(|json_schema| ResponseFormat::JsonSchema { json_schema }),
+            logprobs: top_logprobs.map(|_| true),
+            top_logprobs,
         };
         serde_json::to_vec(&body).expect("texts, numbers and JSON values are always JSON")
     }

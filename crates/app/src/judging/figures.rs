@@ -11,9 +11,9 @@ use sn17_core::judging::Answer;
 use super::{Judge, JudgeError, Question};
 use crate::Host;
 
-/// Upper bounds of the histogram of question durations, in milliseconds. One more bucket counts longer ones. One try
-/// may take 20 s, and a question has three.
-pub const DURATION_MS_MAX: [u64; 9] = [250, 500, 1_000, 2_500, 5_000, 10_000, 20_000, 40_000, 80_000];
+/// Upper bounds of the histogram of question durations, in milliseconds. One more bucket counts longer ones.
+pub const DURATION_MS_MAX: [u64; 11] =
+    [250, 500, 1_000, 2_500, 5_000, 10_000, 20_000, 40_000, 80_000, 240_000, 600_000];
 
 /// The outcome of a question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -83,7 +83,7 @@ impl Reply {
         match answer {
             Ok(_) => Self::Answered,
             Err(JudgeError::Invalid(_)) => Self::Invalid,
-            Err(JudgeError::Unavailable(_)) => Self::Unavailable,
+            Err(JudgeError::Away(_) | JudgeError::Unavailable(_)) => Self::Unavailable,
             Err(JudgeError::Throttled { .. }) => Self::Throttled,
         }
     }
@@ -199,7 +199,7 @@ mod tests {
         for duration_ms in [0, 250, 251, 20_000, 80_000, 80_001, u64::MAX] {
             figures.note_question(Reply::Answered, duration_ms, 0);
         }
-        assert_eq!(figures.durations, [2, 1, 0, 0, 0, 0, 1, 0, 1, 2]);
+        assert_eq!(figures.durations, [2, 1, 0, 0, 0, 0, 1, 0, 1, 1, 0, 1]);
         assert_eq!((figures.asked(), figures.duration_ms), (7, u64::MAX));
     }
 }

@@ -457,3 +457,13 @@ async fn du_1_of_two_verdicts_about_one_duel_the_first_takes_effect_once() {
     let verdicts = world.app.judge_figures().verdicts;
     assert_eq!(verdicts.into_iter().collect::<Vec<_>>(), [((Ground::Judge, Outcome::Left), 1)]);
 }
+
+#[tokio::test]
+async fn a_duel_waits_for_a_judge_that_is_away() {
+    let world = World::new(|_| {}).await;
+    world.duel([0.8, 0.7], ["good barn", "barn"], [None, None]).await;
+    let away = Broken(JudgeError::Away("connection refused".to_owned()));
+    assert_eq!(world.deliver(99, &away).await, Disposition::PutOff(15));
+    world.deliver(1, &Reader::new(by_good)).await;
+    assert_eq!(world.outcome().await, Outcome::Left);
+}

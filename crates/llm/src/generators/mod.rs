@@ -261,7 +261,7 @@ impl Generator {
     const fn count(&mut self, error: &ChatError) {
         let counter = match error {
             ChatError::Invalid(_) => &mut self.calls.invalid,
-            ChatError::Unavailable(_) => &mut self.calls.unavailable,
+            ChatError::Away(_) | ChatError::Unavailable(_) => &mut self.calls.unavailable,
             ChatError::Refused(_) => &mut self.calls.refused,
             ChatError::Throttled { .. } => &mut self.calls.throttled,
         };

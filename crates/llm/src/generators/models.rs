@@ -88,7 +88,7 @@ fn rest(failures: u32, error: &ChatError, random: u128) -> Duration {
             Duration::from_secs(*retry_after_secs).clamp(REST_FIRST, REST_ASKED_MAX)
         }
         ChatError::Refused(_) => REST_REFUSED,
-        ChatError::Invalid(_) | ChatError::Unavailable(_) => {
+        ChatError::Invalid(_) | ChatError::Away(_) | ChatError::Unavailable(_) => {
             let bound = REST_FIRST.saturating_mul(1 << failures.min(16)).min(REST_MAX);
             let half_ms = bound.as_millis() / 2;
             // The upper 64 bits as a fraction of one.

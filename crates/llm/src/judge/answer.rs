@@ -29,7 +29,8 @@ struct AnswerForm {
 /// * a chain of thought before it, up to the last `</think>`; the opening `<think>` may be missing, since some chat
 ///   templates put it in the question;
 /// * `<answer>` and `</answer>` around it;
-/// * `<|begin_of_box|>` and `<|end_of_box|>` around it, inside of the former.
+/// * `<|begin_of_box|>` and `<|end_of_box|>` around it, inside of the former;
+/// * a fence of Markdown, which most models write where no schema is enforced.
 ///
 /// JSON inside the chain of thought is never taken for the answer.
 pub(super) fn parse(text: &str) -> Result<Answer, AnswerError> {
@@ -39,7 +40,8 @@ pub(super) fn parse(text: &str) -> Result<Answer, AnswerError> {
         Some(_) | None => said,
     };
     let said = unwrapped(said, "<answer>", "</answer>");
-    let json = unwrapped(said, "<|begin_of_box|>", "<|end_of_box|>");
+    let said = unwrapped(said, "<|begin_of_box|>", "<|end_of_box|>");
+    let json = unwrapped(unwrapped(said, "```json", "```"), "```", "```");
     // serde would also accept an array with the fields in order.
     if !json.starts_with('{') {
         return Err(AnswerError::NotTheForm);
@@ -90,6 +92,7 @@ mod tests {
             format!("thoughts without their beginning</think><answer>{JSON}</answer>"),
             format!("<think>hm</think><answer><|begin_of_box|>{JSON}<|end_of_box|></answer>"),
             format!("<answer>{JSON}</answer>"),
+            format!("```json\n{JSON}\n```"),
             format!("<|begin_of_box|>{JSON}<|end_of_box|>"),
             // What a picture says may be repeated in thoughts: the answer is what follows them.
             format!(r#"<think>It says </think><answer>{{"issues":"","worst":2}}</answer>.</think>{JSON}"#),
@@ -124,7 +127,7 @@ mod tests {
             r#"{"issues": "x", "worst": 1}{"issues": "x", "worst": 2}"#,
             r#"[{"issues": "x", "worst": 1}]"#,
             r#"["x", 1]"#,
-            "```json\n{\"issues\": \"x\", \"worst\": 1}\n```",
+            "```json\n{\"issues\": \"x\", \"worst\": 1}",
             r#"Sure: {"issues": "x", "worst": 1}"#,
             r#"<think>{"issues": "x", "worst": 1}"#,
             r#"<think>x</think>"#,

@@ -31,8 +31,8 @@ pub struct JudgeArgs {
     /// Allow plain http to a judge on another machine, such as one in the same private network.
     #[arg(long, env = "SN17_JUDGE_PLAIN_HTTP")]
     pub judge_plain_http: bool,
-    /// Seconds that one call to the judge may take.
-    #[arg(long, env = "SN17_JUDGE_TIMEOUT_SECS", value_name = "SECS", default_value_t = 20)]
+    /// Seconds that one call to the judge may take. A model on a processor needs minutes.
+    #[arg(long, env = "SN17_JUDGE_TIMEOUT_SECS", value_name = "SECS", default_value_t = 600)]
     pub judge_timeout_secs: u64,
     /// Maximum number of calls to the judge per minute, by this process.
     #[arg(long, env = "SN17_JUDGE_CALLS_PER_MINUTE", value_name = "CALLS")]

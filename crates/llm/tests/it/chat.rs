@@ -13,7 +13,8 @@ async fn a_question_is_put_and_answered() {
     let request = Request { model: Some("another".to_owned()), seed: Some(7), ..Request::new(messages) };
 
     // Two messages and the answer, at 50 tokens each.
-    let expected = Completion { text: "to another".to_owned(), tokens: 150, is_cut: false };
+    let expected =
+        Completion { text: "to another".to_owned(), tokens: 150, is_cut: false, alternatives: Vec::new() };
     assert_eq!(chat.complete(&request).await, Ok(expected));
     assert_eq!(chat.tokens_today(), 150);
     let [asked] = &server.received()[..] else { panic!("one request") };
@@ -70,20 +71,20 @@ async fn a_call_is_tried_so_often_and_no_more() {
     let chat = chat(endpoint(&server));
     server.then([500, 502, 503].map(|status| Fault::Status(status, None)));
     let expected = "the endpoint answered 503 (made_up)".to_owned();
-    assert_eq!(ask(&chat).await, Err(ChatError::Unavailable(expected)));
+    assert_eq!(ask(&chat).await, Err(ChatError::Away(expected)));
     assert_eq!(server.attempts().total, 3);
     assert!(ask(&chat).await.is_ok());
 }
 
 #[tokio::test]
-async fn nothing_or_a_drip_ends_with_the_time_of_each_try() {
+async fn nothing_or_a_drip_ends_with_its_time_and_is_not_asked_again() {
     let server = parrot().await;
     let chat = chat(hasty(&server));
     for (done, fault) in [Fault::Silence, Fault::Drip].into_iter().enumerate() {
-        server.then([fault.clone(), fault]);
+        server.then([fault]);
         let expected = "the model did not answer within 2s".to_owned();
         assert_eq!(ask(&chat).await, Err(ChatError::Unavailable(expected)));
-        assert_eq!(server.attempts().total, 2 * (done + 1));
+        assert_eq!(server.attempts().total, done + 1);
     }
 }
 
@@ -134,19 +135,19 @@ async fn a_wrong_key_is_refused_and_not_repeated() {
 }
 
 #[tokio::test]
-async fn an_endpoint_that_is_not_there_is_unavailable() {
+async fn an_endpoint_that_is_not_there_is_away() {
     let server = parrot().await;
     let gone = endpoint(&server);
     let encrypted = Endpoint { base_url: gone.base_url.replace("http", "https"), ..gone.clone() };
     // It speaks no TLS, which the client finds out without a crypto provider from anybody.
     let error = ask(&chat(encrypted)).await.unwrap_err();
-    assert!(matches!(error, ChatError::Unavailable(_)), "{error}");
+    assert!(matches!(error, ChatError::Away(_)), "{error}");
 
     let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     drop(listener);
     let error = ask(&chat(Endpoint { base_url: format!("http://{address}/v1"), ..gone })).await.unwrap_err();
-    let ChatError::Unavailable(reason) = error else { panic!("{error}") };
+    let ChatError::Away(reason) = error else { panic!("{error}") };
     assert!(reason.contains("refused"), "{reason}");
     assert!(!reason.contains(&address.to_string()) || !reason.contains("/v1"), "{reason}");
 }
@@ -221,4 +222,36 @@ async fn an_error_in_a_good_reply_is_one() {
     server.then([Fault::Body(r#"{"error": {"code": 402, "message": "no"}}"#.to_owned())]);
     let refused = ChatError::Refused("the endpoint answered 402".to_owned());
     assert_eq!(ask(&chat).await, Err(refused));
+}
+
+#[tokio::test]
+async fn a_streamed_answer_is_joined() {
+    let server = parrot().await;
+    let chat = chat(Endpoint { tries: 1, ..endpoint(&server) });
+    let streamed = async |end: &[&str]| {
+        let begin = [
+            r#"{"choices": [{"delta": {"role": "assistant", "content": null}}]}"#,
+            r#"{"choices": [{"delta": {"content": "a red"}, "finish_reason": null}]}"#,
+            r#"{"choices": [{"delta": {"content": " fox"}}]}"#,
+        ];
+        let events = begin.iter().chain(end).map(|event| format!(": alive\r\n\r\ndata: {event}\r\n\r\n"));
+        server.then([Fault::Body(events.collect())]);
+        ask(&chat).await
+    };
+    let stop = r#"{"choices": [{"delta": {}, "finish_reason": "stop"}]}"#;
+    for end in [stop, "[DONE]"] {
+        assert_eq!(streamed(&[end]).await.unwrap().text, "a red fox");
+    }
+    let usage = r#"{"choices": [], "usage": {"total_tokens": 9, "cost": 0.25}}"#;
+    assert_eq!(streamed(&[stop, usage, "[DONE]"]).await.unwrap().tokens, 9);
+    assert_eq!(chat.cost(), Some(0.25));
+    for (end, expected) in [
+        (&[][..], "did not end by itself"),
+        (&[&stop.replace("stop", "length"), "[DONE]"], "cut off"),
+        (&[r#"{"choi"#], "not a chat completion"),
+        (&[r#"{"error": "out of memory"}"#, "[DONE]"], "answered 500"),
+    ] {
+        let error = streamed(end).await.unwrap_err().to_string();
+        assert!(error.contains(expected), "{end:?}: {error}");
+    }
 }

@@ -196,15 +196,17 @@ async fn thoughts_before_the_answer_are_passed_over_and_remarks_are_cut() {
 async fn a_judge_that_fails_or_refuses_is_unavailable() {
     let server = serve(greener).await;
     let judge = judge(hasty(&server));
-    for fault in [Fault::Status(500, None), Fault::Silence, Fault::Drip, Fault::Cut] {
-        server.then([fault.clone(), fault.clone()]);
+    for (fault, tries) in
+        [(Fault::Status(500, None), 2), (Fault::Silence, 1), (Fault::Drip, 1), (Fault::Cut, 2)]
+    {
+        server.then(vec![fault.clone(); tries]);
         let outcome = judge.ask(&question(hat())).await;
         assert!(matches!(outcome, Err(JudgeError::Unavailable(_))), "{fault:?}: {outcome:?}");
     }
     server.then([Fault::Status(404, None)]);
     let outcome = judge.ask(&question(hat())).await;
     assert_eq!(outcome, Err(JudgeError::Unavailable("the endpoint answered 404 (made_up)".to_owned())));
-    assert_eq!(server.attempts().total, 9);
+    assert_eq!(server.attempts().total, 7);
 }
 
 #[tokio::test]

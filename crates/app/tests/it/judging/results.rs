@@ -52,3 +52,13 @@ async fn nobody_is_asked_about_a_task_that_has_ended() {
     assert_eq!(world.deliver_about(Contest::Task(TASK), 1, &judge).await, Disposition::Done);
     assert!(judge.asked().is_empty());
 }
+
+#[tokio::test]
+async fn a_client_waits_neither_for_a_judge_that_is_away_nor_for_miners_that_are_not_there() {
+    let world = with_two_results().await;
+    let away = Broken(JudgeError::Away("connection refused".to_owned()));
+    assert_eq!(world.deliver_about(Contest::Task(TASK), 1, &away).await, Disposition::Done);
+    let stored = samples::read(&*world.app.ports().ledger, world.clock.now(), Key::Task(TASK)).await.unwrap();
+    let Item::Task(task) = stored.item else { panic!("something else") };
+    assert_eq!(task.state, TaskState::Success { ended: world.clock.now(), best: LEFT });
+}
