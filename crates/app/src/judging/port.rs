@@ -1,0 +1,65 @@
+//! What a judge is asked, and how it can fail.
+
+use async_trait::async_trait;
+use bytes::Bytes;
+use sn17_core::judging::Answer;
+
+use crate::scoring::ScoringPrompt;
+
+/// One question to a judge: which of two results is the worse one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Question {
+    /// What both should show.
+    pub prompt: ScoringPrompt,
+    /// The first result: a PNG grid of four views.
+    pub first: Bytes,
+    /// The second result, likewise.
+    pub second: Bytes,
+    /// The seed for a judge that decides at random.
+    pub seed: u64,
+}
+
+/// Compares two results.
+#[async_trait]
+pub trait Judge: Send + Sync {
+    /// Asks once. Whatever the pictures show, the judge MUST return an error or one of the three answers: the first,
+    /// the second or neither is worse.
+    async fn ask(&self, question: &Question) -> Result<Answer, JudgeError>;
+
+    /// The tokens used in this process so far; never decreases. 0 for a judge that uses none.
+    fn tokens(&self) -> u64 {
+        0
+    }
+}
+
+/// Why a judge has not answered.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum JudgeError {
+    /// Its answer is not of the requested form.
+    #[error("the judge's answer cannot be used: {0}")]
+    Invalid(String),
+    /// Its server is not there, as during a restart.
+    #[error("the judge is away: {0}")]
+    Away(String),
+    /// It fails, or does not answer in time.
+    #[error("the judge does not answer: {0}")]
+    Unavailable(String),
+    /// It must not be asked for a while: it is rate-limited, over its budget, or has failed too many test questions.
+    #[error("the judge wants to be left alone for {retry_after_secs} s: {reason}")]
+    Throttled {
+        /// Seconds until it may be asked again.
+        retry_after_secs: u64,
+        /// Why, in words.
+        reason: String,
+    },
+}
+
+impl JudgeError {
+    /// Whether this counts as an attempt. A judge that is throttled or away has not been asked.
+    pub(super) const fn is_a_try(&self) -> bool {
+        match self {
+            Self::Invalid(_) | Self::Unavailable(_) => true,
+            Self::Away(_) | Self::Throttled { .. } => false,
+        }
+    }
+}
