@@ -59,7 +59,12 @@ pub struct DuelistArgs {
 /// Fails if a setting in the environment is missing or invalid, if no judge is configured, or if a loop fails.
 pub fn run(args: &DuelistArgs) -> anyhow::Result<()> {
     program::run(&args.program, Role::Duelist, |app| async move {
-        let judge = args.judge.judge(native::host(), Arc::clone(&app.ports().ledger))?;
+        let judge = args.judge.judge(
+            native::host(),
+            Arc::clone(&app.ports().ledger),
+            &app.policy().judge,
+            args.pairs,
+        )?;
         let judge = judge.context("SN17_JUDGE_URL names no judge")?;
         anyhow::ensure!(
             app.policy().judge.enabled,

@@ -20,7 +20,7 @@ use crate::scoring::ScoringPrompt;
 
 pub(crate) use figures::Tally;
 pub use figures::{DURATION_MS_MAX, Ground, JudgeFigures, Reply};
-pub use port::{Judge, JudgeError, Question};
+pub use port::{Judge, JudgeError, JudgeKind, Question};
 
 use figures::Counted;
 
@@ -274,8 +274,9 @@ impl App {
             Err(error) => return Err(error),
         };
         let rules = &self.policy.judge;
-        if let Err(error) =
-            self.canaries.check(&prompt, &first.grid, self.random(), judge, rules, &self.judging).await
+        if judge.kind() != JudgeKind::BuiltIn
+            && let Err(error) =
+                self.canaries.check(&prompt, &first.grid, self.random(), judge, rules, &self.judging).await
         {
             return Ok(Err(error));
         }
@@ -311,7 +312,8 @@ impl App {
         if unless_flat(decided, left.sides, right.sides, rules.sides_ratio_min) != decided {
             return Ok(Finding::flat());
         }
-        let neutral = first.neutral.as_ref().zip(second.neutral.as_ref()).filter(|_| rules.neutral);
+        let is_checked = rules.neutral && judge.kind() != JudgeKind::BuiltIn;
+        let neutral = first.neutral.as_ref().zip(second.neutral.as_ref()).filter(|_| is_checked);
         let Some((first, second)) = neutral.filter(|_| decided != Outcome::Draw) else { return Ok(plain) };
         let neutral = self.ask_both_ways(prompt, [first, second], seed, judge).await?;
         let stands = confirmed(decided, neutral.outcome, left.score, right.score, rules.score_lead_min);
@@ -329,18 +331,13 @@ impl App {
         seed: u64,
         judge: &dyn Judge,
     ) -> Compared {
-        let ask = |first: &Bytes, second: &Bytes| Question {
-            prompt: prompt.clone(),
-            first: first.clone(),
-            second: second.clone(),
-            seed,
-        };
-        let forward: Answer = judge.ask(&ask(left, right)).await?;
+        let question = Question { prompt: prompt.clone(), first: left.clone(), second: right.clone(), seed };
+        let forward: Answer = judge.ask(&question).await?;
         let outcome = forward.worst.outcome();
-        if !self.policy.judge.both_orders {
+        if !self.policy.judge.both_orders || judge.kind() != JudgeKind::Pair {
             return Ok(Finding { outcome, ground: Ground::Judge, explanation: forward.issues });
         }
-        let swapped: Answer = judge.ask(&ask(right, left)).await?;
+        let swapped: Answer = judge.ask(&question.swapped()).await?;
         let agreed = agreed(outcome, swapped.worst.outcome_swapped());
         if agreed == outcome {
             Ok(Finding { outcome, ground: Ground::Judge, explanation: forward.issues })

@@ -42,7 +42,8 @@ pub use collector::{PromptsForValidator, SubmitPromptsError};
 pub use competition::{DUELS_PAGE_MAX, DuelPicture, DuelSide};
 pub use dead_letters::DeadLetterSweep;
 pub use judging::{
-    AWAY_SECS, DURATION_MS_MAX, Ground, Judge, JudgeError, JudgeFigures, Judgement, Question, Reply, Weighed,
+    AWAY_SECS, DURATION_MS_MAX, Ground, Judge, JudgeError, JudgeFigures, JudgeKind, Judgement, Question,
+    Reply, Weighed,
 };
 pub use keys::{AddKeyError, Caller, KeyLimits, KeyRow, KeySecret, NewKey};
 pub use lending::{ReceivedSplat, ReturnError};

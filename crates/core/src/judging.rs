@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::glicko::Outcome;
 
 pub use crate::likeness::{Likeness, SAME_PICTURE_BITS, SAME_SHAPE, Sketch};
-pub use metrics::by_metrics;
+pub use metrics::{by_metrics, by_yes};
 
 /// Maximum number of characters kept of an explanation.
 pub const ISSUES_CHARS_MAX: usize = 1_000;

@@ -317,6 +317,7 @@ impl Policy {
         setting!(self, judge.sides_ratio_min).within(0.0, 1.0)?;
         setting!(self, judge.agreement_lead_min).at_least(0.0)?;
         setting!(self, judge.quality_lead_min).at_least(0.0)?;
+        setting!(self, judge.yes_lead_min).within(0.0, 1.0)?;
         setting!(self, fair_play.pair_points_max).at_least(0.0)?;
         setting!(self, fair_play.owner_points_max).at_least(0.0)?;
         setting!(self, fair_play.pass_secs).at_least(1_u64)?;

@@ -3,46 +3,83 @@
 mod answer;
 mod args;
 mod question;
+mod single;
 
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use sn17_app::{Judge, JudgeError, Question};
-use sn17_core::judging::Answer;
+use sn17_app::{Judge, JudgeError, JudgeKind, Question};
+use sn17_core::judging::{Answer, by_yes};
+use sn17_core::policy::JudgeRules;
+use tokio::sync::Semaphore;
 
 use crate::chat::{Chat, ChatError};
 
-pub use args::JudgeArgs;
+pub use args::{JudgeArgs, QuestionForm};
 
-/// A judge behind an OpenAI-compatible endpoint. Each question is one call, with as many tries as the endpoint allows.
+/// A judge behind an OpenAI-compatible endpoint.
 ///
-/// Requests have the structure of the original's rating judge. A system message comes first. For a text prompt, the
+/// Requests about a pair are built as the original's are. A system message comes first. For a text prompt, the
 /// text, the two grids of views (each with a caption) and the question follow; for a picture prompt, the picture, the
 /// two grids and the question. The wording is our own, and so is the defence against instructions hidden in prompts and
 /// pictures. Requests contain nothing that a miner wrote, neither a hotkey nor a name.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub struct OpenAiJudge {
     chat: Arc<Chat>,
+    /// The rules by which answers about single results are compared; none if the model compares them itself.
+    single: Option<JudgeRules>,
+    /// Questions wait here, before their timeout begins.
+    at_once: Semaphore,
 }
 
 impl OpenAiJudge {
     /// A judge that uses `chat`, and shares its limits with all other users of it.
-    pub const fn new(chat: Arc<Chat>) -> Self {
-        Self { chat }
+    pub fn new(chat: Arc<Chat>) -> Self {
+        Self { at_once: Semaphore::new(chat.endpoint().max_in_flight), chat, single: None }
+    }
+
+    /// Shows the model one result at a time, and asks for a yes or a no.
+    #[must_use]
+    pub fn one_at_a_time(self, rules: JudgeRules) -> Self {
+        Self { single: Some(rules), ..self }
+    }
+
+    async fn yes(&self, question: &Question, grid: &[u8]) -> Result<f64, JudgeError> {
+        let request = single::request(&question.prompt, grid).map_err(invalid)?;
+        single::yes(&self.chat.complete(&request).await?)
+            .ok_or_else(|| invalid("the answer is neither yes nor no"))
     }
 }
 
 #[async_trait]
 impl Judge for OpenAiJudge {
     async fn ask(&self, question: &Question) -> Result<Answer, JudgeError> {
-        let request = question::request(question).map_err(|error| JudgeError::Invalid(error.to_string()))?;
+        let _turn = self.at_once.acquire().await;
+        if let Some(rules) = &self.single {
+            let yes =
+                [self.yes(question, &question.first).await?, self.yes(question, &question.second).await?];
+            return Ok(by_yes(yes, rules));
+        }
+        let request = question::request(question).map_err(invalid)?;
         let completion = self.chat.complete(&request).await?;
-        answer::parse(&completion.text).map_err(|error| JudgeError::Invalid(error.to_string()))
+        answer::parse(&completion.text).map_err(invalid)
+    }
+
+    fn kind(&self) -> JudgeKind {
+        if self.single.is_some() { JudgeKind::Single } else { JudgeKind::Pair }
+    }
+
+    fn cost(&self) -> Option<f64> {
+        self.chat.cost()
     }
 
     fn tokens(&self) -> u64 {
         self.chat.tokens_total()
     }
+}
+
+fn invalid(reason: impl ToString) -> JudgeError {
+    JudgeError::Invalid(reason.to_string())
 }
 
 impl From<ChatError> for JudgeError {

@@ -22,7 +22,7 @@ mod shared;
 pub use chat::{Chat, ChatError};
 pub use completion::Completion;
 pub use endpoint::{ApiKey, Endpoint, EndpointError};
-pub use judge::{JudgeArgs, OpenAiJudge};
+pub use judge::{JudgeArgs, OpenAiJudge, QuestionForm};
 pub use moderation::{Moderation, ModerationArgs};
 pub use parameters::Parameter;
 pub use request::{Content, Message, NotAPicture, Part, Request, Role, Schema};

@@ -37,6 +37,12 @@ pub struct Asked {
     /// The form of the answer.
     #[serde(default)]
     pub response_format: Option<AskedFormat>,
+    /// Whether the probabilities of tokens are wanted.
+    #[serde(default)]
+    pub logprobs: bool,
+    /// Of how many tokens in each place, at most 20; only with `logprobs`.
+    #[serde(default)]
+    pub top_logprobs: Option<u8>,
     /// All pictures of all messages, in their order.
     #[serde(skip)]
     pub pictures: Vec<Picture>,
@@ -121,6 +127,9 @@ impl Asked {
             || limits.contains(&Some(0))
         {
             return Err("temperature or max_tokens is out of range".to_owned());
+        }
+        if asked.top_logprobs.is_some_and(|count| count > 20 || !asked.logprobs) {
+            return Err("top_logprobs is out of range, or comes without logprobs".to_owned());
         }
         let penalties = [asked.presence_penalty, asked.frequency_penalty];
         if asked.top_p.is_some_and(|share| !(0.0..=1.0).contains(&share))

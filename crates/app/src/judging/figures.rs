@@ -8,7 +8,7 @@ use sn17_core::UnixMs;
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::Answer;
 
-use super::{Judge, JudgeError, Question};
+use super::{Judge, JudgeError, JudgeKind, Question};
 use crate::Host;
 
 /// Upper bounds of the histogram of question durations, in milliseconds. One more bucket counts longer ones.
@@ -182,6 +182,10 @@ impl Judge for Counted<'_> {
         self.tally.lock().note_question(reply, duration_ms, self.judge.tokens());
         tracing::debug!(judge.reply = reply.label(), duration_ms, "the judge was asked");
         answer
+    }
+
+    fn kind(&self) -> JudgeKind {
+        self.judge.kind()
     }
 
     fn tokens(&self) -> u64 {

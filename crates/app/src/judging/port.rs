@@ -19,12 +19,41 @@ pub struct Question {
     pub seed: u64,
 }
 
+impl Question {
+    /// The same question with the results in the other order.
+    #[must_use]
+    pub fn swapped(&self) -> Self {
+        Self { first: self.second.clone(), second: self.first.clone(), ..self.clone() }
+    }
+}
+
+/// How a judge comes to its answers, which decides how they are checked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum JudgeKind {
+    /// A vision model sees both results at once, so their order may sway it.
+    Pair,
+    /// A vision model sees one result at a time.
+    Single,
+    /// The networks that score see one result at a time. They follow no instructions, and are trusted as their scores are.
+    BuiltIn,
+}
+
 /// Compares two results.
 #[async_trait]
 pub trait Judge: Send + Sync {
     /// Asks once. Whatever the pictures show, the judge MUST return an error or one of the three answers: the first,
     /// the second or neither is worse.
     async fn ask(&self, question: &Question) -> Result<Answer, JudgeError>;
+
+    /// How it comes to its answers.
+    fn kind(&self) -> JudgeKind {
+        JudgeKind::Pair
+    }
+
+    /// What its answers have cost so far, in its server's currency; none if that does not say.
+    fn cost(&self) -> Option<f64> {
+        None
+    }
 
     /// The tokens used in this process so far; never decreases. 0 for a judge that uses none.
     fn tokens(&self) -> u64 {

@@ -52,7 +52,9 @@ impl JudgingArgs {
     /// The work loops that compare results; none if nobody does.
     pub(super) fn work(&self, app: &App) -> anyhow::Result<Vec<Work>> {
         let host = host::host(&SystemClock::default());
-        if let Some(judge) = self.model.judge(host, Arc::clone(&app.ports().ledger))? {
+        if let Some(judge) =
+            self.model.judge(host, Arc::clone(&app.ports().ledger), &app.policy().judge, 4)?
+        {
             let judge: Arc<dyn Judge> = Arc::new(judge);
             return Ok(vec![Work::Judging(Some(judge)); PAIRS_AT_ONCE]);
         }

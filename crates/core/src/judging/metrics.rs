@@ -1,7 +1,4 @@
-//! The built-in judge: compares two results by the metrics that their scores were computed from.
-//!
-//! It needs no further model and costs nothing. It tells a broken object from a whole one and a wrong object from the right
-//! one, but has no taste.
+//! Compares two results by figures that were found for each of them alone.
 
 use alloc::format;
 use alloc::string::{String, ToString as _};
@@ -28,6 +25,15 @@ pub fn by_metrics(first: &Verdict, second: &Verdict, rules: &JudgeRules) -> Answ
         };
     let warning = if first.synthetic { ". The models are synthetic, so this means nothing" } else { "" };
     Answer { worst, issues: issues + warning }
+}
+
+/// Which of two results is the worse one, by how likely a vision model calls each of them good.
+pub fn by_yes(yes: [f64; 2], rules: &JudgeRules) -> Answer {
+    let issues = format!(
+        "seen one at a time, the model calls them good with a probability of {:.2} and {:.2}",
+        yes[0], yes[1]
+    );
+    Answer { worst: worst(yes, rules.yes_lead_min), issues }
 }
 
 fn worst([first, second]: [f64; 2], lead_min: f64) -> Worst {

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 use sn17_app::Host;
 use sn17_app::ports::Ledger;
+use sn17_core::policy::JudgeRules;
 
 use super::OpenAiJudge;
 use crate::chat::Chat;
@@ -16,15 +17,18 @@ use crate::shared::{BLOCK_TOKENS, SharedTokens};
 /// The model that the original's judge uses.
 const DEFAULT_MODEL: &str = "zai-org/GLM-4.1V-9B-Thinking";
 
-/// Options of the judge that compares miners' results. Without a URL, which is the default, there is no judge.
+/// Options of a vision model as the judge that compares miners' results.
 #[derive(Args, Clone, Debug, Default)]
 pub struct JudgeArgs {
-    /// Base URL of the judge's OpenAI-compatible API, up to /v1; without it there are no duels.
+    /// Base URL of the OpenAI-compatible API of a vision model that judges, up to /v1.
     #[arg(long, env = "SN17_JUDGE_URL", value_name = "URL")]
     pub judge_url: Option<String>,
     /// The vision-language model that judges.
     #[arg(long, env = "SN17_JUDGE_MODEL", value_name = "MODEL", default_value = DEFAULT_MODEL)]
     pub judge_model: String,
+    /// How the model is asked.
+    #[arg(long, env = "SN17_JUDGE_QUESTION", value_name = "FORM", value_enum, default_value_t)]
+    pub judge_question: QuestionForm,
     /// The judge's API key.
     #[arg(long, env = "SN17_JUDGE_API_KEY", value_name = "KEY", hide_env_values = true)]
     pub judge_api_key: Option<String>,
@@ -48,13 +52,29 @@ pub struct JudgeArgs {
     pub judge_tokens_per_day: Option<u64>,
 }
 
+/// How a vision model is asked.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum QuestionForm {
+    /// Which of two results is worse. Only large models can tell.
+    #[default]
+    Pair,
+    /// Whether one result is good; the likelier yes wins. For models that cannot compare pictures.
+    Single,
+}
+
 impl JudgeArgs {
     /// Creates the judge that the options describe; `None` without a URL. Sends nothing yet. `ledger` counts the tokens
-    /// spent.
+    /// spent. It asks `at_once` questions at a time at most.
     ///
     /// # Errors
     /// [`EndpointError`] if an option is invalid.
-    pub fn judge(&self, host: Host, ledger: Arc<dyn Ledger>) -> Result<Option<OpenAiJudge>, EndpointError> {
+    pub fn judge(
+        &self,
+        host: Host,
+        ledger: Arc<dyn Ledger>,
+        rules: &JudgeRules,
+        at_once: u16,
+    ) -> Result<Option<OpenAiJudge>, EndpointError> {
         let Some(base_url) = &self.judge_url else { return Ok(None) };
         if self.judge_tokens_per_day.is_some_and(|tokens| tokens < BLOCK_TOKENS) {
             return Err(EndpointError::OutOfRange { name: "the tokens per day", range: "at least 10,000" });
@@ -64,6 +84,7 @@ impl JudgeArgs {
             api_key: self.judge_api_key.clone().map(ApiKey::new),
             timeout: Duration::from_secs(self.judge_timeout_secs),
             calls_per_minute: self.judge_calls_per_minute,
+            max_in_flight: at_once.into(),
             omitted: self.judge_omit.clone(),
             ..Endpoint::new(base_url, &self.judge_model)
         };
@@ -72,7 +93,11 @@ impl JudgeArgs {
             Some(tokens) => chat.sharing(SharedTokens::new(ledger, tokens)),
             None => chat,
         };
-        Ok(Some(OpenAiJudge::new(Arc::new(chat))))
+        let judge = OpenAiJudge::new(Arc::new(chat));
+        Ok(Some(match self.judge_question {
+            QuestionForm::Pair => judge,
+            QuestionForm::Single => judge.one_at_a_time(*rules),
+        }))
     }
 }
 
@@ -94,7 +119,12 @@ mod tests {
     fn judge(args: &[&str]) -> Result<Option<OpenAiJudge>, EndpointError> {
         let host = Host { now: Arc::new(|| UnixMs(0)), random: Arc::new(|| 4) };
         let ledger = Arc::new(Embedded::memory(ManualClock::default().clock(), Options::default()).unwrap());
-        Program::parse_from([&["program"], args].concat()).judge.judge(host, ledger)
+        Program::parse_from([&["program"], args].concat()).judge.judge(
+            host,
+            ledger,
+            &JudgeRules::default(),
+            1,
+        )
     }
 
     #[test]

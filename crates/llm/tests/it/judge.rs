@@ -223,3 +223,30 @@ async fn a_judge_that_is_asked_too_often_says_when_to_come_back() {
     };
     assert_eq!(retry_after_secs, 86_400);
 }
+
+#[tokio::test]
+async fn of_single_results_the_likelier_yes_wins() {
+    let server = serve(greener).await;
+    let judge = judge(endpoint(&server)).one_at_a_time(sn17_core::policy::JudgeRules::default());
+    let says = |words: &str| Fault::Says(words.to_owned());
+    let likely = |yes: f64| {
+        // Half of all probability goes to other words, and yes has two spellings.
+        let top = [(" No", (1.0 - yes) / 2.0), (" Yes", yes / 4.0), ("yes", yes / 4.0), ("Not", 0.5)]
+            .map(|(token, probability)| json!({ "token": token, "logprob": probability.ln() }));
+        let tokens = json!([{ "token": "**", "top_logprobs": [] }, { "token": " No", "top_logprobs": top }]);
+        let choice = json!({ "message": { "content": "** No" }, "finish_reason": "length", "logprobs": { "content": tokens } });
+        Fault::Body(json!({ "choices": [choice] }).to_string())
+    };
+    for (answers, worst, figures) in [
+        ([likely(0.4), likely(0.1)], Worst::Second, "0.40 and 0.10"),
+        ([likely(0.4), likely(0.42)], Worst::Neither, "0.40 and 0.42"),
+        ([says("No."), says(" yes, it")], Worst::First, "0.00 and 1.00"),
+    ] {
+        server.then(answers);
+        let answer = judge.ask(&question(hat())).await.unwrap();
+        assert!(answer.worst == worst && answer.issues.ends_with(figures), "{answer:?}");
+    }
+    assert!(server.received().iter().all(|asked| asked.pictures.len() == 1 && asked.logprobs));
+    server.then([says("Nothing")]);
+    assert!(matches!(judge.ask(&question(hat())).await, Err(JudgeError::Invalid(_))));
+}

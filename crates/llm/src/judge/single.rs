@@ -1,0 +1,52 @@
+//! The question about one result, for models that cannot compare two pictures.
+
+use sn17_app::ScoringPrompt;
+
+use crate::completion::Completion;
+use crate::request::{Message, NotAPicture, Part, Request};
+
+/// Room for a yes or a no behind some punctuation.
+const TOKENS_MAX: u32 = 4;
+/// Enough to hold yes and no in their usual spellings.
+const ALTERNATIVES: u8 = 10;
+
+/// Asks whether a grid of views shows what was asked for. Small models follow only a short question.
+pub(super) fn request(prompt: &ScoringPrompt, grid: &[u8]) -> Result<Request, NotAPicture> {
+    let grid = Part::picture(grid)?;
+    let parts = match prompt {
+        ScoringPrompt::Text(text) => {
+            let quoted = serde_json::Value::from(text.as_str());
+            vec![grid, Part::text(format!("Is this a good picture of {quoted}? Answer yes or no."))]
+        }
+        ScoringPrompt::Image(picture) => {
+            let words = "Does the second picture show the same object as the first? Answer yes or no.";
+            vec![Part::picture(picture)?, grid, Part::text(words)]
+        }
+    };
+    Ok(Request {
+        temperature: Some(0.0),
+        max_tokens: Some(TOKENS_MAX),
+        may_be_cut: true,
+        alternatives: Some(ALTERNATIVES),
+        ..Request::new(vec![Message::user_parts(parts)])
+    })
+}
+
+/// The probability of a yes rather than a no: 1 or 0 where the server tells only words. None if the answer is neither.
+pub(super) fn yes(completion: &Completion) -> Option<f64> {
+    let said = is_yes(&completion.text)?;
+    let [yes, no] = [true, false].map(|meant| {
+        let spellings = completion.alternatives.iter().filter(|(token, _)| is_yes(token) == Some(meant));
+        spellings.fold(0.0, |sum, (_, probability)| sum + probability)
+    });
+    Some(if yes + no > 0.0 { yes / (yes + no) } else { f64::from(said) })
+}
+
+fn is_yes(text: &str) -> Option<bool> {
+    let word = text.split(|letter: char| !letter.is_ascii_alphabetic()).find(|word| !word.is_empty())?;
+    match word.to_ascii_lowercase().as_str() {
+        "yes" => Some(true),
+        "no" => Some(false),
+        _ => None,
+    }
+}
