@@ -37,7 +37,7 @@ impl Default for Canaries {
 
 impl Canaries {
     /// Asks a question with a known answer: at random with the policy's probability, and always while the judge is
-    /// untrusted.
+    /// untrusted or suspect.
     ///
     /// # Errors
     /// The judge's own, and `Throttled` while it is untrusted. The results at hand are not at fault: they are
@@ -53,14 +53,15 @@ impl Canaries {
     ) -> Result<(), JudgeError> {
         let (stranger, is_believed) = self.meet(prompt, shown, rules);
         let (is_first, lot) = (random & 1 == 0, lot(random >> 1));
-        if let Some(stranger) = stranger.filter(|_| !is_believed || lot < rules.canary_share) {
+        let is_suspect = !is_believed || tally.condition().health.is_suspect(rules);
+        if let Some(stranger) = stranger.filter(|_| is_suspect || lot < rules.canary_share) {
             let (first, second) =
                 if is_first { (stranger, shown.clone()) } else { (shown.clone(), stranger) };
             let seed = u64::try_from(random >> 64).unwrap_or_default();
             let question = Question { prompt: prompt.clone(), first, second, seed };
             let worst = judge.ask(&question).await?.worst;
             let is_right = worst == if is_first { Worst::First } else { Worst::Second };
-            tally.note_canary(is_right, self.note(is_right, rules.canary_alpha));
+            tally.note_canary(is_right, self.note(is_right, rules.canary_alpha), rules);
         }
         let accuracy = self.lock().accuracy;
         if accuracy >= rules.canary_accuracy_min {

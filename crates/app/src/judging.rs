@@ -2,6 +2,7 @@
 
 mod figures;
 mod port;
+mod trouble;
 
 use bytes::Bytes;
 use sn17_core::duel::{self, Ruled, Ruling};
@@ -21,6 +22,7 @@ use crate::scoring::ScoringPrompt;
 pub(crate) use figures::Tally;
 pub use figures::{DURATION_MS_MAX, Ground, JudgeFigures, Reply};
 pub use port::{Judge, JudgeError, JudgeKind, Question};
+pub use trouble::advice;
 
 use figures::Counted;
 
@@ -89,7 +91,7 @@ impl App {
     /// Those of the ports. The delivery must be retried then.
     pub async fn weigh(&self, delivery: &Delivery, judge: Option<&dyn Judge>) -> PortResult<Weighed> {
         let is_last = delivery.receive_count >= self.policy.judge.attempts_max;
-        let counted = judge.map(|judge| Counted { judge, tally: &self.judging, host: &self.host });
+        let counted = judge.map(|judge| self.counted(judge));
         let judge = counted.as_ref().map(|judge| judge as &dyn Judge);
         match delivery.effect {
             Effect::Judge(Contest::Duel(nonce)) => self.weigh_duel(nonce, judge, is_last).await,
@@ -131,6 +133,10 @@ impl App {
     /// This process's statistics about its judge.
     pub fn judge_figures(&self) -> JudgeFigures {
         self.judging.figures()
+    }
+
+    const fn counted<'a>(&'a self, judge: &'a dyn Judge) -> Counted<'a> {
+        Counted { judge, tally: &self.judging, host: &self.host, rules: &self.policy.judge }
     }
 
     async fn weigh_duel(

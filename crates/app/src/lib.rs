@@ -43,7 +43,7 @@ pub use competition::{DUELS_PAGE_MAX, DuelPicture, DuelSide};
 pub use dead_letters::DeadLetterSweep;
 pub use judging::{
     AWAY_SECS, DURATION_MS_MAX, Ground, Judge, JudgeError, JudgeFigures, JudgeKind, Judgement, Question,
-    Reply, Weighed,
+    Reply, Weighed, advice,
 };
 pub use keys::{AddKeyError, Caller, KeyLimits, KeyRow, KeySecret, NewKey};
 pub use lending::{ReceivedSplat, ReturnError};

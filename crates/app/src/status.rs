@@ -135,6 +135,7 @@ impl App {
                 active_miners: Some(self.active_miners(&neurons).await?),
                 verdicts: Some(self.memory.latest_first()),
                 scoring_ms: Some(self.pace_ms.load(Ordering::Relaxed)).filter(|ms| *ms > 0),
+                judge_trouble: self.judge_trouble(),
                 ..status
             },
         })

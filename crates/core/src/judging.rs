@@ -5,6 +5,7 @@
 //! every judge tested, and no prompt helped). It is therefore asked in both orders, and a decision must also hold on neutral
 //! pictures, in which painted words can hardly be read.
 
+mod health;
 mod metrics;
 
 use alloc::string::String;
@@ -14,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use crate::glicko::Outcome;
 
 pub use crate::likeness::{Likeness, SAME_PICTURE_BITS, SAME_SHAPE, Sketch};
+pub use health::{Health, Trouble};
 pub use metrics::{by_metrics, by_yes};
 
 /// Maximum number of characters kept of an explanation.

@@ -313,6 +313,7 @@ impl Policy {
         setting!(self, judge.canary_share).within(0.0, 1.0)?;
         setting!(self, judge.canary_accuracy_min).within(0.0, 1.0)?;
         setting!(self, judge.canary_alpha).within(0.0, 1.0)?;
+        setting!(self, judge.same_answers_max).at_least(3_u32)?;
         setting!(self, judge.score_lead_min).at_least(0.0)?;
         setting!(self, judge.sides_ratio_min).within(0.0, 1.0)?;
         setting!(self, judge.agreement_lead_min).at_least(0.0)?;

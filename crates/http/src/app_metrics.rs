@@ -9,6 +9,7 @@ use prometheus_client::metrics::MetricType;
 use prometheus_client::registry::Unit;
 use sn17_app::{App, DURATION_MS_MAX, JudgeFigures};
 use sn17_core::glicko::Outcome;
+use sn17_core::judging::Trouble;
 
 /// Exports the statistics of an app.
 #[derive(Debug)]
@@ -59,6 +60,15 @@ impl Collector for AppMetrics {
         encoder
             .encode_descriptor("judge_canary_accuracy", help, None, MetricType::Gauge)?
             .encode_gauge(&figures.canary_accuracy)?;
+
+        let help = "1 for what is wrong with the judge";
+        let found = self.0.judge_trouble().map(|trouble| trouble.kind);
+        let mut troubles = encoder.encode_descriptor("judge_trouble", help, None, MetricType::Gauge)?;
+        for kind in Trouble::ALL.map(Trouble::name) {
+            troubles
+                .encode_family(&[("kind", kind)])?
+                .encode_gauge(&u64::from(found.as_deref() == Some(kind)))?;
+        }
 
         let help = "Tokens that the judge has cost";
         encoder

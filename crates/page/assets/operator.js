@@ -11,7 +11,7 @@ import { facts, loading, miner, note, table, verdictTable, wordsOf } from "./par
  * @typedef {{
  *     version: string, uptime_secs?: number, open_tasks: number, scoring?: number, judging?: number,
  *     dead_letters?: number, miners: number, active_miners?: number, scoring_ms?: number,
- *     verdicts?: import("./parts.js").Verdict[],
+ *     verdicts?: import("./parts.js").Verdict[], judge_trouble?: { kind: string, message: string },
  *     errors?: { route: string, reason: string, status: number, count: number, last: number }[]
  * }} Status
  */
@@ -52,7 +52,8 @@ export async function show(place, signal) {
             const letters = status.dead_letters ? await ask("/admin/dead-letters") : [];
             const uptime = status.uptime_secs === undefined ? "" : `, up for ${duration(status.uptime_secs)}`;
             state.textContent = `Version ${status.version}${uptime}. Refreshed every few seconds.`;
-            fill(content, figures(status), refused(status), deadLetters(letters), verdicts(status));
+            const lists = [refused(status), deadLetters(letters), verdicts(status)];
+            fill(content, trouble(status), figures(status), ...lists);
         } catch (error) {
             if (error instanceof Problem && error.status === 401) {
                 forget();
@@ -62,6 +63,17 @@ export async function show(place, signal) {
         }
         return content.isConnected;
     });
+}
+
+/** @param {Status} status */
+function trouble({ judge_trouble }) {
+    if (!judge_trouble) {
+        return null;
+    }
+    const { message } = judge_trouble;
+    const made = note("Trouble with the judge", `${message.charAt(0).toUpperCase()}${message.slice(1)}.`);
+    made.classList.add("failure");
+    return made;
 }
 
 /** @param {Status} status */

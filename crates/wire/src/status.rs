@@ -35,6 +35,18 @@ pub struct Status {
     /// The refused and failed requests of the last hour, by kind, the latest first. None where the platform counts them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub errors: Option<Vec<RecentError>>,
+    /// What is wrong with the judge. None if nothing is, or if another process asks it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub judge_trouble: Option<JudgeTrouble>,
+}
+
+/// What is wrong with a judge.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct JudgeTrouble {
+    /// `silent`, `malformed`, `constant` or `wrong`.
+    pub kind: String,
+    /// The same in words, with what to do.
+    pub message: String,
 }
 
 /// Requests that were refused or have failed for the same reason.

@@ -7,7 +7,9 @@ use async_trait::async_trait;
 use sn17_core::UnixMs;
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::Answer;
+use sn17_core::policy::JudgeRules;
 
+use super::trouble::Condition;
 use super::{Judge, JudgeError, JudgeKind, Question};
 use crate::Host;
 
@@ -139,6 +141,7 @@ impl JudgeFigures {
 #[derive(Debug, Default)]
 pub(crate) struct Tally {
     figures: Mutex<JudgeFigures>,
+    condition: Mutex<Condition>,
 }
 
 impl Tally {
@@ -150,7 +153,8 @@ impl Tally {
         *self.lock().verdicts.entry((ground, outcome)).or_default() += 1;
     }
 
-    pub(crate) fn note_canary(&self, is_right: bool, accuracy: f64) {
+    pub(crate) fn note_canary(&self, is_right: bool, accuracy: f64, rules: &JudgeRules) {
+        self.change_condition(|condition| condition.health.tested(is_right, accuracy, rules));
         let mut figures = self.lock();
         if is_right {
             figures.canaries_right += 1;
@@ -158,6 +162,22 @@ impl Tally {
             figures.canaries_wrong += 1;
         }
         figures.canary_accuracy = accuracy;
+    }
+
+    pub(crate) fn condition(&self) -> MutexGuard<'_, Condition> {
+        self.condition.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Logs it if the judge is in other trouble afterwards, or in none any more.
+    pub(super) fn change_condition(&self, change: impl FnOnce(&mut Condition)) {
+        let mut condition = self.condition();
+        let before = condition.trouble();
+        change(&mut condition);
+        match condition.trouble() {
+            after if after == before => {}
+            Some(trouble) => tracing::warn!(judge.trouble = trouble.kind, "{}", trouble.message),
+            None => tracing::info!("the judge works again"),
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, JudgeFigures> {
@@ -170,6 +190,7 @@ pub(crate) struct Counted<'a> {
     pub(crate) judge: &'a dyn Judge,
     pub(crate) tally: &'a Tally,
     pub(crate) host: &'a Host,
+    pub(crate) rules: &'a JudgeRules,
 }
 
 #[async_trait]
@@ -180,6 +201,15 @@ impl Judge for Counted<'_> {
         let answer = self.judge.ask(question).await;
         let (reply, duration_ms) = (Reply::of(&answer), now().ms_since(begun));
         self.tally.lock().note_question(reply, duration_ms, self.judge.tokens());
+        let sees_both_orders = self.rules.both_orders && self.kind() == JudgeKind::Pair;
+        self.tally.change_condition(|condition| match &answer {
+            Ok(answer) => {
+                condition.failure = None;
+                condition.health.answered(answer.worst, sees_both_orders, self.rules);
+            }
+            Err(JudgeError::Throttled { .. }) => {}
+            Err(error) => condition.failure = Some(error.clone()),
+        });
         tracing::debug!(judge.reply = reply.label(), duration_ms, "the judge was asked");
         answer
     }

@@ -56,6 +56,10 @@ fn text(status: &Status, now: u64) -> String {
         ("open tasks", Some(open_tasks.to_string())),
         ("waiting for their score", scoring.map(|count| count.to_string())),
         ("waiting for the judge", judging.map(|count| count.to_string())),
+        (
+            "trouble with the judge",
+            status.judge_trouble.as_ref().map(|trouble| printable(&trouble.message).into_owned()),
+        ),
         ("dead letters", dead_letters.map(|count| count.to_string())),
         ("registered miners", Some(miners)),
     ];

@@ -138,6 +138,8 @@ pub struct JudgeRules {
     pub canary_accuracy_min: f64,
     /// Weight of the latest answer in that moving average.
     pub canary_alpha: f64,
+    /// After the same answer this many times in a row, every comparison begins with a test question.
+    pub same_answers_max: u32,
     /// Maximum number of comparisons waiting for the judge; no duels are created while it is reached. At four
     /// comparisons at a time, with four answers of 15 s each, the default backlog is done before a duel is given up.
     pub backlog_max: u64,
@@ -165,6 +167,7 @@ impl Default for JudgeRules {
             canary_share: 0.02,
             canary_accuracy_min: 0.6,
             canary_alpha: 0.05,
+            same_answers_max: 8,
             backlog_max: 256,
             attempts_max: 5,
             visibility_secs: 120,
