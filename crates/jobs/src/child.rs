@@ -91,6 +91,7 @@ pub fn run(args: &ChildArgs) -> Result<(), JobError> {
         let (draw, to_draw) = sync_channel::<Step<Unpacked>>(0);
         let (measure, to_measure) = sync_channel::<Step<Drawn>>(0);
         let (finish, to_finish) = sync_channel::<(u64, Measured)>(0);
+        let measure_grid = measure.clone();
         let stages = [
             scope.spawn(|| {
                 unpack_all(
@@ -105,7 +106,7 @@ pub fn run(args: &ChildArgs) -> Result<(), JobError> {
             scope.spawn(|| measure_all(to_measure, finish, &mut scorer, &utilisation, &answers)),
             scope.spawn(|| finish_all(to_finish, &utilisation, &answers)),
         ];
-        let read = read_jobs(unpack);
+        let read = read_jobs(unpack, measure_grid, &answers);
         for stage in stages {
             stage.join().map_err(|_panic| JobError::Stage)??;
         }
@@ -124,8 +125,12 @@ impl Drop for EndsTheProcess {
     }
 }
 
-/// Passes jobs to the first stage until the input ends or that stage has stopped.
-fn read_jobs(next: SyncSender<Job>) -> Result<(), JobError> {
+/// Passes jobs to the first stage, and grids straight to the models, until the input ends or a stage has stopped.
+fn read_jobs(
+    next: SyncSender<Job>,
+    models: SyncSender<Step<Drawn>>,
+    answers: &Answers,
+) -> Result<(), JobError> {
     let mut input = BufReader::new(io::stdin().lock());
     while let Some(header) = read_line::<JobHeader>(&mut input)? {
         let splat = read_exactly(&mut input, header.splat_bytes)?;
@@ -136,8 +141,15 @@ fn read_jobs(next: SyncSender<Job>) -> Result<(), JobError> {
             ScoringPrompt::Text(String::from_utf8(prompt).map_err(io::Error::other)?)
         };
         let JobHeader { id, rules, sketch_salt, .. } = header;
-        let job = Job { id, splat, prompt, rules, sketch_salt };
-        if next.send(job).is_err() {
+        let is_taken = if !header.is_grid {
+            next.send(Job { id, splat, prompt, rules, sketch_salt }).is_ok()
+        } else if let Some(made) = Drawn::of_grid(&splat) {
+            models.send(Step { id, prompt, rules, made }).is_ok()
+        } else {
+            answers.refuse(id, "the picture is no grid of four views".to_owned())?;
+            true
+        };
+        if !is_taken {
             break;
         }
     }

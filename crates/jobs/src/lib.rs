@@ -7,6 +7,7 @@
 //! same program and enters at [`run_child`]. The child renders and [`measure`](measure())s, and has no access to the
 //! ledger, the blobs or the policy.
 
+mod built_in_judge;
 mod child;
 mod devices;
 mod environment;
@@ -19,6 +20,7 @@ mod scoring_process;
 mod turntable;
 mod utilisation;
 
+pub use built_in_judge::BuiltInJudge;
 pub use child::{ChildArgs, run as run_child};
 pub use devices::{DeviceArgs, ModelProvider, RendererChoice};
 pub use error::JobError;

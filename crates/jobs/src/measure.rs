@@ -10,8 +10,8 @@ use sn17_core::settle::Finding;
 use sn17_core::state::ModelSet;
 use sn17_picture::Picture;
 use sn17_render::{
-    BBOX_DEFAULT, RenderBudget, RenderError, Renderer, Scene, Surface, ValidityRules, Views, WHITE,
-    scoring_views,
+    BBOX_DEFAULT, Frame, RenderBudget, RenderError, Renderer, SCORING_SIZE_PX, Scene, Surface, ValidityRules,
+    Views, WHITE, scoring_views,
 };
 use sn17_score::manifest::Languages;
 use sn17_score::{PromptRef, Scorer};
@@ -52,11 +52,13 @@ pub(crate) struct Unpacked {
     traits: Option<Traits>,
 }
 
-/// The 16 views of a submission. Its exhibit is being made in the background, on idle cores.
+/// Views for the models.
 #[derive(Debug)]
-pub(crate) struct Drawn {
-    views: Arc<Views>,
-    exhibit: Option<Receiver<Result<Exhibit, JobError>>>,
+pub(crate) enum Drawn {
+    /// The 16 of a submission. Its exhibit is being made in the background, on idle cores.
+    Submission { views: Arc<Views>, exhibit: Option<Receiver<Result<Exhibit, JobError>>> },
+    /// The pixels of the four that a judge sees.
+    Grid(Vec<u8>),
 }
 
 /// The metrics of a submission, whose exhibit may still be in the making.
@@ -98,7 +100,7 @@ impl Unpacked {
 
     fn drawn(self, renderer: &mut dyn Renderer) -> Result<Drawn, RenderError> {
         let views = Arc::new(renderer.views(&self.scene, &scoring_views(), WHITE, &self.budget)?);
-        let Some(traits) = self.traits else { return Ok(Drawn { views, exhibit: None }) };
+        let Some(traits) = self.traits else { return Ok(Drawn::Submission { views, exhibit: None }) };
         let surface = Surface::of(&self.scene, renderer, &self.budget)?;
         let (tell, exhibit) = sync_channel(1);
         let seen = Arc::clone(&views);
@@ -106,11 +108,18 @@ impl Unpacked {
             // The receiver is gone if the models have failed.
             let _ = tell.send(Exhibit::new(&seen, &surface, &traits));
         });
-        Ok(Drawn { views, exhibit: Some(exhibit) })
+        Ok(Drawn::Submission { views, exhibit: Some(exhibit) })
     }
 }
 
 impl Drawn {
+    /// The views in the picture that a judge sees; none if it is another picture.
+    pub(crate) fn of_grid(png: &[u8]) -> Option<Self> {
+        let picture = Picture::new(png).and_then(|picture| picture.decode()).ok()?.into_rgb8();
+        let grid = Frame { width: picture.width(), height: picture.height(), pixels: picture.into_raw() };
+        sn17_render::duel_grid_views(&grid, SCORING_SIZE_PX).map(Self::Grid)
+    }
+
     /// Runs the models on the views.
     ///
     /// # Errors
@@ -121,13 +130,16 @@ impl Drawn {
         rules: &MetricRules,
         scorer: &mut Scorer,
     ) -> Result<Measured, JobError> {
-        let views = &self.views.pixels;
+        let mut run = |prompt: PromptRef<'_>| match &self {
+            Self::Submission { views, .. } => scorer.metrics(&views.pixels, prompt),
+            Self::Grid(views) => scorer.metrics_of_some(views, prompt),
+        };
         let raw = match prompt {
-            ScoringPrompt::Text(text) => scorer.metrics(views, PromptRef::Text(text))?,
+            ScoringPrompt::Text(text) => run(PromptRef::Text(text))?,
             ScoringPrompt::Image(bytes) => {
                 let picture = Picture::new(bytes)?.decode()?.to_rgba8();
                 let (width, height) = (picture.width() as usize, picture.height() as usize);
-                scorer.metrics(views, PromptRef::Image { rgba: picture.as_raw(), width, height })?
+                run(PromptRef::Image { rgba: picture.as_raw(), width, height })?
             }
         };
         if !raw.is_finite() {
@@ -136,7 +148,11 @@ impl Drawn {
         let manifest = scorer.manifest();
         let calibration = manifest.calibration.of(prompt.kind());
         let metrics = aggregate(&raw.to_views(), prompt, rules, calibration, manifest.languages);
-        Ok(Measured { metrics, models: manifest.set(), exhibit: self.exhibit })
+        let exhibit = match self {
+            Self::Submission { exhibit, .. } => exhibit,
+            Self::Grid(_) => None,
+        };
+        Ok(Measured { metrics, models: manifest.set(), exhibit })
     }
 }
 

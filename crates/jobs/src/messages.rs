@@ -30,6 +30,8 @@ pub(crate) struct JobHeader {
     pub(crate) id: u64,
     /// Length of the splat in bytes.
     pub(crate) splat_bytes: u64,
+    /// Whether the picture that a judge sees comes in place of a splat.
+    pub(crate) is_grid: bool,
     /// Length of the prompt in bytes.
     pub(crate) prompt_bytes: u64,
     /// Whether the prompt is a picture.

@@ -12,6 +12,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use sn17_app::{Previews, Scored, Scorer, ScoringJob, ScoringPrompt};
 use sn17_core::TaskId;
+use sn17_core::scoring::MetricRules;
 use sn17_core::settle::Finding;
 use sn17_score::runtime;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
@@ -123,9 +124,31 @@ impl ScoringProcess {
         Ok((Running { _child: child, input, waiting }, ready))
     }
 
-    async fn run(&self, job: &ScoringJob) -> Result<Scored, JobError> {
-        let id = self.next_id.fetch_add(1, Ordering::Relaxed);
-        let HandedOver { waiting, within, answer } = self.hand_over(id, job).await?;
+    /// Measures the picture that a judge sees.
+    pub(crate) async fn measure_grid(
+        &self,
+        grid: &[u8],
+        prompt: &ScoringPrompt,
+        rules: MetricRules,
+    ) -> Finding {
+        let header = JobHeader { is_grid: true, ..self.header(grid, prompt, rules) };
+        self.run(&header, [grid, bytes_of(prompt)]).await.unwrap_or_else(failed).finding
+    }
+
+    fn header(&self, splat: &[u8], prompt: &ScoringPrompt, rules: MetricRules) -> JobHeader {
+        JobHeader {
+            id: self.next_id.fetch_add(1, Ordering::Relaxed),
+            splat_bytes: splat.len() as u64,
+            is_grid: false,
+            prompt_bytes: bytes_of(prompt).len() as u64,
+            is_image: matches!(prompt, ScoringPrompt::Image(_)),
+            rules,
+            sketch_salt: None,
+        }
+    }
+
+    async fn run(&self, header: &JobHeader, payloads: [&[u8]; 2]) -> Result<Scored, JobError> {
+        let HandedOver { waiting, within, answer } = self.hand_over(header, payloads).await?;
         let Ok(answer) = tokio::time::timeout(within, answer).await else {
             // The process hangs, so all of its jobs are lost.
             self.end(&waiting).await;
@@ -135,7 +158,7 @@ impl ScoringProcess {
     }
 
     /// Writes a job to the process, and starts a new process if none is running.
-    async fn hand_over(&self, id: u64, job: &ScoringJob) -> Result<HandedOver, JobError> {
+    async fn hand_over(&self, header: &JobHeader, payloads: [&[u8]; 2]) -> Result<HandedOver, JobError> {
         let mut slot = self.running.lock().await;
         // The process is taken out of the slot while a job is written. If writing fails, or this future is dropped, the
         // next job finds an empty slot rather than a process that has read half a job.
@@ -148,10 +171,10 @@ impl ScoringProcess {
         };
         let (tell, answer) = oneshot::channel();
         let render_secs = Duration::from_secs(self.args.devices.render_secs);
-        let within = render_secs * JOB_RENDERINGS * running.waiting.add(id, tell)?;
+        let within = render_secs * JOB_RENDERINGS * running.waiting.add(header.id, tell)?;
         // The process reads the next job only when its first stage is free, which may take as long as the jobs in
         // flight.
-        let written = tokio::time::timeout(within, running.write(id, job)).await;
+        let written = tokio::time::timeout(within, running.write(header, payloads)).await;
         written.map_err(|_elapsed| JobError::TooLong)??;
         let waiting = Arc::clone(&running.waiting);
         *slot = Some(running);
@@ -170,28 +193,28 @@ impl ScoringProcess {
 #[async_trait]
 impl Scorer for ScoringProcess {
     async fn score(&self, job: ScoringJob) -> Scored {
-        let scored = self.run(&job).await;
-        scored.unwrap_or_else(|error| Finding::Failed { reason: in_one_line(&error) }.into())
+        let sketch_salt = job.wants_pictures.then_some(sketch_salt(job.task));
+        let header = JobHeader { sketch_salt, ..self.header(&job.splat, &job.prompt, job.rules) };
+        self.run(&header, [&job.splat, bytes_of(&job.prompt)]).await.unwrap_or_else(failed)
+    }
+}
+
+fn failed(error: JobError) -> Scored {
+    Finding::Failed { reason: in_one_line(&error) }.into()
+}
+
+fn bytes_of(prompt: &ScoringPrompt) -> &[u8] {
+    match prompt {
+        ScoringPrompt::Text(text) => text.as_bytes(),
+        ScoringPrompt::Image(bytes) => bytes,
     }
 }
 
 impl Running {
-    async fn write(&mut self, id: u64, job: &ScoringJob) -> Result<(), JobError> {
-        let (prompt, is_image): (&[u8], bool) = match &job.prompt {
-            ScoringPrompt::Text(text) => (text.as_bytes(), false),
-            ScoringPrompt::Image(bytes) => (bytes, true),
-        };
-        let header = JobHeader {
-            id,
-            splat_bytes: job.splat.len() as u64,
-            prompt_bytes: prompt.len() as u64,
-            is_image,
-            rules: job.rules,
-            sketch_salt: job.wants_pictures.then_some(sketch_salt(job.task)),
-        };
-        let mut line = serde_json::to_vec(&header)?;
+    async fn write(&mut self, header: &JobHeader, [splat, prompt]: [&[u8]; 2]) -> Result<(), JobError> {
+        let mut line = serde_json::to_vec(header)?;
         line.push(b'\n');
-        for part in [&line, job.splat.as_ref(), prompt] {
+        for part in [&line, splat, prompt] {
             self.input.write_all(part).await?;
         }
         Ok(self.input.flush().await?)

@@ -34,7 +34,7 @@ pub use neutral::{COLOR_BLUR, GAP, MID_GRAY, OUTLINE_BLUR, neutral_grid, neutral
 pub use render::{RenderBudget, RenderError, View, WHITE, render, render_view, render_views};
 pub use renderer::{CpuRenderer, Renderer, Views};
 pub use scene::{BBOX_DEFAULT, Gaussian, NormaliseError, Scene, normalise};
-pub use sheet::{DUEL_VIEWS, contact_sheet, duel_grid};
+pub use sheet::{DUEL_VIEWS, contact_sheet, duel_grid, duel_grid_views};
 pub use sides::depth_of_sides;
 pub use surface::Surface;
 pub use validity::{InvalidSplat, ValidityRules, check};

@@ -16,6 +16,22 @@ pub fn duel_grid(views: [&Frame; DUEL_VIEWS.len()]) -> Frame {
     grid(&views, 2, DUEL_GAP_PX)
 }
 
+/// The four views of a [`duel_grid`], one after the other; none unless they have `size` pixels a side.
+pub fn duel_grid_views(grid: &Frame, size: u32) -> Option<Vec<u8>> {
+    let edge = edge(2, size, DUEL_GAP_PX);
+    if (grid.width, grid.height) != (edge, edge) {
+        return None;
+    }
+    let [edge, size, next] = [edge, size, size + DUEL_GAP_PX].map(|pixels| pixels as usize);
+    let mut views = Vec::with_capacity(grid.pixels.len());
+    for (left, top) in [(0, 0), (next, 0), (0, next), (next, next)] {
+        for start in (top..top + size).map(|row| 3 * (row * edge + left)) {
+            views.extend_from_slice(grid.pixels.get(start..start + 3 * size)?);
+        }
+    }
+    Some(views)
+}
+
 /// Composes an overview of any number of views in reading order, four in a row, each reduced to at most 260 px.
 pub fn contact_sheet(views: &[Frame]) -> Frame {
     let cells: Vec<Frame> = views.iter().map(|view| shrink(view, SHEET_CELL_PX)).collect();

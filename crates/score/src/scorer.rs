@@ -24,6 +24,7 @@ pub const PROMPT_SIZE_PX_MAX: usize = 1024;
 
 /// Size of all views of a splat in bytes, as 8-bit RGB.
 pub const VIEWS_BYTES: usize = VIEW_COUNT * VIEW_SIZE_PX * VIEW_SIZE_PX * 3;
+const VIEW_BYTES: usize = VIEWS_BYTES / VIEW_COUNT;
 /// Number of prompts whose embeddings are cached. All miners of a task, and both sides of a duel, have the same prompt.
 const PROMPTS_KEPT: NonZero<usize> = NonZero::new(256).expect("it is not 0");
 
@@ -101,6 +102,14 @@ pub enum PromptRef<'a> {
 }
 
 impl PromptRef<'_> {
+    /// The model that makes views comparable with this prompt.
+    const fn tower(&self) -> Role {
+        match self {
+            Self::Text(_) => Role::ClipImage,
+            Self::Image { .. } => Role::ImageImage,
+        }
+    }
+
     /// The SHA-256 of the text or the picture.
     fn digest(&self) -> [u8; 32] {
         let mut hash = Sha256::new();
@@ -258,11 +267,7 @@ impl Scorer {
             // Runs on the processor while the models run, which costs no extra time when they use a GPU.
             let ssim = scope.spawn(|| ssim::cyclic_pairs(views, VIEW_SIZE_PX, VIEW_SIZE_PX));
             let wanted = self.embedding(prompt)?;
-            let tower = match prompt {
-                PromptRef::Text(_) => Role::ClipImage,
-                PromptRef::Image { .. } => Role::ImageImage,
-            };
-            let [embeddings, iqa, lpips] = self.of_views(views, [tower, Role::Iqa, Role::Lpips])?;
+            let [embeddings, iqa, lpips] = self.of_views(views, [prompt.tower(), Role::Iqa, Role::Lpips])?;
             Ok(RawMetrics {
                 cosines: cosines(&embeddings, &wanted),
                 iqa,
@@ -271,6 +276,27 @@ impl Scorer {
                 synthetic: self.manifest.synthetic,
                 model_version: self.manifest.version.clone(),
             })
+        })
+    }
+
+    /// The cosine with the prompt and the quality of each of a few views, whichever of the sixteen the set scores by. They
+    /// are no neighbours, so the similarities are those of equal views.
+    ///
+    /// # Errors
+    /// As [`Scorer::metrics`].
+    pub fn metrics_of_some(&mut self, views: &[u8], prompt: PromptRef<'_>) -> Result<RawMetrics, ScoreError> {
+        if !(VIEW_BYTES..VIEWS_BYTES).contains(&views.len()) || !views.len().is_multiple_of(VIEW_BYTES) {
+            return Err(ScoreError::ViewsSize(views.len()));
+        }
+        let wanted = self.embedding(prompt)?;
+        let [embeddings, iqa] = self.of_views(views, [prompt.tower(), Role::Iqa])?;
+        Ok(RawMetrics {
+            cosines: cosines(&embeddings, &wanted),
+            iqa,
+            lpips: vec![0.0],
+            ssim: vec![1.0],
+            synthetic: self.manifest.synthetic,
+            model_version: self.manifest.version.clone(),
         })
     }
 
@@ -300,13 +326,14 @@ impl Scorer {
         Ok(self.loaded.iter_mut().find(|model| model.serves(role)).expect("it was loaded just now"))
     }
 
-    /// Runs the models of these roles, each on the views that it looks at. A graph that serves two of them runs once.
+    /// Runs the models of these roles, each on those of the sixteen views that it looks at, or on all of fewer.
+    /// A graph that serves two of them runs once.
     fn of_views<const N: usize>(
         &mut self,
         views: &[u8],
         roles: [Role; N],
     ) -> Result<[Vec<f32>; N], ScoreError> {
-        let all = Frames::new(views, VIEW_COUNT, [VIEW_SIZE_PX; 2], self.provider)?;
+        let all = Frames::new(views, views.len() / VIEW_BYTES, [VIEW_SIZE_PX; 2], self.provider)?;
         let mut answers = roles.map(|_| None);
         for (index, role) in roles.into_iter().enumerate() {
             if answers[index].is_some() {
@@ -320,7 +347,7 @@ impl Scorer {
             let together: Vec<Role> = roles.into_iter().filter(has_same_input).collect();
             let chosen: Vec<u8>;
             let some;
-            let frames = if model.views.is_empty() {
+            let frames = if model.views.is_empty() || views.len() < VIEWS_BYTES {
                 &all
             } else {
                 chosen = model.views.iter().flat_map(|&view| view_of(views, view)).copied().collect();
@@ -361,8 +388,7 @@ impl Scorer {
 
 /// The pixels of one view.
 fn view_of(views: &[u8], view: usize) -> &[u8] {
-    const BYTES: usize = VIEWS_BYTES / VIEW_COUNT;
-    &views[view * BYTES..(view + 1) * BYTES]
+    &views[view * VIEW_BYTES..(view + 1) * VIEW_BYTES]
 }
 
 /// Blends a picture with a white background and returns RGB.

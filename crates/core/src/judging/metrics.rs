@@ -20,11 +20,11 @@ pub fn by_metrics(first: &Verdict, second: &Verdict, rules: &JudgeRules) -> Answ
     let (worst, issues) =
         match (worst(agreement, rules.agreement_lead_min), worst(quality, rules.quality_lead_min)) {
             (Worst::Neither, Worst::Neither) => (Worst::Neither, "both are equally good".to_string()),
-            (Worst::Neither, worst) => (worst, says("the pictures are worse", worst, quality)),
-            (worst, _) => (worst, says("it agrees less with the prompt", worst, agreement)),
+            (Worst::Neither, worst) => (worst, says("has less quality", worst, quality)),
+            (worst, _) => (worst, says("agrees less with the prompt", worst, agreement)),
         };
     let warning = if first.synthetic { ". The models are synthetic, so this means nothing" } else { "" };
-    Answer { worst, issues: issues + warning }
+    Answer { worst, issues: format!("by the networks that score, {issues}{warning}") }
 }
 
 /// Which of two results is the worse one, by how likely a vision model calls each of them good.
@@ -47,13 +47,13 @@ fn worst([first, second]: [f64; 2], lead_min: f64) -> Worst {
     }
 }
 
-/// `the second one: the pictures are worse, 0.41 against 0.86`.
+/// `the second one has less quality, 0.41 against 0.86`.
 fn says(what: &str, worst: Worst, [first, second]: [f64; 2]) -> String {
     let (which, own, other) = match worst {
         Worst::First => ("first", first, second),
         Worst::Second | Worst::Neither => ("second", second, first),
     };
-    format!("the {which} one: {what}, {own:.2} against {other:.2}")
+    format!("the {which} one {what}, {own:.2} against {other:.2}")
 }
 
 #[cfg(test)]
@@ -75,14 +75,9 @@ mod tests {
                 (0.9, 0.9),
                 (0.2, 0.95),
                 Worst::Second,
-                "the second one: it agrees less with the prompt, 0.20 against 0.90",
+                "the second one agrees less with the prompt, 0.20 against 0.90",
             ),
-            (
-                (0.7, 0.40),
-                (0.9, 0.86),
-                Worst::First,
-                "the first one: the pictures are worse, 0.40 against 0.86",
-            ),
+            ((0.7, 0.40), (0.9, 0.86), Worst::First, "the first one has less quality, 0.40 against 0.86"),
             ((0.7, 0.85), (0.9, 0.86), Worst::Neither, "both are equally good"),
             // More than a full agreement is no advantage.
             ((1.0, 0.85), (1.6, 0.86), Worst::Neither, "both are equally good"),
@@ -91,7 +86,7 @@ mod tests {
         for (first, second, worst, issues) in table {
             let [first, second] = [first, second].map(|(alignment, iqa)| verdict(alignment, iqa));
             let answer = by_metrics(&first, &second, &rules);
-            assert_eq!((answer.worst, answer.issues.as_str()), (worst, issues));
+            assert_eq!(answer, Answer { worst, issues: format!("by the networks that score, {issues}") });
             let swapped = by_metrics(&second, &first, &rules).worst;
             assert_eq!(swapped.outcome_swapped(), worst.outcome(), "the order does not matter");
         }

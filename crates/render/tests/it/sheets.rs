@@ -55,3 +55,12 @@ fn png_round_trip() {
     assert!(Frame::black(0, 0).to_png().is_err(), "no pixels");
     assert!(Frame { width: 6, height: 3, pixels }.to_png().is_err(), "too few pixels");
 }
+
+#[test]
+fn a_duels_grid_gives_its_views_back() {
+    let views =
+        [0, 50, 100, 150].map(|first| Frame { width: 3, height: 3, pixels: (first..first + 27).collect() });
+    let grid = duel_grid(views.each_ref());
+    assert_eq!(sn17_render::duel_grid_views(&grid, 3), Some(views.map(|view| view.pixels).concat()));
+    assert_eq!(sn17_render::duel_grid_views(&grid, 4), None);
+}

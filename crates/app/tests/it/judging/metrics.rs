@@ -48,7 +48,7 @@ async fn du_1_without_a_judge_the_better_metrics_win() {
     let open = [ModelSet::Open; 2];
     for (left, right, expected, why) in [
         ((0.9, 0.9, 0.8), (0.1, 0.9, 0.8), Outcome::Left, "agrees less with the prompt"),
-        ((0.9, 0.5, 0.8), (0.8, 0.9, 0.8), Outcome::Right, "the pictures are worse"),
+        ((0.9, 0.5, 0.8), (0.8, 0.9, 0.8), Outcome::Right, "has less quality"),
         ((0.9, 0.9, 0.8), (0.8, 0.9, 0.8), Outcome::Draw, "equally good"),
         ((0.9, 0.9, 0.05), (0.8, 0.5, 0.8), Outcome::Draw, "a flat thing"),
     ] {
