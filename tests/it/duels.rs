@@ -16,14 +16,14 @@ use crate::server::{Server, Setup};
 const JUDGED_WITHIN: Duration = Duration::from_secs(300);
 const POLL_EVERY: Duration = Duration::from_millis(200);
 
-async fn arena(judge: &ModelServer) -> Server {
+async fn arena(arguments: &[&str]) -> Server {
     let policy = json!({
         "miners": { "cooldown_secs": 0, "throttle_secs": 0 },
         "submissions": { "threshold": 0.0, "wait_secs": 120 },
-        "duels": { "start_delay_secs": 0, "slots": 0 },
+        "duels": { "start_delay_secs": 0 },
         "fair_play": { "passes_allowed": 1_000_000 },
     });
-    let arguments = vec!["--judge-url".to_owned(), judge.url()];
+    let arguments = arguments.iter().map(|word| (*word).to_owned()).collect();
     Server::start(Setup { miners: 2, policy, arguments, ..Setup::default() }).await
 }
 
@@ -65,6 +65,11 @@ async fn last_duel(server: &Server) -> Value {
     }
 }
 
+/// The number of questions about a task, which leaves out the test question at the start.
+fn asked_about(judge: &ModelServer, task: &Task) -> usize {
+    judge.received().iter().filter(|asked| format!("{:?}", asked.messages).contains(&task.prompt)).count()
+}
+
 /// A duel that was judged.
 struct Fought {
     judge: ModelServer,
@@ -79,7 +84,7 @@ impl Fought {
     /// Between what two miners have made.
     async fn with(made: [Vec<u8>; 2]) -> Self {
         let judge = ModelServer::start(([127, 0, 0, 1], 0).into(), None, greener).await.unwrap();
-        let server = arena(&judge).await;
+        let server = arena(&["--judge-url", &judge.url(), "--judge-at-once", "1"]).await;
         let miners = [server.miner(1), server.miner(2)];
         let task = meet(&server, &miners).await;
         fight(&server, &miners, &task, made).await;
@@ -102,8 +107,8 @@ async fn du_1_two_miners_meet_and_the_better_picture_wins() {
     assert_eq!(duel["winner"], green.1, "{duel}");
     assert!(duel[green.0]["glicko_after"].as_f64() > duel[green.0]["glicko_before"].as_f64());
     assert_eq!(duel["left"]["synthetic"], true, "made-up weights are labelled");
-    let asked = judge.received();
-    assert_eq!(asked.len(), 4, "in both orders, with plain and with neutral pictures");
+    assert_eq!(judge.attempts().most, 1);
+    assert_eq!(asked_about(&judge, &task), 4, "in both orders, with plain and with neutral pictures");
 
     let nonce = &duel["timestamp_nonce"];
     let one = server.get(&format!("/duels/{nonce}")).await;
@@ -134,8 +139,25 @@ async fn the_same_shape_in_another_colour_is_a_copy() {
         let [r, g, b] = green.colors[index];
         red.colors.push([g, r, b]);
     }
-    let Fought { judge, duel, .. } = Fought::with([green, red].map(|splats| payload::encoded(&splats))).await;
+    let Fought { judge, task, duel, .. } =
+        Fought::with([green, red].map(|splats| payload::encoded(&splats))).await;
     assert_eq!(duel["winner"], 0, "{duel}");
     assert_eq!(duel["explanation"], "both miners made the same thing");
-    assert!(judge.received().is_empty(), "the judge was not needed");
+    assert_eq!(asked_about(&judge, &task), 0, "the judge was not needed");
+}
+
+#[tokio::test]
+async fn du_1_a_new_network_has_a_judge_of_its_own() {
+    if !binary::can_score() {
+        return;
+    }
+    let server = arena(&[]).await;
+    let miners = [server.miner(1), server.miner(2)];
+    let task = meet(&server, &miners).await;
+    let made = [Quality::Intact, Quality::Noisy].map(|quality| payload::composed("a green robot", quality));
+    fight(&server, &miners, &task, made).await;
+    let duel = last_duel(&server).await;
+    assert_eq!(duel["winner"], if duel["left"]["hotkey"] == miners[0].address() { 1 } else { 2 }, "{duel}");
+    let reason = duel["explanation"].as_str().unwrap();
+    assert!(reason.starts_with("by the networks that score") && reason.contains("synthetic"), "{reason}");
 }

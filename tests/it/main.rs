@@ -27,6 +27,7 @@ mod edge;
 mod host;
 mod hostile;
 mod http3;
+mod judges;
 mod large_files;
 mod memory;
 mod miner;

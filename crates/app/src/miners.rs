@@ -135,7 +135,8 @@ impl App {
             lost,
         };
         let synthetic_id = request.synthetic_id;
-        let decide = move |view: &_| pull::decide(view, &request, now, &policy);
+        let decide = if self.prompts.has_reserved(&hotkey) { pull::decide_scripted } else { pull::decide };
+        let decide = move |view: &_| decide(view, &request, now, &policy);
         let reply =
             transact(&*self.ports.ledger, self.decision_id(), now, pull::load(hotkey), decide).await?;
         if let PullReply::Task { id, prompt } = &reply

@@ -73,6 +73,11 @@ impl PromptBook {
         }
     }
 
+    /// Whether a prompt is reserved for this miner.
+    pub(crate) fn has_reserved(&self, hotkey: &Hotkey) -> bool {
+        self.miners().get(hotkey).is_some_and(|miner| !miner.reserved.is_empty())
+    }
+
     /// Draws a prompt: one reserved for this miner, else a text with probability `text_share`, else a picture if
     /// there is any.
     ///

@@ -10,6 +10,7 @@ mod admin;
 mod apart;
 mod bounded;
 mod demo;
+mod judge;
 mod keys;
 mod listen;
 mod manual;
@@ -23,6 +24,7 @@ mod redirector;
 mod render;
 mod score;
 mod serve;
+mod share;
 mod signer;
 mod splat_file;
 mod spz;
@@ -70,6 +72,9 @@ enum Command {
     Render(render::RenderArgs),
     /// Score a splat as the network does.
     Score(score::ScoreArgs),
+    /// Find out how good a judge of duels is.
+    #[command(subcommand)]
+    Judge(Box<judge::JudgeCommand>),
     /// Look into SPZ files and convert them.
     Spz(spz::SpzArgs),
     /// Write prompts for synthetic tasks, hand them to a collector, fetch them from one, or run a collector.
@@ -120,6 +125,7 @@ fn main() -> ExitCode {
         Command::Redirector(args) => redirector::run(args),
         Command::Render(args) => render::run(&args),
         Command::Score(args) => score::run(&args),
+        Command::Judge(command) => judge::run(&command),
         Command::Spz(args) => spz::run(&args),
         Command::Prompts(args) => prompts::run(args),
         Command::Models(args) => models::run(&args),

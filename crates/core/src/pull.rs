@@ -74,6 +74,15 @@ pub fn load(hotkey: Hotkey) -> LoadSpec {
 /// A miner that holds a task gets it even on cooldown: a penalty from the late verdict on an earlier submission must
 /// not affect the current task (SB-3).
 pub fn decide(view: &View, pull: &Pull, now: UnixMs, policy: &Policy) -> Step<PullReply> {
+    decide_among(view, pull, true, now, policy)
+}
+
+/// As [`decide`], for a simulation that has scripted the miner's next prompt: that takes the place of a duel.
+pub fn decide_scripted(view: &View, pull: &Pull, now: UnixMs, policy: &Policy) -> Step<PullReply> {
+    decide_among(view, pull, false, now, policy)
+}
+
+fn decide_among(view: &View, pull: &Pull, has_duels: bool, now: UnixMs, policy: &Policy) -> Step<PullReply> {
     let Some((stored, session)) = view.session(&pull.hotkey) else {
         let until = now.plus_secs(policy.miners.unregistered_secs);
         return Step::Reply(PullReply::Unregistered { cooldown_until: until.secs() });
@@ -125,7 +134,7 @@ pub fn decide(view: &View, pull: &Pull, now: UnixMs, policy: &Policy) -> Step<Pu
         let writes = vec![task_write];
         return hand_out(stored, session, pull.hotkey, assignment, cursor, writes);
     }
-    let pending = session.next_duel(now).map(|pending| pending.nonce);
+    let pending = session.next_duel(now).filter(|_| has_duels).map(|pending| pending.nonce);
     let duel = pending.map(Key::Duel).filter(|key| !view.has_loaded(key));
     if !pages.is_empty() || duel.is_some() {
         // The duel is loaded together with the first pages, in case they hold no task for the miner.

@@ -32,7 +32,7 @@ use crate::miner::{Generator, address};
 use crate::serve::chain::ChainArgs;
 use crate::serve::cluster::ClusterArgs;
 use crate::serve::data::DataFolder;
-use crate::serve::judging::JudgingArgs;
+use crate::serve::judging::{JudgeChoice, JudgingArgs};
 use crate::serve::prompt_check::PromptCheckArgs;
 use crate::serve::proxies::ProxyArgs;
 use crate::serve::{Network, RateLimitsChoice, Scoring, ServeArgs, runtime};
@@ -253,7 +253,7 @@ fn serve_args(models: Option<Choice>, data: &Path) -> ServeArgs {
         rate_limits: RateLimitsChoice::Original,
         proxies: ProxyArgs::default(),
         cluster: ClusterArgs::default(),
-        judge: JudgingArgs::default(),
+        judge: JudgingArgs::of(JudgeChoice::None),
         private_webhooks: false,
         no_worker: false,
         simulate: false,

@@ -7,14 +7,14 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use sn17_app::DUELS_PAGE_MAX;
-use sn17_core::policy::{DuelRules, JudgeRules, MinerRules, Policy, TaskRules};
+use sn17_core::policy::{MinerRules, Policy, TaskRules};
 use sn17_wire::sr25519::Keypair;
 use tokio::sync::mpsc;
 
 use super::{Client, DemoArgs, check_prompt, fresh_data, models, serve_args, start_miner, write_metagraph};
 use crate::host;
 use crate::miner::Generator;
-use crate::serve::judging::{JudgingArgs, WithoutModel};
+use crate::serve::judging::{JudgeChoice, JudgingArgs};
 use crate::serve::{Network, ServeArgs};
 use craft::Craft;
 
@@ -30,15 +30,6 @@ fn policy() -> Policy {
     Policy {
         miners: MinerRules { cooldown_secs: 15, throttle_secs: 2, penalty_secs: 10, ..MinerRules::default() },
         tasks: TaskRules { first_result_secs: 20, ..TaskRules::default() },
-        duels: DuelRules {
-            per_minute: 12,
-            slots: 0,
-            start_delay_secs: 0,
-            open_secs: 600,
-            pull_secs: 300,
-            ..DuelRules::default()
-        },
-        judge: JudgeRules { enabled: true, ..JudgeRules::default() },
         ..Policy::default()
     }
 }
@@ -49,7 +40,7 @@ pub(super) async fn demonstrate(args: &DemoArgs) -> anyhow::Result<()> {
     let data = fresh_data(&args.out)?;
     let keypairs = Craft::ALL.map(|_| Arc::new(Keypair::from_mini_secret(&host::random_secret())));
     write_metagraph(&data, &keypairs)?;
-    let judge = JudgingArgs { without_model: WithoutModel::BuiltIn, ..JudgingArgs::default() };
+    let judge = JudgingArgs::of(JudgeChoice::BuiltIn);
     let serve = ServeArgs { judge, ..serve_args(Some(models), &data) };
     let network = Network::start(&serve, policy()).await?;
     println!("network    http://{}   scoring: {}", network.address, network.scoring);

@@ -12,7 +12,7 @@ use sn17_wire::ss58;
 use crate::listen;
 use crate::serve::chain::ChainArgs;
 use crate::serve::cluster::ClusterArgs;
-use crate::serve::judging::JudgingArgs;
+use crate::serve::judging::{JudgeChoice, JudgingArgs};
 use crate::serve::prompt_check::PromptCheckArgs;
 use crate::serve::proxies::ProxyArgs;
 use crate::serve::{Network, RateLimitsChoice, ServeArgs, policy};
@@ -95,7 +95,7 @@ impl CollectorArgs {
             rate_limits,
             proxies,
             cluster: ClusterArgs::default(),
-            judge: JudgingArgs::default(),
+            judge: JudgingArgs::of(JudgeChoice::None),
             private_webhooks: false,
             no_worker: true,
             simulate: false,

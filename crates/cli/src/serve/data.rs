@@ -7,6 +7,7 @@ use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use clap::ValueEnum as _;
 use serde::{Deserialize, Serialize};
 use sn17_app::KeySecret;
 use sn17_core::Hotkey;
@@ -14,6 +15,7 @@ use sn17_http::AdminKey;
 use sn17_models::Choice;
 use sn17_wire::{sr25519, ss58};
 
+use super::judging::JudgeChoice;
 use crate::host;
 use crate::text_file::{TextFile, WRITTEN_BYTES_MAX};
 pub(crate) use owner::Leftovers;
@@ -37,8 +39,19 @@ impl DataFolder {
     /// Opens the folder of a network that has been started before. Creates nothing.
     pub(crate) fn open(root: &Path) -> anyhow::Result<Self> {
         let folder = Self { root: root.to_owned() };
+        if folder.has_network()? {
+            return Ok(folder);
+        }
+        let root = root.display();
+        anyhow::bail!(
+            "{root} holds no network: name its folder with --data, or start one with `sn17 serve --data {root}`"
+        )
+    }
+
+    /// Whether a network has been started in this folder.
+    pub(crate) fn has_network(&self) -> anyhow::Result<bool> {
         // An upgrade that was interrupted may have moved the store, and is finished when that is opened.
-        let stores = [folder.ledger(), root.join("ledger-upgrade-in-progress")];
+        let stores = [self.ledger(), self.root.join("ledger-upgrade-in-progress")];
         for store in stores {
             let has_files = match std::fs::read_dir(&store) {
                 Ok(mut files) => files.next().is_some(),
@@ -46,13 +59,10 @@ impl DataFolder {
                 Err(error) => return Err(error).with_context(|| format!("cannot open {}", store.display())),
             };
             if has_files {
-                return Ok(folder);
+                return Ok(true);
             }
         }
-        let root = root.display();
-        anyhow::bail!(
-            "{root} holds no network: name its folder with --data, or start one with `sn17 serve --data {root}`"
-        )
+        Ok(false)
     }
 
     /// Opens the folder for a network to start in. If it does not exist, it is created and only its owner may enter it.
@@ -156,14 +166,34 @@ impl DataFolder {
         write_whole(&self.models_file(), format!("{models}\n").as_bytes())
     }
 
+    /// Who has compared this network's results so far; none if that was never noted.
+    pub(crate) fn judge(&self) -> Option<JudgeChoice> {
+        let text = TextFile::read(&self.root.join("judged-by"), WRITTEN_BYTES_MAX).ok()?;
+        JudgeChoice::from_str(text.as_str().trim(), true).ok()
+    }
+
+    /// Notes who compares them from now on.
+    pub(crate) fn note_judge(&self, judge: JudgeChoice) -> anyhow::Result<()> {
+        let name = judge.to_possible_value().context("the judge has no name")?;
+        write_whole(&self.root.join("judged-by"), format!("{}\n", name.get_name()).as_bytes())
+    }
+
     fn models_file(&self) -> PathBuf {
         self.root.join("scored-by")
     }
 
     /// The files that the network cannot do without, which no other output may replace.
-    pub(crate) fn own_files(&self) -> [PathBuf; 6] {
-        ["metagraph.json", "api-key-secret", "admin-key", "validator-hotkey", "running.json", "scored-by"]
-            .map(|name| self.root.join(name))
+    pub(crate) fn own_files(&self) -> [PathBuf; 7] {
+        [
+            "metagraph.json",
+            "api-key-secret",
+            "admin-key",
+            "validator-hotkey",
+            "running.json",
+            "scored-by",
+            "judged-by",
+        ]
+        .map(|name| self.root.join(name))
     }
 
     fn running_file(&self) -> PathBuf {

@@ -1,66 +1,143 @@
 //! Who compares miners' results: the built-in judge, a vision model, or nobody.
 
 use std::sync::Arc;
+use std::time::Duration;
 
+use anyhow::Context as _;
 use clap::{Args, ValueEnum};
-use sn17_app::{App, Judge};
+use sn17_app::{AWAY_SECS, App, Judge, JudgeError};
 use sn17_jobs::Work;
 use sn17_llm::JudgeArgs;
+use tokio::sync::watch;
+use tokio::task::JoinHandle;
 
+use super::data::DataFolder;
 use crate::host::{self, SystemClock};
-
-/// Pairs of results that a vision model judges at the same time. Each pair takes up to four answers of some seconds.
-const PAIRS_AT_ONCE: usize = 4;
+use crate::judge::pairs;
 
 /// The judge of `serve`.
-#[derive(Args, Clone, Debug, Default)]
+#[derive(Args, Clone, Debug)]
 pub(crate) struct JudgingArgs {
-    /// Who compares miners' results where no --judge-url names a vision model.
-    #[arg(long = "judge", value_name = "JUDGE", value_enum, default_value_t, env = "SN17_JUDGE")]
-    pub(crate) without_model: WithoutModel,
+    /// Who compares miners' results [default: `model` with --judge-url, else as last time; `built-in` for a new network].
+    #[arg(long = "judge", value_name = "JUDGE", value_enum, env = "SN17_JUDGE")]
+    named: Option<JudgeChoice>,
+    /// Questions that a vision model is asked at the same time; 1 for a server that answers one after the other.
+    #[arg(long, value_name = "N", default_value_t = 4, env = "SN17_JUDGE_AT_ONCE", value_parser = clap::value_parser!(u16).range(1..=256))]
+    judge_at_once: u16,
     #[command(flatten)]
-    pub(crate) model: JudgeArgs,
+    model: JudgeArgs,
 }
 
-/// Who compares results if no vision model does.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub(crate) enum WithoutModel {
-    /// The metrics of scoring do: agreement with the prompt first, then quality. That costs nothing.
+/// Who compares results.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub(crate) enum JudgeChoice {
+    /// The networks that score: agreement with the prompt first, then quality.
     BuiltIn,
+    /// The vision model at --judge-url.
+    Model,
     /// Nobody: there are no duels, and ratings do not change.
-    #[default]
     None,
 }
 
 impl JudgingArgs {
-    /// Whether anybody compares results.
-    pub(super) fn is_on(&self) -> bool {
-        self.model.judge_url.is_some() || self.without_model == WithoutModel::BuiltIn
+    /// As if nothing but `--judge` was given.
+    pub(crate) fn of(choice: JudgeChoice) -> Self {
+        Self { named: Some(choice), judge_at_once: 1, model: JudgeArgs::default() }
+    }
+
+    /// The judge that is named, or else the one that the network has had: ratings are money, so no other judge takes over
+    /// unasked. To be called before the store is opened.
+    pub(super) fn choose(&self, folder: &DataFolder) -> anyhow::Result<JudgeChoice> {
+        if self.model.judge_url.is_some() {
+            return Ok(self.named.unwrap_or(JudgeChoice::Model));
+        }
+        anyhow::ensure!(self.named != Some(JudgeChoice::Model), "--judge model needs --judge-url");
+        Ok(match self.named.or_else(|| folder.judge()) {
+            Some(JudgeChoice::Model) => {
+                tracing::warn!("a vision model has judged this network so far, but --judge-url is missing");
+                JudgeChoice::None
+            }
+            Some(choice) => choice,
+            None if folder.has_network()? => JudgeChoice::None,
+            None => JudgeChoice::BuiltIn,
+        })
     }
 
     /// The judge, as `serve` prints it at its start.
-    pub(super) fn line(&self) -> String {
-        match (&self.model.judge_url, self.without_model) {
-            (Some(url), _) => format!("{} at {url}", self.model.judge_model),
-            (None, WithoutModel::BuiltIn) => "built-in: the better metrics win".to_owned(),
-            (None, WithoutModel::None) => {
-                "none, so no duels (--judge built-in, or --judge-url for a vision model)".to_owned()
+    pub(super) fn line(&self, choice: JudgeChoice) -> String {
+        match (choice, &self.model.judge_url) {
+            (JudgeChoice::Model, Some(url)) => {
+                format!("{} at {url}; the log says how it does on a test question", self.model.judge_model)
             }
+            (JudgeChoice::BuiltIn, _) => "built-in: the networks that score".to_owned(),
+            _ => "none, so no duels (--judge built-in, or --judge-url for a vision model)".to_owned(),
         }
     }
 
-    /// The work loops that compare results; none if nobody does.
-    pub(super) fn work(&self, app: &App) -> anyhow::Result<Vec<Work>> {
-        let host = host::host(&SystemClock::default());
-        if let Some(judge) =
-            self.model.judge(host, Arc::clone(&app.ports().ledger), &app.policy().judge, 4)?
-        {
-            let judge: Arc<dyn Judge> = Arc::new(judge);
-            return Ok(vec![Work::Judging(Some(judge)); PAIRS_AT_ONCE]);
+    /// Starts to ask the vision model. An answer may take minutes, so a stop aborts these tasks; their pairs stay in the queue.
+    pub(super) fn ask_model(&self, app: &Arc<App>) -> anyhow::Result<Vec<JoinHandle<()>>> {
+        let (host, ledger) = (host::host(&SystemClock::default()), Arc::clone(&app.ports().ledger));
+        let judge = self.model.judge(host, ledger, &app.policy().judge, self.judge_at_once)?;
+        let judge: Arc<dyn Judge> = Arc::new(judge.context("--judge-url is missing")?);
+        let work = |_| {
+            let (app, work) = (Arc::clone(app), Work::Judging(Some(Arc::clone(&judge))));
+            tokio::spawn(async move {
+                let (_never, stop) = watch::channel(false);
+                sn17_jobs::work_off(app, work, stop).await;
+            })
+        };
+        let test = tokio::spawn(test(Arc::clone(app), Arc::clone(&judge)));
+        Ok((0..self.judge_at_once).map(work).chain([test]).collect())
+    }
+}
+
+/// Asks a question with a known answer as soon as the judge is there. The app logs what is wrong with a judge that fails it.
+async fn test(app: Arc<App>, judge: Arc<dyn Judge>) {
+    let Ok(Ok(known)) = tokio::task::spawn_blocking(pairs::plain).await else {
+        return tracing::warn!("the pictures of the judge's test question cannot be drawn");
+    };
+    loop {
+        let secs = match app.try_judge(&*judge, &known).await {
+            Err(JudgeError::Away(_)) => AWAY_SECS,
+            Err(JudgeError::Throttled { retry_after_secs, .. }) => retry_after_secs.max(AWAY_SECS),
+            Ok(()) if app.judge_trouble().is_none() => {
+                return tracing::info!("the judge has passed its test question");
+            }
+            Ok(()) | Err(_) => {
+                return tracing::warn!("the judge has failed its test question; `sn17 judge try` says more");
+            }
+        };
+        tokio::time::sleep(Duration::from_secs(secs)).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::JudgeChoice::{BuiltIn, Model, None as Nobody};
+    use super::*;
+
+    #[test]
+    fn a_network_never_changes_its_judge_by_itself() {
+        for (exists, noted, named, has_url, expected) in [
+            (false, None, None, false, Some(BuiltIn)),
+            (true, None, None, false, Some(Nobody)),
+            (true, Some(BuiltIn), None, false, Some(BuiltIn)),
+            (true, Some(Nobody), None, false, Some(Nobody)),
+            (true, Some(Model), None, false, Some(Nobody)),
+            (true, None, Some(BuiltIn), false, Some(BuiltIn)),
+            (true, Some(BuiltIn), None, true, Some(Model)),
+            (false, None, Some(Nobody), true, Some(Nobody)),
+            (false, None, Some(Model), false, None),
+        ] {
+            let root = tempfile::tempdir().unwrap();
+            let folder = DataFolder::create(root.path()).unwrap();
+            if exists {
+                std::fs::write(folder.ledger().join("version"), "").unwrap();
+            }
+            noted.into_iter().for_each(|noted| folder.note_judge(noted).unwrap());
+            let mut args = JudgingArgs { named, ..JudgingArgs::of(Nobody) };
+            args.model.judge_url = has_url.then(|| "http://127.0.0.1/v1".to_owned());
+            assert_eq!(args.choose(&folder).ok(), expected, "{exists}, {noted:?}, {named:?}, {has_url}");
         }
-        Ok(match self.without_model {
-            WithoutModel::BuiltIn => vec![Work::Judging(None)],
-            WithoutModel::None => Vec::new(),
-        })
     }
 }

@@ -13,7 +13,7 @@ pub(crate) mod prompt_check;
 pub(crate) mod prompt_images;
 mod prompt_list;
 pub(crate) mod proxies;
-mod scoring;
+pub(crate) mod scoring;
 mod service_manager;
 mod simulate;
 mod tls;
@@ -24,7 +24,7 @@ use std::sync::Arc;
 
 use anyhow::Context as _;
 use sn17_app::ports::{Ledger, Queue};
-use sn17_app::{App, Ports, PromptBook, Scorer};
+use sn17_app::{App, Ports, PromptBook};
 use sn17_core::policy::Policy;
 use sn17_http::{AdminKey, Blocking, Fetch, HttpOptions, RosterSource};
 use sn17_jobs::Work;
@@ -39,6 +39,7 @@ use crate::host::{self, SystemClock};
 use crate::policy_file;
 pub(crate) use arguments::{RateLimitsChoice, ServeArgs};
 use data::{DataFolder, Running};
+use judging::JudgeChoice;
 use metagraph::Metagraph;
 use prompt_list::PromptList;
 pub(crate) use scoring::Scoring;
@@ -52,6 +53,7 @@ pub(crate) struct Network {
     pub(crate) address: SocketAddr,
     has_http3: bool,
     pub(crate) scoring: Scoring,
+    judge: JudgeChoice,
     has_own_certificate: bool,
     /// The operator's own prompts, as `serve` prints them at its start.
     prompts: Option<String>,
@@ -109,7 +111,6 @@ pub(crate) fn policy(args: &ServeArgs) -> anyhow::Result<Policy> {
         None => Policy::default(),
         Some(file) => policy_file::read(file)?,
     };
-    policy.judge.enabled |= args.judge.is_on();
     if args.no_worker {
         // Nobody scores here, so no verdict can come while a miner waits.
         policy.submissions.wait_secs = 0;
@@ -119,7 +120,7 @@ pub(crate) fn policy(args: &ServeArgs) -> anyhow::Result<Policy> {
 
 impl Network {
     /// Opens the data folder, starts scoring and listens.
-    pub(crate) async fn start(args: &ServeArgs, policy: Policy) -> anyhow::Result<Self> {
+    pub(crate) async fn start(args: &ServeArgs, mut policy: Policy) -> anyhow::Result<Self> {
         policy.validate()?;
         anyhow::ensure!(
             !args.simulate || args.listen.ip().is_loopback(),
@@ -133,6 +134,8 @@ impl Network {
         let prompts_line = prompts.as_ref().map(PromptList::to_string);
         let prompts = prompts.map_or_else(|| args.own_prompts.clone(), |list| list.prompts);
         let folder = DataFolder::create(&args.data)?;
+        let judge = args.judge.choose(&folder)?;
+        policy.judge.enabled = judge != JudgeChoice::None;
         let clock = SystemClock::default();
         let store_clock = {
             let clock = clock.clone();
@@ -145,26 +148,29 @@ impl Network {
         };
         let (store, blobs, ports) = open_ports(&folder, store_clock.clone(), options, &policy)?;
         folder.forget_running();
+        folder.note_judge(judge)?;
         let app = app(args, policy, prompts, &folder, ports, &clock).await?.with_prompt_check(prompt_check);
         let app = Arc::new(app);
         let registered = registered(args, &folder, &app).await?;
 
         let router = sn17_http::router(Arc::clone(&app), http_options(args, &folder)?);
         let mut awaited = None;
-        let (router, scorer, scoring) = if args.simulate {
+        let (router, work, scoring) = if args.simulate {
             let script = Arc::new(simulate::Script::default());
             let router = simulate::extend(router, Arc::clone(&app), Arc::clone(&script), clock, store_clock);
-            (router, Some(script as Arc<dyn Scorer>), Scoring::Script)
+            // Scripted results have no pictures, so their metrics are compared.
+            let judging = (judge == JudgeChoice::BuiltIn).then_some(Work::Judging(None));
+            (router, judging.into_iter().chain([Work::Scoring(script)]).collect(), Scoring::Script)
         } else if args.no_worker {
-            (router, None, Scoring::Off)
+            (router, Vec::new(), Scoring::Off)
         } else {
-            let start = Start::new(args, &folder, &app).await?;
+            let start = Start::new(args, &folder, &app, judge).await?;
             if start.is_ready() {
-                let (scorer, scoring) = start.start().await?;
-                (router, Some(scorer), scoring)
+                let (work, scoring) = start.start().await?;
+                (router, work, scoring)
             } else {
                 awaited = Some(start);
-                (router, None, Scoring::Awaited { bytes: sets::published_bytes() })
+                (router, Vec::new(), Scoring::Awaited { bytes: sets::published_bytes() })
             }
         };
 
@@ -176,17 +182,16 @@ impl Network {
         let (tls, proxies) = (certificate.config(), args.proxies.proxies());
         let mut parts =
             vec![Part::start(|stop| sn17_listen::serve(listener, quic, router, tls, proxies, stop))];
-        if let Some(scorer) = scorer {
-            parts
-                .push(Part::start(|stop| sn17_jobs::work_off(Arc::clone(&app), Work::Scoring(scorer), stop)));
-        }
         if let Some(start) = awaited {
             parts.push(Part::start(|stop| start.score_later(Arc::clone(&app), stop)));
         }
-        for work in args.judge.work(&app)? {
+        for work in work {
             parts.push(Part::start(|stop| sn17_jobs::work_off(Arc::clone(&app), work, stop)));
         }
         let mut background = args.cluster.start(&app)?;
+        if judge == JudgeChoice::Model {
+            background.extend(args.judge.ask_model(&app)?);
+        }
         background.extend([
             tokio::spawn(certificate.follow()),
             tokio::spawn(loops::timers(Arc::clone(&app))),
@@ -201,6 +206,7 @@ impl Network {
             address,
             has_http3,
             scoring,
+            judge,
             has_own_certificate,
             prompts: prompts_line,
             folder,
@@ -238,7 +244,7 @@ impl Network {
             http3 =
                 if self.has_http3 { "the same address, by UDP" } else { "off: the UDP port cannot be used" },
             cluster = args.cluster.lines(),
-            judge = args.judge.line(),
+            judge = args.judge.line(self.judge),
         ))
     }
 

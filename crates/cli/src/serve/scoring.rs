@@ -6,9 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use sn17_app::{App, Scorer};
+use futures_util::future::join_all;
+use sn17_app::App;
+use sn17_core::policy::Policy;
 use sn17_core::state::ModelSet;
-use sn17_jobs::{ChildArgs, ChildProgram, DeviceArgs, ScoringProcess, Work};
+use sn17_jobs::{BuiltInJudge, ChildArgs, ChildProgram, DeviceArgs, ScoringProcess, Work};
 use sn17_models::Choice;
 use sn17_models::download::logged;
 use sn17_models::sets::{self, Ready};
@@ -16,6 +18,7 @@ use tokio::sync::watch;
 
 use super::ServeArgs;
 use super::data::DataFolder;
+use super::judging::JudgeChoice;
 use crate::models::without_network;
 
 /// Pause after the models could not be made ready.
@@ -62,18 +65,35 @@ pub(crate) fn choose(named: Option<Choice>, noted: Option<Choice>, has_standings
     named.or_else(kept)
 }
 
+/// This program as a scoring process with the models of a folder, not started yet.
+pub(crate) fn process(
+    models: PathBuf,
+    policy: &Policy,
+    devices: DeviceArgs,
+) -> anyhow::Result<ScoringProcess> {
+    let program = std::env::current_exe().context("cannot find this program's own file")?;
+    let child = ChildArgs { models, splats_max: policy.submissions.splats_max, devices };
+    Ok(ScoringProcess::new(ChildProgram { program, subcommand: "worker" }, child))
+}
+
 /// What it takes to start the scoring process.
 #[derive(Debug)]
 pub(crate) struct Start {
     /// As [`choose`] has it.
     models: Option<Choice>,
     folder: DataFolder,
-    splats_max: usize,
+    policy: Policy,
+    judge: JudgeChoice,
     devices: DeviceArgs,
 }
 
 impl Start {
-    pub(crate) async fn new(args: &ServeArgs, folder: &DataFolder, app: &App) -> anyhow::Result<Self> {
+    pub(crate) async fn new(
+        args: &ServeArgs,
+        folder: &DataFolder,
+        app: &App,
+        judge: JudgeChoice,
+    ) -> anyhow::Result<Self> {
         let (noted, has_standings) = (folder.models(), app.has_standings().await?);
         let models = choose(args.models.clone(), noted.clone(), has_standings);
         match (&models, &args.models) {
@@ -87,8 +107,7 @@ impl Start {
             }
             _ => {}
         }
-        let splats_max = app.policy().submissions.splats_max;
-        Ok(Self { models, folder: folder.clone(), splats_max, devices: args.devices })
+        Ok(Self { models, folder: folder.clone(), policy: *app.policy(), judge, devices: args.devices })
     }
 
     /// Whether the models are on this machine, so that scoring can begin at once.
@@ -96,20 +115,21 @@ impl Start {
         self.models.as_ref().unwrap_or(&Choice::Set(ModelSet::Open)).is_here()
     }
 
-    /// Starts the process. Downloads the models before, if need be.
-    pub(crate) async fn start(&self) -> anyhow::Result<(Arc<dyn Scorer>, Scoring)> {
+    /// Starts the process, and returns the work that it does. Downloads the models before, if need be.
+    pub(crate) async fn start(&self) -> anyhow::Result<(Vec<Work>, Scoring)> {
         let Ready { models, folder, unreachable } = sets::ready(self.models.as_ref(), &logged()).await?;
         if let Some(error) = unreachable {
             tracing::warn!("{}", without_network(&error));
         }
-        let program = std::env::current_exe().context("cannot find this program's own file")?;
-        let program = ChildProgram { program, subcommand: "worker" };
-        let child = ChildArgs { models: folder.clone(), splats_max: self.splats_max, devices: self.devices };
-        let process = ScoringProcess::new(program, child);
+        let process = Arc::new(process(folder.clone(), &self.policy, self.devices)?);
         let ready = process.start().await.context("scoring cannot start (--no-worker serves without it)")?;
         self.folder.note_models(&models)?;
         let scoring = Scoring::Models { folder, version: ready.model_version, synthetic: ready.synthetic };
-        Ok((Arc::new(process), scoring))
+        let mut work = vec![Work::Scoring(Arc::clone(&process) as _)];
+        if self.judge == JudgeChoice::BuiltIn {
+            work.push(Work::Judging(Some(Arc::new(BuiltInJudge::new(process, self.policy)))));
+        }
+        Ok((work, scoring))
     }
 
     /// Scores what waits as soon as the process has started, until `stop` says otherwise. Tries again after every error, since
@@ -118,20 +138,21 @@ impl Start {
         let start = async {
             loop {
                 match self.start().await {
-                    Ok((scorer, scoring)) => {
+                    Ok((work, scoring)) => {
                         tracing::info!("scoring begins: {scoring}");
-                        return scorer;
+                        return work;
                     }
                     Err(error) => tracing::error!("no submission can be scored yet: {error:#}"),
                 }
                 tokio::time::sleep(AGAIN_AFTER).await;
             }
         };
-        let scorer = tokio::select! {
-            scorer = start => scorer,
+        let work = tokio::select! {
+            work = start => work,
             _ = stop.wait_for(|is_over| *is_over) => return,
         };
-        sn17_jobs::work_off(app, Work::Scoring(scorer), stop).await;
+        join_all(work.into_iter().map(|work| sn17_jobs::work_off(Arc::clone(&app), work, stop.clone())))
+            .await;
     }
 }
 

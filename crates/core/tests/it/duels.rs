@@ -354,3 +354,16 @@ fn judging_is_work_for_the_judging_queue_at_once() {
     let effect = Effect::Judge(Contest::Duel(nonce));
     assert_eq!((effect.queue(), effect.not_before()), (QueueName::Judging, None));
 }
+
+#[test]
+fn a_scripted_prompt_takes_the_place_of_a_duel() {
+    let mut world = arena();
+    let miner = world.fighters(2)[0];
+    world.duel_made();
+    world.rest(&miner);
+    let (pull, now, policy) = (world.pull_of(&miner), world.now, world.policy);
+    world.transact(sn17_core::pull::load(miner), |view| {
+        sn17_core::pull::decide_scripted(view, &pull, now, &policy)
+    });
+    assert_eq!(world.take(&miner), pull.synthetic_id);
+}

@@ -1,0 +1,156 @@
+//! `sn17 judge try`: measures a judge on pairs with a known answer.
+
+pub(crate) mod pairs;
+mod report;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use anyhow::Context as _;
+use clap::{Args, Subcommand};
+use sn17_app::{Judge, JudgeError, JudgeKind, Question};
+use sn17_core::judging::{Answer, Worst};
+use sn17_core::policy::Policy;
+use sn17_jobs::{BuiltInJudge, DeviceArgs};
+use sn17_llm::JudgeArgs;
+use sn17_models::Choice;
+use sn17_render::Frame;
+use sn17_store::{Clock, Embedded, Options};
+
+use crate::host::{self, SystemClock};
+use crate::serve::{runtime, scoring, stop_signal};
+use crate::terminal::{print, print_json};
+use crate::{models, policy_file};
+use report::{Asked, Report};
+
+/// The longest pause that a rate limit gets, in seconds. Such limits are usually per minute.
+const PAUSE_SECS_MAX: u64 = 120;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum JudgeCommand {
+    /// Put pairs with a known answer before the built-in judge, or before the model at --judge-url.
+    Try(TryArgs),
+}
+
+#[derive(Args, Debug)]
+pub(crate) struct TryArgs {
+    /// Number of pairs: half with a wrong object, half with a damaged one. Ctrl-C prints the figures so far.
+    #[arg(long, value_name = "N", default_value_t = 36, value_parser = clap::value_parser!(u16).range(1..))]
+    pairs: u16,
+    /// Folder for pictures of the pairs that it does not get right.
+    #[arg(long, short, value_name = "DIR", default_value = "sn17-judge")]
+    out: PathBuf,
+    /// Print one JSON object.
+    #[arg(long)]
+    json: bool,
+    /// The rules that say what a draw is: `default`, `small`, or a JSON file.
+    #[arg(long, value_name = "POLICY", default_value = "default")]
+    policy: PathBuf,
+    /// The models of the built-in judge: `open` (the default), `original`, `synthetic`, or a folder.
+    #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
+    models: Option<Choice>,
+    #[command(flatten)]
+    devices: DeviceArgs,
+    #[command(flatten)]
+    model: JudgeArgs,
+}
+
+pub(crate) fn run(JudgeCommand::Try(args): &JudgeCommand) -> anyhow::Result<()> {
+    runtime()?.block_on(async {
+        let (judge, name) = open(args).await?;
+        let mut report = Report::default();
+        tokio::select! {
+            asked = ask_all(args, &*judge, &mut report) => asked?,
+            told = stop_signal() => told?,
+        }
+        (report.tokens, report.cost) = (judge.tokens(), judge.cost());
+        if args.json { print_json(&report.json(&name)) } else { print(&report.table(&name)) }
+    })
+}
+
+/// The vision model that the options name, if any, for a command that runs no network.
+pub(crate) fn vision_model(args: &JudgeArgs, policy: &Policy) -> anyhow::Result<Option<Box<dyn Judge>>> {
+    let ledger = Arc::new(Embedded::memory(Clock::system(), Options::default())?);
+    let judge = args.judge(host::host(&SystemClock::default()), ledger, &policy.judge, 1)?;
+    Ok(judge.map(|judge| Box::new(judge) as _))
+}
+
+/// The judge, and its name.
+async fn open(args: &TryArgs) -> anyhow::Result<(Box<dyn Judge>, String)> {
+    let policy = policy_file::read(&args.policy)?;
+    policy.validate()?;
+    if let Some(judge) = vision_model(&args.model, &policy)? {
+        let sees =
+            if judge.kind() == JudgeKind::Pair { "both results at once" } else { "one result at a time" };
+        return Ok((judge, format!("{}, {sees}", args.model.judge_model)));
+    }
+    let process = scoring::process(models::for_scoring(args.models.as_ref()).await?, &policy, args.devices)?;
+    let ready = process.start().await?;
+    let label = if ready.synthetic { " (SYNTHETIC weights, its verdicts mean nothing)" } else { "" };
+    Ok((
+        Box::new(BuiltInJudge::new(Arc::new(process), policy)),
+        format!("built-in, {}{label}", ready.model_version),
+    ))
+}
+
+async fn ask_all(args: &TryArgs, judge: &dyn Judge, report: &mut Report) -> anyhow::Result<()> {
+    eprintln!("asking about {} pairs; in pictures of them the better result is on the left", args.pairs);
+    for number in 0..usize::from(args.pairs) {
+        let pair = pairs::nth(number)?;
+        let mut orders =
+            vec![(Worst::Second, pair.question.clone()), (Worst::First, pair.question.swapped())];
+        if judge.kind() != JudgeKind::Pair {
+            // The other order would be the same two questions, so the orders take turns.
+            orders.remove(number.div_ceil(2) % 2);
+        }
+        let mut asked = Vec::new();
+        for (known, question) in orders {
+            let begun = Instant::now();
+            let answer = ask(judge, &question).await.map(|answer| answer.worst);
+            asked.push(Asked { known, answer, seconds: begun.elapsed().as_secs_f64() });
+        }
+        let fault = report.note(pair.damage.is_some(), asked);
+        anyhow::ensure!(!report.is_silent(), "{}", report.trouble().unwrap_or_default());
+        let against = pair.damage.map_or("another object", |damage| damage.name());
+        let mut line =
+            format!("{:>3}  {:<13}  {}: {against}", number + 1, fault.unwrap_or("right"), pair.prompt);
+        if fault.is_some() {
+            let file =
+                args.out.join(format!("{:03} {} {against}.png", number + 1, pair.prompt).replace(' ', "-"));
+            draw(&pair.question, &file)
+                .with_context(|| format!("cannot write {} (--out)", file.display()))?;
+            line = format!("{line}  {}", file.display());
+        }
+        eprintln!("{line}");
+    }
+    Ok(())
+}
+
+/// Asks, and once more if a rate limit wants a short pause.
+pub(crate) async fn ask(judge: &dyn Judge, question: &Question) -> Result<Answer, JudgeError> {
+    match judge.ask(question).await {
+        Err(JudgeError::Throttled { retry_after_secs: secs @ ..=PAUSE_SECS_MAX, .. }) => {
+            tokio::time::sleep(Duration::from_secs(secs)).await;
+            judge.ask(question).await
+        }
+        answer => answer,
+    }
+}
+
+/// Writes both results side by side.
+fn draw(question: &Question, file: &Path) -> anyhow::Result<()> {
+    const GAP: [u8; 3 * 24] = [0; _];
+    let [left, right] = [&question.first, &question.second].map(|png| image::load_from_memory(png));
+    let (left, right) = (left?.into_rgb8(), right?.into_rgb8());
+    let row = 3 * left.width() as usize;
+    let rows: Vec<&[u8]> =
+        left.chunks(row).zip(right.chunks(row)).flat_map(|(left, right)| [left, &GAP, right]).collect();
+    let both = Frame {
+        width: u32::try_from((2 * row + GAP.len()) / 3)?,
+        height: left.height(),
+        pixels: rows.concat(),
+    };
+    file.parent().map(std::fs::create_dir_all).transpose()?;
+    Ok(std::fs::write(file, both.to_png()?)?)
+}
