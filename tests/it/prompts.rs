@@ -116,7 +116,10 @@ async fn a_collector_tells_generators_and_validators_what_to_do() {
     let collector = Collector::start().await;
     let generate = ["prompts", "generate", "--bundled", "--count", "5", "--submit", &collector.url, "--key"];
     let client_key = collector.key("a studio");
-    let said = failure(&[&generate[..], &[&client_key]].concat());
+    let ended = run(&[&generate[..], &[&client_key]].concat());
+    assert!(!ended.status.success());
+    assert_eq!(String::from_utf8(ended.stdout).unwrap().lines().count(), 5, "no prompt is lost");
+    let said = String::from_utf8(ended.stderr).unwrap();
     assert!(said.contains("Invalid API Key") && said.contains("sn17 keys add --owner prompts"), "{said}");
 
     let stranger = collector.path("stranger");

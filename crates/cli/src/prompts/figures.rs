@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use sn17_core::prompts::{Refused, Statistics, Tally};
+use sn17_core::prompts::{Refused, Statistics, Tally, Unfit};
 use sn17_llm::generators::Calls;
 
 /// The quality of the generated lines and, if language models were called, the outcomes of the calls.
@@ -13,6 +13,10 @@ pub(super) fn table(statistics: &Statistics, calls: &Calls) -> String {
     for refused in Refused::ALL {
         let lines = statistics.refused.get(&refused).copied().unwrap_or(0);
         row(&mut table, &format!("refused: {refused}"), lines, statistics);
+    }
+    for unfit in Unfit::ALL {
+        let lines = statistics.unfit.get(unfit).copied().unwrap_or(0);
+        row(&mut table, &format!("refused: {unfit}"), lines, statistics);
     }
     row(&mut table, "repeated among them", statistics.repeated_in_batch, statistics);
     row(&mut table, "repeated from earlier", statistics.repeated_earlier, statistics);
@@ -35,6 +39,10 @@ pub(super) fn table(statistics: &Statistics, calls: &Calls) -> String {
             "{asked}: {answered} answered, {invalid} malformed, {unavailable} unavailable, {refused} refused, {throttled} throttled"
         );
         say(&mut table, "calls", &words);
+        let cut_off = asked.saturating_sub(answered + invalid + unavailable + refused + throttled);
+        if cut_off > 0 {
+            say(&mut table, "cut off at the end", &cut_off.to_string());
+        }
         if *other_initials > 0 {
             say(&mut table, "of other initials", &other_initials.to_string());
         }

@@ -1,33 +1,27 @@
 //! `sn17 prompts generate`: writes prompts by language models, or from the bundled grammar.
 
-use std::fs::File;
-use std::io::{self, Read as _, Seek as _, SeekFrom, Write as _};
+mod sink;
+
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::{Args, ValueEnum};
-use sn17_core::prompts::{Batch, Origin, PromptRules, Seen, Statistics, Style, grammar};
-use sn17_llm::generators::{Calls, Generator, Harvest, Method, Settings};
+use sn17_core::prompts::{Batch, Origin, PromptRules, Seen, Style, grammar};
+use sn17_llm::generators::{Generator, Harvest, Method, Settings};
 use sn17_llm::{ApiKey, Chat, Endpoint};
 
-use super::collector::Collector;
-use super::figures;
 use crate::apart::keep_apart;
 use crate::host::{self, SystemClock};
 use crate::serve::stop_signal;
 use crate::table;
-use crate::terminal::print;
 use crate::text_file::{TextFile, WRITTEN_BYTES_MAX};
+use sink::Sink;
 
 /// The models that the original generator's documentation names.
 const DEFAULT_MODELS: [&str; 3] =
     ["Qwen/Qwen2.5-7B-Instruct-1M", "microsoft/phi-4", "zai-org/glm-4-9b-chat-1m"];
-/// Number of new prompts after which they are written out, and progress is printed.
-const PROMPTS_AT_ONCE: usize = 100;
-/// Number of prompts after which they are handed in, the same as the original's generator's.
-const SUBMITTED_AT_ONCE: usize = 1_000;
 /// Maximum number of earlier prompts that are remembered, to recognise repeated ones.
 const SEEN_MAX: usize = 1_000_000;
 /// Names of a table's column with categories.
@@ -51,7 +45,7 @@ pub(super) struct GenerateArgs {
     #[arg(long)]
     plain_http: bool,
     /// Seconds that one call may take.
-    #[arg(long, value_name = "SECS", default_value_t = 60)]
+    #[arg(long, value_name = "SECS", default_value_t = 600)]
     timeout_secs: u64,
     /// How prompts are asked for.
     #[arg(long, value_enum, default_value_t = MethodChoice::Lists)]
@@ -103,16 +97,6 @@ enum MethodChoice {
     Sentences,
 }
 
-/// The destinations of the prompts, and statistics of those so far.
-struct Sink {
-    file: Option<File>,
-    collector: Option<(Collector, String)>,
-    to_submit: Vec<String>,
-    written: usize,
-    statistics: Statistics,
-    calls: Calls,
-}
-
 pub(super) async fn run(args: GenerateArgs) -> anyhow::Result<()> {
     let files = [&args.out, &args.report, &args.categories].map(Option::as_deref);
     let [out, report, categories] = files;
@@ -122,18 +106,21 @@ pub(super) async fn run(args: GenerateArgs) -> anyhow::Result<()> {
     if let Some(report) = report {
         keep_apart(report, out.into_iter().chain(categories))?;
     }
-    let seen = match &args.out {
-        Some(file) => earlier(file)?,
-        None => Seen::new(SEEN_MAX),
-    };
+    let earlier = out.filter(|file| file.exists()).map(earlier).transpose()?;
+    let mut seen = Seen::new(SEEN_MAX);
+    for prompt in earlier.iter().flat_map(lines) {
+        seen.insert(prompt);
+    }
     let mut sink = Sink::open(&args)?;
-    if args.bundled {
-        sink.take(bundled(args.seed, args.count, seen)?).await?;
+    let taken = if args.bundled {
+        sink.take(bundled(args.seed, args.count, seen)?)
     } else {
         let mut generator = generator(&args, seen)?;
-        ask(&args, &mut generator, &mut sink).await?;
-    }
-    sink.finish(&args).await
+        earlier.iter().flat_map(lines).for_each(|prompt| generator.avoid(prompt));
+        ask(&args, &mut generator, &mut sink).await
+    };
+    // Whatever has failed, the prompts in hand go somewhere.
+    taken.and(sink.finish(&args).await)
 }
 
 /// Takes `count` new prompts from the grammar, from a position that the seed selects.
@@ -156,7 +143,7 @@ fn bundled(seed: u64, count: u64, mut seen: Seen) -> anyhow::Result<Harvest> {
         grammar::COUNT,
         prompts.len()
     );
-    Ok(Harvest { prompts, statistics, calls: Calls::default() })
+    Ok(Harvest { prompts, statistics, ..Harvest::default() })
 }
 
 /// Asks the models until there are enough prompts, time is up, or the user stops the command.
@@ -169,25 +156,24 @@ async fn ask(args: &GenerateArgs, generator: &mut Generator, sink: &mut Sink) ->
     };
     let stop = stop_signal();
     tokio::pin!(time_is_up, stop);
+    eprintln!("asking the models; Ctrl-C keeps what they have written");
     while args.forever || (sink.written as u64) < args.count {
+        let step = async {
+            sink.submit_if_due().await?;
+            generator.step().await;
+            anyhow::Ok(())
+        };
         let is_over = tokio::select! {
-            harvest = generator.next_batch() => {
-                sink.take(harvest).await?;
-                false
-            }
+            done = step => { done?; false }
             () = &mut time_is_up => true,
             told = &mut stop => { told?; true }
         };
+        sink.take(generator.take())?;
         if is_over {
-            sink.take(generator.take()).await?;
             break;
         }
     }
-    anyhow::ensure!(
-        sink.written > 0,
-        "no model wrote a prompt; check --endpoint, --model and --api-key\n{}",
-        figures::table(&sink.statistics, &sink.calls)
-    );
+    anyhow::ensure!(sink.written > 0, "no model wrote a prompt{}", sink.why_none());
     Ok(())
 }
 
@@ -204,8 +190,7 @@ fn generator(args: &GenerateArgs, seen: Seen) -> anyhow::Result<Generator> {
     };
     let chats = pairs(&args.endpoints, &args.models)?.into_iter().map(chat);
     let chats = chats.collect::<anyhow::Result<Vec<_>>>()?;
-    let batch_min = usize::try_from(args.count).map_or(PROMPTS_AT_ONCE, |count| count.min(PROMPTS_AT_ONCE));
-    let mut settings = Settings { batch_min, ..Settings::default() };
+    let mut settings = Settings::default();
     if let Some(file) = &args.categories {
         let text = TextFile::read(file, WRITTEN_BYTES_MAX)?;
         let categories = table::entries(text.as_str(), &CATEGORY_COLUMNS)
@@ -239,125 +224,21 @@ fn pairs<'a>(endpoints: &'a [String], models: &'a [String]) -> anyhow::Result<Ve
 }
 
 /// The prompts that the output file already has.
-fn earlier(file: &Path) -> anyhow::Result<Seen> {
-    let mut seen = Seen::new(SEEN_MAX);
-    if file.exists() {
-        let text = TextFile::read(file, EARLIER_BYTES_MAX)?;
-        text.ensure_utf8()?;
-        for prompt in lines(&text) {
-            seen.insert(prompt);
-        }
-    }
-    Ok(seen)
+fn earlier(file: &Path) -> anyhow::Result<TextFile> {
+    let text = TextFile::read(file, EARLIER_BYTES_MAX)?;
+    text.ensure_utf8()?;
+    Ok(text)
 }
 
 fn lines(text: &TextFile) -> impl Iterator<Item = &str> {
     text.as_str().lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'))
 }
 
-/// Opens a file to append lines to. If its last line has no end, it gets one.
-fn open_to_append(file: &Path) -> anyhow::Result<File> {
-    let open = || {
-        let mut opened = File::options().append(true).create(true).open(file)?;
-        if opened.metadata()?.is_file() && !has_line_end(file)? {
-            opened.write_all(b"\n")?;
-        }
-        io::Result::Ok(opened)
-    };
-    open().with_context(|| format!("cannot write {}", file.display()))
-}
-
-/// Whether a file ends with a line end, or is empty.
-fn has_line_end(file: &Path) -> io::Result<bool> {
-    let mut opened = File::open(file)?;
-    if opened.metadata()?.len() == 0 {
-        return Ok(true);
-    }
-    let mut last = [0];
-    opened.seek(SeekFrom::End(-1))?;
-    opened.read_exact(&mut last)?;
-    Ok(matches!(last, [b'\n' | b'\r']))
-}
-
-impl Sink {
-    fn open(args: &GenerateArgs) -> anyhow::Result<Self> {
-        let collector = args.submit.as_deref().map(Collector::new).zip(args.key.clone());
-        let file = args.out.as_deref().map(open_to_append).transpose()?;
-        let (statistics, calls) = Default::default();
-        Ok(Self { file, collector, to_submit: Vec::new(), written: 0, statistics, calls })
-    }
-
-    /// Writes prompts out, and hands them in once there are enough.
-    async fn take(&mut self, harvest: Harvest) -> anyhow::Result<()> {
-        let Harvest { prompts, statistics, calls } = harvest;
-        self.statistics.add(&statistics);
-        add(&mut self.calls, &calls);
-        self.written += prompts.len();
-        let text: String = prompts.iter().flat_map(|prompt| [prompt, "\n"]).collect();
-        match &mut self.file {
-            Some(file) => file.write_all(text.as_bytes()).context("cannot write the prompts")?,
-            None if self.collector.is_none() => print(&text)?,
-            None => {}
-        }
-        let kept = 100.0 * self.statistics.kept_share();
-        eprintln!("{} prompts, {kept:.0} % of {} lines", self.written, self.statistics.lines);
-        if self.collector.is_some() {
-            self.to_submit.extend(prompts);
-        }
-        if self.to_submit.len() >= SUBMITTED_AT_ONCE {
-            self.submit().await?;
-        }
-        Ok(())
-    }
-
-    async fn submit(&mut self) -> anyhow::Result<()> {
-        let Some((collector, key)) = &self.collector else { return Ok(()) };
-        let receipt = collector.submit(key, &self.to_submit).await?;
-        eprintln!(
-            "handed in {}: {} taken, {} known already, {} refused",
-            self.to_submit.len(),
-            receipt.taken,
-            receipt.repeated,
-            receipt.refused + receipt.ignored
-        );
-        self.to_submit.clear();
-        Ok(())
-    }
-
-    /// Hands in the remaining prompts, and prints the table of their quality: to standard output, or to standard error
-    /// if the prompts went to standard output.
-    async fn finish(mut self, args: &GenerateArgs) -> anyhow::Result<()> {
-        if let Some(file) = &args.report {
-            let report = serde_json::to_vec_pretty(&self.statistics)?;
-            std::fs::write(file, report).with_context(|| format!("cannot write {}", file.display()))?;
-        }
-        let table = if args.json {
-            serde_json::to_string(&self.statistics)? + "\n"
-        } else {
-            figures::table(&self.statistics, &self.calls)
-        };
-        if self.file.is_some() || self.collector.is_some() {
-            print!("{table}");
-        } else {
-            eprint!("{table}");
-        }
-        if self.to_submit.is_empty() { Ok(()) } else { self.submit().await }
-    }
-}
-
-const fn add(sum: &mut Calls, calls: &Calls) {
-    let Calls { asked, answered, invalid, unavailable, refused, throttled, other_initials } = *calls;
-    sum.asked += asked;
-    sum.answered += answered;
-    sum.invalid += invalid;
-    sum.unavailable += unavailable;
-    sum.refused += refused;
-    sum.throttled += throttled;
-    sum.other_initials += other_initials;
-}
-
 #[cfg(test)]
 mod tests {
+    use std::io::Write as _;
+
+    use super::sink::open_to_append;
     use super::*;
 
     fn paired(endpoints: &[&str], models: &[&str]) -> anyhow::Result<Vec<String>> {

@@ -8,6 +8,7 @@ use super::clean::{Refused, clean, clean_sentence};
 use super::rules::PromptRules;
 use super::seen::{Seen, key};
 use super::statistics::{Origin, Outcome, Statistics};
+use super::unfit::{Similar, Unfit};
 
 /// The form of a generated line, which decides how it is filtered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,6 +62,30 @@ impl Batch {
             self.prompts.push(prompt);
         }
         outcome
+    }
+
+    /// As [`Batch::offer`], for what a language model has written: a phrase, or a sentence about `object`.
+    ///
+    /// # Errors
+    /// Why a line that passes the filters is left out all the same. It is counted.
+    pub fn offer_generated(
+        &mut self,
+        line: &str,
+        object: Option<&str>,
+        origin: Origin<'_>,
+        rules: &PromptRules,
+        seen: &mut Seen,
+        similar: &mut Similar,
+    ) -> Result<Outcome, Unfit> {
+        let style = if object.is_some() { Style::Sentence } else { Style::Phrase };
+        let new = style.clean(line, rules).ok().filter(|prompt| !seen.contains(prompt));
+        let unfit = new.and_then(|prompt| {
+            Unfit::of(line, object)
+                .or_else(|| (!similar.insert(&prompt, rules)).then_some(Unfit::NearDuplicate))
+        });
+        let Some(unfit) = unfit else { return Ok(self.offer(line, style, origin, rules, seen)) };
+        self.statistics.count_unfit(origin, unfit);
+        Err(unfit)
     }
 
     /// The prompts so far.

@@ -14,6 +14,7 @@ mod rules;
 mod seen;
 pub mod shelf;
 mod statistics;
+mod unfit;
 pub mod words;
 
 pub use batch::{Batch, Style};
@@ -21,3 +22,4 @@ pub use clean::{Refused, clean, clean_sentence, is_plain};
 pub use rules::PromptRules;
 pub use seen::{Seen, key};
 pub use statistics::{Origin, Outcome, Statistics, Tally};
+pub use unfit::{Similar, Unfit};

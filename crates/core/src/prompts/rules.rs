@@ -27,6 +27,9 @@ pub struct PromptRules {
     pub words_left_min: usize,
     /// Minimum number of characters left after all filters: what the network requires of any prompt.
     pub chars_left_min: usize,
+    /// Two generated prompts that differ in one word are near-duplicates if they share this many, besides colours and
+    /// fillers. Not in the original.
+    pub near_words_min: usize,
 }
 
 impl PromptRules {
@@ -41,6 +44,7 @@ impl PromptRules {
         trailing_cuts_max: 1,
         words_left_min: 0,
         chars_left_min: 3,
+        near_words_min: 5,
     };
 }
 

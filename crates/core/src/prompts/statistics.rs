@@ -6,6 +6,7 @@ use alloc::string::String;
 use serde::{Deserialize, Serialize};
 
 use super::clean::Refused;
+use super::unfit::Unfit;
 
 /// Prompts with this many words or more share the last entry of the histogram.
 const WORDS_MAX: usize = 63;
@@ -47,7 +48,7 @@ pub struct Tally {
 
 /// Counts that show the quality of a batch.
 ///
-/// `lines` = `kept` + `repeated_in_batch` + `repeated_earlier` + the sum of `refused`.
+/// `lines` = `kept` + `repeated_in_batch` + `repeated_earlier` + the sums of `refused` and `unfit`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Statistics {
@@ -57,6 +58,9 @@ pub struct Statistics {
     pub kept: u64,
     /// Lines refused by each filter.
     pub refused: BTreeMap<Refused, u64>,
+    /// Clean lines of language models that are no new prompts, by the reason.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub unfit: BTreeMap<Unfit, u64>,
     /// Lines whose prompt was already in the batch.
     pub repeated_in_batch: u64,
     /// Lines whose prompt was in an earlier batch.
@@ -74,18 +78,27 @@ pub struct Statistics {
 impl Statistics {
     /// Counts a line and, if it was kept, the prompt made of it.
     pub(super) fn count(&mut self, origin: Origin<'_>, outcome: Outcome, prompt: &str) {
-        self.lines += 1;
         match outcome {
             Outcome::Kept => self.count_prompt(prompt),
             Outcome::Refused(refused) => *self.refused.entry(refused).or_default() += 1,
             Outcome::RepeatedInBatch => self.repeated_in_batch += 1,
             Outcome::RepeatedEarlier => self.repeated_earlier += 1,
         }
+        self.count_line(origin, outcome == Outcome::Kept);
+    }
+
+    pub(super) fn count_unfit(&mut self, origin: Origin<'_>, unfit: Unfit) {
+        *self.unfit.entry(unfit).or_default() += 1;
+        self.count_line(origin, false);
+    }
+
+    fn count_line(&mut self, origin: Origin<'_>, is_kept: bool) {
+        self.lines += 1;
         for (tallies, name) in [(&mut self.categories, origin.category), (&mut self.models, origin.model)] {
             let is_known = tallies.contains_key(name) || tallies.len() < ORIGINS_MAX;
             let tally = tallies.entry(String::from(if is_known { name } else { "other" })).or_default();
             tally.lines += 1;
-            tally.kept += u64::from(outcome == Outcome::Kept);
+            tally.kept += u64::from(is_kept);
         }
     }
 
@@ -97,6 +110,9 @@ impl Statistics {
         self.repeated_earlier += other.repeated_earlier;
         for (refused, lines) in &other.refused {
             *self.refused.entry(*refused).or_default() += lines;
+        }
+        for (unfit, lines) in &other.unfit {
+            *self.unfit.entry(*unfit).or_default() += lines;
         }
         for (words, prompts) in &other.words {
             *self.words.entry(*words).or_default() += prompts;

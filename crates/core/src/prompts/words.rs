@@ -45,3 +45,18 @@ pub const COMMANDS: &str =
 pub const TRAILING: &str = "in on at by with of from for into onto upon over under above below behind beside between among \
      through across against along near inside outside within without during toward towards and or nor \
      that which while as than whose";
+
+/// Words by which a model speaks to its user or about its task, even in a whole sentence.
+pub(super) const CONVERSATION: &str =
+    "i me my we our you your please sorry okay hello thanks prompt prompts json sentence";
+
+/// Words that begin a question, an answer or an order, and no description.
+pub(super) const OPENERS: &str = "what which who why how where when is are do does would could should here sure certainly yes let think describe reply";
+
+/// Words that stand for any object.
+pub(super) const VAGUE: &str = "object objects thing things something item items model models name description detail \
+     details feature features colour color material shape artist made ready";
+
+/// The colours that models vary when they have no new idea.
+pub(super) const COLOURS: &str =
+    "red orange yellow green blue purple violet pink brown black white grey gray golden";

@@ -13,7 +13,7 @@ mod models;
 use std::sync::Arc;
 
 use sn17_app::Host;
-use sn17_core::prompts::{Batch, Origin, Outcome, PromptRules, Seen, Statistics, Style, grammar};
+use sn17_core::prompts::{Batch, Origin, Outcome, PromptRules, Seen, Similar, Statistics, grammar};
 
 use crate::chat::{Chat, ChatError};
 use crate::completion::Completion;
@@ -23,6 +23,10 @@ use models::Models;
 /// After this many answers in a row without a new prompt, a model is paused as if it had refused: each answer costs
 /// money.
 const FRUITLESS_MAX: u32 = 30;
+/// How many sets of words are remembered to recognise near-duplicates, at some 30 bytes each.
+const SIMILAR_MAX: usize = 2_000_000;
+/// Maximum number of refused lines that a batch keeps as examples.
+const EXAMPLES_MAX: usize = 32;
 
 /// The method of generating prompts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -114,6 +118,10 @@ pub struct Harvest {
     pub statistics: Statistics,
     /// The calls made for the batch.
     pub calls: Calls,
+    /// The first lines that were refused, each behind the reason.
+    pub refused: Vec<(String, String)>,
+    /// Why the last call that failed did so.
+    pub error: Option<ChatError>,
 }
 
 /// Generates prompts for as long as one of its models answers.
@@ -125,6 +133,9 @@ pub struct Generator {
     host: Host,
     seen: Seen,
     batch: Batch,
+    similar: Similar,
+    refused: Vec<(String, String)>,
+    error: Option<ChatError>,
     calls: Calls,
     /// Number of lists or sentences requested so far, including those that were given up.
     turn: u64,
@@ -162,7 +173,25 @@ impl Generator {
         }
         let models = Models::new(chats);
         let (batch, calls) = (Batch::default(), Calls::default());
-        Ok(Self { method, models, settings, host, seen, batch, calls, turn: 0, failures: 0 })
+        Ok(Self {
+            method,
+            models,
+            settings,
+            host,
+            similar: Similar::new(SIMILAR_MAX),
+            refused: Vec::new(),
+            error: None,
+            seen,
+            batch,
+            calls,
+            turn: 0,
+            failures: 0,
+        })
+    }
+
+    /// Leaves out prompts that are nearly the same as this one, which an earlier run has written.
+    pub fn avoid(&mut self, prompt: &str) {
+        self.similar.insert(prompt, &self.settings.rules);
     }
 
     /// Asks models until a batch is complete.
@@ -179,7 +208,13 @@ impl Generator {
     /// Ends the current batch, however small, and returns it.
     pub fn take(&mut self) -> Harvest {
         let (prompts, statistics) = std::mem::take(&mut self.batch).finish();
-        Harvest { prompts, statistics, calls: std::mem::take(&mut self.calls) }
+        Harvest {
+            prompts,
+            statistics,
+            calls: std::mem::take(&mut self.calls),
+            refused: std::mem::take(&mut self.refused),
+            error: self.error.take(),
+        }
     }
 
     /// The prompts of this and earlier batches, for the caller to store beyond the life of the process.
@@ -208,6 +243,7 @@ impl Generator {
                 let rest = self.models.failed(model, &error, (self.host.random)());
                 let name = &chat.endpoint().model;
                 tracing::warn!(llm.model = name, %error, rest_secs = rest.as_secs(), "a model wrote no prompts");
+                self.error = Some(error);
                 self.failures += 1;
                 if self.failures >= self.models.len() {
                     // If no model answers this request, skip it, so that it does not block the following ones.
@@ -228,7 +264,7 @@ impl Generator {
         };
         let origin = Origin { category: &category, model: &chat.endpoint().model };
         let lines = answers::list_lines(&text, is_cut);
-        let kept = lines.into_iter().filter(|line| self.offer(line, Style::Phrase, origin)).count();
+        let kept = lines.into_iter().filter(|line| self.offer(line, None, origin)).count();
         (kept, None)
     }
 
@@ -246,11 +282,21 @@ impl Generator {
         let chosen = [written.category.chars().next(), written.object.chars().next()];
         self.calls.other_initials += u64::from(chosen != initials.map(Some));
         let origin = Origin { category: &written.category, model: &chat.endpoint().model };
-        (usize::from(self.offer(&written.prompt, Style::Sentence, origin)), None)
+        (usize::from(self.offer(&written.prompt, Some(&written.object), origin)), None)
     }
 
-    fn offer(&mut self, line: &str, style: Style, origin: Origin<'_>) -> bool {
-        self.batch.offer(line, style, origin, &self.settings.rules, &mut self.seen) == Outcome::Kept
+    fn offer(&mut self, line: &str, object: Option<&str>, origin: Origin<'_>) -> bool {
+        let Self { batch, settings, seen, similar, .. } = self;
+        let reason = match batch.offer_generated(line, object, origin, &settings.rules, seen, similar) {
+            Ok(Outcome::Kept) => return true,
+            Ok(Outcome::RepeatedInBatch | Outcome::RepeatedEarlier) => return false,
+            Ok(Outcome::Refused(refused)) => refused.to_string(),
+            Err(unfit) => unfit.to_string(),
+        };
+        if self.refused.len() < EXAMPLES_MAX {
+            self.refused.push((reason, line.to_owned()));
+        }
+        false
     }
 
     const fn go_on(&mut self) {

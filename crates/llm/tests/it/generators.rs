@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use sn17_app::Host;
-use sn17_core::prompts::{PromptRules, Refused, Seen, Tally, clean, clean_sentence, grammar};
+use sn17_core::prompts::{PromptRules, Refused, Seen, Tally, clean, clean_sentence};
 use sn17_judge_server::{Asked, AskedContent, Fault, ModelServer};
 use sn17_llm::generators::{Calls, Generator, GeneratorError, Harvest, Instructions, Method, Settings};
 use sn17_llm::{ApiKey, Chat, Endpoint};
@@ -47,9 +47,15 @@ async fn list_writer(prompts: usize) -> ModelServer {
     serve(move |_| Ok(list(&next, prompts))).await
 }
 
+/// A phrase that is not near that of any other number.
+fn thing(number: usize) -> String {
+    let name: String = number.to_string().bytes().map(|digit| char::from(digit - b'0' + b'a')).collect();
+    format!("rusty {name}bot with {name}wheels")
+}
+
 fn list(next: &AtomicUsize, prompts: usize) -> String {
     let start = next.fetch_add(prompts, Ordering::SeqCst);
-    let lines = (0..prompts).map(|n| format!("{}. A {}.\n", n + 1, grammar::nth(start + n)));
+    let lines = (0..prompts).map(|n| format!("{}. A {}.\n", n + 1, thing(start + n)));
     format!("Here are the prompts you asked for:\n\n{}", lines.collect::<String>())
 }
 
@@ -58,9 +64,9 @@ async fn sentence_writer() -> ModelServer {
     let next = AtomicUsize::new(0);
     serve(move |asked| {
         let initials = initials(asked);
-        let names = initials.map(|initial| format!("{initial}hings"));
+        let names = initials.map(|initial| format!("{initial}oppers"));
         let n = next.fetch_add(1, Ordering::SeqCst);
-        let prompt = format!("An old {}, mended more than {n} times, is made of brass.", names[1]);
+        let prompt = format!("An old {}, once a {}, is made of brass.", names[1], thing(n));
         Ok(json!({"category": names[0], "object": names[1], "prompt": prompt}).to_string())
     })
     .await
@@ -83,7 +89,7 @@ fn initials(asked: &Asked) -> [char; 2] {
 async fn a_batch_of_lists_is_clean_distinct_and_of_every_category() {
     let server = list_writer(20).await;
     let mut generator = generator(Method::Lists, models(&server, &["a", "b", "c"]), Settings::default());
-    let Harvest { prompts, statistics, calls } = generator.next_batch().await;
+    let Harvest { prompts, statistics, calls, .. } = generator.next_batch().await;
     let rules = PromptRules::default();
     assert_eq!(prompts.len(), 1_000);
     assert!(prompts.iter().all(|prompt| clean(prompt, &rules).as_ref() == Ok(prompt)));
@@ -130,7 +136,7 @@ async fn sentences_begin_with_initials_of_chance_and_keep_their_form() {
     let server = sentence_writer().await;
     let settings = Settings { batch_min: 60, iterations_per_model: 10, ..Settings::default() };
     let mut generator = generator(Method::Sentences, models(&server, &["a", "b"]), settings);
-    let Harvest { prompts, statistics, calls } = generator.next_batch().await;
+    let Harvest { prompts, statistics, calls, .. } = generator.next_batch().await;
     assert_eq!((prompts.len(), calls.answered, calls.other_initials), (60, 60, 0));
     assert!(
         prompts.iter().all(|prompt| clean_sentence(prompt, &PromptRules::default()).as_ref() == Ok(prompt))
@@ -194,7 +200,7 @@ async fn every_failure_is_outlived() {
     ]);
     let settings = Settings { batch_min: 60, ..Settings::default() };
     let mut generator = generator(Method::Lists, models(&server, &["a", "b", "c"]), settings);
-    let Harvest { prompts, statistics, calls } = generator.next_batch().await;
+    let Harvest { prompts, statistics, calls, .. } = generator.next_batch().await;
     assert_eq!(prompts.len(), 60);
     let expected =
         Calls { asked: 9, answered: 4, invalid: 2, unavailable: 2, throttled: 1, ..Calls::default() };
@@ -242,7 +248,7 @@ async fn a_model_that_repeats_itself_is_not_paid_for_ever() {
     .await;
     let settings = Settings { batch_min: 101, ..Settings::default() };
     let mut generator = generator(Method::Lists, models(&server, &["a", "b"]), settings);
-    let Harvest { prompts, statistics, calls } = generator.next_batch().await;
+    let Harvest { prompts, statistics, calls, .. } = generator.next_batch().await;
     assert_eq!((prompts.len(), calls.answered), (101, 36));
     assert_eq!((statistics.models["a"], statistics.repeated_in_batch), (Tally { lines: 31, kept: 1 }, 30));
 }
@@ -325,7 +331,7 @@ async fn a_real_model_writes_prompts() {
     let settings = Settings { instructions, list_tokens_max: 200, batch_min, ..Settings::default() };
     let chats = vec![Arc::new(Chat::new(endpoint, dice()).unwrap())];
     let mut generator = generator(Method::Lists, chats, settings);
-    let Harvest { prompts, statistics, calls } = generator.next_batch().await;
+    let Harvest { prompts, statistics, calls, .. } = generator.next_batch().await;
     println!("{}", serde_json::to_string_pretty(&statistics).unwrap());
     println!("{calls:?}\n{}", prompts.join("\n"));
     let rules = PromptRules::default();
@@ -333,4 +339,18 @@ async fn a_real_model_writes_prompts() {
     assert!(prompts.iter().all(|prompt| clean(prompt, &rules).as_ref() == Ok(prompt)));
     assert_eq!(prompts.iter().collect::<BTreeSet<_>>().len(), prompts.len());
     assert!(calls.answered > 0);
+}
+
+#[tokio::test]
+async fn talk_and_near_duplicates_are_counted_and_shown() {
+    let lines = ["red robot with white head", "which robot with long arms?", "old fox with woollen scarf"];
+    let server = serve(move |_| Ok(lines.join("\n"))).await;
+    let mut generator = generator(Method::Lists, models(&server, &["a"]), Settings::default());
+    generator.avoid("blue robot with green head");
+    generator.step().await;
+    let Harvest { prompts, statistics, refused, .. } = generator.take();
+    assert_eq!(prompts, [lines[2]]);
+    assert_eq!((statistics.lines, statistics.unfit.values().sum()), (3, 2_u64));
+    let shown = [("nearly the same as another", lines[0]), ("a question or talk", lines[1])];
+    assert_eq!(refused, shown.map(|(reason, line)| (reason.to_owned(), line.to_owned())));
 }

@@ -4,6 +4,7 @@ use sn17_core::prompts::words::{ARTICLES, COMMANDS, STOP_WORDS, TRAILING};
 use sn17_core::prompts::{PromptRules, Refused, clean, clean_sentence, grammar, is_plain};
 
 const RULES: PromptRules = PromptRules {
+    near_words_min: 5,
     line_bytes_max: 1024,
     words_min: 4,
     chars_min: 5,
