@@ -1,11 +1,12 @@
 //! How well a set of models tells good splats from bad ones, and the training of the open set's quality head:
-//! `cargo xtask quality measure DIR` and `cargo xtask quality train DIR`.
+//! `cargo xtask quality measure DIR` and `cargo xtask quality train DIR`. `duels` ranks miners with them.
 //!
-//! Both take a folder of splats and damage them in known ways. Nobody has rated anything: what a score should be follows from
+//! All damage splats in known ways. Nobody has rated anything: what a score should be follows from
 //! the amount of the damage.
 
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
 
+mod duels;
 mod fit;
 mod measure;
 mod objects;
@@ -25,6 +26,18 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum What {
+    /// Lets five miners of known quality compete for an hour of simulated time, and prints the built-in judge's ratings.
+    Duels {
+        /// The models: `open`, `original`, `synthetic`, or a folder.
+        #[arg(long, default_value = "open")]
+        models: sn17_models::Choice,
+        /// Decides prompts, pairs and objects.
+        #[arg(long, default_value_t = 1)]
+        seed: u64,
+    },
+    /// The scoring process of `duels`.
+    #[command(hide = true)]
+    Worker(sn17_jobs::ChildArgs),
     /// Prints what share of results the network would accept: for the right prompt, for others, and with each kind of damage.
     Measure {
         /// A folder of splats.
@@ -52,6 +65,8 @@ enum What {
 fn main() -> anyhow::Result<()> {
     match Arguments::parse().what {
         What::Measure { splats, prompts, models, full } => measure::run(&splats, &prompts, &models, full),
+        What::Duels { models, seed } => tokio::runtime::Runtime::new()?.block_on(duels::run(&models, seed)),
+        What::Worker(args) => Ok(sn17_jobs::run_child(&args)?),
         What::Train { splats, out } => train::run(&splats, &out),
     }
 }
