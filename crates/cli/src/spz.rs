@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use sn17_splat::{
-    Container, Format, Imported, Info, Normals, Splats, SpzDialect, encode_spz, inspect, write_ply,
+    Container, Export, Format, Imported, Info, Normals, SplatError, Splats, SpzDialect, encode_spz, inspect,
+    write_ply,
 };
 
 use crate::apart::keep_apart;
@@ -56,23 +57,56 @@ enum SpzCommand {
         input: PathBuf,
         /// The file to write.
         output: PathBuf,
-        /// The format to write.
+        /// The format to write [default: by the file's ending, and `v2` for .spz].
         #[arg(long)]
-        to: Target,
+        to: Option<Target>,
         /// Turn the object by 180° around the x axis. In most PLY files of scans y points down, in Niantic's SPZ up.
         #[arg(long)]
         upside_down: bool,
     },
 }
 
+/// The formats by their names on the command line.
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
-enum Target {
+pub(crate) enum Target {
     /// What miners submit: SPZ version 2 in zstd.
     Network,
-    /// What stock viewers read: Niantic's SPZ version 3 in gzip.
+    /// Niantic's SPZ version 2 in gzip, which most engines read.
+    V2,
+    /// Niantic's SPZ version 3 in gzip.
     V3,
+    /// Niantic's SPZ version 4.
+    V4,
+    /// Binary glTF with Khronos' extension for splats.
+    Glb,
+    /// SOG, in one archive.
+    Sog,
+    /// 32 bytes a splat, for simple viewers on the web.
+    Splat,
     /// Binary PLY.
     Ply,
+}
+
+/// The format that is named, or else the one of the file's ending.
+pub(crate) fn format_of(named: Option<Target>, file: &Path) -> anyhow::Result<Export> {
+    Ok(match named {
+        Some(Target::Network) => Export::Network,
+        Some(Target::V2) => Export::SpzV2,
+        Some(Target::V3) => Export::SpzV3,
+        Some(Target::V4) => Export::SpzV4,
+        Some(Target::Glb) => Export::Glb,
+        Some(Target::Sog) => Export::Sog,
+        Some(Target::Splat) => Export::Records,
+        Some(Target::Ply) => Export::Ply,
+        None => {
+            file.extension().and_then(|ending| Export::of_ending(ending.to_str()?)).with_context(|| {
+                format!(
+                    "the name {} says no format of splats: end it in .spz, .glb, .sog, .splat or .ply",
+                    file.display()
+                )
+            })?
+        }
+    })
 }
 
 /// Runs `sn17 spz`.
@@ -90,17 +124,19 @@ pub(crate) fn run(args: &SpzArgs) -> anyhow::Result<()> {
     match &args.command {
         SpzCommand::Info { file, json } => info(file, *json),
         SpzCommand::Compress { input, output, level } => {
-            write_spz(&splat_file::read(input)?.splats, SpzDialect::Network, *level, output)
+            let splats = splat_file::read(input)?.splats;
+            write(&splats, encode_spz(&splats, SpzDialect::Network, *level), output)
         }
         SpzCommand::Decompress { input, output } => {
-            write_as(&splat_file::read(input)?.splats, Target::Ply, output)
+            write_as(&splat_file::read(input)?.splats, Export::Ply, output)
         }
         SpzCommand::Convert { input, output, to, upside_down } => {
+            let format = format_of(*to, output)?;
             let mut splats = splat_file::read(input)?.splats;
             if *upside_down {
                 splats.turn_upside_down();
             }
-            write_as(&splats, *to, output)
+            write_as(&splats, format, output)
         }
     }
 }
@@ -196,26 +232,25 @@ fn open(path: &Path) -> anyhow::Result<File> {
     File::open(path).with_context(|| format!("cannot open {}; check the path", path.display()))
 }
 
-fn write_as(splats: &Splats, target: Target, path: &Path) -> anyhow::Result<()> {
-    match target {
-        Target::Network => write_spz(splats, SpzDialect::Network, SpzDialect::Network.default_level(), path),
-        Target::V3 => write_spz(splats, SpzDialect::NianticV3, SpzDialect::NianticV3.default_level(), path),
-        Target::Ply => {
-            let file = create(path)?;
-            write_ply(splats, Normals::Omit, &file)
-                .with_context(|| format!("cannot write {}", path.display()))?;
-            report(splats, path, file.metadata().map(|metadata| metadata.len()).unwrap_or_default())
-        }
+fn write_as(splats: &Splats, format: Export, path: &Path) -> anyhow::Result<()> {
+    if format.drops_harmonics(splats.sh_degree) {
+        eprintln!(
+            "{}: colours that change with the direction are left out; `--to v3` and `--to ply` keep all",
+            path.display()
+        );
     }
+    if format != Export::Ply {
+        return write(splats, format.encode(splats), path);
+    }
+    // The largest format is not held in memory.
+    let file = create(path)?;
+    write_ply(splats, Normals::Omit, &file).with_context(|| format!("cannot write {}", path.display()))?;
+    report(splats, path, file.metadata().map(|metadata| metadata.len()).unwrap_or_default())
 }
 
-fn write_spz(splats: &Splats, dialect: SpzDialect, level: i32, path: &Path) -> anyhow::Result<()> {
-    let bytes = encode_spz(splats, dialect, level).context(match dialect {
-        SpzDialect::Network => {
-            "cannot encode for the network; `--to v3` or `--to ply` may still hold this splat"
-        }
-        SpzDialect::NianticV3 => "cannot encode as SPZ version 3; `--to ply` may still hold this splat",
-    })?;
+fn write(splats: &Splats, encoded: Result<Vec<u8>, SplatError>, path: &Path) -> anyhow::Result<()> {
+    let bytes =
+        encoded.context("cannot encode in this format; `--to v3` or `--to ply` may still hold this splat")?;
     create(path)?.write_all(&bytes).with_context(|| format!("cannot write {}", path.display()))?;
     report(splats, path, bytes.len() as u64)
 }
@@ -228,4 +263,53 @@ fn create(path: &Path) -> anyhow::Result<File> {
 
 fn report(splats: &Splats, path: &Path, bytes: u64) -> anyhow::Result<()> {
     print(&format!("{}: {} splats, {bytes} bytes\n", path.display(), splats.len()))
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::ValueEnum as _;
+    use sn17_splat::procedural::{Quality, object};
+
+    use super::*;
+
+    #[test]
+    fn every_format_is_read_back_as_it_was_written() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut made = object("a red robot", Quality::Noisy, 1);
+        // `.splat` holds no colour beyond black and white.
+        made.colors.as_flattened_mut().iter_mut().for_each(|color| *color = color.clamp(-1.7, 1.7));
+        made.sh_degree = 2;
+        made.sh = (0..23_u8).cycle().take(24 * made.len()).map(|step| f32::from(step) / 16.0 - 0.7).collect();
+        for target in Target::value_variants() {
+            let format = format_of(Some(*target), Path::new("")).unwrap();
+            let file = folder.path().join("robot").with_extension(format.ending());
+            std::fs::write(&file, format.encode(&made).unwrap()).unwrap();
+            let read = splat_file::read(&file).unwrap().splats;
+            let close = |read: &[f32], made: &[f32], within: f32| {
+                // A `.splat` file has an order of its own.
+                let [read, made] = [read, made].map(|values| {
+                    let mut values = values.to_vec();
+                    if format.ending() == "splat" {
+                        values.sort_by(f32::total_cmp);
+                    }
+                    values
+                });
+                let off = read.iter().zip(&made).map(|(read, made)| (read - made).abs()).fold(0.0, f32::max);
+                assert!(read.len() == made.len() && off <= within, "{target:?}: {off} is above {within}");
+            };
+            close(read.positions.as_flattened(), made.positions.as_flattened(), 0.000_2);
+            close(read.scales.as_flattened(), made.scales.as_flattened(), 0.04);
+            close(read.colors.as_flattened(), made.colors.as_flattened(), 0.02);
+            close(&read.sh, if format.drops_harmonics(2) { &[] } else { &made.sh }, 0.07);
+        }
+    }
+
+    #[test]
+    fn the_ending_names_the_standard_format() {
+        let format = |name| format_of(None, Path::new(name)).ok();
+        assert_eq!(
+            ["a.spz", "a.GLB", "a.obj", "a"].map(format),
+            [Some(Export::SpzV2), Some(Export::Glb), None, None]
+        );
+    }
 }

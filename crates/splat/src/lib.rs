@@ -2,8 +2,8 @@
 //!
 //! There are three incompatible SPZ containers: the network's own ([`Container::Network`], what miners send as
 //! `compression: 2`), Niantic's gzip ([`Container::Gzip`]) and Niantic's version 4 ([`Container::Streams`]). All three
-//! and binary PLY are read, told apart by their first bytes; the first two and PLY are written ([`encode_spz`],
-//! [`encode_ply`]).
+//! and binary PLY are read, told apart by their first bytes; [`Export`] writes them, and the formats of
+//! engines and viewers.
 //!
 //! Input is hostile: headers are checked against [`Limits`] and against each other before anything is allocated,
 //! streams inflate no further than their header promised, and every refusal is a precise [`SplatError`].
@@ -11,11 +11,12 @@
 //! What people bring from other tools is read by [`import`], in more dialects and with more forbearance.
 //!
 //! Coordinates pass unchanged in both directions, unless an SPZ file says that its axes are not the usual ones. The
-//! exceptions are `.splat` and `.ksplat`, in which y points down.
+//! exceptions are `.splat`, `.ksplat` and the SOG that is written here, in which y points down.
 
 mod axes;
 mod damage;
 mod error;
+mod export;
 mod format;
 mod import;
 mod limits;
@@ -27,6 +28,7 @@ mod spz;
 
 pub use damage::Damage;
 pub use error::{Field, Part, PlyError, SplatError};
+pub use export::{Export, SOG_GENERATOR};
 pub use format::{Format, Info, decode, inspect, read, transcode_to_ply};
 pub use import::{Dialect, ImportError, Imported, LeftOut, Remark, has_plain_sizes, import};
 pub use limits::Limits;

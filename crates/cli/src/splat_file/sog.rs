@@ -37,6 +37,8 @@ struct Meta {
     /// Number of splats; the first version has it as the shape of the positions.
     count: Option<u32>,
     model: Option<String>,
+    #[serde(default)]
+    asset: serde_json::Value,
     means: Means,
     scales: Coded,
     quats: Files,
@@ -220,6 +222,9 @@ fn read_with(
         if let Some(palette) = &palette {
             palette.append(splat, version, &mut splats.sh)?;
         }
+    }
+    if meta.asset["generator"] == sn17_splat::SOG_GENERATOR {
+        splats.turn_upside_down();
     }
     Ok(splats)
 }

@@ -83,7 +83,7 @@ pub(crate) fn check_finite(splats: &Splats) -> Result<(), SplatError> {
     }
 }
 
-fn to_byte(value: f32) -> u8 {
+pub(crate) fn to_byte(value: f32) -> u8 {
     value.round().clamp(0.0, 255.0) as u8
 }
 
@@ -93,7 +93,7 @@ fn sh_to_byte(value: f32, bucket: i32) -> u8 {
     ((byte + bucket / 2) / bucket * bucket).clamp(0, 255) as u8
 }
 
-fn normalize(rotation: [f32; 4]) -> Option<[f32; 4]> {
+pub(crate) fn normalize(rotation: [f32; 4]) -> Option<[f32; 4]> {
     // In f64, so that neither huge nor tiny quaternions lose their direction.
     let wide = rotation.map(f64::from);
     let length = wide.iter().map(|component| component * component).sum::<f64>().sqrt();

@@ -4,7 +4,7 @@ use std::io::Write;
 
 use crate::error::SplatError;
 use crate::splats::Splats;
-use crate::spz::header::{ANTIALIASED, Container, Header};
+use crate::spz::header::{ANTIALIASED, Container, HEADER_BYTES, Header};
 use crate::spz::quantize::{FRACTIONAL_BITS, pack};
 
 /// The SPZ dialects that can be written.
@@ -39,10 +39,20 @@ impl SpzDialect {
 /// Those of [`Splats::check`], [`SplatError::NonFinite`], [`SplatError::PositionRange`],
 /// [`SplatError::ZeroRotation`], [`SplatError::Degree`] beyond the dialect and [`SplatError::Level`].
 pub fn encode_spz(splats: &Splats, dialect: SpzDialect, level: i32) -> Result<Vec<u8>, SplatError> {
-    let (container, version, levels) = match dialect {
-        SpzDialect::Network => (Container::Network, 2, 1..=22),
-        SpzDialect::NianticV3 => (Container::Gzip, 3, 0..=9),
-    };
+    match dialect {
+        SpzDialect::Network => encode(splats, Container::Network, 2, level),
+        SpzDialect::NianticV3 => encode(splats, Container::Gzip, 3, level),
+    }
+}
+
+/// Compresses splats in a version that the container has.
+pub(crate) fn encode(
+    splats: &Splats,
+    container: Container,
+    version: u32,
+    level: i32,
+) -> Result<Vec<u8>, SplatError> {
+    let levels = if container == Container::Gzip { 0..=9 } else { 1..=22 };
     splats.check()?;
     if splats.sh_degree > container.degree_max() {
         return Err(SplatError::Degree { degree: splats.sh_degree, max: container.degree_max() });
@@ -61,15 +71,35 @@ pub fn encode_spz(splats: &Splats, dialect: SpzDialect, level: i32) -> Result<Ve
         streams: 0,
     };
     let payload = pack(splats, header)?;
-    match dialect {
-        SpzDialect::Network => deflate_zstd(&payload, level),
-        SpzDialect::NianticV3 => {
-            let compression = flate2::Compression::new(level.unsigned_abs());
-            let mut encoder = flate2::write::GzEncoder::new(Vec::new(), compression);
-            encoder.write_all(&payload).map_err(SplatError::Io)?;
-            encoder.finish().map_err(SplatError::Io)
-        }
+    match container {
+        Container::Network => deflate_zstd(&payload, level),
+        Container::Gzip => deflate_gzip(&payload, level),
+        Container::Streams => streams(header, &payload[HEADER_BYTES..], level),
     }
+}
+
+pub(crate) fn deflate_gzip(payload: &[u8], level: i32) -> Result<Vec<u8>, SplatError> {
+    let mut encoder =
+        flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::new(level.unsigned_abs()));
+    encoder.write_all(payload).map_err(SplatError::Io)?;
+    encoder.finish().map_err(SplatError::Io)
+}
+
+/// Version 4: a plain header, the sizes of the arrays, and each array in a zstd frame of its own.
+fn streams(header: Header, mut arrays: &[u8], level: i32) -> Result<Vec<u8>, SplatError> {
+    const SIZES_AT: u32 = 32;
+    let streams = u8::try_from(header.fields().len()).expect("there are six fields");
+    let mut file = [&Header { streams, ..header }.to_bytes()[..], &SIZES_AT.to_le_bytes(), &[0; 12]].concat();
+    let mut frames = Vec::new();
+    for field in header.fields() {
+        let (array, rest) = arrays.split_at(header.count as usize * header.field_bytes(*field));
+        let frame = deflate_zstd(array, level)?;
+        file.extend([frame.len(), array.len()].into_iter().flat_map(|bytes| (bytes as u64).to_le_bytes()));
+        frames.extend(frame);
+        arrays = rest;
+    }
+    file.extend(frames);
+    Ok(file)
 }
 
 #[cfg(not(target_arch = "wasm32"))]

@@ -1,0 +1,136 @@
+//! SOG version 2: an archive of `meta.json` and lossless pictures with one pixel for each splat.
+
+use std::f32::consts::FRAC_1_SQRT_2;
+use std::io::{self, Cursor, Write as _};
+
+use image_webp::{ColorType, WebPEncoder};
+use zip::write::SimpleFileOptions;
+use zip::{CompressionMethod, ZipWriter};
+
+use super::{bounds, opacity, unit};
+use crate::spz::to_byte;
+use crate::{SplatError, Splats};
+
+/// The `asset.generator` of the SOG that is written here. In such a file y points down, as its viewers expect.
+pub const SOG_GENERATOR: &str = "sn17";
+/// Rounds of Lloyd's algorithm for a codebook.
+const ROUNDS: usize = 8;
+
+pub(super) fn encode(splats: &Splats) -> Result<Vec<u8>, SplatError> {
+    archive(splats).map_err(SplatError::Io)
+}
+
+fn archive(splats: &Splats) -> io::Result<Vec<u8>> {
+    let count = splats.len();
+    let mean = |splat: usize| {
+        let [x, y, z] = splats.positions[splat];
+        [x, -y, -z].map(|coordinate| libm::log1pf(coordinate.abs()).copysign(coordinate))
+    };
+    let [low, high] = bounds((0..count).map(mean));
+    let mean_byte = |splat, byte: usize| {
+        let mean = mean(splat);
+        let [x, y, z] =
+            [0, 1, 2].map(|axis| steps((mean[axis] - low[axis]) / (high[axis] - low[axis]))[byte]);
+        [x, y, z, u8::MAX]
+    };
+    let [scales, colors] = [&splats.scales, &splats.colors].map(|numbers| codebook(numbers.as_flattened()));
+    let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
+    let stored = SimpleFileOptions::default().compression_method(CompressionMethod::Stored);
+    let mut add = |name: &str, pixel: &dyn Fn(usize) -> [u8; 4]| {
+        zip.start_file(name, stored)?;
+        zip.write_all(&picture(count, pixel)?)
+    };
+    add("means_l.webp", &|splat| mean_byte(splat, 0))?;
+    add("means_u.webp", &|splat| mean_byte(splat, 1))?;
+    add("quats.webp", &|splat| rotation(splats.rotations[splat]))?;
+    add("scales.webp", &|splat| coded(&scales, splats.scales[splat], 1.0))?;
+    add("sh0.webp", &|splat| coded(&colors, splats.colors[splat], opacity(splats.opacities[splat])))?;
+    let model = if splats.antialiased { r#""model":"antialiased","# } else { "" };
+    zip.start_file("meta.json", stored)?;
+    write!(
+        zip,
+        r#"{{"version":2,"asset":{{"generator":"{SOG_GENERATOR}"}},"count":{count},{model}
+        "means":{{"mins":{low:?},"maxs":{high:?},"files":["means_l.webp","means_u.webp"]}},
+        "quats":{{"files":["quats.webp"]}},
+        "scales":{{"codebook":{scales:?},"files":["scales.webp"]}},
+        "sh0":{{"codebook":{colors:?},"files":["sh0.webp"]}}}}"#
+    )?;
+    Ok(zip.finish()?.into_inner())
+}
+
+/// A nearly square picture.
+fn picture(count: usize, pixel: &dyn Fn(usize) -> [u8; 4]) -> io::Result<Vec<u8>> {
+    let width = count.isqrt().next_multiple_of(4);
+    let height = count.div_ceil(width).next_multiple_of(4);
+    let mut pixels: Vec<[u8; 4]> = (0..count).map(pixel).collect();
+    pixels.resize(width * height, [0; 4]);
+    let [width, height] = [width, height].map(|side| u32::try_from(side).unwrap_or(u32::MAX));
+    let mut webp = Vec::new();
+    WebPEncoder::new(&mut webp)
+        .encode(pixels.as_flattened(), width, height, ColorType::Rgba8)
+        .map_err(io::Error::other)?;
+    Ok(webp)
+}
+
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "it is from 0 to 1, and that of a flat object, no number, becomes 0"
+)]
+fn steps(share: f32) -> [u8; 2] {
+    ((share * f32::from(u16::MAX)).round() as u16).to_le_bytes()
+}
+
+/// The three smallest parts of the turned quaternion, and the place of the largest.
+fn rotation(rotation: [f32; 4]) -> [u8; 4] {
+    let [w, x, y, z] = unit(rotation);
+    let parts = [w, x, -y, -z];
+    let part = |place: u8| parts[usize::from(place)];
+    let largest = (0..4).max_by(|one, other| part(*one).abs().total_cmp(&part(*other).abs())).unwrap_or(0);
+    let scale = FRAC_1_SQRT_2.copysign(part(largest));
+    let [a, b, c] =
+        [0, 1, 2].map(|place| to_byte(255.0 * (part(place + u8::from(place >= largest)) * scale + 0.5)));
+    [a, b, c, 252 + largest]
+}
+
+/// 256 rising numbers that are close to all of these. What comes from SPZ has no more, and loses nothing.
+fn codebook(numbers: &[f32]) -> [f32; 256] {
+    let mut distinct = numbers.to_vec();
+    distinct.sort_unstable_by(f32::total_cmp);
+    distinct.dedup();
+    let last = distinct.len() - 1;
+    if last < 256 {
+        return std::array::from_fn(|code| distinct[code.min(last)]);
+    }
+    // Half of the entries begin where most numbers are, and half evenly spread, so that rare ones are not far from any.
+    let mut book = [0.0; 256];
+    for (step, two) in (0..=127_u8).zip(book.as_chunks_mut().0) {
+        let share = f32::from(step) / 127.0;
+        *two = [
+            distinct[last / 128 * usize::from(step) + last / 256],
+            distinct[0] * (1.0 - share) + distinct[last] * share,
+        ];
+    }
+    book.sort_unstable_by(f32::total_cmp);
+    for _ in 0..ROUNDS {
+        let (before, mut counts) = (book, [0.0; 256]);
+        for number in numbers {
+            let code = usize::from(nearest(&before, *number));
+            counts[code] += 1.0;
+            book[code] += (number - book[code]) / counts[code];
+        }
+        book.sort_unstable_by(f32::total_cmp);
+    }
+    book
+}
+
+fn nearest(book: &[f32; 256], number: f32) -> u8 {
+    let above = u8::try_from(book.partition_point(|entry| *entry < number)).unwrap_or(u8::MAX);
+    let below = above.saturating_sub(1);
+    if number - book[usize::from(below)] < book[usize::from(above)] - number { below } else { above }
+}
+
+fn coded(book: &[f32; 256], numbers: [f32; 3], alpha: f32) -> [u8; 4] {
+    let [a, b, c] = numbers.map(|number| nearest(book, number));
+    [a, b, c, to_byte(255.0 * alpha)]
+}
