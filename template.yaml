@@ -306,6 +306,8 @@ Resources:
           - { Id: previews, Status: Enabled, Prefix: previews/, ExpirationInDays: 3 }
           # The records of judged duels and their pictures, which are kept 30 days (the policy's duels.lifetime_secs).
           - { Id: duels, Status: Enabled, Prefix: duels/, ExpirationInDays: 31 }
+          # What clients keep, until the start of the day after the last of the policy's tasks.kept_days.
+          - { Id: kept, Status: Enabled, Prefix: kept/, ExpirationInDays: 367 }
           # The sweeper aborts stale uploads within minutes; this is the net under it.
           - Id: unfinished
             Status: Enabled
@@ -535,7 +537,7 @@ Resources:
               - Sid: PromptsAndResults
                 Effect: Allow
                 Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]
-                Resource: [!Sub "${Bucket.Arn}/prompts/*", !Sub "${Bucket.Arn}/submissions/*"]
+                Resource: [!Sub "${Bucket.Arn}/kept/*", !Sub "${Bucket.Arn}/prompts/*", !Sub "${Bucket.Arn}/submissions/*"]
               # The pictures that were judged, which anybody may see.
               - Sid: Duels
                 Effect: Allow
@@ -823,9 +825,15 @@ Resources:
                 Action: s3:AbortMultipartUpload
                 Resource:
                   - !Sub "${Bucket.Arn}/duels/*"
+                  - !Sub "${Bucket.Arn}/kept/*"
                   - !Sub "${Bucket.Arn}/previews/*"
                   - !Sub "${Bucket.Arn}/prompts/*"
                   - !Sub "${Bucket.Arn}/submissions/*"
+              # Files that go to their clients' own storage.
+              - Sid: Deliveries
+                Effect: Allow
+                Action: s3:GetObject
+                Resource: [!Sub "${Bucket.Arn}/kept/*", !Sub "${Bucket.Arn}/previews/*", !Sub "${Bucket.Arn}/submissions/*"]
               # Batches of prompts are made of submissions, which go then.
               - Sid: Prompts
                 Effect: Allow

@@ -61,6 +61,7 @@ Resources:
                 Resource:
                   - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/submissions/*"
                   - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/prompts/*"
+                  - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/kept/*"
               # Workers write previews and duelists copy them; the sweep aborts those that were left unfinished.
               - Sid: Duels
                 Effect: Allow

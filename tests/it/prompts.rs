@@ -138,7 +138,9 @@ async fn model() -> ModelServer {
     let answer = move |asked: &sn17_judge_server::Asked| {
         let start = next.fetch_add(20, Ordering::SeqCst);
         if asked.response_format.is_some() {
-            let prompt = format!("An old kettle, mended more than {start} times, is made of brass.");
+            let finish = ["dented", "polished", "rusty", "tall", "round", "painted", "tiny"][start / 20 % 7];
+            let material = ["brass", "iron", "clay", "glass", "copper", "steel", "tin"][start / 140 % 7];
+            let prompt = format!("The kettle is {finish}, and is made of {material}.");
             return Ok(json!({ "category": "kitchen", "object": "kettle", "prompt": prompt }).to_string());
         }
         let lines = (0..20).map(|n| format!("{}. A {}.\n", n + 1, grammar::nth(start + n)));
@@ -153,7 +155,8 @@ async fn models_write_lists_and_sentences_that_pass_every_filter() {
     let (file, report) = (text(&folder.path().join("prompts.txt")), text(&folder.path().join("report.json")));
     let url = model.url();
     let generate = async |extra: &[&str]| {
-        let fixed = ["prompts", "generate", "--endpoint", &url, "--count", "40", "--out", &file];
+        let fixed =
+            ["prompts", "generate", "--endpoint", &url, "--count", "40", "--within", "90", "--out", &file];
         let arguments: Vec<String> = fixed.iter().chain(extra).map(|text| (*text).to_owned()).collect();
         let run = move || stdout(&arguments.iter().map(String::as_str).collect::<Vec<_>>());
         tokio::task::spawn_blocking(run).await.unwrap()

@@ -233,8 +233,11 @@ fn blobs_outlive_the_items_that_name_them() {
     let policy = Policy::default();
     let result_secs =
         policy.submissions.lifetime_secs.max(policy.tasks.lifetime_secs + policy.tasks.deadline_secs);
-    let needed_secs =
-        |prefix: &str| if prefix == "duels/" { policy.duels.lifetime_secs } else { result_secs };
+    let needed_secs = |prefix: &str| match prefix {
+        "duels/" => policy.duels.lifetime_secs,
+        "kept/" => u64::from(policy.tasks.kept_days + 1) * DAY_SECS,
+        _ => result_secs,
+    };
     let template = Template::load(ROOT);
     let bucket = template.properties("Bucket");
     let rules = bucket["LifecycleConfiguration"]["Rules"].as_array().unwrap();

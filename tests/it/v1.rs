@@ -2,6 +2,7 @@
 
 use reqwest::Method;
 use serde_json::{Value, json};
+use sn17_splat::{Export, Limits};
 
 use crate::host::{Host, on_every_host};
 use crate::payload;
@@ -43,7 +44,8 @@ async fn create(server: &Server, headers: &[(&str, &str)], body: Value) -> Answe
 async fn a_task_of_v1_goes_through_miners_and_back(host: Host) {
     let policy = json!({ "tasks": { "copies": 2, "first_result_secs": 1 } });
     let server = host.with_clients(2, policy).await;
-    let created = create(&server, &[], json!({ "prompt": "a marble lighthouse", "results": 1 })).await;
+    let created =
+        create(&server, &[], json!({ "prompt": "a marble lighthouse", "results": 1, "seed": 7 })).await;
     let (url, task) = (created.header("location").to_owned(), created.json());
     let id = task["id"].as_str().unwrap().to_owned();
     assert_eq!((&task["status"], &task["wanted_results"]), (&json!("queued"), &json!(1)));
@@ -75,8 +77,39 @@ async fn a_task_of_v1_goes_through_miners_and_back(host: Host) {
     let part = ask(&server, Method::GET, result["splats"]["spz"].as_str().unwrap(), &part, None).await;
     assert_eq!((part.status, &part.body[..]), (206, &splat[..4]));
     assert_eq!(server.status(&id).await["status"], "Success", "the original routes show the same task");
+    assert_eq!(done["seed"], 7);
+    let public = shared_and_kept(&server, &url, &splat).await;
     assert_eq!(ask(&server, Method::DELETE, &url, &[], None).await.status, 204);
+    assert_eq!(read(&server, &public).await.status, 404);
+    assert_eq!(read(&server, "/v1/usage").await.json()["storage"]["used_bytes"], 0);
     assert_eq!(server.get(&format!("/get_result?id={id}")).await.status, 404);
+}
+
+/// Shares and keeps a task, fetches its result in every format without a key, and returns the public path.
+async fn shared_and_kept(server: &Server, url: &str, splat: &[u8]) -> String {
+    for action in ["share", "keep"] {
+        let answer = ask(server, Method::POST, &format!("{url}/{action}"), &[], None).await;
+        assert_eq!(answer.status, 200, "{action}: {}", answer.text());
+    }
+    assert!(
+        read(server, "/v1/usage").await.json()["storage"]["used_bytes"].as_u64() >= Some(splat.len() as u64)
+    );
+    let public = read(server, url).await.json()["share"]["url"].as_str().unwrap().to_owned();
+    let fetch = async |file: &str| {
+        let answer = server.http.get(format!("{}{public}{file}", server.url)).send().await.unwrap();
+        Answer::read(answer).await.unwrap()
+    };
+    for file in ["", "/embed", "/object.html"] {
+        assert!(fetch(file).await.text().contains("<title>a marble lighthouse</title>"), "{file}");
+    }
+    let positions = |file: &[u8]| sn17_splat::decode(file, &Limits::default()).unwrap().positions;
+    for file in ["/splat.v2.spz", "/splat.v4.spz"] {
+        assert!(positions(&fetch(file).await.body) == positions(splat), "{file}");
+    }
+    let glb = Export::Glb.convert(splat.to_vec(), &Limits::default()).unwrap();
+    assert!(fetch("/splat.glb").await.body == glb, "every host writes the same");
+    assert!(fetch("/splat.sog").await.body.starts_with(b"PK"));
+    public
 }
 
 async fn a_repeated_request_is_one_task_and_a_deleted_task_is_gone(host: Host) {

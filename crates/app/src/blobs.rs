@@ -50,3 +50,15 @@ pub(crate) async fn fetch_within(
     }
     Ok(Bytes::from(whole))
 }
+
+/// Stores a blob under another name, piece by piece.
+pub(crate) async fn copy(blobs: &dyn Blobs, mut from: BlobRead, to: &BlobKey) -> PortResult<()> {
+    let upload = blobs.begin(to).await?;
+    let copied = async {
+        while let Some(piece) = from.stream.next().await {
+            blobs.part(&upload, piece?).await?;
+        }
+        blobs.finish(&upload).await
+    };
+    copied.await.inspect_err(|_| blobs.forget(&upload))
+}

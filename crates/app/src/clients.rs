@@ -6,13 +6,13 @@ use bytes::Bytes;
 use futures_util::future;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::policy::TaskRules;
-use sn17_core::state::{Key, ModelSet, Origin, Prompt, RequestName, Task, TaskState, Webhook};
+use sn17_core::state::{Extras, Key, ModelSet, Origin, Prompt, RequestName, Task, TaskState, Webhook};
 use sn17_core::task::{self, NewTask};
 use sn17_core::{Hotkey, TaskId, UnixMs, request};
 
 use crate::blobs::{later, put};
-use crate::pictures::{Picture, preview_key};
-use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult, transact};
+use crate::pictures::Picture;
+use crate::ports::{BlobKey, BlobRead, PortError, PortResult, transact};
 use crate::{App, Caller, PromptRefusal, prompts};
 
 /// A prompt that has already been validated.
@@ -38,12 +38,14 @@ pub struct AddTask {
     pub repeat_key: Option<String>,
     /// The URL of the client's server that is told of the task's end.
     pub webhook: Option<String>,
+    /// The seed and the deliveries.
+    pub extras: Extras,
 }
 
 impl AddTask {
     /// A request for a task as the policy makes them.
-    pub const fn new(prompt: NewPrompt, origin: Origin) -> Self {
-        Self { prompt, origin, results: None, repeat_key: None, webhook: None }
+    pub fn new(prompt: NewPrompt, origin: Origin) -> Self {
+        Self { prompt, origin, results: None, repeat_key: None, webhook: None, extras: Extras::default() }
     }
 }
 
@@ -136,18 +138,19 @@ impl App {
         let copies = request.results.map_or(rules.copies, |results| results.clamp(1, rules.copies));
         let rules = TaskRules { copies, ..rules };
         let secret = || self.keys.webhook_secret(&caller.hash);
-        let webhook = request.webhook.map(|url| Webhook { url, secret: secret() });
+        let webhook = request.webhook.clone().map(|url| Webhook { url, secret: secret() });
         let id = TaskId::new(now, self.random());
-        let prompt = described(&request.prompt, || format!("prompts/{id}"));
+        let prompt = described(&request.prompt, || prompt_key(id).0);
         let new = NewTask { id, prompt, owner: caller.hash, origin: request.origin, webhook };
-        let name = request.repeat_key.map(|name| self.keys.request_name(&caller.hash, &name));
+        let name = request.repeat_key.as_ref().map(|name| self.keys.request_name(&caller.hash, name));
         let earlier = match name {
             Some(name) => self.task_of_request(name, now).await?,
             None => None,
         };
+        let extras = request.extras.clone();
         let made = match earlier {
             Some(earlier) => earlier,
-            None => self.take_task(caller, new.clone(), request.prompt, name, rules, now).await?,
+            None => self.take_task(caller, new.clone(), request, name, rules, now).await?,
         };
         if made == id {
             return Ok(id);
@@ -156,7 +159,8 @@ impl App {
         let Some(first) = self.task_of(caller, made).await? else { return Ok(made) };
         let is_same = is_same_wish(&first.prompt, &new.prompt)
             && first.copies == copies
-            && first.webhook == new.webhook;
+            && first.webhook == new.webhook
+            && first.extras().is_same_request(&extras);
         if is_same { Ok(made) } else { Err(AddTaskError::OtherRequest) }
     }
 
@@ -172,7 +176,7 @@ impl App {
         &self,
         caller: &Caller,
         new: NewTask,
-        prompt: NewPrompt,
+        AddTask { prompt, extras, .. }: AddTask,
         name: Option<RequestName>,
         rules: TaskRules,
         now: UnixMs,
@@ -197,9 +201,12 @@ impl App {
         let (id, picture) = (new.id, new.prompt.clone());
         let load = name.map_or_else(|| LoadSpec::keys([Key::Task(id)]), request::load);
         let add = if in_turn? { task::add } else { task::add_surplus };
-        let decide = move |view: &_| match name {
-            Some(name) => request::add_once(view, name, &new, now, &rules, add),
-            None => add(view, &new, now, &rules).map(|()| id),
+        let decide = move |view: &_| {
+            let step = match name {
+                Some(name) => request::add_once(view, name, &new, now, &rules, add),
+                None => add(view, &new, now, &rules).map(|()| id),
+            };
+            task::with_extras(step, &extras)
         };
         let made = transact(&*self.ports.ledger, self.decision_id(), now, load, decide).await?;
         if made != id {
@@ -288,11 +295,7 @@ impl App {
     pub async fn preview(&self, id: TaskId, task: &Task, picture: Picture) -> PortResult<Option<BlobRead>> {
         let results = task.readable_results(self.now());
         let Some(best) = results.first() else { return Ok(None) };
-        match self.ports.blobs.get(&preview_key(id, best.hotkey, picture)).await {
-            Ok(read) => Ok(Some(read)),
-            Err(error) if error.kind == PortErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error),
-        }
+        self.result_picture(id, best, picture).await
     }
 
     /// A link to the best result of an ended task in the blob store, valid for `valid_secs`. None if the result has
@@ -331,4 +334,9 @@ fn is_same_wish(one: &Prompt, other: &Prompt) -> bool {
         (Prompt::Image { sha256: one, .. }, Prompt::Image { sha256: other, .. }) => one == other,
         (_, _) => one == other,
     }
+}
+
+/// The blob key of the picture that a task was asked for with.
+pub(crate) fn prompt_key(id: TaskId) -> BlobKey {
+    BlobKey(format!("prompts/{id}"))
 }

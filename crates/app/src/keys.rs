@@ -293,7 +293,7 @@ impl App {
             });
         }
         let key = UsedKey { owner: caller.key.owner.clone(), prefix: caller.key.prefix.clone() };
-        Ok(Usage { key, limits, webhook_secret: self.keys.webhook_secret(&caller.hash) })
+        Ok(Usage { key, limits, storage: None, webhook_secret: self.keys.webhook_secret(&caller.hash) })
     }
 
     /// The seconds to wait if one of the caller's quotas is known to be used up. Counts nothing.

@@ -128,7 +128,7 @@ impl App {
                 }
                 limit = page.next_limit();
                 for (id, prompt) in page.texts {
-                    answer.add(AssignedTask { id, is_image: false, prompt });
+                    answer.add(AssignedTask { seed: None, id, is_image: false, prompt });
                 }
                 let all_fit = self.lend_pictures(validator, page.pictures, answer, &mut has_room).await?;
                 if page.is_full || !all_fit || answer.tasks.len() == answer.count {
@@ -161,7 +161,7 @@ impl App {
             match self.prompt_text_within(&prompt, |picture| fits(picture) && has_room(picture)).await {
                 Ok(prompt) => {
                     bytes += prompt.len();
-                    chosen.push(AssignedTask { id, is_image: true, prompt });
+                    chosen.push(AssignedTask { seed: None, id, is_image: true, prompt });
                 }
                 Err(error) if error.kind == PortErrorKind::NotFound => {}
                 Err(error) if error.kind == PortErrorKind::Throttled && !is_first => {

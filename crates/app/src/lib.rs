@@ -9,7 +9,9 @@ mod cluster;
 mod collector;
 mod competition;
 mod dead_letters;
+mod files;
 mod judging;
+mod keeping;
 mod keys;
 mod leaving;
 mod lending;
@@ -20,6 +22,7 @@ mod prompt_check;
 mod prompts;
 mod roster;
 mod scoring;
+mod sharing;
 mod standings;
 mod status;
 mod submissions;
@@ -41,6 +44,7 @@ pub use cluster::GatewayName;
 pub use collector::{PromptsForValidator, SubmitPromptsError};
 pub use competition::{DUELS_PAGE_MAX, DuelPicture, DuelSide};
 pub use dead_letters::DeadLetterSweep;
+pub use files::FileKind;
 pub use judging::{
     AWAY_SECS, DURATION_MS_MAX, Ground, Judge, JudgeError, JudgeFigures, JudgeKind, Judgement, Question,
     Reply, Weighed, advice,
@@ -59,7 +63,7 @@ pub use status::StatusScope;
 pub use submissions::{SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission};
 pub use tasks::TaskDetails;
 pub use upkeep::Upkeep;
-pub use webhooks::{WebhookMessage, WebhookOutcome, Webhooks};
+pub use webhooks::{Upload, WebhookMessage, WebhookOutcome, Webhooks};
 
 use ports::{Blobs, Ledger, Queue};
 

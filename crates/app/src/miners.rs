@@ -14,6 +14,8 @@ use crate::ports::{BlobKey, Nonce, PortErrorKind, PortResult, transact};
 /// A task as a miner sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AssignedTask {
+    /// The seed that its client has asked for.
+    pub seed: Option<u32>,
     /// The task.
     pub id: TaskId,
     /// Whether the prompt is a picture.
@@ -80,7 +82,8 @@ impl App {
         self.turn_page().await;
         let mut lost = None;
         loop {
-            let (id, prompt) = match self.decide_pull(hotkey, lost).await? {
+            let (reply, seed) = self.decide_pull(hotkey, lost).await?;
+            let (id, prompt) = match reply {
                 PullReply::Unregistered { cooldown_until } => {
                     return Ok(PullAnswer::Wait { cooldown_until, violations: 0 });
                 }
@@ -91,7 +94,7 @@ impl App {
             };
             let is_image = matches!(prompt, Prompt::Image { .. });
             match self.prompt_text_within(&prompt, &mut has_room).await {
-                Ok(prompt) => return Ok(PullAnswer::Task(AssignedTask { id, is_image, prompt })),
+                Ok(prompt) => return Ok(PullAnswer::Task(AssignedTask { seed, id, is_image, prompt })),
                 // The picture of an old assignment has expired: assign another task, but only once per request.
                 Err(error) if error.kind == PortErrorKind::NotFound && lost.is_none() => lost = Some(id),
                 Err(error) => return Err(error),
@@ -125,7 +128,11 @@ impl App {
         }
     }
 
-    async fn decide_pull(&self, hotkey: Hotkey, lost: Option<TaskId>) -> PortResult<PullReply> {
+    async fn decide_pull(
+        &self,
+        hotkey: Hotkey,
+        lost: Option<TaskId>,
+    ) -> PortResult<(PullReply, Option<u32>)> {
         let now = self.now();
         let policy = self.policy;
         let request = Pull {
@@ -136,10 +143,10 @@ impl App {
         };
         let synthetic_id = request.synthetic_id;
         let decide = if self.prompts.has_reserved(&hotkey) { pull::decide_scripted } else { pull::decide };
-        let decide = move |view: &_| decide(view, &request, now, &policy);
+        let decide = move |view: &_| pull::with_seed(view, &hotkey, decide(view, &request, now, &policy));
         let reply =
             transact(&*self.ports.ledger, self.decision_id(), now, pull::load(hotkey), decide).await?;
-        if let PullReply::Task { id, prompt } = &reply
+        if let PullReply::Task { id, prompt } = &reply.0
             && *id == synthetic_id
         {
             self.prompts.note_given(hotkey, prompt);

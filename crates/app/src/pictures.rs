@@ -1,7 +1,8 @@
 //! The pictures of a submission: what they are, and where they are stored.
 
 use bytes::Bytes;
-use sn17_core::{Hotkey, TaskId};
+use sn17_core::state::TaskResult;
+use sn17_core::{Hotkey, TaskId, keeping};
 
 use crate::App;
 use crate::blobs::put;
@@ -33,16 +34,29 @@ pub enum Picture {
     Turntable,
 }
 
+impl Picture {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Front => "front.png",
+            Self::Grid => "grid.png",
+            Self::Neutral => "neutral.png",
+            Self::Turntable => "turntable.webp",
+        }
+    }
+}
+
 /// The blob key of a submission's picture.
 pub(crate) fn preview_key(task: TaskId, hotkey: Hotkey, picture: Picture) -> BlobKey {
-    let miner = sn17_wire::ss58::encode(&hotkey);
-    let name = match picture {
-        Picture::Front => "front.png",
-        Picture::Grid => "grid.png",
-        Picture::Neutral => "neutral.png",
-        Picture::Turntable => "turntable.webp",
-    };
-    BlobKey(format!("previews/{task}/{miner}.{name}"))
+    BlobKey(format!("previews/{task}/{}.{}", sn17_wire::ss58::encode(&hotkey), picture.name()))
+}
+
+/// The blob key of a result's picture, which lies beside its splat if that is kept.
+pub(crate) fn picture_key(task: TaskId, result: &TaskResult, picture: Picture) -> BlobKey {
+    if result.blob.starts_with(keeping::FOLDER) {
+        BlobKey(format!("{}.{}", result.blob, picture.name()))
+    } else {
+        preview_key(task, result.hotkey, picture)
+    }
 }
 
 impl App {

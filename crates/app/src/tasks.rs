@@ -5,11 +5,13 @@ use std::collections::BTreeMap;
 
 use futures_util::future;
 use sn17_core::index::OpenPosition;
-use sn17_core::ledger::{LoadSpec, Stored};
+use sn17_core::ledger::{LoadSpec, Step, Stored, View};
 use sn17_core::state::{Item, Key, Prompt, Task, TaskResult, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs, index, task};
 
-use crate::pictures::{Picture, preview_key};
+use crate::clients::prompt_key;
+use crate::keeping::blobs_of;
+use crate::pictures::{Picture, picture_key, preview_key};
 use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult, transact};
 use crate::{App, Caller};
 
@@ -162,15 +164,44 @@ impl App {
         for hotkey in makers {
             blobs.extend(self.forget_submission(id, hotkey).await?.map(BlobKey));
         }
-        blobs.extend(task.results.iter().map(|result| BlobKey(result.blob.clone())));
-        if let Prompt::Image { blob, .. } = &task.prompt {
-            blobs.push(BlobKey(blob.clone()));
-        }
-        future::try_join_all(blobs.iter().map(|blob| self.ports.blobs.delete(blob))).await?;
+        blobs.extend(blobs_of(id, &task));
+        blobs.push(prompt_key(id));
+        blobs.sort_by(|one, other| one.0.cmp(&other.0));
+        blobs.dedup();
+        self.delete_blobs(&blobs).await?;
         let now = self.now();
         let decide = move |view: &_| task::delete(view, id, now);
-        transact(&*self.ports.ledger, self.decision_id(), now, LoadSpec::keys([Key::Task(id)]), decide)
-            .await?;
+        let deleted = self.change_task(id, decide).await?;
+        // Another request may have kept it meanwhile.
+        if let Some(kept) = deleted.filter(|deleted| deleted.extras().kept != task.extras().kept) {
+            self.delete_blobs(&blobs_of(id, &kept)).await?;
+        }
+        Ok(true)
+    }
+
+    pub(crate) async fn delete_blobs(&self, blobs: &[BlobKey]) -> PortResult<()> {
+        future::try_join_all(blobs.iter().map(|blob| self.ports.blobs.delete(blob))).await.map(drop)
+    }
+
+    /// Runs a decision on a task that has ended.
+    pub(crate) async fn change_task<R: Send + 'static>(
+        &self,
+        id: TaskId,
+        decide: impl FnMut(&View) -> Step<R> + Send + 'static,
+    ) -> PortResult<R> {
+        transact(&*self.ports.ledger, self.decision_id(), self.now(), LoadSpec::keys([Key::Task(id)]), decide)
+            .await
+    }
+
+    /// Whether the caller has this task. If it has ended by the clock alone, that is written now, so that it can be changed.
+    ///
+    /// # Errors
+    /// Those of the ledger.
+    pub async fn owns(&self, caller: &Caller, id: TaskId) -> PortResult<bool> {
+        let Some(task) = self.task_of(caller, id).await? else { return Ok(false) };
+        if task.state != task.state_at(self.now()) {
+            self.finalise(id).await?;
+        }
         Ok(true)
     }
 
@@ -191,7 +222,7 @@ impl App {
         result: &TaskResult,
         picture: Picture,
     ) -> PortResult<Option<BlobRead>> {
-        self.blob_if_any(&preview_key(id, result.hotkey, picture)).await
+        self.blob_if_any(&picture_key(id, result, picture)).await
     }
 
     /// The splat of one of the task's results, as the miner sent it. None while the task is open, so that nobody hands in a
@@ -217,7 +248,7 @@ impl App {
         }
     }
 
-    async fn blob_if_any(&self, key: &BlobKey) -> PortResult<Option<BlobRead>> {
+    pub(crate) async fn blob_if_any(&self, key: &BlobKey) -> PortResult<Option<BlobRead>> {
         match self.ports.blobs.get(key).await {
             Ok(read) => Ok(Some(read)),
             Err(PortError { kind: PortErrorKind::NotFound, .. }) => Ok(None),

@@ -116,11 +116,13 @@ impl App {
             | Key::Prompts
             | Key::Borrowed
             | Key::Cluster
-            | Key::Request(_) => Ok(Upkeep::default()),
+            | Key::Request(_)
+            | Key::Share(_)
+            | Key::Storage(_) => Ok(Upkeep::default()),
         }
     }
 
-    async fn finalise(&self, id: TaskId) -> PortResult<()> {
+    pub(crate) async fn finalise(&self, id: TaskId) -> PortResult<()> {
         let now = self.now();
         let policy = self.policy;
         let decide = move |view: &_| task::finalise(view, id, now, &policy);

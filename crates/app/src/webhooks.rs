@@ -1,12 +1,16 @@
 //! Tells clients' servers that a task has ended.
 
+mod delivery;
+
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
 use sn17_core::fairness::may_take;
 use sn17_core::ledger::{Effect, LoadSpec};
-use sn17_core::state::{Key, KeyHash, Task, TaskState, Webhook};
+use sn17_core::state::{Key, KeyHash, Task, TaskState, Try, Webhook};
+use sn17_core::webhook::{NotResent, Sent};
 use sn17_core::{TaskId, task, webhook};
 use sn17_wire::v1::{TaskBody, WebhookBody};
 
@@ -33,19 +37,21 @@ pub struct WebhookMessage {
 
 /// What became of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum WebhookOutcome {
-    /// The server has taken it.
-    Taken,
-    /// The server wants no more of them.
-    Gone,
-    /// It is to be tried again.
-    Failed {
-        /// Why.
-        reason: String,
-        /// After how many seconds at the earliest, if the server has said so.
-        retry_after_secs: Option<u64>,
-    },
+pub struct WebhookOutcome {
+    /// The HTTP status of the answer, or why there was none.
+    pub answer: Result<u16, String>,
+    /// After how many seconds to try again at the earliest, if the server has said so.
+    pub retry_after_secs: Option<u64>,
 }
+
+impl From<Result<u16, String>> for WebhookOutcome {
+    fn from(answer: Result<u16, String>) -> Self {
+        Self { answer, retry_after_secs: None }
+    }
+}
+
+/// Makes the content of a file. It may compute for seconds.
+pub type Upload = Box<dyn FnOnce() -> Result<Vec<u8>, String> + Send>;
 
 /// Sends webhooks to the public internet.
 #[async_trait]
@@ -55,6 +61,9 @@ pub trait Webhooks: Send + Sync {
 
     /// Signs a message and sends it once.
     async fn send(&self, message: &WebhookMessage) -> WebhookOutcome;
+
+    /// Makes a file, and puts it at a presigned URL once.
+    async fn upload(&self, url: &str, file: Upload) -> WebhookOutcome;
 }
 
 /// What this process has for webhooks.
@@ -63,6 +72,8 @@ pub(crate) struct Outbox {
     pub(crate) sender: Option<Arc<dyn Webhooks>>,
     /// How many are being sent, by API key.
     sending: Mutex<BTreeMap<KeyHash, usize>>,
+    /// The memory that deliveries hold.
+    held_bytes: AtomicU64,
 }
 
 impl std::fmt::Debug for Outbox {
@@ -115,7 +126,7 @@ impl App {
         self.outbox.sender.as_ref().map_or(Ok(()), |sender| sender.check(url))
     }
 
-    /// Sends the webhook of an ended task. If that fails, it is queued again for the next try.
+    /// Sends the next file of an ended task, or else its webhook, and queues what follows.
     pub(crate) async fn notify(&self, id: TaskId, attempt: u8) -> PortResult<()> {
         let Some(sender) = &self.outbox.sender else {
             tracing::warn!(task.id = %id, "this process sends no webhooks, and so loses one");
@@ -125,35 +136,41 @@ impl App {
         let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?;
         // The client may have deleted the task.
         let Some((stored, task)) = view.task(id) else { return Ok(()) };
-        let Some(Webhook { url, secret }) = task.webhook.clone() else { return Ok(()) };
-        let next = if let Some(_place) = self.outbox.enter(task.owner) {
-            let verdicts = self.verdicts(id, &task.results, now).await?;
-            let body = TaskBody::new(id, task, stored.expires, None, &verdicts);
-            let message = WebhookMessage {
-                url,
-                id: format!("msg_{id}"),
-                secret,
-                body: WebhookBody::new(event(task), body).to_json(),
-            };
-            match sender.send(&message).await {
-                WebhookOutcome::Taken => return Ok(()),
-                WebhookOutcome::Gone => {
-                    tracing::info!(task.id = %id, "the client's server wants no webhook");
-                    return Ok(());
-                }
-                WebhookOutcome::Failed { reason, retry_after_secs } => {
-                    tracing::info!(task.id = %id, attempt, reason, "a webhook is not taken");
-                    webhook::next_try(attempt, self.now(), retry_after_secs).map(|at| (attempt + 1, at))
-                }
-            }
-        } else {
-            Some((attempt, now.plus_secs(BUSY_SECS)))
+        let later = || {
+            let at = now.plus_secs(BUSY_SECS);
+            self.ports.queue.send(Effect::Notify { task: id, attempt, at }, Some(at))
         };
-        let Some((attempt, at)) = next else {
-            tracing::warn!(task.id = %id, "a webhook is given up after a day");
+        let Some(_place) = self.outbox.enter(task.owner) else { return later().await };
+        let (delivery, outcome) = if let Some((index, delivery)) = task.next_delivery() {
+            let Some(outcome) = self.deliver(&**sender, id, task, delivery).await? else {
+                return later().await;
+            };
+            (Some(index), outcome)
+        } else if let Some(Webhook { url, secret }) = task.webhook.clone() {
+            let verdicts = self.verdicts(id, &task.results, now).await?;
+            // Without its tries the message is the same each time.
+            let body = TaskBody { webhook: None, ..TaskBody::new(id, task, stored.expires, None, &verdicts) };
+            let body = WebhookBody::new(event(task), body).to_json();
+            (None, sender.send(&WebhookMessage { url, id: format!("msg_{id}"), secret, body }).await)
+        } else {
             return Ok(());
         };
-        self.ports.queue.send(Effect::Notify { task: id, attempt, at }, Some(at)).await
+        let WebhookOutcome { answer, retry_after_secs } = outcome;
+        if !matches!(answer, Ok(200..300)) {
+            tracing::info!(task.id = %id, attempt, delivery, ?answer, "a webhook or file is not taken");
+        }
+        let sent = Sent { delivery, attempt, tried: Try { at: self.now(), answer }, retry_after_secs };
+        self.change_task(id, move |view| webhook::note(view, id, &sent)).await
+    }
+
+    /// Has the webhook and the files that have not arrived sent once more. The caller has checked who [owns](App::owns) the
+    /// task.
+    ///
+    /// # Errors
+    /// Those of the ledger.
+    pub async fn notify_again(&self, id: TaskId) -> PortResult<Result<(), NotResent>> {
+        let now = self.now();
+        self.change_task(id, move |view| webhook::resend(view, id, now)).await
     }
 }
 

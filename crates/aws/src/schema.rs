@@ -19,6 +19,8 @@
 //! | tasks of other gateways that are to be returned | `X#borrowed` | `X` | none |
 //! | gateways on this table | `X#cluster` | `X` | none |
 //! | client's request that can be repeated | `R#<uuid>` | `R` | when its task can have expired |
+//! | public result | `P#<name>` | `P` | with its task |
+//! | bytes that an API key keeps | `K#<hex>` | `S` | with the last of them |
 //! | hints about the queues · lease for refreshing them · unfinished counts | `X#hints` | `X` · `L` · `C` | none |
 //! | backlog of the scoring queue, for hosts that cannot ask it | `X#backlog` | `X` | none |
 //!
@@ -96,7 +98,7 @@
 //!
 //! | item | bytes at most |
 //! | --- | --- |
-//! | task | 17 KiB |
+//! | task | 17 KiB; 92 KiB with all its files to deliver |
 //! | submission | 5 KiB |
 //! | session | 3 KiB |
 //! | record (1,024 results in the window) | 13 KiB |

@@ -90,7 +90,9 @@ pub fn due_entry(item: &Item) -> Option<UnixMs> {
         | Item::Prompts(_)
         | Item::Borrowed(_)
         | Item::Cluster(_)
-        | Item::Request(_) => None,
+        | Item::Request(_)
+        | Item::Share(_)
+        | Item::Storage(_) => None,
     }
 }
 

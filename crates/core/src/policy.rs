@@ -129,6 +129,10 @@ pub struct TaskRules {
     pub new_key_hourly: u32,
     /// Default quota of a new API key: tasks in each UTC day; 0 for no limit.
     pub new_key_daily: u32,
+    /// Maximum number of bytes that one API key keeps beyond `lifetime_secs`; 0 for none.
+    pub kept_bytes_max: u64,
+    /// Number of days for which they are kept.
+    pub kept_days: u32,
     /// Minimum number of characters of a prompt.
     pub prompt_chars_min: usize,
     /// Maximum number of characters of a prompt.
@@ -139,6 +143,11 @@ pub struct TaskRules {
     pub image_pixels_max: u32,
     /// Tells clients how many results an open task has, except those known to fail on it.
     pub partial_results: bool,
+}
+
+impl TaskRules {
+    /// The most that `kept_days` may be. Stores delete the files of kept tasks only after this time, whatever the policy says.
+    pub const KEPT_DAYS_MAX: u32 = 365;
 }
 
 impl Default for TaskRules {
@@ -157,6 +166,8 @@ impl Default for TaskRules {
             turn_secs: 300,
             new_key_hourly: 1000,
             new_key_daily: 10_000,
+            kept_bytes_max: 1 << 30,
+            kept_days: Self::KEPT_DAYS_MAX,
             prompt_chars_min: 3,
             prompt_chars_max: 384,
             image_bytes_max: 2 << 20,
@@ -282,6 +293,7 @@ impl Policy {
         // An hour or a day is not allowed: counters of those lengths are used for quotas.
         setting!(self, tasks.turn_secs).within(1_u32, 3599_u32)?;
         setting!(self, tasks.prompt_chars_min).not_above(setting!(self, tasks.prompt_chars_max))?;
+        setting!(self, tasks.kept_days).within(1_u32, TaskRules::KEPT_DAYS_MAX)?;
         setting!(self, submissions.threshold).within(0.0, 1.0)?;
         setting!(self, submissions.attempts_max).at_least(1_u32)?;
         setting!(self, submissions.visibility_secs).at_least(1_u32)?;

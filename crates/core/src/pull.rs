@@ -160,6 +160,22 @@ fn decide_among(view: &View, pull: &Pull, has_duels: bool, now: UnixMs, policy: 
     hand_out(stored, session, pull.hotkey, assignment, cursor, Vec::new())
 }
 
+/// Adds the seed of a client's task to the decision on a pull.
+pub fn with_seed(view: &View, hotkey: &Hotkey, step: Step<PullReply>) -> Step<(PullReply, Option<u32>)> {
+    // A miner that pulls again is answered from its session, which has no seed.
+    let held = view.session(hotkey).and_then(|(_, session)| session.assignment.as_ref());
+    if let Step::Reply(PullReply::Task { id, .. }) = step
+        && held.is_some_and(|held| held.kind == TaskKind::Organic)
+        && !view.has_loaded(&Key::Task(id))
+    {
+        return Step::Load(LoadSpec::keys([Key::Task(id)]));
+    }
+    step.map(|reply| {
+        let task = if let PullReply::Task { id, .. } = reply { view.task(id) } else { None };
+        (reply, task.and_then(|(_, task)| task.extras().seed))
+    })
+}
+
 /// CD-1: refuses a pull during the cooldown. It counts as a violation unless one was counted less than
 /// `violation_interval_ms` ago; each violation beyond `violations_allowed` extends the cooldown.
 fn too_early(

@@ -4,11 +4,13 @@
 //! a task and its queue entry cannot disagree.
 
 mod duels;
+mod extras;
 mod leaderboard;
 mod lending;
 mod models;
 mod prompts;
 
+use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 
@@ -24,6 +26,7 @@ use crate::{Hotkey, TaskId, UnixMs};
 pub use duels::{
     Duel, DuelNonce, DuelState, Entry, History, Matchmaker, PendingDuel, RatingChange, RatingPoint, Side,
 };
+pub use extras::{Delivery, Extras, Kept, ShareName, Shared, Try};
 pub use leaderboard::{Leaderboard, Standings};
 pub use lending::{BorrowedTask, Loan};
 pub use models::ModelSet;
@@ -73,6 +76,8 @@ impl Key {
             Self::Borrowed => matches!(item, Item::Borrowed(_)),
             Self::Cluster => matches!(item, Item::Cluster(_)),
             Self::Request(_) => matches!(item, Item::Request(_)),
+            Self::Share(_) => matches!(item, Item::Share(_)),
+            Self::Storage(_) => matches!(item, Item::Storage(_)),
         }
     }
 }
@@ -116,6 +121,10 @@ pub enum Key {
     Cluster,
     /// A request that its client can repeat, `R#name`.
     Request(RequestName),
+    /// A public result, `P#name`.
+    Share(ShareName),
+    /// What an API key keeps beyond the usual time, `K#hash / S`.
+    Storage(KeyHash),
 }
 
 /// The value behind a [`Key`].
@@ -149,6 +158,10 @@ pub enum Item {
     Cluster(Vec<Gateway>),
     /// Behind [`Key::Request`]: the task that the request has made. It expires no earlier than the task.
     Request(TaskId),
+    /// Behind [`Key::Share`]: the task. Both expire together.
+    Share(TaskId),
+    /// Behind [`Key::Storage`]: one sum for each day on which something expires.
+    Storage(Vec<Kept>),
 }
 
 /// A prompt: text, or a picture kept in the blob store.
@@ -217,6 +230,9 @@ pub struct Task {
     /// The client's server that is told of the task's end.
     #[serde(default)]
     pub webhook: Option<Webhook>,
+    /// What only some tasks have; see [`Task::extras`].
+    #[serde(default)]
+    pub extras: Option<Box<Extras>>,
 }
 
 /// A client's server that is told of a task's end.

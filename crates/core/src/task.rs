@@ -8,13 +8,13 @@ use alloc::vec::Vec;
 use core::cmp::Ordering;
 
 use crate::glicko::Outcome;
-use crate::ledger::{Contest, Effect, LoadSpec, Step, Stored, View, Write};
+use crate::ledger::{Change, Contest, Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::{Policy, TaskRules};
 use crate::state::{
-    Holder, Item, Key, KeyHash, Origin, Prompt, Submission, SubmissionState, Task, TaskRank, TaskResult,
-    TaskState, Webhook,
+    Extras, Holder, Item, Key, KeyHash, Origin, Prompt, Submission, SubmissionState, Task, TaskRank,
+    TaskResult, TaskState, Webhook,
 };
-use crate::{Hotkey, TaskId, UnixMs};
+use crate::{Hotkey, TaskId, UnixMs, keeping};
 
 pub use early_end::end_early;
 
@@ -54,6 +54,20 @@ pub fn add_surplus(view: &View, new: &NewTask, now: UnixMs, rules: &TaskRules) -
     create(view, new, now, now.plus_secs(rules.deadline_secs), rules)
 }
 
+/// Gives extras to the task that a step creates.
+pub fn with_extras<R>(mut step: Step<R>, extras: &Extras) -> Step<R> {
+    if let Step::Commit { writes, .. } = &mut step
+        && *extras != Extras::default()
+    {
+        for write in writes {
+            if let Change::Put(Item::Task(task), _) = &mut write.change {
+                task.extras_mut().clone_from(extras);
+            }
+        }
+    }
+    step
+}
+
 fn create(view: &View, new: &NewTask, now: UnixMs, assignable_until: UnixMs, rules: &TaskRules) -> Step<()> {
     let key = Key::Task(new.id);
     if view.get(&key).is_some() {
@@ -74,6 +88,7 @@ fn create(view: &View, new: &NewTask, now: UnixMs, assignable_until: UnixMs, rul
         state: TaskState::Open,
         loans: Vec::new(),
         webhook: new.webhook.clone(),
+        extras: None,
     };
     let timer = Effect::Timer { task: new.id, at: task.closes() };
     let write = Write::create(key, Item::Task(task), None).causing(timer);
@@ -379,13 +394,16 @@ pub fn cancel(view: &View, id: TaskId, now: UnixMs, policy: &Policy) -> Step<()>
 
 /// Deletes an ended task, and returns it: the caller deletes its blobs. None if there is none, or it is open.
 pub fn delete(view: &View, id: TaskId, now: UnixMs) -> Step<Option<Task>> {
-    match view.task(id) {
-        Some((stored, task)) if task.state_at(now) != TaskState::Open => Step::Commit {
-            writes: alloc::vec![Write::delete(Key::Task(id), stored)],
-            reply: Some(task.clone()),
-        },
-        Some(_) | None => Step::Reply(None),
+    let Some((stored, task)) = view.task(id).filter(|(_, task)| task.state_at(now) != TaskState::Open) else {
+        return Step::Reply(None);
+    };
+    if let Some(load) = keeping::load_beside(view, task) {
+        return Step::Load(load);
     }
+    let mut writes = alloc::vec![Write::delete(Key::Task(id), stored)];
+    writes.extend(task.share_key().and_then(|key| Some(Write::delete(key, view.get(&key)?))));
+    writes.extend(task.extras().kept.map(|_| keeping::storage(view, task, None, now)));
+    Step::Commit { writes, reply: Some(task.clone()) }
 }
 
 /// Removes the prompt from a settled submission of a task that is deleted, and returns the blob of its splat. The hash of
@@ -404,7 +422,8 @@ pub fn forget_submission(view: &View, id: TaskId, hotkey: Hotkey) -> Step<Option
 
 fn ended(id: TaskId, stored: &Stored, task: Task, now: UnixMs, policy: &Policy) -> Write {
     let expires = task.expires_after(now, policy);
-    let notify = task.webhook.is_some().then_some(Effect::Notify { task: id, attempt: 0, at: now });
+    let has_news = task.webhook.is_some() || task.next_delivery().is_some();
+    let notify = has_news.then_some(Effect::Notify { task: id, attempt: 0, at: now });
     let write = Write::replace(Key::Task(id), stored, Item::Task(task)).expiring(expires);
     notify.into_iter().fold(write, Write::causing)
 }

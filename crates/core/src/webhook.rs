@@ -1,10 +1,22 @@
-//! When a webhook that nobody has taken is tried again.
+//! What a client's servers get when its task has ended: first the files, one by one, and then the webhook.
 
-use crate::UnixMs;
+use alloc::vec;
+
+use crate::ledger::{Effect, Step, View, Write};
+use crate::state::{Delivery, Item, Key, Task, TaskState, Try};
+use crate::{TaskId, UnixMs};
 
 /// Seconds between two tries: soon at first, for a server that restarts, then more and more rarely. Together they take less
 /// than the day that a task is kept after its end.
-const PAUSES_SECS: [u64; 7] = [5, 300, 1800, 7200, 18_000, 28_800, 28_800];
+const PAUSES_SECS: [u64; LAST_ATTEMPT as usize] = [5, 300, 1800, 7200, 18_000, 28_800, 28_800];
+/// The number of the try after which there is no other.
+const LAST_ATTEMPT: u8 = 7;
+/// The same for a file, since the webhook waits for it: some five minutes.
+const LAST_DELIVERY_ATTEMPT: u8 = 2;
+/// How often a client can have everything sent again.
+pub const RESENDS_MAX: u8 = 10;
+/// Number of a webhook's tries that a task keeps.
+const TRIES_MAX: usize = 20;
 
 /// When to try again after the failed try number `attempt`, counted from 0. The receiver may ask for a longer pause, up to
 /// the longest one. None after the last try.
@@ -12,6 +24,92 @@ pub fn next_try(attempt: u8, now: UnixMs, wanted_secs: Option<u64>) -> Option<Un
     let pause = *PAUSES_SECS.get(usize::from(attempt))?;
     let longest = PAUSES_SECS.iter().copied().max().unwrap_or(pause);
     Some(now.plus_secs(wanted_secs.unwrap_or(0).min(longest).max(pause)))
+}
+
+/// What came of a request to a client's server.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Sent {
+    /// The index of the delivery; none for the webhook.
+    pub delivery: Option<usize>,
+    /// How many tries have failed before.
+    pub attempt: u8,
+    /// This one.
+    pub tried: Try,
+    /// The pause that the server has asked for.
+    pub retry_after_secs: Option<u64>,
+}
+
+/// Why nothing is sent again.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NotResent {
+    /// The task is open.
+    #[error("the task has not ended yet")]
+    Open,
+    /// There is nothing to send.
+    #[error("the task has no webhook, and no file that is still to be delivered")]
+    Nothing,
+    /// The limit is reached.
+    #[error("a task's webhook and files are sent again {RESENDS_MAX} times at most")]
+    TooOften,
+}
+
+impl Task {
+    /// The file that is to be uploaded next, with its index.
+    pub fn next_delivery(&self) -> Option<(usize, &Delivery)> {
+        let mut deliveries = self.extras().deliveries.iter().enumerate();
+        deliveries
+            .find(|(_, delivery)| !delivery.is_over)
+            .filter(|_| matches!(self.state, TaskState::Success { .. }))
+    }
+}
+
+/// Notes a try in its task, and queues what follows: another try, the next file, or the webhook.
+pub fn note(view: &View, id: TaskId, sent: &Sent) -> Step<()> {
+    let Some((stored, task)) = view.task(id) else { return Step::Reply(()) };
+    let Sent { delivery, attempt, ref tried, retry_after_secs } = *sent;
+    let again = next_try(attempt, tried.at, retry_after_secs).map(|at| (attempt + 1, at));
+    let mut task = task.clone();
+    let next = if let Some(index) = delivery {
+        // A message that came twice must not start what follows twice.
+        let open = task.extras_mut().deliveries.get_mut(index).filter(|delivery| !delivery.is_over);
+        let Some(delivery) = open else { return Step::Reply(()) };
+        // A signature that is wrong or has expired stays so.
+        let may_pass = matches!(tried.answer, Err(_) | Ok(408 | 429 | 500..));
+        let again = again.filter(|_| may_pass && attempt < LAST_DELIVERY_ATTEMPT);
+        (delivery.tried, delivery.is_over) = (Some(tried.clone()), again.is_none());
+        let has_more = task.webhook.is_some() || task.next_delivery().is_some();
+        again.or(has_more.then_some((if attempt == LAST_ATTEMPT { attempt } else { 0 }, tried.at)))
+    } else {
+        let tries = &mut task.extras_mut().webhook_tries;
+        tries.push(tried.clone());
+        tries.drain(..tries.len().saturating_sub(TRIES_MAX));
+        again.filter(|_| !tries.iter().any(|tried| matches!(tried.answer, Ok(200..300 | 410))))
+    };
+    let notify = next.map(|(attempt, at)| Effect::Notify { task: id, attempt, at });
+    let write = Write::replace(Key::Task(id), stored, Item::Task(task));
+    Step::Commit { writes: vec![notify.into_iter().fold(write, Write::causing)], reply: () }
+}
+
+/// Queues one more try of the files that have not arrived, and of the webhook.
+pub fn resend(view: &View, id: TaskId, now: UnixMs) -> Step<Result<(), NotResent>> {
+    let Some((stored, task)) = view.task(id).filter(|(_, task)| task.state != TaskState::Open) else {
+        return Step::Reply(Err(NotResent::Open));
+    };
+    let mut task = task.clone();
+    let extras = task.extras_mut();
+    if extras.resends >= RESENDS_MAX {
+        return Step::Reply(Err(NotResent::TooOften));
+    }
+    extras.resends += 1;
+    extras.deliveries.iter_mut().for_each(|delivery| delivery.is_over = delivery.has_arrived());
+    if task.webhook.is_none() && task.next_delivery().is_none() {
+        return Step::Reply(Err(NotResent::Nothing));
+    }
+    let notify = Effect::Notify { task: id, attempt: LAST_ATTEMPT, at: now };
+    Step::Commit {
+        writes: vec![Write::replace(Key::Task(id), stored, Item::Task(task)).causing(notify)],
+        reply: Ok(()),
+    }
 }
 
 #[cfg(test)]

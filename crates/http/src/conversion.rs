@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use futures_util::StreamExt as _;
 use sn17_app::ports::BlobRead;
-use sn17_splat::{Limits, SplatError, decode, encode_ply, encode_records, inspect, unpack_spz};
+use sn17_splat::{Export, SplatError};
 
 use crate::refusal::Refusal;
 use crate::{Holder, Server, Share};
@@ -11,23 +11,12 @@ use crate::{Holder, Server, Share};
 /// Seconds after which to retry a conversion that found no memory.
 const CONVERSION_RETRY_SECS: u64 = 2;
 
-/// What an SPZ file is turned into.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Target {
-    /// PLY.
-    Ply,
-    /// `.splat`.
-    Records,
-    /// The content of the SPZ without its compression.
-    Unpacked,
-}
-
 impl Server {
     /// Converts an SPZ. Returns the new file with the memory that is reserved for it.
     pub(crate) async fn convert(
         &self,
         mut splat: BlobRead,
-        target: Target,
+        target: Export,
         holder: Holder,
     ) -> Result<(Bytes, Share), Refusal> {
         let rules = &self.app.policy().submissions;
@@ -46,26 +35,17 @@ impl Server {
         while let Some(chunk) = splat.stream.next().await {
             spz.extend_from_slice(&chunk?);
         }
-        let limits = Limits::default().with_splats_max(u32::try_from(rules.splats_max).unwrap_or(u32::MAX));
+        let limits = self.app.splat_limits();
         let broken = |error| {
             tracing::error!(%error, "an accepted splat cannot be decoded");
             Refusal::internal("conversion")
         };
-        // The splats and the new file, which is no larger than they are, are in memory at the same time for a moment.
-        let decoded_bytes = inspect(&spz).map_err(broken)?.decoded_bytes;
-        let needed = usize::try_from(decoded_bytes.saturating_mul(2)).unwrap_or(usize::MAX);
+        let needed = usize::try_from(target.memory_bytes(&spz).map_err(broken)?).unwrap_or(usize::MAX);
         let needed = needed.saturating_add(spz_bytes);
         self.check_conversion(needed)?;
         share.grow(needed).map_err(too_little)?;
         let convert = move || {
-            let file = match target {
-                Target::Unpacked => unpack_spz(&spz, &limits)?,
-                Target::Ply | Target::Records => {
-                    let splats = decode(&spz, &limits)?;
-                    drop(spz);
-                    if target == Target::Ply { encode_ply(&splats)? } else { encode_records(&splats)? }
-                }
-            };
+            let file = target.convert(spz, &limits)?;
             // The work keeps its share of memory, because it goes on even if the client disconnects.
             Ok::<_, SplatError>((Bytes::from(file), share))
         };

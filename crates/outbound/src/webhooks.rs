@@ -1,12 +1,12 @@
-//! Sends webhooks after the Standard Webhooks specification.
+//! Sends webhooks after the Standard Webhooks specification, and files to presigned addresses under the same rules.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
 use reqwest::header::CONTENT_TYPE;
-use reqwest::{Client, StatusCode, Url, redirect};
-use sn17_app::{WebhookMessage, WebhookOutcome, Webhooks};
+use reqwest::{Client, RequestBuilder, Url, redirect};
+use sn17_app::{Upload, WebhookMessage, WebhookOutcome, Webhooks};
 use standardwebhooks::Webhook;
 
 use crate::{
@@ -15,6 +15,8 @@ use crate::{
 
 /// The specification wants 15 to 30 seconds.
 const ANSWERED_WITHIN: Duration = Duration::from_secs(15);
+/// Together with its conversion, an upload ends before its message is delivered again, after 30 seconds.
+const UPLOADED_WITHIN: Duration = Duration::from_secs(22);
 
 /// Sends webhooks to the public internet, or anywhere for those who try it on their own machine.
 #[derive(Clone, Debug)]
@@ -58,9 +60,7 @@ impl WebhookSender {
     }
 
     async fn post(&self, message: &WebhookMessage) -> Result<WebhookOutcome, String> {
-        let url = Url::parse(&message.url).map_err(|_| OutboundError::NotAUrl.to_string())?;
-        // The rules may have changed since the client has named it.
-        self.reach.check(&url).map_err(|error| error.to_string())?;
+        let url = self.checked(&message.url)?;
         let time = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default().as_secs();
         let signature = Webhook::new(&message.secret)
             .and_then(|webhook| {
@@ -75,30 +75,46 @@ impl WebhookSender {
             .header("webhook-timestamp", time)
             .header("webhook-signature", signature)
             .body(message.body.clone());
-        // The answer's body says nothing that matters, and is not read.
-        let answer = request.send().await.map_err(|error| cause(&error).to_string())?;
-        let wanted = retry_after_secs(answer.headers(), SystemTime::now());
-        Ok(match answer.status() {
-            status if status.is_success() => WebhookOutcome::Taken,
-            StatusCode::GONE => WebhookOutcome::Gone,
-            status => WebhookOutcome::Failed {
-                reason: format!("it is answered with status {}", status.as_u16()),
-                retry_after_secs: wanted,
-            },
-        })
+        exchange(request).await
     }
+
+    async fn put(&self, url: &str, file: Upload) -> Result<WebhookOutcome, String> {
+        let url = self.checked(url)?;
+        let content = tokio::task::spawn_blocking(file).await.map_err(|error| error.to_string())??;
+        // Some signatures cover the content type, so none is sent. Azure needs the kind of blob, and the others pass over it.
+        exchange(
+            self.client.put(url).header("x-ms-blob-type", "BlockBlob").timeout(UPLOADED_WITHIN).body(content),
+        )
+        .await
+    }
+
+    /// The URL, if it may be called. The rules may have changed since the client has named it.
+    fn checked(&self, url: &str) -> Result<Url, String> {
+        let url = Url::parse(url).map_err(|_| OutboundError::NotAUrl.to_string())?;
+        self.reach.check(&url).map_err(|error| error.to_string())?;
+        Ok(url)
+    }
+}
+
+/// The answer's body says nothing that matters, and is not read.
+async fn exchange(request: RequestBuilder) -> Result<WebhookOutcome, String> {
+    let answer = request.send().await.map_err(|error| cause(&error).to_string())?;
+    let retry_after_secs = retry_after_secs(answer.headers(), SystemTime::now());
+    Ok(WebhookOutcome { answer: Ok(answer.status().as_u16()), retry_after_secs })
 }
 
 #[async_trait]
 impl Webhooks for WebhookSender {
     fn check(&self, url: &str) -> Result<(), String> {
-        let url = Url::parse(url).map_err(|_| OutboundError::NotAUrl.to_string())?;
-        self.reach.check(&url).map_err(|error| error.to_string())
+        self.checked(url).map(drop)
     }
 
     async fn send(&self, message: &WebhookMessage) -> WebhookOutcome {
-        let failed = |reason| WebhookOutcome::Failed { reason, retry_after_secs: None };
-        self.post(message).await.unwrap_or_else(failed)
+        self.post(message).await.unwrap_or_else(|reason| Err(reason).into())
+    }
+
+    async fn upload(&self, url: &str, file: Upload) -> WebhookOutcome {
+        self.put(url, file).await.unwrap_or_else(|reason| Err(reason).into())
     }
 }
 
@@ -146,7 +162,7 @@ mod tests {
     async fn a_message_is_signed_so_that_its_receiver_can_check_it() {
         let (url, requests) = receiver(&["204 No Content"]).await;
         let message = message(url);
-        assert_eq!(WebhookSender::anywhere().expect("a client").send(&message).await, WebhookOutcome::Taken);
+        assert_eq!(WebhookSender::anywhere().expect("a client").send(&message).await, Ok(204).into());
         let request = requests.lock().expect("nobody panics")[0].clone();
         let header = |name: &str| {
             let line = request.lines().find_map(|line| line.strip_prefix(&format!("{name}: ")));
@@ -173,11 +189,8 @@ mod tests {
         for _ in statuses {
             outcomes.push(sender.send(&message(url.clone())).await);
         }
-        let failed = |status: u16, retry_after_secs| WebhookOutcome::Failed {
-            reason: format!("it is answered with status {status}"),
-            retry_after_secs,
-        };
-        let expected = [WebhookOutcome::Gone, failed(500, None), failed(302, None), failed(429, Some(60))];
+        let expected = [(410, None), (500, None), (302, None), (429, Some(60))]
+            .map(|(status, retry_after_secs)| WebhookOutcome { answer: Ok(status), retry_after_secs });
         assert_eq!(outcomes, expected);
     }
 
@@ -192,7 +205,8 @@ mod tests {
         let (url, requests) = receiver(&["204 No Content"]).await;
         let sent = sender.send(&message(url.replace("http:", "https:"))).await;
         let reason = OutboundError::NotPublic([127, 0, 0, 1].into()).to_string();
-        assert_eq!(sent, WebhookOutcome::Failed { reason, retry_after_secs: None });
+        assert_eq!(sent, Err(reason).into());
+        assert_eq!(sender.upload(&url.replace("http:", "https:"), Box::new(|| Ok(vec![1]))).await, sent);
         assert!(requests.lock().expect("nobody panics").is_empty());
     }
 }

@@ -8,7 +8,7 @@ import { key } from "./key.js";
  *     uid: number | null, hotkey: string, rating: number | null, best: boolean, score: number, models: string,
  *     metrics: Metrics | null, comparison: "won" | "drew" | "lost" | "copy" | null, splat_bytes: number,
  *     pictures: { front: string, grid: string, turntable: string },
- *     splats: { spz: string, ply: string, splat: string, unpacked: string } | null
+ *     splats: Record<"spz_v2" | "spz_v4" | "glb" | "sog" | "ply" | "splat" | "unpacked", string> | null
  * }} Result
  */
 /** @typedef {{ alignment: number, iqa: number, lpips: number, ssim: number }} Metrics */
@@ -17,7 +17,8 @@ import { key } from "./key.js";
  * @typedef {{
  *     id: string, url: string, status: "queued" | "running" | "succeeded" | "failed" | "cancelled",
  *     prompt: string | null, image: string | null, created_at: string, expires_at: string | null,
- *     position: number | null, miners_at_work: number, failure: string | null, results: Result[]
+ *     position: number | null, miners_at_work: number, failure: string | null, results: Result[],
+ *     kept: boolean, share: { url: string, result: number } | null
  * }} Task
  */
 /**

@@ -7,6 +7,7 @@ import { ago, counted, size } from "./format.js";
 import { key } from "./key.js";
 import { attempts, commandBox, loading, metricBars, miner, modelsLabel, note } from "./parts.js";
 import { nameOf, Results } from "./results.js";
+import { sharing } from "./sharing.js";
 import { Stage } from "./stage.js";
 
 /** @typedef {import("./api.js").Task} Task */
@@ -14,8 +15,11 @@ import { Stage } from "./stage.js";
 
 const STEPS = ["In line", "Being made", "First result", "Done"];
 const FORMATS = /** @type {const} */ ([
-    ["spz", "SPZ", "small"],
-    ["ply", "PLY", "for most tools"],
+    ["spz_v2", "SPZ", "small"],
+    ["glb", "GLB", "for engines"],
+    ["sog", "SOG", "for PlayCanvas"],
+    ["ply", "PLY", "for editors"],
+    ["spz_v4", "SPZ 4", "the newest"],
     ["splat", ".splat", "for web viewers"],
 ]);
 
@@ -49,7 +53,7 @@ export async function show(place, signal, id) {
         const result = task.results.find((one) => nameOf(one) === chosen) ?? best;
         const isOpen = !hasEnded(task);
         state.textContent = stateOf(task, oldBest !== undefined && nameOf(oldBest) !== nameOf(best));
-        fill(about, isOpen && steps(task), result ? aboutResult(task, result) : aboutWish(task));
+        fill(about, isOpen && steps(task), result ? aboutResult(task, result, update) : aboutWish(task));
         if (shown?.status !== task.status) {
             rename(title, task.prompt ?? "From a picture");
             if (task.image) {
@@ -75,7 +79,8 @@ export async function show(place, signal, id) {
         if (status === 401) {
             key.forget();
         } else if (status === 404) {
-            const words = "Objects are deleted a day after they are made, and other keys cannot see them. ";
+            const words =
+                "Objects are deleted a day after they are made unless they are kept, and other keys cannot see them. ";
             const own = link("#/", "See your objects");
             fill(place, title, note("Your key has no such object.", words, own));
         } else {
@@ -141,18 +146,19 @@ function aboutWish(task) {
 /**
  * @param {Task} task
  * @param {Result} result
+ * @param {(task: Task) => void} update
  */
-function aboutResult(task, { hotkey, uid, rating, score, models, metrics, splats, splat_bytes }) {
+function aboutResult(task, result, update) {
+    const { hotkey, uid, rating, score, models, metrics, splats, splat_bytes } = result;
     const value = element("strong", {}, score.toFixed(2));
     const rated = rating === null ? ". Score " : `, rated ${Math.round(rating)}. Score `;
     const maker = paragraph("By ", miner(hotkey, uid), rated, value, " ", modelsLabel(models));
     if (!splats) {
         return [maker, aside("The files can be downloaded once all miners are done.")];
     }
-    const expiry = task.expires_at ? [" Everything here is deleted ", ago(task.expires_at), "."] : [];
     const { error, attempt } = attempts();
     const buttons = FORMATS.map(([format, name, use]) => {
-        const onclick = attempt(() => save(splats[format], `${fileName(task)}.${format}`));
+        const onclick = attempt(() => save(splats[format], `${fileName(task)}.${format.split("_")[0]}`));
         return element(
             "button",
             { type: "button", onclick },
@@ -165,7 +171,8 @@ function aboutResult(task, { hotkey, uid, rating, score, models, metrics, splats
         element("h2", {}, "Download"),
         block("downloads", buttons),
         error,
-        aside(`Up is +Y. The SPZ file has ${size(splat_bytes)}.`, ...expiry),
+        aside(`The SPZ file has about ${size(splat_bytes)}.`),
+        ...sharing(task, result, update),
         metrics && element("h2", {}, "What the score is made of"),
         metrics && metricBars(metrics, true),
     ];
@@ -211,7 +218,7 @@ function actionsFor(task, update) {
  * @param {Result | undefined} result
  */
 function commandFor(task, result) {
-    const file = result?.splats?.spz;
+    const file = result?.splats?.spz_v2;
     const address = location.origin + (file ?? task.url);
     return `curl -L ${address} \\\n  -H "Authorization: Bearer $SN17_KEY"${file ? " \\\n  -o object.spz" : ""}`;
 }

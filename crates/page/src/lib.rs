@@ -3,6 +3,8 @@
 //! The modules are under an address with the hash of all files, so that browsers may keep them for ever and never mix old
 //! ones with new ones. Their relative imports work without a build step.
 
+pub mod shared;
+
 use std::sync::OnceLock;
 
 use sha2::{Digest as _, Sha256};
@@ -60,6 +62,9 @@ const ASSETS: &[Asset] = assets![
     "parts.js",
     "reference.js",
     "results.js",
+    "shared.css",
+    "shared.js",
+    "sharing.js",
     "splat-file.js",
     "stage.js",
     "style.css",
@@ -121,7 +126,9 @@ mod tests {
             .collect();
         names.sort();
         assert_eq!(names, ASSETS.iter().map(|asset| asset.name).collect::<Vec<_>>());
-        let bytes = INDEX.len() + ASSETS.iter().map(|asset| asset.content.len()).sum::<usize>();
+        // Public results have a page of their own.
+        let own = ASSETS.iter().filter(|asset| !asset.name.starts_with("shared."));
+        let bytes = INDEX.len() + own.map(|asset| asset.content.len()).sum::<usize>();
         assert!(bytes < BYTES_MAX, "the page has {bytes} bytes");
     }
 

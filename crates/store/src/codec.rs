@@ -9,7 +9,7 @@ use serde::de::DeserializeOwned;
 use sn17_app::ports::{Nonce, PortError, PortErrorKind, PortResult, QuotaWindow};
 use sn17_core::index::OpenPosition;
 use sn17_core::ledger::QueueName;
-use sn17_core::state::{DuelNonce, Key, KeyHash, RequestName};
+use sn17_core::state::{DuelNonce, Key, KeyHash, RequestName, ShareName};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::formats::FORMAT;
@@ -61,6 +61,8 @@ const PROMPTS: u8 = b'b';
 const BORROWED: u8 = b'g';
 const CLUSTER: u8 = b'c';
 const REQUEST: u8 = b'q';
+const SHARE: u8 = b'u';
+const STORAGE: u8 = b'v';
 
 /// The bounds of the rows of API keys among the items, the end excluded.
 pub(crate) const API_KEYS: ([u8; 2], [u8; 2]) =
@@ -106,6 +108,14 @@ pub(crate) fn item_row(table: Table, key: &Key) -> Vec<u8> {
         Key::Prompts => row.push(PROMPTS),
         Key::Borrowed => row.push(BORROWED),
         Key::Cluster => row.push(CLUSTER),
+        Key::Share(name) => {
+            row.push(SHARE);
+            row.extend(name.to_string().bytes());
+        }
+        Key::Storage(hash) => {
+            row.push(STORAGE);
+            row.extend(hash.0);
+        }
         Key::Request(name) => {
             row.push(REQUEST);
             row.extend_from_slice(&name.0.0.to_be_bytes());
@@ -135,6 +145,8 @@ pub(crate) fn item_key(row: &[u8]) -> PortResult<Key> {
         Some((&PROMPTS, [])) => Some(Key::Prompts),
         Some((&BORROWED, [])) => Some(Key::Borrowed),
         Some((&CLUSTER, [])) => Some(Key::Cluster),
+        Some((&SHARE, name)) => ShareName::parse(name).map(Key::Share),
+        Some((&STORAGE, hash)) => hash.try_into().ok().map(|hash| Key::Storage(KeyHash(hash))),
         Some((&REQUEST, name)) => name.try_into().ok().map(|name| Key::Request(RequestName(task_id(name)))),
         Some(_) | None => None,
     };
@@ -280,6 +292,8 @@ mod tests {
             Key::Borrowed,
             Key::Cluster,
             Key::Request(RequestName(TaskId(5))),
+            Key::Share(ShareName::new(17)),
+            Key::Storage(KeyHash([4; 32])),
         ];
         for key in keys {
             assert_eq!(item_key(&item_row(Table::Items, &key)).unwrap(), key);

@@ -24,7 +24,7 @@ pub(crate) type Step = fn(row: &[u8], value: &[u8]) -> PortResult<Vec<u8>>;
 
 /// The upgrade steps, one per format, beginning with the step from [`FIRST`]. Every change to the shape of a stored
 /// value needs a new step at the end.
-pub(crate) const STEPS: &[Step] = &[with_loans, with_webhook, scores::with_models];
+pub(crate) const STEPS: &[Step] = &[with_loans, with_webhook, scores::with_models, with_extras];
 /// The format that this program reads and writes.
 pub(crate) const FORMAT: u8 = after(FIRST, STEPS);
 
@@ -50,6 +50,11 @@ fn with_loans(row: &[u8], value: &[u8]) -> PortResult<Vec<u8>> {
 
 /// Format 4: a task ends with its webhook. Postcard writes none as a zero, too.
 fn with_webhook(row: &[u8], value: &[u8]) -> PortResult<Vec<u8>> {
+    with_loans(row, value)
+}
+
+/// Format 6: a task ends with its extras, of which it has none.
+fn with_extras(row: &[u8], value: &[u8]) -> PortResult<Vec<u8>> {
     with_loans(row, value)
 }
 

@@ -3,6 +3,7 @@
 mod create;
 #[cfg(feature = "openapi")]
 mod description;
+mod extras;
 mod problem;
 mod task;
 
@@ -11,9 +12,10 @@ use sn17_core::UnixMs;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
-pub use create::{CreateTask, FieldError, ImageSource, read_results};
+pub use create::{CreateTask, FieldError, ImageSource, chosen_seed, read_deliveries, read_results};
 #[cfg(feature = "openapi")]
 pub use description::{BatchBody, CreateTaskBody, CreateTaskForm, TaskEvent};
+pub use extras::{DeliveryBody, ShareBody, ShareRequest, SharedResult, Storage, TryBody, WebhookState};
 pub use problem::{Problem, ProblemKind, WrongField};
 pub use task::{
     BatchItem, BatchReply, Comparison, Measured, Pictures, RESULT_PICTURES, Splats, Status, TaskBody,
@@ -28,6 +30,9 @@ pub struct Usage {
     pub key: UsedKey,
     /// How many tasks it may ask for.
     pub limits: Vec<Limit>,
+    /// How many bytes of results it may keep.
+    #[serde(default)]
+    pub storage: Option<Storage>,
     /// The secret that signs the webhooks of its tasks (Standard Webhooks).
     pub webhook_secret: String,
 }

@@ -12,7 +12,7 @@ use super::parse::Template;
 use super::{FUNCTIONS, JUDGE, ROOT, TEMPLATES, WORKERS};
 
 /// Every kind of blob. A permission may end in one of these and a star, because a blob's name is made at run time.
-pub(super) const BLOB_PREFIXES: [&str; 4] = ["duels/", "previews/", "prompts/", "submissions/"];
+pub(super) const BLOB_PREFIXES: [&str; 5] = ["duels/", "kept/", "previews/", "prompts/", "submissions/"];
 
 /// Actions for which AWS knows no resource (Service Authorization Reference, ECR and ECS), or none that is known
 /// before it exists, and what AWS's own policy for deployments allows of alarms.

@@ -105,7 +105,9 @@ pub fn open(key: &Key, stored: &Stored, shards: u16) -> Option<Entry> {
         | Key::Prompts
         | Key::Borrowed
         | Key::Cluster
-        | Key::Request(_) => None,
+        | Key::Request(_)
+        | Key::Share(_)
+        | Key::Storage(_) => None,
     }
 }
 

@@ -2,7 +2,7 @@
 
 use sha2::{Digest, Sha256};
 use sn17_app::ports::{Nonce, QuotaWindow};
-use sn17_core::state::{DuelNonce, Key, KeyHash, RequestName};
+use sn17_core::state::{DuelNonce, Key, KeyHash, RequestName, ShareName};
 use sn17_core::{Hotkey, TaskId};
 use sn17_wire::ss58;
 
@@ -43,6 +43,8 @@ impl Place {
             Key::Borrowed => Self::new("X#borrowed", "X"),
             Key::Cluster => Self::new("X#cluster", "X"),
             Key::Request(name) => Self::new(format!("R#{}", name.0), "R"),
+            Key::Share(name) => Self::new(format!("P#{name}"), "P"),
+            Key::Storage(hash) => Self::new(format!("K#{}", hex::encode(hash.0)), "S"),
         }
     }
 
@@ -96,6 +98,8 @@ impl Place {
             ("K", "K") => Some(Key::ApiKey(hash(name)?)),
             ("M", "H") => Some(Key::History(hotkey(name)?)),
             ("R", "R") => Some(Key::Request(RequestName(task(name)?))),
+            ("P", "P") => ShareName::parse(name.as_bytes()).map(Key::Share),
+            ("K", "S") => Some(Key::Storage(hash(name)?)),
             ("D", "D") => Some(Key::Duel(DuelNonce(name.parse().ok()?))),
             ("X", "X") => match name {
                 "roster" => Some(Key::Roster),
@@ -150,6 +154,8 @@ mod tests {
             Key::Borrowed,
             Key::Cluster,
             Key::Request(RequestName(task)),
+            Key::Share(ShareName::new(17)),
+            Key::Storage(KeyHash([4; 32])),
         ];
         for key in keys {
             assert_eq!(Place::of(&key).key(), Some(key), "{key:?}");

@@ -11,9 +11,10 @@ use sn17_core::policy::Policy;
 use sn17_core::prompts::shelf::{PromptBatch, PromptShelf, SUBMISSIONS_MAX};
 use sn17_core::scoring::Metrics;
 use sn17_core::state::{
-    Assignment, Block, BorrowedTask, Duel, DuelNonce, DuelState, Entry, History, Holder, Item, Key, KeyHash,
-    Loan, ModelSet, Neuron, Origin, PendingDuel, Prompt, RatingChange, RatingPoint, Record, Roster, Session,
-    Side, Submission, SubmissionState, Task, TaskKind, TaskRank, TaskResult, TaskState, Verdict, Webhook,
+    Assignment, Block, BorrowedTask, Delivery, Duel, DuelNonce, DuelState, Entry, Extras, History, Holder,
+    Item, Key, KeyHash, Loan, ModelSet, Neuron, Origin, PendingDuel, Prompt, RatingChange, RatingPoint,
+    Record, Roster, Session, Side, Submission, SubmissionState, Task, TaskKind, TaskRank, TaskResult,
+    TaskState, Try, Verdict, Webhook,
 };
 use sn17_core::window::ResultWindow;
 use sn17_core::{Hotkey, TaskId, UnixMs};
@@ -80,8 +81,21 @@ fn task() -> Item {
         judging: false,
         state: TaskState::Failure { ended: LATE, reason: reason() },
         loans: vec![loan; 16],
+        extras: Some(Box::new(extras())),
         webhook: Some(Webhook { url: "x".repeat(WEBHOOK_BYTES_MAX), secret: "x".repeat(50) }),
     })
+}
+
+/// Every file of a result goes to the longest address.
+fn extras() -> Extras {
+    let tried = Try { at: LATE, answer: Err("x".repeat(200)) };
+    let delivery = Delivery {
+        file: "turntable.webp".to_owned(),
+        url: "x".repeat(6000),
+        tried: Some(tried.clone()),
+        is_over: false,
+    };
+    Extras { deliveries: vec![delivery; 11], webhook_tries: vec![tried; 20], ..Extras::default() }
 }
 
 fn submission() -> Item {
@@ -248,7 +262,7 @@ fn bytes(key: &Key, item: Item) -> usize {
 fn the_largest_items_are_as_documented() {
     let task_id = TaskId(u128::MAX);
     let largest = [
-        (bytes(&Key::Task(task_id), task()), 17),
+        (bytes(&Key::Task(task_id), task()), 92),
         (bytes(&Key::Submission(task_id, HOTKEY), submission()), 5),
         (bytes(&Key::Session(HOTKEY), session()), 3),
         (bytes(&Key::Record(HOTKEY), record()), 13),

@@ -277,7 +277,7 @@ async fn sample(url: &str) -> anyhow::Result<String> {
     let generator = Generator::endpoint(url)?;
     generator.check().await?;
     let started = Instant::now();
-    let task = |kind, prompt| ProtocolTask { kind, id: NO_TASK.to_owned(), prompt };
+    let task = |kind, prompt| ProtocolTask { seed: None, kind, id: NO_TASK.to_owned(), prompt };
     let (result, of) = match generator.generate(&task(PromptKind::Text, SAMPLE_PROMPT.to_owned())).await {
         Err(error) if error.is::<PicturesOnly>() => {
             let picture = BASE64_STANDARD.encode(red_ball()?);

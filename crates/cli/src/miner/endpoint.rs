@@ -146,7 +146,7 @@ impl Endpoint {
         layout: Layout,
         task: &ProtocolTask,
     ) -> anyhow::Result<(StatusCode, Vec<u8>)> {
-        let (content_type, body) = form(layout, &task.prompt)?;
+        let (content_type, body) = form(layout, task)?;
         // The body is in one piece, so that it can be sent again after a redirect.
         let request =
             self.client.post(url.clone()).header(reqwest::header::CONTENT_TYPE, content_type).body(body);
@@ -169,12 +169,16 @@ fn from(first: usize, length: usize) -> impl Iterator<Item = usize> {
     (0..length).map(move |step| (first + step) % length)
 }
 
-/// The content type and the body of a form with a prompt.
-fn form(layout: Layout, prompt: &str) -> anyhow::Result<(String, Vec<u8>)> {
+/// The content type and the body of a form with a prompt, and its seed if it has one.
+fn form(layout: Layout, task: &ProtocolTask) -> anyhow::Result<(String, Vec<u8>)> {
+    let (prompt, seed) = (&task.prompt, task.seed.map(|seed| ("seed", seed.to_string())));
     let picture;
     let (disposition, content): (_, &[u8]) = match layout {
         Layout::Encoded => {
-            let body = form_urlencoded::Serializer::new(String::new()).append_pair("prompt", prompt).finish();
+            let body = form_urlencoded::Serializer::new(String::new())
+                .append_pair("prompt", prompt)
+                .extend_pairs(seed)
+                .finish();
             return Ok(("application/x-www-form-urlencoded".to_owned(), body.into_bytes()));
         }
         Layout::Part => ("name=\"prompt\"".to_owned(), prompt.as_bytes()),
@@ -188,7 +192,10 @@ fn form(layout: Layout, prompt: &str) -> anyhow::Result<(String, Vec<u8>)> {
         }
     };
     let boundary = format!("sn17-{:032x}", host::random());
-    let head = format!("--{boundary}\r\nContent-Disposition: form-data; {disposition}\r\n\r\n");
+    let part =
+        |disposition: &str| format!("--{boundary}\r\nContent-Disposition: form-data; {disposition}\r\n\r\n");
+    let seed = seed.map(|(name, seed)| format!("{}{seed}\r\n", part(&format!("name=\"{name}\""))));
+    let head = seed.unwrap_or_default() + &part(&disposition);
     let body = [head.as_bytes(), content, format!("\r\n--{boundary}--\r\n").as_bytes()].concat();
     Ok((format!("multipart/form-data; boundary={boundary}"), body))
 }

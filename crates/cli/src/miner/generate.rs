@@ -112,6 +112,7 @@ impl Generator {
             }
             Self::Procedural(composer) => {
                 let Composer { quality, seed, .. } = *composer;
+                let seed = seed ^ task.seed.map_or(0, u64::from);
                 let make = move |words: &str| procedural::known_object(words, quality, seed);
                 return make_spz(composer.words(task), make).await;
             }
@@ -209,7 +210,7 @@ mod tests {
     }
 
     async fn made(generator: &Generator, kind: PromptKind, prompt: &str) -> Option<Vec<u8>> {
-        let task = ProtocolTask { kind, id: "1".to_owned(), prompt: prompt.to_owned() };
+        let task = ProtocolTask { seed: None, kind, id: "1".to_owned(), prompt: prompt.to_owned() };
         generator.generate(&task).await.unwrap()
     }
 

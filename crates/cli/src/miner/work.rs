@@ -335,7 +335,7 @@ mod tests {
     }
 
     fn task() -> ProtocolTask {
-        ProtocolTask { kind: PromptKind::Text, id: "1".to_owned(), prompt: "a lamp".to_owned() }
+        ProtocolTask { seed: None, kind: PromptKind::Text, id: "1".to_owned(), prompt: "a lamp".to_owned() }
     }
 
     /// What a generator with these answers comes to, the last of them again and again, and what was reported.

@@ -25,7 +25,7 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use sn17_app::ports::{Ledger, Queue};
 use sn17_app::{App, Ports, PromptBook};
-use sn17_core::policy::Policy;
+use sn17_core::policy::{Policy, TaskRules};
 use sn17_http::{AdminKey, Blocking, Fetch, HttpOptions, RosterSource};
 use sn17_jobs::Work;
 use sn17_models::sets;
@@ -339,7 +339,10 @@ fn blob_options(policy: &Policy) -> FolderOptions {
     let kept_secs = tasks_secs.max(submissions.lifetime_secs).max(policy.duel_secs_max()) + SPARE_SECS;
     let kept = ["submissions", "prompts", "previews"].map(|name| (name, kept_secs));
     let records = ("duels", duels.lifetime_secs + SPARE_SECS);
-    let retention_secs = kept.into_iter().chain([records]).map(|(name, secs)| (name.to_owned(), secs));
+    // A kept task ends at the start of the day after its last.
+    let for_clients = ("kept", (u64::from(TaskRules::KEPT_DAYS_MAX) + 1) * 24 * 3600 + SPARE_SECS);
+    let retention_secs =
+        kept.into_iter().chain([records, for_clients]).map(|(name, secs)| (name.to_owned(), secs));
     FolderOptions { retention_secs: retention_secs.collect(), ..FolderOptions::default() }
 }
 

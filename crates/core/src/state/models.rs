@@ -76,7 +76,9 @@ impl Item {
             | Self::Prompts(_)
             | Self::Borrowed(_)
             | Self::Cluster(_)
-            | Self::Request(_) => {}
+            | Self::Request(_)
+            | Self::Share(_)
+            | Self::Storage(_) => {}
         }
         self
     }

@@ -121,7 +121,9 @@ impl World {
                 | Key::Prompts
                 | Key::Borrowed
                 | Key::Cluster
-                | Key::Request(_) => panic!("{key:?} is never due"),
+                | Key::Request(_)
+                | Key::Share(_)
+                | Key::Storage(_) => panic!("{key:?} is never due"),
             }
         }
     }

@@ -9,6 +9,7 @@ mod methods;
 mod miner;
 mod page;
 mod public;
+mod shared;
 mod v1;
 mod validator;
 
@@ -104,6 +105,7 @@ pub(crate) fn router(server: &Arc<Server>) -> Router<Arc<Server>> {
         (Surface::Api, has.has_clients(), v1::routes(policy)),
         (Surface::Client, has.has_clients(), validator::routes()),
         (Surface::Public, has.has_clients(), public::routes()),
+        (Surface::Public, has.has_clients(), shared::routes()),
         (Surface::Public, has.has_collector(), collector::routes()),
     ];
     // A proxy in front may keep these to itself by their paths, so nothing but the very path leads there.

@@ -67,7 +67,7 @@ async fn asset(Path((hash, name)): Path<(String, String)>, _: Request) -> Result
 }
 
 /// Browsers take the file for what it says it is, and for nothing else.
-fn safe(mut response: Response) -> Response {
+pub(super) fn safe(mut response: Response) -> Response {
     response.headers_mut().insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     response
 }

@@ -212,7 +212,7 @@ impl Server {
 }
 
 fn lent(task: AssignedTask) -> LentTask {
-    let AssignedTask { id, is_image, prompt } = task;
+    let AssignedTask { id, is_image, prompt, .. } = task;
     let (prompt, image) = if is_image { (None, Some(prompt)) } else { (Some(prompt), None) };
     LentTask { id, prompt, image }
 }

@@ -4,6 +4,8 @@
 
 mod client;
 mod collector;
+mod deliveries;
+mod ended;
 mod faults;
 mod floods;
 mod hosts;

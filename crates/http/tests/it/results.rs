@@ -40,7 +40,7 @@ async fn succeeded_with(options: HttpOptions) -> (World, String) {
     succeeded_in(world_with(Policy::default(), options).await).await
 }
 
-async fn succeeded_in(world: World) -> (World, String) {
+pub(crate) async fn succeeded_in(world: World) -> (World, String) {
     let id = world.task("a robot").await.to_string();
     world.deliver(&miner(1), &spz(1.0), measured(0.90, false).0).await;
     world.deliver(&miner(2), &spz(2.0), measured(0.95, true).0).await;

@@ -13,7 +13,7 @@ use crate::world::{Answer, FORM, World, form, measured, miner, world};
 
 impl World {
     /// A request to `/v1` with the good key and these headers.
-    async fn v1(
+    pub(crate) async fn v1(
         &self,
         method: Method,
         path: &str,
@@ -30,13 +30,13 @@ impl World {
         self.send(request.body(body.into()).unwrap()).await
     }
 
-    async fn create(&self, task: &Value, headers: &[(&str, &str)]) -> Answer {
+    pub(crate) async fn create(&self, task: &Value, headers: &[(&str, &str)]) -> Answer {
         let headers = [&[("content-type", "application/json")], headers].concat();
         self.v1(Method::POST, "/v1/tasks", &headers, task.to_string()).await
     }
 
     /// The answer to a GET, which must succeed.
-    async fn read_v1(&self, path: &str) -> Answer {
+    pub(crate) async fn read_v1(&self, path: &str) -> Answer {
         let answer = self.v1(Method::GET, path, &[], Body::empty()).await;
         assert_eq!(answer.status, 200, "{path}: {}", answer.text());
         answer
@@ -445,11 +445,11 @@ impl sn17_app::Webhooks for Server {
     async fn send(&self, message: &sn17_app::WebhookMessage) -> sn17_app::WebhookOutcome {
         let mut messages = self.messages.lock().unwrap();
         messages.push(message.clone());
-        if messages.len() < 3 {
-            let reason = "it is away".to_owned();
-            return sn17_app::WebhookOutcome::Failed { reason, retry_after_secs: None };
-        }
-        sn17_app::WebhookOutcome::Taken
+        if messages.len() < 3 { Err("it is away".to_owned()) } else { Ok(204) }.into()
+    }
+
+    async fn upload(&self, url: &str, _: sn17_app::Upload) -> sn17_app::WebhookOutcome {
+        panic!("nothing goes to {url}")
     }
 }
 

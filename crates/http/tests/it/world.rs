@@ -114,8 +114,20 @@ pub(crate) async fn world_with_webhooks(webhooks: Arc<dyn Webhooks>) -> World {
     let blobs = Arc::new(MemoryBlobs::default());
     let ports = Ports { ledger: Arc::new(store.clone()), blobs, queue: Arc::new(store.clone()) };
     let app = App::new(ports, host(clock), Policy::default(), validator(), KeySecret([7; 32]), prompts());
+    register(&app).await;
     let key = app.add_key("tests", KeyLimits::default()).await.unwrap().text;
     World::of(app.with_webhooks(webhooks), options(), key, store, now)
+}
+
+async fn register(app: &App) {
+    let neurons = (1..=3).map(|number| Neuron {
+        uid: u16::from(number),
+        hotkey: miner(number).hotkey(),
+        coldkey: None,
+        stake: 0.0,
+        incentive: f64::from(number) / 10.0,
+    });
+    app.apply_roster(neurons.collect()).await.unwrap();
 }
 
 fn prompts() -> PromptBook {
@@ -138,14 +150,7 @@ async fn build(
     let ports = Ports { ledger: Arc::new(store.clone()), blobs, queue: Arc::new(store.clone()) };
     let app =
         App::new(ports, host(clock), policy, validator, KeySecret([7; 32]), prompts).with_prompt_check(check);
-    let neurons = (1..=3).map(|number| Neuron {
-        uid: u16::from(number),
-        hotkey: miner(number).hotkey(),
-        coldkey: None,
-        stake: 0.0,
-        incentive: f64::from(number) / 10.0,
-    });
-    app.apply_roster(neurons.collect()).await.unwrap();
+    register(&app).await;
     let key = app.add_key("tests", KeyLimits::default()).await.unwrap().text;
     World::of(app, options, key, store, now)
 }

@@ -81,6 +81,7 @@ pub fn task(created: UnixMs, copies: u8) -> Task {
         state: TaskState::Open,
         loans: Vec::new(),
         webhook: None,
+        extras: None,
     }
 }
 

@@ -37,6 +37,9 @@ pub struct ProtocolTask {
     /// The text, or the picture as padded base64.
     #[serde(default)]
     pub prompt: String,
+    /// The seed that the client has asked for. The original's protocol has none, and its miners pass over it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seed: Option<u32>,
 }
 
 /// A task without a `type` is a text task: that is the first class of the protocol's union that matches.

@@ -4,6 +4,7 @@ use base64::Engine as _;
 use base64::alphabet;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use serde_json::Value;
+use sn17_core::state::{Delivery, Extras};
 
 use super::WrongField;
 use crate::client::{ClientError, check_model, read_json, read_seed};
@@ -18,11 +19,13 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
 const FILE_NAME_BYTES_MAX: usize = 1 << 10;
 
 /// The fields, and what callers take for them.
-const FIELDS: [Name; 4] = [
+const FIELDS: [Name; 6] = [
     ("prompt", &["text", "textprompt", "input", "description", "query"]),
     ("image", &["img", "picture", "photo", "file", "imagebase64", "base64", "imageurl"]),
     ("webhook", &["webhookurl", "callback", "callbackurl", "notifyurl"]),
     ("results", &["count", "n", "num", "numresults", "resultcount", "copies"]),
+    ("seed", &["randomseed"]),
+    ("deliver", &["delivery", "deliveries", "deliverto", "upload", "uploadurl", "output", "outputurl"]),
 ];
 
 /// The JSON body of `POST /v1/tasks`, with its types checked but not its limits.
@@ -36,6 +39,8 @@ pub struct CreateTask {
     pub results: Option<u8>,
     /// The URL of a server that is told of the end.
     pub webhook: Option<String>,
+    /// The seed and the deliveries.
+    pub extras: Extras,
 }
 
 /// A picture, or where it is.
@@ -84,13 +89,16 @@ impl CreateTask {
                 ("webhook", Value::String(url)) => task.webhook = Some(url),
                 ("results", value) => task.results = Some(results_of(&value)?),
                 ("model", Value::String(model)) => check_model(&model).map_err(FieldError::Body)?,
-                ("seed", value) => drop(read_seed(&value.to_string()).map_err(FieldError::Body)?),
+                ("seed", value) => {
+                    task.extras.seed = chosen_seed(read_seed(&value.to_string()).map_err(FieldError::Body)?);
+                }
+                ("deliver", value) => task.extras.deliveries = read_deliveries(&value)?,
                 ("prompt" | "image" | "webhook" | "model", _) => return Err(wrong(&name, "must be a text")),
                 (other, _) => {
                     let detail = match meant(other, &FIELDS) {
                         Some(right) => format!("there is no such field: did you mean `{right}`?"),
                         None => {
-                            "there is no such field; there are `prompt`, `image`, `results` and `webhook`"
+                            "there is no such field; there are `prompt`, `image`, `results`, `seed`, `deliver` and `webhook`"
                                 .to_owned()
                         }
                     };
@@ -100,6 +108,23 @@ impl CreateTask {
         }
         Ok(task)
     }
+}
+
+/// The seed for generators, which take no negative ones. By their custom -1 stands for any.
+#[must_use]
+pub fn chosen_seed(seed: i32) -> Option<u32> {
+    (seed != -1).then_some(seed.cast_unsigned())
+}
+
+/// Reads which file goes to which address.
+///
+/// # Errors
+/// [`FieldError::Field`] if it is no object of texts.
+pub fn read_deliveries(value: &Value) -> Result<Vec<Delivery>, FieldError> {
+    let read = |(file, url): (&String, &Value)| Some(Delivery::new(file.clone(), url.as_str()?.to_owned()));
+    let deliveries = value.as_object().and_then(|files| files.iter().map(read).collect());
+    deliveries
+        .ok_or_else(|| wrong("deliver", r#"must name an address for each file: {"splat.glb": "https://…"}"#))
 }
 
 /// Reads the number of results that a client wants. Numbers above 255 count as 255, which is more than any policy allows.

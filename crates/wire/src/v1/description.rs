@@ -1,5 +1,7 @@
 //! Bodies that are read or written piece by piece, as the description of the API has them.
 
+use std::collections::BTreeMap;
+
 use serde::Deserialize;
 use utoipa::ToSchema;
 
@@ -31,10 +33,15 @@ pub struct WordsBody {
     /// How many miners shall make it; the network has a largest number.
     #[schema(format = "double-int", minimum = 1)]
     pub results: Option<u8>,
+    /// For the miners' generators; -1 for any.
+    #[schema(minimum = -2147483648.0, maximum = 4294967295.0)]
+    pub seed: Option<i64>,
     /// The `https` address of a server that is told when the task has ended, after the Standard Webhooks specification. The
     /// body is a `WebhookBody`, the secret is in `GET /v1/usage`.
     #[schema(format = "uri", max_length = 2000)]
     pub webhook: Option<String>,
+    /// Files of the best result by their names, such as `splat.glb`, each with a presigned `https` address that takes a `PUT`.
+    pub deliver: Option<BTreeMap<String, String>>,
 }
 
 /// A picture of what to make.
@@ -47,9 +54,14 @@ pub struct PictureBody {
     /// How many miners shall make it; the network has a largest number.
     #[schema(format = "double-int", minimum = 1)]
     pub results: Option<u8>,
+    /// For the miners' generators; -1 for any.
+    #[schema(minimum = -2147483648.0, maximum = 4294967295.0)]
+    pub seed: Option<i64>,
     /// As for a wish in words.
     #[schema(format = "uri", max_length = 2000)]
     pub webhook: Option<String>,
+    /// Files of the best result by their names, such as `splat.glb`, each with a presigned `https` address that takes a `PUT`.
+    pub deliver: Option<BTreeMap<String, String>>,
 }
 
 /// The form of `POST /v1/tasks`.
@@ -72,6 +84,9 @@ pub struct WordsForm {
     /// How many miners shall make it.
     #[schema(format = "double-int", minimum = 1, nullable = false)]
     pub results: Option<u8>,
+    /// For the miners' generators; -1 for any.
+    #[schema(minimum = -2147483648.0, maximum = 4294967295.0, nullable = false)]
+    pub seed: Option<i64>,
 }
 
 /// A picture of what to make.
@@ -84,6 +99,9 @@ pub struct PictureForm {
     /// How many miners shall make it.
     #[schema(format = "double-int", minimum = 1, nullable = false)]
     pub results: Option<u8>,
+    /// For the miners' generators; -1 for any.
+    #[schema(minimum = -2147483648.0, maximum = 4294967295.0, nullable = false)]
+    pub seed: Option<i64>,
 }
 
 /// An event of a followed task, as a server sends it.

@@ -7,7 +7,7 @@ use sn17_core::state::{Prompt, Task, TaskRank, TaskState, Verdict};
 use sn17_core::task::CANCELLED;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
-use super::{Problem, timestamp};
+use super::{DeliveryBody, Problem, SharedResult, TryBody, WebhookState, timestamp};
 use crate::ss58;
 
 /// The pictures of a result, by the names of their files.
@@ -66,6 +66,19 @@ pub struct TaskBody {
     pub failure: Option<String>,
     /// What miners have made so far, the best first.
     pub results: Vec<TaskResult>,
+    /// The seed that the miners get, if the request had one.
+    #[cfg_attr(feature = "openapi", schema(format = Int64))]
+    pub seed: Option<u32>,
+    /// Whether it is kept beyond the usual time.
+    #[serde(default)]
+    pub kept: bool,
+    /// Its public result.
+    pub share: Option<SharedResult>,
+    /// The files that go to the client's own storage.
+    #[serde(default)]
+    pub deliveries: Vec<DeliveryBody>,
+    /// Its webhook with the tries so far; none in the webhook's own message.
+    pub webhook: Option<WebhookState>,
 }
 
 /// What one miner has made.
@@ -85,6 +98,7 @@ pub struct TaskResult {
     /// Whether the score was made with synthetic model weights, and so says nothing about quality.
     pub synthetic: bool,
     /// The models that made the score: `original`, `open`, `synthetic` or `other`. Scores of different models cannot be compared.
+    #[serde(default)]
     pub models: String,
     /// What the score was computed from; none in lists, and if another validator has scored it.
     pub metrics: Option<Measured>,
@@ -139,10 +153,22 @@ pub struct Pictures {
     pub turntable: String,
 }
 
-/// The addresses of a result's splat. In all formats +Y is up.
+/// The addresses of a result's splat. +Y is up, but down in `sog` and `splat`, as their viewers expect.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Splats {
+    /// Niantic's SPZ version 2, which most engines read.
+    #[serde(default)]
+    pub spz_v2: String,
+    /// Niantic's SPZ version 4.
+    #[serde(default)]
+    pub spz_v4: String,
+    /// Binary glTF with `KHR_gaussian_splatting`.
+    #[serde(default)]
+    pub glb: String,
+    /// SOG.
+    #[serde(default)]
+    pub sog: String,
     /// SPZ as miners send it: compressed with zstd.
     pub spz: String,
     /// PLY.
@@ -228,8 +254,18 @@ impl TaskBody {
                 splats: has_splats.then(|| Splats::in_folder(&folder)),
             }
         });
-        let results = results.collect();
+        let (results, extras) = (results.collect(), task.extras());
+        let tries = extras.webhook_tries.iter().map(TryBody::of).collect();
         Self {
+            seed: extras.seed,
+            kept: extras.kept.is_some(),
+            share: extras.shared.map(SharedResult::of),
+            deliveries: extras
+                .deliveries
+                .iter()
+                .map(|delivery| DeliveryBody::of(delivery, &task.state))
+                .collect(),
+            webhook: task.webhook.as_ref().map(|webhook| WebhookState { url: webhook.url.clone(), tries }),
             status: status(task),
             prompt,
             image,
@@ -291,6 +327,10 @@ impl Pictures {
 impl Splats {
     fn in_folder(folder: &str) -> Self {
         Self {
+            spz_v2: format!("{folder}/splat.v2.spz"),
+            spz_v4: format!("{folder}/splat.v4.spz"),
+            glb: format!("{folder}/splat.glb"),
+            sog: format!("{folder}/splat.sog"),
             spz: format!("{folder}/splat.spz"),
             ply: format!("{folder}/splat.ply"),
             splat: format!("{folder}/splat.splat"),

@@ -41,6 +41,7 @@ fn find<'a>(response: &'a SynapseResponse) -> impl Fn(&str) -> Option<&'a [u8]> 
 
 fn robot() -> ProtocolTask {
     ProtocolTask {
+        seed: None,
         kind: PromptKind::Text,
         id: "11111111-1111-4111-8111-111111111111".into(),
         prompt: "naïve 🤖".into(),

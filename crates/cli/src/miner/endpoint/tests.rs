@@ -8,11 +8,21 @@ use crate::miner::mock::{Asked, Mock, answer, nowhere};
 const PICTURE: &[u8] = b"\x89PNG a picture";
 
 fn text() -> ProtocolTask {
-    ProtocolTask { kind: PromptKind::Text, id: "1".to_owned(), prompt: "a red & blue robot".to_owned() }
+    ProtocolTask {
+        seed: None,
+        kind: PromptKind::Text,
+        id: "1".to_owned(),
+        prompt: "a red & blue robot".to_owned(),
+    }
 }
 
 fn picture() -> ProtocolTask {
-    ProtocolTask { kind: PromptKind::Image, id: "2".to_owned(), prompt: BASE64_STANDARD.encode(PICTURE) }
+    ProtocolTask {
+        seed: None,
+        kind: PromptKind::Image,
+        id: "2".to_owned(),
+        prompt: BASE64_STANDARD.encode(PICTURE),
+    }
 }
 
 fn splat() -> Vec<u8> {
@@ -76,7 +86,7 @@ async fn prompts_are_sent_in_the_form_that_the_server_takes() {
             assert_eq!(server.asked().len(), 1, "what worked is remembered");
         }
     }
-    let (content_type, body) = form(Layout::Encoded, &text().prompt).unwrap();
+    let (content_type, body) = form(Layout::Encoded, &text()).unwrap();
     assert_eq!(content_type, "application/x-www-form-urlencoded");
     assert_eq!(body, b"prompt=a+red+%26+blue+robot");
 }
@@ -131,5 +141,17 @@ fn the_url_may_name_the_route_or_not() {
     }
     for wrong in ["", "ftp://host", "http://", "http://host:port"] {
         assert!(Endpoint::new(wrong, Duration::from_secs(1)).is_err(), "{wrong}");
+    }
+}
+
+#[test]
+fn a_seed_is_a_field_of_every_form() {
+    let body = |layout, task| {
+        String::from_utf8_lossy(&form(layout, &ProtocolTask { seed: Some(42), ..task }).unwrap().1)
+            .into_owned()
+    };
+    assert_eq!(body(Layout::Encoded, text()), "prompt=a+red+%26+blue+robot&seed=42");
+    for body in [body(Layout::Part, text()), body(Layout::File, picture())] {
+        assert!(body.contains("name=\"seed\"\r\n\r\n42\r\n--sn17-"), "{body}");
     }
 }

@@ -93,7 +93,10 @@ async fn add_task(
     let (wish, _share) =
         prompt::read(&server, &parts, body, Holder::Key(caller.hash), Fields::Original).await?;
     let origin = read_origin(parts.headers.get(CLIENT_ORIGIN).map(HeaderValue::as_bytes));
-    let id = server.app.add_task(&caller, AddTask::new(wish.prompt, origin)).await?;
+    let id = server
+        .app
+        .add_task(&caller, AddTask { extras: wish.extras, ..AddTask::new(wish.prompt, origin) })
+        .await?;
     if let Ok(name) = server.own_name(&parts) {
         server.app.enter_cluster(&name).await;
     }

@@ -10,11 +10,12 @@ use multer::{Constraints, Field, Multipart, SizeLimit};
 use sn17_app::NewPrompt;
 use sn17_core::policy::TaskRules;
 use sn17_core::scoring::PromptKind;
+use sn17_core::state::Extras;
 use sn17_wire::client::{
     AddTaskJson, ClientError, FormField, check_model, choose_prompt, read_prompt, read_seed,
 };
 use sn17_wire::text;
-use sn17_wire::v1::{CreateTask, ImageSource, WrongField, read_results};
+use sn17_wire::v1::{CreateTask, ImageSource, WrongField, chosen_seed, read_deliveries, read_results};
 
 use super::image;
 
@@ -51,6 +52,8 @@ pub(in crate::routes) struct Wish {
     pub(in crate::routes) results: Option<u8>,
     /// The URL of a server that is told of the end.
     pub(in crate::routes) webhook: Option<String>,
+    /// The seed and the deliveries.
+    pub(in crate::routes) extras: Extras,
 }
 
 /// The fields of a form.
@@ -60,6 +63,7 @@ struct Form {
     image: Option<Bytes>,
     results: Option<u8>,
     webhook: Option<String>,
+    extras: Extras,
 }
 
 /// Maximum size of a request on any host: JSON, or a form with a picture.
@@ -94,10 +98,10 @@ pub(in crate::routes) async fn read(
         let image_bytes_max = image::bytes_max(&server.options, rules);
         let form_bytes_max = image_bytes_max as u64 + FORM_EXTRA_BYTES;
         let mut room = FormRoom::take(server, headers, form_bytes_max, sender)?;
-        let Form { prompt, image, results, webhook } =
+        let Form { prompt, image, results, webhook, extras } =
             read_form(boundary, body, &mut room, image_bytes_max, fields).await?;
         return Ok((
-            Wish { prompt: server.read_prompt(prompt, image, sender).await?, results, webhook },
+            Wish { prompt: server.read_prompt(prompt, image, sender).await?, results, webhook, extras },
             room.share,
         ));
     }
@@ -142,7 +146,7 @@ async fn read_form(
     let constraints = Constraints::new().size_limit(SizeLimit::new().whole_stream(room.bytes_max));
     let mut form = Multipart::with_constraints(body.into_data_stream(), boundary, constraints);
     let (mut prompt, mut image, mut results, mut webhook) = (None, None, None, None);
-    let (mut model, mut seed) = (None, None);
+    let (mut model, mut seed, mut deliveries) = (None, None, None);
     while let Some(field) = form.next_field().await.map_err(form_error)? {
         if fields == Fields::V1 && field.name() == Some("results") {
             once(&mut results, read_results(&read_text(field).await?)?, "results")?;
@@ -150,6 +154,11 @@ async fn read_form(
         }
         if fields == Fields::V1 && field.name() == Some("webhook") {
             once(&mut webhook, read_text(field).await?, "webhook")?;
+            continue;
+        }
+        if fields == Fields::V1 && field.name() == Some("deliver") {
+            let files = serde_json::from_str(&read_text(field).await?).unwrap_or_default();
+            once(&mut deliveries, read_deliveries(&files)?, "deliver")?;
             continue;
         }
         match FormField::of(field.name())? {
@@ -166,11 +175,9 @@ async fn read_form(
     if let Some(model) = model {
         check_model(&model)?;
     }
-    if let Some(seed) = seed {
-        // Only checked: the miners' protocol has no field for a seed.
-        read_seed(&seed)?;
-    }
-    Ok(Form { prompt, image, results, webhook })
+    let seed = seed.as_deref().map(read_seed).transpose()?.and_then(chosen_seed);
+    let extras = Extras { seed, deliveries: deliveries.unwrap_or_default(), ..Extras::default() };
+    Ok(Form { prompt, image, results, webhook, extras })
 }
 
 impl Server {
@@ -187,7 +194,8 @@ impl Server {
         })?;
         let fields = AddTaskJson::parse(&body.bytes)?;
         let prompt = self.read_prompt(fields.prompt, None, sender).await?;
-        Ok((Wish { prompt, results: None, webhook: None }, body.share))
+        let extras = Extras { seed: fields.seed.and_then(chosen_seed), ..Extras::default() };
+        Ok((Wish { prompt, results: None, webhook: None, extras }, body.share))
     }
 
     /// Reads JSON that may have a picture in base64, which is longer by a third.
@@ -216,7 +224,7 @@ impl Server {
         memory: &mut Share,
         sender: Holder,
     ) -> Result<Wish, Refusal> {
-        let CreateTask { prompt, image, results, webhook } = task;
+        let CreateTask { prompt, image, results, webhook, extras } = task;
         let image = match image {
             Some(ImageSource::Bytes(bytes)) => Some(Bytes::from(bytes)),
             Some(ImageSource::Url(url)) => {
@@ -226,7 +234,7 @@ impl Server {
             }
             None => None,
         };
-        Ok(Wish { prompt: self.read_prompt(prompt, image, sender).await?, results, webhook })
+        Ok(Wish { prompt: self.read_prompt(prompt, image, sender).await?, results, webhook, extras })
     }
 
     /// Fetches a picture that the client has on the web.

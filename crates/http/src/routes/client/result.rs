@@ -15,7 +15,6 @@ use sn17_wire::client::{ClientError, ResultFormat, UNKNOWN_FAILURE, read_all, re
 use super::archive;
 use super::{SYNTHETIC, YES, check_names, task_id};
 use crate::access::Known;
-use crate::conversion::Target;
 use crate::refusal::Refusal;
 use crate::reply::parameter;
 use crate::store_link::{self, LINK_VALID_SECS, NOT_KEPT};
@@ -105,7 +104,7 @@ impl Server {
     }
 
     async fn ply(&self, splat: BlobRead, holder: Holder) -> Result<Response, Refusal> {
-        let (ply, share) = self.convert(splat, Target::Ply, holder).await?;
+        let (ply, share) = self.convert(splat, sn17_splat::Export::Ply, holder).await?;
         let bytes = ply.len() as u64;
         Ok(attachment(body::held(ply, share), bytes, ResultFormat::Ply))
     }

@@ -75,6 +75,7 @@ async fn pull_task(
                 kind: if task.is_image { PromptKind::Image } else { PromptKind::Text },
                 id: task.id.to_string(),
                 prompt: task.prompt,
+                seed: task.seed,
             }),
             validation_threshold: policy.submissions.threshold,
             throttle_period: policy.miners.throttle_secs,

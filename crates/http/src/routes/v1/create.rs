@@ -6,7 +6,7 @@ use axum::extract::{Request, State};
 use axum::http::header::LOCATION;
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
-use sn17_app::{AddTask, Caller};
+use sn17_app::{AddTask, Caller, FileKind};
 use sn17_core::TaskId;
 use sn17_core::state::Origin;
 use sn17_wire::client::read_origin;
@@ -25,6 +25,8 @@ use crate::{Holder, Server};
 const KEY_BYTES_MAX: usize = 255;
 /// Maximum length of a webhook's URL in bytes.
 const WEBHOOK_BYTES_MAX: usize = 2000;
+/// The same for a presigned URL, which may have a session token of some kilobytes.
+const PRESIGNED_BYTES_MAX: usize = 6000;
 
 /// Ask for an object
 ///
@@ -86,7 +88,7 @@ pub(super) async fn create(
     Ok(response)
 }
 
-/// Adds the task that a client wishes for, if its webhook may be called.
+/// Adds the task that a client wishes for, if its addresses may be called.
 pub(super) async fn accept(
     server: &Server,
     caller: &Caller,
@@ -94,22 +96,26 @@ pub(super) async fn accept(
     origin: Origin,
     repeat_key: Option<String>,
 ) -> Result<TaskId, Refusal> {
-    let webhook = wish.webhook.map(|url| check_webhook(server, url)).transpose()?;
-    let task = AddTask { prompt: wish.prompt, origin, results: wish.results, repeat_key, webhook };
-    Ok(server.app.add_task(caller, task).await?)
+    let Wish { prompt, results, webhook, extras } = wish;
+    let wrong = |field| move |detail: String| Refusal::field(WrongField::new(field, detail));
+    if let Some(url) = &webhook {
+        check_url(server, url, WEBHOOK_BYTES_MAX).map_err(wrong("webhook"))?;
+    }
+    for delivery in &extras.deliveries {
+        FileKind::named(&delivery.file)
+            .and_then(|_| check_url(server, &delivery.url, PRESIGNED_BYTES_MAX))
+            .map_err(wrong("deliver"))?;
+    }
+    Ok(server.app.add_task(caller, AddTask { prompt, origin, results, repeat_key, webhook, extras }).await?)
 }
 
-/// The URL of a webhook, if a client may name it.
-fn check_webhook(server: &Server, url: String) -> Result<String, Refusal> {
-    let wrong = |detail: String| Refusal::field(WrongField::new("webhook", detail));
+/// Whether a client may name this URL.
+fn check_url(server: &Server, url: &str, bytes_max: usize) -> Result<(), String> {
     let is_absolute = url.starts_with("https://") || url.starts_with("http://");
-    if !is_absolute || url.len() > WEBHOOK_BYTES_MAX {
-        return Err(wrong(format!(
-            "must be a URL that begins with `https://`, of at most {WEBHOOK_BYTES_MAX} bytes"
-        )));
+    if !is_absolute || url.len() > bytes_max {
+        return Err(format!("must be a URL that begins with `https://`, of at most {bytes_max} bytes"));
     }
-    server.app.check_webhook(&url).map_err(wrong)?;
-    Ok(url)
+    server.app.check_webhook(url)
 }
 
 /// The name that makes a request one that can be repeated. It is a quoted string by the draft; most clients send it bare.

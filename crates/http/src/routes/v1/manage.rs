@@ -10,8 +10,8 @@ use axum::response::Response;
 use sn17_app::Caller;
 use sn17_core::index::OpenPosition;
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::{Problem, Status, TaskBody, Usage};
-use sn17_wire::v1::{TaskPage, WrongField, read_status};
+use sn17_wire::v1::{Problem, Status, TaskBody};
+use sn17_wire::v1::{TaskPage, Usage, WrongField, read_status};
 
 use super::{answer, body_of, number, read_id, unknown_task};
 use crate::Server;
@@ -148,7 +148,8 @@ pub(super) async fn usage(
     State(server): State<Arc<Server>>,
     Known(caller): Known<Caller>,
 ) -> Result<Response, Refusal> {
-    let mut response = json(&server.app.usage(&caller).await?);
+    let storage = Some(server.app.storage(&caller).await?);
+    let mut response = json(&Usage { storage, ..server.app.usage(&caller).await? });
     response.headers_mut().insert(CACHE_CONTROL, SECRET);
     Ok(response)
 }

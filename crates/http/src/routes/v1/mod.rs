@@ -2,11 +2,12 @@
 
 mod batch;
 mod create;
+mod ended;
 mod events;
 mod follow;
 mod manage;
 mod openapi;
-mod results;
+pub(super) mod results;
 
 use std::sync::Arc;
 
@@ -37,6 +38,9 @@ use crate::reply::json;
 #[cfg(feature = "openapi")]
 pub(crate) use openapi::describe;
 
+/// Maximum size of a body with a number in it.
+const SMALL_BODY_BYTES: u64 = 1 << 10;
+
 /// The routes of `/v1`, its description, and the explanations of its problems.
 pub(super) fn routes(policy: &Policy) -> Vec<Route> {
     let body_bytes_max = prompt::body_bytes_max(&policy.tasks);
@@ -49,6 +53,10 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
         Route::new("/v1/tasks/{id}/events", Access::Client, get(events::events)),
         Route::new("/v1/tasks/{id}/image", Access::Client, get(results::image)),
         Route::new("/v1/tasks/{id}/results/{number}/{file}", Access::Client, get(results::file)),
+        Route::new("/v1/tasks/{id}/share", Access::Client, post(ended::share).and_delete(ended::unshare))
+            .with_body(SMALL_BODY_BYTES),
+        Route::new("/v1/tasks/{id}/keep", Access::Client, post(ended::keep)),
+        Route::new("/v1/tasks/{id}/webhook", Access::Client, post(ended::resend)),
         Route::new("/v1/usage", Access::Client, get(manage::usage)),
         Route::new("/v1/miners/{hotkey}", Access::Public, get(miner)),
         Route::new("/openapi.json", Access::Anyone, get(openapi::openapi)),
@@ -57,7 +65,10 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
 }
 
 /// The parts of paths, what callers take for them, and the path that is meant.
-const PARTS: [(Name, &str); 8] = [
+const PARTS: [(Name, &str); 11] = [
+    (("share", &["publish", "unshare"]), "/v1/tasks/{id}/share"),
+    (("keep", &["pin", "save"]), "/v1/tasks/{id}/keep"),
+    (("webhook", &["resend", "redeliver"]), "/v1/tasks/{id}/webhook"),
     (("batch", &["batches", "bulk"]), "/v1/tasks/batch"),
     (("cancel", &["abort", "stop"]), "/v1/tasks/{id}/cancel"),
     (("events", &["event", "stream", "sse"]), "/v1/tasks/{id}/events"),

@@ -43,6 +43,10 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::manage::delete,
             super::results::image,
             super::results::file,
+            super::ended::share,
+            super::ended::unshare,
+            super::ended::keep,
+            super::ended::resend,
             super::manage::usage,
             super::miner
         ),
@@ -51,6 +55,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         tags(
             (name = "tasks", description = "Ask for objects, and follow them"),
             (name = "files", description = "Pictures and splats"),
+            (name = "results", description = "Share them, keep them, and have them sent"),
             (name = "account", description = "The API key"),
             (name = "miners", description = "What everybody may know of miners")
         )

@@ -9,17 +9,16 @@ use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use bytes::Bytes;
 use futures_util::{StreamExt as _, stream};
-use sn17_app::ports::BlobRead;
-use sn17_app::{Caller, Picture};
+use sn17_app::ports::{BlobKey, BlobRead};
+use sn17_app::{Caller, FileKind, Picture};
 use sn17_core::TaskId;
 use sn17_core::state::{Task, TaskResult};
-use sn17_splat::is_unpacked_by_browsers;
+use sn17_splat::{Export, is_unpacked_by_browsers};
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::Problem;
 
 use super::{read_id, unknown_task};
 use crate::access::Known;
-use crate::conversion::Target;
 use crate::etag::entity_tag;
 use crate::file::{About, Content, unchanged};
 use crate::refusal::Refusal;
@@ -81,7 +80,7 @@ pub(super) async fn image(
     params(
         ("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8"),
         ("number" = u64, Path, description = "The result's number", example = 1),
-        ("file" = String, Path, description = "`front.png`, `grid.png`, `turntable.webp`, `splat.spz`, `splat.ply`, `splat.splat` or `unpacked.spz`", example = "splat.spz"),
+        ("file" = String, Path, description = "`front.png`, `grid.png`, `turntable.webp`, `splat.v2.spz`, `splat.v4.spz`, `splat.glb`, `splat.sog`, `splat.spz`, `splat.ply`, `splat.splat` or `unpacked.spz`", example = "splat.spz"),
         ("direct" = Option<String>, Query, description = "`1` for no redirect"),
         ("range" = Option<String>, Header, description = "A part of the file", example = "bytes=0-99"),
     ),
@@ -111,41 +110,62 @@ pub(super) async fn file(
     let index = number.parse::<usize>().ok().and_then(|number| number.checked_sub(1));
     let result = index.and_then(|index| task.results.get(index));
     let result = result.ok_or_else(|| Refusal::not_found("no_result", "the task has no such result"))?;
-    // A miner hands in one result for a task, which never changes.
-    // The encoded file is another one.
-    let coding = if file == "unpacked.spz" && takes_zstd(&parts) { "zstd" } else { "" };
-    let tag = entity_tag(format!("{} {} {file} {coding}", result.blob, result.submit_time).as_bytes());
-    if let Some(answer) = unchanged(&parts, &tag) {
-        return Ok(answer);
+    let name = format!("{}-{number}", id.to_string().split_off(24));
+    let of = FileOf { id, task: &task, result, name: &name, holder: Holder::Key(caller.hash) };
+    server.result_file(&parts, of, &file).await
+}
+
+/// The result that a file is asked for of.
+#[derive(Clone, Copy)]
+pub(in crate::routes) struct FileOf<'a> {
+    pub(in crate::routes) id: TaskId,
+    pub(in crate::routes) task: &'a Task,
+    pub(in crate::routes) result: &'a TaskResult,
+    /// What its files are saved as, without an ending.
+    pub(in crate::routes) name: &'a str,
+    /// Who asks.
+    pub(in crate::routes) holder: Holder,
+}
+
+impl FileOf<'_> {
+    /// The entity tag of a file. A miner hands in one result for a task, which never changes.
+    pub(in crate::routes) fn tag(&self, file: &str, variant: &str) -> String {
+        entity_tag(format!("{} {} {file} {variant}", self.result.blob, self.result.submit_time).as_bytes())
     }
-    let holder = Holder::Key(caller.hash);
-    let mut response = match file.as_str() {
-        "front.png" => server.result_picture(&parts, id, result, Picture::Front, tag, holder).await?,
-        "grid.png" => server.result_picture(&parts, id, result, Picture::Grid, tag, holder).await?,
-        "turntable.webp" => {
-            server.result_picture(&parts, id, result, Picture::Turntable, tag, holder).await?
-        }
-        "splat.spz" | "splat.ply" | "splat.splat" | "unpacked.spz" => {
-            let name = format!("{}-{number}", id.to_string().split_off(24));
-            server.result_splat(&parts, &task, result, &file, tag, &name, holder).await?
-        }
-        _ => return Err(Refusal::not_found("unknown_path", "a result has no such file")),
-    };
-    if result.synthetic {
-        response.headers_mut().insert(SYNTHETIC, YES);
-    }
-    Ok(response)
 }
 
 impl Server {
+    pub(in crate::routes) async fn result_file(
+        &self,
+        parts: &Parts,
+        of: FileOf<'_>,
+        file: &str,
+    ) -> Result<Response, Refusal> {
+        let kind = FileKind::named(file).map_err(|message| Refusal::not_found("unknown_path", message))?;
+        // The encoded file is another one.
+        let tag = of.tag(
+            file,
+            if kind == FileKind::Splat(Export::Unpacked) && takes_zstd(parts) { "zstd" } else { "" },
+        );
+        if let Some(answer) = unchanged(parts, &tag) {
+            return Ok(answer);
+        }
+        let mut response = match kind {
+            FileKind::Picture(picture) => self.result_picture(parts, of, picture, tag).await?,
+            FileKind::Splat(format) => self.result_splat(parts, of, format, tag).await?,
+        };
+        if of.result.synthetic {
+            response.headers_mut().insert(SYNTHETIC, YES);
+        }
+        Ok(response)
+    }
+
     async fn result_picture(
         &self,
         parts: &Parts,
-        id: TaskId,
-        result: &TaskResult,
+        FileOf { id, result, holder, .. }: FileOf<'_>,
         picture: Picture,
         tag: String,
-        holder: Holder,
     ) -> Result<Response, Refusal> {
         let read = self.app.result_picture(id, result, picture).await?;
         let read =
@@ -154,56 +174,48 @@ impl Server {
         self.send_file(parts, Content::Blob(read), About { media_type, tag, filename: None }, holder)
     }
 
-    #[expect(clippy::too_many_arguments, reason = "what the path and the request say")]
     async fn result_splat(
         &self,
         parts: &Parts,
-        task: &Task,
-        result: &TaskResult,
-        file: &str,
+        of: FileOf<'_>,
+        format: Export,
         tag: String,
-        name: &str,
-        holder: Holder,
     ) -> Result<Response, Refusal> {
+        let FileOf { task, result, name, holder, .. } = of;
         let splat = self.app.result_splat(task, result).await?.ok_or_else(|| {
             let message = "splats can be fetched once the task has ended, so that nobody hands in a copy";
             Refusal::new(StatusCode::CONFLICT, "not_ended", message)
         })?;
-        let about = |ending: &str| About {
-            media_type: SPLAT,
-            tag: tag.clone(),
-            filename: Some(format!("{name}.{ending}")),
+        let filename = format!("{name}.{}", format.ending());
+        // A link would outlive a public result that is taken back, so only the task's client gets one.
+        let may_link = matches!(holder, Holder::Key(_))
+            && parts.method == Method::GET
+            && parameter(parts, "direct").is_none_or(|direct| direct != "1");
+        if format == Export::Network
+            && may_link
+            && let Some(link) = self.link(&BlobKey(result.blob.clone()), splat.bytes, &filename).await?
+        {
+            return Ok(redirect(StatusCode::FOUND, link, NOT_KEPT));
+        }
+        let is_unpacked = format == Export::Unpacked;
+        let (splat, start) = if is_unpacked { peek(splat).await? } else { (splat, Bytes::new()) };
+        let is_encoded = takes_zstd(parts) && is_unpacked_by_browsers(&start);
+        let content = if format == Export::Network || is_encoded {
+            Content::Blob(splat)
+        } else {
+            let (content, share) = self.convert(splat, format, holder).await?;
+            Content::Memory(content, share)
         };
-        let (target, ending) = match file {
-            "splat.spz" => {
-                let key = sn17_app::ports::BlobKey(result.blob.clone());
-                if parts.method == Method::GET
-                    && parameter(parts, "direct").is_none_or(|direct| direct != "1")
-                    && let Some(link) = self.link(&key, splat.bytes, &format!("{name}.spz")).await?
-                {
-                    return Ok(redirect(StatusCode::FOUND, link, NOT_KEPT));
-                }
-                return self.send_file(parts, Content::Blob(splat), about("spz"), holder);
-            }
-            "splat.ply" => (Target::Ply, "ply"),
-            "splat.splat" => (Target::Records, "splat"),
-            _ => {
-                let (splat, start) = peek(splat).await?;
-                let about = About { media_type: SPLAT, tag, filename: None };
-                if takes_zstd(parts) && is_unpacked_by_browsers(&start) {
-                    let mut response = self.send_file(parts, Content::Blob(splat), about, holder)?;
-                    response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("zstd"));
-                    response.headers_mut().insert(VARY, HeaderValue::from_static("accept-encoding"));
-                    return Ok(response);
-                }
-                let (content, share) = self.convert(splat, Target::Unpacked, holder).await?;
-                let mut response = self.send_file(parts, Content::Memory(content, share), about, holder)?;
-                response.headers_mut().insert(VARY, HeaderValue::from_static("accept-encoding"));
-                return Ok(response);
-            }
-        };
-        let (content, share) = self.convert(splat, target, holder).await?;
-        self.send_file(parts, Content::Memory(content, share), about(ending), holder)
+        let media_type = if format == Export::Glb { "model/gltf-binary" } else { SPLAT };
+        let about = About { media_type, tag, filename: (!is_unpacked).then_some(filename) };
+        let mut response = self.send_file(parts, content, about, holder)?;
+        if is_encoded {
+            response.headers_mut().insert(CONTENT_ENCODING, HeaderValue::from_static("zstd"));
+        }
+        if is_unpacked {
+            response.headers_mut().insert(VARY, HeaderValue::from_static("accept-encoding"));
+        }
+        Ok(response)
     }
 }
 

@@ -1,0 +1,41 @@
+//! The files of a result, by their names in the API.
+
+use sn17_splat::Export;
+
+use crate::pictures::Picture;
+
+/// One of the files of a result.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum FileKind {
+    /// A picture of it.
+    Picture(Picture),
+    /// Its splats in a format.
+    Splat(Export),
+}
+
+impl FileKind {
+    const ALL: [(&str, Self); 11] = [
+        ("splat.v2.spz", Self::Splat(Export::SpzV2)),
+        ("splat.v4.spz", Self::Splat(Export::SpzV4)),
+        ("splat.glb", Self::Splat(Export::Glb)),
+        ("splat.sog", Self::Splat(Export::Sog)),
+        ("splat.ply", Self::Splat(Export::Ply)),
+        ("splat.splat", Self::Splat(Export::Records)),
+        ("splat.spz", Self::Splat(Export::Network)),
+        ("unpacked.spz", Self::Splat(Export::Unpacked)),
+        ("front.png", Self::Picture(Picture::Front)),
+        ("grid.png", Self::Picture(Picture::Grid)),
+        ("turntable.webp", Self::Picture(Picture::Turntable)),
+    ];
+
+    /// The file of this name.
+    ///
+    /// # Errors
+    /// Says which files there are.
+    pub fn named(name: &str) -> Result<Self, String> {
+        let found = Self::ALL.into_iter().find_map(|(known, kind)| (known == name).then_some(kind));
+        found.ok_or_else(|| {
+            format!("a result has no such file; there are {}", Self::ALL.map(|(name, _)| name).join(", "))
+        })
+    }
+}

@@ -1,0 +1,86 @@
+//! Uploads a file of a task's best result to its client's own storage.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use sn17_core::TaskId;
+use sn17_core::state::{Delivery, Task};
+use sn17_splat::{Export, Limits};
+
+use super::{WebhookOutcome, Webhooks};
+use crate::blobs::fetch_within;
+use crate::pictures::picture_key;
+use crate::ports::{BlobKey, PortErrorKind, PortResult};
+use crate::{App, FileKind};
+
+/// Memory for all deliveries of a process: enough to convert two million splats, within a function of 512 MB.
+const MEMORY_BYTES: u64 = 288 << 20;
+
+/// A part of that memory, which is free again when this is dropped.
+struct Memory<'a> {
+    all: &'a AtomicU64,
+    own: u64,
+}
+
+impl Memory<'_> {
+    /// Whether there is room for so many more bytes.
+    fn grow(&mut self, bytes: u64) -> bool {
+        self.own += bytes;
+        self.all.fetch_add(bytes, Ordering::Relaxed) + bytes <= MEMORY_BYTES
+    }
+}
+
+impl Drop for Memory<'_> {
+    fn drop(&mut self) {
+        self.all.fetch_sub(self.own, Ordering::Relaxed);
+    }
+}
+
+impl App {
+    /// Tries a delivery once. None if there is no memory for it at the moment.
+    pub(super) async fn deliver(
+        &self,
+        sender: &dyn Webhooks,
+        id: TaskId,
+        task: &Task,
+        delivery: &Delivery,
+    ) -> PortResult<Option<WebhookOutcome>> {
+        let failed = |reason: &str| Ok(Some(Err(reason.to_owned()).into()));
+        let (blob, format) = match task.best().zip(FileKind::named(&delivery.file).ok()) {
+            Some((best, FileKind::Picture(picture))) => (picture_key(id, best, picture), None),
+            Some((best, FileKind::Splat(format))) => {
+                (BlobKey(best.blob.clone()), (format != Export::Network).then_some(format))
+            }
+            None => return failed("the result has no such file"),
+        };
+        let mut memory = Memory { all: &self.outbox.held_bytes, own: 0 };
+        let file =
+            match fetch_within(&*self.ports.blobs, &blob, MEMORY_BYTES, |bytes| memory.grow(bytes)).await {
+                Ok(file) => Vec::from(file),
+                Err(error) if error.kind == PortErrorKind::NotFound => {
+                    return failed("the result has no such file");
+                }
+                Err(error) if error.kind == PortErrorKind::Throttled => return Ok(None),
+                Err(error) => return Err(error),
+            };
+        if !memory.grow(format.and_then(|format| format.memory_bytes(&file).ok()).unwrap_or(0)) {
+            let is_too_large = memory.own > MEMORY_BYTES;
+            return if is_too_large {
+                failed("the result is too large to be converted: ask for splat.spz")
+            } else {
+                Ok(None)
+            };
+        }
+        let limits = self.splat_limits();
+        let make = move || match format {
+            Some(format) => format.convert(file, &limits).map_err(|error| error.to_string()),
+            None => Ok(file),
+        };
+        Ok(Some(sender.upload(&delivery.url, Box::new(make)).await))
+    }
+
+    /// The limits that accepted results are within.
+    pub fn splat_limits(&self) -> Limits {
+        Limits::default()
+            .with_splats_max(u32::try_from(self.policy.submissions.splats_max).unwrap_or(u32::MAX))
+    }
+}

@@ -1,0 +1,134 @@
+//! Tasks that are kept beyond the usual time, within their API key's storage.
+//!
+//! Stores delete blobs by their folder and age, so the host copies a task's blobs to the folder `kept` before [`keep`].
+
+use alloc::string::String;
+use alloc::vec::Vec;
+use alloc::{format, vec};
+
+use crate::ledger::{LoadSpec, Step, View, Write};
+use crate::policy::TaskRules;
+use crate::state::{Item, Kept, Key, KeyHash, Prompt, Task, TaskState};
+use crate::{TaskId, UnixMs};
+
+/// What the names of kept blobs begin with.
+pub const FOLDER: &str = "kept/";
+const DAY_SECS: u64 = 24 * 3600;
+
+/// Why a task is not kept.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NotKept {
+    /// It is open, has no result, or is gone.
+    #[error("only a task that has ended with a result can be kept")]
+    NoResult,
+    /// Its key keeps too much.
+    #[error(
+        "the task needs at least {needed} bytes, and the key has {free} left: delete tasks that it keeps"
+    )]
+    Full {
+        /// Bytes of the task.
+        needed: u64,
+        /// Bytes that are left.
+        free: u64,
+    },
+}
+
+/// When a task expires that is kept from now on: at the start of a day, so that a key has one sum for each day.
+pub fn until(now: UnixMs, rules: &TaskRules) -> UnixMs {
+    UnixMs::from_secs((now.secs() / DAY_SECS + u64::from(rules.kept_days) + 1) * DAY_SECS)
+}
+
+/// The task with the names that its blobs have when it is kept.
+pub fn renamed(id: TaskId, task: &Task) -> Task {
+    let mut task = task.clone();
+    let name = |part: &dyn core::fmt::Display| -> String { format!("{FOLDER}{id}/{part}") };
+    for (number, result) in (1_usize..).zip(&mut task.results) {
+        result.blob = name(&number);
+    }
+    if let Prompt::Image { blob, .. } = &mut task.prompt {
+        *blob = name(&"prompt");
+    }
+    task
+}
+
+/// Whether a task of so many bytes can be kept. The view has its key's storage.
+///
+/// # Errors
+/// Why not.
+pub fn check(view: &View, task: &Task, needed: u64, now: UnixMs, rules: &TaskRules) -> Result<(), NotKept> {
+    if task.state == TaskState::Open || task.results.is_empty() {
+        return Err(NotKept::NoResult);
+    }
+    let own = task.extras().kept.map_or(0, |kept| kept.bytes);
+    let free = rules.kept_bytes_max.saturating_sub(view.kept_bytes(task.owner, now).saturating_sub(own));
+    if needed > free { Err(NotKept::Full { needed, free }) } else { Ok(()) }
+}
+
+/// Keeps a task whose blobs of so many bytes have been copied. One that is kept already is kept anew, and counts once.
+pub fn keep(
+    view: &View,
+    id: TaskId,
+    bytes: u64,
+    now: UnixMs,
+    rules: &TaskRules,
+) -> Step<Result<(), NotKept>> {
+    let Some((stored, before)) = view.task(id) else { return Step::Reply(Err(NotKept::NoResult)) };
+    let kept = Kept { until: until(now, rules), bytes };
+    let mut task = renamed(id, before);
+    task.extras_mut().kept = Some(kept);
+    if let Some(load) = load_beside(view, &task) {
+        return Step::Load(load);
+    }
+    if let Err(refusal) = check(view, before, bytes, now, rules) {
+        return Step::Reply(Err(refusal));
+    }
+    let share = task.share_key().and_then(|key| Some(Write::replace(key, view.get(&key)?, Item::Share(id))));
+    let longer = share.into_iter().chain([Write::replace(Key::Task(id), stored, Item::Task(task))]);
+    let mut writes = vec![storage(view, before, Some(kept), now)];
+    writes.extend(longer.map(|write| write.expiring(kept.until)));
+    Step::Commit { writes, reply: Ok(()) }
+}
+
+/// What is still to be loaded of the items that change with a shared or kept task.
+pub(crate) fn load_beside(view: &View, task: &Task) -> Option<LoadSpec> {
+    let keys = [task.share_key(), task.extras().kept.map(|_| Key::Storage(task.owner))];
+    let load = LoadSpec::keys(keys.into_iter().flatten().filter(|key| !view.has_loaded(key)));
+    (!load.keys.is_empty()).then_some(load)
+}
+
+/// The key's storage with `instead` in place of what the task has taken of it.
+pub(crate) fn storage(view: &View, task: &Task, instead: Option<Kept>, now: UnixMs) -> Write {
+    let mut days: Vec<Kept> = view.kept(task.owner, now).collect();
+    if let Some(old) = task.extras().kept
+        && let Some(day) = days.iter_mut().find(|day| day.until == old.until)
+    {
+        day.bytes = day.bytes.saturating_sub(old.bytes);
+    }
+    if let Some(new) = instead {
+        match days.iter_mut().find(|day| day.until == new.until) {
+            Some(day) => day.bytes += new.bytes,
+            None => days.push(new),
+        }
+    }
+    let expires = days.iter().map(|day| day.until).max().unwrap_or(now);
+    let (key, item) = (Key::Storage(task.owner), Item::Storage(days));
+    match view.get(&key) {
+        Some(stored) => Write::replace(key, stored, item).expiring(expires),
+        None => Write::create(key, item, Some(expires)),
+    }
+}
+
+impl View {
+    /// The bytes that an API key keeps.
+    pub fn kept_bytes(&self, owner: KeyHash, now: UnixMs) -> u64 {
+        self.kept(owner, now).map(|day| day.bytes).sum()
+    }
+
+    fn kept(&self, owner: KeyHash, now: UnixMs) -> impl Iterator<Item = Kept> {
+        let days = match self.get(&Key::Storage(owner)).map(|stored| &stored.item) {
+            Some(Item::Storage(days)) => &days[..],
+            Some(_) | None => &[],
+        };
+        days.iter().copied().filter(move |day| now < day.until)
+    }
+}

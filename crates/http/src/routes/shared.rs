@@ -1,0 +1,121 @@
+//! Public results: their pages and files, which need no key.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use axum::extract::{Path, Request, State};
+use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, HOST, REFERRER_POLICY};
+use axum::http::request::Parts;
+use axum::http::{HeaderValue, StatusCode};
+use axum::response::{Html, IntoResponse as _, Response};
+use sn17_app::GatewayName;
+use sn17_core::state::{Prompt, ShareName};
+use sn17_page::shared::{self, Object};
+use sn17_splat::Export;
+use sn17_wire::ss58;
+
+use super::methods::get;
+use super::v1::results::FileOf;
+use super::{Route, page};
+use crate::endpoint::Access;
+use crate::file::{About, Content};
+use crate::refusal::Refusal;
+use crate::{Server, holder};
+
+/// What is taken back is gone from caches within a minute.
+const BRIEFLY: HeaderValue = HeaderValue::from_static("public, max-age=50, must-revalidate");
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new("/s/{name}", Access::Public, get(own_page)),
+        Route::new("/s/{name}/{file}", Access::Public, get(file)),
+    ]
+}
+
+async fn own_page(
+    server: State<Arc<Server>>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    file(server, Path((name, String::new())), request).await
+}
+
+async fn file(
+    State(server): State<Arc<Server>>,
+    Path((name, file)): Path<(String, String)>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let (parts, _) = request.into_parts();
+    let found = match ShareName::parse(name.as_bytes()) {
+        Some(name) => server.app.shared(name).await?,
+        None => None,
+    };
+    let Some((id, task, result)) = found else {
+        let is_for_a_person = page::is_wanted(&parts.headers);
+        return if is_for_a_person {
+            Ok(public((StatusCode::NOT_FOUND, Html(shared::gone())).into_response()))
+        } else {
+            Err(gone())
+        };
+    };
+    // The picture that a client has sent stays private.
+    let prompt = if let Prompt::Text(text) = &task.prompt { Some(text.as_str()) } else { None };
+    let hotkey = ss58::encode(&task.maker(&result));
+    let maker = result.registration().map_or_else(|| hotkey.clone(), |(uid, _)| format!("{uid} ({hotkey})"));
+    let object =
+        Object { prompt, maker: &maker, origin: &server.origin(&parts)?, path: &format!("/s/{name}") };
+    let of = FileOf {
+        id,
+        task: &task,
+        result: &result,
+        name: &object.file_name(),
+        holder: holder(&parts.extensions),
+    };
+    Ok(public(match file.as_str() {
+        "" => Html(object.page()).into_response(),
+        "embed" => Html(object.embedded()).into_response(),
+        "object.html" => server.one_file(&parts, of, &object).await?,
+        file => server.result_file(&parts, of, file).await?,
+    }))
+}
+
+fn gone() -> Refusal {
+    Refusal::not_found("unknown_share", shared::GONE)
+}
+
+fn public(mut response: Response) -> Response {
+    let headers = response.headers_mut();
+    headers.insert(CACHE_CONTROL, BRIEFLY);
+    headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(shared::CONTENT_SECURITY_POLICY));
+    // The address is the permission, so neither other sites nor search engines learn it from here.
+    headers.insert(REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
+    headers.insert("x-robots-tag", HeaderValue::from_static("noindex"));
+    page::safe(response)
+}
+
+impl Server {
+    /// The page with the splats in it. In base64 they are still smaller than what their conversion has reserved.
+    async fn one_file(
+        &self,
+        parts: &Parts,
+        of: FileOf<'_>,
+        object: &Object<'_>,
+    ) -> Result<Response, Refusal> {
+        let splat = self.app.result_splat(of.task, of.result).await?.ok_or_else(gone)?;
+        let (spz, memory) = self.convert(splat, Export::SpzV2, of.holder).await?;
+        let (tag, filename) = (of.tag("object.html", sn17_page::hash()), Some(format!("{}.html", of.name)));
+        let about = About { media_type: "text/html; charset=utf-8", tag, filename };
+        self.send_file(parts, Content::Memory(object.one_file(&spz).into(), memory), about, of.holder)
+    }
+
+    /// What the addresses of this host begin with. A host that is called by its IP address has no certificate for that.
+    pub(super) fn origin(&self, parts: &Parts) -> Result<String, Refusal> {
+        let GatewayName { domain, port } = self.own_name(parts)?;
+        let has_name = domain != "localhost" && domain.trim_matches(['[', ']']).parse::<IpAddr>().is_err();
+        let is_secure = parts.headers.get("x-forwarded-proto").map_or(has_name, |scheme| scheme != "http");
+        let scheme = if is_secure { "https" } else { "http" };
+        let names_port =
+            port != 443 || parts.headers.get(HOST).is_some_and(|host| host.as_bytes().ends_with(b":443"));
+        Ok(if names_port { format!("{scheme}://{domain}:{port}") } else { format!("{scheme}://{domain}") })
+    }
+}

@@ -1,0 +1,142 @@
+//! What a client can do with a task that has ended: share it, keep it, have its webhook sent again.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, Request, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse as _, Response};
+use sn17_app::Caller;
+use sn17_core::TaskId;
+use sn17_core::keeping::NotKept;
+use sn17_core::webhook::NotResent;
+#[cfg(feature = "openapi")]
+use sn17_wire::v1::Problem;
+use sn17_wire::v1::{ShareBody, ShareRequest, TaskBody};
+
+use super::{answer, body_of, read_id, unknown_task};
+use crate::access::Known;
+use crate::refusal::Refusal;
+use crate::reply::json;
+use crate::{Holder, Server, body};
+
+/// Share a result
+///
+/// Anybody who has the address can then see the result and the task's words, and download it. A task has one address, which
+/// shows the result that was named last.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/v1/tasks/{id}/share", tag = "results", operation_id = "share",
+    params(("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8")),
+    request_body(description = "Which result", content = Option<ShareRequest>, example = json!({"result": 1})),
+    responses(
+        (status = 200, description = "What to pass on", body = ShareBody),
+        (status = "default", description = "Why not", body = Problem, content_type = "application/problem+json"),
+    )
+))]
+pub(super) async fn share(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let id = owned(&server, &caller, &id).await?;
+    let (parts, body) = request.into_parts();
+    let origin = server.origin(&parts)?;
+    let body = body::read(&parts, body, &server.prompts, Holder::Key(caller.hash)).await?.bytes;
+    let wanted: Option<ShareRequest> = if body.is_empty() { None } else { body::parse(&body)? };
+    let index = wanted.and_then(|wanted| wanted.result).map(|number| number.wrapping_sub(1));
+    let is_shared = server.app.share(id, index).await?;
+    let task = task(&server, &caller, id).await?;
+    let Some(shared) = task.share.filter(|_| is_shared) else {
+        return Err(conflict(&"only a result that an ended task has can be shared"));
+    };
+    let url = origin + &shared.url;
+    Ok(json(&ShareBody {
+        embed: sn17_page::shared::snippet(&url, task.prompt.as_deref()),
+        picture: format!("{url}/front.png"),
+        download: format!("{url}/object.html"),
+        expires_at: task.expires_at,
+        url,
+    }))
+}
+
+/// Stop sharing
+///
+/// The address leads nowhere from now on, and in caches within a minute.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    delete, path = "/v1/tasks/{id}/share", tag = "results", operation_id = "unshare",
+    params(("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8")),
+    responses(
+        (status = 204, description = "Nothing of the task is public"),
+        (status = "default", description = "Why not", body = Problem, content_type = "application/problem+json"),
+    )
+))]
+pub(super) async fn unshare(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+) -> Result<Response, Refusal> {
+    let id = owned(&server, &caller, &id).await?;
+    server.app.unshare(id).await?;
+    Ok(StatusCode::NO_CONTENT.into_response())
+}
+
+/// Keep a task
+///
+/// Keeps it with all its files, by default for a year from today, if the key's storage has room. Deleting it frees the room.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/v1/tasks/{id}/keep", tag = "results", operation_id = "keep",
+    params(("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8")),
+    responses(
+        (status = 200, description = "The task", body = TaskBody),
+        (status = "default", description = "Why not", body = Problem, content_type = "application/problem+json"),
+    )
+))]
+pub(super) async fn keep(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+) -> Result<Response, Refusal> {
+    let id = owned(&server, &caller, &id).await?;
+    server.app.keep_task(&caller, id).await?.map_err(|refusal| match refusal {
+        NotKept::NoResult => conflict(&refusal),
+        NotKept::Full { .. } => Refusal::new(StatusCode::FORBIDDEN, "storage", refusal.to_string()),
+    })?;
+    Ok(json(&task(&server, &caller, id).await?))
+}
+
+/// Send the webhook again
+///
+/// One more try of the files that have not arrived, and then of the webhook. The task shows what comes of it.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = "/v1/tasks/{id}/webhook", tag = "results", operation_id = "resend",
+    params(("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8")),
+    responses(
+        (status = 202, description = "The task", body = TaskBody),
+        (status = "default", description = "Why not", body = Problem, content_type = "application/problem+json"),
+    )
+))]
+pub(super) async fn resend(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+) -> Result<Response, Refusal> {
+    let id = owned(&server, &caller, &id).await?;
+    server.app.notify_again(id).await?.map_err(|refusal| match refusal {
+        NotResent::Open | NotResent::Nothing => conflict(&refusal),
+        NotResent::TooOften => Refusal::new(StatusCode::FORBIDDEN, "resends", refusal.to_string()),
+    })?;
+    Ok(answer(StatusCode::ACCEPTED, &task(&server, &caller, id).await?))
+}
+
+async fn owned(server: &Server, caller: &Caller, id: &str) -> Result<TaskId, Refusal> {
+    let id = read_id(id)?;
+    if server.app.owns(caller, id).await? { Ok(id) } else { Err(unknown_task()) }
+}
+
+async fn task(server: &Server, caller: &Caller, id: TaskId) -> Result<TaskBody, Refusal> {
+    Ok(body_of(&server.app.task_details(caller, id).await?.ok_or_else(unknown_task)?))
+}
+
+fn conflict(reason: &dyn ToString) -> Refusal {
+    Refusal::new(StatusCode::CONFLICT, "not_ended", reason.to_string())
+}

@@ -1,0 +1,119 @@
+//! What becomes of a task's results besides downloads: webhooks, deliveries, sharing.
+
+use serde::{Deserialize, Serialize};
+use sn17_core::state::{Delivery, Shared, TaskState, Try};
+
+use super::timestamp;
+
+/// A task's webhook.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct WebhookState {
+    /// Where it goes.
+    pub url: String,
+    /// Its tries, the oldest first.
+    pub tries: Vec<TryBody>,
+}
+
+/// One request to the client's server.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct TryBody {
+    /// When it ended.
+    pub at: String,
+    /// The HTTP status of the answer.
+    pub status: Option<u16>,
+    /// Why there was no answer.
+    pub error: Option<String>,
+}
+
+/// A file that goes to the client's own storage.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct DeliveryBody {
+    /// Which file of the best result.
+    pub file: String,
+    /// Where it goes, without the signature.
+    pub url: String,
+    /// `pending`, `delivered` or `failed`.
+    pub status: String,
+    /// The last try.
+    pub last_try: Option<TryBody>,
+}
+
+/// Which result to make public.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ShareRequest {
+    /// The number in the addresses of its files; the best result if none is given.
+    #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 255))]
+    pub result: Option<u8>,
+}
+
+/// A task's public result.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct SharedResult {
+    /// The address of its page.
+    pub url: String,
+    /// The number in the addresses of its files.
+    pub result: u16,
+}
+
+/// What to pass on of a public result. These addresses are whole URLs, and need no key.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ShareBody {
+    /// Its page.
+    pub url: String,
+    /// HTML that shows it in another page.
+    pub embed: String,
+    /// Its picture.
+    pub picture: String,
+    /// One HTML file that shows it without a network.
+    pub download: String,
+    /// When all of them end, unless the task is kept.
+    pub expires_at: Option<String>,
+}
+
+/// What an API key keeps.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Storage {
+    /// The bytes of its kept tasks.
+    pub used_bytes: u64,
+    /// The most that they may be.
+    pub limit_bytes: u64,
+}
+
+impl TryBody {
+    pub(super) fn of(Try { at, answer }: &Try) -> Self {
+        Self { at: timestamp(*at), status: answer.clone().ok(), error: answer.clone().err() }
+    }
+}
+
+impl DeliveryBody {
+    pub(super) fn of(delivery: &Delivery, state: &TaskState) -> Self {
+        let is_over = delivery.is_over || matches!(state, TaskState::Failure { .. });
+        let status = if delivery.has_arrived() {
+            "delivered"
+        } else if is_over {
+            "failed"
+        } else {
+            "pending"
+        };
+        Self {
+            file: delivery.file.clone(),
+            url: delivery.place().to_owned(),
+            status: status.to_owned(),
+            last_try: delivery.tried.as_ref().map(TryBody::of),
+        }
+    }
+}
+
+impl SharedResult {
+    pub(super) fn of(shared: Shared) -> Self {
+        Self { url: format!("/s/{}", shared.name), result: u16::from(shared.result) + 1 }
+    }
+}
