@@ -9,6 +9,7 @@
 mod admin;
 mod apart;
 mod bounded;
+mod client;
 mod demo;
 mod judge;
 mod keys;
@@ -54,6 +55,12 @@ enum Command {
     Demo(demo::DemoArgs),
     /// Run the network on this machine: HTTP surface, store and scoring.
     Serve(Box<serve::ServeArgs>),
+    /// Ask a network for an object, and save it.
+    Make(client::make::MakeArgs),
+    /// Save the address of a network and your API key, for `make` and `mcp`.
+    Login(client::login::AccessArgs),
+    /// Let an assistant ask for objects, look at them and save them: an MCP server on standard input and output.
+    Mcp(client::mcp::McpArgs),
     /// Mine: pull tasks, generate, sign, submit.
     Miner(miner::MinerArgs),
     /// Manage the API keys of a network on this machine.
@@ -98,7 +105,7 @@ fn main() -> ExitCode {
     } else if matches!(&command, Command::Demo(_)) {
         "info,sn17_app::status=warn,fjall=warn,lsm_tree=warn,ort=warn"
     } else {
-        "info,fjall=warn,lsm_tree=warn,ort=warn"
+        "info,fjall=warn,lsm_tree=warn,ort=warn,rmcp=warn"
     };
     let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| EnvFilter::new(level));
     let has_colours =
@@ -116,6 +123,9 @@ fn main() -> ExitCode {
     let result = match command {
         Command::Demo(args) => demo::run(&args),
         Command::Serve(args) => serve::run(&args),
+        Command::Make(args) => client::make::run(&args),
+        Command::Login(args) => client::login::run(&args),
+        Command::Mcp(args) => client::mcp::run(&args),
         Command::Miner(args) => miner::run(&args),
         Command::Keys(args) => keys::run(&args),
         Command::Status(args) => admin::run(args.into()),

@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     /// Commands whose output is no list for people: nothing, one line, a log, a script, or JSON in any case.
-    const WITHOUT_A_LIST: [&str; 23] = [
+    const WITHOUT_A_LIST: [&str; 25] = [
         "sn17 admin export",
         "sn17 admin metagraph get",
         "sn17 admin metagraph put",
@@ -85,7 +85,9 @@ mod tests {
         "sn17 completions",
         "sn17 keys add",
         "sn17 keys revoke",
+        "sn17 login",
         "sn17 manual",
+        "sn17 mcp",
         "sn17 miner new-key",
         "sn17 models get",
         "sn17 models remove",

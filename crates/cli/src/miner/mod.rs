@@ -8,7 +8,7 @@ pub(crate) mod link;
 #[cfg(test)]
 mod mock;
 mod network;
-mod proxy;
+pub(crate) mod proxy;
 mod verdict;
 pub(crate) mod wallet;
 pub(crate) mod work;

@@ -28,7 +28,7 @@ pub(crate) struct Proxy {
 
 impl Proxy {
     /// The proxy that requests to this URL go through, if any.
-    pub(super) fn of(url: &str) -> Option<Self> {
+    pub(crate) fn of(url: &str) -> Option<Self> {
         Self::by(&Matcher::from_system(), url, |name| std::env::var(name).ok())
     }
 
@@ -60,13 +60,13 @@ impl fmt::Display for Proxy {
 }
 
 /// The same in brackets after a space, and nothing without a proxy.
-pub(super) fn note(proxy: Option<&Proxy>) -> String {
+pub(crate) fn note(proxy: Option<&Proxy>) -> String {
     proxy.map(|proxy| format!(" ({proxy})")).unwrap_or_default()
 }
 
 /// Options for a client of this host, which is asked through this proxy, if any. A host on this machine is asked directly: a
 /// proxy on another machine would look for it there.
-pub(super) fn client_for(host: &str, proxy: Option<&Proxy>) -> ClientBuilder {
+pub(crate) fn client_for(host: &str, proxy: Option<&Proxy>) -> ClientBuilder {
     let builder = Client::builder();
     if is_here(host) {
         return builder.no_proxy();

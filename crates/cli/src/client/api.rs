@@ -1,0 +1,210 @@
+//! Calls the API `/v1` of any network.
+
+use std::path::Path;
+use std::time::{Duration, SystemTime};
+
+use anyhow::Context as _;
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use reqwest::{Client, Method, RequestBuilder, Url, redirect};
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use sn17_core::TaskId;
+use sn17_core::policy::TaskRules;
+use sn17_picture::{Frame, Picture};
+use sn17_splat::Export;
+use sn17_wire::v1::{Problem, ShareBody, Status, TaskBody, TaskResult};
+
+use crate::bounded::read_within;
+use crate::miner::proxy::{self, Proxy};
+use crate::picture_file::PICTURE_BYTES_MAX;
+use crate::{host, splat_file};
+
+/// Maximum size of an answer: eight times the largest result by the default policy.
+const ANSWER_BYTES_MAX: usize = 256 << 20;
+/// The longest time without a byte from the server.
+const SILENCE_MAX: Duration = Duration::from_secs(60);
+/// Seconds before each further try, which together outlast a restart.
+const PAUSES_SECS: [u64; 5] = [1, 2, 4, 8, 16];
+/// A server that asks for a longer pause is not waited for.
+const PAUSE_SECS_MAX: u64 = 60;
+/// How long one request waits for the end of a task, and so how often its progress is seen.
+const WAIT_SECS: u64 = 2;
+
+/// A network, and a key for it.
+#[derive(Debug)]
+pub(super) struct Api {
+    url: String,
+    key: String,
+    client: Client,
+}
+
+/// A request has failed.
+struct Failure {
+    error: anyhow::Error,
+    /// After how many seconds it may succeed; none if never.
+    retry_secs: Option<u64>,
+}
+
+impl Api {
+    pub(super) fn new(url: &str, key: &str) -> anyhow::Result<Self> {
+        sn17_outbound::check_secrecy(url)?;
+        let host = Url::parse(url)?.host_str().unwrap_or_default().trim_matches(['[', ']']).to_owned();
+        // Without redirects the key goes to this host alone.
+        let client = proxy::client_for(&host, Proxy::of(url).as_ref()).redirect(redirect::Policy::none());
+        Ok(Self {
+            url: url.to_owned(),
+            key: key.to_owned(),
+            client: client.read_timeout(SILENCE_MAX).build()?,
+        })
+    }
+
+    /// Asks once for what the key may do.
+    pub(super) async fn usage(&self) -> anyhow::Result<sn17_wire::v1::Usage> {
+        self.parse(
+            &self.send(self.request(Method::GET, "/v1/usage")?).await.map_err(|failure| failure.error)?,
+        )
+    }
+
+    /// Adds a task. It is made once, however often the request is repeated.
+    pub(super) async fn create(
+        &self,
+        prompt: Option<&str>,
+        image: Option<&Path>,
+        results: Option<u8>,
+        seed: Option<u32>,
+    ) -> anyhow::Result<TaskBody> {
+        let image = image
+            .map(|file| picture(file).with_context(|| format!("{} cannot be a prompt", file.display())))
+            .transpose()?;
+        // A wrong address is told at once, not after all tries.
+        self.usage().await?;
+        let request = self
+            .request(Method::POST, "/v1/tasks")?
+            .header("idempotency-key", format!("{:x}", host::random()));
+        self.call(
+            request.json(&json!({ "prompt": prompt, "image": image, "results": results, "seed": seed })),
+        )
+        .await
+    }
+
+    /// A task once it has ended, or as it is after a moment.
+    pub(super) async fn task(&self, id: &str) -> anyhow::Result<TaskBody> {
+        let not_before = tokio::time::sleep(Duration::from_secs(1));
+        let task = self.call(self.about(Method::GET, id, &format!("?wait={WAIT_SECS}"))?).await?;
+        if is_open(&task) {
+            // For a server that does not wait.
+            not_before.await;
+        }
+        Ok(task)
+    }
+
+    pub(super) async fn keep(&self, id: &str) -> anyhow::Result<TaskBody> {
+        self.call(self.about(Method::POST, id, "/keep")?).await
+    }
+
+    pub(super) async fn share(&self, id: &str) -> anyhow::Result<ShareBody> {
+        self.call(self.about(Method::POST, id, "/share")?.json(&Value::Null)).await
+    }
+
+    /// A file at an address that a task names.
+    pub(super) async fn file(&self, path: &str) -> anyhow::Result<Vec<u8>> {
+        self.send_often(self.request(Method::GET, &format!("{path}?direct=1"))?).await
+    }
+
+    /// A result's splats. They are converted here: the download is smaller, and every version of the network has it.
+    pub(super) async fn splats(&self, result: &TaskResult, format: Export) -> anyhow::Result<Vec<u8>> {
+        let splats = result.splats.as_ref().context("the task has not ended yet")?;
+        Ok(format.convert(self.file(&splats.spz).await?, &splat_file::own_limits())?)
+    }
+
+    fn about(&self, method: Method, id: &str, rest: &str) -> anyhow::Result<RequestBuilder> {
+        let id: TaskId = id.parse().with_context(|| format!("{id} is not the id of a task"))?;
+        self.request(method, &format!("/v1/tasks/{id}{rest}"))
+    }
+
+    fn request(&self, method: Method, path: &str) -> anyhow::Result<RequestBuilder> {
+        anyhow::ensure!(path.starts_with('/'), "the server names an address elsewhere: {path}");
+        Ok(self.client.request(method, format!("{}{path}", self.url)).bearer_auth(&self.key))
+    }
+
+    async fn call<T: DeserializeOwned>(&self, request: RequestBuilder) -> anyhow::Result<T> {
+        self.parse(&self.send_often(request).await?)
+    }
+
+    fn parse<T: DeserializeOwned>(&self, body: &[u8]) -> anyhow::Result<T> {
+        serde_json::from_slice(body)
+            .with_context(|| format!("{} does not answer as the API /v1 does; check --url", self.url))
+    }
+
+    async fn send_often(&self, request: RequestBuilder) -> anyhow::Result<Vec<u8>> {
+        let mut pauses = PAUSES_SECS.into_iter();
+        loop {
+            let Failure { error, retry_secs } =
+                match self.send(request.try_clone().context("the API key is not valid")?).await {
+                    Ok(body) => return Ok(body),
+                    Err(failure) => failure,
+                };
+            let (Some(asked @ ..=PAUSE_SECS_MAX), Some(pause)) = (retry_secs, pauses.next()) else {
+                return Err(error);
+            };
+            tracing::warn!("{error:#}; trying again");
+            tokio::time::sleep(Duration::from_secs(asked.max(pause))).await;
+        }
+    }
+
+    async fn send(&self, request: RequestBuilder) -> Result<Vec<u8>, Failure> {
+        let lost = |error: reqwest::Error| {
+            let error = anyhow::Error::new(error.without_url())
+                .context(format!("{} cannot be reached (--url)", self.url));
+            Failure { error, retry_secs: Some(0) }
+        };
+        let mut answer = request.send().await.map_err(lost)?;
+        let status = answer.status();
+        let error = match sn17_outbound::read_within(&mut answer, ANSWER_BYTES_MAX).await.map_err(lost)? {
+            None => anyhow::anyhow!("the answer has more than {ANSWER_BYTES_MAX} bytes"),
+            Some(body) if status.is_success() => return Ok(body),
+            Some(body) => match serde_json::from_slice::<Problem>(&body) {
+                Ok(problem) if status == 401 => {
+                    anyhow::anyhow!("{}; `sn17 login` saves another key", problem.detail)
+                }
+                Ok(problem) => anyhow::anyhow!("{}", problem.detail),
+                Err(_) => anyhow::anyhow!("{} answers {status}; check --url", self.url),
+            },
+        };
+        let asked = sn17_outbound::retry_after_secs(answer.headers(), SystemTime::now()).unwrap_or(0);
+        Err(Failure { error, retry_secs: (status == 429 || status.is_server_error()).then_some(asked) })
+    }
+}
+
+pub(super) const fn is_open(task: &TaskBody) -> bool {
+    matches!(task.status, Status::Queued | Status::Running)
+}
+
+/// How far a task is, in words.
+pub(super) fn progress(task: &TaskBody) -> String {
+    let (results, at_work) = (task.results.len(), task.miners_at_work);
+    match (task.status, task.position) {
+        (Status::Queued, Some(position)) => format!("waiting for a miner, number {position} in line"),
+        (Status::Queued, None) => "waiting for a miner".to_owned(),
+        (Status::Running, _) => format!("miners at work: {at_work}, results: {results}"),
+        (Status::Succeeded, _) => format!("done, results: {results}"),
+        (Status::Failed | Status::Cancelled, _) => {
+            format!("it has failed: {}", task.failure.as_deref().unwrap_or_default())
+        }
+    }
+}
+
+/// A result's score and maker, in words.
+pub(super) fn describe(result: &TaskResult) -> String {
+    let label = if result.synthetic { " (SYNTHETIC, it means nothing)" } else { "" };
+    let miner = result.uid.map_or_else(|| result.hotkey.clone(), |uid| uid.to_string());
+    format!("score {:.2}{label}, by miner {miner}", result.score)
+}
+
+/// A picture in base64. A photo is scaled down here, since not every host does that.
+fn picture(file: &Path) -> anyhow::Result<String> {
+    let (bytes, rules) = (read_within(file, PICTURE_BYTES_MAX)?, TaskRules::default());
+    let frame = Frame { side_max: rules.image_pixels_max, bytes_max: rules.image_bytes_max };
+    Ok(BASE64_STANDARD.encode(Picture::new(&bytes)?.fitted(frame, 512 << 20)?))
+}
