@@ -47,3 +47,18 @@ export async function openPage(browser, device = DESKTOP) {
     });
     return page;
 }
+
+/**
+ * How many colours something has on the screen. An empty canvas has one.
+ * @param {import("playwright-core").Locator} locator
+ */
+export async function colors(locator) {
+    const png = new Uint8Array(await locator.screenshot());
+    return locator.evaluate(async (_, png) => {
+        const bitmap = await createImageBitmap(new Blob([png]));
+        const context = new OffscreenCanvas(bitmap.width, bitmap.height).getContext("2d");
+        context?.drawImage(bitmap, 0, 0);
+        const pixels = context?.getImageData(0, 0, bitmap.width, bitmap.height).data.buffer;
+        return new Set(new Uint32Array(pixels ?? new ArrayBuffer(0))).size;
+    }, png);
+}

@@ -95,7 +95,7 @@ describe("the page of a running network", { skip }, () => {
         await page.getByText("Drag to turn").waitFor();
 
         const loaded = page.waitForEvent("download");
-        await page.getByRole("button", { name: "SPZ" }).click();
+        await page.getByRole("button", { name: /^SPZ ?small/ }).click();
         assert.equal((await loaded).suggestedFilename(), "a-blue-boat.spz");
 
         await page.getByRole("button", { name: "Delete" }).click();
