@@ -86,7 +86,7 @@ async fn slowly(to: String) -> String {
 type Made = Arc<Mutex<Vec<(String, u16)>>>;
 
 /// A miner's work for one validator, for ever.
-async fn mine(validator: Arc<Server>, number: u16, made: Made) {
+async fn mine(validator: Arc<Server>, number: u16, splat: &[u8], made: Made) {
     let miner = validator.miner(number);
     loop {
         let Some(task) = miner.pull(&validator).await.task() else {
@@ -99,7 +99,7 @@ async fn mine(validator: Arc<Server>, number: u16, made: Made) {
             // Time for a client's task to come in between.
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
-        miner.submit(&validator, &task, &payload::robot()).await;
+        miner.submit(&validator, &task, splat).await;
     }
 }
 
@@ -126,6 +126,8 @@ async fn tk_1_every_task_of_three_gateways_ends_though_one_is_slow_and_one_is_ki
     let named = vec![silent, urls[0].clone(), slow, urls[2].clone()];
 
     let made = Made::default();
+    // Small, since one thread encodes for all miners, and a server closes connections that stay silent meanwhile.
+    let splat = payload::composed("a red wooden robot", sn17_splat::procedural::Quality::Intact);
     let mut miners = Vec::new();
     for (signer, first) in signers.iter().zip([1, MINERS + 1]) {
         let policy = json!({
@@ -136,7 +138,7 @@ async fn tk_1_every_task_of_three_gateways_ends_though_one_is_slow_and_one_is_ki
         let setup = Setup { miners: 2 * MINERS, policy, arguments, ..Setup::default() };
         let validator = Arc::new(Server::start(setup).await);
         for number in first..first + MINERS {
-            miners.push(mine(Arc::clone(&validator), number, Arc::clone(&made)));
+            miners.push(mine(Arc::clone(&validator), number, &splat, Arc::clone(&made)));
         }
     }
 
