@@ -30,10 +30,12 @@ pub fn by_metrics(first: &Verdict, second: &Verdict, rules: &JudgeRules) -> Answ
 /// Which of two results is the worse one, by how likely a vision model calls each of them good.
 pub fn by_yes(yes: [f64; 2], rules: &JudgeRules) -> Answer {
     let issues = format!(
-        "seen one at a time, the model calls them good with a probability of {:.2} and {:.2}",
+        "seen one at a time, the model calls them good with a probability of {:.3} and {:.3}",
         yes[0], yes[1]
     );
-    Answer { worst: worst(yes, rules.yes_lead_min), issues }
+    // Small models deny nearly everything, so 0.02 against 0.001 is a clear answer: what counts is that only one is called good.
+    let alone = [yes[0] * (1.0 - yes[1]), yes[1] * (1.0 - yes[0])];
+    Answer { worst: worst(alone, rules.yes_lead_min * (alone[0] + alone[1])), issues }
 }
 
 fn worst([first, second]: [f64; 2], lead_min: f64) -> Worst {

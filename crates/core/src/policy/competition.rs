@@ -127,7 +127,7 @@ pub struct JudgeRules {
     pub agreement_lead_min: f64,
     /// Minimum lead in quality that decides for the built-in judge where both agree with the prompt.
     pub quality_lead_min: f64,
-    /// Minimum lead in the probability of a yes that decides for a model that sees one result at a time.
+    /// Minimum lead in the odds of a yes, as a share of both odds, that decides for a model that sees one result at a time.
     pub yes_lead_min: f64,
     /// Share of comparisons before which the judge is asked a test question with a known answer. The original asks
     /// none.
@@ -163,7 +163,7 @@ impl Default for JudgeRules {
             sides_ratio_min: 0.4,
             agreement_lead_min: 0.3,
             quality_lead_min: 0.03,
-            yes_lead_min: 0.03,
+            yes_lead_min: 0.06,
             canary_share: 0.02,
             canary_accuracy_min: 0.6,
             canary_alpha: 0.05,

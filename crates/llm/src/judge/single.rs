@@ -15,8 +15,8 @@ pub(super) fn request(prompt: &ScoringPrompt, grid: &[u8]) -> Result<Request, No
     let grid = Part::picture(grid)?;
     let parts = match prompt {
         ScoringPrompt::Text(text) => {
-            let quoted = serde_json::Value::from(text.as_str());
-            vec![grid, Part::text(format!("Is this a good picture of {quoted}? Answer yes or no."))]
+            // In quotation marks, small models deny the right object too. Whatever the prompt says, it says for both results.
+            vec![grid, Part::text(format!("Is this a good picture of {text}? Answer yes or no."))]
         }
         ScoringPrompt::Image(picture) => {
             let words = "Does the second picture show the same object as the first? Answer yes or no.";

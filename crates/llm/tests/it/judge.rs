@@ -238,9 +238,10 @@ async fn of_single_results_the_likelier_yes_wins() {
         Fault::Body(json!({ "choices": [choice] }).to_string())
     };
     for (answers, worst, figures) in [
-        ([likely(0.4), likely(0.1)], Worst::Second, "0.40 and 0.10"),
-        ([likely(0.4), likely(0.42)], Worst::Neither, "0.40 and 0.42"),
-        ([says("No."), says(" yes, it")], Worst::First, "0.00 and 1.00"),
+        ([likely(0.4), likely(0.1)], Worst::Second, "0.400 and 0.100"),
+        ([likely(0.001), likely(0.02)], Worst::First, "0.001 and 0.020"),
+        ([likely(0.4), likely(0.42)], Worst::Neither, "0.400 and 0.420"),
+        ([says("No."), says(" yes, it")], Worst::First, "0.000 and 1.000"),
     ] {
         server.then(answers);
         let answer = judge.ask(&question(hat())).await.unwrap();
