@@ -2,6 +2,7 @@
 
 mod glb;
 mod sog;
+mod zip;
 
 use crate::spz::{self, Container};
 use crate::{Format, Limits, SplatError, Splats, decode, encode_ply, encode_records, inspect, unpack_spz};

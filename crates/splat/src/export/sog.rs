@@ -1,12 +1,11 @@
 //! SOG version 2: an archive of `meta.json` and lossless pictures with one pixel for each splat.
 
 use std::f32::consts::FRAC_1_SQRT_2;
-use std::io::{self, Cursor, Write as _};
+use std::io;
 
 use image_webp::{ColorType, WebPEncoder};
-use zip::write::SimpleFileOptions;
-use zip::{CompressionMethod, ZipWriter};
 
+use super::zip::Zip;
 use super::{bounds, opacity, unit};
 use crate::spz::to_byte;
 use crate::{SplatError, Splats};
@@ -34,28 +33,23 @@ fn archive(splats: &Splats) -> io::Result<Vec<u8>> {
         [x, y, z, u8::MAX]
     };
     let [scales, colors] = [&splats.scales, &splats.colors].map(|numbers| codebook(numbers.as_flattened()));
-    let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
-    let stored = SimpleFileOptions::default().compression_method(CompressionMethod::Stored);
-    let mut add = |name: &str, pixel: &dyn Fn(usize) -> [u8; 4]| {
-        zip.start_file(name, stored)?;
-        zip.write_all(&picture(count, pixel)?)
-    };
+    let mut zip = Zip::default();
+    let mut add = |name: &str, pixel: &dyn Fn(usize) -> [u8; 4]| zip.add(name, &picture(count, pixel)?);
     add("means_l.webp", &|splat| mean_byte(splat, 0))?;
     add("means_u.webp", &|splat| mean_byte(splat, 1))?;
     add("quats.webp", &|splat| rotation(splats.rotations[splat]))?;
     add("scales.webp", &|splat| coded(&scales, splats.scales[splat], 1.0))?;
     add("sh0.webp", &|splat| coded(&colors, splats.colors[splat], opacity(splats.opacities[splat])))?;
     let model = if splats.antialiased { r#""model":"antialiased","# } else { "" };
-    zip.start_file("meta.json", stored)?;
-    write!(
-        zip,
+    let meta = format!(
         r#"{{"version":2,"asset":{{"generator":"{SOG_GENERATOR}"}},"count":{count},{model}
         "means":{{"mins":{low:?},"maxs":{high:?},"files":["means_l.webp","means_u.webp"]}},
         "quats":{{"files":["quats.webp"]}},
         "scales":{{"codebook":{scales:?},"files":["scales.webp"]}},
         "sh0":{{"codebook":{colors:?},"files":["sh0.webp"]}}}}"#
-    )?;
-    Ok(zip.finish()?.into_inner())
+    );
+    zip.add("meta.json", meta.as_bytes())?;
+    zip.finish()
 }
 
 /// A nearly square picture.
