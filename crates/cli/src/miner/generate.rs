@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use sn17_core::Hotkey;
 use sn17_splat::procedural::{self, Quality};
-use sn17_splat::{Imported, Limits, Splats};
+use sn17_splat::{Damage, Imported, Limits, Splats};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use super::endpoint::{Endpoint, PicturesOnly, shown};
@@ -62,6 +62,16 @@ impl Generator {
     pub(crate) fn procedural(quality: Quality, miner: Hotkey, picture_of: Option<&'static str>) -> Self {
         let seed = miner.0.iter().fold(0, |seed: u64, byte| seed.rotate_left(8) ^ u64::from(*byte));
         Self::Procedural(Composer { quality, seed, picture_of })
+    }
+
+    /// Composes objects with holes, small enough that most are still accepted.
+    pub(super) fn flawed() -> Self {
+        Self::Own(
+            |_, words| {
+                Some(Damage::Missing.of(&procedural::known_object(words, Quality::Intact, 1)?, 0.4, 1))
+            },
+            0,
+        )
     }
 
     pub(crate) fn folder(folder: &Path) -> anyhow::Result<Self> {

@@ -130,6 +130,9 @@ struct RunArgs {
     /// passed on.
     #[arg(long, group = "source")]
     procedural: bool,
+    /// With --procedural: leave holes in the objects, so that a judge has something to decide.
+    #[arg(long, conflicts_with_all = ["generator", "splats"])]
+    flawed: bool,
     /// Stop after this number of submissions to each validator.
     #[arg(long)]
     submissions: Option<usize>,
@@ -158,7 +161,7 @@ async fn mine(args: &RunArgs) -> anyhow::Result<()> {
     let given = match (&args.generator, &args.splats) {
         (Some(url), _) => Some(Generator::endpoint(url)?),
         (None, Some(folder)) => Some(Generator::folder(folder)?),
-        (None, None) => None,
+        (None, None) => args.flawed.then(Generator::flawed),
     };
     let opened = args.identity.open()?;
     let generator =
