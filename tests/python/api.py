@@ -49,7 +49,8 @@ def check(runner: Runner, server: Server, key: str, folder: Path) -> None:
     schemas = description["components"]["schemas"]
     for schema in schemas.values():
         # The server would connect to whatever address is made up.
-        schema.get("properties", {}).pop("webhook", None)
+        for field in ("webhook", "deliver"):
+            schema.get("properties", {}).pop(field, None)
     # Each task of a batch has an answer of its own, so the request is a good one whatever they are.
     schemas["BatchBody"]["properties"]["tasks"]["items"] = {}
     # schemathesis 4.32 cannot make up files for a form behind a reference.

@@ -23,8 +23,6 @@ RIGHTLY_REFUSED = [
     "none that a list has given",  # a cursor
     "not a hotkey's address",  # its checksum is wrong
     "an earlier request with this `Idempotency-Key`",
-    "a result has no such file",  # to deliver
-    "must be a URL that begins with",
     "Prompt contains invalid characters",
     "Prompt is too short",  # without the spaces around it
     "the task was made from a text",  # so it has no picture

@@ -90,7 +90,9 @@ impl CreateTask {
                 ("results", value) => task.results = Some(results_of(&value)?),
                 ("model", Value::String(model)) => check_model(&model).map_err(FieldError::Body)?,
                 ("seed", value) => {
-                    task.extras.seed = chosen_seed(read_seed(&value.to_string()).map_err(FieldError::Body)?);
+                    let digits =
+                        value.as_f64().map_or_else(|| value.to_string(), |number| number.to_string());
+                    task.extras.seed = chosen_seed(read_seed(&digits).map_err(FieldError::Body)?);
                 }
                 ("deliver", value) => task.extras.deliveries = read_deliveries(&value)?,
                 ("prompt" | "image" | "webhook" | "model", _) => return Err(wrong(&name, "must be a text")),

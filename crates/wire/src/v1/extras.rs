@@ -1,6 +1,6 @@
 //! What becomes of a task's results besides downloads: webhooks, deliveries, sharing.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, de};
 use sn17_core::state::{Delivery, Shared, TaskState, Try};
 
 use super::timestamp;
@@ -48,7 +48,14 @@ pub struct DeliveryBody {
 pub struct ShareRequest {
     /// The number in the addresses of its files; the best result if none is given.
     #[cfg_attr(feature = "openapi", schema(minimum = 1, maximum = 255))]
+    #[serde(default, deserialize_with = "whole_number")]
     pub result: Option<u8>,
+}
+
+/// JSON has one kind of number: `2.0` is 2.
+fn whole_number<'de, D: Deserializer<'de>>(json: D) -> Result<Option<u8>, D::Error> {
+    let number = Option::<f64>::deserialize(json)?.map(|number| number.to_string().parse());
+    number.transpose().map_err(|_| de::Error::custom("`result` must be a whole number from 1 to 255"))
 }
 
 /// A task's public result.
