@@ -105,7 +105,13 @@ impl Export {
     /// # Errors
     /// If the file's header cannot be read.
     pub fn memory_bytes(self, file: &[u8]) -> Result<u64, SplatError> {
-        let decoded_bytes = inspect(file)?.decoded_bytes;
+        let info = inspect(file)?;
+        let is_repacked = self == Self::Unpacked || (self == Self::SpzV2 && info.version == 2);
+        if is_repacked && info.format == Format::Spz(Container::Network) {
+            // Nothing is decoded: the content and the new file, in vectors that grow by doubling.
+            return Ok(info.packed_bytes.saturating_mul(4));
+        }
+        let decoded_bytes = info.decoded_bytes;
         // Only glTF is larger than the splats are, by its second colour.
         let more = if self == Self::Glb { decoded_bytes / 14 } else { 0 };
         Ok(decoded_bytes.saturating_mul(2).saturating_add(more))
