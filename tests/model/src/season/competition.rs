@@ -2,7 +2,7 @@
 
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{Change, DecisionId, Expect, LoadSpec, View, Write};
-use sn17_core::matchmaking::{self, Draw};
+use sn17_core::matchmaking::{self, Draw, Pace};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Item, Key};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
@@ -10,6 +10,9 @@ use serde::Serialize;
 
 use super::{Event, Fault, Season};
 use crate::rank::kendall_tau_b;
+
+/// Up to this many miners are a small network. A season with more stands for the whole subnet, and keeps its pace.
+const SMALL_NETWORK_MAX: u16 = 10;
 
 /// How well ranks and truth agree at an instant, by Kendall's tau-b over all registered miners.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
@@ -49,8 +52,9 @@ impl Season {
     pub(super) fn make_duels(&mut self) -> Result<(), Fault> {
         loop {
             let policy = self.policy();
-            let draws = policy.duels.draws;
-            let prompts = (0..draws).map(|_| self.prompts[self.random.index(self.prompts.len())].clone());
+            let pace = self.pace();
+            let prompts =
+                (0..pace.draws).map(|_| self.prompts[self.random.index(self.prompts.len())].clone());
             let prompts = prompts.collect();
             let task = TaskId::new(self.now, self.random.wide());
             // Now and then too much waits for the judge.
@@ -60,7 +64,7 @@ impl Season {
             }
             let draw = Draw { task, prompts, backlog };
             let now = self.now;
-            let decide = |view: &View| matchmaking::decide(view, &draw, now, &policy);
+            let decide = |view: &View| matchmaking::decide_at(view, &draw, &pace, now, &policy);
             let made = if self.setup.is_eventful {
                 // No two hosts draw the same id. It does no harm unless the same miner is drawn twice with it.
                 let id = DecisionId(self.random.wide());
@@ -73,6 +77,21 @@ impl Season {
             }
         }
         Ok(())
+    }
+
+    fn pace(&self) -> Pace {
+        let policy = self.policy();
+        if self.setup.miners > SMALL_NETWORK_MAX {
+            return Pace::fixed(&policy.duels);
+        }
+        let active = |hotkey| {
+            let Item::Session(session) = &self.ledger.live(self.now, &Key::Session(hotkey))?.item else {
+                return None;
+            };
+            session.is_active(self.now, &policy).then(|| session.clone())
+        };
+        let active: Vec<_> = self.neurons().iter().filter_map(|neuron| active(neuron.hotkey)).collect();
+        Pace::among(&active, self.now, &policy)
     }
 
     /// Notes the standings, as a host does now and then.
