@@ -10,6 +10,7 @@
 
 extern crate alloc;
 
+pub mod alerts;
 pub mod borrowing;
 pub mod cluster;
 pub mod cooldown;
