@@ -11,11 +11,14 @@ mod apart;
 mod bounded;
 mod client;
 mod demo;
+mod generator;
 mod judge;
 mod keys;
 mod listen;
 mod manual;
 mod miner;
+#[cfg(test)]
+mod mock;
 mod models;
 mod picture_file;
 mod policy;

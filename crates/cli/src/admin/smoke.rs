@@ -27,8 +27,9 @@ use sn17_wire::ss58;
 use sn17_wire::synapse::{Axon, ProtocolTask, SUCCESS};
 
 use super::server::{Roster, Server};
+use crate::generator::Generator;
+use crate::miner::address;
 use crate::miner::link::{Link, MinerFeedback};
-use crate::miner::{Generator, address};
 use step::{Lines, Step};
 
 /// The task's prompt, one that the procedural generator can draw.

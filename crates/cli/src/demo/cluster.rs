@@ -16,10 +16,11 @@ use sn17_wire::validators::TasksReply;
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::{Client, DemoArgs, fresh_data, serve_args, write_neurons};
+use crate::generator::Generator;
 use crate::host;
+use crate::miner::address;
 use crate::miner::link::Link;
 use crate::miner::work::{self, Event};
-use crate::miner::{Generator, address};
 use crate::serve::cluster::ClusterArgs;
 use crate::serve::{Network, ServeArgs};
 use crate::signer;

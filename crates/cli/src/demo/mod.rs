@@ -25,10 +25,11 @@ use sn17_wire::synapse::Axon;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
+use crate::generator::Generator;
 use crate::host;
+use crate::miner::address;
 use crate::miner::link::Link;
 use crate::miner::work::{self, Event};
-use crate::miner::{Generator, address};
 use crate::serve::chain::ChainArgs;
 use crate::serve::cluster::ClusterArgs;
 use crate::serve::data::DataFolder;

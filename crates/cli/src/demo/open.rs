@@ -12,8 +12,8 @@ use sn17_wire::sr25519::Keypair;
 use tokio::sync::mpsc;
 
 use super::{Client, DemoArgs, check_prompt, fresh_data, models, serve_args, start_miner, write_metagraph};
+use crate::generator::Generator;
 use crate::host;
-use crate::miner::Generator;
 use crate::serve::judging::{JudgeChoice, JudgingArgs};
 use crate::serve::{Network, ServeArgs};
 use craft::Craft;

@@ -21,11 +21,10 @@ use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 use sn17_wire::synapse::{AnswerError, Axon, PromptKind, ProtocolTask};
 
-use super::endpoint::PicturesOnly;
-use super::generate::Generator;
 use super::link::{Link, LinkError};
 use super::network::{Found, Subnet, Validator};
 use super::{Identity, Opened, address};
+use crate::generator::{Generator, PicturesOnly};
 use crate::models;
 use crate::splat_file;
 use crate::terminal::printable;

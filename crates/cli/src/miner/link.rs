@@ -266,7 +266,7 @@ pub(crate) fn now_secs() -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::miner::mock::{Asked, Mock, answer, nowhere};
+    use crate::mock::{Asked, Mock, answer, nowhere};
 
     const JSON: &str = "content-type: application/json\r\n";
 

@@ -2,14 +2,10 @@
 
 mod crew;
 mod doctor;
-mod endpoint;
-mod generate;
 pub(crate) mod link;
-#[cfg(test)]
-mod mock;
 mod network;
 pub(crate) mod proxy;
-mod verdict;
+pub(crate) mod verdict;
 pub(crate) mod wallet;
 pub(crate) mod work;
 
@@ -24,8 +20,7 @@ use sn17_wire::synapse::Axon;
 use sn17_wire::{sr25519, ss58};
 use tokio::sync::{Semaphore, mpsc};
 
-pub(crate) use generate::Generator;
-
+use crate::generator::Generator;
 use crate::serve::runtime;
 use crew::Crew;
 use link::Link;

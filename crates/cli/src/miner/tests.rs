@@ -2,9 +2,9 @@ use clap::FromArgMatches as _;
 use sn17_chain_node::{Chain, FakeNode};
 use sn17_core::Hotkey;
 
-use super::mock::Mock;
 use super::network::tests::{keypair, miner, subnet, validator};
 use super::*;
+use crate::mock::Mock;
 
 fn args(line: &[&str]) -> RunArgs {
     let command = RunArgs::augment_args(clap::Command::new("miner").no_binary_name(true));

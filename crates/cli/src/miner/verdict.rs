@@ -12,7 +12,7 @@ const VIEWS_STEP: usize = 4;
 
 /// Fails if the network would refuse this result whatever it was asked for. A refused result costs its miner a longer
 /// cooldown than an empty one.
-pub(super) fn check(spz: &[u8]) -> anyhow::Result<()> {
+pub(crate) fn check(spz: &[u8]) -> anyhow::Result<()> {
     examine(spz).context("the network would refuse this splat")
 }
 
@@ -42,7 +42,7 @@ mod tests {
     use sn17_splat::{Splats, encode_ply};
 
     use super::*;
-    use crate::miner::generate::network_splat;
+    use crate::generator::network_splat;
 
     fn said(splats: &Splats) -> String {
         let spz = network_splat(&encode_ply(splats).unwrap()).unwrap();

@@ -10,8 +10,8 @@ use tokio::sync::{Semaphore, SemaphorePermit, watch};
 use tokio::time::Instant;
 
 use super::doctor;
-use super::generate::{GENERATED_WITHIN, Generator};
 use super::link::{Link, LinkError, MinerFeedback, now_secs};
+use crate::generator::{GENERATED_WITHIN, Generator};
 use crate::terminal::printable;
 
 /// Pause after a final refusal, or after an answer without a cooldown. The subnet's own miner waits as long.
@@ -293,7 +293,7 @@ mod tests {
     use sn17_wire::synapse::Axon;
 
     use super::*;
-    use crate::miner::mock::{Mock, answer, nowhere};
+    use crate::mock::{Mock, answer, nowhere};
 
     #[test]
     fn only_what_may_pass_is_asked_again() {

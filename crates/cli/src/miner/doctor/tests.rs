@@ -3,8 +3,8 @@ use std::time::{Duration, SystemTime};
 use sn17_chain_node::{Chain, FakeNode, WireNeuron};
 
 use super::*;
-use crate::miner::mock::{Mock, answer, nowhere};
 use crate::miner::network::tests as chain;
+use crate::mock::{Mock, answer, nowhere};
 
 fn link(address: std::net::SocketAddr) -> Link {
     let hotkey = Keypair::from_mini_secret(&[1; 32]).hotkey();

@@ -13,8 +13,8 @@ use base64::prelude::BASE64_STANDARD;
 use reqwest::{Client, StatusCode, Url};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
-use super::proxy::{self, Proxy};
 use crate::host;
+use crate::miner::proxy::{self, Proxy};
 
 /// Timeout for connecting.
 const CONNECTED_WITHIN: Duration = Duration::from_secs(5);
@@ -30,7 +30,7 @@ const PICTURE_FIELD: &str = "prompt_image_file";
 /// The server makes splats of pictures only, and the prompt is a text.
 #[derive(Debug, thiserror::Error)]
 #[error("the generator takes pictures only, and this prompt is a text")]
-pub(super) struct PicturesOnly;
+pub(crate) struct PicturesOnly;
 
 /// How a prompt is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,7 +60,7 @@ pub(crate) struct Endpoint {
 
 impl Endpoint {
     /// `url` is the server's address, with or without `http://` and `/generate`. A request takes `within` at most.
-    pub(super) fn new(url: &str, within: Duration) -> anyhow::Result<Self> {
+    pub(crate) fn new(url: &str, within: Duration) -> anyhow::Result<Self> {
         let full = if url.contains("://") { url.to_owned() } else { format!("http://{url}") };
         let parsed = Url::parse(&full).with_context(|| format!("the generator's URL {url} is not valid"))?;
         let host = parsed.host_str().unwrap_or_default().trim_matches(['[', ']']);
@@ -84,7 +84,7 @@ impl Endpoint {
     }
 
     /// Fails if the server does not run, without asking it for anything.
-    pub(super) async fn check(&self) -> anyhow::Result<()> {
+    pub(crate) async fn check(&self) -> anyhow::Result<()> {
         let url = &self.routes[0];
         match self.client.get(url.clone()).timeout(CHECKED_WITHIN).send().await {
             Ok(answer) if is_down(answer.status()) => {
@@ -103,7 +103,7 @@ impl Endpoint {
     }
 
     /// Asks for a splat. Returns the answer's body, which is empty if the generator has nothing to offer.
-    pub(super) async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
+    pub(crate) async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
         let (known, layouts): (_, &[Layout]) = match task.kind {
             PromptKind::Text => (&self.layouts[0], &[Layout::Encoded, Layout::Part]),
             PromptKind::Image => (&self.layouts[1], &[Layout::Encoded, Layout::File, Layout::Part]),
@@ -210,7 +210,7 @@ fn ending_of(picture: &[u8]) -> &'static str {
 }
 
 /// The beginning of an answer, for an error.
-pub(super) fn shown(body: &[u8]) -> String {
+pub(crate) fn shown(body: &[u8]) -> String {
     let text = String::from_utf8_lossy(&body[..body.len().min(4 * SHOWN_MAX)]);
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     match text.char_indices().nth(SHOWN_MAX) {

@@ -1,5 +1,7 @@
 //! The sources of a miner's splats.
 
+mod endpoint;
+
 use std::io::Cursor;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -10,12 +12,13 @@ use sn17_splat::procedural::{self, Quality};
 use sn17_splat::{Damage, Imported, Limits, Splats};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
-use super::endpoint::{Endpoint, PicturesOnly, shown};
-use super::verdict;
+use crate::miner::verdict;
 use crate::splat_file::{self, encode_for_network};
+pub(crate) use endpoint::PicturesOnly;
+use endpoint::{Endpoint, shown};
 
 /// Longest time for one task, with all attempts at it.
-pub(super) const GENERATED_WITHIN: Duration = Duration::from_secs(280);
+pub(crate) const GENERATED_WITHIN: Duration = Duration::from_secs(280);
 /// File name endings of splats, in lower case.
 const ENDINGS: [&str; 2] = ["ply", "spz"];
 
@@ -65,7 +68,7 @@ impl Generator {
     }
 
     /// Composes objects with holes, small enough that most are still accepted.
-    pub(super) fn flawed() -> Self {
+    pub(crate) fn flawed() -> Self {
         Self::Own(
             |_, words| {
                 Some(Damage::Missing.of(&procedural::known_object(words, Quality::Intact, 1)?, 0.4, 1))
@@ -90,7 +93,7 @@ impl Generator {
     }
 
     /// Fails if this source cannot make anything now. Asks for nothing.
-    pub(super) async fn check(&self) -> anyhow::Result<()> {
+    pub(crate) async fn check(&self) -> anyhow::Result<()> {
         match self {
             Self::Endpoint(endpoint) => endpoint.check().await,
             Self::Folder(_) | Self::Procedural(_) | Self::Own(..) => Ok(()),
@@ -98,7 +101,7 @@ impl Generator {
     }
 
     /// Whether another attempt at the same task may succeed after this error.
-    pub(super) fn may_recover(&self, error: &anyhow::Error) -> bool {
+    pub(crate) fn may_recover(&self, error: &anyhow::Error) -> bool {
         matches!(self, Self::Endpoint(_)) && !error.is::<PicturesOnly>()
     }
 
@@ -162,7 +165,7 @@ async fn make_spz(
 }
 
 /// Converts any splat file to the network's SPZ format. A file that has this format already is returned unchanged.
-pub(super) fn network_splat(bytes: &[u8]) -> anyhow::Result<Vec<u8>> {
+pub(crate) fn network_splat(bytes: &[u8]) -> anyhow::Result<Vec<u8>> {
     let is_network = sn17_splat::inspect(bytes)
         .is_ok_and(|info| info.format == sn17_splat::Format::Spz(sn17_splat::Container::Network));
     if is_network {

@@ -1,8 +1,8 @@
 use sn17_splat::procedural::{Quality, object};
 
 use super::*;
-use crate::miner::generate::Generator;
-use crate::miner::mock::{Asked, Mock, answer, nowhere};
+use crate::generator::Generator;
+use crate::mock::{Asked, Mock, answer, nowhere};
 
 /// A picture as far as these tests look at it.
 const PICTURE: &[u8] = b"\x89PNG a picture";

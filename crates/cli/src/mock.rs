@@ -9,35 +9,35 @@ use tokio::net::{TcpListener, TcpStream};
 
 /// A request.
 #[derive(Clone, Debug)]
-pub(super) struct Asked {
+pub(crate) struct Asked {
     /// Method and path, such as `POST /generate/`.
-    pub(super) line: String,
+    pub(crate) line: String,
     /// Its headers in lower case.
-    pub(super) headers: String,
-    pub(super) body: Vec<u8>,
+    pub(crate) headers: String,
+    pub(crate) body: Vec<u8>,
 }
 
 impl Asked {
     /// Whether the body is a multipart form.
-    pub(super) fn is_multipart(&self) -> bool {
+    pub(crate) fn is_multipart(&self) -> bool {
         self.headers.contains("content-type: multipart/form-data; boundary=")
     }
 
     /// Whether the body contains this text.
-    pub(super) fn has(&self, text: &str) -> bool {
+    pub(crate) fn has(&self, text: &str) -> bool {
         self.body.windows(text.len()).any(|window| window == text.as_bytes())
     }
 }
 
 /// A running server, which ends with the test.
-pub(super) struct Mock {
-    pub(super) address: SocketAddr,
+pub(crate) struct Mock {
+    pub(crate) address: SocketAddr,
     asked: Arc<Mutex<Vec<Asked>>>,
 }
 
 impl Mock {
     /// Starts a server that answers by `answer`, whose results come from [`answer`].
-    pub(super) async fn start(answer: impl Fn(&Asked) -> Vec<u8> + Send + Sync + 'static) -> Self {
+    pub(crate) async fn start(answer: impl Fn(&Asked) -> Vec<u8> + Send + Sync + 'static) -> Self {
         // An error means that a provider is installed already, which is as good.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -57,7 +57,7 @@ impl Mock {
     }
 
     /// Starts a validator that has a task for whoever pulls, and accepts every result of it. The cooldown lasts for years.
-    pub(super) async fn validator() -> Self {
+    pub(crate) async fn validator() -> Self {
         Self::start(|asked| {
             let no_task = asked.has("00000000-0000-0000-0000-000000000000");
             let (status, body) = match asked.line.as_str() {
@@ -75,24 +75,24 @@ impl Mock {
         .await
     }
 
-    pub(super) fn url(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         format!("http://{}", self.address)
     }
 
     /// The requests since the last call.
-    pub(super) fn asked(&self) -> Vec<Asked> {
+    pub(crate) fn asked(&self) -> Vec<Asked> {
         std::mem::take(&mut *self.asked.lock().unwrap())
     }
 }
 
 /// An address at which nothing listens.
-pub(super) async fn nowhere() -> SocketAddr {
+pub(crate) async fn nowhere() -> SocketAddr {
     let _ = rustls::crypto::ring::default_provider().install_default();
     TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap()
 }
 
 /// An answer; each of the headers ends with a line break.
-pub(super) fn answer(status: u16, headers: &str, body: &[u8]) -> Vec<u8> {
+pub(crate) fn answer(status: u16, headers: &str, body: &[u8]) -> Vec<u8> {
     let head = format!(
         "HTTP/1.1 {status} Status\r\n{headers}content-length: {}\r\nconnection: close\r\n\r\n",
         body.len()
