@@ -28,8 +28,8 @@ use sn17_wire::synapse::{Axon, ProtocolTask, SUCCESS};
 
 use super::server::{Roster, Server};
 use crate::generator::Generator;
-use crate::miner::address;
 use crate::miner::link::{Link, MinerFeedback};
+use crate::miner::{address, precheck};
 use step::{Lines, Step};
 
 /// The task's prompt, one that the procedural generator can draw.
@@ -270,7 +270,10 @@ impl Smoke {
     }
 
     async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<(Vec<u8>, String)> {
-        let spz = self.generator.generate(task).await?.context("the generator has nothing")?;
+        let spz = self.generator.make(task).await?.context("the generator has nothing")?.spz;
+        if !self.generator.is_built_in() {
+            precheck::check(&spz, &Default::default()).await?;
+        }
         let words = format!("{} bytes", spz.len());
         Ok((spz, words))
     }

@@ -58,6 +58,7 @@ impl Happening {
             }
             Event::Waiting(wait) => What::Other(format!("waits {} s", wait.as_secs())),
             Event::Failed(reason) | Event::Refused(reason) => What::Other(reason.clone()),
+            Event::Alert(alert) => What::Other(alert.words()),
         };
         Self { miner, what }
     }

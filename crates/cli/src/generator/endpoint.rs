@@ -4,7 +4,7 @@
 //! or a picture in base64. Today's published base miner has `/generate`, and wants a picture as the file
 //! `prompt_image_file`. An endpoint finds out what the server takes, and remembers it.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -13,6 +13,8 @@ use base64::prelude::BASE64_STANDARD;
 use reqwest::{Client, StatusCode, Url};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
+use super::answer::{ANSWER_BYTES_MAX, shown};
+use super::{OtherKindOnly, ending_of, random_seed};
 use crate::host;
 use crate::miner::proxy::{self, Proxy};
 
@@ -20,17 +22,8 @@ use crate::miner::proxy::{self, Proxy};
 const CONNECTED_WITHIN: Duration = Duration::from_secs(5);
 /// Timeout for the answer to a check. A server that has accepted the connection but answers later is busy.
 const CHECKED_WITHIN: Duration = Duration::from_secs(8);
-/// Maximum size of an answer: 2 million splats with all their harmonics have half as much as PLY.
-const ANSWER_BYTES_MAX: usize = 1 << 30;
-/// Number of characters that an error shows of an answer.
-const SHOWN_MAX: usize = 200;
 /// The file field of the base miner.
 const PICTURE_FIELD: &str = "prompt_image_file";
-
-/// The server makes splats of pictures only, and the prompt is a text.
-#[derive(Debug, thiserror::Error)]
-#[error("the generator takes pictures only, and this prompt is a text")]
-pub(crate) struct PicturesOnly;
 
 /// How a prompt is sent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,6 +35,8 @@ enum Layout {
     Part,
     /// As the file [`PICTURE_FIELD`] of a multipart form.
     File,
+    /// As the member `prompt` of a JSON object.
+    Json,
 }
 
 /// A generator's server.
@@ -56,11 +51,14 @@ pub(crate) struct Endpoint {
     route: AtomicUsize,
     /// Indices of the layouts that worked last, for texts and for pictures.
     layouts: [AtomicUsize; 2],
+    /// Whether the server has asked for a seed, as those of the public contests do.
+    wants_seed: AtomicBool,
+    within: Duration,
 }
 
 impl Endpoint {
     /// `url` is the server's address, with or without `http://` and `/generate`. A request takes `within` at most.
-    pub(crate) fn new(url: &str, within: Duration) -> anyhow::Result<Self> {
+    pub(super) fn new(url: &str, within: Duration) -> anyhow::Result<Self> {
         let full = if url.contains("://") { url.to_owned() } else { format!("http://{url}") };
         let parsed = Url::parse(&full).with_context(|| format!("the generator's URL {url} is not valid"))?;
         let host = parsed.host_str().unwrap_or_default().trim_matches(['[', ']']);
@@ -80,11 +78,19 @@ impl Endpoint {
             url
         });
         let layouts = [AtomicUsize::new(0), AtomicUsize::new(0)];
-        Ok(Self { routes, client, proxy, route: AtomicUsize::new(0), layouts })
+        Ok(Self {
+            routes,
+            client,
+            proxy,
+            route: AtomicUsize::new(0),
+            layouts,
+            wants_seed: false.into(),
+            within,
+        })
     }
 
     /// Fails if the server does not run, without asking it for anything.
-    pub(crate) async fn check(&self) -> anyhow::Result<()> {
+    pub(super) async fn check(&self) -> anyhow::Result<()> {
         let url = &self.routes[0];
         match self.client.get(url.clone()).timeout(CHECKED_WITHIN).send().await {
             Ok(answer) if is_down(answer.status()) => {
@@ -99,19 +105,24 @@ impl Endpoint {
 
     /// The generator as errors name it.
     fn named(&self, url: &Url) -> String {
+        let mut url = url.clone();
+        // It fails only for a URL without a host.
+        let _ = url.set_password(None);
         format!("the generator at {url}{}", proxy::note(self.proxy.as_ref()))
     }
 
     /// Asks for a splat. Returns the answer's body, which is empty if the generator has nothing to offer.
-    pub(crate) async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
+    pub(super) async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
         let (known, layouts): (_, &[Layout]) = match task.kind {
-            PromptKind::Text => (&self.layouts[0], &[Layout::Encoded, Layout::Part]),
-            PromptKind::Image => (&self.layouts[1], &[Layout::Encoded, Layout::File, Layout::Part]),
+            PromptKind::Text => (&self.layouts[0], &[Layout::Encoded, Layout::Part, Layout::Json]),
+            PromptKind::Image => {
+                (&self.layouts[1], &[Layout::Encoded, Layout::File, Layout::Part, Layout::Json])
+            }
         };
         let mut refusals: Vec<String> = Vec::new();
         'routes: for route in from(self.route.load(Ordering::Relaxed), self.routes.len()) {
             for index in from(known.load(Ordering::Relaxed), layouts.len()) {
-                let (status, body) = self.post(&self.routes[route], layouts[index], task).await?;
+                let (status, body) = self.ask(&self.routes[route], layouts[index], task).await?;
                 if status.is_success() {
                     self.route.store(route, Ordering::Relaxed);
                     known.store(index, Ordering::Relaxed);
@@ -134,10 +145,28 @@ impl Endpoint {
             break;
         }
         if task.kind == PromptKind::Text && refusals.iter().any(|refusal| refusal.contains(PICTURE_FIELD)) {
-            return Err(PicturesOnly.into());
+            return Err(OtherKindOnly(task.kind).into());
         }
         refusals.dedup();
         anyhow::bail!("{} answers with {}", self.named(&self.routes[0]), refusals.join("; with "))
+    }
+
+    /// Posts a task. One without a seed gets a seed only if the server misses it, since the server may have a better default.
+    async fn ask(
+        &self,
+        url: &Url,
+        layout: Layout,
+        task: &ProtocolTask,
+    ) -> anyhow::Result<(StatusCode, Vec<u8>)> {
+        if task.seed.is_none() && !self.wants_seed.load(Ordering::Relaxed) {
+            let (status, body) = self.post(url, layout, task).await?;
+            if !(status.is_client_error() && String::from_utf8_lossy(&body).contains("seed")) {
+                return Ok((status, body));
+            }
+            self.wants_seed.store(true, Ordering::Relaxed);
+        }
+        let seed = Some(task.seed.unwrap_or_else(random_seed));
+        self.post(url, layout, &ProtocolTask { seed, ..task.clone() }).await
     }
 
     async fn post(
@@ -150,11 +179,22 @@ impl Endpoint {
         // The body is in one piece, so that it can be sent again after a redirect.
         let request =
             self.client.post(url.clone()).header(reqwest::header::CONTENT_TYPE, content_type).body(body);
-        let failed = || format!("{} does not answer", self.named(url));
-        let mut answer = request.send().await.with_context(failed)?;
-        let body = sn17_outbound::read_within(&mut answer, ANSWER_BYTES_MAX).await.with_context(failed)?;
-        let body = body
-            .with_context(|| format!("the generator at {url} answers with over {ANSWER_BYTES_MAX} bytes"))?;
+        let failed = |error: reqwest::Error| {
+            if error.is_timeout() && !error.is_connect() {
+                anyhow::anyhow!(
+                    "{} has not finished its answer within {} s",
+                    self.named(url),
+                    self.within.as_secs()
+                )
+            } else {
+                anyhow::Error::from(error.without_url())
+                    .context(format!("{} does not answer", self.named(url)))
+            }
+        };
+        let mut answer = request.send().await.map_err(failed)?;
+        let body = sn17_outbound::read_within(&mut answer, ANSWER_BYTES_MAX).await.map_err(failed)?;
+        let body =
+            body.with_context(|| format!("{} answers with over {ANSWER_BYTES_MAX} bytes", self.named(url)))?;
         Ok((answer.status(), body))
     }
 }
@@ -181,6 +221,13 @@ fn form(layout: Layout, task: &ProtocolTask) -> anyhow::Result<(String, Vec<u8>)
                 .finish();
             return Ok(("application/x-www-form-urlencoded".to_owned(), body.into_bytes()));
         }
+        Layout::Json => {
+            let mut body = serde_json::json!({ "prompt": prompt });
+            if let Some(seed) = task.seed {
+                body["seed"] = seed.into();
+            }
+            return Ok(("application/json".to_owned(), body.to_string().into_bytes()));
+        }
         Layout::Part => ("name=\"prompt\"".to_owned(), prompt.as_bytes()),
         Layout::File => {
             picture = BASE64_STANDARD.decode(prompt).context("the picture is not valid base64")?;
@@ -198,26 +245,6 @@ fn form(layout: Layout, task: &ProtocolTask) -> anyhow::Result<(String, Vec<u8>)
     let head = seed.unwrap_or_default() + &part(&disposition);
     let body = [head.as_bytes(), content, format!("\r\n--{boundary}--\r\n").as_bytes()].concat();
     Ok((format!("multipart/form-data; boundary={boundary}"), body))
-}
-
-/// The file name ending of a picture, which is also its media type's. Validators send no other formats.
-fn ending_of(picture: &[u8]) -> &'static str {
-    match picture {
-        [0xff, 0xd8, ..] => "jpeg",
-        [b'R', b'I', b'F', b'F', ..] => "webp",
-        _ => "png",
-    }
-}
-
-/// The beginning of an answer, for an error.
-pub(crate) fn shown(body: &[u8]) -> String {
-    let text = String::from_utf8_lossy(&body[..body.len().min(4 * SHOWN_MAX)]);
-    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
-    match text.char_indices().nth(SHOWN_MAX) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None if text.is_empty() => "(nothing)".to_owned(),
-        None => text,
-    }
 }
 
 #[cfg(test)]

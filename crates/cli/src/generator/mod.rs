@@ -1,32 +1,41 @@
-//! The sources of a miner's splats.
+//! The sources of splats, for the miner and the bench.
 
+mod answer;
+mod built_in;
+mod command;
 mod endpoint;
+mod folder;
+mod pool;
 
-use std::io::Cursor;
+use std::fmt;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use sn17_core::Hotkey;
 use sn17_splat::procedural::{self, Quality};
-use sn17_splat::{Damage, Imported, Limits, Splats};
+use sn17_splat::{Damage, Splats};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
-use crate::miner::verdict;
-use crate::splat_file::{self, encode_for_network};
-pub(crate) use endpoint::PicturesOnly;
-use endpoint::{Endpoint, shown};
+use crate::host;
+use crate::splat_file::encode_for_network;
+pub(crate) use answer::network_splat;
+pub(crate) use built_in::BUILT_IN;
+use built_in::Composer;
+use command::Command;
+use endpoint::Endpoint;
+use pool::Pool;
 
 /// Longest time for one task, with all attempts at it.
 pub(crate) const GENERATED_WITHIN: Duration = Duration::from_secs(280);
-/// File name endings of splats, in lower case.
-const ENDINGS: [&str; 2] = ["ply", "spz"];
 
 /// A source of splats.
 #[derive(Debug)]
 pub(crate) enum Generator {
     /// A server that makes a splat of a prompt, as the base miners do.
     Endpoint(Box<Endpoint>),
+    Command(Command),
+    Several(Pool),
     /// Existing splat files.
     Folder(Vec<PathBuf>),
     /// Objects composed from simple shapes.
@@ -35,36 +44,50 @@ pub(crate) enum Generator {
     Own(fn(usize, &str) -> Option<Splats>, usize),
 }
 
-/// Composes objects from simple shapes, as far as it knows them.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Composer {
-    quality: Quality,
-    /// Two miners must not hand in the same bytes for one prompt.
-    seed: u64,
-    /// What every picture shows: a composer cannot interpret pictures.
-    picture_of: Option<&'static str>,
+/// What a generator has made.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Made {
+    /// In the network's format.
+    pub(crate) spz: Vec<u8>,
+    /// From the request to the answer's last byte.
+    pub(crate) took: Duration,
 }
 
-impl Composer {
-    /// What a task asks for, in words, if that is known.
-    fn words<'a>(&self, task: &'a ProtocolTask) -> Option<&'a str> {
-        match task.kind {
-            PromptKind::Text => Some(&task.prompt),
-            PromptKind::Image => self.picture_of,
-        }
+/// The generator takes no prompts of this kind.
+#[derive(Debug, thiserror::Error)]
+pub(crate) struct OtherKindOnly(PromptKind);
+
+impl fmt::Display for OtherKindOnly {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(match self.0 {
+            PromptKind::Text => "the generator takes pictures only, and this prompt is a text",
+            PromptKind::Image => "the generator takes texts only, and this prompt is a picture",
+        })
     }
 }
 
 impl Generator {
-    pub(crate) fn endpoint(url: &str) -> anyhow::Result<Self> {
-        Ok(Self::Endpoint(Box::new(Endpoint::new(url, GENERATED_WITHIN)?)))
+    /// The generator that `--generator` names: a URL, a command or a built-in one. An object takes `within` at most.
+    pub(crate) fn named(name: &str, within: Duration) -> anyhow::Result<Self> {
+        Ok(match name.strip_prefix(BUILT_IN) {
+            Some(name) => Self::Procedural(Composer::named(name)?),
+            None if Command::is_meant(name) => Self::Command(Command::new(name, within)?),
+            None => Self::Endpoint(Box::new(Endpoint::new(name, within)?)),
+        })
+    }
+
+    /// The generators of a miner, which share its tasks.
+    pub(crate) fn all_of(names: &[String]) -> anyhow::Result<Self> {
+        let all = names.iter().map(|name| Self::named(name, GENERATED_WITHIN));
+        let mut all = all.collect::<anyhow::Result<Vec<_>>>()?;
+        Ok(if all.len() == 1 { all.remove(0) } else { Self::Several(Pool::new(all)) })
     }
 
     /// Composes objects from simple shapes for a miner. It passes on other things, and on pictures unless `picture_of`
     /// says what all of them show.
     pub(crate) fn procedural(quality: Quality, miner: Hotkey, picture_of: Option<&'static str>) -> Self {
         let seed = miner.0.iter().fold(0, |seed: u64, byte| seed.rotate_left(8) ^ u64::from(*byte));
-        Self::Procedural(Composer { quality, seed, picture_of })
+        Self::Procedural(Composer { quality, seed, picture_of, damage: None })
     }
 
     /// Composes objects with holes, small enough that most are still accepted.
@@ -78,153 +101,102 @@ impl Generator {
     }
 
     pub(crate) fn folder(folder: &Path) -> anyhow::Result<Self> {
-        let entries =
-            std::fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
-        let mut files: Vec<PathBuf> =
-            entries.filter_map(|entry| Some(entry.ok()?.path())).filter(|file| is_splat(file)).collect();
-        files.sort();
-        anyhow::ensure!(
-            !files.is_empty(),
-            "{} holds no splats: looked for files that end in .{}, except hidden ones and subfolders",
-            folder.display(),
-            ENDINGS.join(" or .")
-        );
-        Ok(Self::Folder(files))
+        folder::splats_in(folder).map(Self::Folder)
+    }
+
+    /// Number of objects that it makes at the same time.
+    pub(crate) const fn at_once(&self) -> usize {
+        if let Self::Several(pool) = self { pool.len() } else { 1 }
+    }
+
+    /// Whether it is a part of this program. Such a generator is for trying a network out, with bad objects too.
+    pub(crate) const fn is_built_in(&self) -> bool {
+        matches!(self, Self::Procedural(_) | Self::Own(..))
+    }
+
+    /// Whether another attempt at the same task may end otherwise.
+    pub(crate) const fn may_differ(&self) -> bool {
+        matches!(self, Self::Endpoint(_) | Self::Command(_) | Self::Several(_))
     }
 
     /// Fails if this source cannot make anything now. Asks for nothing.
     pub(crate) async fn check(&self) -> anyhow::Result<()> {
         match self {
             Self::Endpoint(endpoint) => endpoint.check().await,
+            Self::Command(command) => command.check(),
+            Self::Several(pool) => pool.check().await,
             Self::Folder(_) | Self::Procedural(_) | Self::Own(..) => Ok(()),
         }
     }
 
-    /// Whether another attempt at the same task may succeed after this error.
-    pub(crate) fn may_recover(&self, error: &anyhow::Error) -> bool {
-        matches!(self, Self::Endpoint(_)) && !error.is::<PicturesOnly>()
-    }
-
-    /// Generates a compressed splat for a task. `None` means that the miner should pass on the task. A splat from elsewhere
-    /// that the network would refuse is an error.
-    pub(crate) async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Option<Vec<u8>>> {
-        let (bytes, origin) = match self {
-            Self::Endpoint(endpoint) => {
-                let bytes = endpoint.generate(task).await?;
-                if bytes.is_empty() {
-                    return Ok(None);
-                }
-                let origin = format!("the generator's answer is no splat; it begins with: {}", shown(&bytes));
-                (bytes, origin)
-            }
+    /// Makes an object for a task. `None` if it has nothing to offer.
+    pub(crate) async fn make(&self, task: &ProtocolTask) -> anyhow::Result<Option<Made>> {
+        let started = Instant::now();
+        let answer = match self {
+            Self::Endpoint(endpoint) => endpoint.generate(task).await?,
+            Self::Command(command) => command.generate(task).await?,
+            Self::Several(pool) => return pool.make(task).await,
             Self::Folder(files) => {
-                let file = best_match(files, &task.prompt);
+                let file = folder::best_match(files, &task.prompt);
                 let bytes = tokio::fs::read(file).await;
                 let bytes = bytes.with_context(|| format!("cannot read {}", file.display()))?;
-                (bytes, format!("{} cannot be used as a splat", file.display()))
+                let failure = format!("{} cannot be used as a splat", file.display());
+                return converted(bytes, started.elapsed(), failure).await;
             }
-            Self::Procedural(composer) => {
-                let Composer { quality, seed, .. } = *composer;
-                let seed = seed ^ task.seed.map_or(0, u64::from);
-                let make = move |words: &str| procedural::known_object(words, quality, seed);
-                return make_spz(composer.words(task), make).await;
-            }
-            Self::Own(make, number) => {
-                let (make, number) = (*make, *number);
-                let words = (task.kind == PromptKind::Text).then_some(task.prompt.as_str());
-                return make_spz(words, move |words| make(number, words)).await;
+            &Self::Procedural(composer) => return composed(task, move |task| composer.make(task)).await,
+            &Self::Own(make, number) => {
+                let make = move |task: &ProtocolTask| match task.kind {
+                    PromptKind::Text => make(number, &task.prompt),
+                    PromptKind::Image => None,
+                };
+                return composed(task, make).await;
             }
         };
-        let checked = move || {
-            let spz = network_splat(&bytes).context(origin)?;
-            verdict::check(&spz)?;
-            Ok(Some(spz))
-        };
-        tokio::task::spawn_blocking(checked).await?
-    }
-}
-
-/// Whether a path is a splat by its name. Hidden files are none: macOS, for one, puts `._robot.ply` beside `robot.ply`.
-fn is_splat(path: &Path) -> bool {
-    let is_hidden = path.file_name().is_none_or(|name| name.as_encoded_bytes().starts_with(b"."));
-    let has_ending =
-        |ending: &std::ffi::OsStr| ENDINGS.iter().any(|known| ending.eq_ignore_ascii_case(known));
-    !is_hidden && path.extension().is_some_and(has_ending) && path.is_file()
-}
-
-/// Makes what the words say. `None` if there are no words, or if they ask for something that cannot be made.
-async fn make_spz(
-    words: Option<&str>,
-    make: impl Fn(&str) -> Option<Splats> + Send + 'static,
-) -> anyhow::Result<Option<Vec<u8>>> {
-    let Some(words) = words.map(str::to_owned) else {
-        return Ok(None);
-    };
-    let encoded = move || make(&words).map(|splats| encode_for_network(&splats)).transpose();
-    Ok(tokio::task::spawn_blocking(encoded).await??)
-}
-
-/// Converts any splat file to the network's SPZ format. A file that has this format already is returned unchanged.
-pub(crate) fn network_splat(bytes: &[u8]) -> anyhow::Result<Vec<u8>> {
-    let is_network = sn17_splat::inspect(bytes)
-        .is_ok_and(|info| info.format == sn17_splat::Format::Spz(sn17_splat::Container::Network));
-    if is_network {
-        return Ok(bytes.to_vec());
-    }
-    let Imported { splats, left_out, remark, .. } =
-        splat_file::import(Cursor::new(bytes), &Limits::default())?;
-    if let Some(remark) = remark {
-        tracing::warn!("{remark}");
-    }
-    if left_out.count() > 0 {
-        tracing::warn!("{left_out}");
-    }
-    Ok(encode_for_network(&splats)?)
-}
-
-/// The file whose name shares most words with the prompt; the first one if several do.
-fn best_match<'a>(files: &'a [PathBuf], prompt: &str) -> &'a Path {
-    let prompt = prompt.to_lowercase();
-    let shared = |file: &PathBuf| {
-        let name = file.file_stem().unwrap_or_default().to_string_lossy().to_lowercase();
-        name.split(|letter: char| !letter.is_alphanumeric())
-            .filter(|word| !word.is_empty() && prompt.split_whitespace().any(|other| other == *word))
-            .count()
-    };
-    let mut best = &files[0];
-    for file in &files[1..] {
-        if shared(file) > shared(best) {
-            best = file;
+        if answer.is_empty() {
+            return Ok(None);
         }
+        let failure =
+            format!("the generator's answer is no splat; it begins with: {}", answer::shown(&answer));
+        converted(answer, started.elapsed(), failure).await
     }
-    best
+}
+
+async fn converted(file: Vec<u8>, took: Duration, failure: String) -> anyhow::Result<Option<Made>> {
+    let spz = tokio::task::spawn_blocking(move || network_splat(&file)).await?.context(failure)?;
+    Ok(Some(Made { spz, took }))
+}
+
+async fn composed(
+    task: &ProtocolTask,
+    make: impl FnOnce(&ProtocolTask) -> Option<Splats> + Send + 'static,
+) -> anyhow::Result<Option<Made>> {
+    let (task, started) = (task.clone(), Instant::now());
+    let encoded = move || make(&task).map(|splats| encode_for_network(&splats)).transpose();
+    let spz = tokio::task::spawn_blocking(encoded).await??;
+    Ok(spz.map(|spz| Made { spz, took: started.elapsed() }))
+}
+
+/// A seed below 2^31, since some generators keep theirs in a signed number.
+pub(crate) fn random_seed() -> u32 {
+    u32::try_from(host::random() >> 97).expect("it has 31 bits")
+}
+
+/// The file name ending of a picture, which is also its media type's. Validators send no other formats.
+pub(crate) fn ending_of(picture: &[u8]) -> &'static str {
+    match picture {
+        [0xff, 0xd8, ..] => "jpeg",
+        [b'R', b'I', b'F', b'F', ..] => "webp",
+        _ => "png",
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    #[test]
-    fn splats_are_told_by_their_endings_in_any_case() {
-        let folder = tempfile::tempdir().unwrap();
-        for hidden in [".DS_Store", "._robot.ply", ".ply", "notes.txt"] {
-            std::fs::write(folder.path().join(hidden), "no splat").unwrap();
-        }
-        std::fs::create_dir(folder.path().join("older.ply")).unwrap();
-        let words = Generator::folder(folder.path()).unwrap_err().to_string();
-        assert!(words.contains("holds no splats: looked for files that end in .ply or .spz"), "{words}");
-
-        for name in ["ROBOT.PLY", "a hat.Spz", "lamp.ply"] {
-            std::fs::write(folder.path().join(name), "a splat").unwrap();
-        }
-        let Generator::Folder(files) = Generator::folder(folder.path()).unwrap() else { panic!("no folder") };
-        let names: Vec<_> = files.iter().map(|file| file.file_name().unwrap()).collect();
-        assert_eq!(names, ["ROBOT.PLY", "a hat.Spz", "lamp.ply"]);
-    }
-
     async fn made(generator: &Generator, kind: PromptKind, prompt: &str) -> Option<Vec<u8>> {
         let task = ProtocolTask { seed: None, kind, id: "1".to_owned(), prompt: prompt.to_owned() };
-        generator.generate(&task).await.unwrap()
+        generator.make(&task).await.unwrap().map(|made| made.spz)
     }
 
     #[tokio::test]
@@ -249,13 +221,5 @@ mod tests {
         assert!(made(&told, PromptKind::Image, "iVBORw0KGgo=").await.is_some());
         let own = Generator::Own(|_, words| procedural::known_object(words, Quality::Intact, 1), 0);
         assert_eq!(made(&own, PromptKind::Image, "iVBORw0KGgo=").await, None);
-    }
-
-    #[test]
-    fn the_file_with_most_words_of_the_prompt_is_taken() {
-        let files: Vec<PathBuf> =
-            ["a hat.ply", "robocop with hammer.spz", "robot.spz"].map(PathBuf::from).into();
-        assert_eq!(best_match(&files, "Robocop with a hammer"), Path::new("robocop with hammer.spz"));
-        assert_eq!(best_match(&files, "something else"), Path::new("a hat.ply"));
     }
 }

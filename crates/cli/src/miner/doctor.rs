@@ -3,7 +3,6 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Instant;
 
 use anyhow::Context as _;
 use base64::Engine as _;
@@ -23,8 +22,10 @@ use sn17_wire::synapse::{AnswerError, Axon, PromptKind, ProtocolTask};
 
 use super::link::{Link, LinkError};
 use super::network::{Found, Subnet, Validator};
-use super::{Identity, Opened, address};
-use crate::generator::{Generator, PicturesOnly};
+use super::notify::Webhook;
+use super::troubles::Unregistered;
+use super::{Identity, Opened, address, precheck};
+use crate::generator::{GENERATED_WITHIN, Generator, Made, OtherKindOnly};
 use crate::models;
 use crate::splat_file;
 use crate::terminal::printable;
@@ -44,9 +45,12 @@ const SAMPLE_SIZE: u32 = 512;
 pub(super) struct DoctorArgs {
     #[command(flatten)]
     identity: Identity,
-    /// Generator to try, as for `sn17 miner`: it is asked for one object.
+    /// Generator to try, as for `sn17 miner`: it is asked for one object. May be given several times.
+    #[arg(long, value_name = "URL|COMMAND")]
+    generator: Vec<String>,
+    /// Send a test message to this webhook.
     #[arg(long, value_name = "URL")]
-    generator: Option<String>,
+    notify: Option<String>,
     /// A splat to score here, as the network would.
     #[arg(long, requires = "prompt")]
     splat: Option<PathBuf>,
@@ -77,8 +81,8 @@ pub(super) async fn run(args: &DoctorArgs) -> anyhow::Result<()> {
             println!("{} {what:<14} {}", if is_ok { "ok  " } else { "BAD " }, printable(&words));
         }
     };
-    // A generator or a splat can be checked alone.
-    let is_alone = args.generator.is_some() || args.splat.is_some();
+    // These can be checked alone.
+    let is_alone = !args.generator.is_empty() || args.notify.is_some() || args.splat.is_some();
     match args.identity.open() {
         Ok(opened) => check_validators(&opened, &mut line).await?,
         Err(error) if !is_alone => return Err(error),
@@ -87,8 +91,11 @@ pub(super) async fn run(args: &DoctorArgs) -> anyhow::Result<()> {
         }
         Err(error) => line(if args.identity.names_validators() { "hotkey" } else { "validator" }, Err(error)),
     }
-    if let Some(url) = &args.generator {
-        line("generator", sample(url).await);
+    for name in &args.generator {
+        line("generator", sample(name).await);
+    }
+    if let Some(url) = &args.notify {
+        line("notify", async { Webhook::new(url)?.test().await }.await);
     }
     if let (Some(file), Some(prompt)) = (&args.splat, &args.prompt) {
         line("splat", local_score(file, prompt, args.models.as_ref()).await);
@@ -225,7 +232,7 @@ async fn registration(link: &Link) -> (anyhow::Result<String>, anyhow::Result<St
                  --wallet-hotkey HOTKEY`; at an `sn17 serve` with a neuron in the file that it names beside `miners`, which without other neurons is {{\"neurons\": \
                  [{{\"uid\": 1, \"hotkey\": \"{hotkey}\"}}]}}"
             );
-            (accepted(), Err(anyhow::anyhow!(advice)))
+            (accepted(), Err(Unregistered(advice).into()))
         }
         Err(LinkError::Answer(AnswerError::Refused { status: 401, message })) => {
             let advice = format!(
@@ -272,22 +279,23 @@ async fn large_result(link: &Link) -> anyhow::Result<String> {
 }
 
 /// Asks a generator for one object: by a text, or by a picture if it takes nothing else.
-async fn sample(url: &str) -> anyhow::Result<String> {
-    let generator = Generator::endpoint(url)?;
+async fn sample(name: &str) -> anyhow::Result<String> {
+    let generator = Generator::named(name, GENERATED_WITHIN)?;
     generator.check().await?;
-    let started = Instant::now();
     let task = |kind, prompt| ProtocolTask { seed: None, kind, id: NO_TASK.to_owned(), prompt };
-    let (result, of) = match generator.generate(&task(PromptKind::Text, SAMPLE_PROMPT.to_owned())).await {
-        Err(error) if error.is::<PicturesOnly>() => {
+    let (result, of) = match generator.make(&task(PromptKind::Text, SAMPLE_PROMPT.to_owned())).await {
+        Err(error) if error.is::<OtherKindOnly>() => {
             let picture = BASE64_STANDARD.encode(red_ball()?);
-            let result = generator.generate(&task(PromptKind::Image, picture)).await?;
+            let result = generator.make(&task(PromptKind::Image, picture)).await?;
             (result, "a picture; it takes no texts, and the miner passes on tasks with one")
         }
         result => (result?, "a text"),
     };
-    let spz = result.context("the generator runs, but its answer is empty, which passes on a task")?;
+    let Made { spz, took } =
+        result.context("the generator runs, but its answer is empty, which passes on a task")?;
+    precheck::check(&spz, &Policy::default().submissions).await?;
     let splats = sn17_splat::inspect(&spz)?.splats;
-    let took = started.elapsed().as_secs_f32();
+    let took = took.as_secs_f32();
     Ok(format!("made {splats} splats in {took:.1} s ({} bytes when compressed) of {of}", spz.len()))
 }
 

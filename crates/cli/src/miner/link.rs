@@ -146,6 +146,14 @@ impl Link {
         }))
     }
 
+    /// The answer to `GET /v1/rules`; none if the validator has no such route.
+    pub(super) async fn rules(&self) -> Result<Option<serde_json::Value>, LinkError> {
+        let url = format!("http://{}:{}/v1/rules", self.axon.ip, self.axon.port);
+        let response = self.client.get(url).timeout(TIME_WITHIN).send().await;
+        let (status, _, body) = self.received(&mut response.map_err(|error| self.failure(error))?).await?;
+        Ok(serde_json::from_slice(&body).ok().filter(|_| status == 200))
+    }
+
     /// Whether a proxy in front of the validator drops the headers with the signature. Known after the first request.
     pub(crate) fn is_signed_in_url(&self) -> bool {
         self.is_signed_in_url.load(Ordering::Relaxed)

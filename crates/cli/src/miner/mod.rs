@@ -1,31 +1,48 @@
 //! `sn17 miner`: the miner's side of the protocol. The demo and the smoke test use it too.
 
+mod attempts;
 mod crew;
 mod doctor;
 pub(crate) mod link;
 mod network;
+mod notify;
+pub(crate) mod precheck;
 pub(crate) mod proxy;
-pub(crate) mod verdict;
+mod rules;
+mod troubles;
 pub(crate) mod wallet;
 pub(crate) mod work;
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use sn17_app::Scorer;
+use sn17_core::alerts::Alert;
+use sn17_core::policy::Policy;
+use sn17_core::state::ModelSet;
+use sn17_jobs::DeviceArgs;
+use sn17_models::Choice;
 use sn17_splat::procedural::Quality;
 use sn17_wire::synapse::Axon;
 use sn17_wire::{sr25519, ss58};
 use tokio::sync::{Semaphore, mpsc};
 
 use crate::generator::Generator;
-use crate::serve::runtime;
+use crate::models;
+use crate::serve::{runtime, scoring, stop_signal};
+use attempts::Attempts;
 use crew::Crew;
 use link::Link;
 use network::{NetworkArgs, Subnet, Validator};
+use notify::{Notifier, Webhook};
 use wallet::WalletArgs;
+
+/// How long a miner that has done its submissions still tries to send its alerts.
+const LAST_ALERTS_WITHIN: Duration = Duration::from_secs(15);
 
 #[derive(Args, Debug)]
 #[command(args_conflicts_with_subcommands = true)]
@@ -115,9 +132,10 @@ impl Identity {
 struct RunArgs {
     #[command(flatten)]
     identity: Identity,
-    /// Your generator, such as the published base miner: prompts are posted to URL/generate, and splats come back.
-    #[arg(long, value_name = "URL", group = "source")]
-    generator: Option<String>,
+    /// Your generator: a server, to whose /generate prompts are posted, or a command such as "python make.py {prompt} {out}".
+    /// Several of them share the tasks.
+    #[arg(long, value_name = "URL|COMMAND", group = "source")]
+    generator: Vec<String>,
     /// Hand in splats from this folder: the file whose name shares most words with the prompt.
     #[arg(long, value_name = "DIR", group = "source")]
     splats: Option<PathBuf>,
@@ -131,9 +149,25 @@ struct RunArgs {
     /// Stop after this number of submissions to each validator.
     #[arg(long)]
     submissions: Option<usize>,
-    /// Work on this number of tasks at the same time [default: 1 with --network, or else one of each validator].
+    /// Work on this number of tasks at the same time [default: with --network one for each generator, or else one of each
+    /// validator].
     #[arg(long, value_name = "TASKS")]
     at_once: Option<NonZeroUsize>,
+    /// Make at most this number of objects for a task, each with another seed, until one passes the network's checks.
+    #[arg(long, value_name = "N", default_value_t = attempts::OBJECTS)]
+    attempts: NonZeroUsize,
+    /// The models that score objects before they are submitted: `open`, `original` or a folder [default: `open`, if it is on
+    /// this machine].
+    #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
+    models: Option<Choice>,
+    /// Submit objects without scoring them here.
+    #[arg(long)]
+    no_score: bool,
+    #[command(flatten)]
+    devices: DeviceArgs,
+    /// Post alerts to this webhook, as JSON that Slack, Discord, Mattermost and Telegram show.
+    #[arg(long, value_name = "URL", env = "SN17_NOTIFY", hide_env_values = true)]
+    notify: Option<String>,
 }
 
 pub(crate) fn run(args: &MinerArgs) -> anyhow::Result<()> {
@@ -150,18 +184,57 @@ pub(crate) fn run(args: &MinerArgs) -> anyhow::Result<()> {
 }
 
 async fn mine(args: &RunArgs) -> anyhow::Result<()> {
-    let has_source = args.generator.is_some() || args.splats.is_some() || args.procedural;
+    let has_source = !args.generator.is_empty() || args.splats.is_some() || args.procedural;
     let source = (!has_source).then_some(SOURCE);
     check_complete(&source.into_iter().chain(args.identity.missing()).collect::<Vec<_>>())?;
-    let given = match (&args.generator, &args.splats) {
-        (Some(url), _) => Some(Generator::endpoint(url)?),
-        (None, Some(folder)) => Some(Generator::folder(folder)?),
-        (None, None) => args.flawed.then(Generator::flawed),
+    let given = match (&args.generator[..], &args.splats) {
+        ([], Some(folder)) => Some(Generator::folder(folder)?),
+        ([], None) => args.flawed.then(Generator::flawed),
+        (names, _) => Some(Generator::all_of(names)?),
     };
+    let webhook = args.notify.as_deref().map(Webhook::new).transpose()?;
     let opened = args.identity.open()?;
     let generator =
         given.unwrap_or_else(|| Generator::procedural(Quality::Intact, opened.keypair.hotkey(), None));
-    mine_for_all(opened, Arc::new(generator), args).await
+    let scorer = if args.no_score || generator.is_built_in() { None } else { scorer(args).await? };
+    let attempts = Attempts { objects_max: args.attempts, scorer, ..Attempts::default() };
+    let (notifier, sending) = Notifier::start(opened.keypair.hotkey(), webhook);
+    tokio::select! {
+        mined = mine_for_all(opened, Arc::new(generator), attempts, notifier, args) => mined?,
+        // Ending in order ends a generator's command too.
+        told = stop_signal() => return told,
+    }
+    if tokio::time::timeout(LAST_ALERTS_WITHIN, sending).await.is_err() {
+        tracing::warn!("the last alerts could not be sent");
+    }
+    Ok(())
+}
+
+/// The scoring process, if there are models whose scores mean something. Only those that are named are downloaded, and only
+/// their failure is an error.
+async fn scorer(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
+    let start = async |models: &Choice| {
+        let folder = models::for_scoring(Some(models)).await?;
+        let process = scoring::process(folder, &Policy::default(), args.devices)?;
+        let ready = process.start().await.context("scoring cannot start (--no-score mines without it)")?;
+        anyhow::Ok((!ready.synthetic).then(|| Arc::new(process) as Arc<dyn Scorer>))
+    };
+    let open = Choice::Set(ModelSet::Open);
+    let scorer = match &args.models {
+        Some(Choice::Set(ModelSet::Synthetic)) => None,
+        Some(named) => start(named).await?,
+        None if open.is_here() => {
+            start(&open).await.inspect_err(|error| tracing::warn!("{error:#}")).unwrap_or_default()
+        }
+        None => None,
+    };
+    match scorer {
+        Some(_) => tracing::info!("objects are scored before they are submitted"),
+        None => tracing::info!(
+            "objects are checked but not scored before they are submitted; --models open scores them"
+        ),
+    }
+    Ok(scorer)
 }
 
 /// Fails if anything is missing, and names all of it at once.
@@ -171,16 +244,30 @@ fn check_complete(missing: &[&str]) -> anyhow::Result<()> {
 }
 
 /// Mines for the validators that were named, and for those on the chain as they come and go.
-async fn mine_for_all(opened: Opened, generator: Arc<Generator>, args: &RunArgs) -> anyhow::Result<()> {
+async fn mine_for_all(
+    opened: Opened,
+    generator: Arc<Generator>,
+    attempts: Attempts,
+    notifier: Notifier,
+    args: &RunArgs,
+) -> anyhow::Result<()> {
     let Opened { keypair, validators: named, subnet } = opened;
     // A generator that makes one object after the other would be late for most of many validators.
-    let at_once = if subnet.is_some() { 1 } else { named.len() };
+    let at_once = if subnet.is_some() { generator.at_once() } else { named.len() };
     let turns =
         Arc::new(Semaphore::new(args.at_once.map_or(at_once, NonZeroUsize::get).min(Semaphore::MAX_PERMITS)));
     let mut crew = Crew::new(|axon, left| {
         let link = Link::new(axon, Arc::clone(&keypair))?;
-        let place = work::Place { turns: Arc::clone(&turns), left };
-        let options = work::Options { submissions_max: args.submissions, report: Arc::new(work::log) };
+        let place = work::Place { attempts: attempts.clone(), turns: Arc::clone(&turns), left };
+        let notifier = notifier.clone();
+        let report = move |link: &Link, event: work::Event<'_>| {
+            if let work::Event::Alert(alert) = event {
+                notifier.tell(Some(link.axon.hotkey), alert);
+            } else {
+                work::log(link, event);
+            }
+        };
+        let options = work::Options { submissions_max: args.submissions, report: Arc::new(report) };
         let generator = Arc::clone(&generator);
         Ok(async move { work::mine_when_checked(&place, &link, &generator, &options).await })
     });
@@ -188,7 +275,8 @@ async fn mine_for_all(opened: Opened, generator: Arc<Generator>, args: &RunArgs)
     let (sender, mut found) = mpsc::channel(1);
     let mut is_everyone_known = subnet.is_none();
     if let Some(subnet) = subnet {
-        tokio::spawn(subnet.follow(sender));
+        let notifier = notifier.clone();
+        tokio::spawn(subnet.follow(sender, move || notifier.tell(None, Alert::Unregistered)));
     } else {
         drop(sender);
     }

@@ -15,6 +15,7 @@ use sn17_wire::ss58;
 use sn17_wire::synapse::Axon;
 use tokio::sync::mpsc;
 
+use super::troubles::Unregistered;
 use super::wallet;
 use crate::host::SystemClock;
 use sn17_outbound::is_public;
@@ -108,7 +109,7 @@ impl Subnet {
     }
 
     /// Sends the validators each time that the chain was read, until nobody receives them.
-    pub(super) async fn follow(self, found: mpsc::Sender<Vec<Validator>>) {
+    pub(super) async fn follow(self, found: mpsc::Sender<Vec<Validator>>, on_unregistered: impl Fn()) {
         let [refresh_every, retry_after] = self.pauses;
         let mut known = None;
         loop {
@@ -121,6 +122,9 @@ impl Subnet {
                     refresh_every
                 }
                 Err(error) => {
+                    if error.is::<Unregistered>() {
+                        on_unregistered();
+                    }
                     let meanwhile = match known {
                         Some(_) => "the miner goes on with the validators that it knows",
                         None => "no task is pulled yet from validators on the chain",
@@ -154,13 +158,13 @@ impl Subnet {
     }
 
     fn registration(&self, snapshot: &Snapshot) -> anyhow::Result<u16> {
-        let neuron = snapshot.neuron(&self.hotkey).with_context(|| {
-            format!(
+        let neuron = snapshot.neuron(&self.hotkey).ok_or_else(|| {
+            Unregistered(format!(
                 "the hotkey {} is not registered in subnet {}; register it: {}",
                 ss58::encode(&self.hotkey),
                 snapshot.netuid,
                 self.register
-            )
+            ))
         })?;
         Ok(neuron.uid)
     }

@@ -22,7 +22,10 @@ async fn a_miner_works_for_the_validators_on_the_chain_and_the_named_ones() {
         subnet: Some(subnet(&node, |_| true)),
     };
     let generator = Arc::new(Generator::procedural(Quality::Intact, keypair().hotkey(), None));
-    mine_for_all(opened, generator, &args(&["--submissions", "1"])).await.unwrap();
+    let (notifier, _sending) = Notifier::start(keypair().hotkey(), None);
+    mine_for_all(opened, generator, Attempts::default(), notifier, &args(&["--submissions", "1"]))
+        .await
+        .unwrap();
     for validator in [on_chain, named] {
         let lines: Vec<String> = validator.asked().into_iter().map(|asked| asked.line).collect();
         let pulls = lines.iter().filter(|line| *line == "POST /PullTask").count();

@@ -25,6 +25,10 @@ fn picture() -> ProtocolTask {
     }
 }
 
+fn at(url: &str) -> Generator {
+    Generator::named(url, Duration::from_secs(60)).unwrap()
+}
+
 fn splat() -> Vec<u8> {
     answer(200, "", &sn17_splat::encode_ply(&object("a lamp", Quality::Intact, 1)).unwrap())
 }
@@ -53,17 +57,17 @@ fn base_miner(asked: &Asked) -> Vec<u8> {
 #[tokio::test]
 async fn todays_base_miner_gets_pictures_as_files() {
     let server = Mock::start(base_miner).await;
-    let generator = Generator::endpoint(&server.url()).unwrap();
+    let generator = at(&server.url());
     generator.check().await.unwrap();
-    assert!(generator.generate(&picture()).await.unwrap().is_some());
+    assert!(generator.make(&picture()).await.unwrap().is_some());
     assert!(server.asked().last().unwrap().has("PNG a picture\r\n--"), "the picture itself");
 
-    assert!(generator.generate(&picture()).await.unwrap().is_some());
+    assert!(generator.make(&picture()).await.unwrap().is_some());
     let lines: Vec<String> = server.asked().into_iter().map(|asked| asked.line).collect();
     assert_eq!(lines, ["POST /generate/", "POST /generate"], "the layout is remembered");
 
-    let error = generator.generate(&text()).await.unwrap_err();
-    assert!(error.is::<PicturesOnly>() && !generator.may_recover(&error), "{error:#}");
+    let error = generator.make(&text()).await.unwrap_err();
+    assert!(error.is::<OtherKindOnly>(), "{error:#}");
 }
 
 #[tokio::test]
@@ -77,12 +81,21 @@ async fn prompts_are_sent_in_the_form_that_the_server_takes() {
     // Without the slash, and without a redirect to there.
     let no_slash =
         |asked: &Asked| if asked.line == "POST /generate" { splat() } else { answer(404, "", b"") };
-    for server in [Mock::start(encoded).await, Mock::start(part).await, Mock::start(no_slash).await] {
-        let generator = Generator::endpoint(&server.url()).unwrap();
+    let json = |asked: &Asked| if asked.has(r#"{"prompt":""#) { splat() } else { missing("prompt") };
+    // As the public contests have it.
+    let seeded = |asked: &Asked| if asked.has("seed") { splat() } else { missing("seed") };
+    for server in [
+        Mock::start(encoded).await,
+        Mock::start(part).await,
+        Mock::start(no_slash).await,
+        Mock::start(json).await,
+        Mock::start(seeded).await,
+    ] {
+        let generator = at(&server.url());
         for task in [text(), picture()] {
-            assert!(generator.generate(&task).await.unwrap().is_some(), "{task:?}");
+            assert!(generator.make(&task).await.unwrap().is_some(), "{task:?}");
             server.asked();
-            assert!(generator.generate(&task).await.unwrap().is_some());
+            assert!(generator.make(&task).await.unwrap().is_some());
             assert_eq!(server.asked().len(), 1, "what worked is remembered");
         }
     }
@@ -95,8 +108,8 @@ async fn prompts_are_sent_in_the_form_that_the_server_takes() {
 async fn only_a_successful_answer_without_a_body_is_a_pass() {
     for status in [200, 204] {
         let server = Mock::start(move |_| answer(status, "", b"")).await;
-        let generator = Generator::endpoint(&server.url()).unwrap();
-        assert_eq!(generator.generate(&text()).await.unwrap(), None, "{status}");
+        let generator = at(&server.url());
+        assert_eq!(generator.make(&text()).await.unwrap(), None, "{status}");
     }
     let cases: [(u16, &'static [u8], &str); 6] = [
         (302, b"", "status 302"),
@@ -108,20 +121,20 @@ async fn only_a_successful_answer_without_a_body_is_a_pass() {
     ];
     for (status, body, words) in cases {
         let server = Mock::start(move |_| answer(status, "", body)).await;
-        let generator = Generator::endpoint(&server.url()).unwrap();
-        let error = generator.generate(&text()).await.unwrap_err();
-        assert!(format!("{error:#}").contains(words) && generator.may_recover(&error), "{status}: {error:#}");
+        let generator = at(&server.url());
+        let error = generator.make(&text()).await.unwrap_err();
+        assert!(format!("{error:#}").contains(words) && !error.is::<OtherKindOnly>(), "{status}: {error:#}");
     }
 }
 
 #[tokio::test]
 async fn a_server_that_is_down_is_found_without_a_task() {
-    let down = Generator::endpoint(&nowhere().await.to_string()).unwrap();
+    let down = at(&nowhere().await.to_string());
     let words = format!("{:#}", down.check().await.unwrap_err());
     assert!(words.contains("correct --generator") && words.to_lowercase().contains("refused"), "{words}");
 
     let starting = Mock::start(|_| answer(503, "", b"")).await;
-    let words = Generator::endpoint(&starting.url()).unwrap().check().await.unwrap_err().to_string();
+    let words = at(&starting.url()).check().await.unwrap_err().to_string();
     assert!(words.contains("not ready"), "{words}");
     assert_eq!(starting.asked()[0].line, "GET /generate/");
 }
@@ -154,4 +167,33 @@ fn a_seed_is_a_field_of_every_form() {
     for body in [body(Layout::Part, text()), body(Layout::File, picture())] {
         assert!(body.contains("name=\"seed\"\r\n\r\n42\r\n--sn17-"), "{body}");
     }
+}
+
+#[tokio::test]
+async fn an_answer_may_be_streamed_but_not_for_ever() {
+    use axum::body::Body;
+    use futures_util::{StreamExt as _, stream};
+
+    let ply = sn17_splat::encode_ply(&object("a lamp", Quality::Intact, 1)).unwrap();
+    let pieces: Vec<_> = ply.chunks(50_000).map(<[u8]>::to_vec).collect();
+    let pieces = move || stream::iter(pieces.clone()).map(Ok::<_, std::io::Error>);
+    let (whole, endless) = (pieces.clone(), pieces);
+    let router = axum::Router::new()
+        .route("/whole/generate", axum::routing::post(async move || Body::from_stream(whole())))
+        .route(
+            "/endless/generate",
+            axum::routing::post(async move || Body::from_stream(endless().chain(stream::pending()))),
+        );
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = listener.local_addr().unwrap();
+    tokio::spawn(axum::serve(listener, router).into_future());
+
+    assert!(at(&format!("{address}/whole")).make(&text()).await.unwrap().is_some());
+    let endless = Generator::named(&format!("me:secret@{address}/endless"), Duration::from_secs(1)).unwrap();
+    let words = format!("{:#}", endless.make(&text()).await.unwrap_err());
+    assert!(words.contains("has not finished its answer within 1 s") && !words.contains("secret"), "{words}");
+
+    let huge = format!("HTTP/1.1 200 OK\r\ncontent-length: {}\r\n\r\n", ANSWER_BYTES_MAX + 1);
+    let huge = Mock::start(move |_| huge.clone().into_bytes()).await;
+    assert!(at(&huge.url()).make(&text()).await.unwrap_err().to_string().contains("answers with over"));
 }

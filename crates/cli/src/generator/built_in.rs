@@ -1,0 +1,78 @@
+//! The generator that needs nothing: objects composed from simple shapes, whole or damaged.
+
+use anyhow::Context as _;
+use sn17_splat::procedural::{self, Quality};
+use sn17_splat::{Damage, Splats};
+use sn17_wire::synapse::{PromptKind, ProtocolTask};
+
+/// How the names of these generators begin.
+pub(crate) const BUILT_IN: &str = "builtin:";
+/// The name of the one without damage.
+const WHOLE: &str = "procedural";
+/// The amount of a damage that is named without one.
+const AMOUNT: f32 = 0.5;
+
+/// Composes objects from simple shapes, as far as it knows them.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Composer {
+    pub(super) quality: Quality,
+    /// Two miners must not hand in the same bytes for one prompt.
+    pub(super) seed: u64,
+    /// What every picture shows: a composer cannot interpret pictures.
+    pub(super) picture_of: Option<&'static str>,
+    /// Its kind, and its amount from 0 to 1.
+    pub(super) damage: Option<(Damage, f32)>,
+}
+
+impl Composer {
+    /// Reads what follows [`BUILT_IN`]: `procedural`, or a damage such as `noise` or `noise=0.3`.
+    pub(super) fn named(name: &str) -> anyhow::Result<Self> {
+        let damage = (name != WHOLE).then(|| damage(name)).transpose()?;
+        Ok(Self { quality: Quality::Intact, seed: 0, picture_of: None, damage })
+    }
+
+    /// None if it does not know what the task asks for.
+    pub(super) fn make(&self, task: &ProtocolTask) -> Option<Splats> {
+        let words = match task.kind {
+            PromptKind::Text => &task.prompt,
+            PromptKind::Image => self.picture_of?,
+        };
+        let seed = self.seed ^ task.seed.map_or(0, u64::from);
+        let whole = procedural::known_object(words, self.quality, seed)?;
+        Some(match self.damage {
+            Some((damage, amount)) => damage.of(&whole, amount, seed),
+            None => whole,
+        })
+    }
+}
+
+fn damage(text: &str) -> anyhow::Result<(Damage, f32)> {
+    let (name, amount) = match text.split_once('=') {
+        Some((name, amount)) => (name, amount.parse().ok().filter(|amount| (0.0..=1.0).contains(amount))),
+        None => (text, Some(AMOUNT)),
+    };
+    let names = Damage::ALL.map(|damage| format!("{damage:?}").to_lowercase());
+    let known = names.iter().position(|known| known == name).with_context(|| {
+        format!(
+            "there is no generator {BUILT_IN}{name}; there are {WHOLE}, and with a damage {}",
+            names.join(", ")
+        )
+    })?;
+    Ok((Damage::ALL[known], amount.context("the amount of a damage is from 0 to 1, as in noise=0.3")?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_damage_is_named_with_or_without_its_amount() {
+        let damage =
+            |name| Composer::named(name).map(|composer| composer.damage).map_err(|error| error.to_string());
+        assert_eq!(damage("procedural"), Ok(None));
+        assert_eq!(damage("noise"), Ok(Some((Damage::Noise, AMOUNT))));
+        assert_eq!(damage("missing=1"), Ok(Some((Damage::Missing, 1.0))));
+        assert!(damage("noise=1.1").unwrap_err().contains("from 0 to 1"));
+        assert!(damage("nois").unwrap_err().contains("noise, missing, floaters"));
+    }
+}

@@ -1,0 +1,280 @@
+//! A generator that is a command, run once for each prompt.
+//!
+//! Prompts come from strangers, so no shell is involved, and a prompt is never more than the value of one argument.
+
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use rustix::process::{Pid, Signal, kill_process_group};
+use sn17_wire::synapse::{PromptKind, ProtocolTask};
+use tokio::io::{AsyncRead, AsyncReadExt as _};
+
+use super::answer::ANSWER_BYTES_MAX;
+use super::{OtherKindOnly, ending_of, random_seed};
+use crate::bounded::read_within;
+
+const PROMPT: &str = "{prompt}";
+const IMAGE: &str = "{image}";
+const SEED: &str = "{seed}";
+const OUT: &str = "{out}";
+/// Holds the text too, for scripts, where it is safe in double quotes.
+const PROMPT_VARIABLE: &str = "SN17_PROMPT";
+/// Number of bytes that an error shows of what the command has printed last.
+const LAST_WORDS_BYTES: usize = 400;
+/// How long output is still read after the command has ended. A server that it has started may keep the pipes open.
+const OUTPUT_ENDS_WITHIN: Duration = Duration::from_secs(2);
+
+#[derive(Debug)]
+pub(crate) struct Command {
+    program: String,
+    /// With their placeholders.
+    arguments: Vec<String>,
+    within: Duration,
+}
+
+impl Command {
+    /// Whether a generator's name is meant as a command: no URL has a space or a placeholder.
+    pub(super) fn is_meant(text: &str) -> bool {
+        text.trim().contains([' ', '{'])
+    }
+
+    /// Splits a line into words as a shell would. A run takes `within` at most.
+    pub(super) fn new(line: &str, within: Duration) -> anyhow::Result<Self> {
+        let mut words = shlex::split(line).context("the generator's command has a quote without its end")?;
+        anyhow::ensure!(!words.is_empty(), "the generator's command is empty");
+        let command = Self { program: words.remove(0), arguments: words, within };
+        anyhow::ensure!(
+            command.takes(PromptKind::Text) || command.takes(PromptKind::Image),
+            "the generator's command must have {PROMPT} or {IMAGE} among its arguments, as in \"python make.py {PROMPT} {OUT}\""
+        );
+        let is_value = |before: &str| before.is_empty() || (before.ends_with('=') && !before.contains(' '));
+        let is_safe =
+            |word: &String| !word.contains(PROMPT) || word.strip_suffix(PROMPT).is_some_and(is_value);
+        anyhow::ensure!(
+            command.arguments.iter().all(is_safe),
+            "{PROMPT} must be a whole argument, or follow `name=`: a stranger's prompt could run as a part of a script. In a \
+             script, write \"${PROMPT_VARIABLE}\""
+        );
+        Ok(command)
+    }
+
+    fn has(&self, placeholder: &str) -> bool {
+        self.arguments.iter().any(|argument| argument.contains(placeholder))
+    }
+
+    fn takes(&self, kind: PromptKind) -> bool {
+        match kind {
+            PromptKind::Text => self.has(PROMPT) || self.has(PROMPT_VARIABLE),
+            PromptKind::Image => self.has(IMAGE),
+        }
+    }
+
+    /// Fails if the program is not there.
+    pub(super) fn check(&self) -> anyhow::Result<()> {
+        let folders = std::env::var_os("PATH").unwrap_or_default();
+        let places: Vec<PathBuf> = if self.program.contains('/') {
+            vec![PathBuf::from(&self.program)]
+        } else {
+            std::env::split_paths(&folders).map(|folder| folder.join(&self.program)).collect()
+        };
+        let can_run = |place: &PathBuf| {
+            place.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)
+        };
+        anyhow::ensure!(
+            places.iter().any(can_run),
+            "there is no program `{}` that can be run; correct --generator",
+            self.program
+        );
+        Ok(())
+    }
+
+    /// Runs the command. Returns its file, or without [`OUT`] what it prints; empty if it has nothing to offer.
+    pub(super) async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
+        if !self.takes(task.kind) {
+            return Err(OtherKindOnly(task.kind).into());
+        }
+        let folder = tempfile::Builder::new().prefix("sn17-").tempdir();
+        let folder = folder.context("cannot make a temporary folder; set TMPDIR")?;
+        let out = folder.path().join("object.ply");
+        let run = self.run(self.prepared(task, folder.path(), &out)?);
+        let printed = tokio::time::timeout(self.within, run).await.map_err(|_elapsed| {
+            anyhow::anyhow!("`{}` has not ended within {} s", self.program, self.within.as_secs())
+        })??;
+        if !self.has(OUT) {
+            return Ok(printed);
+        }
+        anyhow::ensure!(out.exists(), "`{}` has ended without writing the file {OUT}", self.program);
+        tokio::task::spawn_blocking(move || read_within(&out, ANSWER_BYTES_MAX as u64)).await?
+    }
+
+    fn prepared(
+        &self,
+        task: &ProtocolTask,
+        folder: &Path,
+        out: &Path,
+    ) -> anyhow::Result<tokio::process::Command> {
+        let (text, image) = match task.kind {
+            // With such a beginning it would be an option, or a file of options.
+            PromptKind::Text => (task.prompt.trim_start_matches(['-', '@', ' ']), PathBuf::new()),
+            PromptKind::Image => {
+                let picture =
+                    BASE64_STANDARD.decode(&task.prompt).context("the picture is not valid base64")?;
+                let file = folder.join("prompt").with_extension(ending_of(&picture));
+                std::fs::write(&file, picture).with_context(|| format!("cannot write {}", file.display()))?;
+                ("", file)
+            }
+        };
+        let seed = task.seed.unwrap_or_else(random_seed).to_string();
+        let (image, out) = (image.to_string_lossy(), out.to_string_lossy());
+        // The prompt is the last, so that placeholders in it stay as they are.
+        let filled = |word: &String| {
+            word.replace(SEED, &seed).replace(IMAGE, &image).replace(OUT, &out).replace(PROMPT, text)
+        };
+        let mut command = tokio::process::Command::new(&self.program);
+        command.args(self.arguments.iter().map(filled)).env(PROMPT_VARIABLE, text);
+        // A generator has no use for these secrets.
+        command.env_remove("SN17_WALLET_PASSWORD").env_remove("SN17_NOTIFY");
+        command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).process_group(0);
+        Ok(command)
+    }
+
+    /// Returns the standard output, which is whole only if the file is expected there.
+    async fn run(&self, mut command: tokio::process::Command) -> anyhow::Result<Vec<u8>> {
+        let mut child = command.spawn().with_context(|| format!("cannot start `{}`", self.program))?;
+        let mut group = Group(child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)));
+        let (output, errors) = child.stdout.take().zip(child.stderr.take()).expect("both are piped");
+        let (mut printed, mut complained) = (Vec::new(), Vec::new());
+        let status = {
+            let output = async {
+                if self.has(OUT) {
+                    read_last(output, &mut printed).await
+                } else {
+                    read_all(output, &mut printed).await
+                }
+            };
+            let mut reading =
+                std::pin::pin!(async { tokio::try_join!(output, read_last(errors, &mut complained)) });
+            tokio::select! {
+                read = &mut reading => {
+                    read?;
+                    child.wait().await?
+                }
+                status = child.wait() => {
+                    tokio::time::timeout(OUTPUT_ENDS_WITHIN, reading).await.ok().transpose()?;
+                    status?
+                }
+            }
+        };
+        group.0 = None;
+        let said = if complained.is_empty() { &printed } else { &complained };
+        anyhow::ensure!(status.success(), "`{}` has failed ({status}): {}", self.program, last_words(said));
+        Ok(printed)
+    }
+}
+
+/// Kills a command that is given up, with all that it has started: they would keep the graphics memory.
+struct Group(Option<Pid>);
+
+impl Drop for Group {
+    fn drop(&mut self) {
+        if let Some(group) = self.0 {
+            // It may have ended this moment.
+            let _ = kill_process_group(group, Signal::KILL);
+        }
+    }
+}
+
+async fn read_all(pipe: impl AsyncRead + Unpin, all: &mut Vec<u8>) -> anyhow::Result<()> {
+    pipe.take(ANSWER_BYTES_MAX as u64 + 1).read_to_end(all).await?;
+    anyhow::ensure!(all.len() <= ANSWER_BYTES_MAX, "the generator prints over {ANSWER_BYTES_MAX} bytes");
+    Ok(())
+}
+
+async fn read_last(mut pipe: impl AsyncRead + Unpin, last: &mut Vec<u8>) -> anyhow::Result<()> {
+    last.reserve(64 << 10);
+    while pipe.read_buf(last).await? > 0 {
+        last.drain(..last.len().saturating_sub(LAST_WORDS_BYTES));
+    }
+    Ok(())
+}
+
+/// The end of a log, where programs say why they fail.
+fn last_words(log: &[u8]) -> String {
+    let text = String::from_utf8_lossy(&log[log.len().saturating_sub(LAST_WORDS_BYTES)..]);
+    let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    if words.is_empty() { "it has printed nothing".to_owned() } else { words }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LONG: Duration = Duration::from_secs(60);
+
+    async fn answer(line: &str, kind: PromptKind, prompt: &str) -> anyhow::Result<String> {
+        let task = ProtocolTask { seed: Some(7), kind, id: "1".to_owned(), prompt: prompt.to_owned() };
+        Ok(String::from_utf8(Command::new(line, LONG)?.generate(&task).await?)?)
+    }
+
+    async fn failure(line: &str) -> String {
+        format!("{:#}", answer(line, PromptKind::Text, "a lamp").await.unwrap_err())
+    }
+
+    #[tokio::test]
+    async fn a_prompt_is_one_argument_whatever_it_holds() {
+        let prompt = "a \"lamp\"; $(echo run) `echo run` {out} {seed} it's";
+        let printed = answer("printf [%s] {prompt} --seed={seed} '{image}'", PromptKind::Text, prompt).await;
+        assert_eq!(printed.unwrap(), format!("[{prompt}][--seed=7][]"));
+        let script = r#"sh -c 'printf %s "$SN17_PROMPT" > {out}; echo done'"#;
+        assert_eq!(answer(script, PromptKind::Text, prompt).await.unwrap(), prompt);
+        assert_eq!(answer("printf %s {prompt}", PromptKind::Text, " --out=x").await.unwrap(), "out=x");
+        assert!(failure("sh -c 'echo {prompt}'").await.contains("SN17_PROMPT"));
+    }
+
+    #[tokio::test]
+    async fn a_picture_is_a_file_for_those_that_take_one() {
+        let picture = BASE64_STANDARD.encode("a picture");
+        assert_eq!(answer("cp {image} {out}", PromptKind::Image, &picture).await.unwrap(), "a picture");
+        assert!(failure("cp {image} {out}").await.contains("pictures only"));
+        let error = answer("echo {prompt}", PromptKind::Image, &picture).await.unwrap_err();
+        assert!(error.to_string().contains("texts only"), "{error}");
+    }
+
+    #[tokio::test]
+    async fn a_failure_says_what_the_command_has_said_last() {
+        for (line, words) in [
+            (
+                "sh -c 'seq 99999 >&2; echo CUDA out of memory >&2; exit 3' {prompt}",
+                "99999 CUDA out of memory",
+            ),
+            ("true {prompt} {out}", "without writing the file"),
+            ("python make.py", "must have {prompt} or {image}"),
+            ("python 'make.py {prompt}", "a quote without its end"),
+            ("./not-there {prompt}", "cannot start `./not-there`"),
+        ] {
+            let said = failure(line).await;
+            assert!(said.contains(words) && said.len() < 2 * LAST_WORDS_BYTES, "{said}");
+        }
+        assert!(Command::new("not-there {prompt}", LONG).unwrap().check().is_err());
+        Command::new("sh {prompt}", LONG).unwrap().check().unwrap();
+    }
+
+    #[tokio::test]
+    async fn a_command_that_is_given_up_ends_with_all_that_it_has_started() {
+        let folder = tempfile::tempdir().unwrap();
+        let pipe = folder.path().join("pipe");
+        assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+        let line = format!("sh -c 'sleep 600 > {} & wait' {{prompt}}", pipe.display());
+        let mut held = tokio::select! {
+            answer = answer(&line, PromptKind::Text, "a lamp") => panic!("{answer:?}"),
+            opened = tokio::fs::File::open(&pipe) => opened.unwrap(),
+        };
+        // The pipe ends when the command's child does.
+        assert_eq!(tokio::time::timeout(LONG, held.read(&mut [0])).await.unwrap().unwrap(), 0);
+    }
+}

@@ -1,0 +1,137 @@
+//! Several generators that share a miner's tasks, such as one on each graphics card.
+
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+
+use futures_util::future::join_all;
+use sn17_wire::synapse::ProtocolTask;
+
+use super::{Generator, Made, OtherKindOnly};
+
+#[derive(Debug)]
+pub(crate) struct Pool(Vec<Member>);
+
+#[derive(Debug)]
+struct Member {
+    generator: Generator,
+    /// Number of tasks that it works on.
+    busy: AtomicUsize,
+    /// Whether its last check has failed.
+    is_away: AtomicBool,
+    /// Number of its last tasks in a row that have failed.
+    failures: AtomicUsize,
+}
+
+impl Pool {
+    pub(super) fn new(generators: Vec<Generator>) -> Self {
+        let member =
+            |generator| Member { generator, busy: 0.into(), is_away: false.into(), failures: 0.into() };
+        Self(generators.into_iter().map(member).collect())
+    }
+
+    pub(super) const fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Fails if all of them are away.
+    pub(super) async fn check(&self) -> anyhow::Result<()> {
+        let checks = join_all(self.0.iter().map(|member| Box::pin(member.generator.check()))).await;
+        let mut errors = Vec::new();
+        for (member, checked) in self.0.iter().zip(checks) {
+            let was_away = member.is_away.swap(checked.is_err(), Ordering::Relaxed);
+            match checked {
+                Ok(()) if was_away => member.failures.store(0, Ordering::Relaxed),
+                Ok(()) => {}
+                Err(error) => {
+                    if !was_away {
+                        tracing::warn!("{error:#}");
+                    }
+                    errors.push(format!("{error:#}"));
+                }
+            }
+        }
+        anyhow::ensure!(errors.len() < self.len(), "{}", errors.join("; "));
+        Ok(())
+    }
+
+    /// Asks the one that has least to do, of those that take this kind of prompt. One that fails is asked last from then on.
+    pub(super) async fn make(&self, task: &ProtocolTask) -> anyhow::Result<Option<Made>> {
+        let mut members: Vec<&Member> = self.0.iter().collect();
+        members.sort_by_cached_key(|member| {
+            let [busy, failures] =
+                [&member.busy, &member.failures].map(|count| count.load(Ordering::Relaxed));
+            (member.is_away.load(Ordering::Relaxed), busy + failures, failures)
+        });
+        for member in members {
+            let _busy = Busy::new(&member.busy);
+            match Box::pin(member.generator.make(task)).await {
+                Err(error) if error.is::<OtherKindOnly>() => {}
+                Err(error) => {
+                    member.failures.fetch_add(1, Ordering::Relaxed);
+                    return Err(error);
+                }
+                made => {
+                    member.failures.store(0, Ordering::Relaxed);
+                    return made;
+                }
+            }
+        }
+        Err(OtherKindOnly(task.kind).into())
+    }
+}
+
+/// Counts a task until it ends or is given up.
+struct Busy<'a>(&'a AtomicUsize);
+
+impl<'a> Busy<'a> {
+    fn new(count: &'a AtomicUsize) -> Self {
+        count.fetch_add(1, Ordering::Relaxed);
+        Self(count)
+    }
+}
+
+impl Drop for Busy<'_> {
+    fn drop(&mut self) {
+        self.0.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sn17_wire::synapse::PromptKind;
+
+    use super::*;
+    use crate::mock::{Mock, answer, nowhere};
+
+    fn task() -> ProtocolTask {
+        ProtocolTask { seed: None, kind: PromptKind::Text, id: "1".to_owned(), prompt: "a lamp".to_owned() }
+    }
+
+    fn posts(server: &Mock) -> usize {
+        server.asked().iter().filter(|asked| asked.line.starts_with("POST")).count()
+    }
+
+    #[tokio::test]
+    async fn tasks_at_once_go_to_different_generators_that_run() {
+        let [one, other] =
+            [Mock::start(|_| answer(200, "", b"")).await, Mock::start(|_| answer(200, "", b"")).await];
+        let names = [nowhere().await.to_string(), "cp {image} {out}".to_owned(), one.url(), other.url()];
+        let (pool, task) = (Generator::all_of(&names).unwrap(), task());
+        pool.check().await.unwrap();
+        tokio::try_join!(pool.make(&task), pool.make(&task)).unwrap();
+        assert_eq!([posts(&one), posts(&other)], [1, 1]);
+
+        let away = [nowhere().await.to_string(), "not-there {prompt}".to_owned()];
+        let words = Generator::all_of(&away).unwrap().check().await.unwrap_err().to_string();
+        assert!(words.contains(&away[0]) && words.contains("not-there"), "{words}");
+    }
+
+    #[tokio::test]
+    async fn after_a_failure_another_one_is_asked() {
+        let [broken, sound] =
+            [Mock::start(|_| answer(500, "", b"")).await, Mock::start(|_| answer(200, "", b"")).await];
+        let pool = Generator::all_of(&[broken.url(), sound.url()]).unwrap();
+        assert!(pool.make(&task()).await.is_err());
+        pool.make(&task()).await.unwrap();
+        assert_eq!([posts(&broken), posts(&sound)], [1, 1]);
+    }
+}

@@ -1,0 +1,60 @@
+//! Finds in a validator's answers what a miner's owner must be told.
+
+use sn17_core::alerts::{Alert, Outcome, Watch};
+use sn17_wire::synapse::SUCCESS;
+
+use super::attempts::Ending;
+use super::link::MinerFeedback;
+
+/// The hotkey is not registered; the text says how to register it.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+pub(super) struct Unregistered(pub(super) String);
+
+/// Notes what became of a task. A generator that passes on what it does not make is in no trouble.
+pub(super) fn note(watch: &mut Watch, ending: &Ending, answer: &MinerFeedback) -> Option<Alert> {
+    watch.note_outcome(match ending {
+        Ending::Object(_) => outcome(answer)?,
+        Ending::Refused(reason) => Outcome::Refused(reason),
+        Ending::Failed => Outcome::Empty,
+        Ending::Passed => return None,
+    })
+}
+
+/// None if the verdict is pending, or scoring has failed.
+fn outcome(answer: &MinerFeedback) -> Option<Outcome<'_>> {
+    if let Some(reason) = answer.message.strip_prefix("Rejected: ") {
+        return Some(Outcome::Refused(reason));
+    }
+    let feedback =
+        answer.feedback.filter(|feedback| answer.message == SUCCESS && !feedback.validation_failed)?;
+    // The original's validators report a refusal as a success with a score of 0.
+    let is_accepted = feedback.task_fidelity_score > 0.0;
+    Some(if is_accepted {
+        Outcome::Accepted
+    } else {
+        Outcome::Refused("the validator gives it a score of 0")
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use sn17_wire::synapse::Feedback;
+
+    use super::*;
+
+    #[test]
+    fn a_refusal_is_known_from_either_kind_of_validator() {
+        for (message, validation_failed, task_fidelity_score, expected) in [
+            ("Success", false, 0.8, Some(Outcome::Accepted)),
+            ("Rejected: too few splats", true, 0.0, Some(Outcome::Refused("too few splats"))),
+            ("Success", false, 0.0, Some(Outcome::Refused("the validator gives it a score of 0"))),
+            ("Success", true, 0.0, None),
+            ("Success; verdict pending", false, 0.0, None),
+        ] {
+            let feedback = Some(Feedback { validation_failed, task_fidelity_score, ..Feedback::default() });
+            let answer = MinerFeedback { feedback, cooldown_until: 0, message: message.to_owned() };
+            assert_eq!(outcome(&answer), expected, "{message}");
+        }
+    }
+}

@@ -1,0 +1,106 @@
+
+use sn17_splat::procedural;
+use sn17_wire::sr25519::Keypair;
+use sn17_wire::synapse::Axon;
+
+use super::*;
+use crate::mock::{Mock, answer, nowhere};
+
+#[test]
+fn only_what_may_pass_is_asked_again() {
+    let refused = |status| LinkError::Answer(AnswerError::Refused { status, message: "words".to_owned() });
+    for status in [429, 500, 502, 503, 504] {
+        assert!(may_pass(&refused(status)), "{status}");
+    }
+    for status in [400, 401, 403, 404, 413, 415] {
+        assert!(!may_pass(&refused(status)), "{status}");
+    }
+    assert!(!may_pass(&LinkError::Answer(AnswerError::Malformed("no JSON".to_owned()))));
+    let page = |status| LinkError::Foreign { status, words: "a web page".to_owned(), proxy: None };
+    assert!(may_pass(&page(502)) && !may_pass(&page(413)));
+}
+
+#[test]
+fn pulls_wait_for_the_cooldown_or_back_off() {
+    assert_eq!(pause(1_300, 1_000), Duration::from_secs(300));
+    assert_eq!(pause(0, 1_000), BACK_OFF);
+    assert_eq!(pause(1_000, 1_030), Duration::ZERO, "a clock ahead sees the cooldown as over");
+}
+
+#[tokio::test]
+async fn a_final_refusal_ends_the_tries() {
+    let refusals = std::sync::Mutex::new(vec![403, 503]);
+    let failures = std::sync::Mutex::new(0);
+    let report = |_: Event<'_>| *failures.lock().unwrap() += 1;
+    let call = || {
+        let status = refusals.lock().unwrap().pop().unwrap();
+        std::future::ready(Err::<(), _>(LinkError::Answer(AnswerError::Refused {
+            status,
+            message: String::new(),
+        })))
+    };
+    let answer = retry(&report, call).await;
+    assert!(answer.unwrap_err().to_string().contains("403"));
+    assert_eq!(*failures.lock().unwrap(), 1, "the busy one was reported and asked again");
+}
+
+fn link(validator: &Mock) -> Link {
+    let keypair = Keypair::from_mini_secret(&[1; 32]);
+    let axon = Axon { ip: "127.0.0.1".to_owned(), port: validator.address.port(), hotkey: keypair.hotkey() };
+    Link::new(axon, Arc::new(keypair)).unwrap()
+}
+
+#[tokio::test]
+async fn a_task_is_finished_before_a_validator_is_left() {
+    let validator = Mock::validator().await;
+    let (stays, left) = watch::channel(());
+    let stays = std::sync::Mutex::new(Some(stays));
+    let leave_when_pulled = move |_: &Link, event: Event<'_>| {
+        if matches!(event, Event::Pulled(_)) {
+            stays.lock().unwrap().take();
+        }
+    };
+    let options = Options { submissions_max: None, report: Arc::new(leave_when_pulled) };
+    let place = Place { attempts: Attempts::default(), turns: Arc::new(Semaphore::new(1)), left };
+    let link = link(&validator);
+    let generator = Generator::procedural(procedural::Quality::Intact, link.keypair.hotkey(), None);
+    mine_at(&place, &link, &generator, &options).await;
+    let lines: Vec<String> = validator.asked().into_iter().map(|asked| asked.line).collect();
+    assert_eq!(lines, ["GET /v1/rules", "POST /PullTask", "POST /SubmitResults"]);
+}
+
+#[tokio::test]
+async fn nothing_is_pulled_while_the_generator_is_down() {
+    let validator = Mock::start(|_| answer(500, "", b"")).await;
+    let link = link(&validator);
+    let generator = Arc::new(Generator::all_of(&[nowhere().await.to_string()]).unwrap());
+    let said = Arc::new(std::sync::Mutex::new(Vec::new()));
+    let heard = Arc::clone(&said);
+    let report: Observer = Arc::new(move |_, event| heard.lock().unwrap().push(format!("{event:?}")));
+    let options = Options { submissions_max: None, report };
+    let ended = tokio::time::timeout(Duration::from_secs(1), mine(link, generator, options)).await;
+    assert!(ended.is_err() && validator.asked().iter().all(|asked| asked.line == "GET /v1/rules"));
+    assert!(said.lock().unwrap()[0].contains("no task is pulled yet"), "{said:?}");
+}
+
+#[tokio::test]
+async fn a_generator_that_stays_away_is_an_alert() {
+    let (validator, generator) =
+        (Mock::validator().await, Generator::all_of(&["not-there {prompt}".to_owned()]).unwrap());
+    let place = Place {
+        attempts: Attempts::default(),
+        turns: Arc::new(Semaphore::new(1)),
+        left: watch::channel(()).1,
+    };
+    let (link, alerts) = (link(&validator), std::sync::Mutex::new(Vec::new()));
+    tokio::time::pause();
+    let started = Instant::now();
+    let report = |event: Event<'_>| {
+        if let Event::Alert(alert) = event {
+            alerts.lock().unwrap().push((started.elapsed().as_secs(), alert.kind()));
+        }
+    };
+    let pull = pull_when_ready(&place, &link, &generator, &report);
+    assert!(tokio::time::timeout(Duration::from_secs(20), pull).await.is_err());
+    assert_eq!(*alerts.lock().unwrap(), [(12, "generator_away")]);
+}
