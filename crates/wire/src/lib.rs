@@ -14,6 +14,7 @@ pub mod names;
 pub mod policy;
 pub mod prompt;
 pub mod prompts;
+pub mod rules;
 pub mod sr25519;
 pub mod ss58;
 pub mod standings;

@@ -21,6 +21,7 @@ mod public;
 mod released;
 mod results;
 mod routes;
+mod rules;
 mod socket;
 mod standings;
 mod status;

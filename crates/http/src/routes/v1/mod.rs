@@ -8,6 +8,7 @@ mod follow;
 mod manage;
 mod openapi;
 pub(super) mod results;
+mod rules;
 
 use std::sync::Arc;
 
@@ -59,6 +60,7 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
         Route::new("/v1/tasks/{id}/webhook", Access::Client, post(ended::resend)),
         Route::new("/v1/usage", Access::Client, get(manage::usage)),
         Route::new("/v1/miners/{hotkey}", Access::Public, get(miner)),
+        Route::new("/v1/rules", Access::Public, get(rules::rules)),
         Route::new("/openapi.json", Access::Anyone, get(openapi::openapi)),
         Route::new("/problems/{name}", Access::Anyone, get(problem)),
     ]

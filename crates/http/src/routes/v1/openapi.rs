@@ -48,7 +48,8 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::ended::keep,
             super::ended::resend,
             super::manage::usage,
-            super::miner
+            super::miner,
+            super::rules::rules
         ),
         components(schemas(sn17_wire::v1::Problem, sn17_wire::v1::WebhookBody)),
         security(("key" = [])),
