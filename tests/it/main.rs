@@ -52,4 +52,5 @@ mod turns;
 mod v1;
 mod validators;
 mod worker;
+mod workshop;
 mod wrangler_manifest;

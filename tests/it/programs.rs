@@ -39,7 +39,7 @@ fn validator(server: &Server) -> String {
 }
 
 /// Waits until the doctor finds nothing wrong: the metagraph is read again after a moment.
-async fn healthy(file: &str, validator: &str) -> String {
+pub(crate) async fn healthy(file: &str, validator: &str) -> String {
     for _ in 0..100 {
         let (file, validator) = (file.to_owned(), validator.to_owned());
         let output =

@@ -8,6 +8,7 @@
 
 mod admin;
 mod apart;
+mod bench;
 mod bounded;
 mod client;
 mod demo;
@@ -66,6 +67,8 @@ enum Command {
     Mcp(client::mcp::McpArgs),
     /// Mine: pull tasks, generate, sign, submit.
     Miner(miner::MinerArgs),
+    /// Ask a generator for objects, and report what a network would say of them; or compare two generators.
+    Bench(Box<bench::BenchArgs>),
     /// Manage the API keys of a network on this machine.
     Keys(keys::KeysArgs),
     /// Show what waits in a network, who is there, and the last verdicts.
@@ -130,6 +133,7 @@ fn main() -> ExitCode {
         Command::Login(args) => client::login::run(&args),
         Command::Mcp(args) => client::mcp::run(&args),
         Command::Miner(args) => miner::run(&args),
+        Command::Bench(args) => bench::run(&args),
         Command::Keys(args) => keys::run(&args),
         Command::Status(args) => admin::run(args.into()),
         Command::Admin(args) => admin::run(args),

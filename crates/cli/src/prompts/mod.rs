@@ -5,7 +5,7 @@ mod collect;
 mod collector;
 mod figures;
 mod generate;
-mod pictures;
+pub(crate) mod pictures;
 mod serve;
 
 use clap::{Args, Subcommand};

@@ -68,7 +68,8 @@ fn draw(args: &PicturesArgs) -> anyhow::Result<usize> {
     Ok(usize::try_from(args.count)?)
 }
 
-fn picture(prompt: &str, place: u64, size_px: u32) -> anyhow::Result<Vec<u8>> {
+/// A composed object as PNG, from the direction that belongs to its place in a list.
+pub(crate) fn picture(prompt: &str, place: u64, size_px: u32) -> anyhow::Result<Vec<u8>> {
     let scene = sn17_render::normalise(&procedural::object(prompt, Quality::Intact, place), BBOX_DEFAULT)?;
     let direction = u16::try_from(place.wrapping_mul(7) % DIRECTIONS)?;
     let azimuth = f32::from(direction) * 360.0 / f32::from(u16::try_from(DIRECTIONS)?);

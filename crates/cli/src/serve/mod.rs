@@ -11,7 +11,7 @@ mod loops;
 pub(crate) mod metagraph;
 pub(crate) mod prompt_check;
 pub(crate) mod prompt_images;
-mod prompt_list;
+pub(crate) mod prompt_list;
 pub(crate) mod proxies;
 pub(crate) mod scoring;
 mod service_manager;

@@ -1,7 +1,7 @@
 //! Pictures for synthetic image tasks. They are checked like a client's picture, and stay in the blob store forever.
 
 use std::borrow::Cow;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use futures_util::{StreamExt as _, stream};
@@ -35,10 +35,7 @@ pub(super) async fn load(
     rules: &TaskRules,
     blobs: &dyn Blobs,
 ) -> anyhow::Result<Vec<PromptImage>> {
-    let entries = std::fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
-    let mut files: Vec<_> =
-        entries.filter_map(|entry| Some(entry.ok()?.path())).filter(|path| is_shown(path)).collect();
-    files.sort();
+    let files = files_in(folder)?;
     let mut images = Vec::with_capacity(files.len());
     for file in files {
         let bytes = read_within(&file, PICTURE_BYTES_MAX)?;
@@ -48,6 +45,15 @@ pub(super) async fn load(
     }
     anyhow::ensure!(!images.is_empty(), "{} holds no picture", folder.display());
     Ok(images)
+}
+
+/// The files that people have put into a folder, by name.
+pub(crate) fn files_in(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
+    let entries = std::fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
+    let mut files: Vec<_> =
+        entries.filter_map(|entry| Some(entry.ok()?.path())).filter(|path| is_shown(path)).collect();
+    files.sort();
+    Ok(files)
 }
 
 /// Whether a path is a file that people put into its folder: not one of macOS or Windows.
@@ -131,7 +137,7 @@ fn checked(bytes: &[u8], rules: &TaskRules) -> anyhow::Result<Vec<u8>> {
 }
 
 /// A picture as miners get it: upright and within the limits.
-pub(super) fn fitted<'a>(bytes: &'a [u8], rules: &TaskRules) -> anyhow::Result<Cow<'a, [u8]>> {
+pub(crate) fn fitted<'a>(bytes: &'a [u8], rules: &TaskRules) -> anyhow::Result<Cow<'a, [u8]>> {
     let frame = Frame { side_max: rules.image_pixels_max, bytes_max: rules.image_bytes_max };
     Picture::new(bytes)?.fitted(frame, DECODED_BYTES_MAX).context("it is broken")
 }

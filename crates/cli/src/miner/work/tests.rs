@@ -1,4 +1,3 @@
-
 use sn17_splat::procedural;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::Axon;

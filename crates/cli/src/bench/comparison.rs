@@ -1,0 +1,150 @@
+//! Compares the objects of two reports, prompt by prompt.
+
+use serde::{Deserialize, Serialize};
+use sn17_app::{Judge, JudgeError, JudgeKind, Question, advice};
+use sn17_core::glicko::Outcome;
+use sn17_core::judging::{Answer, agreed, unless_flat};
+use sn17_core::policy::Policy;
+
+use super::folder::{Folder, Part};
+use super::prompts::{Prompt, short_hash};
+use super::report::Report;
+use super::row::{Row, Verdict};
+use crate::judge::ask;
+use crate::terminal::printable;
+
+/// How one prompt's objects compare. The report's own generator is on the left.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Duel {
+    pub(super) prompt_key: String,
+    /// None if the judge's answer could not be used.
+    pub(super) outcome: Option<Outcome>,
+    pub(super) reason: String,
+}
+
+pub(super) struct Comparison<'a> {
+    pub(super) prompts: &'a [Prompt],
+    pub(super) sides: [(&'a Folder, &'a Report); 2],
+    pub(super) judge: &'a dyn Judge,
+    pub(super) judge_name: &'a str,
+    pub(super) policy: &'a Policy,
+}
+
+impl Comparison<'_> {
+    /// A duel for each prompt that both reports have.
+    pub(super) async fn duels(&self) -> anyhow::Result<Vec<Duel>> {
+        let pairs = self.prompts.iter().filter_map(|prompt| {
+            let [left, right] = self.sides.map(|(_, report)| report.row_of(&prompt.key));
+            Some((prompt, [left?, right?]))
+        });
+        let pairs: Vec<_> = pairs.collect();
+        eprintln!("comparing {} pairs", pairs.len());
+        let mut duels = Vec::new();
+        for &(prompt, rows) in &pairs {
+            let (outcome, reason) = match without_judge(rows) {
+                Some((outcome, reason)) => (Some(outcome), reason.to_owned()),
+                None => self.judged(prompt, rows).await?,
+            };
+            eprintln!(
+                "{:>4} of {}  {:<10}  {}",
+                duels.len() + 1,
+                pairs.len(),
+                name(outcome),
+                printable(&prompt.label)
+            );
+            duels.push(Duel { prompt_key: prompt.key.clone(), outcome, reason });
+        }
+        Ok(duels)
+    }
+
+    /// The judge's outcome and reason. They are kept with a hash of what was asked, since a judge takes time and money.
+    async fn judged(
+        &self,
+        prompt: &Prompt,
+        [left, right]: [&Row; 2],
+    ) -> anyhow::Result<(Option<Outcome>, String)> {
+        let [(folder, _), (other, _)] = self.sides;
+        let [first, second] =
+            [folder.read(left.number, Part::Views)?, other.read(right.number, Part::Views)?];
+        if first == second {
+            return Ok((Some(Outcome::Draw), "both look the same".to_owned()));
+        }
+        let asked = short_hash(
+            &[&first, &second, format!("{} {:?}", self.judge_name, self.judge.kind()).as_bytes()].concat(),
+        );
+        let kept: Option<(String, Outcome, String)> = folder.read_json(left.number, Part::Duel);
+        if let Some((_, outcome, reason)) = kept.filter(|(kept, ..)| *kept == asked) {
+            return Ok((Some(outcome), reason));
+        }
+        let question = Question {
+            prompt: prompt.content.clone(),
+            first: first.into(),
+            second: second.into(),
+            seed: left.number as u64,
+        };
+        let (mut outcome, mut reason) = match self.ask(&question).await {
+            Ok(answer) => answer,
+            Err(error @ JudgeError::Invalid(_)) => return Ok((None, error.to_string())),
+            Err(error) => {
+                anyhow::bail!("{error}. {} The same command goes on from here", advice(error.trouble()))
+            }
+        };
+        let [left_depth, right_depth] =
+            [left, right].map(|row| row.measured.map(|measured| measured.likeness.sides));
+        if unless_flat(outcome, left_depth, right_depth, self.policy.judge.sides_ratio_min) != outcome {
+            (outcome, reason) = (Outcome::Draw, "the one that looks better is much flatter".to_owned());
+        }
+        folder.write_json(left.number, Part::Duel, &(asked, outcome, &reason))?;
+        Ok((Some(outcome), reason))
+    }
+
+    /// A judge that sees both objects at once is asked in both orders, since it favours one place.
+    async fn ask(&self, question: &Question) -> Result<(Outcome, String), JudgeError> {
+        let Answer { worst, issues } = ask(self.judge, question).await?;
+        if self.judge.kind() != JudgeKind::Pair {
+            return Ok((worst.outcome(), issues));
+        }
+        let swapped = ask(self.judge, &question.swapped()).await?.worst.outcome_swapped();
+        let reason = if swapped == worst.outcome() {
+            issues
+        } else {
+            "the judge's answer depends on the order".to_owned()
+        };
+        Ok((agreed(worst.outcome(), swapped), reason))
+    }
+}
+
+/// As in a network, an accepted object beats all else. Two refused ones still go before the judge, whose verdict tells a
+/// generator's maker more than a draw.
+fn without_judge(rows: [&Row; 2]) -> Option<(Outcome, &'static str)> {
+    match rows.map(|row| (row.verdict == Verdict::Accepted, row.measured.is_some())) {
+        [(true, _), (false, _)] => Some((Outcome::Left, "only the first one is accepted")),
+        [(false, _), (true, _)] => Some((Outcome::Right, "only the second one is accepted")),
+        [(_, true), (_, true)] => None,
+        _ => Some((Outcome::Draw, "neither is accepted")),
+    }
+}
+
+/// What an outcome means for the report's own generator.
+pub(super) const fn name(outcome: Option<Outcome>) -> &'static str {
+    match outcome {
+        Some(Outcome::Left) => "better",
+        Some(Outcome::Draw) => "equal",
+        Some(Outcome::Right) => "worse",
+        None => "undecided",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::bench::row::tests::scored;
+
+    #[test]
+    fn the_judge_is_asked_unless_the_verdicts_decide() {
+        let (good, low, nothing) = (scored(1, 0.8), scored(2, 0.4), Row::default());
+        let pairs = [[&good, &low], [&nothing, &good], [&good, &good], [&low, &low], [&low, &nothing]];
+        let outcomes = pairs.map(|pair| without_judge(pair).map(|(outcome, _)| outcome));
+        assert_eq!(outcomes, [Some(Outcome::Left), Some(Outcome::Right), None, None, Some(Outcome::Draw)]);
+    }
+}

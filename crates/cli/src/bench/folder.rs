@@ -1,0 +1,226 @@
+//! The folder of a run. Each file appears whole or not at all, and a row is written after its other files, so a run can be
+//! interrupted at any moment.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::{fmt, io};
+
+use anyhow::Context as _;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use super::page;
+use super::report::{Report, Settings};
+use crate::bounded::read_within;
+use crate::picture_file::PICTURE_BYTES_MAX;
+use crate::text_file::{LIST_BYTES_MAX, TextFile};
+
+/// Holds the numbered folders of runs without `--out`.
+const RUNS: &str = "sn17-bench";
+const SETTINGS: &str = "settings.json";
+const REPORT: &str = "report.json";
+const PAGE: &str = "index.html";
+const OBJECTS: &str = "objects";
+const LOCK: &str = ".lock";
+
+/// A file that belongs to one prompt.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Part {
+    Row,
+    Duel,
+    Object,
+    /// The four views that a judge sees.
+    Views,
+    SmallViews,
+    /// The picture that was asked for.
+    Prompt,
+    SmallPrompt,
+}
+
+#[derive(Debug)]
+pub(super) struct Folder {
+    path: PathBuf,
+    /// Held while a run writes here.
+    _lock: Option<File>,
+}
+
+impl Folder {
+    /// The folder for a run. Without `out` that is the latest one with an interrupted run of these settings, or else a new one:
+    /// the generator behind the same name may have changed since a run has ended.
+    pub(super) fn choose(out: Option<&Path>, settings: &Settings) -> anyhow::Result<Self> {
+        Self::begin(&out.map_or_else(|| numbered(Path::new(RUNS), settings), Path::to_owned), settings)
+    }
+
+    /// The folder in this one for the generator that it is compared with.
+    pub(super) fn for_rival(&self, settings: &Settings) -> anyhow::Result<Self> {
+        Self::begin(&self.path.join(format!("against-{}", settings.hash())), settings)
+    }
+
+    fn begin(path: &Path, settings: &Settings) -> anyhow::Result<Self> {
+        let shown = path.display();
+        let is_new = fs::read_dir(path).map_or(true, |mut entries| entries.next().is_none());
+        match settings_in(path) {
+            Some(earlier) if earlier == *settings => {}
+            Some(earlier) => anyhow::bail!(
+                "{shown} holds a run with {}; choose another --out",
+                earlier.difference(settings)
+            ),
+            None => anyhow::ensure!(
+                is_new,
+                "{shown} holds other files, or a run of another version; choose another --out"
+            ),
+        }
+        fs::create_dir_all(path).with_context(|| format!("cannot make {shown}; choose another --out"))?;
+        if is_new {
+            write_whole(&path.join(SETTINGS), &serde_json::to_vec_pretty(settings)?)?;
+        }
+        let lock = fs::create_dir_all(path.join(OBJECTS)).and_then(|()| File::create(path.join(LOCK)));
+        let lock = lock.with_context(|| format!("cannot write into {shown}; choose another --out"))?;
+        anyhow::ensure!(
+            !matches!(lock.try_lock(), Err(fs::TryLockError::WouldBlock)),
+            "another sn17 bench works in {shown}; wait for it, or choose another --out"
+        );
+        Ok(Self { path: path.to_owned(), _lock: Some(lock) })
+    }
+
+    /// Opens an earlier report by its folder, its JSON or its page. None if the text names no file, and may name a generator.
+    pub(super) fn of_report(path: &Path) -> anyhow::Result<Option<(Self, Report)>> {
+        let is_file = path.extension().is_some_and(|ending| ending == "json" || ending == "html");
+        let has_word = path.to_string_lossy().contains([':', '{']);
+        if !path.exists() && (has_word || !(is_file || path.starts_with(RUNS))) {
+            return Ok(None);
+        }
+        let folder = if path.is_file() { path.parent().unwrap_or(path) } else { path };
+        let file =
+            if path.is_file() && !path.ends_with(PAGE) { path.to_owned() } else { folder.join(REPORT) };
+        anyhow::ensure!(
+            file.exists(),
+            "{} holds no report; an interrupted run writes its own when it ends",
+            folder.display()
+        );
+        let report = Report::read(&TextFile::read(&file, LIST_BYTES_MAX)?)
+            .with_context(|| format!("{} cannot be compared with", file.display()))?;
+        let folder = Self { path: folder.to_owned(), _lock: None };
+        let mut views = report
+            .rows
+            .iter()
+            .filter(|row| row.measured.is_some())
+            .map(|row| folder.file(row.number, Part::Views));
+        if let Some(missing) = views.find(|file| !file.exists()) {
+            anyhow::bail!(
+                "{} is missing; a judge needs the pictures of a report, so give its whole folder",
+                missing.display()
+            );
+        }
+        Ok(Some((folder, report)))
+    }
+
+    /// Writes the report and its page, and returns the path of the page.
+    pub(super) fn publish(
+        &self,
+        report: &Report,
+        other: Option<(&Self, &Report)>,
+    ) -> anyhow::Result<PathBuf> {
+        let page = self.path.join(PAGE);
+        write_whole(&page, page::write((self, report), other).as_bytes())?;
+        write_whole(&self.path.join(REPORT), &serde_json::to_vec_pretty(report)?)?;
+        Ok(page)
+    }
+
+    fn file(&self, number: usize, part: Part) -> PathBuf {
+        let ending = match part {
+            Part::Row => "json",
+            Part::Duel => "duel.json",
+            Part::Object => "spz",
+            Part::Views => "png",
+            Part::SmallViews => "jpg",
+            Part::Prompt => "prompt",
+            Part::SmallPrompt => "prompt.jpg",
+        };
+        self.path.join(OBJECTS).join(format!("{number:04}.{ending}"))
+    }
+
+    pub(super) fn read(&self, number: usize, part: Part) -> anyhow::Result<Vec<u8>> {
+        read_within(&self.file(number, part), PICTURE_BYTES_MAX)
+    }
+
+    pub(super) fn write(&self, number: usize, part: Part, bytes: &[u8]) -> anyhow::Result<()> {
+        write_whole(&self.file(number, part), bytes)
+    }
+
+    /// None if it is missing or damaged, and so has to be made again.
+    pub(super) fn read_json<T: DeserializeOwned>(&self, number: usize, part: Part) -> Option<T> {
+        serde_json::from_slice(&self.read(number, part).ok()?).ok()
+    }
+
+    pub(super) fn write_json(&self, number: usize, part: Part, value: &impl Serialize) -> anyhow::Result<()> {
+        self.write(number, part, &serde_json::to_vec(value)?)
+    }
+}
+
+impl fmt::Display for Folder {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.path.display().fmt(formatter)
+    }
+}
+
+fn numbered(runs: &Path, settings: &Settings) -> PathBuf {
+    let names = fs::read_dir(runs).into_iter().flatten().flatten().map(|entry| entry.file_name());
+    let mut numbers: Vec<u32> = names.filter_map(|name| name.to_str()?.parse().ok()).collect();
+    numbers.sort_unstable();
+    let path = |number: &u32| runs.join(number.to_string());
+    let latest = numbers.iter().rev().map(path).find(|path| settings_in(path).as_ref() == Some(settings));
+    let next = numbers.last().map_or(1, |last| last.saturating_add(1));
+    latest.filter(|path| !path.join(REPORT).exists()).unwrap_or_else(|| path(&next))
+}
+
+fn settings_in(folder: &Path) -> Option<Settings> {
+    serde_json::from_slice(&read_within(&folder.join(SETTINGS), LIST_BYTES_MAX).ok()?).ok()
+}
+
+fn write_whole(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+    let unfinished = file.with_added_extension("part");
+    let written: io::Result<()> = fs::write(&unfinished, bytes).and_then(|()| fs::rename(&unfinished, file));
+    written.with_context(|| format!("cannot write {}", file.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::bench::row::tests::scored;
+
+    fn refusal<T: fmt::Debug>(result: anyhow::Result<T>) -> String {
+        format!("{:#}", result.unwrap_err())
+    }
+
+    #[test]
+    fn only_an_interrupted_run_of_the_same_settings_goes_on() {
+        let runs = tempfile::tempdir().unwrap();
+        let [mine, other] = [1, 2].map(|seed| Settings { seed, ..Settings::default() });
+        let next = |settings| numbered(runs.path(), settings);
+        let first = Folder::begin(&next(&mine), &mine).unwrap();
+        assert_eq!([next(&mine), next(&other)], ["1", "2"].map(|name| runs.path().join(name)));
+        assert!(refusal(Folder::begin(&first.path, &mine)).contains("another sn17 bench works in"));
+        assert!(refusal(Folder::begin(&first.path, &other)).contains("holds a run with another seed"));
+        assert!(refusal(Folder::begin(runs.path(), &mine)).contains("holds other files"));
+        first.publish(&Report::new(mine.clone(), Vec::new()), None).unwrap();
+        assert_eq!(next(&mine), runs.path().join("2"));
+    }
+
+    #[test]
+    fn a_report_is_found_by_any_of_its_names_and_needs_its_pictures() {
+        let path = tempfile::tempdir().unwrap();
+        let folder = Folder::begin(path.path(), &Settings::default()).unwrap();
+        assert!(refusal(Folder::of_report(path.path())).contains("holds no report"));
+        folder.publish(&Report::new(Settings::default(), vec![scored(1, 0.8)]), None).unwrap();
+        assert!(refusal(Folder::of_report(path.path())).contains("0001.png is missing"));
+        folder.write(1, Part::Views, b"").unwrap();
+        for name in ["", REPORT, PAGE] {
+            assert_eq!(Folder::of_report(&path.path().join(name)).unwrap().unwrap().1.rows, [scored(1, 0.8)]);
+        }
+        for generator in ["localhost:10006", "http://gpu/generate", "make.py {prompt} --config a.json"] {
+            assert!(Folder::of_report(Path::new(generator)).unwrap().is_none());
+        }
+        assert!(refusal(Folder::of_report(Path::new("sn17-bench/77"))).contains("holds no report"));
+    }
+}

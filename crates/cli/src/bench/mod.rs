@@ -1,0 +1,182 @@
+//! `sn17 bench`: asks a generator for objects, and reports what a network would say of them.
+
+mod comparison;
+mod folder;
+mod page;
+mod prompts;
+mod report;
+mod row;
+mod run;
+mod summary;
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use clap::Args;
+use sn17_app::Judge;
+use sn17_core::policy::Policy;
+use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
+use sn17_llm::JudgeArgs;
+use sn17_models::Choice;
+
+use crate::generator::{GENERATED_WITHIN, Generator};
+use crate::serve::{runtime, scoring, stop_signal};
+use crate::terminal::{print, print_json};
+use crate::{judge, models, policy_file};
+use comparison::Comparison;
+use folder::Folder;
+use prompts::Prompt;
+use report::{Against, Report, Settings};
+use run::Run;
+
+#[derive(Args, Debug)]
+pub(crate) struct BenchArgs {
+    /// The generator, as for `sn17 miner`; or `builtin:procedural`, and with a damage such as `builtin:noise=0.3`. Several
+    /// copies of one generator share the prompts.
+    #[arg(long, value_name = "URL|COMMAND", required = true)]
+    generator: Vec<String>,
+    /// Compare with another generator, or with the folder of an earlier report.
+    #[arg(long, value_name = "URL|COMMAND|REPORT")]
+    against: Option<String>,
+    /// `network` (those of synthetic tasks), `simple`, `pictures`, a list in a file, or a folder of pictures [default: those of
+    /// the earlier report; `simple` for a built-in generator; else `network`].
+    #[arg(long, value_name = "SET|FILE|DIR")]
+    prompts: Option<PathBuf>,
+    /// Number of prompts [default: 50 built-in ones, or all of your own up to 1000].
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=i64::from(prompts::COUNT_MAX)))]
+    count: Option<u16>,
+    /// The seed that the generator gets [default: that of the earlier report, or 17].
+    #[arg(long)]
+    seed: Option<u32>,
+    /// Seconds that one object may take.
+    #[arg(long, value_name = "SECS", default_value_t = GENERATED_WITHIN.as_secs(), value_parser = clap::value_parser!(u64).range(1..=86_400))]
+    timeout: u64,
+    /// Folder for the report and the objects [default: the next number in sn17-bench].
+    #[arg(long, short, value_name = "DIR")]
+    out: Option<PathBuf>,
+    /// Print the report as JSON.
+    #[arg(long)]
+    json: bool,
+    /// Open the report's page in a browser.
+    #[arg(long)]
+    open: bool,
+    /// The network's rules: `default`, `small`, or a JSON file.
+    #[arg(long, value_name = "POLICY", default_value = "default")]
+    policy: PathBuf,
+    /// The models that score: `open` (the default), `original`, `synthetic`, or a folder.
+    #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
+    models: Option<Choice>,
+    #[command(flatten)]
+    devices: DeviceArgs,
+    #[command(flatten)]
+    judge: JudgeArgs,
+}
+
+/// The seed that generators get unless `--seed` says otherwise.
+const SEED: u32 = 17;
+
+/// What `--against` names.
+enum Rival {
+    Generator(Generator),
+    Report(Folder, Box<Report>),
+}
+
+pub(crate) fn run(args: &BenchArgs) -> anyhow::Result<()> {
+    runtime()?.block_on(async {
+        tokio::select! {
+            ended = bench(args) => ended,
+            told = stop_signal() => told.and(Err(anyhow::anyhow!("interrupted; the same command goes on from here"))),
+        }
+    })
+}
+
+async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
+    let policy = policy_file::read(&args.policy)?;
+    policy.validate()?;
+    let named = |name: &String| Generator::named(name, Duration::from_secs(args.timeout));
+    let generators = args.generator.iter().map(named).collect::<anyhow::Result<Vec<_>>>()?;
+    let rival = args.against.as_ref().map(|name| match Folder::of_report(Path::new(name))? {
+        Some((folder, report)) => Ok(Rival::Report(folder, Box::new(report))),
+        None => named(name).map(Rival::Generator),
+    });
+    let rival = rival.transpose()?;
+    let (prompts, seed) = wishes(args, &generators[0], rival.as_ref(), &policy)?;
+    let vision_model = judge::vision_model(&args.judge, &policy)?;
+
+    let process = scoring::process(models::for_scoring(args.models.as_ref()).await?, &policy, args.devices)?;
+    let ready = process.start().await?;
+    let settings = |names: &[String]| Settings::new(names, &ready, seed, args.timeout, &policy, &prompts);
+    let folder = Folder::choose(args.out.as_deref(), &settings(&args.generator))?;
+    let run = Run { prompts: &prompts, seed, policy: &policy, scorer: &process };
+    let mut report = Report::new(settings(&args.generator), run.rows(&generators, &folder).await?);
+
+    let other = match rival {
+        Some(Rival::Generator(generator)) => {
+            let settings = settings(args.against.as_slice());
+            let folder = folder.for_rival(&settings)?;
+            let report = Report::new(settings, run.rows(&[generator], &folder).await?);
+            folder.publish(&report, None)?;
+            Some((folder, report))
+        }
+        Some(Rival::Report(folder, report)) => Some((folder, *report)),
+        None => None,
+    };
+    if let Some((other_folder, other)) = &other {
+        let (judge, name) = judge(vision_model, process, &args.judge, &policy);
+        let sides = [(&folder, &report), (other_folder, other)];
+        let duels =
+            Comparison { prompts: &prompts, sides, judge: &*judge, judge_name: &name, policy: &policy }
+                .duels()
+                .await?;
+        report.against = Some(Against::new(&report, other, name, duels));
+    }
+    let page = folder.publish(&report, other.as_ref().map(|(folder, other)| (folder, other)))?;
+    if args.open {
+        open::that_detached(&page)
+            .with_context(|| format!("cannot open a browser; the page is {}", page.display()))?;
+    }
+    if args.json {
+        eprintln!("page: {}", page.display());
+        print_json(&report)
+    } else {
+        print(&report.table(&page))
+    }
+}
+
+/// The prompts and the seed: those that are named, else those of the earlier report, else the usual ones.
+fn wishes(
+    args: &BenchArgs,
+    generator: &Generator,
+    rival: Option<&Rival>,
+    policy: &Policy,
+) -> anyhow::Result<(Vec<Prompt>, u32)> {
+    let usual = Path::new(if generator.is_built_in() { prompts::SIMPLE } else { prompts::NETWORK });
+    let named = |source: &Path| prompts::named(source, args.count, &policy.tasks);
+    let Some(Rival::Report(folder, earlier)) = rival else {
+        return Ok((named(args.prompts.as_deref().unwrap_or(usual))?, args.seed.unwrap_or(SEED)));
+    };
+    let prompts = match &args.prompts {
+        Some(source) => named(source)?,
+        None => prompts::of_report(folder, earlier, args.count)?,
+    };
+    anyhow::ensure!(
+        prompts.iter().any(|prompt| earlier.row_of(&prompt.key).is_some()),
+        "the earlier report has none of these prompts; without --prompts, its own are taken"
+    );
+    Ok((prompts, args.seed.unwrap_or(earlier.settings.seed)))
+}
+
+/// The judge and its name.
+fn judge(
+    vision_model: Option<Box<dyn Judge>>,
+    process: ScoringProcess,
+    args: &JudgeArgs,
+    policy: &Policy,
+) -> (Box<dyn Judge>, String) {
+    match vision_model {
+        Some(judge) => (judge, args.judge_model.clone()),
+        None => (Box::new(BuiltInJudge::new(Arc::new(process), *policy)), "built-in".to_owned()),
+    }
+}

@@ -1,0 +1,161 @@
+//! The prompts of a bench.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use anyhow::Context as _;
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use sn17_app::ScoringPrompt;
+use sn17_core::policy::TaskRules;
+use sn17_core::prompts::grammar;
+use sn17_splat::procedural;
+use sn17_wire::prompt::RefusedWords;
+use sn17_wire::synapse::{PromptKind, ProtocolTask};
+
+use super::folder::{Folder, Part};
+use super::report::Report;
+use crate::bounded::read_within;
+use crate::picture_file::PICTURE_BYTES_MAX;
+use crate::prompts::pictures::picture;
+use crate::serve::prompt_images::{files_in, fitted};
+use crate::serve::prompt_list::PromptList;
+
+pub(super) const NETWORK: &str = "network";
+pub(super) const SIMPLE: &str = "simple";
+const PICTURES: &str = "pictures";
+/// With so many prompts a comparison has an error of 1.6 %, and a page with all their pictures still opens.
+pub(super) const COUNT_MAX: u16 = 1_000;
+/// Number of built-in prompts unless `--count` says otherwise.
+const COUNT: u16 = 50;
+/// Width and height of the built-in pictures.
+const PICTURE_PX: u32 = 512;
+
+#[derive(Debug)]
+pub(super) struct Prompt {
+    /// The same for the same prompt in every report.
+    pub(super) key: String,
+    /// The text, or the picture's name.
+    pub(super) label: String,
+    pub(super) content: ScoringPrompt,
+}
+
+impl Prompt {
+    fn text(text: String) -> Self {
+        Self { key: short_hash(text.as_bytes()), label: text.clone(), content: ScoringPrompt::Text(text) }
+    }
+
+    fn picture(label: String, bytes: Vec<u8>) -> Self {
+        Self { key: short_hash(&bytes), label, content: ScoringPrompt::Image(bytes.into()) }
+    }
+
+    pub(super) fn task(&self, seed: u32) -> ProtocolTask {
+        let (kind, prompt) = match &self.content {
+            ScoringPrompt::Text(text) => (PromptKind::Text, text.clone()),
+            ScoringPrompt::Image(bytes) => (PromptKind::Image, BASE64_STANDARD.encode(bytes)),
+        };
+        ProtocolTask { kind, id: self.key.clone(), prompt, seed: Some(seed) }
+    }
+}
+
+pub(super) fn short_hash(bytes: &[u8]) -> String {
+    hex::encode(&sn17_app::sha256(bytes)[..8])
+}
+
+/// The prompts that `--prompts` names, none of them twice.
+pub(super) fn named(source: &Path, count: Option<u16>, rules: &TaskRules) -> anyhow::Result<Vec<Prompt>> {
+    let (built_in, own) = (count.unwrap_or(COUNT), count.unwrap_or(COUNT_MAX));
+    let mut prompts: Vec<Prompt> = match source.to_str() {
+        Some(NETWORK) => {
+            spread((0..grammar::COUNT).collect(), built_in).map(grammar::nth).map(Prompt::text).collect()
+        }
+        Some(SIMPLE) => spread(procedural::prompts(), built_in).map(Prompt::text).collect(),
+        Some(PICTURES) => {
+            let drawn = |(text, place): (String, u64)| {
+                Ok(Prompt::picture(format!("picture of {text}"), picture(&text, place, PICTURE_PX)?))
+            };
+            spread(procedural::prompts(), built_in).zip(0..).map(drawn).collect::<anyhow::Result<_>>()?
+        }
+        _ if source.is_dir() => spread(files_in(source)?, own)
+            .map(|file| read_picture(&file, rules))
+            .collect::<anyhow::Result<_>>()?,
+        _ if !source.exists() => anyhow::bail!(
+            "--prompts {} is no file, no folder, and none of {NETWORK}, {SIMPLE} and {PICTURES}",
+            source.display()
+        ),
+        _ if image::ImageFormat::from_path(source).is_ok() => vec![read_picture(source, rules)?],
+        _ => spread(PromptList::load(source, rules, &RefusedWords::default())?.prompts, own)
+            .map(Prompt::text)
+            .collect(),
+    };
+    let mut seen = BTreeSet::new();
+    prompts.retain(|prompt| seen.insert(prompt.key.clone()));
+    anyhow::ensure!(!prompts.is_empty(), "{} holds no prompt", source.display());
+    Ok(prompts)
+}
+
+/// The prompts of an earlier report.
+pub(super) fn of_report(folder: &Folder, report: &Report, count: Option<u16>) -> anyhow::Result<Vec<Prompt>> {
+    let rows = spread(report.rows.iter().collect(), count.unwrap_or(COUNT_MAX));
+    rows.map(|row| {
+        let label = row.prompt.clone();
+        Ok(if row.is_picture {
+            Prompt::picture(label, folder.read(row.number, Part::Prompt)?)
+        } else {
+            Prompt::text(label)
+        })
+    })
+    .collect()
+}
+
+fn read_picture(file: &Path, rules: &TaskRules) -> anyhow::Result<Prompt> {
+    let bytes = read_within(file, PICTURE_BYTES_MAX)?;
+    let bytes = fitted(&bytes, rules).with_context(|| format!("{} cannot be a prompt", file.display()))?;
+    Ok(Prompt::picture(
+        file.file_name().unwrap_or_default().to_string_lossy().into_owned(),
+        bytes.into_owned(),
+    ))
+}
+
+/// At most `count` items from all over a list, since neighbours in it are often alike.
+fn spread<T>(all: Vec<T>, count: u16) -> impl Iterator<Item = T> {
+    let (length, count) = (all.len(), usize::from(count));
+    all.into_iter().enumerate().filter(move |(at, _)| at * count % length < count).map(|(_, item)| item)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn labels(source: impl AsRef<Path>, count: Option<u16>) -> anyhow::Result<Vec<String>> {
+        Ok(named(source.as_ref(), count, &TaskRules::default())?
+            .into_iter()
+            .map(|prompt| prompt.label)
+            .collect())
+    }
+
+    #[test]
+    fn as_many_prompts_as_asked_for_come_from_all_over_the_list() {
+        assert_eq!(spread((0..10).collect(), 3).collect::<Vec<_>>(), [0, 4, 7]);
+        assert_eq!(spread(vec![1, 2], 5).collect::<Vec<_>>(), [1, 2]);
+        assert_eq!(labels(NETWORK, Some(COUNT_MAX)).unwrap().len(), 1_000);
+        assert_eq!(labels(SIMPLE, None).unwrap().len(), 50);
+        assert!(
+            labels("netwrok", None).unwrap_err().to_string().contains("none of network, simple and pictures")
+        );
+    }
+
+    #[test]
+    fn a_folder_gives_its_pictures_once_each_and_as_miners_get_them() {
+        let folder = tempfile::tempdir().unwrap();
+        assert!(labels(folder.path(), None).unwrap_err().to_string().contains("holds no prompt"));
+        for (name, side) in [("a.png", 1500), ("copy of a.png", 1500), ("b.jpg", 64)] {
+            image::DynamicImage::new_rgb8(side, 32).save(folder.path().join(name)).unwrap();
+        }
+        std::fs::write(folder.path().join(".DS_Store"), "").unwrap();
+        assert_eq!(labels(folder.path(), None).unwrap(), ["a.png", "b.jpg"]);
+        let one = named(&folder.path().join("a.png"), None, &TaskRules::default()).unwrap();
+        let ScoringPrompt::Image(bytes) = &one[0].content else { panic!("a text") };
+        assert_eq!(image::load_from_memory(bytes).unwrap().width(), 1024);
+    }
+}

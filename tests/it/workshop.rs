@@ -1,0 +1,139 @@
+//! What the maker of a generator uses: the bench, and a miner's alerts.
+
+use std::path::Path;
+use std::process::Stdio;
+use std::time::Duration;
+
+use axum::Router;
+use axum::routing::post;
+use serde_json::{Value, json};
+use sn17_judge_server::ModelServer;
+use sn17_splat::procedural::Quality;
+use sn17_wire::ss58;
+use tokio::sync::mpsc;
+
+use crate::binary::{self, can_score, failure, stdout};
+use crate::payload;
+use crate::process::write_metagraph;
+use crate::server::Server;
+
+const ALERT_WITHIN: Duration = Duration::from_secs(170);
+
+/// A generator that notes each prompt, and answers by its first word. After `crash` it cannot be run any more.
+const GENERATOR: &str = r#"#!/bin/sh
+cd "$(dirname "$0")"
+echo "$1" >> asked
+case "$1" in
+    lamp*|twin*) echo "loading the model"; cat lamp.spz ;;
+    mesh*) printf 'ply\nformat ascii 1.0\nelement vertex 0\nelement face 1\nend_header\n' ;;
+    slow*) sleep 600 ;;
+    crash*) chmod -x "$0"; echo "CUDA out of memory" >&2; exit 1 ;;
+esac
+"#;
+
+fn allow_to_run(program: &Path) {
+    std::fs::set_permissions(program, std::os::unix::fs::PermissionsExt::from_mode(0o755)).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_bench_names_each_fault_goes_on_after_a_crash_and_is_compared_later() {
+    if !can_score() {
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
+    let prompts = "lamp of brass\nmesh of wire\ncrash test dummy\nslow snail\nnothing at all\ntwin tower\n";
+    std::fs::write(path("prompts.txt"), prompts).unwrap();
+    std::fs::write(path("lamp.spz"), payload::composed("a lamp", Quality::Intact)).unwrap();
+    std::fs::write(path("make"), GENERATOR).unwrap();
+    allow_to_run(path("make").as_ref());
+    // The low threshold keeps the synthetic models' scores out of the verdicts.
+    std::fs::write(path("policy.json"), r#"{"submissions": {"threshold": 0}}"#).unwrap();
+    let (generator, list, out, policy) =
+        (path("make") + " {prompt}", path("prompts.txt"), path("first"), path("policy.json"));
+    let bench = ["bench", "--json", "--policy", &policy, "--timeout", "5", "--generator"];
+    let first = [&bench[..], &[&generator, "--prompts", &list, "--out", &out]].concat();
+
+    assert!(failure(&first).contains("the same command goes on"));
+    allow_to_run(path("make").as_ref());
+    let report: Value = serde_json::from_str(&stdout(&first)).unwrap();
+    assert_eq!(std::fs::read_to_string(path("asked")).unwrap(), prompts, "nothing is asked twice");
+    let expected = [
+        ("accepted", "null[]"),
+        ("failed", "a mesh in PLY"),
+        ("failed", "CUDA out of memory"),
+        ("failed", "has not ended within 5 s"),
+        ("passed", "empty"),
+        ("accepted", "the same object as for prompt 1"),
+    ];
+    for (at, (verdict, words)) in expected.into_iter().enumerate() {
+        let row = &report["rows"][at];
+        assert!(
+            row["verdict"] == verdict && format!("{}{}", row["reason"], row["remarks"]).contains(words),
+            "{row}"
+        );
+    }
+    let page = std::fs::read_to_string(path("first/index.html")).unwrap();
+    assert!(page.contains("SYNTHETIC") && page.matches("data:image/jpeg").count() == 2);
+
+    // This judge always finds the second picture worse, which decides nothing once it is asked in both orders.
+    let answer = |_: &_| Ok(json!({ "issues": "", "worst": 2 }).to_string());
+    let judge = ModelServer::start(([127, 0, 0, 1], 0).into(), None, answer).await.unwrap();
+    std::fs::write(path("chair.spz"), payload::composed("a chair", Quality::Intact)).unwrap();
+    let chairs = format!("sh -c 'cat {}' {{prompt}}", path("chair.spz"));
+    let (second, url) = (path("second"), judge.url());
+    let second =
+        [&bench[..], &[&chairs, "--against", &out, "--count", "2", "--out", &second, "--judge-url", &url]]
+            .concat();
+    let against = &serde_json::from_str::<Value>(&stdout(&second)).unwrap()["against"];
+    assert_eq!(
+        ["wins", "draws", "losses"].map(|name| against[name].as_u64()),
+        [1, 1, 0].map(Some),
+        "{against}"
+    );
+    assert_eq!(against["duels"][0]["reason"], "the judge's answer depends on the order");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_miner_tells_of_refusals_and_of_the_end_of_its_registration() {
+    let (alerted, mut alerts) = mpsc::unbounded_channel();
+    let chat =
+        post(async move |body: String| alerted.send(serde_json::from_str::<Value>(&body).unwrap()).unwrap());
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("http://{}/chat", listener.local_addr().unwrap());
+    tokio::spawn(axum::serve(listener, Router::new().route("/chat", chat)).into_future());
+    let mut next = async || tokio::time::timeout(ALERT_WITHIN, alerts.recv()).await.unwrap().unwrap();
+    stdout(&["miner", "doctor", "--notify", &url]);
+    assert_eq!(next().await["kind"], "test");
+
+    let miners = json!({ "cooldown_secs": 1, "throttle_secs": 0, "penalty_secs": 0 });
+    let server = Server::simulating_with(0, json!({ "miners": miners })).await;
+    let folder = tempfile::tempdir().unwrap();
+    let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
+    let address = stdout(&["miner", "new-key", &path("hotkey")]).trim().to_owned();
+    std::fs::write(path("lamp.spz"), payload::composed("a lamp", Quality::Intact)).unwrap();
+    for _ in 0..3 {
+        server.control("verdict", json!({ "hotkey": address, "score": 0.2 })).await;
+    }
+    server.admit(1, &address).await;
+    let validator = format!("{}@{}", ss58::encode(&server.validator), server.address());
+    crate::programs::healthy(&path("hotkey"), &validator).await;
+    let mut miner = tokio::process::Command::new(binary::path());
+    miner.args([
+        "miner",
+        "--hotkey",
+        &path("hotkey"),
+        "--validator",
+        &validator,
+        "--splats",
+        &path(""),
+        "--no-score",
+    ]);
+    let _miner = miner.env("SN17_NOTIFY", &url).stderr(Stdio::null()).kill_on_drop(true).spawn().unwrap();
+
+    let alert = next().await;
+    assert_eq!((&alert["kind"], &alert["hotkey"]), (&json!("refusals"), &json!(address)));
+    assert!(alert["text"].as_str().unwrap().contains("the score 0.200 is below"), "{alert}");
+    write_metagraph(&server.data(), &[server.stranger().neuron()]);
+    assert_eq!(next().await["kind"], "unregistered");
+}
