@@ -24,6 +24,7 @@ mod deployment;
 mod duelists;
 mod duels;
 mod edge;
+mod history;
 mod host;
 mod hostile;
 mod http3;

@@ -84,6 +84,17 @@ describe("the page of a running network", { skip }, () => {
         });
     }
 
+    test("a miner's results can be read, also as CSV, and its alerts as a feed", async () => {
+        const page = await open(`#/miners/${network.miner}`);
+        await page.getByRole("region", { name: "Verdicts" }).getByText("Accepted").first().waitFor();
+        const behind = async (/** @type {string} */ name) => {
+            const address = await page.getByRole("link", { name }).getAttribute("href");
+            return (await fetch(`${network.page}${address}`)).text();
+        };
+        assert.match(await behind("All results as CSV"), /^number,time,.*\r\n\d+,/);
+        assert.match(await behind("Follow them as a feed"), /<feed xmlns=/);
+    });
+
     test("words become an object, which can be turned, compared, downloaded and deleted", async () => {
         const page = await open();
         await page.getByLabel("What should it be?").fill("a blue boat");

@@ -26,6 +26,7 @@ RIGHTLY_REFUSED = [
     "Prompt contains invalid characters",
     "Prompt is too short",  # without the spaces around it
     "the task was made from a text",  # so it has no picture
+    "this verdict has no picture",
 ]
 
 

@@ -29,6 +29,7 @@ mod submissions;
 mod tasks;
 mod upkeep;
 mod upload_slots;
+mod verdicts;
 mod webhooks;
 
 use std::sync::Arc;
@@ -106,6 +107,7 @@ pub struct App {
     ports: Ports,
     host: Host,
     policy: Policy,
+    rules_version: u64,
     validator: Hotkey,
     keys: keys::KeyCache,
     prompts: PromptBook,
@@ -140,6 +142,7 @@ impl App {
             ports,
             host,
             policy,
+            rules_version: sn17_wire::rules::version(&policy),
             validator,
             keys: keys::KeyCache::new(key_secret),
             prompts,

@@ -8,7 +8,7 @@ use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::scoring::{MetricRules, PromptKind};
 use sn17_core::settle::{self, Finding};
 use sn17_core::state::{Key, Prompt, SubmissionState, TaskKind};
-use sn17_core::{Hotkey, TaskId};
+use sn17_core::{Hotkey, TaskId, verdicts};
 
 use crate::App;
 use crate::blobs::fetch;
@@ -149,10 +149,26 @@ impl App {
     /// # Errors
     /// Those of the ledger.
     pub async fn settle(&self, task: TaskId, hotkey: Hotkey, finding: Finding) -> PortResult<bool> {
-        let now = self.now();
-        let policy = self.policy;
-        let decide = move |view: &_| settle::decide(view, task, hotkey, &finding, now, &policy);
-        self.transact(now, settle::load(task, hotkey), decide).await
+        self.settle_with(task, hotkey, finding, None).await
+    }
+
+    /// Like [`App::settle`], with a small WebP picture of the result for the miner's history.
+    ///
+    /// # Errors
+    /// Those of the ledger.
+    pub async fn settle_with(
+        &self,
+        task: TaskId,
+        hotkey: Hotkey,
+        finding: Finding,
+        thumbnail: Option<&[u8]>,
+    ) -> PortResult<bool> {
+        let (now, policy, note) = (self.now(), self.policy, self.note(thumbnail));
+        let decide = move |view: &_| {
+            let step = settle::decide(view, task, hotkey, &finding, now, &policy);
+            verdicts::keeping(view, step, &note, now, &policy)
+        };
+        self.transact(now, verdicts::load(settle::load(task, hotkey), hotkey), decide).await
     }
 
     /// The job of scoring a submission. None if the submission is settled or gone. If its payload or prompt is lost,

@@ -7,20 +7,17 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use sn17_core::ledger::{Change, LoadSpec, QueueName, Step, View, Write};
 use sn17_core::policy::Policy;
-use sn17_core::state::{Item, Key, Neuron, Submission, SubmissionState, Task, TaskState};
-use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_core::state::{Item, Key, Neuron, Task, TaskState};
+use sn17_core::{TaskId, UnixMs};
+use sn17_wire::history::verdict_of;
 use sn17_wire::ss58;
-use sn17_wire::status::{MinerReply, MinerVerdict, SettledSubmission, Status};
+use sn17_wire::status::{SettledSubmission, Status};
 
 use crate::App;
 use crate::ports::{PortResult, transact};
 
 /// Number of verdicts that a process remembers.
 const VERDICTS_MAX: usize = 50;
-/// Number of verdicts that it remembers of each miner besides.
-const MINER_VERDICTS_MAX: usize = 20;
-/// Maximum number of miners whose verdicts it remembers: more than a subnet has.
-const MINERS_MAX: usize = 4096;
 /// How long ago an active miner has got its last task at most, in milliseconds.
 const ACTIVE_MS: u64 = 3_600_000;
 
@@ -43,8 +40,6 @@ pub(crate) struct Memory {
     borrowed: Mutex<BTreeMap<&'static str, u64>>,
     /// The oldest first.
     verdicts: Mutex<VecDeque<SettledSubmission>>,
-    /// By the miner's address; the oldest first.
-    by_miner: Mutex<BTreeMap<String, VecDeque<MinerVerdict>>>,
 }
 
 impl Memory {
@@ -55,7 +50,6 @@ impl Memory {
             settled: Mutex::new(BTreeMap::new()),
             borrowed: Mutex::new(BTreeMap::new()),
             verdicts: Mutex::new(VecDeque::new()),
-            by_miner: Mutex::new(BTreeMap::new()),
         }
     }
 
@@ -64,28 +58,13 @@ impl Memory {
         *lock(&self.borrowed).entry(event).or_default() += 1;
     }
 
-    fn note(&self, verdict: SettledSubmission, sender: &Hotkey) {
+    fn note(&self, verdict: SettledSubmission) {
         *lock(&self.settled).entry(verdict.verdict.clone()).or_default() += 1;
-        self.note_of_sender(&verdict, ss58::encode(sender));
         let mut verdicts = lock(&self.verdicts);
         if verdicts.len() == VERDICTS_MAX {
             verdicts.pop_front();
         }
         verdicts.push_back(verdict);
-    }
-
-    /// Notes a verdict under the hotkey that signed for the submission. The maker that a validator names has not.
-    fn note_of_sender(&self, settled: &SettledSubmission, sender: String) {
-        let mut by_miner = lock(&self.by_miner);
-        if by_miner.len() >= MINERS_MAX && !by_miner.contains_key(&sender) {
-            by_miner.clear();
-        }
-        let verdicts = by_miner.entry(sender).or_default();
-        if verdicts.len() == MINER_VERDICTS_MAX {
-            verdicts.pop_front();
-        }
-        let SettledSubmission { time, verdict, score, models, reason, .. } = settled.clone();
-        verdicts.push_back(MinerVerdict { time, verdict, score, models, reason });
     }
 
     fn latest_first(&self) -> Vec<SettledSubmission> {
@@ -98,8 +77,7 @@ enum News {
     /// A task has a result, and nobody works on it.
     Idle(TaskId, Box<Task>),
     Ended(EndedTask),
-    /// A submission, and the hotkey that handed it in.
-    Settled(SettledSubmission, Hotkey),
+    Settled(SettledSubmission),
 }
 
 struct EndedTask {
@@ -150,13 +128,6 @@ impl App {
     /// `refused` or `late`.
     pub fn borrowed_tasks(&self) -> BTreeMap<&'static str, u64> {
         lock(&self.memory.borrowed).clone()
-    }
-
-    /// What this process remembers of a miner's last submissions.
-    pub fn miner_verdicts(&self, hotkey: &Hotkey) -> MinerReply {
-        let by_miner = lock(&self.memory.by_miner);
-        let verdicts = by_miner.get(&ss58::encode(hotkey)).into_iter().flatten().rev().cloned();
-        MinerReply { since: self.memory.started.secs(), verdicts: verdicts.collect() }
     }
 
     async fn active_miners(&self, neurons: &[Neuron]) -> PortResult<usize> {
@@ -217,7 +188,7 @@ impl App {
                     "a task has ended"
                 );
             }
-            News::Settled(settled, sender) => {
+            News::Settled(settled) => {
                 let SettledSubmission { task, miner, verdict, score, models, reason, .. } = &settled;
                 tracing::info!(
                     task.id = task,
@@ -228,7 +199,7 @@ impl App {
                     reason,
                     "a verdict"
                 );
-                self.memory.note(settled, &sender);
+                self.memory.note(settled);
             }
         }
     }
@@ -242,7 +213,7 @@ fn news_of(view: &View, write: &Write, now: UnixMs, policy: &Policy) -> Option<N
         }
         (Key::Task(id), Item::Task(task)) => ended(id, task).map(News::Ended),
         (Key::Submission(task, hotkey), Item::Submission(submission)) => {
-            let (verdict, reason) = verdict_of(submission)?;
+            let (verdict, reason) = verdict_of(&submission.state)?;
             let scored = submission.state.verdict();
             // A validator hands in what a miner of its own has made.
             let maker = view.task(task).and_then(|(_, task)| task.loan(&hotkey)?.miner).unwrap_or(hotkey);
@@ -255,7 +226,7 @@ fn news_of(view: &View, write: &Write, now: UnixMs, policy: &Policy) -> Option<N
                 models: scored.map(|scored| scored.models.name().to_owned()),
                 reason: reason.cloned(),
             };
-            Some(News::Settled(settled, hotkey))
+            Some(News::Settled(settled))
         }
         _ => None,
     }
@@ -275,17 +246,6 @@ fn ended(id: TaskId, task: &Task) -> Option<EndedTask> {
         results: task.results.len(),
         open_secs: ended.ms_since(task.created) / 1000,
     })
-}
-
-/// The verdict's name and the reason; none while there is no verdict.
-fn verdict_of(submission: &Submission) -> Option<(&'static str, Option<&String>)> {
-    match &submission.state {
-        SubmissionState::Submitted { .. } => None,
-        SubmissionState::Accepted(_) => Some(("accepted", None)),
-        SubmissionState::Rejected { reason, .. } => Some(("rejected", Some(reason))),
-        SubmissionState::Empty => Some(("empty", None)),
-        SubmissionState::Failed { reason } => Some(("failed", Some(reason))),
-    }
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -309,7 +269,7 @@ mod tests {
                 models: None,
                 reason: None,
             };
-            memory.note(verdict, &Hotkey([1; 32]));
+            memory.note(verdict);
         }
         let times: Vec<u64> = memory.latest_first().iter().map(|verdict| verdict.time).collect();
         assert_eq!(times, (1..=VERDICTS_MAX as u64).rev().collect::<Vec<_>>());

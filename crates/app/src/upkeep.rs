@@ -6,7 +6,7 @@ use futures_util::future::BoxFuture;
 use futures_util::{StreamExt as _, stream};
 use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::state::{Key, Task};
-use sn17_core::{Hotkey, TaskId, settle, task};
+use sn17_core::{Hotkey, TaskId, settle, task, verdicts};
 
 use crate::App;
 use crate::ports::{Due, PortResult};
@@ -118,7 +118,9 @@ impl App {
             | Key::Cluster
             | Key::Request(_)
             | Key::Share(_)
-            | Key::Storage(_) => Ok(Upkeep::default()),
+            | Key::Storage(_)
+            | Key::Verdicts(..)
+            | Key::Thumbnail(..) => Ok(Upkeep::default()),
         }
     }
 
@@ -151,9 +153,10 @@ impl App {
     }
 
     async fn resend(&self, task: TaskId, hotkey: Hotkey) -> PortResult<bool> {
-        let now = self.now();
-        let policy = self.policy;
-        let decide = move |view: &_| settle::resend(view, task, hotkey, now, &policy);
-        self.transact(now, settle::load(task, hotkey), decide).await
+        let (now, policy, note) = (self.now(), self.policy, self.note(None));
+        let decide = move |view: &_| {
+            verdicts::keeping(view, settle::resend(view, task, hotkey, now, &policy), &note, now, &policy)
+        };
+        self.transact(now, verdicts::load(settle::load(task, hotkey), hotkey), decide).await
     }
 }

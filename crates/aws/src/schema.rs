@@ -13,6 +13,8 @@
 //! | metagraph as last applied | `X#roster` | `X` | none |
 //! | duel | `D#<nonce>` | `D` | its lifetime after its end |
 //! | miner's last duels | `M#<ss58>` | `H` | none |
+//! | miner's latest verdicts · a full page of them | `M#<ss58>` | `V` · `V#<first number>` | the history's lifetime after the last |
+//! | thumbnail of a miner's result | `M#<ss58>` | `P#<place>` | the history's lifetime |
 //! | when the next duel may be made | `X#matchmaker` | `X` | none |
 //! | standings as last noted | `X#leaderboard` | `X` | none |
 //! | which batches of prompts there are | `X#prompts` | `X` | none |
@@ -72,6 +74,8 @@
 //! | submit | `BatchGetItem`, `TransactWriteItems` | 4 + 1 | 2 |
 //! | settle, a client's task | `BatchGetItem`, `GetItem`, `TransactWriteItems` | 8 + 3 | 4 |
 //! | settle, a synthetic task | `BatchGetItem`, `TransactWriteItems` | 6 + 1 | 3 |
+//! | keep the verdict, in the commit that settles | one more `GetItem` or `BatchGetItem` for a full page or a thumbnail | + 2 to 8, + 8 to 10 for every eighth, + up to 8 for a thumbnail | + 1 to 4 |
+//! | list `n` verdicts of a miner | `GetItem`, up to 2 `BatchGetItem` | 0 | 2 + `n` / 8, + 1 for each duel of the last hours |
 //! | make a duel, of `p` pairs | 2 `BatchGetItem`, `TransactWriteItems` | 8 + 1 | 2 + 4 `p`, + 1 for every 4 KB of the roster |
 //! | look for a duel to make, and none is due | `BatchGetItem` | 0 | 2, and the same |
 //! | pull, a duel | 2 `GetItem`, `TransactWriteItems` | 4 | 2 |
@@ -105,6 +109,8 @@
 //! | roster of 256 neurons | 60 KiB |
 //! | duel | 8 KiB |
 //! | history of 48 duels | 16 KiB |
+//! | page of 8 verdicts | 14 KiB |
+//! | thumbnail | 4 KiB |
 //! | standings of 256 miners | 80 KiB |
 //! | shelf with 256 submissions of prompts | 17 KiB |
 //! | list of 50 borrowed tasks | 24 KiB |

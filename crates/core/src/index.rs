@@ -92,7 +92,9 @@ pub fn due_entry(item: &Item) -> Option<UnixMs> {
         | Item::Cluster(_)
         | Item::Request(_)
         | Item::Share(_)
-        | Item::Storage(_) => None,
+        | Item::Storage(_)
+        | Item::Verdicts(_)
+        | Item::Thumbnail(_) => None,
     }
 }
 

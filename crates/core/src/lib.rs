@@ -43,6 +43,7 @@ pub mod task;
 mod text;
 pub mod typed;
 pub mod validators;
+pub mod verdicts;
 pub mod webhook;
 pub mod weights;
 pub mod window;

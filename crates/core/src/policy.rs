@@ -12,6 +12,7 @@ use crate::glicko::GlickoRules;
 use crate::prompts::PromptRules;
 use crate::prompts::collector::CollectorRules;
 use crate::scoring::MetricRules;
+use crate::verdicts::PAGE_VERDICTS;
 use crate::window::RewardRules;
 use checks::{Limit, setting};
 
@@ -56,6 +57,8 @@ pub struct Policy {
     pub collector: CollectorRules,
     /// Age limits of signed requests.
     pub nonces: NonceRules,
+    /// What is kept of each miner's verdicts.
+    pub history: HistoryRules,
 }
 
 /// Pulling, cooldowns and violations.
@@ -248,6 +251,24 @@ impl Default for NonceRules {
     }
 }
 
+/// What is kept of each miner's verdicts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct HistoryRules {
+    /// Seconds that a verdict and its thumbnail can be read.
+    pub lifetime_secs: u64,
+    /// Maximum number of verdicts. The default cooldown allows 8,064 in 28 days.
+    pub verdicts_max: u64,
+    /// Maximum number of thumbnails of refused results, and of accepted ones besides; 0 for none.
+    pub thumbnails_max: u64,
+}
+
+impl Default for HistoryRules {
+    fn default() -> Self {
+        Self { lifetime_secs: 28 * 24 * 3600, verdicts_max: 8192, thumbnails_max: 100 }
+    }
+}
+
 /// Maximum length of any time in a policy: a year, so that sums of times stay far from overflow.
 const SECS_MAX: u64 = 365 * 24 * 3600;
 
@@ -302,6 +323,9 @@ impl Policy {
             self.tasks.lifetime_secs.saturating_add(self.tasks.deadline_secs),
             [setting!(self, tasks.lifetime_secs), setting!(self, tasks.deadline_secs)],
         )?;
+        setting!(self, history.lifetime_secs).at_least(1_u64)?;
+        setting!(self, history.verdicts_max).within(PAGE_VERDICTS, 1_u64 << 16)?;
+        setting!(self, history.thumbnails_max).at_most(10_000_u64)?;
         setting!(self, rewards.results_max).at_least(1_usize)?;
         setting!(self, rewards.average_alpha).within(0.0, 1.0)
     }
@@ -365,6 +389,7 @@ impl Policy {
             setting!(self, submissions.resend_secs),
             setting!(self, submissions.visibility_secs),
             setting!(self, submissions.lifetime_secs),
+            setting!(self, history.lifetime_secs),
             setting!(self, rewards.window_secs),
             setting!(self, duels.start_delay_secs),
             setting!(self, duels.inactive_secs),

@@ -9,6 +9,7 @@ mod leaderboard;
 mod lending;
 mod models;
 mod prompts;
+mod verdicts;
 
 use alloc::boxed::Box;
 use alloc::string::String;
@@ -31,6 +32,7 @@ pub use leaderboard::{Leaderboard, Standings};
 pub use lending::{BorrowedTask, Loan};
 pub use models::ModelSet;
 pub use prompts::{PromptBatch, PromptShelf};
+pub use verdicts::{PastVerdict, Thumbnail, VerdictPage};
 
 /// Keyed BLAKE3 hash of an API key. The key itself is never stored.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -78,6 +80,8 @@ impl Key {
             Self::Request(_) => matches!(item, Item::Request(_)),
             Self::Share(_) => matches!(item, Item::Share(_)),
             Self::Storage(_) => matches!(item, Item::Storage(_)),
+            Self::Verdicts(..) => matches!(item, Item::Verdicts(_)),
+            Self::Thumbnail(..) => matches!(item, Item::Thumbnail(_)),
         }
     }
 }
@@ -125,6 +129,11 @@ pub enum Key {
     Share(ShareName),
     /// What an API key keeps beyond the usual time, `K#hash / S`.
     Storage(KeyHash),
+    /// A miner's verdicts: the full page that begins with this number, `M#hotkey / V#number`, or the latest page,
+    /// `M#hotkey / V`.
+    Verdicts(Hotkey, Option<u64>),
+    /// One of the places for a miner's thumbnails, which are used in turn, `M#hotkey / P#place`.
+    Thumbnail(Hotkey, u64),
 }
 
 /// The value behind a [`Key`].
@@ -162,6 +171,10 @@ pub enum Item {
     Share(TaskId),
     /// Behind [`Key::Storage`]: one sum for each day on which something expires.
     Storage(Vec<Kept>),
+    /// Behind [`Key::Verdicts`].
+    Verdicts(VerdictPage),
+    /// Behind [`Key::Thumbnail`].
+    Thumbnail(Thumbnail),
 }
 
 /// A prompt: text, or a picture kept in the blob store.

@@ -35,6 +35,13 @@ pub struct Submit {
     pub refusal: Option<String>,
 }
 
+impl Submit {
+    /// Whether it waits for a score if it is taken. Anything else is final at once.
+    pub const fn needs_scoring(&self) -> bool {
+        self.signature_is_valid && self.payload.is_some() && self.refusal.is_none()
+    }
+}
+
 /// A completely received payload.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Payload {

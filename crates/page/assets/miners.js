@@ -1,10 +1,11 @@
 // The miners: their standings, and a page for each.
 
-import { json, Problem } from "./api.js";
+import { json } from "./api.js";
 import { outcomeOf, ratingChart } from "./chart.js";
 import { aside, bar, block, element, fill, heading, link, paragraph, rename, section, span } from "./dom.js";
 import { ago, change, count, counted, percent } from "./format.js";
-import { facts, loading, miner, note, syntheticLabel, table, verdictTable } from "./parts.js";
+import { alertsOf, resultsOf } from "./history.js";
+import { facts, loading, miner, note, syntheticLabel, table } from "./parts.js";
 
 /**
  * @typedef {{
@@ -16,7 +17,7 @@ import { facts, loading, miner, note, syntheticLabel, table, verdictTable } from
 /** @typedef {import("./chart.js").Past} Past */
 
 const COLUMNS = ["Place", "Miner", "Rating", "Accepted", "Reward share", "Duels won"];
-/** A miner's last results and duels are shown down to here at first. */
+/** A miner's last duels are shown down to here at first. */
 const ROWS_SHOWN = 10;
 
 /** @type {import("./app.js").View} */
@@ -75,30 +76,16 @@ async function showMiner(place, signal, hotkey) {
     const address = element("p", { class: "hotkey" }, hotkey);
     fill(place, back, title, address, loading());
     const path = encodeURIComponent(hotkey);
-    /** @type {[Standings, { duels: Past[] }, { since: number, verdicts: import("./parts.js").Verdict[] } | null]} */
-    const [standings, { duels }, results] = await Promise.all([
+    /** @type {[Standings, { duels: Past[] }, import("./history.js").History]} */
+    const [standings, { duels }, history] = await Promise.all([
         json("/leaderboard", { signal }),
         json(`/leaderboard/${path}/history`, { signal }),
-        json(`/v1/miners/${path}`, { signal }).catch((error) => {
-            if (error instanceof Problem && error.status === 404) {
-                return null;
-            }
-            throw error;
-        }),
+        json(`/v1/miners/${path}`, { signal }),
     ]);
     const row = standings.rows.find((one) => one.hotkey === hotkey);
     if (row) {
         rename(title, `Miner ${row.uid}`);
     }
-    const verdicts = results
-        ? [
-              aside("Since the network's start ", ago(results.since), "."),
-              verdictTable(results.verdicts, ROWS_SHOWN),
-          ]
-        : note(
-              "This network does not keep its verdicts.",
-              "Miners get each one in the answer to their submission.",
-          );
     const noDuels = note("Too few duels yet.", "The rating moves when a judge compares two miners' results.");
     fill(
         place,
@@ -106,8 +93,9 @@ async function showMiner(place, signal, hotkey) {
         title,
         address,
         row ? figures(row, standings) : note("This hotkey is not registered here."),
+        alertsOf(`/v1/miners/${path}`, history),
         section("Rating", duels.length > 1 ? ratingChart(duels, signal) : noDuels),
-        section("Last results", verdicts),
+        resultsOf(`/v1/miners/${path}`, history, signal),
         duels.length > 0 && pastDuels(duels),
     );
 }

@@ -169,23 +169,27 @@ export function table(title, columns, rows, shown = rows.length) {
     return block("stack", element("div", settings, content), more);
 }
 
+/** A verdict with its reason. @param {Pick<Verdict, "verdict" | "reason">} verdict */
+export function verdictCell({ verdict, reason }) {
+    return [span(`label ${verdict}`, VERDICTS[verdict] ?? verdict), reason && span("reason", reason)];
+}
+
 /**
  * The verdicts on miners' results.
  * @param {Verdict[]} verdicts the latest first
- * @param {number} [shown]
  */
-export function verdictTable(verdicts, shown) {
+export function verdictTable(verdicts) {
     if (verdicts.length === 0) {
         return note("No results yet.", "Each one appears here, with the reason if it is refused.");
     }
     const hasMiners = verdicts.some((verdict) => verdict.miner);
-    const rows = verdicts.map(({ time, miner: hotkey, verdict, score, models, reason }) => [
-        [span(`label ${verdict}`, VERDICTS[verdict] ?? verdict), reason && span("reason", reason)],
+    const rows = verdicts.map(({ time, miner: hotkey, score, models, ...verdict }) => [
+        verdictCell(verdict),
         ...(hasMiners ? [hotkey && miner(hotkey)] : []),
         typeof score === "number" ? [score.toFixed(2), " ", modelsLabel(models)] : "–",
         ago(time),
     ]);
-    return table("Verdicts", ["Verdict", ...(hasMiners ? ["Miner"] : []), "Score", "When"], rows, shown);
+    return table("Verdicts", ["Verdict", ...(hasMiners ? ["Miner"] : []), "Score", "When"], rows);
 }
 
 /** The call that the user has just made or could make, as a command to copy. */

@@ -55,6 +55,7 @@ const ASSETS: &[Asset] = assets![
     "dom.js",
     "duels.js",
     "format.js",
+    "history.js",
     "icon.svg",
     "key.js",
     "miners.js",

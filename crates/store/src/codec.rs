@@ -63,6 +63,8 @@ const CLUSTER: u8 = b'c';
 const REQUEST: u8 = b'q';
 const SHARE: u8 = b'u';
 const STORAGE: u8 = b'v';
+const VERDICTS: u8 = b'w';
+const THUMBNAIL: u8 = b'x';
 
 /// The bounds of the rows of API keys among the items, the end excluded.
 pub(crate) const API_KEYS: ([u8; 2], [u8; 2]) =
@@ -116,6 +118,16 @@ pub(crate) fn item_row(table: Table, key: &Key) -> Vec<u8> {
             row.push(STORAGE);
             row.extend(hash.0);
         }
+        Key::Verdicts(hotkey, first) => {
+            row.push(VERDICTS);
+            row.extend(hotkey.0);
+            row.extend(first.iter().flat_map(|first| first.to_be_bytes()));
+        }
+        Key::Thumbnail(hotkey, place) => {
+            row.push(THUMBNAIL);
+            row.extend(hotkey.0);
+            row.extend(place.to_be_bytes());
+        }
         Key::Request(name) => {
             row.push(REQUEST);
             row.extend_from_slice(&name.0.0.to_be_bytes());
@@ -148,9 +160,21 @@ pub(crate) fn item_key(row: &[u8]) -> PortResult<Key> {
         Some((&SHARE, name)) => ShareName::parse(name).map(Key::Share),
         Some((&STORAGE, hash)) => hash.try_into().ok().map(|hash| Key::Storage(KeyHash(hash))),
         Some((&REQUEST, name)) => name.try_into().ok().map(|name| Key::Request(RequestName(task_id(name)))),
+        Some((&VERDICTS, names)) => {
+            hotkey_and_number(names).map(|(hotkey, first)| Key::Verdicts(hotkey, first))
+        }
+        Some((&THUMBNAIL, names)) => {
+            hotkey_and_number(names).and_then(|(hotkey, place)| Some(Key::Thumbnail(hotkey, place?)))
+        }
         Some(_) | None => None,
     };
     key.ok_or_else(|| corrupt("a row has no item's name"))
+}
+
+fn hotkey_and_number(names: &[u8]) -> Option<(Hotkey, Option<u64>)> {
+    let (hotkey, rest) = names.split_first_chunk()?;
+    let number = if rest.is_empty() { None } else { Some(u64::from_be_bytes(rest.try_into().ok()?)) };
+    Some((Hotkey(*hotkey), number))
 }
 
 const fn task_id(bytes: [u8; 16]) -> TaskId {
@@ -294,6 +318,9 @@ mod tests {
             Key::Request(RequestName(TaskId(5))),
             Key::Share(ShareName::new(17)),
             Key::Storage(KeyHash([4; 32])),
+            Key::Verdicts(hotkey, None),
+            Key::Verdicts(hotkey, Some(0)),
+            Key::Thumbnail(hotkey, 7),
         ];
         for key in keys {
             assert_eq!(item_key(&item_row(Table::Items, &key)).unwrap(), key);

@@ -8,6 +8,7 @@ pub mod client;
 pub mod consent;
 pub mod dendrite;
 pub mod duels;
+pub mod history;
 pub mod leaderboard;
 pub mod metagraph;
 pub mod names;

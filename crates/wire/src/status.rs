@@ -85,29 +85,3 @@ pub struct SettledSubmission {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
 }
-
-/// What a miner has handed in lately: the body of `GET /v1/miners/{hotkey}`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct MinerReply {
-    /// Since when verdicts are remembered, in Unix seconds.
-    pub since: u64,
-    /// The miner's last verdicts, the latest first.
-    pub verdicts: Vec<MinerVerdict>,
-}
-
-/// What became of a submission, as everybody may know it.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct MinerVerdict {
-    /// When it was settled, in Unix seconds.
-    pub time: u64,
-    /// `accepted`, `rejected`, `empty` or `failed`.
-    pub verdict: String,
-    /// The score, if it has one.
-    pub score: Option<f64>,
-    /// The models that made the score: `original`, `open`, `synthetic` or `other`.
-    pub models: Option<String>,
-    /// Why it was not accepted.
-    pub reason: Option<String>,
-}

@@ -154,6 +154,8 @@ fn the_scorer_may_touch_no_other_items_than_those_of_its_work() {
         Key::Session(hotkey),
         Key::Record(hotkey),
         Key::History(hotkey),
+        Key::Verdicts(hotkey, None),
+        Key::Thumbnail(hotkey, 0),
         Key::Duel(DuelNonce(1)),
     ] {
         assert!(may_touch(Place::of(&key)), "{key:?}");

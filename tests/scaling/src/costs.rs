@@ -203,6 +203,9 @@ tokens, too; the duel that was measured is between two equal files, which no jud
 submission when four fifths of the usual wait are over and ever seldomer from then on, asks once how many submissions are
 queued, and ends with the miner's figures.
 
+The verdict's commit also writes the latest page of the miner's [history](history.md), here with one verdict for 2 WRU. With
+up to eight of usual length that takes up to 8 WRU, and every eighth verdict writes the full page once more.
+
 ## Prices
 
 List prices as we know them, on demand, us-east-1, without free tiers, checked against third-party pages in November 2026

@@ -6,6 +6,7 @@ use sha2::{Digest as _, Sha256};
 use sn17_core::TaskId;
 use sn17_core::state::Prompt;
 use sn17_core::submit::{self, Payload, Submit, SubmitReply};
+use sn17_core::verdicts;
 use sn17_wire::consent;
 use sn17_wire::dendrite::VerifiedDendrite;
 use sn17_wire::submission::{ScanLimits, SubmissionFields, SubmissionScanner};
@@ -106,9 +107,12 @@ impl<'a> Intake<'a> {
             refusal: refusal(&fields),
             payload,
         };
-        let policy = self.app.policy;
-        let decide = move |view: &_| submit::decide(view, &request, now, &policy);
+        let (policy, note) = (self.app.policy, self.app.note(None));
         let load = submit::load(hotkey, task);
+        let load = if request.needs_scoring() { load } else { verdicts::load(load, hotkey) };
+        let decide = move |view: &_| {
+            verdicts::keeping(view, submit::decide(view, &request, now, &policy), &note, now, &policy)
+        };
         let reply = self.app.transact(now, load, decide).await?;
         self.discard_unless_kept(&reply).await;
         Ok((fields, reply))

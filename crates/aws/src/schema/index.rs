@@ -107,7 +107,9 @@ pub fn open(key: &Key, stored: &Stored, shards: u16) -> Option<Entry> {
         | Key::Cluster
         | Key::Request(_)
         | Key::Share(_)
-        | Key::Storage(_) => None,
+        | Key::Storage(_)
+        | Key::Verdicts(..)
+        | Key::Thumbnail(..) => None,
     }
 }
 

@@ -24,6 +24,10 @@ impl Place {
         Self { partition: partition.into(), sort: sort.into() }
     }
 
+    fn of_miner(hotkey: &Hotkey, sort: String) -> Self {
+        Self { partition: format!("M#{}", ss58::encode(hotkey)), sort }
+    }
+
     /// The primary key of the item of `key`.
     pub fn of(key: &Key) -> Self {
         match key {
@@ -31,12 +35,12 @@ impl Place {
             Key::Submission(task, hotkey) => {
                 Self::new(format!("T#{task}"), format!("S#{}", ss58::encode(hotkey)))
             }
-            Key::Session(hotkey) => Self::new(format!("M#{}", ss58::encode(hotkey)), "S"),
-            Key::Record(hotkey) => Self::new(format!("M#{}", ss58::encode(hotkey)), "R"),
+            Key::Session(hotkey) => Self::of_miner(hotkey, "S".to_owned()),
+            Key::Record(hotkey) => Self::of_miner(hotkey, "R".to_owned()),
             Key::ApiKey(hash) => Self::new(format!("K#{}", hex::encode(hash.0)), "K"),
             Key::Roster => Self::new("X#roster", "X"),
             Key::Duel(nonce) => Self::new(format!("D#{nonce}"), "D"),
-            Key::History(hotkey) => Self::new(format!("M#{}", ss58::encode(hotkey)), "H"),
+            Key::History(hotkey) => Self::of_miner(hotkey, "H".to_owned()),
             Key::Matchmaker => Self::new("X#matchmaker", "X"),
             Key::Leaderboard => Self::new("X#leaderboard", "X"),
             Key::Prompts => Self::new("X#prompts", "X"),
@@ -45,6 +49,9 @@ impl Place {
             Key::Request(name) => Self::new(format!("R#{}", name.0), "R"),
             Key::Share(name) => Self::new(format!("P#{name}"), "P"),
             Key::Storage(hash) => Self::new(format!("K#{}", hex::encode(hash.0)), "S"),
+            Key::Verdicts(hotkey, None) => Self::of_miner(hotkey, "V".to_owned()),
+            Key::Verdicts(hotkey, Some(first)) => Self::of_miner(hotkey, format!("V#{first}")),
+            Key::Thumbnail(hotkey, place) => Self::of_miner(hotkey, format!("P#{place}")),
         }
     }
 
@@ -97,6 +104,12 @@ impl Place {
             ("M", "R") => Some(Key::Record(hotkey(name)?)),
             ("K", "K") => Some(Key::ApiKey(hash(name)?)),
             ("M", "H") => Some(Key::History(hotkey(name)?)),
+            ("M", "V") => Some(Key::Verdicts(hotkey(name)?, None)),
+            ("M", sort) => match sort.split_once('#')? {
+                ("V", first) => Some(Key::Verdicts(hotkey(name)?, Some(first.parse().ok()?))),
+                ("P", place) => Some(Key::Thumbnail(hotkey(name)?, place.parse().ok()?)),
+                _ => None,
+            },
             ("R", "R") => Some(Key::Request(RequestName(task(name)?))),
             ("P", "P") => ShareName::parse(name.as_bytes()).map(Key::Share),
             ("K", "S") => Some(Key::Storage(hash(name)?)),
@@ -156,6 +169,9 @@ mod tests {
             Key::Request(RequestName(task)),
             Key::Share(ShareName::new(17)),
             Key::Storage(KeyHash([4; 32])),
+            Key::Verdicts(hotkey, None),
+            Key::Verdicts(hotkey, Some(0)),
+            Key::Thumbnail(hotkey, 7),
         ];
         for key in keys {
             assert_eq!(Place::of(&key).key(), Some(key), "{key:?}");

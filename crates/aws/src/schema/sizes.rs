@@ -12,10 +12,11 @@ use sn17_core::prompts::shelf::{PromptBatch, PromptShelf, SUBMISSIONS_MAX};
 use sn17_core::scoring::Metrics;
 use sn17_core::state::{
     Assignment, Block, BorrowedTask, Delivery, Duel, DuelNonce, DuelState, Entry, Extras, History, Holder,
-    Item, Key, KeyHash, Loan, ModelSet, Neuron, Origin, PendingDuel, Prompt, RatingChange, RatingPoint,
-    Record, Roster, Session, Side, Submission, SubmissionState, Task, TaskKind, TaskRank, TaskResult,
-    TaskState, Try, Verdict, Webhook,
+    Item, Key, KeyHash, Loan, ModelSet, Neuron, Origin, PastVerdict, PendingDuel, Prompt, RatingChange,
+    RatingPoint, Record, Roster, Session, Side, Submission, SubmissionState, Task, TaskKind, TaskRank,
+    TaskResult, TaskState, Thumbnail, Try, Verdict, VerdictPage, Webhook,
 };
+use sn17_core::verdicts::{TEXT_BYTES_MAX, THUMBNAIL_BYTES_MAX};
 use sn17_core::window::ResultWindow;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
@@ -200,6 +201,27 @@ fn history() -> Item {
     Item::History(History { points: vec![point; Policy::default().duels.history_max] })
 }
 
+/// Quotes take two bytes each in JSON.
+fn verdicts() -> Item {
+    let text = || "\"".repeat(TEXT_BYTES_MAX);
+    let metrics = Metrics { alignment: LONG, iqa: LONG, lpips: LONG, ssim: LONG };
+    let verdict = Some(Verdict { score: LONG, metrics, synthetic: false, models: ModelSet::Synthetic });
+    let past = PastVerdict {
+        at: LATE,
+        kind: TaskKind::Duel(NONCE),
+        prompt: Some(text()),
+        state: SubmissionState::Rejected { reason: text(), verdict },
+        cooldown_secs: u64::MAX,
+        rules: u64::MAX,
+        thumbnail: Some(u64::MAX),
+    };
+    Item::Verdicts(VerdictPage { first: u64::MAX, verdicts: vec![past; 8], thumbnails: [u64::MAX; 2] })
+}
+
+fn thumbnail() -> Item {
+    Item::Thumbnail(Thumbnail { verdict: u64::MAX, webp: "A".repeat(THUMBNAIL_BYTES_MAX / 3 * 4) })
+}
+
 fn leaderboard() -> Item {
     let row = Standings {
         hotkey: HOTKEY,
@@ -269,6 +291,8 @@ fn the_largest_items_are_as_documented() {
         (bytes(&Key::Roster, roster()), 60),
         (bytes(&Key::Duel(NONCE), duel()), 8),
         (bytes(&Key::History(HOTKEY), history()), 16),
+        (bytes(&Key::Verdicts(HOTKEY, Some(u64::MAX)), verdicts()), 14),
+        (bytes(&Key::Thumbnail(HOTKEY, u64::MAX), thumbnail()), 4),
         (bytes(&Key::Leaderboard, leaderboard()), 80),
         (bytes(&Key::Prompts, shelf()), 17),
         (bytes(&Key::Borrowed, borrowed()), 24),

@@ -78,7 +78,9 @@ impl Item {
             | Self::Cluster(_)
             | Self::Request(_)
             | Self::Share(_)
-            | Self::Storage(_) => {}
+            | Self::Storage(_)
+            | Self::Verdicts(_)
+            | Self::Thumbnail(_) => {}
         }
         self
     }

@@ -22,4 +22,5 @@ mod standings;
 mod submit;
 mod tasks;
 mod text;
+mod verdicts;
 mod world;

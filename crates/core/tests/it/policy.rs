@@ -30,6 +30,11 @@ fn each_rule_is_checked() {
     check_broken(|policy| policy.submissions.visibility_secs = 0, "visibility_secs");
     check_broken(|policy| policy.submissions.lifetime_secs = 86_999, "below 87000");
     check_broken(|policy| policy.tasks.lifetime_secs = u64::MAX, "longer than a year");
+    check_broken(|policy| policy.history.lifetime_secs = 0, "history.lifetime_secs");
+    check_broken(|policy| policy.history.lifetime_secs = 31_536_001, "longer than a year");
+    check_broken(|policy| policy.history.verdicts_max = 7, "verdicts_max");
+    check_broken(|policy| policy.history.verdicts_max = 65_537, "verdicts_max");
+    check_broken(|policy| policy.history.thumbnails_max = 10_001, "thumbnails_max");
     check_broken(|policy| policy.rewards.results_max = 0, "results_max");
     check_broken(|policy| policy.rewards.average_alpha = 1.1, "average_alpha");
     check_broken(|policy| policy.submissions.wait_margin_secs = u64::MAX, "longer than a year");

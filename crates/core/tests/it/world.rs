@@ -123,7 +123,9 @@ impl World {
                 | Key::Cluster
                 | Key::Request(_)
                 | Key::Share(_)
-                | Key::Storage(_) => panic!("{key:?} is never due"),
+                | Key::Storage(_)
+                | Key::Verdicts(..)
+                | Key::Thumbnail(..) => panic!("{key:?} is never due"),
             }
         }
     }

@@ -8,6 +8,7 @@ mod deliveries;
 mod ended;
 mod faults;
 mod floods;
+mod history;
 mod hosts;
 mod inputs;
 mod judge_metrics;

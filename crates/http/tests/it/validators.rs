@@ -331,6 +331,6 @@ async fn an_asset_that_is_no_splat_is_counted_and_a_maker_from_elsewhere_has_no_
     let shown = world.send(request.unwrap()).await.json();
     let makers = [77, 1].map(|maker| json!(ss58::encode(&miner(maker).hotkey())));
     assert_eq!([0, 1].map(|at| shown["verdicts"][at]["miner"].clone()), makers, "not the validators");
-    let of_miner = world.app.miner_verdicts(&miner(1).hotkey());
+    let of_miner = world.app.miner_verdicts(miner(1).hotkey(), u64::MAX, 20).await.unwrap();
     assert_eq!(of_miner.verdicts, [], "it has not signed for what a validator says of it");
 }

@@ -13,8 +13,8 @@ use sn17_core::policy::Policy;
 use sn17_core::prompts::shelf::{PromptBatch, PromptShelf};
 use sn17_core::state::{
     ApiKey, Assignment, Duel, DuelNonce, DuelState, Entry, History, Holder, Item, Key, KeyHash, Matchmaker,
-    ModelSet, Origin, Prompt, RatingChange, RatingPoint, Session, Side, Submission, SubmissionState, Task,
-    TaskKind, TaskState,
+    ModelSet, Origin, PastVerdict, Prompt, RatingChange, RatingPoint, Session, Side, Submission,
+    SubmissionState, Task, TaskKind, TaskState, Thumbnail, VerdictPage,
 };
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
@@ -181,7 +181,7 @@ pub fn judged(ended: UnixMs) -> DuelState {
 }
 
 /// One item of each kind that the competition between miners adds, with its key.
-pub fn competition(now: UnixMs) -> [(Key, Item); 5] {
+pub fn competition(now: UnixMs) -> [(Key, Item); 8] {
     let point = RatingPoint {
         nonce: DuelNonce(now.secs()),
         at: now,
@@ -211,7 +211,24 @@ pub fn competition(now: UnixMs) -> [(Key, Item); 5] {
     let side =
         Entry::Delivered { score: 0.75, sha256: [7; 32], synthetic: true, models: ModelSet::Synthetic };
     let duel = Duel { left: Side { entry: side, ..duel(now).left }, state: judged(now), ..duel(now) };
+    let past = PastVerdict {
+        at: now,
+        kind: TaskKind::Synthetic,
+        prompt: Some("a red robot".to_owned()),
+        state: SubmissionState::Rejected { reason: "too few splats".to_owned(), verdict: None },
+        cooldown_secs: 870,
+        rules: u64::MAX,
+        thumbnail: Some(0),
+    };
+    let page =
+        |first| Item::Verdicts(VerdictPage { first, verdicts: vec![past.clone()], thumbnails: [0, 1] });
     [
+        (Key::Verdicts(hotkey(1), None), page(8)),
+        (Key::Verdicts(hotkey(1), Some(0)), page(0)),
+        (
+            Key::Thumbnail(hotkey(1), 1),
+            Item::Thumbnail(Thumbnail { verdict: 0, webp: "UklGRg==".to_owned() }),
+        ),
         (Key::Duel(DuelNonce(now.secs())), Item::Duel(duel)),
         (Key::History(hotkey(1)), Item::History(History { points: vec![point] })),
         (Key::Matchmaker, Item::Matchmaker(matchmaker)),

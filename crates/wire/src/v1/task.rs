@@ -311,7 +311,7 @@ const fn comparison(standing: TaskRank) -> Option<Comparison> {
 }
 
 impl Measured {
-    const fn of(verdict: &Verdict) -> Self {
+    pub(crate) const fn of(verdict: &Verdict) -> Self {
         let metrics = verdict.metrics;
         Self { alignment: metrics.alignment, iqa: metrics.iqa, lpips: metrics.lpips, ssim: metrics.ssim }
     }

@@ -6,14 +6,13 @@ mod ended;
 mod events;
 mod follow;
 mod manage;
+mod miners;
 mod openapi;
 pub(super) mod results;
 mod rules;
 
-use std::sync::Arc;
-
 use axum::body::Body;
-use axum::extract::{Path, State};
+use axum::extract::Path;
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
@@ -21,17 +20,11 @@ use sn17_app::TaskDetails;
 use sn17_core::TaskId;
 use sn17_core::policy::Policy;
 use sn17_wire::names::{Name, meant};
-use sn17_wire::ss58;
-#[cfg(feature = "openapi")]
-use sn17_wire::status::MinerReply;
-#[cfg(feature = "openapi")]
-use sn17_wire::v1::Problem;
 use sn17_wire::v1::{ProblemKind, TaskBody, WrongField};
 
 use super::Route;
 use super::client::prompt;
 use super::methods::{get, post};
-use crate::Server;
 use crate::endpoint::Access;
 use crate::refusal::{Refusal, TEXT};
 use crate::reply::json;
@@ -59,7 +52,10 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
         Route::new("/v1/tasks/{id}/keep", Access::Client, post(ended::keep)),
         Route::new("/v1/tasks/{id}/webhook", Access::Client, post(ended::resend)),
         Route::new("/v1/usage", Access::Client, get(manage::usage)),
-        Route::new("/v1/miners/{hotkey}", Access::Public, get(miner)),
+        Route::new("/v1/miners/{hotkey}", Access::Public, get(miners::miner)),
+        Route::new("/v1/miners/{hotkey}/verdicts.csv", Access::Public, get(miners::table)),
+        Route::new("/v1/miners/{hotkey}/pictures/{number}", Access::Public, get(miners::picture)),
+        Route::new("/v1/miners/{hotkey}/feed", Access::Public, get(miners::alerts)),
         Route::new("/v1/rules", Access::Public, get(rules::rules)),
         Route::new("/openapi.json", Access::Anyone, get(openapi::openapi)),
         Route::new("/problems/{name}", Access::Anyone, get(problem)),
@@ -94,29 +90,6 @@ pub(super) fn right_path(path: &str) -> Option<String> {
     let right = parts.find_map(|part| meant(part, &names))?;
     let (_, path) = PARTS.iter().find(|((name, _), _)| *name == right)?;
     Some(format!("Did you mean `{path}`?"))
-}
-
-/// Look at a miner's last submissions
-///
-/// Needs no key. Hosts on which each request may reach another process do not remember them.
-#[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = "/v1/miners/{hotkey}", tag = "miners", operation_id = "miner", security(()),
-    params(("hotkey" = String, Path, description = "The miner's address", example = "5CcyqxXnJucaCnQQvvUg5EPzj1uoNAxACZvzArHw5aVDvgNH")),
-    responses(
-        (status = 200, description = "What became of them, the latest first", body = MinerReply),
-        (status = 400, description = "The request cannot be read", body = Problem, content_type = "application/problem+json"),
-        (status = 404, description = "There is no such task", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-    )
-))]
-async fn miner(State(server): State<Arc<Server>>, Path(hotkey): Path<String>) -> Result<Response, Refusal> {
-    let hotkey = ss58::decode(&hotkey)
-        .map_err(|error| Refusal::bad_request("hotkey", format!("not a hotkey's address: {error}")))?;
-    if !server.metrics.counts_requests() {
-        let message = "this host does not remember verdicts, since each request may reach another process";
-        return Err(Refusal::not_found("no_memory", message));
-    }
-    Ok(json(&server.app.miner_verdicts(&hotkey)))
 }
 
 /// `GET /problems/{name}`: what a problem means.

@@ -48,7 +48,10 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::ended::keep,
             super::ended::resend,
             super::manage::usage,
-            super::miner,
+            super::miners::miner,
+            super::miners::table,
+            super::miners::picture,
+            super::miners::alerts,
             super::rules::rules
         ),
         components(schemas(sn17_wire::v1::Problem, sn17_wire::v1::WebhookBody)),

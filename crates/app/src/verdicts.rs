@@ -1,0 +1,62 @@
+//! Each miner's verdicts of the last weeks, with their thumbnails and alerts.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use sn17_core::Hotkey;
+use sn17_core::ledger::{LoadSpec, View};
+use sn17_core::state::Item;
+use sn17_core::verdicts::{self, Listing, Note, WATCHED, Warning};
+
+use crate::App;
+use crate::ports::PortResult;
+
+impl App {
+    /// At most `limit` of a miner's verdicts whose numbers are below `before`, the latest first.
+    ///
+    /// # Errors
+    /// Those of the ledger.
+    pub async fn miner_verdicts(&self, hotkey: Hotkey, before: u64, limit: u64) -> PortResult<Listing> {
+        let (now, mut view) = (self.now(), View::default());
+        loop {
+            let load = match verdicts::list(&view, hotkey, before, limit, now, &self.policy) {
+                Ok(listing) => return Ok(listing),
+                Err(load) => load,
+            };
+            let more = self.ports.ledger.read(now, load.clone()).await?;
+            for key in load.keys {
+                view.insert(key, more.get(&key).cloned());
+            }
+        }
+    }
+
+    /// What a miner's owner should know, the latest first.
+    ///
+    /// # Errors
+    /// Those of the ledger.
+    pub async fn miner_alerts(&self, hotkey: Hotkey) -> PortResult<Vec<Warning>> {
+        let listing = self.miner_verdicts(hotkey, u64::MAX, WATCHED).await?;
+        Ok(verdicts::warnings(&listing, self.is_registered(hotkey).await?, self.rules_version))
+    }
+
+    /// The thumbnail of a miner's verdict, WebP. None if it has none that everybody may see.
+    ///
+    /// # Errors
+    /// Those of the ledger.
+    pub async fn thumbnail(&self, hotkey: Hotkey, number: u64) -> PortResult<Option<Vec<u8>>> {
+        let listing = self.miner_verdicts(hotkey, number.saturating_add(1), 1).await?;
+        let shown = listing.verdicts.first();
+        let Some(key) = shown.and_then(|shown| shown.verdict.thumbnail_key(hotkey, &self.policy)) else {
+            return Ok(None);
+        };
+        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([key])).await?;
+        Ok(match view.get(&key).map(|stored| &stored.item) {
+            Some(Item::Thumbnail(found)) if found.verdict == number => STANDARD.decode(&found.webp).ok(),
+            _ => None,
+        })
+    }
+
+    /// What is kept with a verdict that is given now.
+    pub(crate) fn note(&self, thumbnail: Option<&[u8]>) -> Note {
+        Note { rules: self.rules_version, thumbnail: thumbnail.map(|webp| STANDARD.encode(webp)) }
+    }
+}

@@ -1,0 +1,171 @@
+//! A miner's history: its verdicts, their pictures, and its alerts. None of this needs a key.
+
+use std::sync::Arc;
+
+use axum::body::{Body, Bytes};
+use axum::extract::{Path, Request, State};
+use axum::http::HeaderValue;
+use axum::http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use axum::response::Response;
+use futures_util::{StreamExt as _, stream};
+use sn17_app::App;
+use sn17_app::ports::{BlobRead, PortResult};
+use sn17_core::Hotkey;
+use sn17_wire::history::{MinerReply, MinerVerdict, csv, feed};
+use sn17_wire::ss58;
+#[cfg(feature = "openapi")]
+use sn17_wire::v1::Problem;
+
+use super::number;
+use crate::refusal::Refusal;
+use crate::reply::{json, parameter};
+use crate::routes::page::safe;
+use crate::{Server, holder};
+
+/// Number of verdicts on a page if the request does not say how many.
+const PAGE: u64 = 20;
+/// Maximum number of verdicts on a page.
+const PAGE_MAX: u64 = 200;
+/// Number of verdicts that are read at once for CSV: their pages fit in one batch of `DynamoDB`.
+const CSV_PART: u64 = 784;
+/// The highest whole number that every reader of JSON takes as it is.
+const NUMBER_MAX: u64 = (1 << 53) - 1;
+
+/// Look at a miner's verdicts
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/v1/miners/{hotkey}", tag = "miners", operation_id = "miner", security(()),
+    params(
+        ("hotkey" = String, Path, description = "The miner's address", example = "5CcyqxXnJucaCnQQvvUg5EPzj1uoNAxACZvzArHw5aVDvgNH"),
+        ("before" = Option<u64>, Query, description = "The `next` of the page before", minimum = 1, maximum = 9_007_199_254_740_991_u64),
+        ("limit" = Option<u64>, Query, description = "How many; 20 unless given", minimum = 1, maximum = 200),
+    ),
+    responses(
+        (status = 200, description = "Those of the last weeks, the latest first", body = MinerReply),
+        (status = 400, description = "The request cannot be read", body = Problem, content_type = "application/problem+json"),
+        (status = 404, description = "There is no such path", body = Problem, content_type = "application/problem+json"),
+        (status = 422, description = "A parameter is wrong", body = Problem, content_type = "application/problem+json"),
+        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
+    )
+))]
+pub(super) async fn miner(
+    State(server): State<Arc<Server>>,
+    Path(address): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let (parts, _) = request.into_parts();
+    let (app, hotkey) = (&server.app, read_hotkey(&address)?);
+    let given = |name, most| parameter(&parts, name).map(|text| number(name, &text, most)).transpose();
+    let (before, limit) = (given("before", NUMBER_MAX)?, given("limit", PAGE_MAX)?);
+    let (verdicts, next) = page(app, hotkey, before.unwrap_or(u64::MAX), limit.unwrap_or(PAGE)).await?;
+    let alerts = if before.is_none() { app.miner_alerts(hotkey).await? } else { Vec::new() };
+    let since = app.now().secs().saturating_sub(app.policy().history.lifetime_secs);
+    Ok(json(&MinerReply { since, verdicts, next, alerts: alerts.into_iter().map(Into::into).collect() }))
+}
+
+/// Get all of a miner's verdicts as CSV
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/v1/miners/{hotkey}/verdicts.csv", tag = "miners", operation_id = "verdicts", security(()),
+    params(
+        ("hotkey" = String, Path, description = "The miner's address", example = "5CcyqxXnJucaCnQQvvUg5EPzj1uoNAxACZvzArHw5aVDvgNH"),
+    ),
+    responses(
+        (status = 200, description = "The latest first", body = String, content_type = "text/csv"),
+        (status = 503, description = "Not now: ask again later", body = Problem, content_type = "application/problem+json"),
+        (status = 400, description = "The request cannot be read", body = Problem, content_type = "application/problem+json"),
+        (status = 404, description = "There is no such path", body = Problem, content_type = "application/problem+json"),
+        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
+    )
+))]
+pub(super) async fn table(
+    State(server): State<Arc<Server>>,
+    Path(address): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let (app, hotkey) = (Arc::clone(&server.app), read_hotkey(&address)?);
+    let lines = stream::try_unfold((app, Some(u64::MAX)), move |(app, before)| async move {
+        let Some(before) = before else { return Ok(None) };
+        let (verdicts, next) = page(&app, hotkey, before, CSV_PART).await?;
+        let mut lines = String::from(if before == u64::MAX { csv::HEAD } else { "" });
+        for verdict in &verdicts {
+            lines += &csv::line(verdict);
+        }
+        Ok(Some((Bytes::from(lines), (app, next))))
+    });
+    let body = server.send(BlobRead { bytes: 0, stream: lines.boxed() }, holder(request.extensions()))?;
+    Ok(file(body, "text/csv; charset=utf-8"))
+}
+
+/// Get the picture of a verdict
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/v1/miners/{hotkey}/pictures/{number}", tag = "miners", operation_id = "thumbnail", security(()),
+    params(
+        ("hotkey" = String, Path, description = "The miner's address", example = "5CcyqxXnJucaCnQQvvUg5EPzj1uoNAxACZvzArHw5aVDvgNH"),
+        ("number" = u64, Path, description = "The verdict's number"),
+    ),
+    responses(
+        (status = 200, description = "The result from the front", body = String, content_type = "image/webp"),
+        (status = 400, description = "The request cannot be read", body = Problem, content_type = "application/problem+json"),
+        (status = 404, description = "There is no such path or picture", body = Problem, content_type = "application/problem+json"),
+        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
+    )
+))]
+pub(super) async fn picture(
+    State(server): State<Arc<Server>>,
+    Path((address, number)): Path<(String, String)>,
+    _: Request,
+) -> Result<Response, Refusal> {
+    let hotkey = read_hotkey(&address)?;
+    let found = match number.parse() {
+        Ok(number) => server.app.thumbnail(hotkey, number).await?,
+        Err(_) => None,
+    };
+    let message = "this verdict has no picture: the miner's list of verdicts names those that are kept";
+    Ok(file(found.ok_or_else(|| Refusal::not_found("no_picture", message))?.into(), "image/webp"))
+}
+
+/// Follow a miner's alerts
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = "/v1/miners/{hotkey}/feed", tag = "miners", operation_id = "feed", security(()),
+    params(
+        ("hotkey" = String, Path, description = "The miner's address", example = "5CcyqxXnJucaCnQQvvUg5EPzj1uoNAxACZvzArHw5aVDvgNH"),
+    ),
+    responses(
+        (status = 200, description = "An Atom feed", body = String, content_type = "application/atom+xml"),
+        (status = 400, description = "The request cannot be read", body = Problem, content_type = "application/problem+json"),
+        (status = 404, description = "There is no such path", body = Problem, content_type = "application/problem+json"),
+        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
+    )
+))]
+pub(super) async fn alerts(
+    State(server): State<Arc<Server>>,
+    Path(address): Path<String>,
+    _: Request,
+) -> Result<Response, Refusal> {
+    let (app, hotkey) = (&server.app, read_hotkey(&address)?);
+    let warnings = app.miner_alerts(hotkey).await?;
+    let feed = feed::of(&ss58::encode(&app.validator()), &ss58::encode(&hotkey), &warnings);
+    Ok(file(feed.into(), "application/atom+xml"))
+}
+
+async fn page(
+    app: &App,
+    hotkey: Hotkey,
+    before: u64,
+    limit: u64,
+) -> PortResult<(Vec<MinerVerdict>, Option<u64>)> {
+    let listing = app.miner_verdicts(hotkey, before, limit).await?;
+    let address = ss58::encode(&hotkey);
+    Ok((listing.verdicts.into_iter().map(|shown| MinerVerdict::of(&address, shown)).collect(), listing.next))
+}
+
+fn read_hotkey(address: &str) -> Result<Hotkey, Refusal> {
+    ss58::decode(address)
+        .map_err(|error| Refusal::bad_request("hotkey", format!("not a hotkey's address: {error}")))
+}
+
+fn file(body: Body, media_type: &'static str) -> Response {
+    let mut response = Response::new(body);
+    response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(media_type));
+    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("public, max-age=60"));
+    safe(response)
+}

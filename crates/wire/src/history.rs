@@ -1,0 +1,114 @@
+//! A miner's verdicts and alerts as everybody may know them: as JSON, as CSV and as a feed.
+
+pub mod csv;
+pub mod feed;
+
+use serde::{Deserialize, Serialize};
+use sn17_core::state::{SubmissionState, TaskKind};
+use sn17_core::verdicts::{Shown, Warning};
+
+use crate::v1::Measured;
+
+/// What a miner has handed in lately.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct MinerReply {
+    /// No older verdicts are kept, in Unix seconds.
+    pub since: u64,
+    /// The latest first.
+    pub verdicts: Vec<MinerVerdict>,
+    /// The `before` of the next page, if there is one.
+    pub next: Option<u64>,
+    /// The latest first; only on the first page.
+    pub alerts: Vec<MinerAlert>,
+}
+
+/// What became of a submission, as everybody may know it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct MinerVerdict {
+    /// Its number among the miner's verdicts.
+    pub number: u64,
+    /// When it was settled, in Unix seconds.
+    pub time: u64,
+    /// `synthetic`, `duel`, `open_duel` or `client`.
+    pub task: String,
+    /// `accepted`, `rejected`, `empty` or `failed`.
+    pub verdict: String,
+    /// The score, if it has one.
+    pub score: Option<f64>,
+    /// What the score is made of.
+    pub metrics: Option<Measured>,
+    /// The models that made the score: `original`, `open`, `synthetic` or `other`.
+    pub models: Option<String>,
+    /// Why it was not accepted.
+    pub reason: Option<String>,
+    /// The words of a `synthetic` task or a `duel`.
+    pub prompt: Option<String>,
+    /// The address of a small picture, while that is kept.
+    pub picture: Option<String>,
+    /// The cooldown that followed.
+    pub cooldown_secs: u64,
+    /// The version of the rules.
+    pub rules: String,
+}
+
+/// What a miner's owner should know.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct MinerAlert {
+    /// It never changes.
+    pub id: String,
+    /// The time of the last verdict up to it, in Unix seconds.
+    pub time: u64,
+    /// `unregistered`, `refusals`, `cooldowns`, `generator_away` or `new_rules`.
+    pub kind: String,
+    /// What has happened.
+    pub message: String,
+}
+
+impl MinerVerdict {
+    /// A verdict of the miner with this ss58 address.
+    pub fn of(address: &str, shown: Shown) -> Self {
+        let Shown { number, verdict: past, is_withheld } = shown;
+        let task = match past.kind {
+            TaskKind::Organic => "client",
+            TaskKind::Synthetic => "synthetic",
+            TaskKind::Duel(_) if is_withheld => "open_duel",
+            TaskKind::Duel(_) => "duel",
+        };
+        let (verdict, reason) = verdict_of(&past.state).unwrap_or_default();
+        let scored = past.state.verdict();
+        Self {
+            number,
+            time: past.at.secs(),
+            task: task.to_owned(),
+            verdict: verdict.to_owned(),
+            score: scored.map(|scored| scored.score),
+            metrics: scored.map(Measured::of),
+            models: scored.map(|scored| scored.models.name().to_owned()),
+            reason: reason.cloned(),
+            prompt: past.prompt,
+            picture: past.thumbnail.map(|_| format!("/v1/miners/{address}/pictures/{number}")),
+            cooldown_secs: past.cooldown_secs,
+            rules: format!("{:016x}", past.rules),
+        }
+    }
+}
+
+impl From<Warning> for MinerAlert {
+    fn from(Warning { id, at, alert }: Warning) -> Self {
+        Self { id, time: at.secs(), kind: alert.kind().to_owned(), message: alert.words() }
+    }
+}
+
+/// The verdict's name and the reason; none while there is no verdict.
+pub const fn verdict_of(state: &SubmissionState) -> Option<(&'static str, Option<&String>)> {
+    match state {
+        SubmissionState::Submitted { .. } => None,
+        SubmissionState::Accepted(_) => Some(("accepted", None)),
+        SubmissionState::Rejected { reason, .. } => Some(("rejected", Some(reason))),
+        SubmissionState::Empty => Some(("empty", None)),
+        SubmissionState::Failed { reason } => Some(("failed", Some(reason))),
+    }
+}
