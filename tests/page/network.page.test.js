@@ -87,6 +87,12 @@ describe("the page of a running network", { skip }, () => {
     test("a miner's results can be read, also as CSV, and its alerts as a feed", async () => {
         const page = await open(`#/miners/${network.miner}`);
         await page.getByRole("region", { name: "Verdicts" }).getByText("Accepted").first().waitFor();
+        const picture = page.getByRole("img", { name: "The result" }).first();
+        const width = await picture.evaluate(async (/** @type {HTMLImageElement} */ image) => {
+            await image.decode();
+            return image.naturalWidth;
+        });
+        assert.equal(width, 129);
         const behind = async (/** @type {string} */ name) => {
             const address = await page.getByRole("link", { name }).getAttribute("href");
             return (await fetch(`${network.page}${address}`)).text();

@@ -64,12 +64,14 @@ pub struct Scored {
     pub finding: Finding,
     /// Pictures of the splat, if it was measured and the job asks for them.
     pub previews: Option<Previews>,
+    /// A small WebP picture for the miner's history, if the splat was measured.
+    pub thumbnail: Option<Bytes>,
 }
 
 impl From<Finding> for Scored {
     /// A finding without pictures.
     fn from(finding: Finding) -> Self {
-        Self { finding, previews: None }
+        Self { finding, previews: None, thumbnail: None }
     }
 }
 
@@ -135,12 +137,13 @@ impl App {
     /// # Errors
     /// Those of the ledger.
     pub async fn conclude(&self, conclusion: &Conclusion) -> PortResult<Disposition> {
-        let Conclusion { task, hotkey, scored: Scored { finding, previews }, disposition } = conclusion;
+        let Conclusion { task, hotkey, scored: Scored { finding, previews, thumbnail }, disposition } =
+            conclusion;
         // The verdict is committed even if its pictures cannot be stored.
         if let Err(error) = self.keep_previews(*task, *hotkey, previews.clone()).await {
             tracing::warn!(task.id = %task, %error, "the pictures of a submission are lost");
         }
-        self.settle(*task, *hotkey, finding.clone()).await?;
+        self.settle_with(*task, *hotkey, finding.clone(), thumbnail.as_deref()).await?;
         Ok(*disposition)
     }
 

@@ -17,6 +17,7 @@ mod lease_loop;
 mod measure;
 mod messages;
 mod scoring_process;
+mod thumbnail;
 mod turntable;
 mod utilisation;
 

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, sync_channel};
 
+use bytes::Bytes;
 use sn17_app::{Scored, ScoringPrompt};
 use sn17_core::language::by_quality;
 use sn17_core::scoring::{Calibration, MetricRules, Metrics, RawViews};
@@ -10,8 +11,8 @@ use sn17_core::settle::Finding;
 use sn17_core::state::ModelSet;
 use sn17_picture::Picture;
 use sn17_render::{
-    BBOX_DEFAULT, Frame, RenderBudget, RenderError, Renderer, SCORING_SIZE_PX, Scene, Surface, ValidityRules,
-    Views, WHITE, scoring_views,
+    BBOX_DEFAULT, FRONT_VIEW, Frame, RenderBudget, RenderError, Renderer, SCORING_SIZE_PX, Scene, Surface,
+    ValidityRules, Views, WHITE, scoring_views,
 };
 use sn17_score::manifest::Languages;
 use sn17_score::{PromptRef, Scorer};
@@ -19,6 +20,7 @@ use sn17_splat::Limits;
 
 use crate::error::JobError;
 use crate::exhibit::{Exhibit, Traits};
+use crate::thumbnail::thumbnail;
 
 /// Measures one splat against a prompt, in a single call and without pictures. The scoring process runs the same steps
 /// as a pipeline.
@@ -67,6 +69,8 @@ pub(crate) struct Measured {
     metrics: Metrics,
     /// The models that the metrics come from.
     models: ModelSet,
+    /// The view for the thumbnail; a grid has none.
+    front: Option<Frame>,
     exhibit: Option<Receiver<Result<Exhibit, JobError>>>,
 }
 
@@ -148,25 +152,30 @@ impl Drawn {
         let manifest = scorer.manifest();
         let calibration = manifest.calibration.of(prompt.kind());
         let metrics = aggregate(&raw.to_views(), prompt, rules, calibration, manifest.languages);
-        let exhibit = match self {
-            Self::Submission { exhibit, .. } => exhibit,
-            Self::Grid(_) => None,
+        let (front, exhibit) = match self {
+            Self::Submission { views, exhibit } => (Some(views.frame(FRONT_VIEW)), exhibit),
+            Self::Grid(_) => (None, None),
         };
-        Ok(Measured { metrics, models: manifest.set(), exhibit })
+        Ok(Measured { metrics, models: manifest.set(), front, exhibit })
     }
 }
 
 impl Measured {
-    /// Waits for the exhibit, if one was asked for.
+    /// Makes the thumbnail, and waits for the exhibit, if one was asked for.
     ///
     /// # Errors
     /// When a picture cannot be encoded.
     pub(crate) fn finish(self) -> Result<Scored, JobError> {
-        let Self { metrics, models, exhibit } = self;
+        let Self { metrics, models, front, exhibit } = self;
+        let thumbnail = front.as_ref().and_then(thumbnail).map(Bytes::from);
         let made = exhibit.map(|exhibit| exhibit.recv().map_err(|_dropped| JobError::Stage)?).transpose()?;
         let (previews, likeness) = made.map(|Exhibit { previews, likeness }| (previews, likeness)).unzip();
         let synthetic = models == ModelSet::Synthetic;
-        Ok(Scored { finding: Finding::Measured { metrics, synthetic, models, likeness }, previews })
+        Ok(Scored {
+            finding: Finding::Measured { metrics, synthetic, models, likeness },
+            previews,
+            thumbnail,
+        })
     }
 }
 

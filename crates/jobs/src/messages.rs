@@ -51,15 +51,20 @@ pub(crate) struct AnswerHeader {
     pub(crate) finding: Finding,
     /// The lengths of the pictures that follow, if any do: front view, duel's grid, neutral grid, turntable.
     pub(crate) pictures: Option<[u64; 4]>,
+    /// The thumbnail, which is small enough for a header.
+    pub(crate) thumbnail: Option<Vec<u8>>,
 }
 
 /// Writes the answer to a job, followed by its pictures.
 pub(crate) fn write_answer(output: &mut impl Write, id: u64, scored: Scored) -> Result<(), JobError> {
-    let Scored { finding, previews } = scored;
+    let Scored { finding, previews, thumbnail } = scored;
     let pictures =
         previews.map(|Previews { front, grid, neutral, turntable }| [front, grid, neutral, turntable]);
     let lengths = pictures.as_ref().map(|pictures| pictures.each_ref().map(|picture| picture.len() as u64));
-    write_line(output, &AnswerHeader { id, finding, pictures: lengths })?;
+    write_line(
+        output,
+        &AnswerHeader { id, finding, pictures: lengths, thumbnail: thumbnail.map(Vec::from) },
+    )?;
     for picture in pictures.iter().flatten() {
         output.write_all(picture)?;
     }
@@ -109,10 +114,12 @@ mod tests {
         for previews in [Some(previews), None] {
             let lengths = previews.as_ref().map(|_| [1, 2, 3, 4]);
             let mut output = Vec::new();
-            write_answer(&mut output, 7, Scored { finding: finding.clone(), previews }).unwrap();
+            let thumbnail = Some(picture(5));
+            write_answer(&mut output, 7, Scored { finding: finding.clone(), previews, thumbnail }).unwrap();
             let mut input = output.as_slice();
             let header = read_line::<AnswerHeader>(&mut input).unwrap().unwrap();
             assert_eq!((header.id, &header.finding, header.pictures), (7, &finding, lengths));
+            assert_eq!(header.thumbnail, Some(vec![5; 5]));
             for length in lengths.into_iter().flatten() {
                 let found = read_exactly(&mut input, length).unwrap();
                 assert!(found.iter().all(|byte| u64::from(*byte) == length));

@@ -52,6 +52,7 @@ pub struct ScoringProcess {
     args: ChildArgs,
     running: Mutex<Option<Running>>,
     next_id: AtomicU64,
+    is_quiet: bool,
 }
 
 /// A running child process.
@@ -81,7 +82,13 @@ type Listeners = HashMap<u64, oneshot::Sender<Scored>>;
 impl ScoringProcess {
     /// Prepares a process without starting it; [`ScoringProcess::start`] or the first job does that.
     pub fn new(program: ChildProgram, args: ChildArgs) -> Self {
-        Self { program, args, running: Mutex::new(None), next_id: AtomicU64::new(0) }
+        Self { program, args, running: Mutex::new(None), next_id: AtomicU64::new(0), is_quiet: false }
+    }
+
+    /// Lets the process log only warnings and errors, unless `RUST_LOG` says otherwise.
+    #[must_use]
+    pub fn quiet(self) -> Self {
+        Self { is_quiet: true, ..self }
     }
 
     /// Starts the process and waits until its models are loaded.
@@ -109,6 +116,9 @@ impl ScoringProcess {
             .kill_on_drop(true);
         command.env_clear().envs(std::env::vars_os().filter(|(name, _)| is_inherited(name)));
         command.env(runtime::NO_TELEMETRY_VARIABLE, "1");
+        if self.is_quiet && std::env::var_os("RUST_LOG").is_none() {
+            command.env("RUST_LOG", "warn");
+        }
         // A terminal sends Ctrl-C to its whole process group. A group of its own lets the child finish the jobs in
         // flight. If the parent is killed outright, the child still exits, since its input ends.
         #[cfg(unix)]
@@ -271,7 +281,7 @@ impl Answers {
     }
 
     async fn answer(&mut self) -> Result<(u64, Scored), JobError> {
-        let AnswerHeader { id, finding, pictures } = self.line().await?;
+        let AnswerHeader { id, finding, pictures, thumbnail } = self.line().await?;
         let previews = match pictures {
             None => None,
             Some([front, grid, neutral, turntable]) => Some(Previews {
@@ -281,7 +291,7 @@ impl Answers {
                 turntable: self.payload(turntable).await?,
             }),
         };
-        Ok((id, Scored { finding, previews }))
+        Ok((id, Scored { finding, previews, thumbnail: thumbnail.map(Bytes::from) }))
     }
 
     async fn line<T: for<'de> serde::Deserialize<'de>>(&mut self) -> Result<T, JobError> {

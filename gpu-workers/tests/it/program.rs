@@ -101,6 +101,7 @@ async fn its_child_scores_a_splat() {
         };
         assert!(metrics.iqa > 0.0, "{metrics:?}");
         assert_eq!([likeness.is_some(), scored.previews.is_some()], [wants_pictures; 2]);
+        assert!(scored.thumbnail.is_some_and(|webp| webp.starts_with(b"RIFF")));
         if let Some(previews) = scored.previews {
             for png in [previews.front, previews.grid, previews.neutral] {
                 assert!(png.starts_with(b"\x89PNG"));

@@ -39,6 +39,7 @@ impl Scorer for Good {
                 likeness: None,
             },
             previews,
+            thumbnail: Some(Bytes::from_static(&[0; 1500])),
         }
     }
 }

@@ -204,7 +204,8 @@ submission when four fifths of the usual wait are over and ever seldomer from th
 queued, and ends with the miner's figures.
 
 The verdict's commit also writes the latest page of the miner's [history](history.md), here with one verdict for 2 WRU. With
-up to eight of usual length that takes up to 8 WRU, and every eighth verdict writes the full page once more.
+up to eight of usual length that takes up to 8 WRU, and every eighth verdict writes the full page once more. Synthetic tasks
+and duels add a thumbnail, here of 1,500 bytes.
 
 ## Prices
 

@@ -105,7 +105,8 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
     let (prompts, seed) = wishes(args, &generators[0], rival.as_ref(), &policy)?;
     let vision_model = judge::vision_model(&args.judge, &policy)?;
 
-    let process = scoring::process(models::for_scoring(args.models.as_ref()).await?, &policy, args.devices)?;
+    let process =
+        scoring::process(models::for_scoring(args.models.as_ref()).await?, &policy, args.devices)?.quiet();
     let ready = process.start().await?;
     let settings = |names: &[String]| Settings::new(names, &ready, seed, args.timeout, &policy, &prompts);
     let folder = Folder::choose(args.out.as_deref(), &settings(&args.generator))?;

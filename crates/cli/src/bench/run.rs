@@ -111,7 +111,7 @@ impl Run<'_> {
         }
         folder.write(row.number, Part::Object, &spz)?;
         let job = precheck::job(&spz, prompt.content.clone(), metric_rules, true);
-        let Scored { finding, previews } = self.scorer.score(job).await;
+        let Scored { finding, previews, .. } = self.scorer.score(job).await;
         row.reason = match finding {
             Finding::Measured { metrics, likeness, .. } => {
                 let (likeness, previews) =

@@ -215,7 +215,7 @@ async fn mine(args: &RunArgs) -> anyhow::Result<()> {
 async fn scorer(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
     let start = async |models: &Choice| {
         let folder = models::for_scoring(Some(models)).await?;
-        let process = scoring::process(folder, &Policy::default(), args.devices)?;
+        let process = scoring::process(folder, &Policy::default(), args.devices)?.quiet();
         let ready = process.start().await.context("scoring cannot start (--no-score mines without it)")?;
         anyhow::Ok((!ready.synthetic).then(|| Arc::new(process) as Arc<dyn Scorer>))
     };
