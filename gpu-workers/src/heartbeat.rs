@@ -3,8 +3,9 @@
 use std::fs::File;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant, SystemTime};
+
+use parking_lot::Mutex;
 
 /// A loop that has been silent for this long counts as hanging. Loops beat about every ten seconds; a queue that does
 /// not answer may delay one while the queue's client retries.
@@ -46,7 +47,7 @@ impl Heartbeat {
 
     fn beat_at(&self, number: usize, now: Instant) {
         let all_live = {
-            let mut heard = self.heard.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut heard = self.heard.lock();
             heard[number] = now;
             heard.iter().all(|last| now.saturating_duration_since(*last) < SILENCE_MAX)
         };

@@ -3,9 +3,8 @@
 //! The answer is known because one of the two results was made for another prompt: whatever it looks like, it is the
 //! worse one. The judge gets such a question now and then. While it fails too many of them, it decides nothing.
 
-use std::sync::{Mutex, PoisonError};
-
 use bytes::Bytes;
+use parking_lot::Mutex;
 use sn17_core::judging::Worst;
 use sn17_core::policy::JudgeRules;
 
@@ -63,7 +62,7 @@ impl Canaries {
             let is_right = worst == if is_first { Worst::First } else { Worst::Second };
             tally.note_canary(is_right, self.note(is_right, rules.canary_alpha), rules);
         }
-        let accuracy = self.lock().accuracy;
+        let accuracy = self.state.lock().accuracy;
         if accuracy >= rules.canary_accuracy_min {
             return Ok(());
         }
@@ -77,7 +76,7 @@ impl Canaries {
     /// Returns a result made for another prompt, if there is one, and whether the judge is trusted. Remembers the
     /// result shown now, for questions about later prompts.
     fn meet(&self, prompt: &ScoringPrompt, shown: &Bytes, rules: &JudgeRules) -> (Option<Bytes>, bool) {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let is_believed = state.accuracy >= rules.canary_accuracy_min;
         let is_stranger = |(made_for, _): &&(ScoringPrompt, Bytes)| made_for != prompt;
         let stranger = state.shown.iter().flatten().find(is_stranger).cloned();
@@ -88,7 +87,7 @@ impl Canaries {
 
     /// Records an answer and returns the updated accuracy.
     fn note(&self, is_right: bool, alpha: f64) -> f64 {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         state.accuracy = state.accuracy * (1.0 - alpha) + if is_right { alpha } else { 0.0 };
         tracing::info!(
             judge.is_right = is_right,
@@ -96,10 +95,6 @@ impl Canaries {
             "a question with a known answer"
         );
         state.accuracy
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::{Mutex, MutexGuard};
 use sn17_core::cluster;
 use sn17_core::gateways::Gateway;
 
@@ -35,7 +35,7 @@ impl Cluster {
     }
 
     fn peers(&self) -> MutexGuard<'_, BTreeMap<u64, Gateway>> {
-        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
+        self.peers.lock()
     }
 }
 

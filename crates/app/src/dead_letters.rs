@@ -1,9 +1,9 @@
 //! Submissions whose scoring failed so often that the queue gave them up.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::sync::{Mutex, PoisonError};
 
 use futures_util::{StreamExt as _, stream};
+use parking_lot::Mutex;
 use sn17_core::ledger::{Effect, QueueName};
 use sn17_core::settle::Finding;
 use sn17_core::{Hotkey, TaskId};
@@ -32,11 +32,11 @@ struct Known {
 
 impl Settled {
     fn has(&self, submission: &(TaskId, Hotkey)) -> bool {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).submissions.contains(submission)
+        self.0.lock().submissions.contains(submission)
     }
 
     fn note(&self, submission: (TaskId, Hotkey)) {
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.0.lock();
         if !known.submissions.insert(submission) {
             return;
         }

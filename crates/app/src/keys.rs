@@ -1,10 +1,11 @@
 //! API keys: who may ask for tasks, and how many.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use parking_lot::Mutex;
 use sn17_core::ledger::{LoadSpec, Step, Write};
 use sn17_core::state::{ApiKey, Item, Key, KeyHash, RequestName};
 use sn17_core::typed::is_control;
@@ -128,13 +129,13 @@ impl KeyCache {
 
     /// A valid key, and until when it counts as that.
     fn get(&self, hash: &KeyHash, now: UnixMs) -> Option<(Arc<ApiKey>, UnixMs)> {
-        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = self.known.lock();
         let (key, since) = known.get(hash)?;
         (now.ms_since(*since) < CACHE_MS).then(|| (Arc::clone(key), since.plus_ms(CACHE_MS)))
     }
 
     fn put(&self, hash: KeyHash, key: Arc<ApiKey>, now: UnixMs) {
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known.lock();
         if known.len() >= CACHE_MAX {
             known.clear();
         }
@@ -142,11 +143,11 @@ impl KeyCache {
     }
 
     fn is_used_up(&self, window: &QuotaWindow) -> bool {
-        self.used_up.lock().unwrap_or_else(PoisonError::into_inner).contains(window)
+        self.used_up.lock().contains(window)
     }
 
     fn note_used_up(&self, window: QuotaWindow) {
-        let mut used_up = self.used_up.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut used_up = self.used_up.lock();
         if used_up.len() >= CACHE_MAX {
             used_up.clear();
         }
@@ -154,7 +155,7 @@ impl KeyCache {
     }
 
     fn forget(&self, hash: &KeyHash) {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner).remove(hash);
+        self.known.lock().remove(hash);
     }
 }
 

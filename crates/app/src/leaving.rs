@@ -1,10 +1,9 @@
 //! Tells requests that wait for a task when the host is about to stop, so that it need not wait for them.
 
-use std::sync::{Mutex, PoisonError};
-
 use futures_channel::oneshot;
 use futures_util::FutureExt as _;
 use futures_util::future::{self, Either, Shared};
+use parking_lot::Mutex;
 
 use crate::App;
 
@@ -36,11 +35,11 @@ impl Leaving {
 impl App {
     /// Answers all requests that wait for a task at once. From now on, none waits any more.
     pub fn leave(&self) {
-        *self.leaving.staying.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        *self.leaving.staying.lock() = None;
     }
 
     /// Whether the host is about to stop.
     pub fn is_leaving(&self) -> bool {
-        self.leaving.staying.lock().unwrap_or_else(PoisonError::into_inner).is_none()
+        self.leaving.staying.lock().is_none()
     }
 }

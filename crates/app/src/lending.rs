@@ -1,10 +1,10 @@
 //! Lends clients' tasks to validators and takes back what their miners made.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
+use parking_lot::Mutex;
 use sn17_core::index::{OpenPosition, OpenQueue};
 use sn17_core::ledger::LoadSpec;
 use sn17_core::lending::{self, ReturnReply, Returned};
@@ -24,11 +24,11 @@ pub(crate) struct Cursors(Mutex<BTreeMap<(Hotkey, OpenQueue), OpenPosition>>);
 
 impl Cursors {
     fn get(&self, validator: Hotkey, queue: OpenQueue) -> Option<OpenPosition> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&(validator, queue)).copied()
+        self.0.lock().get(&(validator, queue)).copied()
     }
 
     fn set(&self, validator: Hotkey, queue: OpenQueue, position: OpenPosition) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert((validator, queue), position);
+        self.0.lock().insert((validator, queue), position);
     }
 }
 

@@ -2,10 +2,11 @@
 //!
 //! Every MUST here is tested by the conformance suites of `sn17-store`, which every adapter passes.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use parking_lot::Mutex;
 use sn17_core::index::{OpenPosition, OpenQueue};
 use sn17_core::ledger::{DecisionId, Effect, LoadSpec, QueueName, Step, Stored, View};
 use sn17_core::state::{DuelNonce, Key, KeyHash};
@@ -179,11 +180,11 @@ pub async fn transact<R: Send + 'static>(
             Step::Commit { writes, reply } => (Step::Commit { writes, reply: () }, Some(reply)),
             Step::Reply(reply) => (Step::Reply(()), Some(reply)),
         };
-        *answer.lock().unwrap_or_else(PoisonError::into_inner) = reply;
+        *answer.lock() = reply;
         step
     });
     ledger.transact(id, now, load, decide).await?;
-    let reply = slot.lock().unwrap_or_else(PoisonError::into_inner).take();
+    let reply = slot.lock().take();
     reply.ok_or_else(|| PortError::new(PortErrorKind::Corrupt, "the ledger answered without a decision"))
 }
 

@@ -2,8 +2,8 @@
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use parking_lot::{Mutex, MutexGuard};
 use sha2::{Digest, Sha256};
 use sn17_core::prompts::{Seen, grammar};
 use sn17_core::state::Prompt;
@@ -130,11 +130,11 @@ impl PromptBook {
     }
 
     fn miners(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Miner>> {
-        self.miners.lock().unwrap_or_else(PoisonError::into_inner)
+        self.miners.lock()
     }
 
     fn page(&self) -> MutexGuard<'_, Page> {
-        self.page.lock().unwrap_or_else(PoisonError::into_inner)
+        self.page.lock()
     }
 }
 

@@ -2,9 +2,10 @@
 //! settled.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use parking_lot::Mutex;
 use sn17_core::ledger::{Change, LoadSpec, QueueName, Step, View, Write};
 use sn17_core::policy::Policy;
 use sn17_core::state::{Item, Key, Neuron, Task, TaskState};
@@ -55,12 +56,12 @@ impl Memory {
 
     /// Counts a task of another gateway that was `taken`, and later `returned`, `refused` or `late`.
     pub(crate) fn note_borrowed(&self, event: &'static str) {
-        *lock(&self.borrowed).entry(event).or_default() += 1;
+        *self.borrowed.lock().entry(event).or_default() += 1;
     }
 
     fn note(&self, verdict: SettledSubmission) {
-        *lock(&self.settled).entry(verdict.verdict.clone()).or_default() += 1;
-        let mut verdicts = lock(&self.verdicts);
+        *self.settled.lock().entry(verdict.verdict.clone()).or_default() += 1;
+        let mut verdicts = self.verdicts.lock();
         if verdicts.len() == VERDICTS_MAX {
             verdicts.pop_front();
         }
@@ -68,7 +69,7 @@ impl Memory {
     }
 
     fn latest_first(&self) -> Vec<SettledSubmission> {
-        lock(&self.verdicts).iter().rev().cloned().collect()
+        self.verdicts.lock().iter().rev().cloned().collect()
     }
 }
 
@@ -121,13 +122,13 @@ impl App {
 
     /// How many submissions this process has settled, by their verdicts: `accepted`, `rejected`, `empty` or `failed`.
     pub fn settled_submissions(&self) -> BTreeMap<String, u64> {
-        lock(&self.memory.settled).clone()
+        self.memory.settled.lock().clone()
     }
 
     /// How many tasks of other gateways this process has `taken`, and how many it has `returned`, or not because they were
     /// `refused` or `late`.
     pub fn borrowed_tasks(&self) -> BTreeMap<&'static str, u64> {
-        lock(&self.memory.borrowed).clone()
+        self.memory.borrowed.lock().clone()
     }
 
     async fn active_miners(&self, neurons: &[Neuron]) -> PortResult<usize> {
@@ -154,7 +155,7 @@ impl App {
         let decide = move |view: &View| {
             let step = decide(view);
             // The decision may run again, and then only its last run counts.
-            *lock(&latest) = match &step {
+            *latest.lock() = match &step {
                 Step::Commit { writes, .. } => {
                     writes.iter().filter_map(|write| news_of(view, write, now, &policy)).collect()
                 }
@@ -163,7 +164,7 @@ impl App {
             step
         };
         let reply = transact(&*self.ports.ledger, self.decision_id(), now, load, decide).await?;
-        let news = std::mem::take(&mut *lock(&news));
+        let news = std::mem::take(&mut *news.lock());
         for news in news {
             self.act_on(news).await;
         }
@@ -246,10 +247,6 @@ fn ended(id: TaskId, task: &Task) -> Option<EndedTask> {
         results: task.results.len(),
         open_secs: ended.ms_since(task.created) / 1000,
     })
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

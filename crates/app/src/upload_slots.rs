@@ -1,9 +1,10 @@
 //! Limits concurrent uploads per miner.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use futures_util::lock::{Mutex as AsyncMutex, OwnedMutexGuard};
+use parking_lot::Mutex;
 use sn17_core::Hotkey;
 
 /// Maximum number of requests of one miner that may queue for its single upload, the one being received included.
@@ -40,7 +41,7 @@ impl UploadSlots {
     /// requests here already.
     pub(crate) async fn enter(&self, hotkey: Hotkey) -> Option<UploadSlot> {
         let slot = {
-            let mut slots = self.by_miner.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut slots = self.by_miner.lock();
             slots.retain(|_, slot| Arc::strong_count(slot) > 1);
             let slot = slots.entry(hotkey).or_default();
             // The map itself holds one reference.

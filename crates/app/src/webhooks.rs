@@ -3,10 +3,11 @@
 mod delivery;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, PoisonError};
 
 use async_trait::async_trait;
+use parking_lot::Mutex;
 use sn17_core::fairness::may_take;
 use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::state::{Key, KeyHash, Task, TaskState, Try, Webhook};
@@ -88,7 +89,7 @@ struct Place<'a>(&'a Outbox, KeyHash);
 impl Outbox {
     /// None if this key's servers are so slow that there would be too little left for others.
     fn enter(&self, owner: KeyHash) -> Option<Place<'_>> {
-        let mut sending = self.sending.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sending = self.sending.lock();
         let free = SENT_AT_ONCE.saturating_sub(sending.values().sum());
         let own = sending.entry(owner).or_default();
         if free == 0 || !may_take(*own, 1, free) {
@@ -101,7 +102,7 @@ impl Outbox {
 
 impl Drop for Place<'_> {
     fn drop(&mut self) {
-        let mut sending = self.0.sending.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sending = self.0.sending.lock();
         if let Some(own) = sending.get_mut(&self.1) {
             *own -= 1;
         }

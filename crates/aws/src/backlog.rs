@@ -3,10 +3,9 @@
 //! The sweeper writes it once a minute. An edge has no permission for any queue, so its [`Queue`] only knows this
 //! snapshot. It is a hint for deciding whether waiting for a verdict makes sense.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
-
 use async_trait::async_trait;
 use aws_sdk_dynamodb::Client;
+use parking_lot::{Mutex, MutexGuard};
 use sn17_app::Host;
 use sn17_app::ports::{Delivery, PortError, PortErrorKind, PortResult, Queue, Receipt};
 use sn17_core::UnixMs;
@@ -98,7 +97,7 @@ impl SnapshotQueue {
     }
 
     fn seen(&self) -> MutexGuard<'_, Option<Seen>> {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+        self.seen.lock()
     }
 
     /// The last snapshot, cached in memory for some seconds. Several callers may read the table at the same time. None

@@ -27,7 +27,7 @@ mod objects;
 mod upload;
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use async_trait::async_trait;
@@ -36,6 +36,7 @@ use aws_sdk_s3::presigning::PresigningConfig;
 use aws_sdk_s3::primitives::ByteStream;
 use bytes::Bytes;
 use futures_util::stream::{self, StreamExt};
+use parking_lot::{Mutex, MutexGuard};
 use sn17_app::Host;
 use sn17_app::ports::{BlobKey, BlobRead, Blobs, PortError, PortErrorKind, PortResult, UploadId};
 use sn17_core::UnixMs;
@@ -127,7 +128,7 @@ impl S3Blobs {
     }
 
     fn uploads(&self) -> MutexGuard<'_, HashMap<String, Slot>> {
-        self.uploads.lock().unwrap_or_else(PoisonError::into_inner)
+        self.uploads.lock()
     }
 
     /// Takes an upload out of its slot to work on it. If the caller is dropped in the meantime, the upload is dropped

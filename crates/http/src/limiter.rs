@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 use std::hash::Hash;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use sn17_core::UnixMs;
 
 use crate::options::RateLimit;
@@ -50,7 +50,7 @@ impl<Sender: Eq + Hash> Limiter<Sender> {
         now: UnixMs,
     ) -> Option<u64> {
         let (limit, sender) = (limit?, sender?);
-        let mut counters = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counters = self.0.lock();
         if counters.len() >= COUNTERS_MAX {
             counters.retain(|_, counter| counter.until > now);
             if counters.len() >= COUNTERS_MAX {
@@ -85,7 +85,7 @@ impl<Sender: Eq + Hash> Limiter<Sender> {
         now: UnixMs,
     ) -> Option<u64> {
         let (limit, sender) = (limit?, sender?);
-        let counters = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let counters = self.0.lock();
         let counter = counters.get(&(rule, sender))?;
         let is_used_up = counter.requests >= limit.requests && counter.until > now;
         is_used_up.then(|| seconds_until(counter.until, now))
@@ -147,6 +147,6 @@ mod tests {
         for number in 0..2 * u32::try_from(COUNTERS_MAX).unwrap() {
             limiter.count(Rule::GetStatus, LIMIT, Some(IpAddr::V4(number.into())), NOW);
         }
-        assert!(limiter.0.lock().unwrap().len() <= COUNTERS_MAX);
+        assert!(limiter.0.lock().len() <= COUNTERS_MAX);
     }
 }

@@ -4,7 +4,7 @@
 //! response (RFC 9112, section 9.6). A miner whose 40 MB were refused by their headers would see a broken connection
 //! instead of the reason. So the rest is read and discarded first, within limits.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use axum::Error;
@@ -15,6 +15,7 @@ use axum::http::header::EXPECT;
 use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::stream::poll_fn;
+use parking_lot::Mutex;
 use sn17_core::UnixMs;
 
 use crate::body;
@@ -71,7 +72,7 @@ struct Arriving {
 
 /// The next piece. Always none after the end or an error.
 fn poll(arriving: &Mutex<Arriving>, context: &mut Context<'_>) -> Poll<Option<Result<Bytes, Error>>> {
-    let mut arriving = arriving.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut arriving = arriving.lock();
     if arriving.is_over {
         return Poll::Ready(None);
     }

@@ -1,8 +1,8 @@
 //! The refused and failed requests of the last hour, for operators.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use sn17_core::UnixMs;
 use sn17_wire::status::RecentError;
 
@@ -27,7 +27,7 @@ struct Seen {
 impl RecentErrors {
     pub(crate) fn note(&self, route: &'static str, refusal: &Refusal, now: UnixMs) {
         let minute = now.secs() / 60;
-        let mut minutes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut minutes = self.0.lock();
         if minutes.back().is_none_or(|(last, _)| *last < minute) {
             minutes.push_back((minute, BTreeMap::new()));
             while minutes.front().is_some_and(|(first, _)| first + MINUTES <= minute) {
@@ -43,7 +43,7 @@ impl RecentErrors {
     /// Every kind of the last hour, the latest first.
     pub(crate) fn list(&self, now: UnixMs) -> Vec<RecentError> {
         let since = (now.secs() / 60).saturating_sub(MINUTES - 1);
-        let minutes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let minutes = self.0.lock();
         let mut kinds = BTreeMap::<Kind, Seen>::new();
         for (_, seen) in minutes.iter().filter(|(minute, _)| *minute >= since) {
             for (kind, Seen { count, last }) in seen {

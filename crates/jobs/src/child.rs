@@ -11,12 +11,13 @@
 
 use std::io::{self, BufReader, BufWriter, Stdout, Write as _};
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 
 use bytes::Bytes;
 use clap::Args;
+use parking_lot::Mutex;
 use sn17_app::{Scored, ScoringPrompt};
 use sn17_core::scoring::{MetricRules, PromptKind};
 use sn17_core::settle::Finding;
@@ -267,7 +268,7 @@ impl Answers {
         &self,
         write: impl FnOnce(&mut BufWriter<Stdout>) -> Result<(), JobError>,
     ) -> Result<(), JobError> {
-        let mut output = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut output = self.0.lock();
         write(&mut output)?;
         Ok(output.flush()?)
     }

@@ -4,12 +4,13 @@ use std::collections::HashMap;
 use std::io;
 use std::path::PathBuf;
 use std::process::Stdio;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex as StdMutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use parking_lot::Mutex as BlockingMutex;
 use sn17_app::{Previews, Scored, Scorer, ScoringJob, ScoringPrompt};
 use sn17_core::TaskId;
 use sn17_core::scoring::MetricRules;
@@ -74,7 +75,7 @@ struct HandedOver {
 
 /// The callers that wait for answers; `None` once the process has stopped answering.
 #[derive(Debug)]
-struct Waiting(StdMutex<Option<Listeners>>);
+struct Waiting(BlockingMutex<Option<Listeners>>);
 
 /// Senders for the waiting callers, by job id.
 type Listeners = HashMap<u64, oneshot::Sender<Scored>>;
@@ -129,7 +130,7 @@ impl ScoringProcess {
         let mut answers = Answers(BufReader::new(output));
         let ready = tokio::time::timeout(READY_WITHIN, answers.line::<Ready>()).await;
         let ready = ready.map_err(|_elapsed| JobError::NotReady)??;
-        let waiting = Arc::new(Waiting(StdMutex::new(Some(HashMap::new()))));
+        let waiting = Arc::new(Waiting(BlockingMutex::new(Some(HashMap::new()))));
         tokio::spawn(answers.deliver(Arc::clone(&waiting)));
         Ok((Running { _child: child, input, waiting }, ready))
     }
@@ -233,19 +234,19 @@ impl Running {
 
 impl Waiting {
     fn is_open(&self) -> bool {
-        self.lock().is_some()
+        self.0.lock().is_some()
     }
 
     /// Adds a job and returns how many are now in flight.
     fn add(&self, id: u64, tell: oneshot::Sender<Scored>) -> Result<u32, JobError> {
-        let mut waiting = self.lock();
+        let mut waiting = self.0.lock();
         let waiting = waiting.as_mut().ok_or_else(ended)?;
         waiting.insert(id, tell);
         Ok(u32::try_from(waiting.len()).unwrap_or(u32::MAX))
     }
 
     fn tell(&self, id: u64, scored: Scored) {
-        let tell = self.lock().as_mut().and_then(|waiting| waiting.remove(&id));
+        let tell = self.0.lock().as_mut().and_then(|waiting| waiting.remove(&id));
         if let Some(tell) = tell {
             // The receiver is gone if the job was given back to the queue.
             let _ = tell.send(scored);
@@ -254,11 +255,7 @@ impl Waiting {
 
     /// Tells all waiting callers that no answer will come.
     fn close(&self) {
-        self.lock().take();
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<Listeners>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().take();
     }
 }
 

@@ -1,7 +1,8 @@
 //! Measures how busy each stage of scoring is, which shows the bottleneck of a worker.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 /// Minimum time between two log lines; nothing is logged while there is no work.
 const EVERY: Duration = Duration::from_secs(60);
@@ -41,7 +42,7 @@ impl Utilisation {
     pub(crate) fn during<T>(&self, stage: Stage, work: impl FnOnce() -> T) -> T {
         let begun = Instant::now();
         let done = work();
-        let mut busy = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut busy = self.0.lock();
         busy.stages[stage as usize] += begun.elapsed();
         busy.jobs += u64::from(stage == Stage::Models);
         done
@@ -51,7 +52,7 @@ impl Utilisation {
     ///
     /// The field names have no dots, since the selectors of CloudWatch's metric filters read dots as nested objects.
     pub(crate) fn log_minute(&self) {
-        let mut busy = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut busy = self.0.lock();
         let elapsed = busy.since.elapsed();
         if elapsed < EVERY {
             return;

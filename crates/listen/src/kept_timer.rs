@@ -5,11 +5,12 @@
 //! noted, and looked at when the timer rings.
 
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 
 use hyper::rt::{Sleep, Timer};
+use parking_lot::Mutex;
 
 /// The timer of one connection, which one task polls. It is registered for the present limit or for an earlier one, and not
 /// at all before the first limit.
@@ -42,7 +43,7 @@ impl Future for Limit {
     type Output = ();
 
     fn poll(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<()> {
-        let mut registered = self.timer.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut registered = self.timer.0.lock();
         match &mut *registered {
             Some(timer) if !timer.is_elapsed() && timer.deadline() <= self.until => Poll::Pending,
             Some(timer) => {

@@ -5,7 +5,7 @@
 
 use std::io;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -13,6 +13,7 @@ use axum::body::{Body, Bytes, HttpBody};
 use axum::http::Response;
 use axum::http::header::{CONTENT_LENGTH, CONTENT_TYPE};
 use http_body::{Frame, SizeHint};
+use parking_lot::Mutex;
 use tokio::task::AbortHandle;
 
 /// The time limit of a response, to which its size adds more.
@@ -52,7 +53,7 @@ impl Leaving {
         let left = Arc::clone(&body);
         let timer = tokio::spawn(async move {
             tokio::time::sleep(within).await;
-            if lock(&left).take().is_some() {
+            if left.lock().take().is_some() {
                 tracing::debug!(secs = within.as_secs(), "an answer was taken too slowly");
             }
         });
@@ -74,23 +75,19 @@ impl HttpBody for Leaving {
         self: Pin<&mut Self>,
         context: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
-        match &mut *lock(&self.body) {
+        match &mut *self.body.lock() {
             Some(body) => Pin::new(body).poll_frame(context),
             None => Poll::Ready(Some(Err(axum::Error::new(io::Error::from(io::ErrorKind::TimedOut))))),
         }
     }
 
     fn is_end_stream(&self) -> bool {
-        lock(&self.body).as_ref().is_some_and(HttpBody::is_end_stream)
+        self.body.lock().as_ref().is_some_and(HttpBody::is_end_stream)
     }
 
     fn size_hint(&self) -> SizeHint {
-        lock(&self.body).as_ref().map(HttpBody::size_hint).unwrap_or_default()
+        self.body.lock().as_ref().map(HttpBody::size_hint).unwrap_or_default()
     }
-}
-
-fn lock(body: &Mutex<Option<Body>>) -> MutexGuard<'_, Option<Body>> {
-    body.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

@@ -2,8 +2,8 @@
 //! that gives up waiting for an answer says so to the half that sends it, and `h3_quinn` tells nobody.
 
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll, ready};
 
 use axum::body::Bytes;
@@ -13,6 +13,7 @@ use futures_util::stream::{self, BoxStream};
 use futures_util::{FutureExt as _, StreamExt as _};
 use h3::error::Code;
 use h3::quic::{self, ConnectionErrorIncoming, StreamErrorIncoming, StreamId, WriteBuf};
+use parking_lot::Mutex;
 use quinn::{ConnectionError, ReadError, StoppedError, VarInt, WriteError};
 
 /// Resolves when the client has received all of an answer, or with an error when it does not want it any more.
@@ -48,11 +49,11 @@ impl LastRequest {
 
     /// Takes it. None if it was taken before.
     pub(crate) fn take(&self) -> Option<Taken> {
-        self.taken.lock().unwrap_or_else(PoisonError::into_inner).take()
+        self.taken.lock().take()
     }
 
     fn set(&self, taken: Taken) {
-        *self.taken.lock().unwrap_or_else(PoisonError::into_inner) = Some(taken);
+        *self.taken.lock() = Some(taken);
     }
 }
 

@@ -5,10 +5,10 @@
 //! Using only its types does not work either: they require fields that compatible servers leave out (`created`,
 //! `object`, a fixed set of finish reasons), so every such reply would be an error.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use reqwest::{Client, StatusCode, Url};
 use serde::Deserialize;
 use serde_json::Value;
@@ -196,7 +196,7 @@ impl Chat {
 
     /// What all calls have cost in the endpoint's currency; none if it does not say.
     pub fn cost(&self) -> Option<f64> {
-        *locked(&self.cost)
+        *self.cost.lock()
     }
 
     /// Requests one completion, within the limits of the endpoint.
@@ -263,7 +263,7 @@ impl Chat {
     }
 
     fn call(&self, request: &Request) -> Call {
-        let omitted = locked(&self.omitted).clone();
+        let omitted = self.omitted.lock().clone();
         Call {
             body: Bytes::from(request.to_json(&self.endpoint, &omitted)),
             omitted,
@@ -275,7 +275,7 @@ impl Chat {
 
     /// Remembers the parameters that the endpoint has refused. Returns whether leaving them out changes this call.
     fn leave_out(&self, refused: &[Parameter], call: &Call) -> bool {
-        let mut omitted = locked(&self.omitted);
+        let mut omitted = self.omitted.lock();
         for parameter in refused.iter().filter(|parameter| !call.omitted.contains(parameter)) {
             if !omitted.contains(parameter) {
                 tracing::warn!(
@@ -379,7 +379,7 @@ impl Chat {
         }
         let reply = Reply::from_json(&reply).map_err(|reason| Fault::Unusable { tokens: None, reason })?;
         if let Some(tokens) = reply.question_tokens()
-            && locked(&self.context).is_found_full(call.text_bytes, tokens)
+            && self.context.lock().is_found_full(call.text_bytes, tokens)
         {
             tracing::warn!(
                 tokens,
@@ -388,7 +388,7 @@ impl Chat {
             );
         }
         if let Some(cost) = reply.cost() {
-            *locked(&self.cost).get_or_insert_default() += cost;
+            *self.cost.lock().get_or_insert_default() += cost;
         }
         let (tokens, alternatives) = (reply.tokens(), reply.alternatives());
         let (text, is_cut) =
@@ -409,12 +409,8 @@ impl Chat {
     }
 
     fn budget(&self) -> MutexGuard<'_, Budget> {
-        locked(&self.budget)
+        self.budget.lock()
     }
-}
-
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Finds the error in a reply's body, if there is one.

@@ -1,8 +1,8 @@
 //! Limits the calls in flight and the rate of calls to an endpoint.
 
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -50,7 +50,7 @@ impl Gate {
 
     /// Blocks new tries for this long, since the endpoint asked for it.
     pub(crate) fn pause(&self, pause: Duration) {
-        let mut next = self.next.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut next = self.next.lock();
         if let Some(until) = Instant::now().checked_add(pause) {
             *next = until.max(*next);
         }
@@ -58,7 +58,7 @@ impl Gate {
 
     fn begins_at(&self) -> Result<Instant, Busy> {
         let now = Instant::now();
-        let mut next = self.next.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut next = self.next.lock();
         let at = now.max(*next);
         if at - now > QUEUED_WITHIN {
             return Err(Busy::Paced(at - now));

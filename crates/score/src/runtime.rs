@@ -11,10 +11,10 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::{Mutex, PoisonError};
 
 use ort::environment::Environment;
 use ort::logging::LogLevel;
+use parking_lot::Mutex;
 
 /// The version of ONNX Runtime that is downloaded if none is found.
 pub const VERSION: &str = "1.32.0";
@@ -92,7 +92,7 @@ static ENVIRONMENT: Mutex<Option<Environment>> = Mutex::new(None);
 /// [`RuntimeError`], which says what to install or set when the library is missing, too old or broken. A later call
 /// tries again.
 pub fn environment() -> Result<Environment, RuntimeError> {
-    let mut slot = ENVIRONMENT.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut slot = ENVIRONMENT.lock();
     if let Some(environment) = slot.as_ref() {
         return Ok(environment.clone());
     }

@@ -1,8 +1,8 @@
 //! Nonces and quota windows.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sn17_app::ports::{Nonce, PortResult, QuotaWindow};
 use sn17_core::UnixMs;
@@ -69,7 +69,7 @@ impl Windows {
         window: &QuotaWindow,
         limit: u32,
     ) -> PortResult<CountedUp> {
-        let mut counts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = self.0.lock();
         let counting = match counts.get(window) {
             Some(counting) => *counting,
             None => {
@@ -91,7 +91,7 @@ impl Windows {
 
     /// The count of a window.
     pub(crate) fn count(&self, rows: &dyn Rows, window: &QuotaWindow) -> PortResult<u32> {
-        let counts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let counts = self.0.lock();
         match counts.get(window) {
             Some(counting) => Ok(counting.count),
             None => Ok(counted(rows.get(&window_row(window))?.as_deref())?.map_or(0, |stored| stored.count)),
@@ -100,7 +100,7 @@ impl Windows {
 
     /// The count to store now. Whatever is counted from here on needs another job.
     pub(crate) fn take(&self, window: &QuotaWindow) -> u32 {
-        let mut counts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = self.0.lock();
         counts.get_mut(window).map_or(0, |counting| {
             counting.is_queued = false;
             counting.count
@@ -109,7 +109,7 @@ impl Windows {
 
     /// Forgets the windows that have expired by `now`.
     pub(crate) fn sweep(&self, now: UnixMs) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).retain(|window, _| expires(window) > now);
+        self.0.lock().retain(|window, _| expires(window) > now);
     }
 }
 

@@ -1,7 +1,9 @@
 //! When the store is purged of deleted data.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 use crate::writer::Shared;
 
@@ -22,7 +24,7 @@ impl Default for NextPurge {
 impl NextPurge {
     /// Whether a purge is due. The next one is due later.
     pub(crate) fn is_due(&self) -> bool {
-        let mut at = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut at = self.0.lock();
         let now = Instant::now();
         let is_due = now >= *at;
         if is_due {

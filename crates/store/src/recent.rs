@@ -2,8 +2,9 @@
 //! takes many times as long.
 
 use std::collections::HashMap;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
+use parking_lot::RwLock;
 use sn17_core::ledger::Stored;
 use sn17_core::state::Key;
 
@@ -24,13 +25,13 @@ struct Generations {
 impl Recent {
     /// An item, expired or not. None says nothing: it may be among the rows.
     pub(crate) fn get(&self, key: &Key) -> Option<Arc<Stored>> {
-        let items = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        let items = self.0.read();
         items.young.get(key).or_else(|| items.old.get(key)).cloned()
     }
 
     /// Takes over what was committed: new states of items, and none for those deleted.
     pub(crate) fn replace(&self, written: impl IntoIterator<Item = (Key, Option<Arc<Stored>>)>) {
-        let mut items = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let mut items = self.0.write();
         for (key, stored) in written {
             items.old.remove(&key);
             match stored {
@@ -76,7 +77,7 @@ mod tests {
         assert_eq!(recent.get(&key(2)).unwrap().rev, 1);
         recent.replace((0..3 * ITEMS_MAX).map(|number| (key(ITEMS_MAX + number), stored(1))));
         assert_eq!(recent.get(&key(2)), None);
-        let items = recent.0.read().unwrap();
+        let items = recent.0.read();
         assert!(items.young.is_empty());
     }
 }

@@ -1,8 +1,9 @@
 //! Callers that wait for a commit: watchers of items and consumers of queues.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::{Mutex, MutexGuard};
 use sn17_core::ledger::QueueName;
 use sn17_core::state::Key;
 use tokio::sync::Notify;
@@ -53,7 +54,7 @@ impl Waiting {
     }
 
     fn watchers(&self) -> MutexGuard<'_, HashMap<Key, Watchers>> {
-        self.watchers.lock().unwrap_or_else(PoisonError::into_inner)
+        self.watchers.lock()
     }
 }
 

@@ -5,9 +5,10 @@
 //! because it no longer knows what is on disk.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::Arc;
 
 use fjall::UserValue;
+use parking_lot::{RwLock, RwLockReadGuard, RwLockWriteGuard};
 use sn17_app::ports::PortResult;
 use sn17_core::ledger::{QueueName, Stored};
 use sn17_core::state::Key;
@@ -56,11 +57,11 @@ impl Shared {
     }
 
     pub(crate) fn indexes(&self) -> RwLockReadGuard<'_, Indexes> {
-        self.indexes.read().unwrap_or_else(PoisonError::into_inner)
+        self.indexes.read()
     }
 
     fn indexes_mut(&self) -> RwLockWriteGuard<'_, Indexes> {
-        self.indexes.write().unwrap_or_else(PoisonError::into_inner)
+        self.indexes.write()
     }
 }
 

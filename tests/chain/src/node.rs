@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
 use axum::Router;
@@ -10,6 +10,7 @@ use axum::body::{Body, Bytes, to_bytes};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::post;
+use parking_lot::Mutex;
 use serde_json::Value;
 use sn17_chain::Endpoint;
 use tokio::net::TcpListener;
@@ -86,38 +87,38 @@ impl FakeNode {
     where
         F: Fn(&str, usize, &str) -> Option<Response> + Send + Sync + 'static,
     {
-        *locked(&self.state.fault) = Arc::new(fault);
+        *self.state.fault.lock() = Arc::new(fault);
     }
 
     /// Changes what it knows, between two answers.
     pub fn change(&self, change: impl FnOnce(&mut Chain)) {
-        change(&mut locked(&self.state.chain));
+        change(&mut self.state.chain.lock());
     }
 
     /// How many questions it has had.
     pub fn asked(&self) -> usize {
-        locked(&self.state.counts).values().sum()
+        self.state.counts.lock().values().sum()
     }
 
     /// How many of them were for this method.
     pub fn asked_for(&self, method: &str) -> usize {
-        locked(&self.state.counts).get(method).copied().unwrap_or(0)
+        self.state.counts.lock().get(method).copied().unwrap_or(0)
     }
 
     /// When each request came, whatever number of questions it had.
     pub fn requested_at(&self) -> Vec<Instant> {
-        locked(&self.state.requested_at).clone()
+        self.state.requested_at.lock().clone()
     }
 
     /// The extrinsics that were submitted to it, in their order.
     pub fn submitted(&self) -> Vec<Vec<u8>> {
-        locked(&self.state.submitted).clone()
+        self.state.submitted.lock().clone()
     }
 }
 
 impl State {
     async fn respond(&self, body: &[u8]) -> Response {
-        locked(&self.requested_at).push(Instant::now());
+        self.requested_at.lock().push(Instant::now());
         match serde_json::from_slice(body) {
             Ok(Value::Array(questions)) if !questions.is_empty() => self.respond_to_batch(&questions).await,
             Ok(question) => self.respond_to_one(&question, body),
@@ -145,17 +146,17 @@ impl State {
     fn respond_to_one(&self, question: &Value, body: &[u8]) -> Response {
         let method = question["method"].as_str().unwrap_or_default().to_owned();
         let before = {
-            let mut counts = locked(&self.counts);
+            let mut counts = self.counts.lock();
             let count = counts.entry(method.clone()).or_default();
             *count += 1;
             *count - 1
         };
         let extrinsic = question["params"][0].as_str().and_then(|text| text.strip_prefix("0x"));
         if let ("author_submitExtrinsic", Some(digits)) = (method.as_str(), extrinsic) {
-            locked(&self.submitted).extend(hex::decode(digits));
+            self.submitted.lock().extend(hex::decode(digits));
         }
-        let answer = locked(&self.chain).respond_to_body(body);
-        let fault = Arc::clone(&locked(&self.fault));
+        let answer = self.chain.lock().respond_to_body(body);
+        let fault = Arc::clone(&self.fault.lock());
         fault(&method, before, &answer).unwrap_or_else(|| answer.into_response())
     }
 }
@@ -170,11 +171,6 @@ impl std::fmt::Debug for State {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         formatter.debug_struct("State").field("counts", &self.counts).finish_non_exhaustive()
     }
-}
-
-/// Nothing is left half done where one of these is held.
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// An answer that never begins.

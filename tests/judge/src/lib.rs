@@ -12,7 +12,7 @@ mod request;
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use axum::Router;
 use axum::body::Bytes;
@@ -20,6 +20,7 @@ use axum::extract::{DefaultBodyLimit, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
+use parking_lot::Mutex;
 use serde_json::json;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
@@ -100,17 +101,17 @@ impl ModelServer {
 
     /// Does these things to the next requests, one each, after those set before.
     pub fn then(&self, faults: impl IntoIterator<Item = Fault>) {
-        locked(&self.model.faults).extend(faults);
+        self.model.faults.lock().extend(faults);
     }
 
     /// The good requests so far, in their order.
     pub fn received(&self) -> Vec<Asked> {
-        locked(&self.model.received).clone()
+        self.model.received.lock().clone()
     }
 
     /// How many requests there have been and are.
     pub fn attempts(&self) -> Attempts {
-        *locked(&self.model.attempts)
+        *self.model.attempts.lock()
     }
 
     /// Serves until the process ends.
@@ -139,7 +140,7 @@ struct UnderWay(Arc<Model>);
 
 impl UnderWay {
     fn begin(model: &Arc<Model>) -> Self {
-        let mut attempts = locked(&model.attempts);
+        let mut attempts = model.attempts.lock();
         attempts.total += 1;
         attempts.under_way += 1;
         attempts.most = attempts.most.max(attempts.under_way);
@@ -149,7 +150,7 @@ impl UnderWay {
 
 impl Drop for UnderWay {
     fn drop(&mut self) {
-        locked(&self.0.attempts).under_way -= 1;
+        self.0.attempts.lock().under_way -= 1;
     }
 }
 
@@ -170,8 +171,8 @@ async fn complete(State(model): State<Arc<Model>>, headers: HeaderMap, body: Byt
         Ok(asked) => asked,
         Err(words) => return error(StatusCode::BAD_REQUEST, "invalid_request_error", &words),
     };
-    locked(&model.received).push(asked.clone());
-    let fault = locked(&model.faults).pop_front();
+    model.received.lock().push(asked.clone());
+    let fault = model.faults.lock().pop_front();
     if let Some(fault) = fault {
         return fault.response(&asked).await;
     }
@@ -210,8 +211,4 @@ fn error(status: StatusCode, code: &str, message: &str) -> Response {
         "error": { "message": message, "type": "invalid_request_error", "param": null, "code": code },
     });
     (status, axum::Json(body)).into_response()
-}
-
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

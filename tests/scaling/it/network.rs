@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
 use aws_smithy_async::rt::sleep::{AsyncSleep, SharedAsyncSleep, Sleep};
 use bytes::Bytes;
+use parking_lot::Mutex;
 use sn17_app::ports::{BlobKey, BlobRead, Blobs, Delivery, PortResult, Queue, Receipt, UploadId};
 use sn17_app::{App, Host, KeySecret, Ports, PromptBook};
 use sn17_aws::ledger::{DynamoLedger, LedgerOptions};
@@ -59,7 +60,7 @@ impl Time {
 
     /// Lets something happen while others sleep.
     pub(crate) fn plan(&self, at: UnixMs, happening: Happening) {
-        *self.planned.lock().unwrap_or_else(PoisonError::into_inner) = Some((at, happening));
+        *self.planned.lock() = Some((at, happening));
     }
 }
 
@@ -69,7 +70,7 @@ impl AsyncSleep for Time {
         Sleep::new(async move {
             let until = time.now().plus_ms(u64::try_from(duration.as_millis()).unwrap_or(u64::MAX));
             let due = {
-                let mut planned = time.planned.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut planned = time.planned.lock();
                 planned.take_if(|(at, _)| *at <= until)
             };
             let begun = due.map(|(at, happening)| {
@@ -357,7 +358,7 @@ impl Network {
 fn host(time: &Time) -> Host {
     let (time, random) = (time.clone(), Mutex::new(Random::new(17)));
     let random = move || {
-        let mut random = random.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut random = random.lock();
         u128::from(random.next()) << 64 | u128::from(random.next())
     };
     Host { now: Arc::new(move || time.now()), random: Arc::new(random) }

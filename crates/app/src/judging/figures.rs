@@ -1,9 +1,9 @@
 //! This process's statistics about its judge: questions, answers and verdicts.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
+use parking_lot::{Mutex, MutexGuard};
 use sn17_core::UnixMs;
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::Answer;
@@ -146,16 +146,16 @@ pub(crate) struct Tally {
 
 impl Tally {
     pub(crate) fn figures(&self) -> JudgeFigures {
-        self.lock().clone()
+        self.figures.lock().clone()
     }
 
     pub(crate) fn note_verdict(&self, ground: Ground, outcome: Outcome) {
-        *self.lock().verdicts.entry((ground, outcome)).or_default() += 1;
+        *self.figures.lock().verdicts.entry((ground, outcome)).or_default() += 1;
     }
 
     pub(crate) fn note_canary(&self, is_right: bool, accuracy: f64, rules: &JudgeRules) {
         self.change_condition(|condition| condition.health.tested(is_right, accuracy, rules));
-        let mut figures = self.lock();
+        let mut figures = self.figures.lock();
         if is_right {
             figures.canaries_right += 1;
         } else {
@@ -165,7 +165,7 @@ impl Tally {
     }
 
     pub(crate) fn condition(&self) -> MutexGuard<'_, Condition> {
-        self.condition.lock().unwrap_or_else(PoisonError::into_inner)
+        self.condition.lock()
     }
 
     /// Logs it if the judge is in other trouble afterwards, or in none any more.
@@ -178,10 +178,6 @@ impl Tally {
             Some(trouble) => tracing::warn!(judge.trouble = trouble.kind, "{}", trouble.message),
             None => tracing::info!("the judge works again"),
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, JudgeFigures> {
-        self.figures.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -200,7 +196,7 @@ impl Judge for Counted<'_> {
         let begun = now();
         let answer = self.judge.ask(question).await;
         let (reply, duration_ms) = (Reply::of(&answer), now().ms_since(begun));
-        self.tally.lock().note_question(reply, duration_ms, self.judge.tokens());
+        self.tally.figures.lock().note_question(reply, duration_ms, self.judge.tokens());
         let sees_both_orders = self.rules.both_orders && self.kind() == JudgeKind::Pair;
         self.tally.change_condition(|condition| match &answer {
             Ok(answer) => {

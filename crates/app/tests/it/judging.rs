@@ -5,11 +5,10 @@ mod known_answers;
 mod metrics;
 mod results;
 
-use std::sync::{Mutex, PoisonError};
-
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures_util::TryStreamExt as _;
+use parking_lot::Mutex;
 use sn17_app::ports::{BlobKey, BlobRead, Delivery, Receipt};
 use sn17_app::{
     App, Disposition, DuelSide, Ground, Judge, JudgeError, Question, Reply, ScoringPrompt, Weighed,
@@ -50,7 +49,7 @@ impl Reader {
     }
 
     fn asked(&self) -> Vec<(String, String)> {
-        self.asked.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.asked.lock().clone()
     }
 }
 
@@ -62,7 +61,7 @@ impl Judge for Reader {
         let read = |picture: &Bytes| String::from_utf8(picture.to_vec()).expect("a picture of words");
         let (first, second) = (read(&question.first), read(&question.second));
         let worst = (self.prefers)(&first, &second);
-        self.asked.lock().unwrap_or_else(PoisonError::into_inner).push((first, second));
+        self.asked.lock().push((first, second));
         Ok(Answer { worst, issues: "rough <1> vs smooth <2>".to_owned() })
     }
 }

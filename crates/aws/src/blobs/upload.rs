@@ -1,10 +1,11 @@
 //! Uploads in progress, and multipart uploads that were left behind.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aws_sdk_s3::types::CompletedPart;
 use bytes::Bytes;
+use parking_lot::{Mutex, MutexGuard};
 use sn17_app::ports::{PortError, PortErrorKind, PortResult};
 
 use super::objects::{Multipart, Objects};
@@ -105,7 +106,7 @@ impl Orphans {
     }
 
     fn list(&self) -> MutexGuard<'_, VecDeque<Multipart>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -1,13 +1,13 @@
 //! Nonces and quota windows in the table.
 
 use std::collections::BTreeMap;
-use std::sync::{MutexGuard, PoisonError};
 
 use aws_sdk_dynamodb::operation::put_item::PutItemError;
 use aws_sdk_dynamodb::operation::update_item::UpdateItemError;
 use aws_sdk_dynamodb::types::{
     AttributeValue, KeysAndAttributes, ReturnValue, ReturnValuesOnConditionCheckFailure,
 };
+use parking_lot::MutexGuard;
 use sn17_app::ports::{Nonce, PortErrorKind, PortResult, QuotaWindow};
 use sn17_core::UnixMs;
 use sn17_core::ledger::DecisionId;
@@ -24,7 +24,7 @@ use crate::schema::{COUNT, DECISION, EXPIRES, PARTITION_KEY, SORT_KEY, TTL};
 
 impl DynamoLedger {
     fn leases(&self) -> MutexGuard<'_, Leases> {
-        self.leases.lock().unwrap_or_else(PoisonError::into_inner)
+        self.leases.lock()
     }
 
     /// A new random id that distinguishes this write from all others.

@@ -1,10 +1,11 @@
 //! Refreshes the hints about the queues from the index, one process at a time, and counts the open tasks.
 
-use std::sync::{Arc, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use aws_sdk_dynamodb::operation::put_item::PutItemError;
 use aws_sdk_dynamodb::types::{AttributeValue, Select};
 use futures_util::{StreamExt, TryStreamExt, stream};
+use parking_lot::MutexGuard;
 use serde::Serialize;
 use sn17_app::ports::{PortError, PortErrorKind, PortResult};
 use sn17_core::UnixMs;
@@ -55,7 +56,7 @@ impl Drop for Refresh<'_> {
 
 impl DynamoLedger {
     pub(super) fn hint_cache(&self) -> MutexGuard<'_, HintCache> {
-        self.hints.lock().unwrap_or_else(PoisonError::into_inner)
+        self.hints.lock()
     }
 
     /// Hints for choosing shards. `None` means that every shard may hold tasks. If new hints cannot be read, the

@@ -2,7 +2,6 @@
 //! intervals.
 
 use std::collections::VecDeque;
-use std::sync::PoisonError;
 
 use sn17_app::ports::{PortErrorKind, PortResult};
 use sn17_core::UnixMs;
@@ -49,7 +48,7 @@ impl DynamoLedger {
     /// finds nothing new. Only a failure of the last read is returned, or a `Corrupt` item.
     pub(super) async fn poll(&self, key: &Key, rev: u64, until: UnixMs) -> PortResult<Option<Stored>> {
         let started = self.now();
-        let mut gap_ms = self.waits.lock().unwrap_or_else(PoisonError::into_inner).first_gap_ms();
+        let mut gap_ms = self.waits.lock().first_gap_ms();
         let mut next_gap_ms = GAP_MS_MIN;
         let mut has_waited = false;
         loop {
@@ -59,7 +58,7 @@ impl DynamoLedger {
                 Ok(Some(stored)) if stored.rev > rev && !stored.is_expired(now) => {
                     if has_waited {
                         let waited_ms = self.now().ms_since(started);
-                        self.waits.lock().unwrap_or_else(PoisonError::into_inner).note(waited_ms);
+                        self.waits.lock().note(waited_ms);
                     }
                     return Ok(Some(stored));
                 }

@@ -1,8 +1,8 @@
 //! Remembers which deliveries still belong to their consumers.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use sn17_app::ports::{PortError, PortErrorKind, PortResult, Receipt};
 use sn17_core::UnixMs;
 use sn17_core::ledger::QueueName;
@@ -18,7 +18,7 @@ impl InHand {
     /// Records until when a delivery belongs to its consumer. If there are too many, the one that ends first is
     /// forgotten.
     pub(super) fn note(&self, receipt: &Receipt, until: UnixMs) {
-        let mut deliveries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut deliveries = self.0.lock();
         if deliveries.len() >= DELIVERIES_MAX && !deliveries.contains_key(&receipt.0) {
             let first =
                 deliveries.iter().min_by_key(|(_, until)| **until).map(|(receipt, _)| receipt.clone());
@@ -34,7 +34,7 @@ impl InHand {
     /// # Errors
     /// `NotFound` for one that was acknowledged or whose visibility timeout has ended.
     pub(super) fn check(&self, receipt: &Receipt, now: UnixMs) -> PortResult<()> {
-        let deliveries = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let deliveries = self.0.lock();
         if deliveries.get(&receipt.0).is_some_and(|until| *until <= now) {
             return Err(lost("it is over"));
         }

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use parking_lot::{Mutex, MutexGuard};
 use sn17_app::ports::{Ledger, PortErrorKind, PortResult, transact};
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::policy::{FairPlayRules, Policy};
@@ -274,7 +275,7 @@ impl Contest {
 
     async fn note_end(&self, id: TaskId) {
         if self.task(id).await.state != TaskState::Open {
-            self.ended.lock().unwrap_or_else(PoisonError::into_inner).insert(id);
+            self.ended.lock().insert(id);
         }
     }
 
@@ -284,11 +285,11 @@ impl Contest {
     }
 
     fn is_over(&self) -> bool {
-        self.ended.lock().unwrap_or_else(PoisonError::into_inner).len() == self.tasks.len()
+        self.ended.lock().len() == self.tasks.len()
     }
 
-    fn told(&self) -> std::sync::MutexGuard<'_, BTreeSet<(TaskId, Hotkey)>> {
-        self.told.lock().unwrap_or_else(PoisonError::into_inner)
+    fn told(&self) -> MutexGuard<'_, BTreeSet<(TaskId, Hotkey)>> {
+        self.told.lock()
     }
 
     /// No task went to more miners than it may, none was lost, and the miners know of the same as the tasks do.

@@ -1,11 +1,12 @@
 //! What one process asks of DynamoDB.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use aws_smithy_runtime_api::client::http::{
     HttpConnector, HttpConnectorFuture, SharedHttpClient, SharedHttpConnector,
 };
 use aws_smithy_runtime_api::client::orchestrator::HttpRequest;
+use parking_lot::Mutex;
 
 use crate::intermediary::{behind, operation};
 
@@ -35,7 +36,7 @@ impl Traffic {
 
     /// Takes out what has been counted.
     pub(crate) fn take(&self) -> Tally {
-        std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *self.0.lock())
     }
 
     fn count(&self, request: HttpRequest, connector: &SharedHttpConnector) -> HttpConnectorFuture {
@@ -58,7 +59,7 @@ impl Traffic {
     }
 
     fn note(&self, change: impl FnOnce(&mut Tally)) {
-        change(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        change(&mut self.0.lock());
     }
 }
 

@@ -1,7 +1,7 @@
 //! A recorder of calls and of the request units that the engine says they cost.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use aws_smithy_runtime_api::client::http::{
     HttpConnector, HttpConnectorFuture, SharedHttpClient, SharedHttpConnector,
@@ -9,6 +9,7 @@ use aws_smithy_runtime_api::client::http::{
 use aws_smithy_runtime_api::client::orchestrator::{HttpRequest, HttpResponse};
 use aws_smithy_types::body::SdkBody;
 use aws_smithy_types::byte_stream::ByteStream;
+use parking_lot::Mutex;
 use serde_json::Value;
 
 use crate::intermediary::{behind, operation};
@@ -58,7 +59,7 @@ impl Calls {
 
     /// Takes out what has been recorded.
     pub(crate) fn take(&self) -> Vec<Call> {
-        std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut *self.0.lock())
     }
 
     /// Takes out what has been recorded, summed up.
@@ -86,7 +87,7 @@ impl Calls {
             let writes = ["PutItem", "UpdateItem", "DeleteItem", "TransactWriteItems"].contains(&&*operation);
             let (write_units, read_units) = if writes { (units, 0.0) } else { (0.0, units) };
             let call = Call { operation, is_refused, write_units, read_units };
-            calls.0.lock().unwrap_or_else(PoisonError::into_inner).push(call);
+            calls.0.lock().push(call);
             Ok(HttpResponse::new(response.status(), SdkBody::from(body)))
         })
     }

@@ -5,7 +5,7 @@
 
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, LazyLock, Mutex, PoisonError};
+use std::sync::{Arc, LazyLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use aws_config::{BehaviorVersion, Region, SdkConfig};
@@ -21,6 +21,7 @@ use aws_smithy_runtime_api::client::orchestrator::{HttpRequest, HttpResponse};
 use aws_smithy_runtime_api::http::StatusCode;
 use aws_smithy_types::body::SdkBody;
 use aws_smithy_types::retry::RetryConfig;
+use parking_lot::Mutex;
 use sn17_aws::clients::Clients;
 use sn17_aws::queue::QueueUrls;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -141,7 +142,7 @@ impl Scripted {
     }
 
     pub(crate) fn asked(&self) -> Vec<Asked> {
-        self.asked.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.asked.lock().clone()
     }
 }
 
@@ -157,7 +158,7 @@ impl HttpConnector for Scripted {
             uri: request.uri().to_owned(),
             body: request.body().bytes().unwrap_or_default().to_vec(),
         };
-        self.asked.lock().unwrap_or_else(PoisonError::into_inner).push(asked);
+        self.asked.lock().push(asked);
         let (status, body) = (self.answer)(&request);
         let mut response = HttpResponse::new(StatusCode::try_from(status).unwrap(), SdkBody::from(body));
         // What a multipart upload wants of each part.

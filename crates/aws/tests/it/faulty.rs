@@ -1,6 +1,6 @@
 //! A network that fails as it is told to.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use aws_smithy_runtime_api::client::http::{
@@ -10,6 +10,7 @@ use aws_smithy_runtime_api::client::orchestrator::{HttpRequest, HttpResponse};
 use aws_smithy_runtime_api::client::result::ConnectorError;
 use aws_smithy_runtime_api::http::StatusCode;
 use aws_smithy_types::body::SdkBody;
+use parking_lot::Mutex;
 
 use crate::intermediary::{behind, operation};
 
@@ -73,12 +74,12 @@ impl Script {
     /// Lets the next `times` requests of an operation fail.
     pub(crate) fn next(&self, operation: &str, times: usize, fault: &Fault) {
         let planned = std::iter::repeat_n((operation.to_owned(), fault.clone()), times);
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).extend(planned);
+        self.0.lock().extend(planned);
     }
 
     /// How many faults have not happened yet.
     pub(crate) fn left(&self) -> usize {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).len()
+        self.0.lock().len()
     }
 
     /// `http` with these faults.
@@ -91,7 +92,7 @@ impl Script {
     }
 
     fn take(&self, operation: &str) -> Option<Fault> {
-        let mut planned = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut planned = self.0.lock();
         let place = planned.iter().position(|(name, _)| name == operation)?;
         Some(planned.remove(place).1)
     }

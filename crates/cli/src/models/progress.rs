@@ -1,9 +1,9 @@
 //! Shows how far a download of models is.
 
 use std::io::{IsTerminal as _, Write as _, stderr};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use parking_lot::Mutex;
 use sn17_models::download::Progress;
 
 /// How often a line is printed where it cannot be replaced, as in a log.
@@ -30,7 +30,7 @@ impl ProgressLine {
 
     /// Shows the progress. The first call says how much there is to download, and why.
     pub(crate) fn show(&self, progress: Progress) {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         if state.is_muted {
             return;
         }
@@ -55,7 +55,7 @@ impl ProgressLine {
 
     /// Shows nothing from now on.
     pub(crate) fn mute(&self) {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         state.is_muted = true;
         if self.is_terminal && state.printed.is_some() {
             eprintln!();

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use parking_lot::Mutex;
 use sn17_app::{App, BorrowError, BorrowedEnd, BorrowedResult};
 use sn17_core::gateways::{Experience, Gateway, choose, note_answer};
 use sn17_core::policy::TaskRules;
@@ -133,12 +134,12 @@ impl Borrower {
 
     /// Notes a failure, and tells whether it is the first one.
     fn has_failed(&self, who: &str) -> bool {
-        self.failing.lock().unwrap_or_else(PoisonError::into_inner).insert(who.to_owned())
+        self.failing.lock().insert(who.to_owned())
     }
 
     /// Notes a success, and tells whether there were failures before.
     fn has_recovered(&self, who: &str) -> bool {
-        self.failing.lock().unwrap_or_else(PoisonError::into_inner).remove(who)
+        self.failing.lock().remove(who)
     }
 
     /// Asks a gateway for tasks, and takes on those that it gives.

@@ -2,7 +2,7 @@
 //! and plug-ins.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -11,6 +11,7 @@ use axum::http::{HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use axum::routing::post;
 use axum::{Json, Router};
+use parking_lot::Mutex;
 use serde::Deserialize;
 use sn17_app::{App, Scored, Scorer, ScoringJob};
 use sn17_core::Hotkey;
@@ -59,7 +60,7 @@ pub(crate) struct Script {
 
 impl Script {
     fn push(&self, hotkey: Option<Hotkey>, verdict: ScriptedVerdict) -> bool {
-        let mut next = self.next.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut next = self.next.lock();
         let verdicts = next.entry(hotkey).or_default();
         if verdicts.len() >= SCRIPT_MAX {
             return false;
@@ -70,7 +71,7 @@ impl Script {
 
     /// The next verdict for this miner, else the next for anyone.
     fn pop(&self, hotkey: Hotkey) -> Option<ScriptedVerdict> {
-        let mut next = self.next.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut next = self.next.lock();
         let own = next.get_mut(&Some(hotkey)).and_then(VecDeque::pop_front);
         own.or_else(|| next.get_mut(&None).and_then(VecDeque::pop_front))
     }

@@ -3,11 +3,12 @@
 mod files;
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
 use files::read;
+use parking_lot::RwLock;
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 
@@ -24,7 +25,7 @@ pub(crate) struct Certificate {
 
 impl ResolvesServerCert for Certificate {
     fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(Arc::clone(&self.current.read().unwrap_or_else(PoisonError::into_inner)))
+        Some(Arc::clone(&self.current.read()))
     }
 }
 
@@ -60,7 +61,7 @@ impl Certificate {
             }
             match read(&self.chain, &self.key) {
                 Ok(renewed) => {
-                    *self.current.write().unwrap_or_else(PoisonError::into_inner) = renewed;
+                    *self.current.write() = renewed;
                     used = written;
                     tracing::info!("the renewed TLS certificate is used from now on");
                 }
@@ -107,7 +108,7 @@ mod tests {
             file.set_modified(SystemTime::now() + Duration::from_secs(3600)).unwrap();
         };
         let certificate = Certificate::open(None, old.path()).unwrap();
-        let used = || certificate.current.read().unwrap().cert[0].clone();
+        let used = || certificate.current.read().cert[0].clone();
         let (chain, key) = self_signed(new.path()).unwrap();
         let renewed = read(&chain, &key).unwrap().cert[0].clone();
         let first = used();

@@ -1,8 +1,9 @@
 //! The progress of a download, and its speed.
 
 use std::fmt::{self, Display};
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
+
+use parking_lot::Mutex;
 
 /// How often a program without a terminal logs the progress.
 const LOGGED_EVERY: Duration = Duration::from_secs(10);
@@ -43,7 +44,7 @@ impl Display for Progress {
 pub fn logged() -> impl Fn(Progress) + Send + Sync {
     let last = Mutex::new(None::<Instant>);
     move |progress| {
-        let mut last = last.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = last.lock();
         if last.is_none_or(|last| last.elapsed() >= LOGGED_EVERY) {
             tracing::info!("downloading the models that score: {progress}");
             *last = Some(Instant::now());
@@ -139,7 +140,7 @@ mod tests {
     #[test]
     fn speed_and_time_left_come_from_the_bytes_that_came() {
         let seen = Mutex::new(Vec::new());
-        let report = |progress: Progress| seen.lock().unwrap().push(progress);
+        let report = |progress: Progress| seen.lock().push(progress);
         let mut meter = Meter::new(&report, 1000, false, Duration::from_secs(1));
         let start = Instant::now();
         let at = |millis| start + Duration::from_millis(millis);
@@ -148,7 +149,7 @@ mod tests {
         {
             meter.at_time(bytes_there, at(millis));
         }
-        let seen = seen.into_inner().unwrap();
+        let seen = seen.into_inner();
         let seconds = |progress: &Progress| progress.time_left.map(|time| time.as_secs());
         let found: Vec<_> =
             seen.iter().map(|seen| (seen.bytes_there, seen.bytes_per_second, seconds(seen))).collect();

@@ -3,8 +3,9 @@
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Read as _, Seek as _, Write as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 
 use super::turn::Turn;
@@ -180,7 +181,7 @@ impl Shared {
         work: impl FnOnce(&mut Content) -> io::Result<T> + Send + 'static,
     ) -> io::Result<T> {
         let content = Arc::clone(&self.0);
-        let work = move || work(&mut content.lock().unwrap_or_else(PoisonError::into_inner));
+        let work = move || work(&mut content.lock());
         tokio::task::spawn_blocking(work).await.unwrap_or_else(|error| Err(io::Error::other(error)))
     }
 }

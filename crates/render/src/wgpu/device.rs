@@ -1,8 +1,9 @@
 //! A device and its compiled kernels.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Instant;
 
+use parking_lot::Mutex;
 use wgpu::util::DeviceExt as _;
 
 use super::Deadline;
@@ -112,7 +113,7 @@ impl Gpu {
         let note = |fault: &Arc<Mutex<Option<String>>>| {
             let fault = Arc::clone(fault);
             move |message: String| {
-                fault.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert(message);
+                fault.lock().get_or_insert(message);
             }
         };
         let (uncaptured, lost) = (note(&fault), note(&fault));
@@ -165,7 +166,7 @@ impl Gpu {
     fn wait(&self, deadline: &Deadline<'_>) -> Result<(), RenderError> {
         let timeout = Some(deadline.at.saturating_duration_since(Instant::now()));
         let polled = self.device.poll(wgpu::PollType::Wait { submission_index: None, timeout });
-        if let Some(fault) = self.fault.lock().unwrap_or_else(PoisonError::into_inner).take() {
+        if let Some(fault) = self.fault.lock().take() {
             return Err(RenderError::Device(fault));
         }
         match polled {

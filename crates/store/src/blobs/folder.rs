@@ -4,13 +4,14 @@ use std::collections::HashMap;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, Read, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures_util::stream::{self, StreamExt};
+use parking_lot::{Mutex, MutexGuard};
 use sn17_app::ports::{BlobKey, BlobRead, Blobs, PortError, PortErrorKind, PortResult, UploadId};
 use sn17_core::UnixMs;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -156,7 +157,7 @@ impl FolderBlobs {
     }
 
     fn uploads(&self) -> MutexGuard<'_, HashMap<String, Arc<Mutex<Upload>>>> {
-        self.uploads.lock().unwrap_or_else(PoisonError::into_inner)
+        self.uploads.lock()
     }
 
     /// A name that no other upload has, in this process or another.
@@ -188,11 +189,11 @@ impl Blobs for FolderBlobs {
 
     async fn part(&self, upload: &UploadId, bytes: Bytes) -> PortResult<()> {
         let upload = self.uploads().get(&upload.0).cloned().ok_or_else(no_upload)?;
-        if upload.lock().unwrap_or_else(PoisonError::into_inner).gather(&bytes) {
+        if upload.lock().gather(&bytes) {
             return Ok(());
         }
         blocking(move || {
-            let mut upload = upload.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut upload = upload.lock();
             upload.file.write_all(&bytes).map_err(at(&upload.path))
         })
         .await
@@ -202,7 +203,7 @@ impl Blobs for FolderBlobs {
         let upload = self.uploads().remove(&upload.0).ok_or_else(no_upload)?;
         let root = self.root.clone();
         blocking(move || {
-            let mut upload = upload.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut upload = upload.lock();
             upload.finish(&root).map_err(at(&upload.target))
         })
         .await

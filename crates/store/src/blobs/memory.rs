@@ -1,11 +1,11 @@
 //! Blobs in memory, for tests.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
 use bytes::{Bytes, BytesMut};
 use futures_util::StreamExt;
+use parking_lot::{Mutex, MutexGuard};
 use sn17_app::ports::{BlobKey, BlobRead, Blobs, PortResult, UploadId};
 
 use super::{no_blob, no_upload};
@@ -26,7 +26,7 @@ struct State {
 
 impl MemoryBlobs {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
-use std::sync::{PoisonError, RwLock, RwLockReadGuard};
 
 use fjall::UserValue;
+use parking_lot::{RwLock, RwLockReadGuard};
 
 use super::{Change, Rows, RowsError, Snapshot, Visit};
 
@@ -14,7 +14,7 @@ pub(crate) struct MemoryRows(RwLock<BTreeMap<Vec<u8>, UserValue>>);
 
 impl Rows for MemoryRows {
     fn snapshot(&self) -> Box<dyn Snapshot + '_> {
-        Box::new(MemorySnapshot(self.0.read().unwrap_or_else(PoisonError::into_inner)))
+        Box::new(MemorySnapshot(self.0.read()))
     }
 
     fn get(&self, row: &[u8]) -> Result<Option<UserValue>, RowsError> {
@@ -22,7 +22,7 @@ impl Rows for MemoryRows {
     }
 
     fn commit(&self, changes: Vec<Change>) -> Result<(), RowsError> {
-        let mut rows = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let mut rows = self.0.write();
         for (row, value) in changes {
             match value {
                 Some(value) => rows.insert(row, value),

@@ -1,11 +1,12 @@
 //! A ZIP archive that is written while it is sent.
 
 use std::io::{self, Write};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::StreamExt as _;
 use futures_util::stream::{self, BoxStream};
+use parking_lot::Mutex;
 use sn17_app::ports::{BlobRead, PortError, PortErrorKind, PortResult};
 use zip::write::{SimpleFileOptions, StreamWriter};
 use zip::{CompressionMethod, ZipWriter};
@@ -88,12 +89,12 @@ impl ArchiveWriter {
     }
 
     fn grown(&self) -> Bytes {
-        std::mem::take(&mut *self.growth.0.lock().unwrap_or_else(PoisonError::into_inner)).into()
+        std::mem::take(&mut *self.growth.0.lock()).into()
     }
 
     fn finish(self) -> zip::result::ZipResult<Bytes> {
         self.zip.finish()?;
-        Ok(std::mem::take(&mut *self.growth.0.lock().unwrap_or_else(PoisonError::into_inner)).into())
+        Ok(std::mem::take(&mut *self.growth.0.lock()).into())
     }
 }
 
@@ -102,7 +103,7 @@ struct Growth(Arc<Mutex<Vec<u8>>>);
 
 impl Write for Growth {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).extend_from_slice(bytes);
+        self.0.lock().extend_from_slice(bytes);
         Ok(bytes.len())
     }
 
