@@ -45,12 +45,13 @@ async fn tk_1_sb_1_two_hundred_kills_lose_no_task_and_count_nothing_twice() {
     let known = Known::default();
     let miners: Vec<Miner> = (1..=MINERS).map(Miner::new).collect();
     let load = async {
-        let clients = join_all((0..CLIENTS).map(|number| ask(&server, &known, Random(seed ^ number << 32))));
+        let clients =
+            join_all((0..CLIENTS).map(|number| ask(&server, &known, Random::new(seed ^ number << 32))));
         let working = join_all(miners.iter().map(|miner| mine(&server, &known, miner)));
         tokio::join!(clients, working);
     };
     let kills = async {
-        let mut random = Random(seed);
+        let mut random = Random::new(seed);
         for number in 0..KILLS {
             // Scripts do not outlive their process: some verdicts come late, so that kills meet them under way.
             let server_now = server.read().await;
@@ -152,7 +153,7 @@ async fn sent(request: reqwest::RequestBuilder) -> Option<Answer> {
 
 /// A task's payload, the same whenever it is made: now and then one that takes several writes.
 fn payload(task: &Task) -> Vec<u8> {
-    let mut random = Random(task.id.bytes().fold(0, |hash, byte| hash.rotate_left(7) ^ u64::from(byte)));
+    let mut random = Random::new(task.id.bytes().fold(0, |hash, byte| hash.rotate_left(7) ^ u64::from(byte)));
     let bytes = if random.below(20) == 0 { 400_000 } else { 2_000 };
     random.bytes(bytes)
 }

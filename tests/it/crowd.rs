@@ -20,7 +20,7 @@ const LARGE_BYTES: usize = 16 << 20;
 async fn in_1_a_thousand_clients_are_served_while_others_take_all_they_can_get() {
     let server = Server::simulating_with(3, json!({ "tasks": { "copies": 1 } })).await;
     let greedy = server.api_key.clone();
-    let large = finished_task(&server, &greedy, 1, &Random(1).bytes(LARGE_BYTES)).await;
+    let large = finished_task(&server, &greedy, 1, &Random::new(1).bytes(LARGE_BYTES)).await;
     let keys: Vec<String> = stream::iter(0..KEYS).then(|_| new_key(&server)).collect().await;
     let small = finished_task(&server, &keys[0], 2, b"a splat").await;
 

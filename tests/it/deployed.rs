@@ -70,7 +70,7 @@ async fn in_1_a_body_above_the_platforms_limit_is_refused_and_told_who_takes_it(
         assert_eq!(answer.status, 413, "{}", answer.text());
         assert!(answer.text().contains(&outputs.edge_url), "{}", answer.text());
 
-        let answer = submit_to(miners, &server, &miner, &task, &Random(1).bytes(5 << 20)).await;
+        let answer = submit_to(miners, &server, &miner, &task, &Random::new(1).bytes(5 << 20)).await;
         assert_eq!(answer.status, 413, "{}", answer.text());
         let message = answer.json()["message"].as_str().unwrap().to_owned();
         assert!(message.contains(&outputs.edge_url), "{message}");
@@ -106,7 +106,7 @@ async fn bl_1_a_result_above_the_platforms_limit_comes_from_the_bucket_or_stream
     let miner = server.miner(1);
     let task = miner.task(&server).await;
     assert_eq!(task.id, id);
-    let splat = Random(5).bytes(7 << 20);
+    let splat = Random::new(5).bytes(7 << 20);
     let answer = submit_to(&edge, &server, &miner, &task, &splat).await;
     assert_eq!(answer.message(), "Success", "{}", answer.text());
     assert_eq!(server.ended(&id).await["status"], "Success");

@@ -87,7 +87,7 @@ async fn a_result_of_twenty_megabytes_is_kept_to_the_byte(host: Host) {
     let server = host.mining(1).await;
     let bucket = Bucket::of(&server).await;
     let miner = server.miner(1);
-    let results = Random(u64::from(miner.number)).bytes(LARGE_BYTES);
+    let results = Random::new(u64::from(miner.number)).bytes(LARGE_BYTES);
     let before = bucket.submissions_of(LARGE_BYTES).await;
     let task = miner.task(&server).await;
     let answer = miner.submit(&server, &task, &results).await;
@@ -104,7 +104,7 @@ async fn a_result_of_twenty_megabytes_is_kept_to_the_byte(host: Host) {
 async fn six_results_of_twenty_megabytes_arrive_at_once(host: Host) {
     // Alone, since they take all the memory that there is for submissions.
     let server = host.with_clients(6, json!({})).await;
-    let results = Random(6).bytes(LARGE_BYTES - 1);
+    let results = Random::new(6).bytes(LARGE_BYTES - 1);
     let miners: Vec<Miner> = (1..=6).map(|number| server.miner(number)).collect();
     let submitting = miners.iter().map(|miner| async {
         let task = miner.task(&server).await;
@@ -141,7 +141,7 @@ async fn an_upload_whose_sender_vanishes_leaves_nothing(host: Host) {
         lose_an_upload(&server, &bucket, &before, &miner, &task).await;
     }
     // The miner still has its task, and a place to hand it in.
-    let answer = miner.submit(&server, &task, &Random(1).bytes(1000)).await;
+    let answer = miner.submit(&server, &task, &Random::new(1).bytes(1000)).await;
     assert_eq!(answer.status, 200, "{}", answer.text());
     assert!(answer.message().starts_with("Success"), "{}", answer.message());
 }
@@ -253,7 +253,7 @@ async fn begins(server: &Server, path: &str) -> bool {
 
 /// Sends the head and half the body of a large submission.
 async fn send_half(server: &Server, miner: &Miner, task: &Task) -> TcpStream {
-    let request = miner.submit_request(server, task, &Random(2).bytes(LARGE_BYTES));
+    let request = miner.submit_request(server, task, &Random::new(2).bytes(LARGE_BYTES));
     let mut head = format!("POST {} HTTP/1.1\r\nhost: {}\r\n", request.path, server.address());
     for (name, value) in &request.headers {
         head += &format!("{name}: {value}\r\n");

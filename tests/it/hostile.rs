@@ -55,7 +55,7 @@ async fn is_well(server: &Server) {
 #[tokio::test]
 async fn bytes_that_are_no_requests_end_their_connection_alone() {
     let server = Server::simulating(1).await;
-    let mut noise = crate::payload::Random(5).bytes(10_000);
+    let mut noise = crate::payload::Random::new(5).bytes(10_000);
     let tls_noise = [&[0x16, 3, 1, 0x20, 0][..], &noise].concat();
     let half_preface = [&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], &noise].concat();
     noise[0] = b'#';
@@ -308,7 +308,7 @@ async fn in_1_a_submission_that_ends_early_leaves_nothing_and_blocks_nobody() {
     let server = Server::simulating(2).await;
     let miner = Miner::new(1);
     let task = miner.task(&server).await;
-    let splat = crate::payload::Random(9).bytes(2_000_000);
+    let splat = crate::payload::Random::new(9).bytes(2_000_000);
     // More than there may be uploads at once.
     for _ in 0..300 {
         let request = miner.submit_request(&server, &task, &splat[..200_000]);

@@ -30,7 +30,7 @@ async fn in_1_64_parallel_submissions_of_30_mb_stay_below_512_mb() {
         return;
     }
     let server = Server::simulating(SUBMISSIONS).await;
-    let piece = Bytes::from(STANDARD.encode(Random(11).bytes(PIECE_BYTES)));
+    let piece = Bytes::from(STANDARD.encode(Random::new(11).bytes(PIECE_BYTES)));
     let submitted = join_all((1..=SUBMISSIONS).map(async |number| {
         let mut miner = Miner::new(number);
         // Disks that take a gigabyte slowly are no fault of the server's.

@@ -83,7 +83,7 @@ async fn as_1_cd_1_sb_1_a_miner_pulls_submits_learns_its_score_and_waits(host: H
     succeeded(&again, "Success");
     assert_eq!(again.json()["feedback"], feedback, "SB-1: the same payload gets the recorded feedback");
     assert_eq!(again.cooldown_until(), answer.cooldown_until(), "SB-1");
-    let other = miner.submit(&server, &task, &payload::Random(1).bytes(1000)).await;
+    let other = miner.submit(&server, &task, &payload::Random::new(1).bytes(1000)).await;
     succeeded(&other, "Unchanged: this task was closed by an earlier submission");
     assert_eq!(other.json()["feedback"]["generations_within_the_window"], 1, "SB-1");
     assert_eq!(other.cooldown_until(), answer.cooldown_until(), "SB-1");
@@ -279,7 +279,7 @@ async fn sb_1_the_same_submission_sent_in_parallel_counts_once(host: Host) {
     let miner = server.miner(1);
     let task = miner.task(&server).await;
     server.script(&miner, json!({ "delay_ms": 300 })).await;
-    let splat = payload::Random(2).bytes(200_000);
+    let splat = payload::Random::new(2).bytes(200_000);
     let sent = (0..8).map(|_| miner.submit(&server, &task, &splat));
     for answer in futures_util::future::join_all(sent).await {
         succeeded(&answer, "Success");
@@ -294,7 +294,7 @@ async fn tk_2_bl_1_a_clients_task_goes_through_miners_and_back(host: Host) {
     assert_eq!(server.status(&id).await, json!({ "status": "NoResult" }));
     assert_eq!(server.get(&format!("/get_result?id={id}")).await.status, 404);
 
-    let splats = [payload::robot(), payload::Random(3).bytes(5000)];
+    let splats = [payload::robot(), payload::Random::new(3).bytes(5000)];
     let miners = [server.miner(1), server.miner(2)];
     let mut tasks = Vec::new();
     for (miner, score) in miners.iter().zip([0.9, 0.7]) {

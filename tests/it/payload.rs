@@ -1,5 +1,6 @@
 //! What miners hand in.
 
+use sn17_core::random::SplitMix;
 use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Splats, SpzDialect, encode_spz};
 
@@ -33,16 +34,17 @@ pub(crate) fn picture() -> Vec<u8> {
     png.into_inner()
 }
 
-/// A reproducible stream of numbers (splitmix64).
+/// A reproducible stream of numbers.
 #[derive(Clone, Debug)]
-pub(crate) struct Random(pub(crate) u64);
+pub(crate) struct Random(SplitMix);
 
 impl Random {
+    pub(crate) const fn new(seed: u64) -> Self {
+        Self(SplitMix(seed))
+    }
+
     pub(crate) fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ self.0 >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ mixed >> 31
+        self.0.bits()
     }
 
     /// A number below `end`.

@@ -147,7 +147,7 @@ fn worthless() -> Vec<(&'static str, Vec<u8>)> {
     let mut short = payload::composed(PROMPT, Quality::Intact);
     short.truncate(short.len() / 2);
     vec![
-        ("garbage", payload::Random(4).bytes(50_000)),
+        ("garbage", payload::Random::new(4).bytes(50_000)),
         ("cut short", short),
         ("a PLY of NaN", encode_ply(&poisoned).unwrap()),
         ("one splat of nothing but NaN", nan_ply()),

@@ -68,7 +68,7 @@ const STAND_IN: &str = "crc-fast";
 
 const RULES: &[Rule] = &[
     Rule { package: "sn17-core", reach: Reach::Only(&[]), banned: IMPURE },
-    Rule { package: "sn17-splat", reach: Reach::Only(&[]), banned: IMPURE },
+    Rule { package: "sn17-splat", reach: Reach::Only(&["sn17-core"]), banned: IMPURE },
     Rule { package: "sn17-picture", reach: Reach::Only(&[]), banned: IMPURE },
     Rule { package: "sn17-wire", reach: Reach::Only(&["sn17-core"]), banned: RUNTIMES },
     Rule {

@@ -109,14 +109,10 @@ fn decode(mut bytes: Vec<u8>) -> anyhow::Result<(String, bool)> {
     if let Some((_, advice)) = FOREIGN.iter().find(|(start, _)| bytes.starts_with(start)) {
         anyhow::bail!("{advice}");
     }
-    let units = match bytes.as_slice() {
-        [0xff, 0xfe, rest @ ..] => Some((rest, u16::from_le_bytes as fn([u8; 2]) -> u16)),
-        [0xfe, 0xff, rest @ ..] => Some((rest, u16::from_be_bytes as fn([u8; 2]) -> u16)),
-        _ => None,
-    };
-    let is_utf8 = units.is_none();
-    if let Some((units, unit)) = units {
-        bytes = decode_utf16(units, unit)?.into_bytes();
+    let is_utf8 = !matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..]);
+    if !is_utf8 {
+        let text = sn17_wire::text::decode(&bytes).ok().context("it is broken UTF-16: save it as UTF-8")?;
+        bytes = text.into_owned().into_bytes();
     } else if bytes.starts_with(b"\xef\xbb\xbf") {
         bytes.drain(..3);
     }
@@ -144,15 +140,6 @@ fn without_fence(text: String) -> String {
     }
     let lines = text[..begin].matches('\n').count();
     format!("{}{}", "\n".repeat(lines), &text[begin..close])
-}
-
-fn decode_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> anyhow::Result<String> {
-    let (pairs, rest) = bytes.as_chunks::<2>();
-    let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
-    match text {
-        Ok(text) if rest.is_empty() => Ok(text),
-        _ => anyhow::bail!("it is broken UTF-16: save it as UTF-8"),
-    }
 }
 
 /// Turns `\r\n` and `\r` into `\n`.

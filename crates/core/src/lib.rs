@@ -32,6 +32,7 @@ pub mod miner;
 pub mod policy;
 pub mod prompts;
 pub mod pull;
+pub mod random;
 pub mod request;
 pub mod scoring;
 pub mod settle;

@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use sn17_app::Scorer as _;
+use sn17_core::random::SplitMix;
 use sn17_core::settle::Finding;
 use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Splats, SpzDialect, encode_ply, encode_spz};
@@ -79,15 +80,10 @@ fn said_to_have(said: u32, splats: usize) -> Vec<u8> {
     zstd::bulk::compress(&payload, 1).unwrap()
 }
 
-/// Bytes behind the magic number of zstd (splitmix64).
+/// Bytes behind the magic number of zstd.
 fn noise(seed: u64, count: usize) -> Vec<u8> {
-    let mut state = seed;
-    let mut next = || {
-        state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (state ^ state >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        (mixed >> 32).to_le_bytes()[0]
-    };
-    [0x28, 0xb5, 0x2f, 0xfd].into_iter().chain((0..count).map(|_| next())).collect()
+    let mut numbers = SplitMix(seed);
+    [0x28, 0xb5, 0x2f, 0xfd].into_iter().chain((0..count).map(|_| numbers.bits().to_le_bytes()[0])).collect()
 }
 
 /// As many splats as are scored, all of them small and seen.

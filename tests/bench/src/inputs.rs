@@ -5,6 +5,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use anyhow::Context;
+use sn17_core::random::SplitMix;
 use sn17_splat::Splats;
 use sn17_splat::procedural::{Quality, object};
 
@@ -36,15 +37,12 @@ pub(crate) fn made(count: usize) -> Splats {
     splats
 }
 
-/// Bytes that do not compress, always the same (splitmix64).
+/// Bytes that do not compress, always the same.
 pub(crate) fn noise(count: usize) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(count + 8);
-    let mut state = 0_u64;
+    let mut numbers = SplitMix(0);
     while bytes.len() < count {
-        state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (state ^ state >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        bytes.extend_from_slice(&(mixed ^ mixed >> 31).to_le_bytes());
+        bytes.extend_from_slice(&numbers.bits().to_le_bytes());
     }
     bytes.truncate(count);
     bytes

@@ -7,6 +7,7 @@
 use std::fmt::Write as _;
 
 use sn17_core::prompts::grammar;
+use sn17_core::random::SplitMix;
 
 /// Prompts of the list: 200 of each category.
 const LIST_PROMPTS: usize = 6_000;
@@ -21,7 +22,7 @@ pub(crate) fn list() -> String {
 
 /// Ten thousand labelled lines; always the same.
 pub(crate) fn corpus() -> String {
-    let mut dice = Dice(CORPUS_SEED);
+    let mut dice = Dice(SplitMix(CORPUS_SEED));
     let mut kept: Vec<String> = Vec::new();
     let mut corpus = String::new();
     for n in 0..CORPUS_LINES {
@@ -128,19 +129,11 @@ fn with_too_many(dice: &mut Dice, n: usize) -> String {
     line
 }
 
-/// Numbers that follow from a seed: `SplitMix64` (Steele, Lea and Flood 2014).
-struct Dice(u64);
+struct Dice(SplitMix);
 
 impl Dice {
-    fn next(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
-    }
-
     fn below(&mut self, bound: usize) -> usize {
-        usize::try_from(self.next() % bound as u64).expect("less than a usize")
+        usize::try_from(self.0.bits() % bound as u64).expect("less than a usize")
     }
 
     fn pick<'a>(&mut self, items: &[&'a str]) -> &'a str {

@@ -1,9 +1,8 @@
 //! What comes in.
 
 use serde::Serialize;
+use sn17_core::random::mix;
 use sn17_core::{TaskId, UnixMs};
-
-use crate::random::mix;
 
 /// Milliseconds of a call to DynamoDB.
 pub const CALL_MS: u64 = 5;

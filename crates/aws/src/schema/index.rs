@@ -2,6 +2,7 @@
 
 use sn17_core::index::{OpenPosition, OpenQueue, due_entry, judged_entry, open_entry, owned_entry};
 use sn17_core::ledger::Stored;
+use sn17_core::random::mix;
 use sn17_core::state::{DuelNonce, Item, Key};
 use sn17_core::{TaskId, UnixMs};
 
@@ -29,12 +30,6 @@ pub fn shard_of(task: TaskId, shards: u16) -> u16 {
         .map(|half| u64::try_from(half).expect("half of 128 bits are 64"));
     let mixed = mix(mix(high) ^ low);
     u16::try_from(mixed % u64::from(shards.max(1))).expect("below a number of 16 bits")
-}
-
-const fn mix(mut bits: u64) -> u64 {
-    bits = (bits ^ (bits >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    bits = (bits ^ (bits >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    bits ^ (bits >> 31)
 }
 
 /// The partition of the open index that holds a shard of `queue`.

@@ -1,11 +1,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use serde_json::{Value, json};
 use sn17_app::Host;
 use sn17_core::prompts::{PromptRules, Refused, Seen, Tally, clean, clean_sentence};
+use sn17_core::random::SplitMix;
 use sn17_judge_server::{Asked, AskedContent, Fault, ModelServer};
 use sn17_llm::generators::{Calls, Generator, GeneratorError, Harvest, Instructions, Method, Settings};
 use sn17_llm::{ApiKey, Chat, Endpoint};
@@ -14,15 +15,9 @@ use super::{NEW_YEAR, endpoint, serve};
 
 /// A host whose random numbers differ from call to call and are the same in every run.
 fn dice() -> Host {
-    let state = Arc::new(AtomicU64::new(404));
+    let state = std::sync::Mutex::new(SplitMix(404));
     let random = move || {
-        let [high, low] = [(); 2].map(|()| {
-            // SplitMix64 (Steele, Lea and Flood 2014).
-            let state = state.fetch_add(0x9e37_79b9_7f4a_7c15, Ordering::SeqCst);
-            let mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-            let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-            mixed ^ (mixed >> 31)
-        });
+        let [high, low] = [(); 2].map(|()| state.lock().unwrap().bits());
         u128::from(high) << 64 | u128::from(low)
     };
     Host { now: Arc::new(|| NEW_YEAR), random: Arc::new(random) }

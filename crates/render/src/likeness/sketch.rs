@@ -1,5 +1,7 @@
 //! A small sketch of an object's shape, from which the similarity of two objects can be estimated.
 
+use sn17_core::random::SplitMix;
+
 use crate::surface::Surface;
 
 /// Number of values of a sketch; the estimate's standard error is at most `1 / (2 √64)` = 0.0625.
@@ -111,12 +113,8 @@ fn cell(place: [f32; 3], ranges: [[f32; 2]; 3], edge: f32, shift: f32) -> Option
     Some(number)
 }
 
-/// The finaliser of `SplitMix64` (Steele, Lea and Flood 2014).
 fn mix(value: u64) -> u64 {
-    let mut mixed = value.wrapping_add(0x9e37_79b9_7f4a_7c15);
-    mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-    mixed ^ (mixed >> 31)
+    SplitMix(value).bits()
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! The renderer on a device against the reference on the processor.
 
+use sn17_core::random::SplitMix;
 use sn17_render::{
     Adapters, BBOX_DEFAULT, Camera, CpuRenderer, Gaussian, RenderBudget, RenderError, Renderer, Scene, Views,
     WHITE, WgpuRenderer, normalise, scoring_views,
@@ -31,15 +32,10 @@ fn cameras(size_px: u32) -> Vec<Camera> {
     [0.0, 75.0, 200.0].map(|azimuth| Camera::orbit(azimuth, -15.0, 2.5, size_px)).to_vec()
 }
 
-/// Numbers from 0 to 1, always the same (splitmix64).
+/// Numbers from 0 to 1, always the same.
 fn numbers(seed: u64) -> impl FnMut() -> f32 {
-    let mut state = seed;
-    move || {
-        state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (state ^ state >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ mixed >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        ((mixed ^ mixed >> 31) >> 40) as f32 / (1 << 24) as f32
-    }
+    let mut numbers = SplitMix(seed);
+    move || (numbers.bits() >> 40) as f32 / (1 << 24) as f32
 }
 
 fn cloud(seed: u64, count: usize, mut splat: impl FnMut(&mut dyn FnMut() -> f32) -> Gaussian) -> Scene {

@@ -1,5 +1,6 @@
 //! Objects made from numbers, rendered like submissions.
 
+use sn17_core::random::SplitMix;
 use sn17_render::{Gaussian, RenderBudget, Scene, render_views, scoring_views};
 
 /// Red, green and blue, 0 to 1.
@@ -21,7 +22,7 @@ pub(crate) fn blank() -> Vec<Vec<u8>> {
 
 /// Sixteen views of which no pixel has to do with another.
 pub(crate) fn static_noise() -> Vec<Vec<u8>> {
-    let mut random = Random(7);
+    let mut random = Random(SplitMix(7));
     let mut view = || (0..518 * 518 * 3).map(|_| random.next_bits().to_be_bytes()[0]).collect();
     (0..16).map(|_| view()).collect()
 }
@@ -36,7 +37,7 @@ pub(crate) fn figure(color: Color) -> Scene {
 
 /// What a broken generator hands in: specks of any colour anywhere.
 pub(crate) fn specks(count: usize, scale: f32) -> Scene {
-    let mut random = Random(11);
+    let mut random = Random(SplitMix(11));
     let speck = |_| {
         let mean = [(); 3].map(|()| random.unit() * 1.5 - 0.75);
         let color = [(); 3].map(|()| random.unit());
@@ -62,16 +63,11 @@ fn ball(center: [f32; 3], radius: f32, count: u16, color: Color) -> Vec<Gaussian
     (0..count).map(point).collect()
 }
 
-/// `SplitMix64`.
-struct Random(u64);
+struct Random(SplitMix);
 
 impl Random {
     fn next_bits(&mut self) -> u32 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut bits = self.0;
-        bits = (bits ^ bits >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        bits = (bits ^ bits >> 27).wrapping_mul(0x94d0_49bb_1331_11eb);
-        u32::try_from((bits ^ bits >> 31) >> 32).unwrap()
+        u32::try_from(self.0.bits() >> 32).unwrap()
     }
 
     /// Uniform in 0..1.

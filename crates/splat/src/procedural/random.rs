@@ -1,38 +1,29 @@
 //! A small generator of random numbers, the same on every machine.
 
-/// `SplitMix64` (Steele, Lea and Flood 2014).
+use sn17_core::random::SplitMix;
+
 #[derive(Clone)]
-pub(super) struct Random {
-    state: u64,
-}
+pub(super) struct Random(SplitMix);
 
 impl Random {
     pub(super) fn new(seed: u64) -> Self {
-        Self { state: seed }
-    }
-
-    fn next(&mut self) -> u64 {
-        self.state = self.state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.state;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
+        Self(SplitMix(seed))
     }
 
     /// 32 random bits.
     pub(super) fn bits(&mut self) -> u32 {
-        u32::try_from(self.next() >> 32).unwrap_or(0)
+        u32::try_from(self.0.bits() >> 32).unwrap_or(0)
     }
 
     /// A whole number below `end`; the bias is below `end / 2^64`.
     pub(super) fn below(&mut self, end: u64) -> u64 {
-        self.next() % end
+        self.0.bits() % end
     }
 
     /// A number from 0 to 1, 1 excluded.
     pub(super) fn unit(&mut self) -> f32 {
         #[expect(clippy::cast_precision_loss, reason = "24 bits are exact in f32")]
-        let value = (self.next() >> 40) as f32;
+        let value = (self.0.bits() >> 40) as f32;
         value / 16_777_216.0
     }
 

@@ -9,6 +9,7 @@ use sn17_app::ports::{Ledger, Queue, transact};
 use sn17_app::{AddTask, Admission, App, Caller, Host, KeySecret, NewPrompt, Ports, PromptBook, PullAnswer};
 use sn17_core::ledger::LoadSpec;
 use sn17_core::policy::Policy;
+use sn17_core::random::mix;
 use sn17_core::state::{ApiKey, Key, KeyHash, Neuron, Origin};
 use sn17_core::{Hotkey, UnixMs, miner};
 use sn17_store::{Clock, Embedded, MemoryBlobs, Options};
@@ -178,10 +179,9 @@ fn now() -> UnixMs {
     UnixMs(u64::try_from(since_epoch.as_millis()).unwrap_or(u64::MAX))
 }
 
-/// Numbers that never repeat, which is all that is asked of them here (a counter through splitmix64's finaliser).
+/// Numbers that never repeat, which is all that is asked of them here.
 fn random() -> u128 {
     static NEXT: AtomicU64 = AtomicU64::new(1);
-    let number = NEXT.fetch_add(1, Ordering::Relaxed).wrapping_mul(0x9e37_79b9_7f4a_7c15);
-    let mixed = (number ^ number >> 30).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-    u128::from(mixed) << 64 | u128::from(number)
+    let number = NEXT.fetch_add(1, Ordering::Relaxed);
+    u128::from(mix(number)) << 64 | u128::from(number)
 }
