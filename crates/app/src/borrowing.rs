@@ -11,7 +11,7 @@ use sn17_wire::validators::LentTask;
 
 use crate::blobs::{fetch, put};
 use crate::ports::{BlobKey, PortError, PortResult, transact};
-use crate::{App, NewPrompt, PromptRefusal, prompts};
+use crate::{App, LoadedPrompt, PromptRefusal, prompts};
 
 /// Why a task of another gateway cannot be worked on.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -77,21 +77,21 @@ impl App {
         let task = TaskId::new(now, self.random());
         let prompt = match (&lent.prompt, &lent.image) {
             (Some(text), None) if is_prompt(text, policy.tasks.prompt_chars_max) => {
-                NewPrompt::Text(text.clone())
+                LoadedPrompt::Text(text.clone())
             }
             (None, Some(picture)) => {
                 let picture = STANDARD.decode(picture).map_err(|_| BorrowError::Prompt)?;
                 if picture.is_empty() || picture.len() > policy.tasks.image_bytes_max {
                     return Err(BorrowError::Prompt);
                 }
-                NewPrompt::Image(picture.into())
+                LoadedPrompt::Image(picture.into())
             }
             (_, _) => return Err(BorrowError::Prompt),
         };
         self.prompt_check.check(&prompt).await?;
         let prompt = match prompt {
-            NewPrompt::Text(text) => Prompt::Text(text),
-            NewPrompt::Image(picture) => {
+            LoadedPrompt::Text(text) => Prompt::Text(text),
+            LoadedPrompt::Image(picture) => {
                 let (sha256, blob) = (prompts::sha256(&picture), format!("prompts/{task}"));
                 put(&*self.ports.blobs, &BlobKey(blob.clone()), picture).await?;
                 Prompt::Image { blob, sha256 }

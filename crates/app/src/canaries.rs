@@ -8,8 +8,8 @@ use parking_lot::Mutex;
 use sn17_core::judging::Worst;
 use sn17_core::policy::JudgeRules;
 
+use crate::LoadedPrompt;
 use crate::judging::{Judge, JudgeError, Question, Tally};
-use crate::scoring::ScoringPrompt;
 
 /// Seconds until an untrusted judge is tested again.
 const DISBELIEF_SECS: u64 = 60;
@@ -25,7 +25,7 @@ struct State {
     /// The share of right answers, as a moving average.
     accuracy: f64,
     /// The latest results shown to the judge for two different prompts, latest first, each with its prompt.
-    shown: [Option<(ScoringPrompt, Bytes)>; 2],
+    shown: [Option<(LoadedPrompt, Bytes)>; 2],
 }
 
 impl Default for Canaries {
@@ -43,7 +43,7 @@ impl Canaries {
     /// compared later, and until then each retry tests the judge again.
     pub(crate) async fn check(
         &self,
-        prompt: &ScoringPrompt,
+        prompt: &LoadedPrompt,
         shown: &Bytes,
         random: u128,
         judge: &dyn Judge,
@@ -75,10 +75,10 @@ impl Canaries {
 
     /// Returns a result made for another prompt, if there is one, and whether the judge is trusted. Remembers the
     /// result shown now, for questions about later prompts.
-    fn meet(&self, prompt: &ScoringPrompt, shown: &Bytes, rules: &JudgeRules) -> (Option<Bytes>, bool) {
+    fn meet(&self, prompt: &LoadedPrompt, shown: &Bytes, rules: &JudgeRules) -> (Option<Bytes>, bool) {
         let mut state = self.state.lock();
         let is_believed = state.accuracy >= rules.canary_accuracy_min;
-        let is_stranger = |(made_for, _): &&(ScoringPrompt, Bytes)| made_for != prompt;
+        let is_stranger = |(made_for, _): &&(LoadedPrompt, Bytes)| made_for != prompt;
         let stranger = state.shown.iter().flatten().find(is_stranger).cloned();
         state.shown = [Some((prompt.clone(), shown.clone())), stranger.clone()];
         let stranger = stranger.map(|(_, picture)| picture);
@@ -136,7 +136,7 @@ mod tests {
         };
         let (canaries, tally) = (Canaries::default(), Tally::default());
         let check = async |prompt: &str, shown: &'static str, judge: Sighted| {
-            let prompt = ScoringPrompt::Text(prompt.to_owned());
+            let prompt = LoadedPrompt::Text(prompt.to_owned());
             canaries.check(&prompt, &Bytes::from_static(shown.as_bytes()), 2, &judge, &rules, &tally).await
         };
         assert_eq!(check("another", "stranger", Sighted(true)).await, Ok(()), "nothing is known yet");

@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use bytes::Bytes;
 use futures_util::future;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::policy::TaskRules;
@@ -13,22 +12,13 @@ use sn17_core::{Hotkey, TaskId, UnixMs, request};
 use crate::blobs::{later, put};
 use crate::pictures::Picture;
 use crate::ports::{BlobKey, BlobRead, PortError, PortResult, transact};
-use crate::{App, Caller, PromptRefusal, prompts};
-
-/// A prompt that has already been validated.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum NewPrompt {
-    /// A text.
-    Text(String),
-    /// A picture's bytes.
-    Image(Bytes),
-}
+use crate::{App, Caller, LoadedPrompt, PromptRefusal, prompts};
 
 /// A client's request for a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AddTask {
     /// The object to make.
-    pub prompt: NewPrompt,
+    pub prompt: LoadedPrompt,
     /// The program that the client uses.
     pub origin: Origin,
     /// How many miners shall make it. None for the policy's number, which is also the largest.
@@ -44,7 +34,7 @@ pub struct AddTask {
 
 impl AddTask {
     /// A request for a task as the policy makes them.
-    pub fn new(prompt: NewPrompt, origin: Origin) -> Self {
+    pub fn new(prompt: LoadedPrompt, origin: Origin) -> Self {
         Self { prompt, origin, results: None, repeat_key: None, webhook: None, extras: Extras::default() }
     }
 }
@@ -189,7 +179,7 @@ impl App {
             return Err(AddTaskError::QuotaExceeded { retry_after_secs });
         }
         self.prompt_check.check(&prompt).await?;
-        if let (Prompt::Image { blob, .. }, NewPrompt::Image(bytes)) = (&new.prompt, prompt) {
+        if let (Prompt::Image { blob, .. }, LoadedPrompt::Image(bytes)) = (&new.prompt, prompt) {
             put(&*self.ports.blobs, &BlobKey(blob.clone()), bytes).await?;
         }
         // Charged after the picture is stored, so that a failed upload costs no quota.
@@ -321,10 +311,10 @@ impl App {
 }
 
 /// A prompt as it is stored, its picture in the blob of this name.
-fn described(prompt: &NewPrompt, blob: impl FnOnce() -> String) -> Prompt {
+fn described(prompt: &LoadedPrompt, blob: impl FnOnce() -> String) -> Prompt {
     match prompt {
-        NewPrompt::Text(text) => Prompt::Text(text.clone()),
-        NewPrompt::Image(bytes) => Prompt::Image { blob: blob(), sha256: prompts::sha256(bytes) },
+        LoadedPrompt::Text(text) => Prompt::Text(text.clone()),
+        LoadedPrompt::Image(bytes) => Prompt::Image { blob: blob(), sha256: prompts::sha256(bytes) },
     }
 }
 

@@ -14,10 +14,10 @@ use sn17_core::task::{self, Comparison};
 use sn17_core::{Hotkey, TaskId};
 
 use crate::App;
+use crate::LoadedPrompt;
 use crate::blobs::fetch;
 use crate::pictures::{Picture, preview_key};
 use crate::ports::{Delivery, Disposition, PortErrorKind, PortResult, transact};
-use crate::scoring::ScoringPrompt;
 
 pub(crate) use figures::Tally;
 pub use figures::{DURATION_MS_MAX, Ground, JudgeFigures, Reply};
@@ -74,14 +74,14 @@ enum Case {
 }
 
 /// The result of a comparison.
-struct Finding {
+struct Decision {
     outcome: Outcome,
     ground: Ground,
     /// Why, in the judge's words or ours.
     explanation: String,
 }
 
-type Compared = Result<Finding, JudgeError>;
+type Compared = Result<Decision, JudgeError>;
 
 impl App {
     /// Compares the two results that a delivery names: the judge does, or without one their metrics. The verdict is not
@@ -150,14 +150,14 @@ impl App {
         let found = |ruling, ground, outcome| {
             Weighed::Found(Judgement { case: Case::Duel { nonce, ruling }, ground, outcome })
         };
-        let finding = match (&duel.state, duel.plain_outcome()) {
+        let decision = match (&duel.state, duel.plain_outcome()) {
             (DuelState::Awaiting { .. }, Some((outcome, why))) => {
                 let is_copy = outcome == Outcome::Draw && duel.sides().iter().all(|side| is_in(&side.entry));
                 let ground = if is_copy { Ground::Same } else { Ground::Missing };
-                Finding { outcome, ground, explanation: why.to_owned() }
+                Decision { outcome, ground, explanation: why.to_owned() }
             }
             (DuelState::Awaiting { .. }, None) => match self.compare_sides(nonce, duel, judge).await? {
-                Ok(finding) => finding,
+                Ok(decision) => decision,
                 Err(error) if is_last && error.is_a_try() => {
                     let ruling = Ruling::Failed { reason: error.to_string() };
                     tracing::warn!(duel = %nonce, %error, "two results could not be compared");
@@ -171,7 +171,7 @@ impl App {
             }
             (DuelState::Open | DuelState::Void { .. }, _) => return Ok(Weighed::Over(Disposition::Done)),
         };
-        let Finding { outcome, ground, explanation } = finding;
+        let Decision { outcome, ground, explanation } = decision;
         Ok(found(Ruling::Decided { outcome, explanation }, ground, outcome))
     }
 
@@ -194,7 +194,7 @@ impl App {
             Entry::Awaited | Entry::Missing { .. } => 0.0,
         });
         let Some(entrants) = self.entrants(duel.task, pair, scores).await? else {
-            return Ok(Ok(Finding::draw(Ground::Same, "both miners made the same thing")));
+            return Ok(Ok(Decision::draw(Ground::Same, "both miners made the same thing")));
         };
         self.compare(duel.task, &duel.prompt, entrants, nonce.0, judge).await
     }
@@ -217,7 +217,7 @@ impl App {
             Some(entrants) => {
                 let seed = task.created.secs();
                 match self.compare(id, &task.prompt, entrants, seed, judge).await? {
-                    Ok(Finding { outcome, ground, .. }) => (Comparison::Judged(outcome), ground, outcome),
+                    Ok(Decision { outcome, ground, .. }) => (Comparison::Judged(outcome), ground, outcome),
                     // A client does not wait for an unreachable judge: it is a draw, as in the original network.
                     Err(error) if (is_last && error.is_a_try()) || matches!(error, JudgeError::Away(_)) => {
                         tracing::warn!(task.id = %id, %error, "two results could not be compared");
@@ -289,23 +289,23 @@ impl App {
         Ok(self.ask_about(&prompt, &first, &second, seed, judge).await)
     }
 
-    fn compare_metrics(&self, left: Entrant, right: Entrant) -> Finding {
+    fn compare_metrics(&self, left: Entrant, right: Entrant) -> Decision {
         let Some((first, second)) = left.verdict.zip(right.verdict) else {
-            return Finding::draw(Ground::Judge, "another validator has measured one of them");
+            return Decision::draw(Ground::Judge, "another validator has measured one of them");
         };
         let rules = &self.policy.judge;
         let Answer { worst, issues } = by_metrics(&first, &second, rules);
         let outcome = worst.outcome();
         if unless_flat(outcome, left.sides, right.sides, rules.sides_ratio_min) == outcome {
-            Finding { outcome, ground: Ground::Judge, explanation: issues }
+            Decision { outcome, ground: Ground::Judge, explanation: issues }
         } else {
-            Finding::flat()
+            Decision::flat()
         }
     }
 
     async fn ask_about(
         &self,
-        prompt: &ScoringPrompt,
+        prompt: &LoadedPrompt,
         first: &Exhibit,
         second: &Exhibit,
         seed: u64,
@@ -316,7 +316,7 @@ impl App {
         let decided = plain.outcome;
         let [left, right] = [first.entrant, second.entrant];
         if unless_flat(decided, left.sides, right.sides, rules.sides_ratio_min) != decided {
-            return Ok(Finding::flat());
+            return Ok(Decision::flat());
         }
         let is_checked = rules.neutral && judge.kind() != JudgeKind::BuiltIn;
         let neutral = first.neutral.as_ref().zip(second.neutral.as_ref()).filter(|_| is_checked);
@@ -326,13 +326,13 @@ impl App {
         if stands == decided {
             Ok(plain)
         } else {
-            Ok(Finding::draw(Ground::Neutral, "pictures in which nothing can be read do not bear it out"))
+            Ok(Decision::draw(Ground::Neutral, "pictures in which nothing can be read do not bear it out"))
         }
     }
 
     async fn ask_both_ways(
         &self,
-        prompt: &ScoringPrompt,
+        prompt: &LoadedPrompt,
         [left, right]: [&Bytes; 2],
         seed: u64,
         judge: &dyn Judge,
@@ -341,14 +341,14 @@ impl App {
         let forward: Answer = judge.ask(&question).await?;
         let outcome = forward.worst.outcome();
         if !self.policy.judge.both_orders || judge.kind() != JudgeKind::Pair {
-            return Ok(Finding { outcome, ground: Ground::Judge, explanation: forward.issues });
+            return Ok(Decision { outcome, ground: Ground::Judge, explanation: forward.issues });
         }
         let swapped: Answer = judge.ask(&question.swapped()).await?;
         let agreed = agreed(outcome, swapped.worst.outcome_swapped());
         if agreed == outcome {
-            Ok(Finding { outcome, ground: Ground::Judge, explanation: forward.issues })
+            Ok(Decision { outcome, ground: Ground::Judge, explanation: forward.issues })
         } else {
-            Ok(Finding::draw(Ground::Orders, "asked in both orders, the judge contradicts itself"))
+            Ok(Decision::draw(Ground::Orders, "asked in both orders, the judge contradicts itself"))
         }
     }
 
@@ -369,7 +369,7 @@ impl App {
     }
 }
 
-impl Finding {
+impl Decision {
     fn draw(ground: Ground, why: &str) -> Self {
         Self { outcome: Outcome::Draw, ground, explanation: why.to_owned() }
     }

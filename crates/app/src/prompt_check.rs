@@ -5,7 +5,7 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use sn17_wire::prompt::RefusedWords;
 
-use crate::NewPrompt;
+use crate::LoadedPrompt;
 
 /// The operator's own rules for prompts; by default there are none.
 #[derive(Clone, Default)]
@@ -15,7 +15,7 @@ pub struct PromptCheck {
 }
 
 /// Asks a service. It is a function because only some hosts can ask one.
-type Service = Arc<dyn Fn(NewPrompt) -> BoxFuture<'static, Result<(), PromptRefusal>> + Send + Sync>;
+type Service = Arc<dyn Fn(LoadedPrompt) -> BoxFuture<'static, Result<(), PromptRefusal>> + Send + Sync>;
 
 /// Why a prompt is not taken.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -40,7 +40,7 @@ impl PromptCheck {
 
     /// Also asks a service about each prompt that has none of the words.
     #[must_use]
-    pub fn asking<F>(self, service: impl Fn(NewPrompt) -> F + Send + Sync + 'static) -> Self
+    pub fn asking<F>(self, service: impl Fn(LoadedPrompt) -> F + Send + Sync + 'static) -> Self
     where
         F: Future<Output = Result<(), PromptRefusal>> + Send + 'static,
     {
@@ -53,8 +53,8 @@ impl PromptCheck {
     }
 
     /// Checks the prompt of somebody's task.
-    pub(crate) async fn check(&self, prompt: &NewPrompt) -> Result<(), PromptRefusal> {
-        if let NewPrompt::Text(text) = prompt
+    pub(crate) async fn check(&self, prompt: &LoadedPrompt) -> Result<(), PromptRefusal> {
+        if let LoadedPrompt::Text(text) = prompt
             && let Some(word) = self.words.find(text)
         {
             return Err(PromptRefusal::Refused(format!("it contains `{word}`")));

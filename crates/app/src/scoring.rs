@@ -5,15 +5,15 @@ use std::sync::atomic::Ordering;
 use async_trait::async_trait;
 use bytes::Bytes;
 use sn17_core::ledger::{Effect, LoadSpec};
-use sn17_core::scoring::{MetricRules, PromptKind};
+use sn17_core::scoring::MetricRules;
 use sn17_core::settle::{self, Finding};
 use sn17_core::state::{Key, Prompt, SubmissionState, TaskKind};
 use sn17_core::{Hotkey, TaskId, verdicts};
 
-use crate::App;
 use crate::blobs::fetch;
 use crate::pictures::Previews;
 use crate::ports::{BlobKey, Delivery, Disposition, PortErrorKind, PortResult};
+use crate::{App, LoadedPrompt};
 
 /// The assumed time to score a submission before this process has scored any, in milliseconds: what a CPU needs
 /// without an accelerator. If no scorer runs at all, it lets at most five submissions wait for a verdict.
@@ -31,30 +31,11 @@ pub struct ScoringJob {
     /// The SPZ file as it was submitted.
     pub splat: Bytes,
     /// What the splat should show.
-    pub prompt: ScoringPrompt,
+    pub prompt: LoadedPrompt,
     /// How metrics are computed from what the models say of each view.
     pub rules: MetricRules,
     /// Whether a judge will compare the result, which takes its pictures and its likeness.
     pub wants_pictures: bool,
-}
-
-/// What a splat should show.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ScoringPrompt {
-    /// A text.
-    Text(String),
-    /// A picture's bytes: PNG, JPEG or WebP.
-    Image(Bytes),
-}
-
-impl ScoringPrompt {
-    /// What kind of prompt it is.
-    pub const fn kind(&self) -> PromptKind {
-        match self {
-            Self::Text(_) => PromptKind::Text,
-            Self::Image(_) => PromptKind::Image,
-        }
-    }
 }
 
 /// The output of a scorer.
@@ -203,13 +184,13 @@ impl App {
     }
 
     /// Loads the prompt for a scorer, with a picture's bytes.
-    pub(crate) async fn scoring_prompt(&self, prompt: &Prompt) -> PortResult<ScoringPrompt> {
+    pub(crate) async fn scoring_prompt(&self, prompt: &Prompt) -> PortResult<LoadedPrompt> {
         match prompt {
-            Prompt::Text(text) => Ok(ScoringPrompt::Text(text.clone())),
+            Prompt::Text(text) => Ok(LoadedPrompt::Text(text.clone())),
             Prompt::Image { blob, .. } => {
                 let bytes_max = self.policy.tasks.image_bytes_max as u64;
                 let picture = fetch(&*self.ports.blobs, &BlobKey(blob.clone()), bytes_max).await;
-                picture.map(ScoringPrompt::Image)
+                picture.map(LoadedPrompt::Image)
             }
         }
     }

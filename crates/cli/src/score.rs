@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use sn17_app::ScoringPrompt;
+use sn17_app::LoadedPrompt;
 use sn17_core::scoring::{MetricRules, Metrics, score};
 use sn17_core::settle::Finding;
 use sn17_jobs::{DeviceArgs, JobError, measure};
@@ -52,8 +52,8 @@ pub(crate) struct ScoreArgs {
 pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     let splat = submission(&args.file, args.upside_down)?;
     let prompt = match (&args.prompt, &args.image) {
-        (Some(text), _) => ScoringPrompt::Text(text.clone()),
-        (None, Some(path)) => ScoringPrompt::Image(read_within(path, PICTURE_BYTES_MAX)?.into()),
+        (Some(text), _) => LoadedPrompt::Text(text.clone()),
+        (None, Some(path)) => LoadedPrompt::Image(read_within(path, PICTURE_BYTES_MAX)?.into()),
         (None, None) => anyhow::bail!("give --prompt or --image"),
     };
     let folder = runtime()?.block_on(models::for_scoring(args.models.as_ref()))?;

@@ -18,7 +18,7 @@ use std::thread;
 use bytes::Bytes;
 use clap::Args;
 use parking_lot::Mutex;
-use sn17_app::{Scored, ScoringPrompt};
+use sn17_app::{LoadedPrompt, Scored};
 use sn17_core::scoring::{MetricRules, PromptKind};
 use sn17_core::settle::Finding;
 use sn17_render::{RenderBudget, Renderer};
@@ -49,7 +49,7 @@ pub struct ChildArgs {
 struct Job {
     id: u64,
     splat: Vec<u8>,
-    prompt: ScoringPrompt,
+    prompt: LoadedPrompt,
     rules: MetricRules,
     sketch_salt: Option<u64>,
 }
@@ -57,7 +57,7 @@ struct Job {
 /// A job between two stages, with the output of the previous stage.
 struct Step<T> {
     id: u64,
-    prompt: ScoringPrompt,
+    prompt: LoadedPrompt,
     rules: MetricRules,
     made: T,
 }
@@ -137,9 +137,9 @@ fn read_jobs(
         let splat = read_exactly(&mut input, header.splat_bytes)?;
         let prompt = read_exactly(&mut input, header.prompt_bytes)?;
         let prompt = if header.is_image {
-            ScoringPrompt::Image(Bytes::from(prompt))
+            LoadedPrompt::Image(Bytes::from(prompt))
         } else {
-            ScoringPrompt::Text(String::from_utf8(prompt).map_err(io::Error::other)?)
+            LoadedPrompt::Text(String::from_utf8(prompt).map_err(io::Error::other)?)
         };
         let JobHeader { id, rules, sketch_salt, .. } = header;
         let is_taken = if !header.is_grid {

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use bytes::Bytes;
-use sn17_app::{Scored, ScoringPrompt};
+use sn17_app::{LoadedPrompt, Scored};
 use sn17_core::language::by_quality;
 use sn17_core::scoring::{Calibration, MetricRules, Metrics, RawViews};
 use sn17_core::settle::Finding;
@@ -29,7 +29,7 @@ use crate::thumbnail::thumbnail;
 /// Failures that are not the splat's fault: of the renderer's device, the models or the prompt picture.
 pub fn measure(
     splat: &[u8],
-    prompt: &ScoringPrompt,
+    prompt: &LoadedPrompt,
     rules: &MetricRules,
     budget: RenderBudget,
     renderer: &mut dyn Renderer,
@@ -130,7 +130,7 @@ impl Drawn {
     /// When the prompt picture cannot be decoded, or a model fails.
     pub(crate) fn measure(
         self,
-        prompt: &ScoringPrompt,
+        prompt: &LoadedPrompt,
         rules: &MetricRules,
         scorer: &mut Scorer,
     ) -> Result<Measured, JobError> {
@@ -139,8 +139,8 @@ impl Drawn {
             Self::Grid(views) => scorer.metrics_of_some(views, prompt),
         };
         let raw = match prompt {
-            ScoringPrompt::Text(text) => run(PromptRef::Text(text))?,
-            ScoringPrompt::Image(bytes) => {
+            LoadedPrompt::Text(text) => run(PromptRef::Text(text))?,
+            LoadedPrompt::Image(bytes) => {
                 let picture = Picture::new(bytes)?.decode()?.to_rgba8();
                 let (width, height) = (picture.width() as usize, picture.height() as usize);
                 run(PromptRef::Image { rgba: picture.as_raw(), width, height })?
@@ -182,7 +182,7 @@ impl Measured {
 /// The metrics of all views. A prompt in a language that the models cannot read costs a result nothing.
 fn aggregate(
     views: &RawViews,
-    prompt: &ScoringPrompt,
+    prompt: &LoadedPrompt,
     rules: &MetricRules,
     calibration: Option<Calibration>,
     languages: Languages,
@@ -193,8 +193,8 @@ fn aggregate(
         None => Metrics::from_views(views, kind, rules),
     };
     match prompt {
-        ScoringPrompt::Text(text) if !languages.has(text) => by_quality(metrics, rules),
-        ScoringPrompt::Text(_) | ScoringPrompt::Image(_) => metrics,
+        LoadedPrompt::Text(text) if !languages.has(text) => by_quality(metrics, rules),
+        LoadedPrompt::Text(_) | LoadedPrompt::Image(_) => metrics,
     }
 }
 
@@ -223,7 +223,7 @@ mod tests {
         };
         let rules = MetricRules::default();
         let score_by = |languages, text: &str| {
-            let prompt = ScoringPrompt::Text(text.to_owned());
+            let prompt = LoadedPrompt::Text(text.to_owned());
             score(&aggregate(&views, &prompt, &rules, None, languages), &rules)
         };
         let score_for = |text: &str| score_by(Languages::English, text);

@@ -11,7 +11,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::Mutex as BlockingMutex;
-use sn17_app::{Previews, Scored, Scorer, ScoringJob, ScoringPrompt};
+use sn17_app::{LoadedPrompt, Previews, Scored, Scorer, ScoringJob};
 use sn17_core::TaskId;
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::Finding;
@@ -139,20 +139,20 @@ impl ScoringProcess {
     pub(crate) async fn measure_grid(
         &self,
         grid: &[u8],
-        prompt: &ScoringPrompt,
+        prompt: &LoadedPrompt,
         rules: MetricRules,
     ) -> Finding {
         let header = JobHeader { is_grid: true, ..self.header(grid, prompt, rules) };
         self.run(&header, [grid, bytes_of(prompt)]).await.unwrap_or_else(failed).finding
     }
 
-    fn header(&self, splat: &[u8], prompt: &ScoringPrompt, rules: MetricRules) -> JobHeader {
+    fn header(&self, splat: &[u8], prompt: &LoadedPrompt, rules: MetricRules) -> JobHeader {
         JobHeader {
             id: self.next_id.fetch_add(1, Ordering::Relaxed),
             splat_bytes: splat.len() as u64,
             is_grid: false,
             prompt_bytes: bytes_of(prompt).len() as u64,
-            is_image: matches!(prompt, ScoringPrompt::Image(_)),
+            is_image: matches!(prompt, LoadedPrompt::Image(_)),
             rules,
             sketch_salt: None,
         }
@@ -214,10 +214,10 @@ fn failed(error: JobError) -> Scored {
     Finding::Failed { reason: in_one_line(&error) }.into()
 }
 
-fn bytes_of(prompt: &ScoringPrompt) -> &[u8] {
+fn bytes_of(prompt: &LoadedPrompt) -> &[u8] {
     match prompt {
-        ScoringPrompt::Text(text) => text.as_bytes(),
-        ScoringPrompt::Image(bytes) => bytes,
+        LoadedPrompt::Text(text) => text.as_bytes(),
+        LoadedPrompt::Image(bytes) => bytes,
     }
 }
 

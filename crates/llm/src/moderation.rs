@@ -9,7 +9,7 @@ use clap::Args;
 use reqwest::{Client, StatusCode, Url};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use sn17_app::{NewPrompt, PromptRefusal};
+use sn17_app::{LoadedPrompt, PromptRefusal};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
 
@@ -115,8 +115,8 @@ impl Moderation {
     ///
     /// # Errors
     /// If the service flags the prompt, or does not answer and is not optional.
-    pub async fn check(&self, prompt: NewPrompt) -> Result<(), PromptRefusal> {
-        if self.is_text_only && matches!(prompt, NewPrompt::Image(_)) {
+    pub async fn check(&self, prompt: LoadedPrompt) -> Result<(), PromptRefusal> {
+        if self.is_text_only && matches!(prompt, LoadedPrompt::Image(_)) {
             return Ok(());
         }
         let asked = timeout(self.timeout, self.ask(prompt)).await;
@@ -135,11 +135,11 @@ impl Moderation {
     }
 
     /// Why the service does not accept a prompt; `None` if it does.
-    async fn ask(&self, prompt: NewPrompt) -> Result<Option<String>, String> {
+    async fn ask(&self, prompt: LoadedPrompt) -> Result<Option<String>, String> {
         let _turn = self.questions.acquire().await.map_err(|error| error.to_string())?;
         let input = match prompt {
-            NewPrompt::Text(text) => Content::Text(text),
-            NewPrompt::Image(picture) => {
+            LoadedPrompt::Text(text) => Content::Text(text),
+            LoadedPrompt::Image(picture) => {
                 Content::Parts(vec![Part::picture(&picture).map_err(|error| error.to_string())?])
             }
         };

@@ -6,7 +6,7 @@ use std::process::{Child, Command, Output};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use sn17_app::{Scorer as _, ScoringJob, ScoringPrompt};
+use sn17_app::{LoadedPrompt, Scorer as _, ScoringJob};
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::Finding;
 use sn17_core::{Hotkey, TaskId};
@@ -78,7 +78,7 @@ pub(crate) fn job(splat: Vec<u8>, wants_pictures: bool) -> ScoringJob {
         task: TaskId(1),
         hotkey: Hotkey([1; 32]),
         splat: Bytes::from(splat),
-        prompt: ScoringPrompt::Text("a red wooden robot".to_owned()),
+        prompt: LoadedPrompt::Text("a red wooden robot".to_owned()),
         rules: MetricRules::default(),
         wants_pictures,
     }

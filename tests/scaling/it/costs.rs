@@ -8,7 +8,7 @@ use bytes::Bytes;
 use futures_util::stream;
 use sn17_app::ports::{Delivery, Receipt};
 use sn17_app::{
-    AddTask, Admission, AssignedTask, Caller, Disposition, KeyLimits, NewPrompt, Previews, PullAnswer,
+    AddTask, Admission, AssignedTask, Caller, Disposition, KeyLimits, LoadedPrompt, Previews, PullAnswer,
     Scored, Scorer, ScoringJob, SubmitOutcome,
 };
 use sn17_core::TaskId;
@@ -54,7 +54,7 @@ async fn key(network: &Network, hourly: Option<u32>) -> Caller {
 }
 
 async fn add(network: &Network, caller: &Caller) -> TaskId {
-    let prompt = NewPrompt::Text("a small wooden chair with three legs".to_owned());
+    let prompt = LoadedPrompt::Text("a small wooden chair with three legs".to_owned());
     let request = AddTask::new(prompt, Origin::Api);
     network.app.add_task(caller, request).await.expect("a task is accepted")
 }

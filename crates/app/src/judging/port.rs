@@ -4,13 +4,13 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use sn17_core::judging::Answer;
 
-use crate::scoring::ScoringPrompt;
+use crate::LoadedPrompt;
 
 /// One question to a judge: which of two results is the worse one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Question {
     /// What both should show.
-    pub prompt: ScoringPrompt,
+    pub prompt: LoadedPrompt,
     /// The first result: a PNG grid of four views.
     pub first: Bytes,
     /// The second result, likewise.

@@ -11,7 +11,7 @@ use futures_util::TryStreamExt as _;
 use parking_lot::Mutex;
 use sn17_app::ports::{BlobKey, BlobRead, Delivery, Receipt};
 use sn17_app::{
-    App, Disposition, DuelSide, Ground, Judge, JudgeError, Question, Reply, ScoringPrompt, Weighed,
+    App, Disposition, DuelSide, Ground, Judge, JudgeError, LoadedPrompt, Question, Reply, Weighed,
 };
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::{Answer, Likeness, Sketch, Worst};
@@ -56,7 +56,7 @@ impl Reader {
 #[async_trait]
 impl Judge for Reader {
     async fn ask(&self, question: &Question) -> Result<Answer, JudgeError> {
-        let ScoringPrompt::Text(prompt) = &question.prompt else { panic!("a picture") };
+        let LoadedPrompt::Text(prompt) = &question.prompt else { panic!("a picture") };
         assert!(["a red barn", "a blue barn"].contains(&prompt.as_str()));
         let read = |picture: &Bytes| String::from_utf8(picture.to_vec()).expect("a picture of words");
         let (first, second) = (read(&question.first), read(&question.second));

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use sn17_app::ports::PortErrorKind;
-use sn17_app::{AddTask, KeyLimits, NewPrompt};
+use sn17_app::{AddTask, KeyLimits, LoadedPrompt};
 use sn17_core::Hotkey;
 use sn17_core::policy::{OrganicRoute, Policy};
 use sn17_core::state::Origin;
@@ -21,8 +21,8 @@ async fn tasks_that_were_lent_are_delivered_though_a_picture_cannot_be_read() {
     let front = process(policy);
     let key = front.add_key("studio", KeyLimits::default()).await.unwrap();
     let client = front.authenticate(&key.text).await.unwrap().unwrap();
-    let picture = NewPrompt::Image(bytes::Bytes::from_static(b"a picture"));
-    for prompt in [picture, NewPrompt::Text("a red barn".to_owned())] {
+    let picture = LoadedPrompt::Image(bytes::Bytes::from_static(b"a picture"));
+    for prompt in [picture, LoadedPrompt::Text("a red barn".to_owned())] {
         front.add_task(&client, AddTask::new(prompt, Origin::Api)).await.unwrap();
     }
 

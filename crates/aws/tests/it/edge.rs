@@ -16,7 +16,7 @@ use bytes::Bytes;
 use futures_util::{FutureExt as _, StreamExt as _, stream};
 use serde_json::Value;
 use sn17_app::ports::{BlobKey, PortErrorKind, Receipt};
-use sn17_app::{AddTask, Admission, Caller, KeyLimits, NewPrompt, PullAnswer, SubmitOutcome, TaskStatus};
+use sn17_app::{AddTask, Admission, Caller, KeyLimits, LoadedPrompt, PullAnswer, SubmitOutcome, TaskStatus};
 use sn17_aws::backlog::{Snapshot, Snapshots};
 use sn17_aws::edge::{Edge, Platform};
 use sn17_core::ledger::{Effect, QueueName};
@@ -182,7 +182,7 @@ async fn opened(edge: &Edge) -> (String, Caller) {
 }
 
 async fn add_task(edge: &Edge, caller: &Caller) -> TaskId {
-    let request = AddTask::new(NewPrompt::Text("a robot".to_owned()), Origin::Api);
+    let request = AddTask::new(LoadedPrompt::Text("a robot".to_owned()), Origin::Api);
     edge.app().add_task(caller, request).await.unwrap()
 }
 

@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use sn17_app::ScoringPrompt;
+use sn17_app::LoadedPrompt;
 use sn17_core::policy::TaskRules;
 use sn17_core::prompts::grammar;
 use sn17_splat::procedural;
@@ -37,22 +37,22 @@ pub(super) struct Prompt {
     pub(super) key: String,
     /// The text, or the picture's name.
     pub(super) label: String,
-    pub(super) content: ScoringPrompt,
+    pub(super) content: LoadedPrompt,
 }
 
 impl Prompt {
     fn text(text: String) -> Self {
-        Self { key: short_hash(text.as_bytes()), label: text.clone(), content: ScoringPrompt::Text(text) }
+        Self { key: short_hash(text.as_bytes()), label: text.clone(), content: LoadedPrompt::Text(text) }
     }
 
     fn picture(label: String, bytes: Vec<u8>) -> Self {
-        Self { key: short_hash(&bytes), label, content: ScoringPrompt::Image(bytes.into()) }
+        Self { key: short_hash(&bytes), label, content: LoadedPrompt::Image(bytes.into()) }
     }
 
     pub(super) fn task(&self, seed: u32) -> ProtocolTask {
         let (kind, prompt) = match &self.content {
-            ScoringPrompt::Text(text) => (PromptKind::Text, text.clone()),
-            ScoringPrompt::Image(bytes) => (PromptKind::Image, BASE64_STANDARD.encode(bytes)),
+            LoadedPrompt::Text(text) => (PromptKind::Text, text.clone()),
+            LoadedPrompt::Image(bytes) => (PromptKind::Image, BASE64_STANDARD.encode(bytes)),
         };
         ProtocolTask { kind, id: self.key.clone(), prompt, seed: Some(seed) }
     }
@@ -155,7 +155,7 @@ mod tests {
         std::fs::write(folder.path().join(".DS_Store"), "").unwrap();
         assert_eq!(labels(folder.path(), None).unwrap(), ["a.png", "b.jpg"]);
         let one = named(&folder.path().join("a.png"), None, &TaskRules::default()).unwrap();
-        let ScoringPrompt::Image(bytes) = &one[0].content else { panic!("a text") };
+        let LoadedPrompt::Image(bytes) = &one[0].content else { panic!("a text") };
         assert_eq!(image::load_from_memory(bytes).unwrap().width(), 1024);
     }
 }

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use anyhow::Context as _;
 use futures_util::future::try_join_all;
-use sn17_app::{Scored, Scorer, ScoringPrompt};
+use sn17_app::{LoadedPrompt, Scored, Scorer};
 use sn17_core::policy::Policy;
 use sn17_core::scoring::score;
 use sn17_core::settle::Finding;
@@ -72,7 +72,7 @@ impl Run<'_> {
         let prompt = &self.prompts[number - 1];
         let mut row =
             Row { number, prompt: prompt.label.clone(), prompt_key: prompt.key.clone(), ..Row::default() };
-        if let ScoringPrompt::Image(picture) = &prompt.content {
+        if let LoadedPrompt::Image(picture) = &prompt.content {
             row.is_picture = true;
             folder.write(number, Part::Prompt, picture)?;
             folder.write(number, Part::SmallPrompt, &small(picture, SMALL_PX / 2)?)?;

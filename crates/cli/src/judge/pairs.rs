@@ -1,7 +1,7 @@
 //! Pairs of results of which one is known to be worse.
 
 use bytes::Bytes;
-use sn17_app::{Question, ScoringPrompt};
+use sn17_app::{LoadedPrompt, Question};
 use sn17_render::{BBOX_DEFAULT, DUEL_VIEWS, RenderBudget};
 use sn17_splat::Damage;
 use sn17_splat::Splats;
@@ -47,7 +47,7 @@ pub(crate) fn plain() -> anyhow::Result<Question> {
 
 fn question(prompt: &str, better: &Splats, worse: &Splats) -> anyhow::Result<Question> {
     Ok(Question {
-        prompt: ScoringPrompt::Text(prompt.to_owned()),
+        prompt: LoadedPrompt::Text(prompt.to_owned()),
         first: grid(better)?,
         second: grid(worse)?,
         seed: 17,

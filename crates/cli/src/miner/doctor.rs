@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use clap::Args;
-use sn17_app::ScoringPrompt;
+use sn17_app::LoadedPrompt;
 use sn17_core::policy::Policy;
 use sn17_core::scoring::score;
 use sn17_core::settle::Finding;
@@ -325,7 +325,7 @@ async fn local_score(file: &Path, prompt: &str, models: Option<&Choice>) -> anyh
     let bytes = splat_file::read_for_network(file)?;
     let policy = Policy::default();
     let mut scorer = Scorer::load(&folder, &ScorerOptions::default())?;
-    let prompt = ScoringPrompt::Text(prompt.to_owned());
+    let prompt = LoadedPrompt::Text(prompt.to_owned());
     let budget = RenderBudget { splats_max: policy.submissions.splats_max, ..RenderBudget::default() };
     match measure(&bytes, &prompt, &policy.metrics, budget, &mut CpuRenderer, &mut scorer)? {
         Finding::Invalid { reason } | Finding::Failed { reason } => anyhow::bail!("{reason}"),

@@ -3,7 +3,7 @@
 use anyhow::Context as _;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use sn17_app::{Scorer, ScoringJob, ScoringPrompt};
+use sn17_app::{LoadedPrompt, Scorer, ScoringJob};
 use sn17_core::policy::SubmissionRules;
 use sn17_core::scoring::{MetricRules, Metrics, score};
 use sn17_core::settle::Finding;
@@ -60,8 +60,8 @@ async fn measure(
     scorer: &dyn Scorer,
 ) -> Option<Metrics> {
     let prompt = match task.kind {
-        PromptKind::Text => ScoringPrompt::Text(task.prompt.clone()),
-        PromptKind::Image => ScoringPrompt::Image(BASE64_STANDARD.decode(&task.prompt).ok()?.into()),
+        PromptKind::Text => LoadedPrompt::Text(task.prompt.clone()),
+        PromptKind::Image => LoadedPrompt::Image(BASE64_STANDARD.decode(&task.prompt).ok()?.into()),
     };
     match scorer.score(job(spz, prompt, rules, false)).await.finding {
         Finding::Measured { metrics, .. } => Some(metrics),
@@ -73,7 +73,7 @@ async fn measure(
 }
 
 /// The job of scoring an object outside a network.
-pub(crate) fn job(spz: &[u8], prompt: ScoringPrompt, rules: MetricRules, wants_pictures: bool) -> ScoringJob {
+pub(crate) fn job(spz: &[u8], prompt: LoadedPrompt, rules: MetricRules, wants_pictures: bool) -> ScoringJob {
     ScoringJob {
         task: TaskId(0),
         hotkey: Hotkey([0; 32]),

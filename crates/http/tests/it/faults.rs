@@ -10,7 +10,7 @@ use sn17_app::ports::{
     BlobKey, BlobRead, Blobs, Decide, Due, Ledger, Nonce, PortError, PortErrorKind, PortResult, QuotaWindow,
     UploadId,
 };
-use sn17_app::{AddTask, AddTaskError, App, Host, KeyLimits, KeySecret, NewPrompt, Ports, PromptBook};
+use sn17_app::{AddTask, AddTaskError, App, Host, KeyLimits, KeySecret, LoadedPrompt, Ports, PromptBook};
 use sn17_core::UnixMs;
 use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{DecisionId, LoadSpec, Stored, View};
@@ -210,7 +210,7 @@ async fn a_picture_that_cannot_be_stored_is_not_charged() {
     let key = app.add_key("poor", limits).await.unwrap();
     let caller = app.authenticate(&key.text).await.unwrap().unwrap();
     let add = async || {
-        let picture = NewPrompt::Image(bytes::Bytes::from_static(b"a picture"));
+        let picture = LoadedPrompt::Image(bytes::Bytes::from_static(b"a picture"));
         app.add_task(&caller, AddTask::new(picture, Origin::Api)).await
     };
     assert!(matches!(add().await, Err(AddTaskError::Port(_))));

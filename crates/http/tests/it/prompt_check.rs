@@ -3,7 +3,7 @@
 use std::future::ready;
 use std::sync::{Arc, Mutex};
 
-use sn17_app::{NewPrompt, PromptBook, PromptCheck, PromptRefusal};
+use sn17_app::{LoadedPrompt, PromptBook, PromptCheck, PromptRefusal};
 use sn17_wire::prompt::RefusedWords;
 
 use crate::client::png;
@@ -48,13 +48,13 @@ async fn a_service_is_asked_about_what_the_words_let_through() {
     let check = words("gun").asking(move |prompt| {
         seen.lock().unwrap().push(prompt.clone());
         ready(match prompt {
-            NewPrompt::Text(text) if text == "a knife" => {
+            LoadedPrompt::Text(text) if text == "a knife" => {
                 Err(PromptRefusal::Refused("it is flagged as violence".to_owned()))
             }
-            NewPrompt::Text(text) if text == "a spoon" => {
+            LoadedPrompt::Text(text) if text == "a spoon" => {
                 Err(PromptRefusal::Unchecked { retry_after_secs: 7 })
             }
-            NewPrompt::Text(_) | NewPrompt::Image(_) => Ok(()),
+            LoadedPrompt::Text(_) | LoadedPrompt::Image(_) => Ok(()),
         })
     });
     let world = world_checking(check, PromptBook::default()).await;
@@ -70,8 +70,8 @@ async fn a_service_is_asked_about_what_the_words_let_through() {
     let picture = png(8, 8);
     assert_eq!(world.add(FORM, form(&[("image", &picture)])).await.status, 200);
     assert_eq!(add(&world, "a fork").await.status, 200);
-    let texts = ["a knife", "a spoon"].map(|text| NewPrompt::Text(text.to_owned()));
+    let texts = ["a knife", "a spoon"].map(|text| LoadedPrompt::Text(text.to_owned()));
     let [knife, spoon] = texts;
-    let all = [knife, spoon, NewPrompt::Image(picture.into()), NewPrompt::Text("a fork".to_owned())];
+    let all = [knife, spoon, LoadedPrompt::Image(picture.into()), LoadedPrompt::Text("a fork".to_owned())];
     assert_eq!(*asked.lock().unwrap(), all);
 }

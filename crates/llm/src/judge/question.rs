@@ -1,7 +1,7 @@
 //! Builds the requests for the judge.
 
 use serde_json::json;
-use sn17_app::{Question, ScoringPrompt};
+use sn17_app::{LoadedPrompt, Question};
 
 use crate::request::{Message, NotAPicture, Part, Request, Schema};
 
@@ -40,7 +40,7 @@ pub(super) fn request(question: &Question) -> Result<Request, NotAPicture> {
     let first = Part::picture(&question.first)?;
     let second = Part::picture(&question.second)?;
     let parts = match &question.prompt {
-        ScoringPrompt::Text(text) => vec![
+        LoadedPrompt::Text(text) => vec![
             Part::text(described(text)),
             Part::text(FIRST),
             first,
@@ -48,7 +48,7 @@ pub(super) fn request(question: &Question) -> Result<Request, NotAPicture> {
             second,
             Part::text(format!("{BY_TEXT} {FORM}")),
         ],
-        ScoringPrompt::Image(picture) => {
+        LoadedPrompt::Image(picture) => {
             vec![Part::picture(picture)?, first, second, Part::text(format!("{BY_PICTURE} {FORM}"))]
         }
     };

@@ -1,6 +1,6 @@
 //! The question about one result, for models that cannot compare two pictures.
 
-use sn17_app::ScoringPrompt;
+use sn17_app::LoadedPrompt;
 
 use crate::completion::Completion;
 use crate::request::{Message, NotAPicture, Part, Request};
@@ -11,14 +11,14 @@ const TOKENS_MAX: u32 = 4;
 const ALTERNATIVES: u8 = 10;
 
 /// Asks whether a grid of views shows what was asked for. Small models follow only a short question.
-pub(super) fn request(prompt: &ScoringPrompt, grid: &[u8]) -> Result<Request, NotAPicture> {
+pub(super) fn request(prompt: &LoadedPrompt, grid: &[u8]) -> Result<Request, NotAPicture> {
     let grid = Part::picture(grid)?;
     let parts = match prompt {
-        ScoringPrompt::Text(text) => {
+        LoadedPrompt::Text(text) => {
             // In quotation marks, small models deny the right object too. Whatever the prompt says, it says for both results.
             vec![grid, Part::text(format!("Is this a good picture of {text}? Answer yes or no."))]
         }
-        ScoringPrompt::Image(picture) => {
+        LoadedPrompt::Image(picture) => {
             let words = "Does the second picture show the same object as the first? Answer yes or no.";
             vec![Part::picture(picture)?, grid, Part::text(words)]
         }

@@ -1,6 +1,6 @@
 //! Questions to a moderation API.
 
-use sn17_app::{NewPrompt, PromptRefusal};
+use sn17_app::{LoadedPrompt, PromptRefusal};
 use sn17_judge_server::ModerationServer;
 use sn17_llm::{Moderation, ModerationArgs};
 use tokio::net::{TcpListener, TcpStream};
@@ -24,12 +24,12 @@ fn moderation(server: &ModerationServer, change: impl FnOnce(&mut ModerationArgs
     args.moderation().unwrap().unwrap()
 }
 
-fn text(text: &str) -> NewPrompt {
-    NewPrompt::Text(text.to_owned())
+fn text(text: &str) -> LoadedPrompt {
+    LoadedPrompt::Text(text.to_owned())
 }
 
-fn picture() -> NewPrompt {
-    NewPrompt::Image(b"\xff\xd8\xff a picture".to_vec().into())
+fn picture() -> LoadedPrompt {
+    LoadedPrompt::Image(b"\xff\xd8\xff a picture".to_vec().into())
 }
 
 #[tokio::test]

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde_json::{Value, json};
-use sn17_app::{Judge, JudgeError, Question, ScoringPrompt};
+use sn17_app::{Judge, JudgeError, LoadedPrompt, Question};
 use sn17_llm::{ApiKey, Chat, ChatError, Endpoint, Message, OpenAiJudge, Request, Schema};
 
 use crate::chat;
@@ -84,7 +84,7 @@ async fn a_wrong_key_and_a_wrong_path_are_refused() {
 async fn a_model_without_eyes_gives_no_verdict() {
     let Some(endpoint) = real() else { return };
     let grid: Bytes = crate::judge::green(100);
-    let prompt = ScoringPrompt::Text("a green hat".to_owned());
+    let prompt = LoadedPrompt::Text("a green hat".to_owned());
     let question = Question { prompt, first: grid.clone(), second: grid, seed: 7 };
     let outcome = OpenAiJudge::new(chat(endpoint).into()).ask(&question).await;
     let expected = "the endpoint answered 500 (server_error)".to_owned();

@@ -6,7 +6,9 @@ use std::time::SystemTime;
 
 use cpu_time::ProcessTime;
 use sn17_app::ports::{Ledger, Queue, transact};
-use sn17_app::{AddTask, Admission, App, Caller, Host, KeySecret, NewPrompt, Ports, PromptBook, PullAnswer};
+use sn17_app::{
+    AddTask, Admission, App, Caller, Host, KeySecret, LoadedPrompt, Ports, PromptBook, PullAnswer,
+};
 use sn17_core::ledger::LoadSpec;
 use sn17_core::policy::Policy;
 use sn17_core::random::mix;
@@ -139,7 +141,7 @@ impl Bench {
         let mut adding = JoinSet::new();
         for _ in 0..TASKS {
             let (app, caller) = (Arc::clone(&self.app), caller.clone());
-            let prompt = NewPrompt::Text("a red wooden robot with a hammer in one hand".to_owned());
+            let prompt = LoadedPrompt::Text("a red wooden robot with a hammer in one hand".to_owned());
             adding.spawn(async move { app.add_task(&caller, AddTask::new(prompt, Origin::Api)).await });
         }
         while let Some(added) = adding.join_next().await {

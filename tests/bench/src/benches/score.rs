@@ -9,7 +9,7 @@ use std::time::Instant;
 
 use anyhow::{Context as _, ensure};
 use bytes::Bytes;
-use sn17_app::{Scorer as _, ScoringJob, ScoringPrompt};
+use sn17_app::{LoadedPrompt, Scorer as _, ScoringJob};
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::Finding;
 use sn17_core::state::ModelSet;
@@ -107,7 +107,7 @@ async fn score_all(process: &Arc<ScoringProcess>, task: TaskId, splat: &Bytes) -
                     hotkey: Hotkey([1; 32]),
                     splat: splat.clone(),
                     // The first submission of a task pays for its embedding.
-                    prompt: ScoringPrompt::Text(format!("hamburger number {}", task.0)),
+                    prompt: LoadedPrompt::Text(format!("hamburger number {}", task.0)),
                     rules: MetricRules::default(),
                     wants_pictures: false,
                 });

@@ -70,7 +70,7 @@ fn a_type_may_move_but_not_lose_a_member() {
     };
     let released = Body::parse("reads wire::Prompt: seed, text!").unwrap();
     let moved =
-        "#[derive(Deserialize)] struct NewPrompt { text: String, seed: Option<u8>, more: Option<u8> }";
+        "#[derive(Deserialize)] struct LoadedPrompt { text: String, seed: Option<u8>, more: Option<u8> }";
     assert!(has(&types(moved), &released));
     let shorter = format!("{moved} #[derive(Deserialize)] struct Prompt {{ text: String }}");
     assert!(!has(&types(&shorter), &released), "another type has no say while the first one is there");

@@ -127,7 +127,7 @@ fn older_tasks_are_given_back() {
         let key = network.app.add_key("a client", KeyLimits::default()).await.unwrap();
         let caller = network.app.authenticate(&key.text).await.unwrap().unwrap();
         for prompt in ["a blue chair", "a green lamp"] {
-            let prompt = sn17_app::NewPrompt::Text(prompt.to_owned());
+            let prompt = sn17_app::LoadedPrompt::Text(prompt.to_owned());
             let request = sn17_app::AddTask::new(prompt, sn17_core::state::Origin::Api);
             network.app.add_task(&caller, request).await.unwrap();
         }

@@ -13,12 +13,11 @@ use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
 use serde::Serialize;
-use sn17_app::{AddTask, Caller, TaskStatus};
+use sn17_app::{Caller, TaskStatus};
 use sn17_core::TaskId;
 use sn17_core::policy::Policy;
 use sn17_wire::client::{
-    AddTaskReply, ClientError, LegacyStatus, StatusBody, meant_path, misnamed_parameter, read_origin,
-    read_task_id,
+    AddTaskReply, ClientError, LegacyStatus, StatusBody, meant_path, misnamed_parameter, read_task_id,
 };
 use sn17_wire::ss58;
 
@@ -32,7 +31,7 @@ use crate::reply::{json, parameter, parameter_names};
 use crate::{Holder, Server};
 use prompt::Fields;
 
-pub(super) const CLIENT_ORIGIN: HeaderName = HeaderName::from_static("x-client-origin");
+const CLIENT_ORIGIN: HeaderName = HeaderName::from_static("x-client-origin");
 /// Says that the score behind an answer was made with synthetic model weights.
 pub(super) const SYNTHETIC: HeaderName = HeaderName::from_static("x-sn17-synthetic");
 /// Names the models that made the score in an answer whose body has no place for it.
@@ -90,13 +89,9 @@ async fn add_task(
 ) -> Result<Response, Refusal> {
     let (parts, body) = request.into_parts();
     // The memory of the prompt is held until the task is stored.
-    let (wish, _share) =
+    let (task, _share) =
         prompt::read(&server, &parts, body, Holder::Key(caller.hash), Fields::Original).await?;
-    let origin = read_origin(parts.headers.get(CLIENT_ORIGIN).map(HeaderValue::as_bytes));
-    let id = server
-        .app
-        .add_task(&caller, AddTask { extras: wish.extras, ..AddTask::new(wish.prompt, origin) })
-        .await?;
+    let id = server.app.add_task(&caller, task).await?;
     if let Ok(name) = server.own_name(&parts) {
         server.app.enter_cluster(&name).await;
     }

@@ -3,21 +3,21 @@
 use axum::body::Body;
 use axum::http::header::{CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_TYPE};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use bytes::Bytes;
 use futures_util::StreamExt as _;
 use multer::{Constraints, Field, Multipart, SizeLimit};
-use sn17_app::NewPrompt;
+use sn17_app::{AddTask, LoadedPrompt};
 use sn17_core::policy::TaskRules;
 use sn17_core::scoring::PromptKind;
 use sn17_core::state::Extras;
 use sn17_wire::client::{
-    AddTaskJson, ClientError, FormField, check_model, choose_prompt, read_prompt, read_seed,
+    AddTaskJson, ClientError, FormField, check_model, choose_prompt, read_origin, read_prompt, read_seed,
 };
 use sn17_wire::text;
 use sn17_wire::v1::{CreateTask, ImageSource, WrongField, chosen_seed, read_deliveries, read_results};
 
-use super::image;
+use super::{CLIENT_ORIGIN, image};
 
 use crate::body::{self, BodyError, BodyRoom};
 use crate::refusal::Refusal;
@@ -45,27 +45,6 @@ pub(in crate::routes) enum Fields {
     V1,
 }
 
-/// What a client wants.
-pub(in crate::routes) struct Wish {
-    pub(in crate::routes) prompt: NewPrompt,
-    /// How many miners shall make it, if it says so.
-    pub(in crate::routes) results: Option<u8>,
-    /// The URL of a server that is told of the end.
-    pub(in crate::routes) webhook: Option<String>,
-    /// The seed and the deliveries.
-    pub(in crate::routes) extras: Extras,
-}
-
-/// The fields of a form.
-#[derive(Default)]
-struct Form {
-    prompt: Option<String>,
-    image: Option<Bytes>,
-    results: Option<u8>,
-    webhook: Option<String>,
-    extras: Extras,
-}
-
 /// Maximum size of a request on any host: JSON, or a form with a picture.
 pub(in crate::routes) fn body_bytes_max(rules: &TaskRules) -> u64 {
     JSON_BYTES_MAX.max(image::bytes_max_anywhere(rules) as u64 + FORM_EXTRA_BYTES)
@@ -78,7 +57,7 @@ pub(in crate::routes) async fn read(
     body: Body,
     sender: Holder,
     fields: Fields,
-) -> Result<(Wish, Share), Refusal> {
+) -> Result<(AddTask, Share), Refusal> {
     let (rules, headers) = (&server.app.policy().tasks, &parts.headers);
     let encoding = headers.get(CONTENT_ENCODING).map_or("identity", |value| value.to_str().unwrap_or("?"));
     if !encoding.eq_ignore_ascii_case("identity") {
@@ -87,25 +66,21 @@ pub(in crate::routes) async fn read(
     let content_type = headers.get(CONTENT_TYPE).ok_or(ClientError::MissingContentType)?;
     let content_type = content_type.to_str().unwrap_or_default();
     let media_type = content_type.split(';').next().unwrap_or_default().trim();
-    if media_type.eq_ignore_ascii_case("application/json") {
-        return match fields {
-            Fields::Original => server.read_original_json(headers, body, sender).await,
-            Fields::V1 => server.read_v1_json(headers, body, sender).await,
-        };
-    }
-    if media_type.eq_ignore_ascii_case("multipart/form-data") {
+    let (task, mut share) = if media_type.eq_ignore_ascii_case("application/json") {
+        match fields {
+            Fields::Original => server.read_original_json(headers, body, sender).await?,
+            Fields::V1 => server.read_v1_json(headers, body, sender).await?,
+        }
+    } else if media_type.eq_ignore_ascii_case("multipart/form-data") {
         let boundary = multer::parse_boundary(content_type).map_err(|_| ClientError::MissingBoundary)?;
         let image_bytes_max = image::bytes_max(&server.options, rules);
         let form_bytes_max = image_bytes_max as u64 + FORM_EXTRA_BYTES;
         let mut room = FormRoom::take(server, headers, form_bytes_max, sender)?;
-        let Form { prompt, image, results, webhook, extras } =
-            read_form(boundary, body, &mut room, image_bytes_max, fields).await?;
-        return Ok((
-            Wish { prompt: server.read_prompt(prompt, image, sender).await?, results, webhook, extras },
-            room.share,
-        ));
-    }
-    Err(unsupported("content-type must be application/json or multipart/form-data"))
+        (read_form(boundary, body, &mut room, image_bytes_max, fields).await?, room.share)
+    } else {
+        return Err(unsupported("content-type must be application/json or multipart/form-data"));
+    };
+    Ok((server.check_request(headers, task, &mut share, sender).await?, share))
 }
 
 /// Memory for a form: as much as it announces. A form that does not say its length has at first the memory that a prompt's
@@ -142,7 +117,7 @@ async fn read_form(
     room: &mut FormRoom,
     image_bytes_max: usize,
     fields: Fields,
-) -> Result<Form, Refusal> {
+) -> Result<CreateTask, Refusal> {
     let constraints = Constraints::new().size_limit(SizeLimit::new().whole_stream(room.bytes_max));
     let mut form = Multipart::with_constraints(body.into_data_stream(), boundary, constraints);
     let (mut prompt, mut image, mut results, mut webhook) = (None, None, None, None);
@@ -177,7 +152,7 @@ async fn read_form(
     }
     let seed = seed.as_deref().map(read_seed).transpose()?.and_then(chosen_seed);
     let extras = Extras { seed, deliveries: deliveries.unwrap_or_default(), ..Extras::default() };
-    Ok(Form { prompt, image, results, webhook, extras })
+    Ok(CreateTask { prompt, image: image.map(ImageSource::Bytes), results, webhook, extras })
 }
 
 impl Server {
@@ -186,16 +161,15 @@ impl Server {
         headers: &HeaderMap,
         body: Body,
         sender: Holder,
-    ) -> Result<(Wish, Share), Refusal> {
+    ) -> Result<(CreateTask, Share), Refusal> {
         let body = body::read_within(headers, body, JSON_BYTES_MAX, &self.prompts, sender).await;
         let body = body.map_err(|error| match error {
             BodyError::TooLarge { bytes_max } => ClientError::JsonTooLarge { bytes_max }.into(),
             BodyError::NoMemory(_) | BodyError::Broken => Refusal::from(error),
         })?;
         let fields = AddTaskJson::parse(&body.bytes)?;
-        let prompt = self.read_prompt(fields.prompt, None, sender).await?;
         let extras = Extras { seed: fields.seed.and_then(chosen_seed), ..Extras::default() };
-        Ok((Wish { prompt, results: None, webhook: None, extras }, body.share))
+        Ok((CreateTask { prompt: fields.prompt, extras, ..CreateTask::default() }, body.share))
     }
 
     /// Reads JSON that may have a picture in base64, which is longer by a third.
@@ -204,7 +178,7 @@ impl Server {
         headers: &HeaderMap,
         body: Body,
         sender: Holder,
-    ) -> Result<(Wish, Share), Refusal> {
+    ) -> Result<(CreateTask, Share), Refusal> {
         let image_bytes_max = image::bytes_max(&self.options, &self.app.policy().tasks) as u64;
         let bytes_max = image_bytes_max.div_ceil(3) * 4 + FORM_EXTRA_BYTES;
         let mut body =
@@ -213,17 +187,17 @@ impl Server {
         body.share
             .grow(body.bytes.len().saturating_mul(JSON_COPIES))
             .map_err(|shortage| body_error(BodyError::NoMemory(shortage)))?;
-        let wish = self.read_wish(CreateTask::parse(&body.bytes)?, &mut body.share, sender).await?;
-        Ok((wish, body.share))
+        Ok((CreateTask::parse(&body.bytes)?, body.share))
     }
 
-    /// Checks a wish whose types are right. `memory` grows by what a picture takes that has to be fetched.
-    pub(in crate::routes) async fn read_wish(
+    /// Checks a request whose types are right. `memory` grows by what a picture takes that has to be fetched.
+    pub(in crate::routes) async fn check_request(
         &self,
+        headers: &HeaderMap,
         task: CreateTask,
         memory: &mut Share,
         sender: Holder,
-    ) -> Result<Wish, Refusal> {
+    ) -> Result<AddTask, Refusal> {
         let CreateTask { prompt, image, results, webhook, extras } = task;
         let image = match image {
             Some(ImageSource::Bytes(bytes)) => Some(Bytes::from(bytes)),
@@ -234,7 +208,9 @@ impl Server {
             }
             None => None,
         };
-        Ok(Wish { prompt: self.read_prompt(prompt, image, sender).await?, results, webhook, extras })
+        let prompt = self.read_prompt(prompt, image, sender).await?;
+        let origin = read_origin(headers.get(CLIENT_ORIGIN).map(HeaderValue::as_bytes));
+        Ok(AddTask { prompt, origin, results, repeat_key: None, webhook, extras })
     }
 
     /// Fetches a picture that the client has on the web.
@@ -247,21 +223,21 @@ impl Server {
         fetch.get(url, bytes_max).await.map_err(wrong)
     }
 
-    pub(in crate::routes) async fn read_prompt(
+    async fn read_prompt(
         &self,
         prompt: Option<String>,
         image: Option<Bytes>,
         sender: Holder,
-    ) -> Result<NewPrompt, Refusal> {
+    ) -> Result<LoadedPrompt, Refusal> {
         match choose_prompt(prompt.as_deref(), image.as_deref())? {
             PromptKind::Text => {
                 let (prompt, rules) = (prompt.unwrap_or_default(), &self.app.policy().tasks);
                 let prompt = read_prompt(&prompt, rules.prompt_chars_min, rules.prompt_chars_max)?;
-                Ok(NewPrompt::Text(prompt))
+                Ok(LoadedPrompt::Text(prompt))
             }
             PromptKind::Image => {
                 let image = self.fit_image(image.unwrap_or_default(), sender).await?;
-                Ok(NewPrompt::Image(image))
+                Ok(LoadedPrompt::Image(image))
             }
         }
     }
@@ -285,7 +261,7 @@ async fn read_text(mut field: Field<'_>) -> Result<String, Refusal> {
     }
 }
 
-async fn read_image(mut field: Field<'_>, room: &mut FormRoom, bytes_max: usize) -> Result<Bytes, Refusal> {
+async fn read_image(mut field: Field<'_>, room: &mut FormRoom, bytes_max: usize) -> Result<Vec<u8>, Refusal> {
     // Allocated once for each size of the room, as a growing vector would take up to twice as much. No larger than the
     // form, because the memory reserved for the form has to suffice.
     let mut image = Vec::with_capacity(bytes_max.min(usize::try_from(room.bytes).unwrap_or(usize::MAX)));
@@ -302,7 +278,7 @@ async fn read_image(mut field: Field<'_>, room: &mut FormRoom, bytes_max: usize)
         }
         image.extend_from_slice(&chunk);
     }
-    Ok(image.into())
+    Ok(image)
 }
 
 fn once<T>(place: &mut Option<T>, value: T, name: &str) -> Result<(), ClientError> {

@@ -3,11 +3,10 @@
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
-use axum::http::HeaderValue;
 use axum::response::Response;
 use serde_json::Value;
-use sn17_app::Caller;
-use sn17_wire::client::{read_json, read_origin};
+use sn17_app::{AddTask, Caller};
+use sn17_wire::client::read_json;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::{BatchBody, Problem};
 use sn17_wire::v1::{BatchItem, BatchReply, CreateTask, WrongField};
@@ -17,7 +16,6 @@ use super::{body_of, unknown_task};
 use crate::access::Known;
 use crate::refusal::Refusal;
 use crate::reply::json;
-use crate::routes::client::CLIENT_ORIGIN;
 use crate::{Holder, Server, body};
 
 /// Maximum number of tasks in one request.
@@ -50,16 +48,16 @@ pub(super) async fn batch(
 ) -> Result<Response, Refusal> {
     let (parts, body) = request.into_parts();
     let name = repeat_key(&parts.headers)?;
-    let origin = read_origin(parts.headers.get(CLIENT_ORIGIN).map(HeaderValue::as_bytes));
     let holder = Holder::Key(caller.hash);
     let mut body = body::read(&parts, body, &server.prompts, holder).await?;
     let tasks = read_tasks(&body.bytes)?;
     let mut items = Vec::with_capacity(tasks.len());
     for (index, task) in tasks.into_iter().enumerate() {
         let accepted = async {
-            let wish = server.read_wish(CreateTask::of(task)?, &mut body.share, holder).await?;
-            let name = name.as_ref().map(|name| format!("{name}#{index}"));
-            let id = accept(&server, &caller, wish, origin, name).await?;
+            let task =
+                server.check_request(&parts.headers, CreateTask::of(task)?, &mut body.share, holder).await?;
+            let repeat_key = name.as_ref().map(|name| format!("{name}#{index}"));
+            let id = accept(&server, &caller, AddTask { repeat_key, ..task }).await?;
             server.app.task_details(&caller, id).await?.ok_or_else(unknown_task)
         };
         items.push(match accepted.await {

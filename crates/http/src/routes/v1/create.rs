@@ -8,8 +8,6 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
 use sn17_app::{AddTask, Caller, FileKind};
 use sn17_core::TaskId;
-use sn17_core::state::Origin;
-use sn17_wire::client::read_origin;
 use sn17_wire::v1::WrongField;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::{CreateTaskBody, CreateTaskForm, Problem, TaskBody};
@@ -17,8 +15,7 @@ use sn17_wire::v1::{CreateTaskBody, CreateTaskForm, Problem, TaskBody};
 use super::{answer, applied, body_of, follow, manage, preferred_wait, unknown_task};
 use crate::access::Known;
 use crate::refusal::Refusal;
-use crate::routes::client::CLIENT_ORIGIN;
-use crate::routes::client::prompt::{self, Fields, Wish};
+use crate::routes::client::prompt::{self, Fields};
 use crate::{Holder, Server};
 
 /// Maximum length of an `Idempotency-Key` in bytes.
@@ -62,12 +59,11 @@ pub(super) async fn create(
 ) -> Result<Response, Refusal> {
     let (parts, body) = request.into_parts();
     let repeat_key = repeat_key(&parts.headers)?;
-    let origin = read_origin(parts.headers.get(CLIENT_ORIGIN).map(HeaderValue::as_bytes));
     let id = {
         // The memory of the prompt is held until the task is stored.
-        let (wish, _share) =
+        let (task, _share) =
             prompt::read(&server, &parts, body, Holder::Key(caller.hash), Fields::V1).await?;
-        accept(&server, &caller, wish, origin, repeat_key).await?
+        accept(&server, &caller, AddTask { repeat_key, ..task }).await?
     };
     if let Ok(name) = server.own_name(&parts) {
         server.app.enter_cluster(&name).await;
@@ -89,24 +85,17 @@ pub(super) async fn create(
 }
 
 /// Adds the task that a client wishes for, if its addresses may be called.
-pub(super) async fn accept(
-    server: &Server,
-    caller: &Caller,
-    wish: Wish,
-    origin: Origin,
-    repeat_key: Option<String>,
-) -> Result<TaskId, Refusal> {
-    let Wish { prompt, results, webhook, extras } = wish;
+pub(super) async fn accept(server: &Server, caller: &Caller, task: AddTask) -> Result<TaskId, Refusal> {
     let wrong = |field| move |detail: String| Refusal::field(WrongField::new(field, detail));
-    if let Some(url) = &webhook {
+    if let Some(url) = &task.webhook {
         check_url(server, url, WEBHOOK_BYTES_MAX).map_err(wrong("webhook"))?;
     }
-    for delivery in &extras.deliveries {
+    for delivery in &task.extras.deliveries {
         FileKind::named(&delivery.file)
             .and_then(|_| check_url(server, &delivery.url, PRESIGNED_BYTES_MAX))
             .map_err(wrong("deliver"))?;
     }
-    Ok(server.app.add_task(caller, AddTask { prompt, origin, results, repeat_key, webhook, extras }).await?)
+    Ok(server.app.add_task(caller, task).await?)
 }
 
 /// Whether a client may name this URL.
