@@ -10,7 +10,7 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::validators::LentTask;
 
 use crate::blobs::{fetch, put};
-use crate::ports::{BlobKey, PortError, PortResult, transact};
+use crate::ports::{BlobKey, PortError, PortResult};
 use crate::{App, LoadedPrompt, PromptRefusal, prompts};
 
 /// Why a task of another gateway cannot be worked on.
@@ -103,7 +103,7 @@ impl App {
         let borrowed = new.clone();
         let decide = move |view: &_| borrowing::add(view, &new, &prompt, now, &policy);
         let load = borrowing::load(task);
-        if !transact(&*self.ports.ledger, self.decision_id(), now, load, decide).await? {
+        if !self.transact(now, load, decide).await? {
             return Err(BorrowError::Repeated);
         }
         self.memory.note_borrowed("taken");
@@ -162,6 +162,6 @@ impl App {
         });
         let decide = move |view: &_| borrowing::forget(view, task);
         let load = LoadSpec::keys([Key::Borrowed]);
-        transact(&*self.ports.ledger, self.decision_id(), self.now(), load, decide).await
+        self.transact(self.now(), load, decide).await
     }
 }

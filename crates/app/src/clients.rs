@@ -11,7 +11,7 @@ use sn17_core::{Hotkey, TaskId, UnixMs, request};
 
 use crate::blobs::{later, put};
 use crate::pictures::Picture;
-use crate::ports::{BlobKey, BlobRead, PortError, PortResult, transact};
+use crate::ports::{BlobKey, BlobRead, PortError, PortResult};
 use crate::{App, Caller, LoadedPrompt, PromptRefusal, prompts};
 
 /// A client's request for a task.
@@ -157,7 +157,7 @@ impl App {
     /// The task that an earlier request of this name has made, if it still exists.
     async fn task_of_request(&self, name: RequestName, now: UnixMs) -> PortResult<Option<TaskId>> {
         let decide = move |view: &_| request::find(view, name);
-        transact(&*self.ports.ledger, self.decision_id(), now, request::load(name), decide).await
+        self.transact(now, request::load(name), decide).await
     }
 
     /// Stores a task with its picture, if the queue, the quotas and the operator's rules allow it. If an equal request of
@@ -198,7 +198,7 @@ impl App {
             };
             task::with_extras(step, &extras)
         };
-        let made = transact(&*self.ports.ledger, self.decision_id(), now, load, decide).await?;
+        let made = self.transact(now, load, decide).await?;
         if made != id {
             self.discard(&picture).await;
         }

@@ -12,7 +12,7 @@ use sn17_core::cluster;
 use sn17_core::gateways::Gateway;
 
 use crate::App;
-use crate::ports::{PortResult, transact};
+use crate::ports::PortResult;
 use crate::prompts::sha256;
 
 /// The cluster as this process knows it.
@@ -135,9 +135,7 @@ impl App {
         self.cluster.entered_secs.store(self.now().secs(), Ordering::Relaxed);
         let (own, now, rules) = (own.clone(), self.now(), self.policy.gateways);
         let decide = move |view: &_| cluster::enter(view, &own, now, &rules);
-        if let Err(error) =
-            transact(&*self.ports.ledger, self.decision_id(), now, cluster::load(), decide).await
-        {
+        if let Err(error) = self.transact(now, cluster::load(), decide).await {
             // The next minute brings another chance, and other gateways are found without it.
             tracing::warn!(%error, "this gateway is not entered in the cluster's list");
         }

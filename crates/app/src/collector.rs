@@ -17,7 +17,7 @@ use sn17_core::state::Key;
 use sn17_wire::prompts::{PromptReader, PromptsReply};
 
 use crate::blobs::{fetch, put};
-use crate::ports::{BlobKey, BlobRead, Nonce, PortError, PortErrorKind, PortResult, transact};
+use crate::ports::{BlobKey, BlobRead, Nonce, PortError, PortErrorKind, PortResult};
 use crate::{Admission, App, Caller};
 
 /// Stands for the session id in the nonces of requests for prompts. No dendrite can have this id.
@@ -89,7 +89,7 @@ impl App {
         put(&*self.ports.blobs, &blob, json(&kept)).await?;
         let name = blob.0.clone();
         let decide = move |view: &_| shelf::submit(view, &name);
-        if transact(&*self.ports.ledger, self.decision_id(), now, shelf::load(), decide).await? {
+        if self.transact(now, shelf::load(), decide).await? {
             return Ok(receipt);
         }
         self.remove(vec![blob]).await;
@@ -117,7 +117,7 @@ impl App {
         let (basis, made) = (shelf.clone(), batch.clone());
         let decide = move |view: &_| shelf::refresh(view, &basis, &made);
         let load = shelf::load();
-        match transact(&*self.ports.ledger, self.decision_id(), now, load, decide).await? {
+        match self.transact(now, load, decide).await? {
             Refreshed::Now { retired } => {
                 let submitted = shelf.submitted.into_iter().map(BlobKey);
                 let retired = retired.iter().flat_map(blobs_of);

@@ -13,7 +13,7 @@ use crate::App;
 use crate::blobs::{fetch, put};
 use crate::judging::GRID_BYTES_MAX;
 use crate::pictures::{Picture, preview_key};
-use crate::ports::{BlobKey, BlobRead, PortErrorKind, PortResult, transact};
+use crate::ports::{BlobKey, BlobRead, PortErrorKind, PortResult};
 
 /// Maximum number of duels made by one call, in case many are due because the clock stood still.
 const DUELS_AT_ONCE: usize = 64;
@@ -73,14 +73,14 @@ impl App {
             (0..pace.draws).map(|_| self.prompts.draw_any(self.random(), text_share, &self.prompt_check));
         let draw = Draw { task: TaskId::new(now, self.random()), prompts: prompts.collect(), backlog };
         let decide = move |view: &_| matchmaking::decide_at(view, &draw, &pace, now, &policy);
-        transact(&*self.ports.ledger, self.decision_id(), now, matchmaking::load(), decide).await
+        self.transact(now, matchmaking::load(), decide).await
     }
 
     pub(crate) async fn look_after_duel(&self, nonce: DuelNonce) -> PortResult<()> {
         let (now, policy) = (self.now(), self.policy);
         let decide = move |view: &_| duel::look_after(view, nonce, now, &policy);
         let load = LoadSpec::keys([Key::Duel(nonce)]);
-        transact(&*self.ports.ledger, self.decision_id(), now, load, decide).await
+        self.transact(now, load, decide).await
     }
 
     /// A duel in any state. None if it was never made or has expired.
@@ -193,7 +193,7 @@ impl App {
         let noted = leaderboard.clone();
         let decide = move |view: &_| leaderboard::note(view, noted.clone());
         let load = LoadSpec::keys([Key::Leaderboard]);
-        transact(&*self.ports.ledger, self.decision_id(), self.now(), load, decide).await?;
+        self.transact(self.now(), load, decide).await?;
         Ok(leaderboard)
     }
 

@@ -17,7 +17,7 @@ use crate::App;
 use crate::LoadedPrompt;
 use crate::blobs::fetch;
 use crate::pictures::{Picture, preview_key};
-use crate::ports::{Delivery, Disposition, PortErrorKind, PortResult, transact};
+use crate::ports::{Delivery, Disposition, PortErrorKind, PortResult};
 
 pub(crate) use figures::Tally;
 pub use figures::{DURATION_MS_MAX, Ground, JudgeFigures, Reply};
@@ -179,7 +179,7 @@ impl App {
         let (now, policy) = (self.now(), self.policy);
         let decide = move |view: &_| duel::rule(view, nonce, &ruling, now, &policy);
         let load = LoadSpec::keys([Key::Duel(nonce)]);
-        transact(&*self.ports.ledger, self.decision_id(), now, load, decide).await
+        self.transact(now, load, decide).await
     }
 
     async fn compare_sides(

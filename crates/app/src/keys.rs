@@ -13,7 +13,7 @@ use sn17_core::{TaskId, UnixMs};
 use sn17_wire::v1::{Limit, Usage, UsedKey};
 
 use crate::App;
-use crate::ports::{PortError, PortResult, QuotaWindow, transact};
+use crate::ports::{PortError, PortResult, QuotaWindow};
 
 /// How long a valid key is cached, in milliseconds. Other processes may accept a revoked key for that long.
 const CACHE_MS: u64 = 5_000;
@@ -217,7 +217,7 @@ impl App {
         };
         let item_key = Key::ApiKey(hash);
         let load = LoadSpec::keys([item_key]);
-        transact(&*self.ports.ledger, self.decision_id(), now, load, move |_| Step::Commit {
+        self.transact(now, load, move |_| Step::Commit {
             writes: vec![Write::create(item_key, Item::ApiKey(key.clone()), None)],
             reply: (),
         })
@@ -257,11 +257,9 @@ impl App {
             }
             let item_key = Key::ApiKey(row.hash);
             let load = LoadSpec::keys([item_key]);
-            transact(&*self.ports.ledger, self.decision_id(), self.now(), load, move |view| {
-                match view.get(&item_key) {
-                    Some(stored) => Step::Commit { writes: vec![Write::delete(item_key, stored)], reply: () },
-                    None => Step::Reply(()),
-                }
+            self.transact(self.now(), load, move |view| match view.get(&item_key) {
+                Some(stored) => Step::Commit { writes: vec![Write::delete(item_key, stored)], reply: () },
+                None => Step::Reply(()),
             })
             .await?;
             self.keys.forget(&row.hash);

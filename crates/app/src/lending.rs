@@ -11,7 +11,7 @@ use sn17_core::lending::{self, ReturnReply, Returned};
 use sn17_core::state::{Key, Prompt};
 use sn17_core::{Hotkey, TaskId};
 
-use crate::ports::{PortError, PortErrorKind, PortResult, transact};
+use crate::ports::{PortError, PortErrorKind, PortResult};
 use crate::submissions::SplatUpload;
 use crate::{App, AssignedTask};
 
@@ -231,7 +231,7 @@ impl App {
         let (now, policy) = (self.now(), self.policy);
         let decide = move |view: &_| lending::take_back(view, &returned, now, &policy);
         let load = lending::load_return(task, validator);
-        let reply = transact(&*self.ports.ledger, self.decision_id(), now, load, decide).await?;
+        let reply = self.transact(now, load, decide).await?;
         if reply == ReturnReply::Accepted {
             upload.keep();
         } else {

@@ -28,6 +28,7 @@ mod standings;
 mod status;
 mod submissions;
 mod tasks;
+mod transact;
 mod upkeep;
 mod upload_slots;
 mod verdicts;

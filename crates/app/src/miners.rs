@@ -9,7 +9,7 @@ use sn17_wire::dendrite::VerifiedDendrite;
 
 use crate::App;
 use crate::blobs::fetch_within;
-use crate::ports::{BlobKey, Nonce, PortErrorKind, PortResult, transact};
+use crate::ports::{BlobKey, Nonce, PortErrorKind, PortResult};
 
 /// A task as a miner sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -144,8 +144,7 @@ impl App {
         let synthetic_id = request.synthetic_id;
         let decide = if self.prompts.has_reserved(&hotkey) { pull::decide_scripted } else { pull::decide };
         let decide = move |view: &_| pull::with_seed(view, &hotkey, decide(view, &request, now, &policy));
-        let reply =
-            transact(&*self.ports.ledger, self.decision_id(), now, pull::load(hotkey), decide).await?;
+        let reply = self.transact(now, pull::load(hotkey), decide).await?;
         if let PullReply::Task { id, prompt } = &reply.0
             && *id == synthetic_id
         {

@@ -161,17 +161,25 @@ pub trait Ledger: Send + Sync {
     ) -> PortResult<Vec<(DuelNonce, Stored)>>;
 }
 
-/// Runs a decision on a ledger and returns the decision's reply.
-///
-/// # Errors
-/// Those of [`Ledger::transact`].
-pub async fn transact<R: Send + 'static>(
-    ledger: &dyn Ledger,
-    id: DecisionId,
-    now: UnixMs,
-    load: LoadSpec,
+/// The reply of a decision's last run.
+#[derive(Debug)]
+pub struct Reply<R>(Arc<Mutex<Option<R>>>);
+
+impl<R> Reply<R> {
+    /// Takes it, once [`Ledger::transact`] has returned.
+    ///
+    /// # Errors
+    /// If the ledger has not run the decision to its end.
+    pub fn take(self) -> PortResult<R> {
+        let reply = self.0.lock().take();
+        reply.ok_or_else(|| PortError::new(PortErrorKind::Corrupt, "the ledger answered without a decision"))
+    }
+}
+
+/// A decision as a ledger takes it, and where its reply will be.
+pub fn with_reply<R: Send + 'static>(
     mut decide: impl FnMut(&View) -> Step<R> + Send + 'static,
-) -> PortResult<R> {
+) -> (Decide, Reply<R>) {
     let slot = Arc::new(Mutex::new(None));
     let answer = Arc::clone(&slot);
     let decide: Decide = Box::new(move |view| {
@@ -183,9 +191,7 @@ pub async fn transact<R: Send + 'static>(
         *answer.lock() = reply;
         step
     });
-    ledger.transact(id, now, load, decide).await?;
-    let reply = slot.lock().take();
-    reply.ok_or_else(|| PortError::new(PortErrorKind::Corrupt, "the ledger answered without a decision"))
+    (decide, Reply(slot))
 }
 
 /// The name of a blob: a path of letters, digits, `-`, `_`, `.` and `/`.

@@ -6,7 +6,7 @@ use sn17_core::state::{Block, Key, Neuron, Roster, Session};
 use sn17_core::{Hotkey, UnixMs, miner};
 
 use crate::App;
-use crate::ports::{PortError, PortResult, transact};
+use crate::ports::{PortError, PortResult};
 
 /// Number of neurons processed concurrently. With a table some milliseconds away, all 256 take seconds.
 const PARALLEL: usize = 8;
@@ -124,7 +124,7 @@ impl App {
         let noted = new.clone();
         let load = LoadSpec::keys([Key::Roster]);
         let decide = move |view: &_| miner::note_roster(view, noted.clone());
-        transact(&*self.ports.ledger, self.decision_id(), self.now(), load, decide).await?;
+        self.transact(self.now(), load, decide).await?;
         let strong = miner::strong_uids(&new.neurons, self.policy.miners.strong_miners);
         let registered = stream::iter(new.neurons).map(Ok);
         registered
@@ -140,7 +140,7 @@ impl App {
         let policy = self.policy;
         let load = LoadSpec::keys([Key::Session(neuron.hotkey), Key::Record(neuron.hotkey)]);
         let decide = move |view: &_| miner::register(view, &neuron, is_strong, &policy);
-        transact(&*self.ports.ledger, self.decision_id(), self.now(), load, decide).await
+        self.transact(self.now(), load, decide).await
     }
 
     async fn deregister(&self, hotkey: Hotkey) -> PortResult<()> {

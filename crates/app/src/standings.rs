@@ -6,7 +6,7 @@ use sn17_core::standings::{self, MinerStanding, Restored, Snapshot};
 use sn17_core::state::Record;
 
 use crate::App;
-use crate::ports::{PortResult, transact};
+use crate::ports::PortResult;
 
 /// Maximum number of miners per exported page. With the largest possible records they make 3 MiB of JSON, and a
 /// function on AWS answers with at most 6.
@@ -92,7 +92,7 @@ impl App {
             }
             RestoreMode::Apply => {
                 let decide = move |view: &_| standings::restore(view, &miner, now, &policy);
-                transact(&*self.ports.ledger, self.decision_id(), now, load, decide).await
+                self.transact(now, load, decide).await
             }
         }
     }

@@ -1,21 +1,16 @@
-//! What operators see of the network: its figures, and a note of every task that ends and every submission that is
-//! settled.
+//! What operators see of the network: its figures, and the last verdicts.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use parking_lot::Mutex;
-use sn17_core::ledger::{Change, LoadSpec, QueueName, Step, View, Write};
-use sn17_core::policy::Policy;
-use sn17_core::state::{Item, Key, Neuron, Task, TaskState};
-use sn17_core::{TaskId, UnixMs};
-use sn17_wire::history::verdict_of;
-use sn17_wire::ss58;
+use sn17_core::UnixMs;
+use sn17_core::ledger::{LoadSpec, QueueName};
+use sn17_core::state::{Key, Neuron};
 use sn17_wire::status::{SettledSubmission, Status};
 
 use crate::App;
-use crate::ports::{PortResult, transact};
+use crate::ports::PortResult;
 
 /// Number of verdicts that a process remembers.
 const VERDICTS_MAX: usize = 50;
@@ -59,7 +54,7 @@ impl Memory {
         *self.borrowed.lock().entry(event).or_default() += 1;
     }
 
-    fn note(&self, verdict: SettledSubmission) {
+    pub(crate) fn note(&self, verdict: SettledSubmission) {
         *self.settled.lock().entry(verdict.verdict.clone()).or_default() += 1;
         let mut verdicts = self.verdicts.lock();
         if verdicts.len() == VERDICTS_MAX {
@@ -71,23 +66,6 @@ impl Memory {
     fn latest_first(&self) -> Vec<SettledSubmission> {
         self.verdicts.lock().iter().rev().cloned().collect()
     }
-}
-
-/// What a commit brings about. Neither a task nor a submission changes after its end, so each is told once.
-enum News {
-    /// A task has a result, and nobody works on it.
-    Idle(TaskId, Box<Task>),
-    Ended(EndedTask),
-    Settled(SettledSubmission),
-}
-
-struct EndedTask {
-    id: TaskId,
-    outcome: &'static str,
-    reason: Option<String>,
-    miners: usize,
-    results: usize,
-    open_secs: u64,
 }
 
 impl App {
@@ -141,112 +119,6 @@ impl App {
         };
         Ok(neurons.iter().filter(is_active).count())
     }
-
-    /// Runs a decision that may end tasks or settle submissions, and tells of those that it did.
-    pub(crate) async fn transact<R: Send + 'static>(
-        &self,
-        now: UnixMs,
-        load: LoadSpec,
-        mut decide: impl FnMut(&View) -> Step<R> + Send + 'static,
-    ) -> PortResult<R> {
-        let news = Arc::new(Mutex::new(Vec::new()));
-        let latest = Arc::clone(&news);
-        let policy = self.policy;
-        let decide = move |view: &View| {
-            let step = decide(view);
-            // The decision may run again, and then only its last run counts.
-            *latest.lock() = match &step {
-                Step::Commit { writes, .. } => {
-                    writes.iter().filter_map(|write| news_of(view, write, now, &policy)).collect()
-                }
-                Step::Load(_) | Step::Reply(_) => Vec::new(),
-            };
-            step
-        };
-        let reply = transact(&*self.ports.ledger, self.decision_id(), now, load, decide).await?;
-        let news = std::mem::take(&mut *news.lock());
-        for news in news {
-            self.act_on(news).await;
-        }
-        Ok(reply)
-    }
-
-    async fn act_on(&self, news: News) {
-        match news {
-            News::Idle(id, task) => {
-                if let Err(error) = self.end_if_nobody_comes(id, &task).await {
-                    tracing::warn!(task.id = %id, %error, "a task could not be ended early; its timer ends it");
-                }
-            }
-            News::Ended(EndedTask { id, outcome, reason, miners, results, open_secs }) => {
-                tracing::info!(
-                    task.id = %id,
-                    outcome,
-                    reason,
-                    miners,
-                    results,
-                    open_secs,
-                    "a task has ended"
-                );
-            }
-            News::Settled(settled) => {
-                let SettledSubmission { task, miner, verdict, score, models, reason, .. } = &settled;
-                tracing::info!(
-                    task.id = task,
-                    miner.hotkey = miner,
-                    verdict,
-                    score,
-                    models,
-                    reason,
-                    "a verdict"
-                );
-                self.memory.note(settled);
-            }
-        }
-    }
-}
-
-fn news_of(view: &View, write: &Write, now: UnixMs, policy: &Policy) -> Option<News> {
-    let Change::Put(item, _) = &write.change else { return None };
-    match (write.key, item) {
-        (Key::Task(id), Item::Task(task)) if task.waits_for_miners(now, policy) => {
-            Some(News::Idle(id, Box::new(task.clone())))
-        }
-        (Key::Task(id), Item::Task(task)) => ended(id, task).map(News::Ended),
-        (Key::Submission(task, hotkey), Item::Submission(submission)) => {
-            let (verdict, reason) = verdict_of(&submission.state)?;
-            let scored = submission.state.verdict();
-            // A validator hands in what a miner of its own has made.
-            let maker = view.task(task).and_then(|(_, task)| task.loan(&hotkey)?.miner).unwrap_or(hotkey);
-            let settled = SettledSubmission {
-                time: now.secs(),
-                task: task.to_string(),
-                miner: ss58::encode(&maker),
-                verdict: verdict.to_owned(),
-                score: scored.map(|scored| scored.score),
-                models: scored.map(|scored| scored.models.name().to_owned()),
-                reason: reason.cloned(),
-            };
-            Some(News::Settled(settled))
-        }
-        _ => None,
-    }
-}
-
-fn ended(id: TaskId, task: &Task) -> Option<EndedTask> {
-    let (ended, outcome, reason) = match &task.state {
-        TaskState::Open => return None,
-        TaskState::Success { ended, .. } => (ended, "success", None),
-        TaskState::Failure { ended, reason } => (ended, "failure", Some(reason.clone())),
-    };
-    Some(EndedTask {
-        id,
-        outcome,
-        reason,
-        miners: task.holders.len(),
-        results: task.results.len(),
-        open_secs: ended.ms_since(task.created) / 1000,
-    })
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use sn17_core::{Hotkey, TaskId, UnixMs, index, task};
 use crate::clients::prompt_key;
 use crate::keeping::blobs_of;
 use crate::pictures::{Picture, picture_key, preview_key};
-use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult, transact};
+use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
 use crate::{App, Caller};
 
 /// A task as its client sees it.
@@ -189,8 +189,7 @@ impl App {
         id: TaskId,
         decide: impl FnMut(&View) -> Step<R> + Send + 'static,
     ) -> PortResult<R> {
-        transact(&*self.ports.ledger, self.decision_id(), self.now(), LoadSpec::keys([Key::Task(id)]), decide)
-            .await
+        self.transact(self.now(), LoadSpec::keys([Key::Task(id)]), decide).await
     }
 
     /// Whether the caller has this task. If it has ended by the clock alone, that is written now, so that it can be changed.
@@ -209,7 +208,7 @@ impl App {
     async fn forget_submission(&self, id: TaskId, hotkey: Hotkey) -> PortResult<Option<String>> {
         let load = LoadSpec::keys([Key::Submission(id, hotkey)]);
         let decide = move |view: &_| task::forget_submission(view, id, hotkey);
-        transact(&*self.ports.ledger, self.decision_id(), self.now(), load, decide).await
+        self.transact(self.now(), load, decide).await
     }
 
     /// A picture of one of the task's results, also while the task is open. None if there is none.

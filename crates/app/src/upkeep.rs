@@ -2,7 +2,6 @@
 
 use std::ops::Add;
 
-use futures_util::future::BoxFuture;
 use futures_util::{StreamExt as _, stream};
 use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::state::{Key, Task};
@@ -134,22 +133,15 @@ impl App {
 
     /// Ends a task that has a result, unless a miner could still improve it. The future is boxed since one commit leads here,
     /// and this leads to another.
-    pub(crate) fn end_if_nobody_comes<'a>(
-        &'a self,
-        id: TaskId,
-        idle: &'a Task,
-    ) -> BoxFuture<'a, PortResult<()>> {
-        Box::pin(async move {
-            let (now, policy) = (self.now(), self.policy);
-            let coming = self
-                .find_sessions(1, &|hotkey, session| idle.could_go_to(hotkey, session, now, &policy))
-                .await?;
-            if !coming.is_empty() {
-                return Ok(());
-            }
-            let decide = move |view: &_| task::end_early(view, id, now, &policy);
-            self.transact(now, LoadSpec::keys([Key::Task(id)]), decide).await
-        })
+    pub(crate) async fn end_if_nobody_comes(&self, id: TaskId, idle: &Task) -> PortResult<()> {
+        let (now, policy) = (self.now(), self.policy);
+        let coming =
+            self.find_sessions(1, &|hotkey, session| idle.could_go_to(hotkey, session, now, &policy)).await?;
+        if !coming.is_empty() {
+            return Ok(());
+        }
+        let decide = move |view: &_| task::end_early(view, id, now, &policy);
+        self.transact(now, LoadSpec::keys([Key::Task(id)]), decide).await
     }
 
     async fn resend(&self, task: TaskId, hotkey: Hotkey) -> PortResult<bool> {

@@ -109,7 +109,7 @@ fn main() -> ExitCode {
     let level = if matches!(&command, Command::Demo(args) if args.cluster) {
         "error"
     } else if matches!(&command, Command::Demo(_)) {
-        "info,sn17_app::status=warn,fjall=warn,lsm_tree=warn,ort=warn"
+        "info,sn17_app::transact=warn,fjall=warn,lsm_tree=warn,ort=warn"
     } else {
         "info,fjall=warn,lsm_tree=warn,ort=warn,rmcp=warn"
     };

@@ -15,11 +15,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use sn17_app::ports::{Ledger, Queue, transact};
+use sn17_app::ports::{Ledger, Queue};
 use sn17_core::index::OpenQueue;
 use sn17_core::ledger::{DecisionId, Effect, LoadSpec, OpenPage, QueueName, Step, View, Write};
 use sn17_core::state::{Assignment, Item, Key, Submission, SubmissionState, TaskKind};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_store::conformance::samples::transact;
 use sn17_store::conformance::samples::{hotkey, session, submission, task};
 use sn17_store::{Clock, Embedded, Options};
 

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use anyhow::Context as _;
 use fastrand::Rng;
-use sn17_app::ports::{BlobKey, transact};
+use sn17_app::ports::BlobKey;
 use sn17_app::{App, Host, KeySecret, Ports, PromptBook, PullAnswer, sha256};
 use sn17_core::ledger::QueueName;
 use sn17_core::policy::Policy;
@@ -15,6 +15,7 @@ use sn17_jobs::{BuiltInJudge, ChildArgs, ChildProgram, DeviceArgs, ScoringProces
 use sn17_models::Choice;
 use sn17_splat::procedural::{self, Quality};
 use sn17_splat::{Damage, SpzDialect};
+use sn17_store::conformance::samples::transact;
 use sn17_store::conformance::{ManualClock, samples, work};
 use sn17_store::{Embedded, MemoryBlobs, Options};
 

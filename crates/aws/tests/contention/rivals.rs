@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, MutexGuard};
-use sn17_app::ports::{Ledger, PortErrorKind, PortResult, transact};
+use sn17_app::ports::{Ledger, PortErrorKind, PortResult};
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::policy::{FairPlayRules, Policy};
 use sn17_core::pull::{self, Pull, PullReply};
@@ -14,6 +14,7 @@ use sn17_core::state::{Key, Neuron, Prompt, Task, TaskState};
 use sn17_core::submit::{self, Submit, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs, miner, task};
 use sn17_store::Clock;
+use sn17_store::conformance::samples::transact;
 use sn17_store::conformance::samples::{decision_id, hotkey, task_id};
 
 use crate::traffic::{Tally, Traffic};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use aws_sdk_dynamodb::types::AttributeValue;
-use sn17_app::ports::{Ledger, Nonce, QuotaWindow, transact};
+use sn17_app::ports::{Ledger, Nonce, QuotaWindow};
 use sn17_aws::ledger::{DynamoLedger, LedgerOptions};
 use sn17_aws::schema::index::Entry;
 use sn17_aws::schema::names::Place;
@@ -22,6 +22,7 @@ use sn17_core::submit::{self, Payload, Submit, SubmitReply};
 use sn17_core::task::{self, NewTask};
 use sn17_core::{Hotkey, TaskId, UnixMs, miner};
 use sn17_store::conformance::ManualClock;
+use sn17_store::conformance::samples::transact;
 use sn17_store::conformance::samples::{commit, decision_id, duel, hotkey, judged, task_id};
 
 use crate::calls::{Calls, Cost};

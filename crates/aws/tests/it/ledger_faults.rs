@@ -3,12 +3,13 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use sn17_app::ports::{Ledger, Nonce, PortErrorKind, QuotaWindow, transact};
+use sn17_app::ports::{Ledger, Nonce, PortErrorKind, QuotaWindow};
 use sn17_aws::ledger::{DynamoLedger, LedgerOptions};
 use sn17_core::index::OpenQueue;
 use sn17_core::ledger::{LoadSpec, OpenPage, Step, View, Write};
 use sn17_core::state::{Item, Key, KeyHash};
 use sn17_store::conformance::ManualClock;
+use sn17_store::conformance::samples::transact;
 use sn17_store::conformance::samples::{
     add_task, commit, commit_as, create, decision_id, hotkey, read, rev, score_effect, session, task, task_id,
 };

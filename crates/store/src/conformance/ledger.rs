@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use sn17_app::ports::{Ledger, Nonce, PortErrorKind, QuotaWindow, transact};
+use sn17_app::ports::{Ledger, Nonce, PortErrorKind, QuotaWindow};
 use sn17_core::ledger::{Change, Expect, LOADS_MAX, LoadSpec, QueueName, Step, View, WRITES_MAX, Write};
 use sn17_core::state::{Item, Key, KeyHash};
 
 use super::Harness;
+use super::samples::transact;
 use super::samples::{
     commit, commit_as, create, decision_id, hotkey, judge_effect, read, rev, score_effect, session,
     submission, task, task_id, timer_effect, update,

@@ -4,11 +4,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use sn17_app::ports::{Blobs, Ledger, PortResult, transact};
+use sn17_app::ports::{Blobs, Ledger, PortResult, with_reply};
 use sn17_app::{App, Host, KeySecret, Ports, PromptBook};
 use sn17_core::glicko::{Outcome, Rating};
 use sn17_core::leaderboard::{Leaderboard, Standings};
-use sn17_core::ledger::{Contest, DecisionId, Effect, LoadSpec, Step, Stored, Write};
+use sn17_core::ledger::{Contest, DecisionId, Effect, LoadSpec, Step, Stored, View, Write};
 use sn17_core::policy::Policy;
 use sn17_core::prompts::shelf::{PromptBatch, PromptShelf};
 use sn17_core::state::{
@@ -272,7 +272,7 @@ pub async fn create(ledger: &dyn Ledger, now: UnixMs, key: Key, item: Item) {
 /// # Panics
 /// When there is no such item or the ledger refuses.
 pub async fn update(ledger: &dyn Ledger, now: UnixMs, key: Key, change: impl Fn(&mut Item) + Send + 'static) {
-    let decide = move |view: &sn17_core::ledger::View| {
+    let decide = move |view: &View| {
         let old = view.get(&key).expect("the item is there");
         let mut item = old.item.clone();
         change(&mut item);
@@ -319,4 +319,20 @@ pub fn timer_effect(at: UnixMs) -> Effect {
 /// The effect that asks for a verdict on a duel.
 pub const fn judge_effect(nonce: u64) -> Effect {
     Effect::Judge(Contest::Duel(DuelNonce(nonce)))
+}
+
+/// Runs a decision on a ledger alone, and returns its reply.
+///
+/// # Errors
+/// Those of the ledger.
+pub async fn transact<R: Send + 'static>(
+    ledger: &dyn Ledger,
+    id: DecisionId,
+    now: UnixMs,
+    load: LoadSpec,
+    decide: impl FnMut(&View) -> Step<R> + Send + 'static,
+) -> PortResult<R> {
+    let (decide, reply) = with_reply(decide);
+    ledger.transact(id, now, load, decide).await?;
+    reply.take()
 }

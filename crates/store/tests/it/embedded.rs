@@ -2,10 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use sn17_app::ports::{Ledger, Nonce, PortErrorKind, Queue, QuotaWindow, transact};
+use sn17_app::ports::{Ledger, Nonce, PortErrorKind, Queue, QuotaWindow};
 use sn17_core::ledger::{Contest, Effect, LoadSpec, QueueName, Step, View, Write};
 use sn17_core::state::{DuelNonce, Item, Key, KeyHash, Prompt, Task};
 use sn17_store::conformance::ManualClock;
+use sn17_store::conformance::samples::transact;
 use sn17_store::conformance::samples::{
     commit, create, decision_id, hotkey, read, rev, score_effect, session, task, task_id, update,
 };

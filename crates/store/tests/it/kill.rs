@@ -7,11 +7,12 @@ use std::process::{Child, Command, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
-use sn17_app::ports::{Ledger, Nonce, transact};
+use sn17_app::ports::{Ledger, Nonce};
 use sn17_core::ledger::{LoadSpec, Step, View, Write};
 use sn17_core::state::{Item, Key};
 use sn17_core::{TaskId, UnixMs};
 use sn17_store::conformance::ManualClock;
+use sn17_store::conformance::samples::transact;
 use sn17_store::conformance::samples::{
     decision_id, holder, hotkey, read, score_effect, session, task, task_id, timer_effect,
 };

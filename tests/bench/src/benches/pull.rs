@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::SystemTime;
 
 use cpu_time::ProcessTime;
-use sn17_app::ports::{Ledger, Queue, transact};
+use sn17_app::ports::{Ledger, Queue};
 use sn17_app::{
     AddTask, Admission, App, Caller, Host, KeySecret, LoadedPrompt, Ports, PromptBook, PullAnswer,
 };
@@ -14,6 +14,7 @@ use sn17_core::policy::Policy;
 use sn17_core::random::mix;
 use sn17_core::state::{ApiKey, Key, KeyHash, Neuron, Origin};
 use sn17_core::{Hotkey, UnixMs, miner};
+use sn17_store::conformance::samples::transact;
 use sn17_store::{Clock, Embedded, MemoryBlobs, Options};
 use sn17_wire::dendrite::{DendriteHeaders, NonceWindow};
 use sn17_wire::sr25519::Keypair;
