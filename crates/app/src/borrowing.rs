@@ -132,6 +132,11 @@ impl App {
             };
             match task.state_at(self.now()) {
                 TaskState::Failure { reason, .. } => return Ok(Some(BorrowedResult::Failure { reason })),
+                TaskState::Cancelled { .. } => {
+                    return Ok(Some(BorrowedResult::Failure {
+                        reason: sn17_core::task::CANCELLED.to_owned(),
+                    }));
+                }
                 TaskState::Success { .. } => {
                     let Some(best) = task.best() else { return Ok(None) };
                     let bytes_max = self.policy.submissions.splat_bytes_max;

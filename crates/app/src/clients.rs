@@ -227,6 +227,7 @@ impl App {
         Ok(match task.state_at(now) {
             TaskState::Open => self.open_status(task),
             TaskState::Failure { reason, .. } => TaskStatus::Failure { reason },
+            TaskState::Cancelled { .. } => TaskStatus::Failure { reason: task::CANCELLED.to_owned() },
             TaskState::Success { .. } => match task.best() {
                 Some(best) => TaskStatus::Success {
                     hotkey: task.maker(best),

@@ -138,14 +138,10 @@ fn news_of(view: &View, write: &Write, now: UnixMs, policy: &Policy) -> Option<N
 }
 
 fn ended(id: TaskId, task: &Task) -> Option<EndedTask> {
-    let (ended, outcome, reason) = match &task.state {
-        TaskState::Open => return None,
-        TaskState::Success { ended, .. } => (ended, "success", None),
-        TaskState::Failure { ended, reason } => (ended, "failure", Some(reason.clone())),
-    };
+    let (ended, reason) = (task.state.ended()?, task.state.failure().map(str::to_owned));
     Some(EndedTask {
         id,
-        outcome,
+        outcome: if reason.is_some() { "failure" } else { "success" },
         reason,
         miners: task.holders.len(),
         results: task.results.len(),

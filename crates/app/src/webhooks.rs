@@ -12,7 +12,7 @@ use sn17_core::fairness::may_take;
 use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::state::{Key, KeyHash, Task, TaskState, Try, Webhook};
 use sn17_core::webhook::{NotResent, Sent};
-use sn17_core::{TaskId, task, webhook};
+use sn17_core::{TaskId, webhook};
 use sn17_wire::v1::{TaskBody, WebhookBody};
 
 use crate::App;
@@ -179,7 +179,7 @@ impl App {
 fn event(task: &Task) -> &'static str {
     match &task.state {
         TaskState::Success { .. } => "task.succeeded",
-        TaskState::Failure { reason, .. } if reason == task::CANCELLED => "task.cancelled",
+        TaskState::Cancelled { .. } => "task.cancelled",
         TaskState::Failure { .. } | TaskState::Open => "task.failed",
     }
 }

@@ -66,7 +66,7 @@ pub fn due_entry(item: &Item) -> Option<UnixMs> {
     match item {
         Item::Task(task) => match task.state {
             TaskState::Open => Some(task.due()),
-            TaskState::Success { .. } | TaskState::Failure { .. } => None,
+            TaskState::Success { .. } | TaskState::Failure { .. } | TaskState::Cancelled { .. } => None,
         },
         Item::Submission(submission) => match submission.state {
             SubmissionState::Submitted { resend_at, .. } => Some(resend_at),

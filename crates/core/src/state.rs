@@ -9,6 +9,7 @@ mod leaderboard;
 mod lending;
 mod models;
 mod prompts;
+mod task_state;
 mod verdicts;
 
 use alloc::boxed::Box;
@@ -32,6 +33,7 @@ pub use leaderboard::{Leaderboard, Standings};
 pub use lending::{BorrowedTask, Loan};
 pub use models::ModelSet;
 pub use prompts::{PromptBatch, PromptShelf};
+pub use task_state::TaskState;
 pub use verdicts::{PastVerdict, Thumbnail, VerdictPage};
 
 /// Keyed BLAKE3 hash of an API key. The key itself is never stored.
@@ -255,27 +257,6 @@ pub struct Webhook {
     pub url: String,
     /// What the message is signed with. It is kept here, so that whoever sends the message needs no secret of its own.
     pub secret: String,
-}
-
-/// The state of a task.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum TaskState {
-    /// Further results may arrive.
-    Open,
-    /// Ended with a result.
-    Success {
-        /// When it ended.
-        ended: UnixMs,
-        /// The miner whose result is the best.
-        best: Hotkey,
-    },
-    /// Ended without a result.
-    Failure {
-        /// When it ended.
-        ended: UnixMs,
-        /// The reason that the client is given.
-        reason: String,
-    },
 }
 
 /// A miner's assignment to a client's task.

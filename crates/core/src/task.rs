@@ -22,7 +22,7 @@ pub use early_end::end_early;
 /// because two hosts' clocks differ, would be set again and again. The sweep ends such a task.
 const TIMER_MS_MIN: u64 = 1000;
 
-/// The reason of a task that its client has cancelled. No other failure has these words.
+/// The reason that is given for a task that its client has cancelled.
 pub const CANCELLED: &str = "cancelled by its client";
 
 /// A client's request for a task.
@@ -387,7 +387,7 @@ pub fn cancel(view: &View, id: TaskId, now: UnixMs, policy: &Policy) -> Step<()>
     let Some((stored, task)) = view.task(id).filter(|(_, task)| task.state_at(now) == TaskState::Open) else {
         return Step::Reply(());
     };
-    let state = TaskState::Failure { ended: now, reason: String::from(CANCELLED) };
+    let state = TaskState::Cancelled { ended: now };
     let write = ended(id, stored, Task { state, ..task.clone() }, now, policy);
     Step::Commit { writes: alloc::vec![write], reply: () }
 }

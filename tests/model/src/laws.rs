@@ -264,10 +264,14 @@ impl Laws {
         };
         match task.state {
             TaskState::Open => broken("TK-1", format!("task {id} is open after its deadline")),
-            TaskState::Success { ended, .. } | TaskState::Failure { ended, .. } if ended > task.deadline => {
+            TaskState::Success { ended, .. }
+            | TaskState::Failure { ended, .. }
+            | TaskState::Cancelled { ended }
+                if ended > task.deadline =>
+            {
                 broken("TK-1", format!("task {id} ended after its deadline"))
             }
-            TaskState::Success { .. } | TaskState::Failure { .. } => {
+            TaskState::Success { .. } | TaskState::Failure { .. } | TaskState::Cancelled { .. } => {
                 self.tasks += 1;
                 self.results += u64::from(matches!(task.state, TaskState::Success { .. }));
                 Ok(())
@@ -488,6 +492,7 @@ impl Commit<'_> {
             TaskState::Success { ended, best } => {
                 *ended <= new.deadline && new.best().is_some_and(|result| result.hotkey == *best)
             }
+            TaskState::Cancelled { ended } => *ended <= new.deadline,
             TaskState::Failure { ended, .. } => *ended <= new.deadline && new.results.is_empty(),
         };
         if !ended_well {

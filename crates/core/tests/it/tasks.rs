@@ -504,8 +504,11 @@ fn a_cancelled_task_ends_at_once_and_its_miner_is_paid_all_the_same() {
     let (now, policy) = (world.now, world.policy);
     for _ in 0..2 {
         world.transact(LoadSpec::keys([Key::Task(task)]), |view| cancel(view, task, now, &policy));
-        check_failure(&world, task, CANCELLED);
+        assert_eq!(world.task(task).state, TaskState::Cancelled { ended: now });
     }
+    let released = serde_json::json!({ "Failure": { "ended": now, "reason": CANCELLED } });
+    assert_eq!(serde_json::to_value(world.task(task).state).unwrap(), released, "it is stored as ever");
+    assert_eq!(serde_json::from_value::<TaskState>(released).unwrap(), world.task(task).state);
     assert_ne!(world.take(&idle), task, "nobody else gets it");
     world.deliver(&miner, task, 0.9);
     assert_eq!(world.record(&miner).accepted.accepted_secs().len(), 1);

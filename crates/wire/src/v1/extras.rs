@@ -102,7 +102,7 @@ impl TryBody {
 
 impl DeliveryBody {
     pub(super) fn of(delivery: &Delivery, state: &TaskState) -> Self {
-        let is_over = delivery.is_over || matches!(state, TaskState::Failure { .. });
+        let is_over = delivery.is_over || state.failure().is_some();
         let status = if delivery.has_arrived() {
             "delivered"
         } else if is_over {

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::state::{Prompt, Task, TaskRank, TaskState, Verdict};
-use sn17_core::task::CANCELLED;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use super::{DeliveryBody, Problem, SharedResult, TryBody, WebhookState, timestamp};
@@ -220,14 +219,7 @@ impl TaskBody {
         verdicts: &BTreeMap<Hotkey, Verdict>,
     ) -> Self {
         let url = format!("/v1/tasks/{id}");
-        let ended = match &task.state {
-            TaskState::Open => None,
-            TaskState::Success { ended, .. } | TaskState::Failure { ended, .. } => Some(*ended),
-        };
-        let failure = match &task.state {
-            TaskState::Failure { reason, .. } => Some(reason.clone()),
-            TaskState::Open | TaskState::Success { .. } => None,
-        };
+        let (ended, failure) = (task.state.ended(), task.state.failure().map(str::to_owned));
         let (prompt, image) = match &task.prompt {
             Prompt::Text(text) => (Some(text.clone()), None),
             Prompt::Image { .. } => (None, Some(format!("{url}/image"))),
@@ -295,7 +287,7 @@ fn status(task: &Task) -> Status {
         TaskState::Open if task.holders.is_empty() && task.loans.is_empty() => Status::Queued,
         TaskState::Open => Status::Running,
         TaskState::Success { .. } => Status::Succeeded,
-        TaskState::Failure { reason, .. } if reason == CANCELLED => Status::Cancelled,
+        TaskState::Cancelled { .. } => Status::Cancelled,
         TaskState::Failure { .. } => Status::Failed,
     }
 }

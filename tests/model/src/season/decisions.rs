@@ -160,7 +160,7 @@ impl Answer for Option<(TaskState, Vec<Hotkey>)> {
             None => "absent",
             Some((TaskState::Open, _)) => "open",
             Some((TaskState::Success { .. }, _)) => "success",
-            Some((TaskState::Failure { .. }, _)) => "failure",
+            Some((TaskState::Failure { .. } | TaskState::Cancelled { .. }, _)) => "failure",
         }
     }
 }

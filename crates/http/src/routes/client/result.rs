@@ -41,8 +41,9 @@ pub(super) async fn get_result(
     match task.state_at(server.app.now()) {
         TaskState::Success { .. } => {}
         TaskState::Open => return Err(ClientError::NoResults(id).into()),
-        TaskState::Failure { reason, .. } => {
-            let reason = if reason.is_empty() { UNKNOWN_FAILURE.to_owned() } else { reason };
+        state @ (TaskState::Failure { .. } | TaskState::Cancelled { .. }) => {
+            let reason =
+                state.failure().filter(|reason| !reason.is_empty()).unwrap_or(UNKNOWN_FAILURE).to_owned();
             return Err(ClientError::NoSuccess { id, reason }.into());
         }
     }
