@@ -1,5 +1,7 @@
 //! Errors, in the words and the format of each surface.
 
+mod causes;
+
 use std::borrow::Cow;
 
 use axum::body::Body;
@@ -7,19 +9,14 @@ use axum::http::header::{CONTENT_RANGE, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTIC
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
-use sn17_app::ports::{PortError, PortErrorKind};
-use sn17_app::{AddKeyError, AddTaskError, PromptRefusal};
 use sn17_wire::client::ClientError;
-use sn17_wire::dendrite::HeaderError;
-use sn17_wire::submission::ScanError;
 use sn17_wire::synapse;
-use sn17_wire::v1::{FieldError, Problem, ProblemKind, WrongField};
+use sn17_wire::v1::{Problem, ProblemKind, WrongField};
 
 use crate::endpoint::Surface;
 use crate::shares::Shortage;
+use causes::own_kind;
 
-/// Seconds after which to retry a request that failed because a port was not available.
-const PORT_RETRY_SECS: u64 = 2;
 /// Plain text.
 pub(crate) const TEXT: HeaderValue = HeaderValue::from_static("text/plain; charset=utf-8");
 /// A problem (RFC 9457).
@@ -32,6 +29,8 @@ pub(crate) const JSON: HeaderValue = HeaderValue::from_static("application/json"
 pub(crate) struct Refusal {
     /// HTTP status, from 400.
     pub(crate) status: StatusCode,
+    /// What `/v1` calls it.
+    pub(crate) kind: ProblemKind,
     /// Its label in metrics.
     pub(crate) reason: &'static str,
     /// The id of the invariant that it enforces, such as `AU-1`; empty if there is none. `ARCHITECTURE.md` lists
@@ -62,7 +61,28 @@ impl Refusal {
         reason: &'static str,
         message: impl Into<Cow<'static, str>>,
     ) -> Self {
-        Self { status, reason, invariant: "", words: Words::Plain(message.into()), retry_after_secs: None }
+        let kind = match status.as_u16() {
+            403 => ProblemKind::Forbidden,
+            404 => ProblemKind::NotFound,
+            405 => ProblemKind::MethodNotAllowed,
+            409 => ProblemKind::NotReady,
+            413 | 431 => ProblemKind::TooLarge,
+            415 => ProblemKind::UnsupportedMediaType,
+            416 => ProblemKind::RangeNotSatisfiable,
+            422 => ProblemKind::InvalidField,
+            429 => ProblemKind::TooManyRequests,
+            503 => ProblemKind::Unavailable,
+            500.. => ProblemKind::Internal,
+            _ => ProblemKind::InvalidRequest,
+        };
+        Self {
+            status,
+            kind,
+            reason,
+            invariant: "",
+            words: Words::Plain(message.into()),
+            retry_after_secs: None,
+        }
     }
 
     pub(crate) fn bad_request(reason: &'static str, message: impl Into<Cow<'static, str>>) -> Self {
@@ -179,7 +199,7 @@ impl Refusal {
             response.headers_mut().insert(CONTENT_RANGE, range);
         }
         if status == StatusCode::UNAUTHORIZED
-            && let Some(scheme) = scheme(self.reason, surface)
+            && let Some(scheme) = scheme(self.kind, surface)
         {
             response.headers_mut().insert(WWW_AUTHENTICATE, scheme);
         }
@@ -188,23 +208,13 @@ impl Refusal {
 
     /// The problem that `/v1` answers. Its status may differ from that of the original routes.
     pub(crate) fn problem(&self) -> Problem {
-        let (kind, status) = match (self.reason, self.status.as_u16()) {
-            ("api_key", _) => (ProblemKind::Unauthorized, 401),
-            ("prompt" | "image" | "field" | "query", _) => (ProblemKind::InvalidField, 422),
-            ("prompt_refused", _) => (ProblemKind::PromptRefused, 422),
-            ("idempotency_key", _) => (ProblemKind::KeyReused, 422),
-            ("quota", _) => (ProblemKind::QuotaExceeded, 429),
-            (_, 403) => (ProblemKind::Forbidden, 403),
-            (_, 404) => (ProblemKind::NotFound, 404),
-            (_, 405) => (ProblemKind::MethodNotAllowed, 405),
-            (_, 409) => (ProblemKind::NotReady, 409),
-            (_, status @ (413 | 431)) => (ProblemKind::TooLarge, status),
-            (_, 415) => (ProblemKind::UnsupportedMediaType, 415),
-            (_, 416) => (ProblemKind::RangeNotSatisfiable, 416),
-            (_, 429) => (ProblemKind::TooManyRequests, 429),
-            (_, 503) => (ProblemKind::Unavailable, 503),
-            (_, status @ 500..) => (ProblemKind::Internal, status),
-            (_, status) => (ProblemKind::InvalidRequest, status),
+        let kind = self.kind;
+        let status = if kind == ProblemKind::Unauthorized {
+            401
+        } else if matches!(kind, ProblemKind::InvalidField | ProblemKind::PromptRefused) {
+            422
+        } else {
+            self.status.as_u16()
         };
         match &self.words {
             Words::Field(field) => {
@@ -212,21 +222,7 @@ impl Refusal {
                 kind.problem(status, detail, vec![WrongField::clone(field)])
             }
             Words::Client(error) => {
-                let text = error.to_string();
-                // The original's texts begin with the kind of error, which is said elsewhere here.
-                let kinds = [
-                    "Bad request: ",
-                    "Unauthorized request: ",
-                    "Too many requests: ",
-                    "Service unavailable: ",
-                ];
-                let detail =
-                    kinds.iter().find_map(|kind| text.strip_prefix(kind)).unwrap_or(&text).to_owned();
-                let field = match self.reason {
-                    "prompt" | "prompt_refused" => Some("prompt"),
-                    "image" => Some("image"),
-                    _ => None,
-                };
+                let (detail, field) = (error.detail(), own_kind(error).and_then(|(_, field)| field));
                 let errors = field.map(|field| WrongField::new(field, detail.clone()));
                 kind.problem(status, detail, errors.into_iter().collect())
             }
@@ -276,13 +272,13 @@ impl Refusal {
 }
 
 /// How to show who one is, where a key does it.
-fn scheme(reason: &str, surface: Surface) -> Option<HeaderValue> {
-    match reason {
-        "api_key" if surface == Surface::Api => Some(HeaderValue::from_static("Bearer realm=\"sn17\"")),
-        "api_key" => Some(HeaderValue::from_static("ApiKey realm=\"sn17\", header=\"x-api-key\"")),
-        "admin_key" => Some(HeaderValue::from_static("ApiKey realm=\"sn17\", header=\"x-admin-key\"")),
-        _ => None,
-    }
+fn scheme(kind: ProblemKind, surface: Surface) -> Option<HeaderValue> {
+    Some(HeaderValue::from_static(match (kind, surface) {
+        (ProblemKind::Unauthorized, Surface::Api) => "Bearer realm=\"sn17\"",
+        (ProblemKind::Unauthorized, _) => "ApiKey realm=\"sn17\", header=\"x-api-key\"",
+        (_, Surface::Operator) => "ApiKey realm=\"sn17\", header=\"x-admin-key\"",
+        _ => return None,
+    }))
 }
 
 #[derive(Serialize)]
@@ -308,155 +304,4 @@ impl IntoResponse for Refusal {
         response.extensions_mut().insert(self);
         response
     }
-}
-
-impl From<PortError> for Refusal {
-    fn from(error: PortError) -> Self {
-        match error.kind {
-            PortErrorKind::Conflict | PortErrorKind::Throttled | PortErrorKind::Unavailable => {
-                tracing::warn!(%error, "a port is not available");
-                Self::busy("port", "try again shortly", PORT_RETRY_SECS)
-            }
-            PortErrorKind::NotFound | PortErrorKind::Corrupt => {
-                tracing::error!(%error, "a port failed");
-                Self::internal("port")
-            }
-        }
-    }
-}
-
-impl From<AddKeyError> for Refusal {
-    fn from(error: AddKeyError) -> Self {
-        match error {
-            AddKeyError::Owner { .. } => Self::bad_request("malformed_body", error.to_string()),
-            AddKeyError::Port(error) => error.into(),
-        }
-    }
-}
-
-impl From<ClientError> for Refusal {
-    fn from(error: ClientError) -> Self {
-        let (reason, invariant) = match &error {
-            ClientError::MissingApiKey
-            | ClientError::MisplacedApiKey(_)
-            | ClientError::MalformedApiKey
-            | ClientError::EmptyApiKey
-            | ClientError::UnknownApiKey => ("api_key", "AU-1"),
-            ClientError::MissingContentType
-            | ClientError::MissingBoundary
-            | ClientError::InvalidJson(_)
-            | ClientError::Field(_)
-            | ClientError::PictureInJson(_)
-            | ClientError::PromptAndImage
-            | ClientError::NoPrompt
-            | ClientError::Model(_)
-            | ClientError::Seed(_) => ("malformed_body", ""),
-            ClientError::PromptTooShort { .. }
-            | ClientError::PromptCharacters
-            | ClientError::PromptCharacter(_) => ("prompt", ""),
-            ClientError::PromptRefused(_) => ("prompt_refused", ""),
-            ClientError::PromptUnchecked => ("prompt_unchecked", ""),
-            ClientError::PromptTooLong { .. } => ("prompt", "IN-1"),
-            ClientError::ImageTooLarge { .. }
-            | ClientError::ImagePixels { .. }
-            | ClientError::ImageTooWide { .. }
-            | ClientError::ImageTooTall { .. } => ("image", "IN-1"),
-            ClientError::ImageUnreadable(_) | ClientError::ImageFormat(_) => ("image", ""),
-            ClientError::MissingTaskId
-            | ClientError::MisnamedTaskId(_)
-            | ClientError::MalformedTaskId
-            | ClientError::Query(_)
-            | ClientError::QueryName { .. } => ("query", ""),
-            ClientError::BodyTooLarge { .. } | ClientError::JsonTooLarge { .. } => ("body_too_large", "IN-1"),
-            ClientError::TaskNotFound(_) | ClientError::NoResults(_) | ClientError::NoSuccess { .. } => {
-                ("no_result", "")
-            }
-            ClientError::UserRate => ("quota", ""),
-            ClientError::AddressRate => ("address_rate", ""),
-            ClientError::KeyRate => ("key_rate", ""),
-            ClientError::QueueFull => ("queue_full", ""),
-        };
-        let status = status_of(error.status());
-        Self { words: Words::Client(error), ..Self::new(status, reason, "") }.upholding(invariant)
-    }
-}
-
-impl From<FieldError> for Refusal {
-    fn from(error: FieldError) -> Self {
-        match error {
-            FieldError::Body(error) => error.into(),
-            FieldError::Field(field) => Self::field(field),
-        }
-    }
-}
-
-impl From<AddTaskError> for Refusal {
-    fn from(error: AddTaskError) -> Self {
-        match error {
-            AddTaskError::QueueFull { retry_after_secs } => {
-                Self::from(ClientError::QueueFull).retry_after(retry_after_secs)
-            }
-            AddTaskError::QuotaExceeded { retry_after_secs } => {
-                Self::from(ClientError::UserRate).retry_after(retry_after_secs)
-            }
-            AddTaskError::Prompt(PromptRefusal::Refused(reason)) => ClientError::PromptRefused(reason).into(),
-            AddTaskError::Prompt(PromptRefusal::Unchecked { retry_after_secs }) => {
-                Self::from(ClientError::PromptUnchecked).retry_after(retry_after_secs)
-            }
-            AddTaskError::OtherRequest => Self::new(
-                StatusCode::UNPROCESSABLE_ENTITY,
-                "idempotency_key",
-                "an earlier request with this `Idempotency-Key` asked for something else: use a new key for each new task",
-            ),
-            AddTaskError::Port(error) => error.into(),
-        }
-    }
-}
-
-impl From<HeaderError> for Refusal {
-    fn from(error: HeaderError) -> Self {
-        let (reason, invariant) = match &error {
-            HeaderError::TooOld { .. } | HeaderError::OutdatedClient | HeaderError::TooFarAhead { .. } => {
-                ("nonce_window", "AU-2")
-            }
-            HeaderError::Replayed => ("replay", "AU-2"),
-            HeaderError::MissingHotkey
-            | HeaderError::InvalidHotkey(_)
-            | HeaderError::MissingNonce
-            | HeaderError::MalformedNonce
-            | HeaderError::MissingUuid
-            | HeaderError::MalformedUuid
-            | HeaderError::MissingSignature
-            | HeaderError::MalformedSignature
-            | HeaderError::MalformedTimeout
-            | HeaderError::MissingAxonHotkey
-            | HeaderError::ForeignAxonHotkey
-            | HeaderError::BodyHash
-            | HeaderError::SignatureMismatch
-            | HeaderError::ForeignBodyHotkey => ("signature", "AU-1"),
-        };
-        Self::new(status_of(error.status()), reason, error.to_string()).upholding(invariant)
-    }
-}
-
-impl From<synapse::BodyError> for Refusal {
-    fn from(error: synapse::BodyError) -> Self {
-        match error {
-            synapse::BodyError::Malformed(_) => Self::bad_request("malformed_body", error.to_string()),
-            synapse::BodyError::Hotkey(error) => error.into(),
-        }
-    }
-}
-
-impl From<ScanError> for Refusal {
-    fn from(error: ScanError) -> Self {
-        let status = status_of(error.status());
-        let reason =
-            if status == StatusCode::PAYLOAD_TOO_LARGE { "body_too_large" } else { "malformed_body" };
-        Self::new(status, reason, error.to_string()).upholding("IN-1")
-    }
-}
-
-fn status_of(code: u16) -> StatusCode {
-    StatusCode::from_u16(code).unwrap_or(StatusCode::BAD_REQUEST)
 }

@@ -1,5 +1,7 @@
 //! Why a client's request is refused, in the words of the answer.
 
+use std::fmt;
+
 use sn17_core::TaskId;
 
 use super::MODEL;
@@ -12,47 +14,30 @@ const PICTURE_FORM: &str = "curl -F image=@photo.jpg -H \"x-api-key: $KEY\" http
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ClientError {
     /// There is no `x-api-key`.
-    #[error("Unauthorized request: Missing API key")]
     MissingApiKey,
     /// There is no `x-api-key`, but a header or a query parameter that is meant to be it and has this name.
-    #[error("Unauthorized request: Missing API key: it goes into the header `x-api-key`, not into `{0}`")]
     MisplacedApiKey(String),
     /// The key is not a hyphenated UUID.
-    #[error("Bad request: Invalid API key format")]
     MalformedApiKey,
     /// There is a place for the key, and nothing in it.
-    #[error(
-        "Bad request: Invalid API key format: the key is empty; is the variable set that should hold it?"
-    )]
     EmptyApiKey,
     /// The key does not exist.
-    #[error("Unauthorized request: Invalid API key")]
     UnknownApiKey,
     /// The `content-type` header is missing.
-    #[error("Bad request: Missing content-type")]
     MissingContentType,
     /// The `content-type` of a multipart form has no boundary.
-    #[error("Bad request: Missing boundary in content-type")]
     MissingBoundary,
     /// The body is not the JSON that the route takes.
-    #[error("Bad request: Invalid JSON: {0}")]
     InvalidJson(String),
     /// A field that the route does not know, or a broken part of a form.
-    #[error("Bad request: Field error: {0}")]
     Field(String),
     /// JSON with a picture in this field.
-    #[error(
-        "Bad request: Field error: unknown field `{0}`: pictures are sent in a form, not in JSON: {PICTURE_FORM}"
-    )]
     PictureInJson(String),
     /// The request has both a text and a picture as its prompt.
-    #[error("Bad request: Cannot provide both prompt and image. Choose one.")]
     PromptAndImage,
     /// The request has neither a text nor a picture as its prompt.
-    #[error("Bad request: Must provide either prompt or image")]
     NoPrompt,
     /// The prompt has too few characters.
-    #[error("Bad request: Prompt is too short: minimum length is {chars_min} characters (got {chars})")]
     PromptTooShort {
         /// Minimum number of characters.
         chars_min: usize,
@@ -60,7 +45,6 @@ pub enum ClientError {
         chars: usize,
     },
     /// The prompt has too many characters.
-    #[error("Bad request: Prompt is too long: maximum length is {chars_max} characters (got {chars})")]
     PromptTooLong {
         /// Maximum number of characters.
         chars_max: usize,
@@ -68,19 +52,14 @@ pub enum ClientError {
         chars: usize,
     },
     /// The prompt has a character that is no part of a text. No longer sent: [`Self::PromptCharacter`] names it.
-    #[error("Bad request: Prompt contains invalid characters")]
     PromptCharacters,
     /// The prompt has a character that is no part of a text.
-    #[error("Bad request: Prompt contains invalid characters: {0}")]
     PromptCharacter(WrongCharacter),
     /// The prompt breaks a rule of this network's operator.
-    #[error("Bad request: Prompt is not accepted here: {0}")]
     PromptRefused(String),
     /// The operator's service, which decides about prompts, does not answer.
-    #[error("Service unavailable: Prompts cannot be checked at the moment")]
     PromptUnchecked,
     /// The picture has too many bytes.
-    #[error("Bad request: Image too large: {bytes} bytes (maximum is {bytes_max} bytes)")]
     ImageTooLarge {
         /// Size of the picture, or the number of bytes read before reading stopped.
         bytes: u64,
@@ -88,9 +67,6 @@ pub enum ClientError {
         bytes_max: u64,
     },
     /// The picture has too many pixels to be scaled down.
-    #[error(
-        "Bad request: Image too large: {width} x {height} pixels (maximum is {megapixels_max} megapixels)"
-    )]
     ImagePixels {
         /// Its width.
         width: u32,
@@ -100,13 +76,10 @@ pub enum ClientError {
         megapixels_max: u64,
     },
     /// The picture's format is unknown, or the file is damaged.
-    #[error("Bad request: Failed to guess image format: {0}")]
     ImageUnreadable(String),
     /// The picture's format is recognised but not accepted.
-    #[error("Bad request: Image format '{0}' not allowed. Allowed formats: [\"png\", \"jpg\", \"webp\"]{advice}", advice = conversion_advice(.0))]
     ImageFormat(String),
     /// The picture is too wide.
-    #[error("Bad request: Image too wide: {pixels} pixels (maximum is {pixels_max} pixels)")]
     ImageTooWide {
         /// Its width.
         pixels: u32,
@@ -114,7 +87,6 @@ pub enum ClientError {
         pixels_max: u32,
     },
     /// The picture is too tall.
-    #[error("Bad request: Image too tall: {pixels} pixels (maximum is {pixels_max} pixels)")]
     ImageTooTall {
         /// Its height.
         pixels: u32,
@@ -122,25 +94,18 @@ pub enum ClientError {
         pixels_max: u32,
     },
     /// The requested model is not supported.
-    #[error("Bad request: Unsupported model '{0}'. Supported models: [\"{MODEL}\"]")]
     Model(String),
     /// The seed is not a number of 32 bits.
-    #[error("Bad request: Invalid seed value: {0}")]
     Seed(String),
     /// The query has no task id.
-    #[error("Bad request: Missing task ID")]
     MissingTaskId,
     /// The query has no task id, but a parameter that is meant to be it and has this name.
-    #[error("Bad request: Missing task ID: its parameter is `id`, not `{0}`")]
     MisnamedTaskId(String),
     /// The task id is not a hyphenated UUID.
-    #[error("Bad request: Invalid task ID format")]
     MalformedTaskId,
     /// A query parameter has an invalid value.
-    #[error("Bad request: Invalid value of `{0}`")]
     Query(&'static str),
     /// A query parameter has a wrong name.
-    #[error("Bad request: Unknown parameter `{given}`: did you mean `{right}`?")]
     QueryName {
         /// The wrong name.
         given: String,
@@ -148,27 +113,20 @@ pub enum ClientError {
         right: &'static str,
     },
     /// The body is larger than the route accepts.
-    #[error("Bad request: Payload too large: maximum is {bytes_max} bytes")]
     BodyTooLarge {
         /// Maximum number of bytes.
         bytes_max: u64,
     },
     /// The JSON body is larger than the route accepts, as it is with a picture in it.
-    #[error(
-        "Bad request: Payload too large: maximum is {bytes_max} bytes of JSON; a picture is sent in a form: {PICTURE_FORM}"
-    )]
     JsonTooLarge {
         /// Maximum number of bytes.
         bytes_max: u64,
     },
     /// The task does not exist or belongs to another key.
-    #[error("Task ID {0} not found")]
     TaskNotFound(TaskId),
     /// The task has no result yet.
-    #[error("No results found for task ID {0}")]
     NoResults(TaskId),
     /// The task failed.
-    #[error("No successful results found for task ID {id}. Failure reason: {reason}")]
     NoSuccess {
         /// The task.
         id: TaskId,
@@ -176,20 +134,103 @@ pub enum ClientError {
         reason: String,
     },
     /// The key's quota is used up.
-    #[error("Too many requests: User rate limit exceeded")]
     UserRate,
     /// Too many requests from one address.
-    #[error("Too many requests: Rate limit exceeded")]
     AddressRate,
     /// Too many requests with one key.
-    #[error("Too many requests: Rate limit exceeded")]
     KeyRate,
     /// The maximum number of open tasks is reached. The request does not count towards the key's quota.
-    #[error("Service unavailable: Task queue is full")]
     QueueFull,
 }
 
+impl fmt::Display for ClientError {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let kind = match self.status() {
+            401 => "Unauthorized request: ",
+            404 => "",
+            429 => "Too many requests: ",
+            503 => "Service unavailable: ",
+            _ => "Bad request: ",
+        };
+        write!(formatter, "{kind}{}", self.detail())
+    }
+}
+
 impl ClientError {
+    /// What is wrong, without the kind of error that the original's texts begin with.
+    pub fn detail(&self) -> String {
+        match self {
+            Self::MissingApiKey => "Missing API key".to_owned(),
+            Self::MisplacedApiKey(what) => {
+                format!("Missing API key: it goes into the header `x-api-key`, not into `{what}`")
+            }
+            Self::MalformedApiKey => "Invalid API key format".to_owned(),
+            Self::EmptyApiKey => {
+                "Invalid API key format: the key is empty; is the variable set that should hold it?"
+                    .to_owned()
+            }
+            Self::UnknownApiKey => "Invalid API key".to_owned(),
+            Self::MissingContentType => "Missing content-type".to_owned(),
+            Self::MissingBoundary => "Missing boundary in content-type".to_owned(),
+            Self::InvalidJson(what) => format!("Invalid JSON: {what}"),
+            Self::Field(what) => format!("Field error: {what}"),
+            Self::PictureInJson(what) => format!(
+                "Field error: unknown field `{what}`: pictures are sent in a form, not in JSON: {PICTURE_FORM}"
+            ),
+            Self::PromptAndImage => "Cannot provide both prompt and image. Choose one.".to_owned(),
+            Self::NoPrompt => "Must provide either prompt or image".to_owned(),
+            Self::PromptTooShort { chars_min, chars } => {
+                format!("Prompt is too short: minimum length is {chars_min} characters (got {chars})")
+            }
+            Self::PromptTooLong { chars_max, chars } => {
+                format!("Prompt is too long: maximum length is {chars_max} characters (got {chars})")
+            }
+            Self::PromptCharacters => "Prompt contains invalid characters".to_owned(),
+            Self::PromptCharacter(what) => format!("Prompt contains invalid characters: {what}"),
+            Self::PromptRefused(what) => format!("Prompt is not accepted here: {what}"),
+            Self::PromptUnchecked => "Prompts cannot be checked at the moment".to_owned(),
+            Self::ImageTooLarge { bytes, bytes_max } => {
+                format!("Image too large: {bytes} bytes (maximum is {bytes_max} bytes)")
+            }
+            Self::ImagePixels { width, height, megapixels_max } => {
+                format!("Image too large: {width} x {height} pixels (maximum is {megapixels_max} megapixels)")
+            }
+            Self::ImageUnreadable(what) => format!("Failed to guess image format: {what}"),
+            Self::ImageFormat(what) => format!(
+                "Image format '{what}' not allowed. Allowed formats: [\"png\", \"jpg\", \"webp\"]{advice}",
+                advice = conversion_advice(what)
+            ),
+            Self::ImageTooWide { pixels, pixels_max } => {
+                format!("Image too wide: {pixels} pixels (maximum is {pixels_max} pixels)")
+            }
+            Self::ImageTooTall { pixels, pixels_max } => {
+                format!("Image too tall: {pixels} pixels (maximum is {pixels_max} pixels)")
+            }
+            Self::Model(what) => format!("Unsupported model '{what}'. Supported models: [\"{MODEL}\"]"),
+            Self::Seed(what) => format!("Invalid seed value: {what}"),
+            Self::MissingTaskId => "Missing task ID".to_owned(),
+            Self::MisnamedTaskId(what) => format!("Missing task ID: its parameter is `id`, not `{what}`"),
+            Self::MalformedTaskId => "Invalid task ID format".to_owned(),
+            Self::Query(what) => format!("Invalid value of `{what}`"),
+            Self::QueryName { given, right } => {
+                format!("Unknown parameter `{given}`: did you mean `{right}`?")
+            }
+            Self::BodyTooLarge { bytes_max } => format!("Payload too large: maximum is {bytes_max} bytes"),
+            Self::JsonTooLarge { bytes_max } => format!(
+                "Payload too large: maximum is {bytes_max} bytes of JSON; a picture is sent in a form: {PICTURE_FORM}"
+            ),
+            Self::TaskNotFound(what) => format!("Task ID {what} not found"),
+            Self::NoResults(what) => format!("No results found for task ID {what}"),
+            Self::NoSuccess { id, reason } => {
+                format!("No successful results found for task ID {id}. Failure reason: {reason}")
+            }
+            Self::UserRate => "User rate limit exceeded".to_owned(),
+            Self::AddressRate => "Rate limit exceeded".to_owned(),
+            Self::KeyRate => "Rate limit exceeded".to_owned(),
+            Self::QueueFull => "Task queue is full".to_owned(),
+        }
+    }
+
     /// The HTTP status of the answer.
     pub const fn status(&self) -> u16 {
         match self {
