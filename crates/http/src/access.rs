@@ -27,7 +27,7 @@ impl<S: Send + Sync, T: Clone + Send + Sync + 'static> FromRequestParts<S> for K
     type Rejection = Refusal;
 
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Refusal> {
-        // A route whose access names another caller is a fault of ours.
+        // It is there: a route whose access finds another caller does not compile.
         parts.extensions.remove().map(Self).ok_or_else(|| Refusal::internal("caller"))
     }
 }

@@ -13,7 +13,6 @@ use sn17_wire::prompts::{GetPrompts, GetPromptsError, PromptReader, PromptsReply
 use super::Route;
 use super::methods::{get, post};
 use crate::access::Known;
-use crate::endpoint::Access;
 use crate::refusal::{JSON, Refusal};
 use crate::reply::json;
 use crate::store_link::{NOT_KEPT, redirect};
@@ -33,11 +32,11 @@ const FILENAME: &str = "prompts.json";
 /// The prompt collector's routes.
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Route::new("/submit", Access::Generator, post(submit)).with_body(SUBMIT_BYTES_MAX),
-        Route::new("/get", Access::Public, get(batch).post(batch)).with_body(GET_BYTES_MAX),
+        Route::generator("/submit", post(submit)).with_body(SUBMIT_BYTES_MAX),
+        Route::public("/get", get(batch).post(batch)).with_body(GET_BYTES_MAX),
         // Used by newer validators of the original network, with the slash at the end.
-        Route::new("/text-prompts/get/", Access::Public, post(batch)).with_body(GET_BYTES_MAX),
-        Route::new("/text-prompts/get", Access::Public, post(batch)).with_body(GET_BYTES_MAX),
+        Route::public("/text-prompts/get/", post(batch)).with_body(GET_BYTES_MAX),
+        Route::public("/text-prompts/get", post(batch)).with_body(GET_BYTES_MAX),
     ]
 }
 

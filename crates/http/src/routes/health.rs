@@ -15,7 +15,6 @@ use sn17_core::state::Key;
 use super::methods::get;
 use super::{Route, page};
 use crate::Server;
-use crate::endpoint::Access;
 use crate::metrics::Gauges;
 use crate::refusal::{Refusal, TEXT};
 
@@ -36,15 +35,15 @@ The whole API: HOST/openapi.json
 /// The routes that every host has.
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Route::new("/", Access::Anyone, get(index)),
-        Route::new("/healthz", Access::Anyone, get(healthz)),
-        Route::new("/readyz", Access::Anyone, get(readyz)),
+        Route::anyone("/", get(index)),
+        Route::anyone("/healthz", get(healthz)),
+        Route::anyone("/readyz", get(readyz)),
     ]
 }
 
 /// The route of Prometheus.
 pub(super) fn metrics_routes() -> Vec<Route> {
-    vec![Route::new("/metrics", Access::Anyone, get(metrics))]
+    vec![Route::anyone("/metrics", get(metrics))]
 }
 
 /// `GET /`: the page for browsers, and for others what this is.

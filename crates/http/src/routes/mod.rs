@@ -19,8 +19,10 @@ use std::sync::Arc;
 use axum::Router;
 use axum::extract::{Request, State};
 use axum::response::Response;
-use axum::routing::MethodRouter;
+use axum::routing::{MethodFilter, MethodRouter};
 use futures_util::FutureExt as _;
+use sn17_app::Caller;
+use sn17_wire::dendrite::VerifiedDendrite;
 use tower::{Service, ServiceExt as _, service_fn};
 
 use crate::Server;
@@ -37,18 +39,42 @@ pub(crate) use v1::describe;
 /// Maximum length of an unknown synapse's name in an error message, in characters.
 const NAME_CHARS_MAX: usize = 64;
 
-/// A path, the handlers of its methods, and the rules that hold for all of them.
+/// A path, the handlers of its methods, and the rules that hold for all of them. Each kind of [`Access`] has its constructor,
+/// which takes only handlers of the caller that it finds.
 struct Route {
     path: &'static str,
-    methods: Methods,
+    handlers: Vec<(MethodFilter, Handle)>,
     access: Access,
     body_bytes_max: u64,
 }
 
 impl Route {
-    /// A route for requests without a body.
-    const fn new(path: &'static str, access: Access, methods: Methods) -> Self {
-        Self { path, methods, access, body_bytes_max: 0 }
+    fn anyone(path: &'static str, methods: Methods<()>) -> Self {
+        Self { path, handlers: methods.handlers, access: Access::Anyone, body_bytes_max: 0 }
+    }
+
+    fn public(path: &'static str, methods: Methods<()>) -> Self {
+        Self { path, handlers: methods.handlers, access: Access::Public, body_bytes_max: 0 }
+    }
+
+    fn operator(path: &'static str, methods: Methods<()>) -> Self {
+        Self { path, handlers: methods.handlers, access: Access::Operator, body_bytes_max: 0 }
+    }
+
+    fn client(path: &'static str, methods: Methods<Caller>) -> Self {
+        Self { path, handlers: methods.handlers, access: Access::Client, body_bytes_max: 0 }
+    }
+
+    fn client_with_task(path: &'static str, methods: Methods<Caller>) -> Self {
+        Self { path, handlers: methods.handlers, access: Access::ClientWithTask, body_bytes_max: 0 }
+    }
+
+    fn generator(path: &'static str, methods: Methods<Caller>) -> Self {
+        Self { path, handlers: methods.handlers, access: Access::Generator, body_bytes_max: 0 }
+    }
+
+    fn hotkey(path: &'static str, methods: Methods<VerifiedDendrite>) -> Self {
+        Self { path, handlers: methods.handlers, access: Access::Hotkey, body_bytes_max: 0 }
     }
 
     /// Lets requests have a body of at most so many bytes.
@@ -67,11 +93,11 @@ impl Route {
         server: &Arc<Server>,
         surface: Surface,
     ) -> Router<Arc<Server>> {
-        let Self { path, methods, access, body_bytes_max } = self;
+        let Self { path, handlers, access, body_bytes_max } = self;
         let endpoint = Endpoint { label: label(path, surface), surface, access, body_bytes_max };
         let refused = Endpoint { access: Access::Anyone, ..endpoint };
         let mut by_method = MethodRouter::new();
-        for (method, handle) in methods {
+        for (method, handle) in handlers {
             by_method = by_method.on_service(method, attended(server, move |_| endpoint, handle));
         }
         let refusal = attended(server, move |_| refused, handle(unknown_method));

@@ -12,7 +12,6 @@ use axum::response::Response;
 
 use super::Route;
 use super::methods::get;
-use crate::endpoint::Access;
 use crate::etag::is_known;
 use crate::refusal::Refusal;
 
@@ -23,7 +22,7 @@ const FOR_EVER: HeaderValue = HeaderValue::from_static("public, max-age=31536000
 
 /// The routes of the page's files; the page itself is at `/`.
 pub(super) fn routes() -> Vec<Route> {
-    vec![Route::new("/assets/{hash}/{name}", Access::Anyone, get(asset))]
+    vec![Route::anyone("/assets/{hash}/{name}", get(asset))]
 }
 
 /// Whether a request is of a browser, which asks for HTML.

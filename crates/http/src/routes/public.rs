@@ -16,7 +16,6 @@ use sn17_wire::ss58;
 
 use super::Route;
 use super::methods::get;
-use crate::endpoint::Access;
 use crate::etag::{entity_tag, is_known};
 use crate::refusal::{JSON, Refusal};
 use crate::reply::parameter;
@@ -37,11 +36,11 @@ const PNG: HeaderValue = HeaderValue::from_static("image/png");
 /// The public routes.
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Route::new("/leaderboard", Access::Public, get(leaderboard)),
-        Route::new("/leaderboard/{hotkey}/history", Access::Public, get(history)),
-        Route::new("/duels", Access::Public, get(duels)),
-        Route::new("/duels/{nonce}", Access::Public, get(duel)),
-        Route::new("/duels/{nonce}/{picture}", Access::Public, get(duel_picture)),
+        Route::public("/leaderboard", get(leaderboard)),
+        Route::public("/leaderboard/{hotkey}/history", get(history)),
+        Route::public("/duels", get(duels)),
+        Route::public("/duels/{nonce}", get(duel)),
+        Route::public("/duels/{nonce}/{picture}", get(duel_picture)),
     ]
 }
 

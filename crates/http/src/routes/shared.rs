@@ -17,7 +17,6 @@ use sn17_wire::ss58;
 use super::methods::get;
 use super::v1::results::FileOf;
 use super::{Route, page};
-use crate::endpoint::Access;
 use crate::file::{About, Content};
 use crate::refusal::Refusal;
 use crate::{Server, holder};
@@ -26,10 +25,7 @@ use crate::{Server, holder};
 const BRIEFLY: HeaderValue = HeaderValue::from_static("public, max-age=50, must-revalidate");
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![
-        Route::new("/s/{name}", Access::Public, get(own_page)),
-        Route::new("/s/{name}/{file}", Access::Public, get(file)),
-    ]
+    vec![Route::public("/s/{name}", get(own_page)), Route::public("/s/{name}/{file}", get(file))]
 }
 
 async fn own_page(

@@ -25,7 +25,7 @@ use sn17_wire::validators::{
 use super::Route;
 use super::methods::{get, post};
 use crate::body::{self, BodyError};
-use crate::endpoint::{Access, Endpoint};
+use crate::endpoint::Endpoint;
 use crate::refusal::{JSON, Refusal, TEXT};
 use crate::reply::json;
 use crate::{Holder, Server, holder};
@@ -45,12 +45,12 @@ const HTML: HeaderValue = HeaderValue::from_static("text/html; charset=utf-8");
 /// The validators' routes.
 pub(super) fn routes() -> Vec<Route> {
     vec![
-        Route::new("/get_tasks", Access::Anyone, post(get_tasks)).with_body(GET_TASKS_BYTES_MAX),
-        Route::new("/add_result", Access::Anyone, post(add_result)).with_body(RESULT_BYTES_MAX),
-        Route::new("/get_load", Access::Public, get(get_load)),
-        Route::new("/get_leader", Access::Public, get(get_leader)),
-        Route::new("/id", Access::Public, get(id)),
-        Route::new("/get_version", Access::Public, get(get_version)),
+        Route::anyone("/get_tasks", post(get_tasks)).with_body(GET_TASKS_BYTES_MAX),
+        Route::anyone("/add_result", post(add_result)).with_body(RESULT_BYTES_MAX),
+        Route::public("/get_load", get(get_load)),
+        Route::public("/get_leader", get(get_leader)),
+        Route::public("/id", get(id)),
+        Route::public("/get_version", get(get_version)),
     ]
 }
 

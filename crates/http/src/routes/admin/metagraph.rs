@@ -9,7 +9,6 @@ use serde::Serialize;
 use sn17_wire::metagraph::{Metagraph, NEURONS_MAX};
 use sn17_wire::ss58;
 
-use crate::endpoint::Access;
 use crate::refusal::Refusal;
 use crate::reply::json;
 use crate::routes::Route;
@@ -37,7 +36,7 @@ struct AppliedReply {
 
 /// The routes of the list of registered miners.
 pub(in crate::routes) fn routes() -> Vec<Route> {
-    vec![Route::new("/admin/metagraph", Access::Operator, get(read).put(replace)).with_body(BODY_BYTES_MAX)]
+    vec![Route::operator("/admin/metagraph", get(read).put(replace)).with_body(BODY_BYTES_MAX)]
 }
 
 /// `GET /admin/metagraph`: the roster last applied, and the validator's hotkey.

@@ -14,7 +14,6 @@ use sn17_wire::ss58;
 
 use super::Route;
 use super::methods::{delete, get, post};
-use crate::endpoint::Access;
 use crate::refusal::Refusal;
 use crate::reply::json;
 use crate::{Server, body, holder};
@@ -71,16 +70,16 @@ struct RedrivenReply {
 /// The routes of API keys.
 pub(super) fn key_routes() -> Vec<Route> {
     vec![
-        Route::new("/admin/keys", Access::Operator, get(list).post(add)).with_body(BODY_BYTES_MAX),
-        Route::new("/admin/keys/{prefix}", Access::Operator, delete(revoke)),
+        Route::operator("/admin/keys", get(list).post(add)).with_body(BODY_BYTES_MAX),
+        Route::operator("/admin/keys/{prefix}", delete(revoke)),
     ]
 }
 
 /// The routes of dead letters.
 pub(super) fn dead_letter_routes() -> Vec<Route> {
     vec![
-        Route::new(DEAD_LETTERS, Access::Operator, get(dead_letters)),
-        Route::new("/admin/dead-letters/redrive", Access::Operator, post(redrive)),
+        Route::operator(DEAD_LETTERS, get(dead_letters)),
+        Route::operator("/admin/dead-letters/redrive", post(redrive)),
     ]
 }
 

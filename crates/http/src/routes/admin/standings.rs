@@ -8,7 +8,6 @@ use axum::response::Response;
 use sn17_app::{RestoreMode, STANDINGS_PAGE_MAX};
 use sn17_wire::standings::{RestoreReply, RestoreRow, Standings};
 
-use crate::endpoint::Access;
 use crate::refusal::Refusal;
 use crate::reply::{json, parameter};
 use crate::routes::Route;
@@ -20,7 +19,7 @@ const BODY_BYTES_MAX: u64 = 4 << 20;
 
 /// The routes of standings.
 pub(in crate::routes) fn routes() -> Vec<Route> {
-    vec![Route::new("/admin/standings", Access::Operator, get(export).put(restore)).with_body(BODY_BYTES_MAX)]
+    vec![Route::operator("/admin/standings", get(export).put(restore)).with_body(BODY_BYTES_MAX)]
 }
 
 /// `GET /admin/standings?after=UID`: the standings of registered miners with a uid above this one, a page of them.

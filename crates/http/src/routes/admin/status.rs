@@ -8,7 +8,6 @@ use sn17_app::StatusScope;
 use sn17_wire::status::Status;
 
 use crate::Server;
-use crate::endpoint::Access;
 use crate::refusal::Refusal;
 use crate::reply::json;
 use crate::routes::Route;
@@ -16,7 +15,7 @@ use crate::routes::methods::get;
 
 /// The route of the status.
 pub(in crate::routes) fn routes() -> Vec<Route> {
-    vec![Route::new("/admin/status", Access::Operator, get(status))]
+    vec![Route::operator("/admin/status", get(status))]
 }
 
 /// `GET /admin/status`: what waits, who is there, and the last verdicts.

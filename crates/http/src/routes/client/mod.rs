@@ -24,7 +24,6 @@ use sn17_wire::ss58;
 use super::Route;
 use super::methods::{get, post};
 use crate::access::Known;
-use crate::endpoint::Access;
 use crate::limiter::Rule;
 use crate::refusal::Refusal;
 use crate::reply::{json, parameter, parameter_names};
@@ -42,11 +41,10 @@ pub(super) const YES: HeaderValue = HeaderValue::from_static("true");
 /// The clients' routes.
 pub(super) fn routes(policy: &Policy) -> Vec<Route> {
     vec![
-        Route::new("/add_task", Access::ClientWithTask, post(add_task))
-            .with_body(prompt::body_bytes_max(&policy.tasks)),
-        Route::new("/get_status", Access::Client, get(get_status)),
-        Route::new("/get_result", Access::Client, get(result::get_result)),
-        Route::new("/get_preview", Access::Client, get(preview::get_preview)),
+        Route::client_with_task("/add_task", post(add_task)).with_body(prompt::body_bytes_max(&policy.tasks)),
+        Route::client("/get_status", get(get_status)),
+        Route::client("/get_result", get(result::get_result)),
+        Route::client("/get_preview", get(preview::get_preview)),
     ]
 }
 

@@ -21,7 +21,6 @@ use sn17_wire::synapse::{
 use super::Route;
 use super::methods::post;
 use crate::access::Known;
-use crate::endpoint::Access;
 use crate::limiter::Rule;
 use crate::refusal::{Refusal, header_map};
 use crate::{Holder, Server, Share, body};
@@ -38,10 +37,10 @@ const PICTURE_RETRY_SECS: u64 = 5;
 /// The miners' routes.
 pub(super) fn routes(policy: &Policy) -> Vec<Route> {
     vec![
-        Route::new("/PullTask", Access::Hotkey, post(pull_task)).with_body(SMALL_BODY_BYTES_MAX),
-        Route::new("/SubmitResults", Access::Hotkey, post(submit::submit_results))
+        Route::hotkey("/PullTask", post(pull_task)).with_body(SMALL_BODY_BYTES_MAX),
+        Route::hotkey("/SubmitResults", post(submit::submit_results))
             .with_body(policy.submissions.body_bytes_max),
-        Route::new("/GetVersion", Access::Hotkey, post(get_version)).with_body(SMALL_BODY_BYTES_MAX),
+        Route::hotkey("/GetVersion", post(get_version)).with_body(SMALL_BODY_BYTES_MAX),
     ]
 }
 

@@ -25,7 +25,6 @@ use sn17_wire::v1::{ProblemKind, TaskBody, WrongField};
 use super::Route;
 use super::client::prompt;
 use super::methods::{get, post};
-use crate::endpoint::Access;
 use crate::refusal::{Refusal, TEXT};
 use crate::reply::json;
 
@@ -39,26 +38,26 @@ const SMALL_BODY_BYTES: u64 = 1 << 10;
 pub(super) fn routes(policy: &Policy) -> Vec<Route> {
     let body_bytes_max = prompt::body_bytes_max(&policy.tasks);
     vec![
-        Route::new("/v1/tasks", Access::ClientWithTask, post(create::create).and_get(manage::list))
+        Route::client_with_task("/v1/tasks", post(create::create).and_get(manage::list))
             .with_body(body_bytes_max),
-        Route::new("/v1/tasks/batch", Access::ClientWithTask, post(batch::batch)).with_body(body_bytes_max),
-        Route::new("/v1/tasks/{id}", Access::Client, get(follow::task).and_delete(manage::delete)),
-        Route::new("/v1/tasks/{id}/cancel", Access::Client, post(manage::cancel)),
-        Route::new("/v1/tasks/{id}/events", Access::Client, get(events::events)),
-        Route::new("/v1/tasks/{id}/image", Access::Client, get(results::image)),
-        Route::new("/v1/tasks/{id}/results/{number}/{file}", Access::Client, get(results::file)),
-        Route::new("/v1/tasks/{id}/share", Access::Client, post(ended::share).and_delete(ended::unshare))
+        Route::client_with_task("/v1/tasks/batch", post(batch::batch)).with_body(body_bytes_max),
+        Route::client("/v1/tasks/{id}", get(follow::task).and_delete(manage::delete)),
+        Route::client("/v1/tasks/{id}/cancel", post(manage::cancel)),
+        Route::client("/v1/tasks/{id}/events", get(events::events)),
+        Route::client("/v1/tasks/{id}/image", get(results::image)),
+        Route::client("/v1/tasks/{id}/results/{number}/{file}", get(results::file)),
+        Route::client("/v1/tasks/{id}/share", post(ended::share).and_delete(ended::unshare))
             .with_body(SMALL_BODY_BYTES),
-        Route::new("/v1/tasks/{id}/keep", Access::Client, post(ended::keep)),
-        Route::new("/v1/tasks/{id}/webhook", Access::Client, post(ended::resend)),
-        Route::new("/v1/usage", Access::Client, get(manage::usage)),
-        Route::new("/v1/miners/{hotkey}", Access::Public, get(miners::miner)),
-        Route::new("/v1/miners/{hotkey}/verdicts.csv", Access::Public, get(miners::table)),
-        Route::new("/v1/miners/{hotkey}/pictures/{number}", Access::Public, get(miners::picture)),
-        Route::new("/v1/miners/{hotkey}/feed", Access::Public, get(miners::alerts)),
-        Route::new("/v1/rules", Access::Public, get(rules::rules)),
-        Route::new("/openapi.json", Access::Anyone, get(openapi::openapi)),
-        Route::new("/problems/{name}", Access::Anyone, get(problem)),
+        Route::client("/v1/tasks/{id}/keep", post(ended::keep)),
+        Route::client("/v1/tasks/{id}/webhook", post(ended::resend)),
+        Route::client("/v1/usage", get(manage::usage)),
+        Route::public("/v1/miners/{hotkey}", get(miners::miner)),
+        Route::public("/v1/miners/{hotkey}/verdicts.csv", get(miners::table)),
+        Route::public("/v1/miners/{hotkey}/pictures/{number}", get(miners::picture)),
+        Route::public("/v1/miners/{hotkey}/feed", get(miners::alerts)),
+        Route::public("/v1/rules", get(rules::rules)),
+        Route::anyone("/openapi.json", get(openapi::openapi)),
+        Route::anyone("/problems/{name}", get(problem)),
     ]
 }
 
