@@ -8,7 +8,7 @@ use serde_json::Value;
 use sn17_app::{AddTask, Caller};
 use sn17_wire::client::read_json;
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::{BatchBody, Problem};
+use sn17_wire::v1::BatchBody;
 use sn17_wire::v1::{BatchItem, BatchReply, CreateTask, WrongField};
 
 use super::create::{accept, repeat_key};
@@ -26,20 +26,12 @@ const TASKS_MAX: usize = 100;
 /// Accepts each task by itself: the answer has a task or a problem for each, in the same order. With `Idempotency-Key` the
 /// whole request can be repeated.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    post, path = "/v1/tasks/batch", tag = "tasks", operation_id = "batch",
+    post, path = super::paths::BATCH, tag = "tasks", operation_id = "batch",
     params(
         ("idempotency-key" = Option<String>, Header, description = "Names the request, as for a single task", min_length = 1, max_length = 255),
     ),
     request_body(content = BatchBody, example = json!({"tasks": [{"prompt": "a red wooden robot"}, {"prompt": "a blue teapot", "results": 1}]})),
-    responses(
-        (status = 200, description = "A task or a problem for each", body = BatchReply),
-        (status = 400, description = "The request cannot be read", body = Problem, content_type = "application/problem+json"),
-        (status = 401, description = "The API key is missing or wrong", body = Problem, content_type = "application/problem+json"),
-        (status = 413, description = "The request is too large", body = Problem, content_type = "application/problem+json"),
-        (status = 422, description = "A field is not valid", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests", body = Problem, content_type = "application/problem+json"),
-        (status = 503, description = "Not now: ask again later", body = Problem, content_type = "application/problem+json"),
-    )
+    responses((status = 200, description = "A task or a problem for each", body = BatchReply))
 ))]
 pub(super) async fn batch(
     State(server): State<Arc<Server>>,

@@ -10,7 +10,7 @@ use sn17_app::{AddTask, Caller, FileKind};
 use sn17_core::TaskId;
 use sn17_wire::v1::WrongField;
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::{CreateTaskBody, CreateTaskForm, Problem, TaskBody};
+use sn17_wire::v1::{CreateTaskBody, CreateTaskForm, TaskBody};
 
 use super::{answer, applied, body_of, follow, manage, preferred_wait, unknown_task};
 use crate::access::Known;
@@ -29,7 +29,7 @@ const PRESIGNED_BYTES_MAX: usize = 6000;
 ///
 /// Accepts a task, and answers with it. With `Prefer: wait=N` it first waits for its end.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    post, path = "/v1/tasks", tag = "tasks", operation_id = "create",
+    post, path = super::paths::TASKS, tag = "tasks", operation_id = "create",
     params(
         ("idempotency-key" = Option<String>, Header, description = "Names the request: if it is repeated with the same key, the answer is the same task. Keys live as long as their tasks", min_length = 1, max_length = 255),
         ("prefer" = Option<String>, Header, description = "`wait=N`: first wait up to N seconds for the end of the task", example = "wait=1"),
@@ -43,13 +43,6 @@ const PRESIGNED_BYTES_MAX: usize = 6000;
             headers(("location" = String, description = "Its address"), ("ratelimit" = String, description = "What is left of the key's limits")),
             links(("task" = (operation_id = "task", parameters(("id" = "$response.body#/id")))),
                   ("cancel" = (operation_id = "cancel", parameters(("id" = "$response.body#/id")))))),
-        (status = 400, description = "The request cannot be read", body = Problem, content_type = "application/problem+json"),
-        (status = 401, description = "The API key is missing or wrong", body = Problem, content_type = "application/problem+json"),
-        (status = 413, description = "The request is too large", body = Problem, content_type = "application/problem+json"),
-        (status = 415, description = "The format of the body is not known", body = Problem, content_type = "application/problem+json"),
-        (status = 422, description = "A field is not valid", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-        (status = 503, description = "Not now: ask again later", body = Problem, content_type = "application/problem+json"),
     )
 ))]
 pub(super) async fn create(

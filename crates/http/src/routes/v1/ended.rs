@@ -9,8 +9,6 @@ use sn17_app::Caller;
 use sn17_core::TaskId;
 use sn17_core::keeping::NotKept;
 use sn17_core::webhook::NotResent;
-#[cfg(feature = "openapi")]
-use sn17_wire::v1::Problem;
 use sn17_wire::v1::{ShareBody, ShareRequest, TaskBody};
 
 use super::{answer, body_of, read_id, unknown_task};
@@ -24,13 +22,9 @@ use crate::{Holder, Server, body};
 /// Anybody who has the address can then see the result and the task's words, and download it. A task has one address, which
 /// shows the result that was named last.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    post, path = "/v1/tasks/{id}/share", tag = "results", operation_id = "share",
-    params(("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8")),
+    post, path = super::paths::SHARE, tag = "results", operation_id = "share",
     request_body(description = "Which result", content = Option<ShareRequest>, example = json!({"result": 1})),
-    responses(
-        (status = 200, description = "What to pass on", body = ShareBody),
-        (status = "default", description = "Why not", body = Problem, content_type = "application/problem+json"),
-    )
+    responses((status = 200, description = "What to pass on", body = ShareBody))
 ))]
 pub(super) async fn share(
     State(server): State<Arc<Server>>,
@@ -63,12 +57,8 @@ pub(super) async fn share(
 ///
 /// The address leads nowhere from now on, and in caches within a minute.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    delete, path = "/v1/tasks/{id}/share", tag = "results", operation_id = "unshare",
-    params(("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8")),
-    responses(
-        (status = 204, description = "Nothing of the task is public"),
-        (status = "default", description = "Why not", body = Problem, content_type = "application/problem+json"),
-    )
+    delete, path = super::paths::SHARE, tag = "results", operation_id = "unshare",
+    responses((status = 204, description = "Nothing of the task is public"))
 ))]
 pub(super) async fn unshare(
     State(server): State<Arc<Server>>,
@@ -84,12 +74,8 @@ pub(super) async fn unshare(
 ///
 /// Keeps it with all its files, by default for a year from today, if the key's storage has room. Deleting it frees the room.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    post, path = "/v1/tasks/{id}/keep", tag = "results", operation_id = "keep",
-    params(("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8")),
-    responses(
-        (status = 200, description = "The task", body = TaskBody),
-        (status = "default", description = "Why not", body = Problem, content_type = "application/problem+json"),
-    )
+    post, path = super::paths::KEEP, tag = "results", operation_id = "keep",
+    responses((status = 200, description = "The task", body = TaskBody))
 ))]
 pub(super) async fn keep(
     State(server): State<Arc<Server>>,
@@ -108,12 +94,8 @@ pub(super) async fn keep(
 ///
 /// One more try of the files that have not arrived, and then of the webhook. The task shows what comes of it.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    post, path = "/v1/tasks/{id}/webhook", tag = "results", operation_id = "resend",
-    params(("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8")),
-    responses(
-        (status = 202, description = "The task", body = TaskBody),
-        (status = "default", description = "Why not", body = Problem, content_type = "application/problem+json"),
-    )
+    post, path = super::paths::WEBHOOK, tag = "results", operation_id = "resend",
+    responses((status = 202, description = "The task", body = TaskBody))
 ))]
 pub(super) async fn resend(
     State(server): State<Arc<Server>>,

@@ -13,7 +13,7 @@ use sn17_app::{Caller, TaskDetails};
 use sn17_core::state::TaskState;
 use sn17_core::{TaskId, UnixMs};
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::{Problem, TaskEvent};
+use sn17_wire::v1::TaskEvent;
 
 use super::{body_of, read_id, unknown_task};
 use crate::access::Known;
@@ -33,18 +33,13 @@ const RETRY: &str = "retry: 1000\n\n";
 /// The task as it is, then at each change. The stream ends with the task, or after the host's longest time; clients then
 /// connect again with `Last-Event-ID`, and miss nothing. The answer is 204 if the last event was of the ended task.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = "/v1/tasks/{id}/events", tag = "tasks", operation_id = "events",
+    get, path = super::paths::EVENTS, tag = "tasks", operation_id = "events",
     params(
-        ("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8"),
         ("last-event-id" = Option<String>, Header, description = "The `id` of the last event that was received"),
     ),
     responses(
         (status = 200, description = "Events `task`, each with the whole task as JSON in `data`", body = TaskEvent, content_type = "text/event-stream"),
         (status = 204, description = "The last event was that of the ended task: do not connect again"),
-        (status = 401, description = "The API key is missing or wrong", body = Problem, content_type = "application/problem+json"),
-        (status = 404, description = "There is no such task", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-        (status = 503, description = "Not now: ask again later", body = Problem, content_type = "application/problem+json"),
     )
 ))]
 pub(super) async fn events(

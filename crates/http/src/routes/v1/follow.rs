@@ -10,7 +10,7 @@ use sn17_core::TaskId;
 use sn17_core::state::TaskState;
 use sn17_wire::client::ClientError;
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::{Problem, TaskBody};
+use sn17_wire::v1::TaskBody;
 
 use super::{answer, applied, body_of, number, preferred_wait, read_id, unknown_task};
 use crate::access::Known;
@@ -28,20 +28,12 @@ const WAIT_SECS_MAX: u64 = 3600;
 ///
 /// The task. With `?wait=N` or `Prefer: wait=N` it first waits for its end.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = "/v1/tasks/{id}", tag = "tasks", operation_id = "task",
+    get, path = super::paths::TASK, tag = "tasks", operation_id = "task",
     params(
-        ("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8"),
         ("wait" = Option<u64>, Query, description = "First wait up to so many seconds for the end of the task; a host may wait for less", minimum = 0, maximum = 3600, example = 1),
         ("prefer" = Option<String>, Header, description = "`wait=N`: first wait up to N seconds for the end of the task", example = "wait=1"),
     ),
-    responses(
-        (status = 200, description = "The task", body = TaskBody),
-        (status = 401, description = "The API key is missing or wrong", body = Problem, content_type = "application/problem+json"),
-        (status = 404, description = "There is no such task", body = Problem, content_type = "application/problem+json"),
-        (status = 422, description = "A field is not valid", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-        (status = 503, description = "Not now: ask again later", body = Problem, content_type = "application/problem+json"),
-    )
+    responses((status = 200, description = "The task", body = TaskBody))
 ))]
 pub(super) async fn task(
     State(server): State<Arc<Server>>,

@@ -10,7 +10,7 @@ use axum::response::Response;
 use sn17_app::Caller;
 use sn17_core::index::OpenPosition;
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::{Problem, Status, TaskBody};
+use sn17_wire::v1::{Status, TaskBody};
 use sn17_wire::v1::{TaskPage, Usage, WrongField, read_status};
 
 use super::{answer, body_of, number, read_id, unknown_task};
@@ -28,7 +28,7 @@ const PAGE_TASKS_MAX: u64 = 100;
 ///
 /// The key's tasks, the latest first. With `status` a page may have fewer than `limit`; `next_cursor` leads on.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = "/v1/tasks", tag = "tasks", operation_id = "list",
+    get, path = super::paths::TASKS, tag = "tasks", operation_id = "list",
     params(
         ("limit" = Option<u64>, Query, description = "The number of tasks on a page", minimum = 1, maximum = 100, example = 20),
         ("cursor" = Option<String>, Query, description = "`next_cursor` of the page before"),
@@ -37,10 +37,6 @@ const PAGE_TASKS_MAX: u64 = 100;
     responses(
         (status = 200, description = "A page of tasks", body = TaskPage,
             headers(("link" = String, description = "The next page, with `rel=\"next\"`"))),
-        (status = 401, description = "The API key is missing or wrong", body = Problem, content_type = "application/problem+json"),
-        (status = 422, description = "A field is not valid", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-        (status = 503, description = "Not now: ask again later", body = Problem, content_type = "application/problem+json"),
     )
 ))]
 pub(super) async fn list(
@@ -86,15 +82,8 @@ pub(super) async fn list(
 ///
 /// Ends it without a result. A task that has ended stays as it is.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    post, path = "/v1/tasks/{id}/cancel", tag = "tasks", operation_id = "cancel",
-    params(("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8")),
-    responses(
-        (status = 200, description = "The task", body = TaskBody),
-        (status = 401, description = "The API key is missing or wrong", body = Problem, content_type = "application/problem+json"),
-        (status = 404, description = "There is no such task", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-        (status = 503, description = "Not now: ask again later", body = Problem, content_type = "application/problem+json"),
-    )
+    post, path = super::paths::CANCEL, tag = "tasks", operation_id = "cancel",
+    responses((status = 200, description = "The task", body = TaskBody))
 ))]
 pub(super) async fn cancel(
     State(server): State<Arc<Server>>,
@@ -111,15 +100,8 @@ pub(super) async fn cancel(
 ///
 /// Removes it with its prompt, its pictures and its splats. An open one is cancelled first.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    delete, path = "/v1/tasks/{id}", tag = "tasks", operation_id = "delete",
-    params(("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8")),
-    responses(
-        (status = 204, description = "It is gone"),
-        (status = 401, description = "The API key is missing or wrong", body = Problem, content_type = "application/problem+json"),
-        (status = 404, description = "There is no such task", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-        (status = 503, description = "Not now: ask again later", body = Problem, content_type = "application/problem+json"),
-    )
+    delete, path = super::paths::TASK, tag = "tasks", operation_id = "delete",
+    responses((status = 204, description = "It is gone"))
 ))]
 pub(super) async fn delete(
     State(server): State<Arc<Server>>,
@@ -136,13 +118,8 @@ pub(super) async fn delete(
 
 /// Look at the limits of the key
 #[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = "/v1/usage", tag = "account", operation_id = "usage",
-    responses(
-        (status = 200, description = "The key's limits, and how much of them is used", body = Usage),
-        (status = 401, description = "The API key is missing or wrong", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-        (status = 503, description = "Not now: ask again later", body = Problem, content_type = "application/problem+json"),
-    )
+    get, path = super::paths::USAGE, tag = "account", operation_id = "usage",
+    responses((status = 200, description = "The key's limits, and how much of them is used", body = Usage))
 ))]
 pub(super) async fn usage(
     State(server): State<Arc<Server>>,

@@ -13,8 +13,6 @@ use sn17_app::ports::{BlobRead, PortResult};
 use sn17_core::Hotkey;
 use sn17_wire::history::{MinerReply, MinerVerdict, csv, feed};
 use sn17_wire::ss58;
-#[cfg(feature = "openapi")]
-use sn17_wire::v1::Problem;
 
 use super::number;
 use crate::refusal::Refusal;
@@ -33,19 +31,12 @@ const NUMBER_MAX: u64 = (1 << 53) - 1;
 
 /// Look at a miner's verdicts
 #[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = "/v1/miners/{hotkey}", tag = "miners", operation_id = "miner", security(()),
+    get, path = super::paths::MINER, tag = "miners", operation_id = "miner", security(()),
     params(
-        ("hotkey" = String, Path, description = "The miner's address", example = "5CcyqxXnJucaCnQQvvUg5EPzj1uoNAxACZvzArHw5aVDvgNH"),
         ("before" = Option<u64>, Query, description = "The `next` of the page before", minimum = 1, maximum = 9_007_199_254_740_991_u64),
         ("limit" = Option<u64>, Query, description = "How many; 20 unless given", minimum = 1, maximum = 200),
     ),
-    responses(
-        (status = 200, description = "Those of the last weeks, the latest first", body = MinerReply),
-        (status = 400, description = "The request cannot be read", body = Problem, content_type = "application/problem+json"),
-        (status = 404, description = "There is no such path", body = Problem, content_type = "application/problem+json"),
-        (status = 422, description = "A parameter is wrong", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-    )
+    responses((status = 200, description = "Those of the last weeks, the latest first", body = MinerReply))
 ))]
 pub(super) async fn miner(
     State(server): State<Arc<Server>>,
@@ -64,17 +55,8 @@ pub(super) async fn miner(
 
 /// Get all of a miner's verdicts as CSV
 #[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = "/v1/miners/{hotkey}/verdicts.csv", tag = "miners", operation_id = "verdicts", security(()),
-    params(
-        ("hotkey" = String, Path, description = "The miner's address", example = "5CcyqxXnJucaCnQQvvUg5EPzj1uoNAxACZvzArHw5aVDvgNH"),
-    ),
-    responses(
-        (status = 200, description = "The latest first", body = String, content_type = "text/csv"),
-        (status = 503, description = "Not now: ask again later", body = Problem, content_type = "application/problem+json"),
-        (status = 400, description = "The request cannot be read", body = Problem, content_type = "application/problem+json"),
-        (status = 404, description = "There is no such path", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-    )
+    get, path = super::paths::VERDICTS, tag = "miners", operation_id = "verdicts", security(()),
+    responses((status = 200, description = "The latest first", body = String, content_type = "text/csv"))
 ))]
 pub(super) async fn table(
     State(server): State<Arc<Server>>,
@@ -97,17 +79,11 @@ pub(super) async fn table(
 
 /// Get the picture of a verdict
 #[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = "/v1/miners/{hotkey}/pictures/{number}", tag = "miners", operation_id = "thumbnail", security(()),
+    get, path = super::paths::THUMBNAIL, tag = "miners", operation_id = "thumbnail", security(()),
     params(
-        ("hotkey" = String, Path, description = "The miner's address", example = "5CcyqxXnJucaCnQQvvUg5EPzj1uoNAxACZvzArHw5aVDvgNH"),
         ("number" = u64, Path, description = "The verdict's number"),
     ),
-    responses(
-        (status = 200, description = "The result from the front", body = String, content_type = "image/webp"),
-        (status = 400, description = "The request cannot be read", body = Problem, content_type = "application/problem+json"),
-        (status = 404, description = "There is no such path or picture", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-    )
+    responses((status = 200, description = "The result from the front", body = String, content_type = "image/webp"))
 ))]
 pub(super) async fn picture(
     State(server): State<Arc<Server>>,
@@ -125,16 +101,8 @@ pub(super) async fn picture(
 
 /// Follow a miner's alerts
 #[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = "/v1/miners/{hotkey}/feed", tag = "miners", operation_id = "feed", security(()),
-    params(
-        ("hotkey" = String, Path, description = "The miner's address", example = "5CcyqxXnJucaCnQQvvUg5EPzj1uoNAxACZvzArHw5aVDvgNH"),
-    ),
-    responses(
-        (status = 200, description = "An Atom feed", body = String, content_type = "application/atom+xml"),
-        (status = 400, description = "The request cannot be read", body = Problem, content_type = "application/problem+json"),
-        (status = 404, description = "There is no such path", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-    )
+    get, path = super::paths::FEED, tag = "miners", operation_id = "feed", security(()),
+    responses((status = 200, description = "An Atom feed", body = String, content_type = "application/atom+xml"))
 ))]
 pub(super) async fn alerts(
     State(server): State<Arc<Server>>,

@@ -2,12 +2,15 @@
 
 mod batch;
 mod create;
+#[cfg(feature = "openapi")]
+mod describe;
 mod ended;
 mod events;
 mod follow;
 mod manage;
 mod miners;
 mod openapi;
+mod paths;
 pub(super) mod results;
 mod rules;
 
@@ -29,7 +32,7 @@ use crate::refusal::{Refusal, TEXT};
 use crate::reply::json;
 
 #[cfg(feature = "openapi")]
-pub(crate) use openapi::describe;
+pub(crate) use describe::describe;
 
 /// Maximum size of a body with a number in it.
 const SMALL_BODY_BYTES: u64 = 1 << 10;
@@ -38,24 +41,24 @@ const SMALL_BODY_BYTES: u64 = 1 << 10;
 pub(super) fn routes(policy: &Policy) -> Vec<Route> {
     let body_bytes_max = prompt::body_bytes_max(&policy.tasks);
     vec![
-        Route::client_with_task("/v1/tasks", post(create::create).and_get(manage::list))
+        Route::client_with_task(paths::TASKS, post(create::create).and_get(manage::list))
             .with_body(body_bytes_max),
-        Route::client_with_task("/v1/tasks/batch", post(batch::batch)).with_body(body_bytes_max),
-        Route::client("/v1/tasks/{id}", get(follow::task).and_delete(manage::delete)),
-        Route::client("/v1/tasks/{id}/cancel", post(manage::cancel)),
-        Route::client("/v1/tasks/{id}/events", get(events::events)),
-        Route::client("/v1/tasks/{id}/image", get(results::image)),
-        Route::client("/v1/tasks/{id}/results/{number}/{file}", get(results::file)),
-        Route::client("/v1/tasks/{id}/share", post(ended::share).and_delete(ended::unshare))
+        Route::client_with_task(paths::BATCH, post(batch::batch)).with_body(body_bytes_max),
+        Route::client(paths::TASK, get(follow::task).and_delete(manage::delete)),
+        Route::client(paths::CANCEL, post(manage::cancel)),
+        Route::client(paths::EVENTS, get(events::events)),
+        Route::client(paths::IMAGE, get(results::image)),
+        Route::client(paths::FILE, get(results::file)),
+        Route::client(paths::SHARE, post(ended::share).and_delete(ended::unshare))
             .with_body(SMALL_BODY_BYTES),
-        Route::client("/v1/tasks/{id}/keep", post(ended::keep)),
-        Route::client("/v1/tasks/{id}/webhook", post(ended::resend)),
-        Route::client("/v1/usage", get(manage::usage)),
-        Route::public("/v1/miners/{hotkey}", get(miners::miner)),
-        Route::public("/v1/miners/{hotkey}/verdicts.csv", get(miners::table)),
-        Route::public("/v1/miners/{hotkey}/pictures/{number}", get(miners::picture)),
-        Route::public("/v1/miners/{hotkey}/feed", get(miners::alerts)),
-        Route::public("/v1/rules", get(rules::rules)),
+        Route::client(paths::KEEP, post(ended::keep)),
+        Route::client(paths::WEBHOOK, post(ended::resend)),
+        Route::client(paths::USAGE, get(manage::usage)),
+        Route::public(paths::MINER, get(miners::miner)),
+        Route::public(paths::VERDICTS, get(miners::table)),
+        Route::public(paths::THUMBNAIL, get(miners::picture)),
+        Route::public(paths::FEED, get(miners::alerts)),
+        Route::public(paths::RULES, get(rules::rules)),
         Route::anyone("/openapi.json", get(openapi::openapi)),
         Route::anyone("/problems/{name}", get(problem)),
     ]
@@ -63,19 +66,19 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
 
 /// The parts of paths, what callers take for them, and the path that is meant.
 const PARTS: [(Name, &str); 11] = [
-    (("share", &["publish", "unshare"]), "/v1/tasks/{id}/share"),
-    (("keep", &["pin", "save"]), "/v1/tasks/{id}/keep"),
-    (("webhook", &["resend", "redeliver"]), "/v1/tasks/{id}/webhook"),
-    (("batch", &["batches", "bulk"]), "/v1/tasks/batch"),
-    (("cancel", &["abort", "stop"]), "/v1/tasks/{id}/cancel"),
-    (("events", &["event", "stream", "sse"]), "/v1/tasks/{id}/events"),
-    (("image", &["picture", "photo"]), "/v1/tasks/{id}/image"),
-    (("results", &["result", "getresult", "download"]), "/v1/tasks/{id}/results/{number}/{file}"),
-    (("usage", &["limits", "quota", "quotas", "account", "key"]), "/v1/usage"),
-    (("miners", &["miner"]), "/v1/miners/{hotkey}"),
+    (("share", &["publish", "unshare"]), paths::SHARE),
+    (("keep", &["pin", "save"]), paths::KEEP),
+    (("webhook", &["resend", "redeliver"]), paths::WEBHOOK),
+    (("batch", &["batches", "bulk"]), paths::BATCH),
+    (("cancel", &["abort", "stop"]), paths::CANCEL),
+    (("events", &["event", "stream", "sse"]), paths::EVENTS),
+    (("image", &["picture", "photo"]), paths::IMAGE),
+    (("results", &["result", "getresult", "download"]), paths::FILE),
+    (("usage", &["limits", "quota", "quotas", "account", "key"]), paths::USAGE),
+    (("miners", &["miner"]), paths::MINER),
     (
         ("tasks", &["task", "addtask", "newtask", "createtask", "getstatus", "status", "jobs", "generate"]),
-        "/v1/tasks",
+        paths::TASKS,
     ),
 ];
 /// Maximum number of a path's segments that are looked at.

@@ -14,8 +14,6 @@ use sn17_app::{Caller, FileKind, Picture};
 use sn17_core::TaskId;
 use sn17_core::state::{Task, TaskResult};
 use sn17_splat::{Export, is_unpacked_by_browsers};
-#[cfg(feature = "openapi")]
-use sn17_wire::v1::Problem;
 
 use super::{read_id, unknown_task};
 use crate::access::Known;
@@ -33,17 +31,11 @@ const SPLAT: &str = "application/octet-stream";
 ///
 /// The picture that the task was made from, as miners get it.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = "/v1/tasks/{id}/image", tag = "files", operation_id = "image",
-    params(("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8")),
+    get, path = super::paths::IMAGE, tag = "files", operation_id = "image",
     responses(
         (status = 200, description = "PNG, JPEG or WebP", body = String, content_type = "image/*"),
         (status = 206, description = "The part of it that was asked for", body = String, content_type = "image/*"),
         (status = 304, description = "The client has it already"),
-        (status = 401, description = "The API key is missing or wrong", body = Problem, content_type = "application/problem+json"),
-        (status = 404, description = "There is no such task", body = Problem, content_type = "application/problem+json"),
-        (status = 416, description = "The range lies outside of the file", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-        (status = 503, description = "Not now: ask again later", body = Problem, content_type = "application/problem+json"),
     )
 ))]
 pub(super) async fn image(
@@ -76,9 +68,8 @@ pub(super) async fn image(
 /// The addresses are in the task. Results are numbered as they came. Splats can be fetched once the task has ended. With
 /// `direct=1` the file comes from here also where the network would send the client on to its file store.
 #[cfg_attr(feature = "openapi", utoipa::path(
-    get, path = "/v1/tasks/{id}/results/{number}/{file}", tag = "files", operation_id = "file",
+    get, path = super::paths::FILE, tag = "files", operation_id = "file",
     params(
-        ("id" = String, Path, description = "The task's id", example = "0197c0de-5000-70af-9ce6-0302e76e41a8"),
         ("number" = u64, Path, description = "The result's number", example = 1),
         ("file" = String, Path, description = "`front.png`, `grid.png`, `turntable.webp`, `splat.v2.spz`, `splat.v4.spz`, `splat.glb`, `splat.sog`, `splat.spz`, `splat.ply`, `splat.splat` or `unpacked.spz`", example = "splat.spz"),
         ("direct" = Option<String>, Query, description = "`1` for no redirect"),
@@ -89,13 +80,6 @@ pub(super) async fn image(
         (status = 206, description = "The part of it that was asked for", body = String, content_type = "application/octet-stream"),
         (status = 302, description = "It is at this address in the file store, for five minutes"),
         (status = 304, description = "The client has it already"),
-        (status = 400, description = "The request cannot be read", body = Problem, content_type = "application/problem+json"),
-        (status = 401, description = "The API key is missing or wrong", body = Problem, content_type = "application/problem+json"),
-        (status = 404, description = "There is no such task", body = Problem, content_type = "application/problem+json"),
-        (status = 409, description = "It is not there yet", body = Problem, content_type = "application/problem+json"),
-        (status = 416, description = "The range lies outside of the file", body = Problem, content_type = "application/problem+json"),
-        (status = 429, description = "Too many requests, or the quota is used up", body = Problem, content_type = "application/problem+json"),
-        (status = 503, description = "Not now: ask again later", body = Problem, content_type = "application/problem+json"),
     )
 ))]
 pub(super) async fn file(

@@ -1,0 +1,116 @@
+//! Makes the description of `/v1` from the code of its handlers and bodies.
+
+use utoipa::openapi::path::{Operation, ParameterBuilder, ParameterIn};
+use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
+use utoipa::openapi::{Content, Ref, RefOr, Required, ResponseBuilder};
+use utoipa::{OpenApi as _, PartialSchema as _};
+
+use super::paths;
+
+/// The parts of paths that many operations have: name, meaning and example.
+const PARTS: [[&str; 3]; 2] = [
+    ["id", "The task's id", "0197c0de-5000-70af-9ce6-0302e76e41a8"],
+    ["hotkey", "The miner's address", "5CcyqxXnJucaCnQQvvUg5EPzj1uoNAxACZvzArHw5aVDvgNH"],
+];
+
+/// The description as the code has it.
+pub(crate) fn describe() -> utoipa::openapi::OpenApi {
+    #[derive(utoipa::OpenApi)]
+    #[openapi(
+        info(
+            title = "sn17",
+            version = "1",
+            description = "Asks the 404-GEN network for 3D objects: miners make a Gaussian splat from words or a picture, \
+                           the network scores what they hand in, and the client gets every result, the best first."
+        ),
+        paths(
+            super::create::create,
+            super::batch::batch,
+            super::manage::list,
+            super::follow::task,
+            super::events::events,
+            super::manage::cancel,
+            super::manage::delete,
+            super::results::image,
+            super::results::file,
+            super::ended::share,
+            super::ended::unshare,
+            super::ended::keep,
+            super::ended::resend,
+            super::manage::usage,
+            super::miners::miner,
+            super::miners::table,
+            super::miners::picture,
+            super::miners::alerts,
+            super::rules::rules
+        ),
+        components(schemas(sn17_wire::v1::Problem, sn17_wire::v1::WebhookBody)),
+        security(("key" = [])),
+        tags(
+            (name = "tasks", description = "Ask for objects, and follow them"),
+            (name = "files", description = "Pictures and splats"),
+            (name = "results", description = "Share them, keep them, and have them sent"),
+            (name = "account", description = "The API key"),
+            (name = "miners", description = "What everybody may know of miners")
+        )
+    )]
+    struct Api;
+
+    let mut api = Api::openapi();
+    for (path, item) in &mut api.paths.paths {
+        for operation in [&mut item.get, &mut item.post, &mut item.delete].into_iter().flatten() {
+            complete(path, operation);
+        }
+    }
+    // utoipa 5 writes `operation_id` in links, which no reader of OpenAPI knows.
+    let operations = api.paths.paths.values_mut().filter_map(|path| path.post.as_mut());
+    for response in operations.flat_map(|operation| operation.responses.responses.values_mut()) {
+        let RefOr::T(response) = response else { continue };
+        for link in response.links.values_mut() {
+            let RefOr::T(link) = link else { continue };
+            let id = std::mem::take(&mut link.operation_id);
+            link.extensions = Some([("operationId", id)].into_iter().collect());
+        }
+    }
+    let scheme = HttpBuilder::new().scheme(HttpAuthScheme::Bearer).description(Some(
+        "An API key, which the operator of the network makes. `x-api-key: KEY` works too.",
+    ));
+    let components = api.components.get_or_insert_default();
+    components.security_schemes.insert("key".to_owned(), SecurityScheme::Http(scheme.build()));
+    api
+}
+
+/// Adds what follows from an operation's path, key and input: the usual parts of the path, and its problems.
+fn complete(path: &str, operation: &mut Operation) {
+    for [name, meaning, example] in
+        PARTS.into_iter().filter(|[name, ..]| path.contains(&format!("{{{name}}}")))
+    {
+        let part =
+            ParameterBuilder::new().name(name).parameter_in(ParameterIn::Path).required(Required::True);
+        let part =
+            part.description(Some(meaning)).schema(Some(String::schema())).example(Some(example.into()));
+        operation.parameters.get_or_insert_default().insert(0, part.build());
+    }
+    let has = |place| operation.parameters.iter().flatten().any(|parameter| parameter.parameter_in == place);
+    let (has_body, has_part) = (operation.request_body.is_some(), has(ParameterIn::Path));
+    let waits_for_the_end = [paths::FILE, paths::SHARE, paths::KEEP, paths::WEBHOOK].contains(&path);
+    let problems = [
+        ("400", has_body || has_part, "The request cannot be read"),
+        ("401", operation.security.is_none(), "The API key is missing or wrong"),
+        ("403", [paths::KEEP, paths::WEBHOOK].contains(&path), "The key may not do this"),
+        ("404", has_part, "There is no such thing"),
+        ("409", waits_for_the_end, "The task's state does not allow it"),
+        ("413", has_body, "The request is too large"),
+        ("415", has_body, "The format of the body is not known"),
+        ("416", operation.responses.responses.contains_key("206"), "The range lies outside of the file"),
+        ("422", has_body || has(ParameterIn::Query), "A field or a parameter is not valid"),
+        ("429", true, "Too many requests, or the quota is used up"),
+        ("503", true, "Not now: ask again later"),
+    ];
+    for (status, _, meaning) in problems.into_iter().filter(|(_, can_be, _)| *can_be) {
+        let problem = Content::new(Some(Ref::from_schema_name("Problem")));
+        let response =
+            ResponseBuilder::new().description(meaning).content("application/problem+json", problem);
+        operation.responses.responses.insert(status.to_owned(), response.build().into());
+    }
+}
