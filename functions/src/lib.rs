@@ -20,7 +20,7 @@ mod telemetry;
 
 use std::sync::Arc;
 
-use sn17_app::{App, Host, KeySecret, PromptBook, PromptCheck};
+use sn17_app::{App, Host, KeySecret};
 use sn17_aws::clients::Clients;
 use sn17_aws::native;
 use sn17_aws::settings::{Role, Settings};
@@ -61,7 +61,7 @@ impl Started {
     /// # Errors
     /// If the function's role runs no use cases.
     pub fn app(&self, key_secret: Option<KeySecret>) -> anyhow::Result<Arc<App>> {
-        Ok(Arc::new(self.use_cases(key_secret)?))
+        Ok(Arc::new(native::app(&self.settings, &self.clients, &self.host, key_secret)?))
     }
 
     /// The use cases of the function that sends clients' webhooks.
@@ -69,16 +69,7 @@ impl Started {
     /// # Errors
     /// If the function's role runs no use cases.
     pub fn app_with_webhooks(&self) -> anyhow::Result<Arc<App>> {
-        Ok(Arc::new(self.use_cases(None)?.with_webhooks(Arc::new(WebhookSender::new()?))))
-    }
-
-    fn use_cases(&self, key_secret: Option<KeySecret>) -> anyhow::Result<App> {
-        let ports = native::ports(&self.settings, &self.clients, &self.host)?;
-        let network = self.settings.network()?;
-        let key_secret = key_secret.unwrap_or_else(native::random_key_secret);
-        let (host, prompts) = (self.host.clone(), PromptBook::default());
-        let app = App::new(ports, host, network.policy, network.validator, key_secret, prompts);
-        let check = PromptCheck::new(network.refused_words.clone());
-        Ok(app.with_prompt_check(check).with_gateways_in_ledger())
+        let app = native::app(&self.settings, &self.clients, &self.host, None)?;
+        Ok(Arc::new(app.with_webhooks(Arc::new(WebhookSender::new()?))))
     }
 }

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use sn17_app::{App, PromptBook};
+use sn17_app::App;
 use sn17_aws::clients::Clients;
 use sn17_aws::native;
 use sn17_aws::settings::{Role, Settings};
@@ -87,13 +87,7 @@ where
     H: Future<Output = anyhow::Result<Vec<Work>>>,
 {
     let settings = Settings::from_env(role)?;
-    let network = settings.network()?;
-    let host = native::host();
-    let ports = native::ports(&settings, &Clients::load().await, &host)?;
-    // A worker never checks API keys; with a random secret, no key is valid here.
-    let secret = native::random_key_secret();
-    let app = App::new(ports, host, network.policy, network.validator, secret, PromptBook::default());
-    let app = Arc::new(app);
+    let app = Arc::new(native::app(&settings, &Clients::load().await, &native::host(), None)?);
     let work = hire(Arc::clone(&app)).await?;
     let loops = work.len();
     let heartbeat = args.heartbeat.clone().map(|file| Arc::new(Heartbeat::new(file, loops)));

@@ -7,7 +7,7 @@ use aws_credential_types::Credentials;
 use aws_smithy_http_client::Builder;
 use futures_util::future::join_all;
 use serde::Deserialize;
-use sn17_app::{App, PromptBook};
+use sn17_app::App;
 use sn17_aws::clients::Clients;
 use sn17_aws::native;
 use sn17_aws::settings::{Role, Settings};
@@ -112,11 +112,7 @@ impl Outputs {
             environment.iter().find(|(variable, _)| *variable == name).map(|(_, value)| value.clone())
         };
         let settings = Settings::from_lookup(Role::Scorer, lookup).unwrap();
-        let network = settings.network().unwrap();
-        let host = native::host();
-        let ports = native::ports(&settings, &self.clients_of(access_key).await, &host).unwrap();
-        let (policy, validator) = (network.policy, network.validator);
-        App::new(ports, host, policy, validator, native::random_key_secret(), PromptBook::default())
+        native::app(&settings, &self.clients_of(access_key).await, &native::host(), None).unwrap()
     }
 }
 

@@ -18,7 +18,7 @@ use aws_smithy_runtime_api::client::http::SharedHttpClient;
 use aws_types::SdkConfig;
 use futures_util::future::join;
 use sn17_app::ports::PortResult;
-use sn17_app::{App, Host, Ports, PromptBook, PromptCheck, Upkeep};
+use sn17_app::{App, Host, Ports, Upkeep};
 
 use crate::backlog::{SnapshotQueue, Snapshots};
 use crate::blobs::{BlobOptions, S3Blobs, UPLOAD_STALE_SECS};
@@ -82,12 +82,7 @@ impl Edge {
             blobs: Arc::clone(&blobs) as _,
             queue: Arc::new(SnapshotQueue::new(Snapshots::new(dynamodb, &settings.table), host.clone())),
         };
-        let (key_secret, prompts) = (access.key_secret.clone(), PromptBook::default());
-        let app = App::new(ports, host, network.policy, network.validator, key_secret, prompts);
-        let app = app
-            .with_prompt_check(PromptCheck::new(network.refused_words.clone()))
-            .with_parallel_uploads()
-            .with_gateways_in_ledger();
+        let app = network.app(ports, host, access.key_secret.clone()).with_parallel_uploads();
         Ok(Self { app: Arc::new(app), blobs, settings })
     }
 

@@ -8,7 +8,7 @@ use aws_smithy_http_client::Builder;
 use aws_smithy_http_client::tls::Provider;
 use aws_smithy_http_client::tls::rustls_provider::CryptoMode;
 use sn17_app::ports::{PortError, PortErrorKind, PortResult};
-use sn17_app::{Host, KeySecret, Ports, sha256};
+use sn17_app::{App, Host, KeySecret, Ports, sha256};
 use sn17_core::UnixMs;
 
 use crate::blobs::{BlobOptions, S3Blobs};
@@ -69,6 +69,20 @@ pub fn random_key_secret() -> KeySecret {
     let mut bytes = [0; 32];
     getrandom::fill(&mut bytes).expect("the operating system has randomness");
     KeySecret(bytes)
+}
+
+/// The use cases of a role that runs any. One that checks no API keys has no `key_secret`, and no key is valid there.
+///
+/// # Errors
+/// For a role that runs none.
+pub fn app(
+    settings: &Settings,
+    clients: &Clients,
+    host: &Host,
+    key_secret: Option<KeySecret>,
+) -> Result<App, SettingsError> {
+    let key_secret = key_secret.unwrap_or_else(random_key_secret);
+    Ok(settings.network()?.app(ports(settings, clients, host)?, host.clone(), key_secret))
 }
 
 /// The adapters of a role that runs use cases.

@@ -31,6 +31,7 @@ mod parse;
 
 use std::fmt;
 
+use sn17_app::{App, Host, KeySecret, Ports, PromptBook, PromptCheck};
 use sn17_core::Hotkey;
 use sn17_core::policy::Policy;
 use sn17_wire::prompt::RefusedWords;
@@ -275,6 +276,15 @@ pub struct Network {
     pub refused_words: RefusedWords,
     /// The hotkey that miners address and sign for.
     pub validator: Hotkey,
+}
+
+impl Network {
+    /// The use cases of this network, on any host of a deployment.
+    pub fn app(&self, ports: Ports, host: Host, key_secret: KeySecret) -> App {
+        App::new(ports, host, self.policy, self.validator, key_secret, PromptBook::default())
+            .with_prompt_check(PromptCheck::new(self.refused_words.clone()))
+            .with_gateways_in_ledger()
+    }
 }
 
 /// Where Secrets Manager keeps the secrets: names or ARNs, not the secrets.
