@@ -39,9 +39,7 @@ pub use telemetry::init as init_telemetry;
 pub struct Started {
     /// The settings from the environment.
     pub settings: Arc<Settings>,
-    /// The SDK's clients.
     pub clients: Clients,
-    /// Clock and randomness.
     pub host: Host,
 }
 

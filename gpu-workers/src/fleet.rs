@@ -20,7 +20,6 @@ const GIVE_BACK_WITHIN: Duration = Duration::from_secs(5);
 
 /// Several loops over one queue, each with its own [`Work`].
 pub struct Fleet {
-    /// The use cases.
     pub app: Arc<App>,
     /// The work of each loop.
     pub work: Vec<Work>,

@@ -24,7 +24,6 @@ pub enum HeartbeatError {
     /// The file cannot be read: the worker has not started, or writes to another file.
     #[error("cannot see the heartbeat {}", file.display())]
     Unseen {
-        /// The file.
         file: PathBuf,
         /// The error of the operating system.
         source: io::Error,

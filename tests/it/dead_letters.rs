@@ -17,7 +17,6 @@ on_lambda!(
 );
 on_edges!(an_edge_names_whoever_has_the_dead_letters);
 
-/// The routes.
 const DEAD_LETTERS: [(Method, &str); 2] =
     [(Method::GET, "/admin/dead-letters"), (Method::POST, "/admin/dead-letters/redrive")];
 /// A submission whose last attempt has failed is listed within this.

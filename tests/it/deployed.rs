@@ -35,7 +35,6 @@ on_edges!(
 /// Whatever a function or a schedule is to do is done within this.
 const HAPPENS_WITHIN: Duration = Duration::from_secs(150);
 
-/// Waits until `condition` holds.
 async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
     let started = Instant::now();
     while !condition().await {

@@ -36,11 +36,9 @@ const POLL_EVERY: Duration = Duration::from_millis(50);
 /// More tasks than ever are open at once in these tests.
 const OPEN_TASKS_MAX: usize = 500;
 
-/// What serves a deployment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum DeployedHost {
-    /// The Lambda functions.
     Lambda,
     /// The edge on Cloudflare's runtime.
     Worker,
@@ -54,7 +52,6 @@ pub(crate) const FRONT_HEADER: &str = "x-sn17-front";
 /// What was deployed, as `cargo xtask aws up` and `cargo xtask edge up` write it.
 #[derive(Debug, Deserialize)]
 pub(crate) struct DeployedOutputs {
-    /// What serves at `url`.
     pub(crate) host: DeployedHost,
     pub(crate) url: String,
     pub(crate) admin_key: String,
@@ -193,7 +190,6 @@ impl Deployment {
         MINERS + 1 + (self.strangers.fetch_add(1, Ordering::SeqCst) - 1000)
     }
 
-    /// Registers one more miner.
     pub(crate) async fn admit(&self, neuron: Value) {
         let mut neurons = self.neurons.lock().await;
         neurons.push(neuron);

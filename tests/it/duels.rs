@@ -76,7 +76,6 @@ struct Fought {
     server: Server,
     miners: [Miner; 2],
     task: Task,
-    /// Its record.
     duel: Value,
 }
 

@@ -6,7 +6,6 @@ use crate::deployment::{self, DeployedHost, Deployment};
 use crate::server::{Server, Setup};
 use crate::turns::Actors;
 
-/// Where a network runs.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Host {
     /// In a process of its own, which the test starts.

@@ -56,7 +56,6 @@ impl Miner {
         ss58::encode(&self.keypair.hotkey())
     }
 
-    /// A signed `PullTask`.
     pub(crate) fn pull_request(&self, server: &Server) -> DendriteRequest {
         synapse::pull_task(&axon(server), &self.signing(server))
     }

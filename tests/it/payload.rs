@@ -47,7 +47,6 @@ impl Random {
         self.0.bits()
     }
 
-    /// A number below `end`.
     pub(crate) fn below(&mut self, end: u64) -> u64 {
         self.next() % end
     }

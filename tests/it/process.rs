@@ -85,7 +85,6 @@ impl Process {
         self.setup.miners
     }
 
-    /// The data folder.
     pub(crate) fn data(&self) -> PathBuf {
         self.folder.path().join("data")
     }

@@ -27,13 +27,11 @@ pub(crate) struct Setup {
     pub(crate) validators: Vec<String>,
     /// What differs from the default policy.
     pub(crate) policy: Value,
-    /// Further arguments of `serve`.
     pub(crate) arguments: Vec<String>,
     /// Who acts in it, which says what other tests may use a shared network meanwhile.
     pub(crate) actors: Actors,
 }
 
-/// A running network.
 #[derive(Debug)]
 pub(crate) struct Server {
     /// Without a slash at its end.
@@ -61,7 +59,6 @@ enum Backing {
     Deployment(Turn),
 }
 
-/// An answer, read whole.
 #[derive(Debug)]
 pub(crate) struct Answer {
     pub(crate) status: u16,
@@ -273,7 +270,6 @@ impl Server {
         self.process().pid()
     }
 
-    /// The data folder.
     pub(crate) fn data(&self) -> PathBuf {
         self.process().data()
     }
@@ -292,7 +288,6 @@ impl Server {
         }
     }
 
-    /// An operator's request.
     pub(crate) async fn operate(&self, method: reqwest::Method, path: &str, body: &Value) -> Answer {
         let request = self
             .http
@@ -359,7 +354,6 @@ impl Server {
         Answer::read(request.json(body).send().await.unwrap()).await.unwrap()
     }
 
-    /// A client's GET.
     pub(crate) async fn get(&self, path: &str) -> Answer {
         let request = self.http.get(format!("{}{path}", self.entrance)).header("x-api-key", &self.api_key);
         Answer::read(request.send().await.unwrap()).await.unwrap()

@@ -25,7 +25,6 @@ pub enum BorrowError {
     /// The operator's rules do not allow its prompt.
     #[error("its prompt is not accepted here: {0}")]
     Refused(#[from] PromptRefusal),
-    /// A port failed.
     #[error(transparent)]
     Port(#[from] PortError),
 }
@@ -39,16 +38,12 @@ pub enum BorrowedResult {
         miner: Hotkey,
         /// Its uid and its rating; none if it is not registered any more.
         registration: Option<(u16, f64)>,
-        /// The score.
         score: f64,
         /// The SPZ file.
         splat: Bytes,
     },
     /// There is no result.
-    Failure {
-        /// Why.
-        reason: String,
-    },
+    Failure { reason: String },
 }
 
 /// How a task of another gateway has ended for that gateway.

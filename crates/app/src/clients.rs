@@ -17,7 +17,6 @@ use crate::{App, Caller, LoadedPrompt, PromptRefusal, prompts};
 /// A client's request for a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AddTask {
-    /// The object to make.
     pub prompt: LoadedPrompt,
     /// The program that the client uses.
     pub origin: Origin,
@@ -60,7 +59,6 @@ pub enum AddTaskError {
     /// An earlier request with the same repeat key asked for something else.
     #[error("an earlier request with this key asked for something else")]
     OtherRequest,
-    /// A port failed.
     #[error(transparent)]
     Port(#[from] PortError),
 }
@@ -87,13 +85,9 @@ pub enum TaskStatus {
         models: ModelSet,
     },
     /// The task ended without a result.
-    Failure {
-        /// Why.
-        reason: String,
-    },
+    Failure { reason: String },
 }
 
-/// A result to download.
 #[derive(Debug)]
 pub struct ResultFile {
     /// The SPZ file.

@@ -44,7 +44,6 @@ impl Cluster {
 pub struct GatewayName {
     /// Its host name, for which its certificate is valid.
     pub domain: String,
-    /// Its port.
     pub port: u16,
 }
 

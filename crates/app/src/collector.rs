@@ -47,19 +47,15 @@ pub enum SubmitPromptsError {
         /// Seconds after which to try again.
         retry_after_secs: u64,
     },
-    /// A port failed.
     #[error(transparent)]
     Port(#[from] PortError),
 }
 
-/// Prompts for a validator.
 #[derive(Debug)]
 pub enum PromptsForValidator {
-    /// The current batch.
     Batch {
         /// The JSON of a [`PromptsReply`].
         json: BlobRead,
-        /// Its blob key.
         blob: BlobKey,
     },
     /// There is no batch. These prompts were written for this request, as many as a validator requires.

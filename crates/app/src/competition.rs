@@ -38,7 +38,6 @@ pub enum DuelSide {
 pub struct DuelPicture {
     /// The PNG: four views of the result, two by two.
     pub png: BlobRead,
-    /// Its blob key.
     pub blob: BlobKey,
 }
 

@@ -49,7 +49,6 @@ impl Settled {
     }
 }
 
-/// What [`App::settle_dead_letters`] did.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DeadLetterSweep {
     /// Dead letters that this process had not looked at before.

@@ -7,7 +7,6 @@ use crate::pictures::Picture;
 /// One of the files of a result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FileKind {
-    /// A picture of it.
     Picture(Picture),
     /// Its splats in a format.
     Splat(Export),

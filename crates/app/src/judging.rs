@@ -49,7 +49,6 @@ struct Exhibit {
     neutral: Option<Bytes>,
 }
 
-/// The result of [`App::weigh`].
 #[derive(Clone, Debug)]
 pub enum Weighed {
     /// There is nothing to commit. Says what to do with the delivery.

@@ -32,7 +32,6 @@ impl std::fmt::Debug for KeySecret {
     }
 }
 
-/// An authenticated caller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Caller {
     /// The key's hash, which is the caller's identity.
@@ -55,7 +54,6 @@ pub struct KeyLimits {
 pub struct NewKey {
     /// The key, a UUID.
     pub text: String,
-    /// Its hash.
     pub hash: KeyHash,
 }
 
@@ -80,7 +78,6 @@ pub enum AddKeyError {
         /// Its place in the name, counted from 1.
         place: usize,
     },
-    /// The ledger failed.
     #[error(transparent)]
     Port(#[from] PortError),
 }
@@ -88,9 +85,7 @@ pub enum AddKeyError {
 /// An entry in the list of keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyRow {
-    /// Its hash.
     pub hash: KeyHash,
-    /// Its stored record.
     pub key: ApiKey,
 }
 

@@ -46,14 +46,10 @@ pub enum ReturnError {
     Unknown,
     /// The splat has more bytes than the policy allows.
     #[error("the asset has more than {bytes_max} bytes")]
-    TooLarge {
-        /// Maximum number of bytes.
-        bytes_max: u64,
-    },
+    TooLarge { bytes_max: u64 },
     /// The splat did not arrive completely.
     #[error("the asset ended early")]
     Broken,
-    /// A port failed.
     #[error(transparent)]
     Port(#[from] PortError),
 }

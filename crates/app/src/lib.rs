@@ -197,7 +197,6 @@ impl App {
         self.validator
     }
 
-    /// The adapters.
     pub const fn ports(&self) -> &Ports {
         &self.ports
     }
@@ -207,7 +206,6 @@ impl App {
         &self.prompts
     }
 
-    /// The host's clock.
     pub fn now(&self) -> UnixMs {
         (self.host.now)()
     }

@@ -6,7 +6,6 @@ use sn17_core::scoring::PromptKind;
 /// A prompt with its picture's bytes, where a stored one names a blob.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum LoadedPrompt {
-    /// A text.
     Text(String),
     /// A picture's bytes: PNG, JPEG or WebP.
     Image(Bytes),

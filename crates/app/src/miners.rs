@@ -16,7 +16,6 @@ use crate::ports::{BlobKey, Nonce, PortErrorKind, PortResult};
 pub struct AssignedTask {
     /// The seed that its client has asked for.
     pub seed: Option<u32>,
-    /// The task.
     pub id: TaskId,
     /// Whether the prompt is a picture.
     pub is_image: bool,
@@ -34,7 +33,6 @@ pub enum PullAnswer {
         /// The miner's violations: pulls during its cooldown that were counted.
         violations: u32,
     },
-    /// The miner's task.
     Task(AssignedTask),
 }
 

@@ -11,7 +11,6 @@ use crate::ports::{BlobKey, PortResult};
 /// The pictures of a splat: PNG, and an animated WebP.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Previews {
-    /// The front view.
     pub front: Bytes,
     /// The duel's grid of 2×2 views.
     pub grid: Bytes,

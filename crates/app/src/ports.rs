@@ -43,7 +43,6 @@ pub enum PortErrorKind {
 }
 
 impl PortError {
-    /// Creates an error.
     pub fn new(kind: PortErrorKind, message: impl Into<String>) -> Self {
         Self { kind, message: message.into() }
     }
@@ -58,7 +57,6 @@ pub type Decide = Box<dyn FnMut(&View) -> Step<()> + Send>;
 /// Identifies a signed request, so that it counts only once (AU-2).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Nonce {
-    /// The signer.
     pub hotkey: Hotkey,
     /// The sender's session id.
     pub uuid: String,
@@ -69,7 +67,6 @@ pub struct Nonce {
 /// A period in which an API key's tasks are counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct QuotaWindow {
-    /// The key.
     pub key: KeyHash,
     /// Length of the period in seconds: 3600 and 86400 for quotas, less for turns.
     pub period_secs: u32,
@@ -224,7 +221,6 @@ impl BlobKey {
     }
 }
 
-/// An upload in progress.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct UploadId(pub String);
 
@@ -286,7 +282,6 @@ pub trait Blobs: Send + Sync {
 pub struct Delivery {
     /// Identifies this delivery, and no other one of the message, to acknowledge it or extend its lease.
     pub receipt: Receipt,
-    /// The work to do.
     pub effect: Effect,
     /// How many times the message has been delivered, this time included.
     pub receive_count: u32,

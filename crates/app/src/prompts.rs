@@ -19,9 +19,7 @@ const GIVEN_MAX: usize = 288;
 /// A prepared picture for synthetic image tasks, already in the blob store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PromptImage {
-    /// Its blob key.
     pub blob: String,
-    /// SHA-256 of its bytes.
     pub sha256: [u8; 32],
 }
 
@@ -179,7 +177,6 @@ impl Default for PromptBook {
     }
 }
 
-/// SHA-256 of some bytes.
 pub fn sha256(bytes: &[u8]) -> [u8; 32] {
     Sha256::digest(bytes).into()
 }

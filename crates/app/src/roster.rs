@@ -18,7 +18,6 @@ const SESSIONS_AT_ONCE: usize = 80;
 /// The roster in use after a refresh.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Refreshed {
-    /// Number of registered miners.
     pub miners: usize,
     /// The block that it was read at, if it comes from the chain.
     pub block: Option<Block>,

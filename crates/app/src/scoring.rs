@@ -41,7 +41,6 @@ pub struct ScoringJob {
 /// The output of a scorer.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Scored {
-    /// What it found.
     pub finding: Finding,
     /// Pictures of the splat, if it was measured and the job asks for them.
     pub previews: Option<Previews>,
@@ -64,7 +63,6 @@ pub trait Scorer: Send + Sync {
     async fn score(&self, job: ScoringJob) -> Scored;
 }
 
-/// The result of [`App::examine`].
 #[derive(Clone, Debug)]
 pub enum Examined {
     /// There is nothing to commit. Says what to do with the delivery.

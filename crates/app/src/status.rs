@@ -17,7 +17,6 @@ const VERDICTS_MAX: usize = 50;
 /// How long ago an active miner has got its last task at most, in milliseconds.
 const ACTIVE_MS: u64 = 3_600_000;
 
-/// Which figures [`App::network_status`] gives.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StatusScope {
     /// Those of the network that cost little on every host.

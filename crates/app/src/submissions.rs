@@ -27,10 +27,7 @@ pub enum SubmitError {
     Unregistered,
     /// The sender has no task assigned, and never submitted anything for this one.
     #[error("submitted results while having no task assigned")]
-    NoTask {
-        /// The sender's uid.
-        uid: u16,
-    },
+    NoTask { uid: u16 },
     /// The request's nonce was used before (AU-2).
     #[error("nonce was used before")]
     Replayed,
@@ -49,7 +46,6 @@ pub enum SubmitError {
     /// The body names another miner than the signed headers.
     #[error(transparent)]
     ForeignBody(#[from] HeaderError),
-    /// A port failed.
     #[error(transparent)]
     Port(#[from] PortError),
 }
@@ -60,10 +56,7 @@ pub enum SubmitOutcome {
     /// The submission was taken, now or earlier, and is in this state.
     Taken(SubmissionState),
     /// This request changed nothing.
-    Unchanged {
-        /// Why.
-        reason: &'static str,
-    },
+    Unchanged { reason: &'static str },
 }
 
 /// The answer to a submission.
@@ -75,7 +68,6 @@ pub struct SubmitAnswer {
     pub submit_time: i64,
     /// What has become of the submission.
     pub outcome: SubmitOutcome,
-    /// The miner's current figures.
     pub figures: Figures,
 }
 

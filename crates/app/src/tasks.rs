@@ -18,7 +18,6 @@ use crate::{App, Caller};
 /// A task as its client sees it.
 #[derive(Clone, Debug)]
 pub struct TaskDetails {
-    /// Its id.
     pub id: TaskId,
     /// Its revision, which each change increments.
     pub rev: u64,

@@ -15,7 +15,6 @@ const SWEEP_MAX: usize = 1_000;
 /// Number of items processed concurrently. With a table some milliseconds away, a thousand take seconds.
 const PARALLEL: usize = 8;
 
-/// What a sweep did.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Upkeep {
     /// Tasks ended because their time had come.

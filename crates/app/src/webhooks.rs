@@ -26,7 +26,6 @@ const BUSY_SECS: u64 = 5;
 /// A message to a client's server, to be signed and sent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WebhookMessage {
-    /// Where to send it.
     pub url: String,
     /// The same for every try.
     pub id: String,

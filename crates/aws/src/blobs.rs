@@ -59,7 +59,6 @@ const STALE_MAX: usize = 1_000;
 /// Options of the blobs in a bucket.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BlobOptions {
-    /// The bucket's name.
     pub bucket: String,
     /// Maximum number of concurrent uploads in this process. Each may use 7.5 MiB of memory.
     pub uploads_max: usize,

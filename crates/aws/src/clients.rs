@@ -46,19 +46,16 @@ impl Clients {
         Self { config, path_style }
     }
 
-    /// A client of DynamoDB.
     pub fn dynamodb(&self) -> aws_sdk_dynamodb::Client {
         let config = aws_sdk_dynamodb::config::Builder::from(&self.config);
         aws_sdk_dynamodb::Client::from_conf(config.timeout_config(limits(2, 5)).build())
     }
 
-    /// A client of S3.
     pub fn s3(&self) -> aws_sdk_s3::Client {
         let config = aws_sdk_s3::config::Builder::from(&self.config).force_path_style(self.path_style);
         aws_sdk_s3::Client::from_conf(config.timeout_config(limits(15, 40)).build())
     }
 
-    /// A client of SQS.
     pub fn sqs(&self) -> aws_sdk_sqs::Client {
         let config = aws_sdk_sqs::config::Builder::from(&self.config);
         aws_sdk_sqs::Client::from_conf(config.timeout_config(limits(3, 7)).build())
@@ -71,7 +68,6 @@ impl Clients {
     }
 }
 
-/// How requests are retried.
 pub(crate) fn retries() -> RetryConfig {
     RetryConfig::standard()
         .with_max_attempts(ATTEMPTS_MAX)

@@ -40,7 +40,6 @@ const SWEEP_UPLOADS_MAX: usize = 100;
 /// What an edge's platform provides in place of sockets, a clock and threads.
 #[derive(Clone, Debug)]
 pub struct Platform {
-    /// The HTTP client.
     pub http: SharedHttpClient,
     /// The clock for signing requests.
     pub time: SharedTimeSource,
@@ -86,12 +85,10 @@ impl Edge {
         Ok(Self { app: Arc::new(app), blobs, settings })
     }
 
-    /// The use cases.
     pub fn app(&self) -> Arc<App> {
         Arc::clone(&self.app)
     }
 
-    /// The operators' key.
     pub fn admin_key(&self) -> &str {
         self.settings.access.as_ref().map_or("", |access| access.admin_key.reveal())
     }

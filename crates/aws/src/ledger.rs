@@ -53,10 +53,8 @@ const PAUSE_MS_MAX: u64 = 320;
 /// attempt on, in milliseconds.
 const RUSH_MS: u64 = 1000;
 
-/// Options of the ledger.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LedgerOptions {
-    /// The table's name.
     pub table: String,
     /// Number of shards of the queues of open tasks and of the due calendar, in 1..=1024. It must be the same in every
     /// process.

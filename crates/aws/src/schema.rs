@@ -129,7 +129,6 @@ pub const PARTITION_KEY: &str = "pk";
 pub const SORT_KEY: &str = "sk";
 /// The value as JSON.
 pub const VALUE: &str = "v";
-/// The revision.
 pub const REVISION: &str = "rev";
 /// The decision that wrote the item, 32 hexadecimal digits.
 pub const DECISION: &str = "did";

@@ -66,7 +66,6 @@ pub enum Role {
     Sweeper,
     /// The function that asks the chain who is registered.
     Chain,
-    /// The scoring worker.
     Scorer,
     /// The worker that has results compared.
     Duelist,
@@ -75,7 +74,6 @@ pub enum Role {
 }
 
 impl Role {
-    /// Every role.
     pub const ALL: [Self; 8] = [
         Self::Gateway,
         Self::Miner,
@@ -161,51 +159,28 @@ impl Role {
 /// A variable of the environment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Variable {
-    /// `SN17_TABLE`.
     Table,
-    /// `SN17_BUCKET`.
     Bucket,
-    /// `SN17_SCORING_QUEUE_URL`.
     ScoringQueueUrl,
-    /// `SN17_SCORING_DEAD_LETTERS_URL`.
     ScoringDeadLettersUrl,
-    /// `SN17_TIMERS_QUEUE_URL`.
     TimersQueueUrl,
-    /// `SN17_JUDGING_QUEUE_URL`.
     JudgingQueueUrl,
-    /// `SN17_SHARDS`.
     Shards,
-    /// `SN17_POLICY`.
     Policy,
-    /// `SN17_REFUSED_WORDS`.
     RefusedWords,
-    /// `SN17_JUDGE_URL`.
     JudgeUrl,
-    /// `SN17_VALIDATOR_HOTKEY`.
     ValidatorHotkey,
-    /// `SN17_API_KEY_SECRET_ID`.
     ApiKeySecretId,
-    /// `SN17_ADMIN_KEY_SECRET_ID`.
     AdminKeySecretId,
-    /// `SN17_EDGE_URL`.
     EdgeUrl,
-    /// `SN17_FRONT_SECRET`.
     FrontSecret,
-    /// `SN17_STAGE`.
     Stage,
-    /// `SN17_API_KEY_SECRET`.
     ApiKeySecret,
-    /// `SN17_ADMIN_KEY`.
     AdminKey,
-    /// `AWS_REGION`.
     Region,
-    /// `AWS_ACCESS_KEY_ID`.
     AccessKeyId,
-    /// `AWS_SECRET_ACCESS_KEY`.
     SecretAccessKey,
-    /// `AWS_SESSION_TOKEN`.
     SessionToken,
-    /// `AWS_ENDPOINT_URL`.
     EndpointUrl,
 }
 
@@ -240,12 +215,10 @@ impl Variable {
     }
 }
 
-/// A checked environment.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Settings {
     /// The role that it is for.
     pub role: Role,
-    /// Name of the table.
     pub table: String,
     /// The queues that the role may use.
     pub queues: QueueUrls,
@@ -266,7 +239,6 @@ pub struct Settings {
 /// What every role that runs use cases knows about the network.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Network {
-    /// Name of the bucket.
     pub bucket: String,
     /// Shards of the open queues and of the due calendar, 1 to 1024.
     pub shards: u16,
@@ -292,7 +264,6 @@ impl Network {
 pub struct SecretIds {
     /// The secret that API keys are hashed with.
     pub api_key: String,
-    /// The operators' key.
     pub admin_key: String,
 }
 

@@ -96,15 +96,12 @@ impl Call {
 /// The chain state that an extrinsic's signature is bound to: on another chain or runtime, or too late, it is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Binding {
-    /// The runtime's spec version.
     pub spec_version: u32,
-    /// The runtime's transaction version.
     pub transaction_version: u32,
     /// The hash of the chain's first block.
     pub genesis_hash: BlockHash,
     /// The block from which on the extrinsic is valid, for [`LIFE_BLOCKS`] blocks.
     pub block: u64,
-    /// That block's hash.
     pub block_hash: BlockHash,
     /// The number of extrinsics that the signer has sent before.
     pub nonce: u32,

@@ -32,11 +32,8 @@ const SUBNET_FUNCTION: &str = "SubnetInfoRuntimeApi_get_selective_metagraph";
 /// A subnet at one block.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Snapshot {
-    /// The subnet's id.
     pub netuid: u16,
-    /// The block's number.
     pub block: u64,
-    /// The block's hash.
     pub block_hash: BlockHash,
     /// When the block was made.
     pub made_at: UnixMs,
@@ -119,13 +116,11 @@ pub enum FetchError {
     /// It did not answer a request.
     #[error(transparent)]
     Call(#[from] CallError),
-    /// It serves another chain.
     #[error("it runs `{0}`, not `{SPEC_NAME}`")]
     OtherChain(String),
     /// The runtime is older than the known ones, so its layouts may differ from those in this crate.
     #[error("the runtime's spec version {found} is not among {known}")]
     SpecVersion {
-        /// The runtime's version.
         found: u32,
         /// The versions whose layouts are assumed to be known.
         known: SpecVersions,
@@ -135,11 +130,9 @@ pub enum FetchError {
         "{error} (its spec version {found} is newer than the known {known}: a newer release may read it)"
     )]
     Newer {
-        /// The runtime's version.
         found: u32,
         /// The versions whose layouts are assumed to be known.
         known: SpecVersions,
-        /// What does not fit.
         error: Box<Self>,
     },
     /// It has no header for the block that it called finalized.
@@ -157,7 +150,6 @@ pub enum FetchError {
     /// Its finalized block is older than the one that the caller knows.
     #[error("its finalized block {block} is older than {known}, which is known")]
     Older {
-        /// Its finalized block's number.
         block: u64,
         /// The number of the block that the caller knows.
         known: u64,
@@ -167,7 +159,6 @@ pub enum FetchError {
     Decode {
         /// The runtime function or the storage item that was asked for.
         what: &'static str,
-        /// The decoding error.
         error: DecodeError,
     },
     /// The subnet has no neurons, or the storage has no count of them.
@@ -185,10 +176,7 @@ pub enum FetchError {
     },
     /// The storage has a different hotkey in a slot than the runtime's list.
     #[error("uid {uid} has another hotkey in the storage")]
-    Slot {
-        /// The slot's uid.
-        uid: u16,
-    },
+    Slot { uid: u16 },
 }
 
 /// Fetches metagraphs from the nodes of [`Settings`].

@@ -35,7 +35,6 @@ pub enum NetworkError {
 }
 
 impl Network {
-    /// The node to ask.
     pub const fn endpoint(&self) -> &Endpoint {
         &self.endpoint
     }

@@ -20,9 +20,7 @@ const STAKE_BYTES_MIN: usize = 33;
 pub struct Neuron {
     /// Its uid: its slot on the subnet.
     pub uid: u16,
-    /// Its hotkey.
     pub hotkey: Hotkey,
-    /// Its owner's coldkey.
     pub coldkey: Hotkey,
     /// The address at which it serves; `None` if it published none.
     pub axon: Option<Axon>,
@@ -31,13 +29,10 @@ pub struct Neuron {
     pub alpha_rao: u64,
     /// Its emission per epoch in the subnet's own token, in rao.
     pub emission_rao: u64,
-    /// Its rank.
     pub rank: f64,
     /// Its incentive: its share of the miners' emission.
     pub incentive: f64,
-    /// Its consensus.
     pub consensus: f64,
-    /// Its trust.
     pub trust: f64,
     /// Its trust as a validator.
     pub validator_trust: f64,
@@ -54,9 +49,7 @@ pub struct Neuron {
 /// The address that a neuron has published for itself. It is not verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Axon {
-    /// Its address.
     pub ip: IpAddr,
-    /// Its port.
     pub port: u16,
     /// The protocol's number; every SDK writes 4.
     pub protocol: u8,

@@ -45,9 +45,7 @@ pub(crate) struct RuntimeVersion {
 #[derive(Debug, thiserror::Error)]
 #[error("{method}: {reason}")]
 pub struct CallError {
-    /// The JSON-RPC method.
     pub method: &'static str,
-    /// What went wrong.
     pub reason: CallReason,
 }
 
@@ -56,12 +54,7 @@ pub struct CallError {
 pub enum CallReason {
     /// The node refused the request.
     #[error("refused with code {code}: {message}")]
-    Refused {
-        /// The JSON-RPC error code.
-        code: i32,
-        /// The node's message, shortened.
-        message: String,
-    },
+    Refused { code: i32, message: String },
     /// It did not answer in time.
     #[error("no answer in time")]
     Late,
@@ -70,7 +63,6 @@ pub enum CallReason {
     Failed(String),
 }
 
-/// A node's client.
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) endpoint: Endpoint,

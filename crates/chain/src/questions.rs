@@ -66,7 +66,6 @@ impl Answers {
         Self(methods.into_iter().zip(answers))
     }
 
-    /// Reads the next answer.
     pub(crate) fn take<T: DeserializeOwned>(&mut self) -> Result<T, CallError> {
         let (method, answer) =
             self.0.next().ok_or_else(|| failed(BATCH, "an answer is missing".to_owned()))?;

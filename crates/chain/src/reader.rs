@@ -10,7 +10,6 @@ pub enum DecodeError {
     Field {
         /// The field's name in the runtime's struct.
         field: &'static str,
-        /// The codec's error.
         reason: Error,
     },
     /// Bytes are left after the last field.
@@ -24,13 +23,11 @@ pub enum DecodeError {
     TooMany {
         /// The list's name in the runtime's struct.
         field: &'static str,
-        /// Its announced length.
         count: u32,
     },
     /// The uids are not consecutive from 0 on, as the runtime writes them.
     #[error("uid {uid} in place of uid {expected}")]
     Uid {
-        /// The uid found.
         uid: u16,
         /// The uid expected at this position.
         expected: usize,
@@ -43,16 +40,10 @@ pub enum DecodeError {
     },
     /// The answer is about another subnet.
     #[error("it is of subnet {netuid}")]
-    Netuid {
-        /// That subnet's id.
-        netuid: u16,
-    },
+    Netuid { netuid: u16 },
     /// The sum of a neuron's stakes overflows, so it cannot be right.
     #[error("the stakes of uid {uid} exceed every supply")]
-    Stake {
-        /// The neuron's uid.
-        uid: u16,
-    },
+    Stake { uid: u16 },
     /// There is no such subnet.
     #[error("there is no such subnet")]
     NoSubnet,
@@ -61,7 +52,6 @@ pub enum DecodeError {
     Value {
         /// The value's index.
         index: u16,
-        /// Whether it is present.
         present: bool,
     },
 }

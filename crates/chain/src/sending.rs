@@ -55,12 +55,10 @@ pub enum Mode {
     Send,
 }
 
-/// The result of [`Sender::perform`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Outcome {
     /// The chain state that the signature is bound to.
     pub binding: Binding,
-    /// The runtime's verdict.
     pub verdict: Validity,
     /// The extrinsic's hash, if it was sent.
     pub sent: Option<BlockHash>,
@@ -69,7 +67,6 @@ pub struct Outcome {
 /// The runtime's verdict on an extrinsic that it validated without running it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Validity {
-    /// It is valid.
     Valid {
         /// Number of blocks for which it stays valid.
         longevity_blocks: u64,

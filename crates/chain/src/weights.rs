@@ -18,7 +18,6 @@ pub struct Weights {
     pub values: Vec<u16>,
 }
 
-/// A weight is invalid.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the weight of uid {uid} is negative or no number")]
 pub struct WeightsError {
@@ -97,13 +96,10 @@ pub const KEY_KNOWN_WITHIN_SECS: u64 = 72;
 /// The weights to send, and how.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// The subnet's id.
     pub netuid: u16,
-    /// The setter's uid.
     pub uid: u16,
     /// The call to send them with.
     pub route: Route,
-    /// The weights.
     pub weights: Weights,
     /// The version key that the weights carry.
     pub version_key: u64,
@@ -120,20 +116,10 @@ pub enum Obstacle {
     Nothing,
     /// `WeightVecNotEqualSize`.
     #[error("there are {uids} uids and {values} values")]
-    Lengths {
-        /// The number of uids.
-        uids: usize,
-        /// The number of values.
-        values: usize,
-    },
+    Lengths { uids: usize, values: usize },
     /// `UidsLengthExceedUidsInSubNet`.
     #[error("{weights} weights for {neurons} neurons")]
-    TooMany {
-        /// The number of weights.
-        weights: usize,
-        /// The number of neurons.
-        neurons: usize,
-    },
+    TooMany { weights: usize, neurons: usize },
     /// `HotKeyNotRegisteredInSubNet`.
     #[error("the hotkey is not registered on the subnet")]
     NotRegistered,
@@ -142,17 +128,11 @@ pub enum Obstacle {
     Stake {
         /// The setter's stake, as consensus counts it.
         stake_rao: u64,
-        /// The minimum stake.
         least_rao: u64,
     },
     /// `IncorrectWeightVersionKey`.
     #[error("the version key is {version_key}, and {least} is asked for")]
-    VersionKey {
-        /// The version key given.
-        version_key: u64,
-        /// The minimum version key.
-        least: u64,
-    },
+    VersionKey { version_key: u64, least: u64 },
     /// `SettingWeightsTooFast`.
     #[error("weights were set at block {last_update}, and may be again at block {next}")]
     TooFast {
@@ -163,26 +143,16 @@ pub enum Obstacle {
     },
     /// `NeuronNoValidatorPermit`.
     #[error("uid {uid} has no validator permit")]
-    NoPermit {
-        /// The setter's uid.
-        uid: u16,
-    },
+    NoPermit { uid: u16 },
     /// `DuplicateUids`.
     #[error("uid {uid} has two weights")]
-    Duplicate {
-        /// The uid.
-        uid: u16,
-    },
+    Duplicate { uid: u16 },
     /// `UidVecContainInvalidOne`.
     #[error("uid {uid} is not on the subnet")]
-    NoSuchUid {
-        /// The uid.
-        uid: u16,
-    },
+    NoSuchUid { uid: u16 },
     /// `WeightVecLengthIsLow`.
     #[error("{weights} weights, and {least} are asked for")]
     TooFew {
-        /// The number of weights.
         weights: usize,
         /// The minimum number of weights.
         least: usize,
@@ -192,7 +162,6 @@ pub enum Obstacle {
     TooGreat {
         /// The uid with the weight.
         uid: u16,
-        /// The subnet's limit.
         limit: u16,
     },
 }

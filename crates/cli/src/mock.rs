@@ -7,7 +7,6 @@ use serde_json::json;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-/// A request.
 #[derive(Clone, Debug)]
 pub(crate) struct Asked {
     /// Method and path, such as `POST /generate/`.

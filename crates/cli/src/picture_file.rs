@@ -35,7 +35,6 @@ impl PictureFormat {
         }
     }
 
-    /// Encodes a picture.
     pub(crate) fn encode(self, frame: &Frame) -> anyhow::Result<Vec<u8>> {
         let Frame { width, height, pixels } = frame;
         let mut bytes = Vec::new();

@@ -12,7 +12,6 @@ pub(crate) struct Share {
 }
 
 impl Share {
-    /// Counts one trial.
     pub(crate) fn note(&mut self, counts: bool) {
         self.count += u32::from(counts);
         self.of += 1;

@@ -5,7 +5,6 @@ use std::borrow::Cow;
 
 use anyhow::Context as _;
 
-/// What separates columns.
 const DELIMITERS: [char; 4] = [',', ';', '\t', '|'];
 /// The names of columns stand in one of this many first lines; a title may be above them.
 const LINES_ABOVE_MAX: usize = 10;

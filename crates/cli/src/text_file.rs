@@ -65,7 +65,6 @@ impl TextFile {
         Ok(())
     }
 
-    /// Reads the file's JSON.
     pub(crate) fn json<T: DeserializeOwned>(&self) -> anyhow::Result<T> {
         serde_json::from_str(&self.text).map_err(|error| self.malformed(&error))
     }

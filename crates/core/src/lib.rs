@@ -7,6 +7,7 @@
 //! validator, gateway, validation service, prompt generators and prompt collector.
 
 #![no_std]
+#![warn(missing_docs)]
 
 extern crate alloc;
 

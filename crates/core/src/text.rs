@@ -15,7 +15,6 @@ impl fmt::Display for Hex<'_> {
     }
 }
 
-/// Parses 64 hexadecimal digits.
 fn parse_hex(text: &str) -> Option<[u8; 32]> {
     let (digits, rest) = text.as_bytes().as_chunks::<2>();
     let digits: &[[u8; 2]; 32] = digits.try_into().ok().filter(|_| rest.is_empty())?;

@@ -21,7 +21,6 @@ const WINDOWS_MAX: u32 = 10;
 /// whose platform limits neither.
 pub struct Arriving<B, T> {
     body: B,
-    /// The host's timer.
     sleep: fn(Duration) -> T,
     /// The timer of the current window. There is not one for each piece, as a body of 20 MB has hundreds.
     window: T,

@@ -11,7 +11,6 @@ use crate::refusal::Refusal;
 #[derive(Clone)]
 pub struct Blocking(Arc<dyn Fn(Work) + Send + Sync>);
 
-/// One piece of work.
 type Work = Box<dyn FnOnce() + Send>;
 
 impl Blocking {

@@ -23,10 +23,7 @@ const MEMORY_RETRY_SECS: u64 = 5;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum BodyError {
     /// It is larger than the route takes.
-    TooLarge {
-        /// The limit in bytes.
-        bytes_max: u64,
-    },
+    TooLarge { bytes_max: u64 },
     /// There is no memory for it now.
     NoMemory(Shortage),
     /// It did not arrive completely, usually because the sender has disconnected.

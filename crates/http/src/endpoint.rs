@@ -34,7 +34,6 @@ impl Surface {
 /// [`Known`](crate::access::Known).
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Access {
-    /// Everybody.
     Anyone,
     /// Everybody, but only so many requests from an address.
     Public,
@@ -71,7 +70,6 @@ pub(crate) struct Endpoint {
     pub(crate) label: &'static str,
     /// Who it is for.
     pub(crate) surface: Surface,
-    /// Who may call it.
     pub(crate) access: Access,
     /// Maximum size of a request's body in bytes.
     pub(crate) body_bytes_max: u64,

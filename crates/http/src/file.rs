@@ -21,7 +21,6 @@ use crate::{Holder, Server, Share, body};
 /// Files that need a key are kept by the client alone, and asked for again with their tag.
 const PRIVATE: HeaderValue = HeaderValue::from_static("private, no-cache");
 
-/// What is sent.
 pub(crate) enum Content {
     /// A blob, read while it is sent.
     Blob(BlobRead),

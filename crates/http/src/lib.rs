@@ -65,9 +65,7 @@ pub struct InClear;
 struct Server {
     app: Arc<App>,
     options: HttpOptions,
-    /// Rate limits by address.
     addresses: Limiter<IpAddr>,
-    /// Rate limits by miner.
     miners: Limiter<Hotkey>,
     /// Rate limits by API key.
     keys: Limiter<KeyHash>,

@@ -12,7 +12,6 @@ use crate::options::RateLimit;
 /// all are removed. A flood from that many senders must be stopped by the platform in front of us.
 const COUNTERS_MAX: usize = 65_536;
 
-/// What is counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Rule {
     GetStatus,

@@ -55,7 +55,6 @@ pub(crate) struct RouteMetrics(OnceLock<(RequestLabels, Counter, Histogram)>);
 /// Values that are read when metrics are requested.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Gauges {
-    /// Tasks waiting for results.
     pub(crate) open_tasks: u64,
     /// Working memory of submissions being received.
     pub(crate) upload_bytes: u64,
@@ -152,7 +151,6 @@ impl Metrics {
         durations.observe(secs);
     }
 
-    /// Counts a refusal.
     pub(crate) fn refused(&self, route: &'static str, refusal: &Refusal, now: UnixMs) {
         self.recent_errors.note(route, refusal, now);
         let Refusal { reason, invariant, .. } = *refusal;

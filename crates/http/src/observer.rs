@@ -2,14 +2,12 @@
 
 use std::sync::Arc;
 
-/// An answered request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Served {
     /// The pattern of the path, such as `/add_task`; never a text that a client can choose.
     pub route: &'static str,
     /// The method, `other` for an unusual one.
     pub method: &'static str,
-    /// The HTTP status.
     pub status: u16,
     /// Milliseconds from the request's headers to the answer's, by the host's clock.
     pub duration_ms: u64,

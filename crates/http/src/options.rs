@@ -17,7 +17,6 @@ const EDGE_CONVERSION_BYTES: usize = 28 << 20;
 /// Settings of the HTTP API.
 #[derive(Clone, Debug)]
 pub struct HttpOptions {
-    /// Which routes are served.
     pub routes: Routes,
     /// The secret that the header `x-admin-key` must contain. None turns the admin routes off.
     pub admin_key: Option<AdminKey>,
@@ -40,7 +39,6 @@ pub struct HttpOptions {
     pub downloads_max: usize,
     /// How long, and how many, requests may wait for changes of a task.
     pub following: Following,
-    /// Rate limits per sender.
     pub limits: RateLimits,
     /// Where CPU-bound work runs that would block other requests.
     pub blocking: Blocking,
@@ -89,12 +87,10 @@ impl std::fmt::Debug for Fetch {
 /// Which routes a host serves; any other path is unknown to it. All have `/`, `/healthz` and `/readyz`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Routes {
-    /// All routes.
     #[default]
     All,
     /// Those of clients, operators and the public, and `/metrics`.
     Clients,
-    /// The miners' synapses.
     Miners,
     /// All routes but those of dead letters: these are in a queue that only the Lambda functions can reach.
     Edge,
@@ -113,7 +109,6 @@ impl Routes {
         self.has_clients() || matches!(self, Self::Collector)
     }
 
-    /// Whether miners are served.
     pub(crate) const fn has_miners(self) -> bool {
         matches!(self, Self::All | Self::Miners | Self::Edge)
     }
@@ -263,7 +258,6 @@ impl Default for RateLimits {
 }
 
 impl RateLimits {
-    /// No limits.
     pub const NONE: Self = Self {
         get_status: None,
         unauthorised_add_task: None,
@@ -277,7 +271,6 @@ impl RateLimits {
 /// The number of requests allowed in a window of time, which begins with the first of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RateLimit {
-    /// Requests allowed.
     pub requests: u32,
     /// Length of the window in seconds.
     pub window_secs: u64,

@@ -17,11 +17,9 @@ use crate::endpoint::Surface;
 use crate::shares::Shortage;
 use causes::own_kind;
 
-/// Plain text.
 pub(crate) const TEXT: HeaderValue = HeaderValue::from_static("text/plain; charset=utf-8");
 /// A problem (RFC 9457).
 const PROBLEM: HeaderValue = HeaderValue::from_static("application/problem+json");
-/// JSON.
 pub(crate) const JSON: HeaderValue = HeaderValue::from_static("application/json");
 
 /// Why a request is not served. Handlers return it; `hygiene` counts it and renders it for the surface.

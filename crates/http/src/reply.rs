@@ -29,7 +29,6 @@ pub(crate) fn parameter_names(parts: &Parts) -> Vec<Cow<'_, str>> {
     form_urlencoded::parse(query.as_bytes()).map(|(name, _)| name).collect()
 }
 
-/// A JSON response.
 pub(crate) fn json(body: &impl Serialize) -> Response {
     let body = serde_json::to_vec(body).expect("string keys and infallible fields always serialise");
     let mut response = Response::new(Body::from(body));

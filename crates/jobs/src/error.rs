@@ -13,12 +13,7 @@ use sn17_score::ScoreError;
 pub enum JobError {
     /// The models of a folder cannot be loaded.
     #[error("cannot load the models in {}", folder.display())]
-    Models {
-        /// The folder.
-        folder: PathBuf,
-        /// The scorer's error.
-        source: ScoreError,
-    },
+    Models { folder: PathBuf, source: ScoreError },
     /// A model failed while it ran.
     #[error(transparent)]
     Metrics(#[from] ScoreError),

@@ -75,7 +75,6 @@ struct LeaseLoop {
 /// A kind of work, with the port that does it.
 #[derive(Clone)]
 pub enum Work {
-    /// Scores submissions.
     Scoring(Arc<dyn Scorer>),
     /// Compares results: the judge does, or without one their metrics.
     Judging(Option<Arc<dyn Judge>>),

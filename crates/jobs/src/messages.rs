@@ -19,7 +19,6 @@ pub(crate) const HEADER_BYTES_MAX: u64 = 64 << 10;
 pub struct Ready {
     /// Whether the models have synthetic weights.
     pub synthetic: bool,
-    /// Version of the models.
     pub model_version: String,
 }
 
@@ -36,7 +35,6 @@ pub(crate) struct JobHeader {
     pub(crate) prompt_bytes: u64,
     /// Whether the prompt is a picture.
     pub(crate) is_image: bool,
-    /// How metrics are computed.
     pub(crate) rules: MetricRules,
     /// Salt for the geometry sketch; present if the pictures and the likeness are wanted.
     pub(crate) sketch_salt: Option<u64>,
@@ -47,7 +45,6 @@ pub(crate) struct JobHeader {
 pub(crate) struct AnswerHeader {
     /// The id of the job that it answers.
     pub(crate) id: u64,
-    /// What was found.
     pub(crate) finding: Finding,
     /// The lengths of the pictures that follow, if any do: front view, duel's grid, neutral grid, turntable.
     pub(crate) pictures: Option<[u64; 4]>,
@@ -71,7 +68,6 @@ pub(crate) fn write_answer(output: &mut impl Write, id: u64, scored: Scored) -> 
     Ok(output.flush()?)
 }
 
-/// Writes a header.
 pub(crate) fn write_line(output: &mut impl Write, message: &impl Serialize) -> Result<(), JobError> {
     serde_json::to_writer(&mut *output, message)?;
     output.write_all(b"\n")?;

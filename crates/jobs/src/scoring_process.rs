@@ -37,7 +37,6 @@ const PREVIEW_BYTES_MAX: u64 = 16 << 20;
 /// [`ChildArgs`] that follow.
 #[derive(Clone, Debug)]
 pub struct ChildProgram {
-    /// The program's file.
     pub program: PathBuf,
     /// The name of the subcommand.
     pub subcommand: &'static str,
@@ -56,7 +55,6 @@ pub struct ScoringProcess {
     is_quiet: bool,
 }
 
-/// A running child process.
 #[derive(Debug)]
 struct Running {
     /// Kills the process when dropped.
@@ -259,7 +257,6 @@ impl Waiting {
     }
 }
 
-/// The process's standard output.
 struct Answers(BufReader<ChildStdout>);
 
 impl Answers {

@@ -14,7 +14,6 @@ pub(crate) enum Stage {
     Unpack,
     /// Render the views and the surface.
     Render,
-    /// Run the models.
     Models,
     /// Wait for pictures that are not ready when the models are.
     Pictures,

@@ -96,7 +96,6 @@ pub fn serve(
     })
 }
 
-/// What all connections share.
 struct Server {
     builder: Builder<TokioExecutor>,
     acceptor: TlsAcceptor,

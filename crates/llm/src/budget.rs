@@ -2,7 +2,6 @@
 
 use sn17_core::UnixMs;
 
-/// Milliseconds of a day.
 const DAY_MS: u64 = 86_400_000;
 
 /// The tokens spent today. The current time comes from the caller; days are UTC days.
@@ -16,12 +15,9 @@ pub(crate) struct Budget {
     total: u64,
 }
 
-/// The limit per day.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Limit {
-    /// No limit.
     None,
-    /// This number of tokens.
     PerDay(u64),
     /// The tokens leased so far for today.
     Leased(u64),

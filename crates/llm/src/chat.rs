@@ -83,7 +83,6 @@ pub enum ChatError {
     Throttled {
         /// Seconds to wait before the next call.
         retry_after_secs: u64,
-        /// The reason, in words.
         reason: String,
     },
 }
@@ -99,7 +98,6 @@ struct Call {
     may_be_cut: bool,
 }
 
-/// Why one try failed.
 enum Fault {
     /// The reply is complete but unusable.
     Unusable { tokens: Option<u64>, reason: String },
@@ -178,7 +176,6 @@ impl Chat {
         Self { budget: Mutex::new(Budget::new(Limit::Leased(0))), shared: Some(shared), ..self }
     }
 
-    /// The endpoint.
     pub const fn endpoint(&self) -> &Endpoint {
         &self.endpoint
     }

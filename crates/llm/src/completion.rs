@@ -7,7 +7,6 @@ use serde_json::Value;
 
 use crate::client::without_mark;
 
-/// A model's answer.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Completion {
     /// The text of the answer, never empty.
@@ -66,7 +65,6 @@ struct Usage {
 }
 
 impl Reply {
-    /// Reads a body.
     pub(crate) fn from_json(body: &[u8]) -> Result<Self, String> {
         // Reports only the position, never what the model said.
         serde_json::from_slice(without_mark(body)).map_err(|error| {

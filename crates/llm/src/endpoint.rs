@@ -80,19 +80,13 @@ pub enum EndpointError {
     ApiKey,
     /// A setting is out of range.
     #[error("{name} must be {range}")]
-    OutOfRange {
-        /// The setting's name.
-        name: &'static str,
-        /// The allowed range.
-        range: &'static str,
-    },
+    OutOfRange { name: &'static str, range: &'static str },
     /// The client could not be set up.
     #[error("cannot set up an HTTP client: {0}")]
     Client(String),
 }
 
 impl ApiKey {
-    /// Wraps a key.
     pub fn new(key: impl Into<String>) -> Self {
         Self(key.into())
     }

@@ -20,7 +20,6 @@ const BYTES_PER_TOKEN: u64 = 2;
 /// A request for one chat completion. [`Request::new`] uses the endpoint's settings for everything except the messages.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Request {
-    /// The conversation so far.
     pub messages: Vec<Message>,
     /// The format that the answer must have; any text if `None`.
     pub schema: Option<Schema>,
@@ -48,9 +47,7 @@ pub struct Request {
 /// One message of a conversation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Message {
-    /// The author's role.
     pub role: Role,
-    /// The content.
     pub content: Content,
 }
 
@@ -60,7 +57,6 @@ pub struct Message {
 pub enum Role {
     /// The operator of the model.
     System,
-    /// The user who asks.
     User,
     /// The model, in an earlier turn.
     Assistant,
@@ -80,16 +76,8 @@ pub enum Content {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Part {
-    /// Text.
-    Text {
-        /// The text.
-        text: String,
-    },
-    /// A picture; see [`Part::picture`].
-    ImageUrl {
-        /// The picture's URL.
-        image_url: PictureUrl,
-    },
+    Text { text: String },
+    ImageUrl { image_url: PictureUrl },
 }
 
 /// A picture as a data URL (RFC 2397), which contains the whole picture.
@@ -105,7 +93,6 @@ pub struct Schema {
     pub name: &'static str,
     /// Whether the answer must match the schema exactly, which servers enforce while they sample.
     pub strict: bool,
-    /// The JSON schema.
     pub schema: Value,
 }
 
@@ -209,7 +196,6 @@ impl Request {
 }
 
 impl Message {
-    /// A system message.
     pub fn system(text: impl Into<String>) -> Self {
         Self { role: Role::System, content: Content::Text(text.into()) }
     }
@@ -241,7 +227,6 @@ impl Message {
 }
 
 impl Part {
-    /// A text part.
     pub fn text(text: impl Into<String>) -> Self {
         Self::Text { text: text.into() }
     }

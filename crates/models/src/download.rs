@@ -27,14 +27,12 @@ pub use meter::{Progress, logged};
 
 use fetch::Fetcher;
 
-/// A published file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Remote {
     /// Where it is published. The variable `HF_ENDPOINT` replaces `https://huggingface.co` at its start.
     pub url: Cow<'static, str>,
     /// Its name in the folder.
     pub name: Cow<'static, str>,
-    /// Its length in bytes.
     pub bytes: u64,
     /// Its SHA-256 in lowercase hexadecimal digits.
     pub sha256: Cow<'static, str>,

@@ -44,7 +44,6 @@ pub enum Weights {
     Random,
 }
 
-/// Options for the export.
 #[derive(Clone, Debug)]
 pub struct ExportOptions {
     /// The source of the weights.
@@ -55,7 +54,6 @@ pub struct ExportOptions {
     pub python: Option<PathBuf>,
 }
 
-/// Why an export failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ExportError {
     /// The folder already has models.
@@ -75,7 +73,6 @@ pub enum ExportError {
     /// A file cannot be read or written.
     #[error("cannot read or write `{}`", path.display())]
     File {
-        /// The file or folder.
         path: PathBuf,
         /// The error of the operating system.
         source: io::Error,

@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 #[derive(Debug, thiserror::Error)]
 #[error("cannot write `{}`", path.display())]
 pub struct WriteError {
-    /// The file or folder.
     pub path: PathBuf,
     /// The error of the operating system.
     pub source: io::Error,

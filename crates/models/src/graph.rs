@@ -32,7 +32,6 @@ impl GraphBuilder {
         Value(name.to_owned())
     }
 
-    /// A constant of floats.
     pub(crate) fn floats(&mut self, dims: &[i64], values: &[f32]) -> Value {
         self.constant(dims, ElementKind::Float, values.iter().flat_map(|value| value.to_le_bytes()).collect())
     }
@@ -197,7 +196,6 @@ impl GraphBuilder {
     }
 }
 
-/// An integer attribute.
 pub(crate) fn int(name: &str, value: i64) -> Attribute {
     Attribute {
         name: name.to_owned(),
@@ -207,7 +205,6 @@ pub(crate) fn int(name: &str, value: i64) -> Attribute {
     }
 }
 
-/// A float attribute.
 pub(crate) fn float(name: &str, value: f32) -> Attribute {
     let kind = AttributeKind::Float.into();
     Attribute { name: name.to_owned(), f: Some(value), kind, ..Attribute::default() }
@@ -219,7 +216,6 @@ pub(crate) fn ints(name: &str, values: &[i64]) -> Attribute {
     Attribute { name: name.to_owned(), ints: values.to_vec(), kind, ..Attribute::default() }
 }
 
-/// A text attribute.
 pub(crate) fn text(name: &str, value: &str) -> Attribute {
     let kind = AttributeKind::String.into();
     Attribute { name: name.to_owned(), s: Some(value.as_bytes().to_vec()), kind, ..Attribute::default() }

@@ -1,6 +1,5 @@
 //! The part of ONNX's protocol buffer messages that our graphs need, with the field numbers of `onnx.proto` (IR 8).
 
-/// A model file.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct Model {
     #[prost(int64, tag = "1")]
@@ -37,7 +36,6 @@ pub(crate) struct Graph {
     pub(crate) output: Vec<ValueInfo>,
 }
 
-/// One operation.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct Node {
     #[prost(string, repeated, tag = "1")]
@@ -140,7 +138,6 @@ pub(crate) struct ValueType {
     pub(crate) tensor_type: Option<TensorType>,
 }
 
-/// Element type and dimensions.
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct TensorType {
     #[prost(enumeration = "ElementKind", tag = "1")]

@@ -21,9 +21,7 @@ pub const SETS: [ModelSet; 3] = [ModelSet::Open, ModelSet::Original, ModelSet::S
 /// The models that a user asks for: the name of a set, or a folder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Choice {
-    /// One of [`SETS`].
     Set(ModelSet),
-    /// A folder of models.
     Folder(PathBuf),
 }
 
@@ -94,7 +92,6 @@ pub enum SetError {
     /// A set could not be deleted.
     #[error("cannot delete `{}`", path.display())]
     Delete {
-        /// Its folder.
         path: PathBuf,
         /// The error of the operating system.
         source: io::Error,
@@ -104,9 +101,7 @@ pub enum SetError {
 /// Models that are on this machine.
 #[derive(Debug)]
 pub struct Ready {
-    /// Which ones they are.
     pub models: Choice,
-    /// Their folder.
     pub folder: PathBuf,
     /// Why they are synthetic ones in place of the open set, if they are.
     pub unreachable: Option<DownloadError>,

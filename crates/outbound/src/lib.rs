@@ -87,7 +87,6 @@ pub enum OutboundError {
     /// Its name leads into a private network, or to nowhere. Both look the same to whoever has named it.
     #[error("it leads to a host which is not on the public internet")]
     PrivateName,
-    /// It redirects too often.
     #[error("it redirects more than {REDIRECTS_MAX} times")]
     Redirects,
     /// The server answered with another status than 200.
@@ -315,7 +314,6 @@ impl Resolve for CheckedNames {
     }
 }
 
-/// The system's resolver.
 struct SystemNames;
 
 impl Resolve for SystemNames {

@@ -17,7 +17,6 @@ pub(crate) const HERE: &str = "here.example";
 /// A name that leads into what counts as a private network here: another address of this machine, where the test's own server
 /// listens as well. So a request that should have been refused reaches nobody else.
 pub(crate) const INSIDE: &str = "inside.example";
-/// Its address.
 pub(crate) const INSIDE_IP: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 2));
 /// A name that leads to both.
 pub(crate) const BOTH: &str = "both.example";

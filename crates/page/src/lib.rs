@@ -20,14 +20,11 @@ const INDEX: &str = include_str!("../assets/index.html");
 /// A file of the page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Asset {
-    /// Its name.
     pub name: &'static str,
-    /// Its content.
     pub content: &'static str,
 }
 
 impl Asset {
-    /// Its media type.
     #[must_use]
     pub fn media_type(&self) -> &'static str {
         match self.name.rsplit_once('.') {

@@ -37,7 +37,6 @@ pub struct Object<'a> {
 }
 
 impl Object<'_> {
-    /// Its own page.
     #[must_use]
     pub fn page(&self) -> String {
         let url = [self.origin, self.path].concat();

@@ -63,7 +63,6 @@ pub struct Header {
 struct Pixels {
     /// The pixels as stored.
     image: DynamicImage,
-    /// How to turn them.
     orientation: Orientation,
     /// What their colours mean, as ICC has it.
     profile: Option<Vec<u8>>,

@@ -9,6 +9,8 @@
 //! The result is the same bit for bit whatever the number of threads: every pixel belongs to one tile, every tile is
 //! composited by one thread, and splats at equal depth keep their order in the file.
 
+#![warn(missing_docs)]
+
 mod camera;
 mod composite;
 mod frame;

@@ -32,7 +32,6 @@ pub(crate) struct Projected {
     pub(crate) conic: [f32; 3],
     /// Peak opacity.
     pub(crate) opacity: f32,
-    /// Red, green, blue.
     pub(crate) color: [f32; 3],
     /// Distance along the view direction.
     pub(crate) depth: f32,

@@ -31,7 +31,6 @@ pub enum ManifestError {
     /// A file of the folder cannot be read.
     #[error("cannot read `{}`", path.display())]
     Read {
-        /// The file.
         path: PathBuf,
         /// The error of the operating system.
         source: io::Error,
@@ -41,37 +40,22 @@ pub enum ManifestError {
     TooLarge(PathBuf),
     /// The manifest is not valid JSON of the expected form.
     #[error("`{}` is not a model manifest", path.display())]
-    Parse {
-        /// The manifest.
-        path: PathBuf,
-        /// The parser's error.
-        source: serde_json::Error,
-    },
+    Parse { path: PathBuf, source: serde_json::Error },
     /// A file name is not a plain name but a path, which could lead out of the folder.
     #[error("the file name `{0}` in the manifest is not a plain name")]
     FileName(String),
     /// A file's checksum differs from the manifest.
     #[error("`{}` has sha256 {found}, the manifest says {expected}", path.display())]
-    Checksum {
-        /// The file.
-        path: PathBuf,
-        /// The manifest's checksum.
-        expected: String,
-        /// The file's checksum.
-        found: String,
-    },
+    Checksum { path: PathBuf, expected: String, found: String },
     /// The inputs or outputs do not match the role's contract.
     #[error("{subject} of `{role}` has {side} {found}, expected {expected}")]
     Contract {
-        /// The role.
         role: Role,
         /// "the manifest" or "the graph".
         subject: &'static str,
         /// "inputs" or "outputs".
         side: &'static str,
-        /// The tensors found.
         found: String,
-        /// The tensors expected.
         expected: String,
     },
     /// Two models whose vectors are compared give vectors of different lengths.
@@ -87,7 +71,6 @@ pub enum ManifestError {
     /// The views that a model looks at are not views of a splat.
     #[error("`{role}` looks at the views {views:?}; it must be different ones of 0 to {last}, and all of them for `lpips`", last = VIEW_COUNT - 1)]
     Views {
-        /// The role.
         role: Role,
         /// The views in the manifest.
         views: Vec<usize>,
@@ -100,9 +83,7 @@ pub enum ManifestError {
     Calibration {
         /// "texts" or "pictures".
         prompts: &'static str,
-        /// The manifest's offset.
         offset: f64,
-        /// The manifest's scale.
         scale: f64,
     },
     /// The vocabulary cannot be used.
@@ -110,7 +91,6 @@ pub enum ManifestError {
     Tokenizer(#[from] TokenizerError),
 }
 
-/// The content of `models.json`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Manifest {
@@ -121,7 +101,6 @@ pub struct Manifest {
     /// Which set it is. Without it the original's, or a synthetic one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub set: Option<ModelSet>,
-    /// The text tower's vocabulary.
     pub tokenizer: Vocabulary,
     /// The languages that the text tower reads.
     #[serde(default)]
@@ -159,10 +138,8 @@ impl Languages {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Calibrations {
-    /// For texts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<Calibration>,
-    /// For pictures.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub image: Option<Calibration>,
 }
@@ -177,7 +154,6 @@ impl Calibrations {
     }
 }
 
-/// One model per role.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Models {
@@ -247,9 +223,7 @@ pub struct Model {
     /// The files in the same folder that hold the graph's weights, if it does not hold them itself.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub weights: Vec<File>,
-    /// Its inputs, in order.
     pub inputs: Vec<Tensor>,
-    /// Its outputs, in order.
     pub outputs: Vec<Tensor>,
     /// The views that the model looks at, by number; all of them if the list is empty.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -265,9 +239,7 @@ pub struct Model {
 pub struct Tensor {
     /// The name in the graph.
     pub name: String,
-    /// The element type.
     pub dtype: Dtype,
-    /// The dimensions.
     pub shape: Vec<Dimension>,
 }
 
@@ -287,7 +259,6 @@ pub enum Dtype {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(untagged)]
 pub enum Dimension {
-    /// A fixed length.
     Fixed(i64),
     /// Any length; the text is the dimension's name.
     Free(String),

@@ -8,13 +8,11 @@ use ort::value::{Tensor, TensorRef};
 use crate::runtime::{self, RuntimeError};
 use crate::scorer::ScoreError;
 
-/// The requested execution provider.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ProviderChoice {
     /// CUDA if it works, else the processor.
     #[default]
     Auto,
-    /// The processor.
     Cpu,
     /// A GPU with CUDA; an error if it does not work.
     Cuda,
@@ -23,7 +21,6 @@ pub enum ProviderChoice {
 /// The execution provider that all sessions of a scorer use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Provider {
-    /// The processor.
     Cpu,
     /// The first GPU that is visible to CUDA; `CUDA_VISIBLE_DEVICES` determines which one that is.
     Cuda,
@@ -53,7 +50,6 @@ impl Provider {
         }
     }
 
-    /// The name for logs.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Cpu => "CPU",
@@ -117,7 +113,6 @@ impl<'a> Frames<'a> {
         place().map(Self).map_err(|error| ScoreError::Frames(error.message().to_owned()))
     }
 
-    /// The number of frames.
     pub(crate) fn count(&self) -> i64 {
         match &self.0 {
             Place::Host(tensor) => tensor.shape()[0],

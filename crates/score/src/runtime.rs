@@ -50,7 +50,6 @@ pub enum RuntimeError {
     /// The downloaded library could not be written to the cache.
     #[error("cannot write the ONNX Runtime cache `{}`", path.display())]
     Cache {
-        /// The folder or file.
         path: PathBuf,
         /// The error of the operating system.
         source: io::Error,
@@ -61,12 +60,7 @@ pub enum RuntimeError {
         path.display(),
         min = ort::MINOR_VERSION
     )]
-    TooOld {
-        /// The library file.
-        path: PathBuf,
-        /// The library's version.
-        found: String,
-    },
+    TooOld { path: PathBuf, found: String },
     /// CUDA is required but does not work.
     #[error(
         "the models cannot run on CUDA: {0}; it takes ORT_DYLIB_PATH to an onnxruntime-gpu, with CUDA 13 and cuDNN 9 where \
@@ -75,12 +69,7 @@ pub enum RuntimeError {
     Cuda(String),
     /// The file is not a loadable ONNX Runtime library.
     #[error("cannot load ONNX Runtime from `{}`: {message}", path.display())]
-    Load {
-        /// The library file.
-        path: PathBuf,
-        /// The loader's error.
-        message: String,
-    },
+    Load { path: PathBuf, message: String },
 }
 
 /// The environment of this process; ONNX Runtime allows only one.

@@ -39,31 +39,17 @@ pub enum ScoreError {
     Manifest(#[from] ManifestError),
     /// ONNX Runtime cannot load a graph.
     #[error("cannot load model `{role}` from `{}`: {message}", path.display())]
-    Load {
-        /// The model's role.
-        role: Role,
-        /// The graph's file.
-        path: PathBuf,
-        /// ONNX Runtime's error.
-        message: String,
-    },
+    Load { role: Role, path: PathBuf, message: String },
     /// A model failed while running.
     #[error("model `{role}` failed: {message}")]
-    Run {
-        /// The model's role.
-        role: Role,
-        /// ONNX Runtime's error.
-        message: String,
-    },
+    Run { role: Role, message: String },
     /// Frames could not be copied to the memory of the models' device.
     #[error("frames cannot be given to the models: {0}")]
     Frames(String),
     /// A model returned a tensor of the wrong shape.
     #[error("model `{role}` gave a tensor of shape {found:?}, expected {expected:?}")]
     Shape {
-        /// The model's role.
         role: Role,
-        /// The tensor's shape.
         found: Vec<i64>,
         /// The shape that the role's contract requires.
         expected: Vec<i64>,
@@ -75,20 +61,12 @@ pub enum ScoreError {
     #[error(
         "a prompt picture of {width}x{height} px with {bytes} bytes is not RGBA of 1 to {PROMPT_SIZE_PX_MAX} px a side"
     )]
-    PromptSize {
-        /// Width in pixels.
-        width: usize,
-        /// Height in pixels.
-        height: usize,
-        /// Number of bytes given.
-        bytes: usize,
-    },
+    PromptSize { width: usize, height: usize, bytes: usize },
 }
 
 /// The prompt that the splat was made from.
 #[derive(Clone, Copy, Debug)]
 pub enum PromptRef<'a> {
-    /// A sentence.
     Text(&'a str),
     /// A picture in 8-bit RGBA, row by row, with alpha not premultiplied.
     Image {
@@ -163,12 +141,10 @@ impl RawMetrics {
     }
 }
 
-/// Options for the sessions.
 #[derive(Clone, Copy, Debug)]
 pub struct ScorerOptions {
     /// Number of threads that one operator may use on the processor.
     pub intra_threads: NonZero<usize>,
-    /// The requested execution provider.
     pub provider: ProviderChoice,
 }
 

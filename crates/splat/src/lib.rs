@@ -13,6 +13,8 @@
 //! Coordinates pass unchanged in both directions, unless an SPZ file says that its axes are not the usual ones. The
 //! exceptions are `.splat`, `.ksplat` and the SOG that is written here, in which y points down.
 
+#![warn(missing_docs)]
+
 mod axes;
 mod damage;
 mod error;

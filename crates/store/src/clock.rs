@@ -40,7 +40,6 @@ impl Clock {
         Self::new(move || clock.now())
     }
 
-    /// The current time.
     pub fn now(&self) -> UnixMs {
         (self.now)()
     }

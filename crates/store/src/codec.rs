@@ -20,7 +20,6 @@ use crate::formats::FORMAT;
 pub(crate) enum Table {
     /// The one row that holds the next message number.
     Counter = b'c',
-    /// Items.
     Items = b'i',
     /// An item's index entries, under the item's key.
     IndexEntries = b'a',
@@ -28,13 +27,10 @@ pub(crate) enum Table {
     Owned = b'o',
     /// Keys of rows, sorted by when the rows expire.
     Expiry = b'e',
-    /// Used nonces.
     Nonces = b'n',
     /// Quota windows.
     Windows = b'w',
-    /// Queue messages.
     Messages = b'm',
-    /// Dead letters.
     DeadLetters = b'x',
     /// Random bytes, for a moment.
     Filler = b'f',
@@ -271,14 +267,12 @@ pub(crate) const fn queue_byte(queue: QueueName) -> u8 {
     }
 }
 
-/// Writes a value.
 pub(crate) fn encode<T: Serialize>(value: &T) -> PortResult<Vec<u8>> {
     let mut bytes = Vec::with_capacity(256);
     bytes.push(FORMAT);
     postcard::to_extend(value, bytes).map_err(|error| corrupt(format!("cannot write a value: {error}")))
 }
 
-/// Reads what [`encode`] wrote.
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> PortResult<T> {
     match bytes.split_first() {
         Some((&FORMAT, value)) => {

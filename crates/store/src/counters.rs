@@ -49,7 +49,6 @@ struct Counting {
     is_queued: bool,
 }
 
-/// The result of [`Windows::count_up`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum CountedUp {
     /// The window is at its limit; nothing was counted.

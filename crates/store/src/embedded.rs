@@ -55,16 +55,10 @@ impl Default for Options {
 pub enum OpenError {
     /// The folder cannot be opened as a database, or another process has it open.
     #[error("{} is no database that can be opened (does another process use it?)", path.display())]
-    Folder {
-        /// The folder.
-        path: PathBuf,
-        /// The error from fjall.
-        source: fjall::Error,
-    },
+    Folder { path: PathBuf, source: fjall::Error },
     /// The store has a format that this program does not know, or could not be upgraded to the current format.
     #[error("nothing in {} was changed", path.display())]
     Format {
-        /// The folder.
         path: PathBuf,
         /// The reason, and what the operator can do.
         source: Box<dyn std::error::Error + Send + Sync>,

@@ -74,7 +74,6 @@ pub(crate) fn extend(batch: &mut Batch<'_>, receipt: &Receipt, visibility_secs: 
     store(batch, number, Some(old), &message)
 }
 
-/// Removes a delivered message.
 pub(crate) fn ack(batch: &mut Batch<'_>, receipt: &Receipt) -> PortResult<()> {
     let (queue, number, message) = delivered(batch, receipt)?;
     batch.remove(message_row(Table::Messages, queue, number));

@@ -31,10 +31,7 @@ const SR25519: u8 = 1;
 pub enum KeyfileError {
     /// Larger than any hotkey file.
     #[error("it has more than {bytes_max} bytes")]
-    TooLarge {
-        /// Maximum size in bytes.
-        bytes_max: u64,
-    },
+    TooLarge { bytes_max: u64 },
     /// Encrypted by a wallet from before the `$NACL` format.
     #[error(
         "it is encrypted in an old format ({0}); write it anew from its mnemonic, which this asks for: BT_WALLET=WALLET btcli \

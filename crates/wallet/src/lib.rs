@@ -23,20 +23,10 @@ const FILE_BYTES_MAX: u64 = 64 << 10;
 pub enum HotkeyError {
     /// The file cannot be read.
     #[error("cannot read {}", .file.display())]
-    Unreadable {
-        /// The file.
-        file: PathBuf,
-        /// Why.
-        source: io::Error,
-    },
+    Unreadable { file: PathBuf, source: io::Error },
     /// Its content gives no key that can sign, or its password is missing or wrong.
     #[error("{} cannot be used as a hotkey", .file.display())]
-    Unusable {
-        /// The file.
-        file: PathBuf,
-        /// Why.
-        source: KeyfileError,
-    },
+    Unusable { file: PathBuf, source: KeyfileError },
 }
 
 /// Reads a hotkey file and checks that its address belongs to its secret. The password of an encrypted file is taken from

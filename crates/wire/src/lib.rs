@@ -4,6 +4,8 @@
 //! Everything here is a pure function of its arguments: no clock, no randomness, no transport. Headers are read through
 //! a look-up function and returned as (name, value) pairs, so any HTTP library works.
 
+#![warn(missing_docs)]
+
 pub mod client;
 pub mod consent;
 pub mod dendrite;

@@ -40,7 +40,6 @@ enum State {
 }
 
 impl Digest {
-    /// Starts a checksum.
     pub fn new(algorithm: CrcAlgorithm) -> Self {
         Self(match algorithm {
             CrcAlgorithm::Crc32IsoHdlc => State::IsoHdlc(ISO_HDLC.digest()),

@@ -32,7 +32,6 @@ const PIECE_BYTES: usize = 64 << 10;
 /// How a body ended: with or without trailers, or with an error.
 type Ending = Result<Option<Trailers>, ErrorCode>;
 
-/// The host's HTTP client.
 #[derive(Debug)]
 pub(crate) struct HostClient;
 

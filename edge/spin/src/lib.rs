@@ -20,7 +20,6 @@ use spin_sdk::http::Request;
 use spin_sdk::http_service;
 use tower::ServiceExt as _;
 
-/// Answers one request.
 #[http_service]
 async fn serve(request: Request) -> Response<Body> {
     telemetry::init();

@@ -104,7 +104,6 @@ fn outgoing(request: &HttpRequest) -> worker::Result<Request> {
     Request::new_with_init(request.uri(), &init)
 }
 
-/// A body in pieces.
 struct Pieces {
     body: Option<SdkBody>,
     sent: usize,

@@ -16,7 +16,6 @@ use crate::service::{Answer, Asked, Service};
 const ALICE: &str = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
 /// The number of the node's block.
 const BLOCK: u64 = 4_000_123;
-/// Where the roster lies.
 const ROSTER: &str = "X#roster";
 
 /// A table that keeps the roster and takes every other row for absent.

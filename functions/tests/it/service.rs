@@ -23,7 +23,6 @@ use sn17_aws::clients::Clients;
 pub(crate) struct Asked {
     /// What it asks for: `x-amz-target` without the service's name, or the query of a request to S3.
     pub(crate) operation: String,
-    /// Its body.
     pub(crate) body: String,
 }
 

@@ -31,7 +31,6 @@ fn instruction(stage_name: &str, start: &str) -> String {
     found[0].clone()
 }
 
-/// The word after `name`.
 fn word_after<'a>(text: &'a str, name: &str) -> &'a str {
     let (_, rest) = text.split_once(name).unwrap_or_else(|| panic!("no `{name}` in `{text}`"));
     rest.split_whitespace().next().unwrap()

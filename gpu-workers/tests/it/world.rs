@@ -31,7 +31,6 @@ pub(crate) struct World {
     scorer: Arc<Script>,
 }
 
-/// A fleet at work.
 pub(crate) struct Running {
     told: mpsc::Sender<()>,
     fleet: JoinHandle<Result<(), FleetError>>,
@@ -90,7 +89,6 @@ impl World {
         !matches!(submission.state, SubmissionState::Submitted { .. })
     }
 
-    /// Starts so many loops.
     pub(crate) fn start(&self, loops: usize, drain: Duration) -> Running {
         self.start_with(loops, drain, None)
     }
@@ -131,7 +129,6 @@ impl Running {
         let _ = self.told.reserve().await;
     }
 
-    /// Waits for the end.
     pub(crate) async fn ended(self) -> Result<(), FleetError> {
         in_time(self.fleet).await.unwrap()
     }

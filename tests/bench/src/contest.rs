@@ -45,7 +45,6 @@ pub(crate) enum Size {
 
 /// Two sides that take turns.
 pub(crate) struct Contest {
-    /// The thing measured.
     pub(crate) variant: Run,
     /// What it is compared with.
     pub(crate) baseline: Run,
@@ -73,7 +72,6 @@ pub(crate) type Run = Box<dyn FnMut() -> anyhow::Result<Vec<f64>>>;
 /// What came of one figure.
 #[derive(Debug, Serialize)]
 pub(crate) struct Measured {
-    /// The figure's name.
     pub(crate) name: &'static str,
     /// The median of the thing measured.
     pub(crate) value: f64,
@@ -95,7 +93,6 @@ pub(crate) struct Measured {
     pub(crate) is_met: Option<bool>,
     /// The machine's load averages when it was done, over 1, 5 and 15 minutes.
     pub(crate) load: String,
-    /// The machine.
     pub(crate) device: String,
     /// What the baseline is, and on which input both worked.
     pub(crate) note: String,

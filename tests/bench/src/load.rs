@@ -14,7 +14,6 @@ use crate::processors::{Part, keep_to};
 /// How long one run lasts.
 const RUN: Duration = Duration::from_secs(2);
 
-/// Who is asked.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Target {
     pub(crate) address: SocketAddr,

@@ -37,7 +37,6 @@ impl Scratch {
     }
 }
 
-/// Who gives verdicts.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Scoring {
     /// Nobody, for measurements that need none: no layer but those of every network.

@@ -14,13 +14,10 @@ use crate::scale::{self, WireNeuron};
 /// What a node knows: one finalized block and the state after it.
 #[derive(Clone, Debug)]
 pub struct Chain {
-    /// The block's number.
     pub number: u64,
     /// What the block's author left in its header, encoded.
     pub logs: Vec<Vec<u8>>,
-    /// The runtime's name.
     pub spec_name: String,
-    /// The runtime's version.
     pub spec_version: u32,
     /// The runtime's list of neurons, encoded.
     pub neurons: Vec<u8>,

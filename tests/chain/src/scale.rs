@@ -8,19 +8,15 @@
 /// A `NeuronInfoLite`, field by field.
 #[derive(Clone, Debug, PartialEq)]
 pub struct WireNeuron {
-    /// Its key.
     pub hotkey: [u8; 32],
     /// The account that owns it.
     pub coldkey: [u8; 32],
-    /// Its slot.
     pub uid: u16,
-    /// Its subnet.
     pub netuid: u16,
     /// Whether it was active lately.
     pub active: bool,
     /// Its axon's address as a number.
     pub axon_ip: u128,
-    /// Its axon's port.
     pub axon_port: u16,
     /// 4 or 6.
     pub axon_ip_type: u8,

@@ -5,7 +5,6 @@ use std::path::Path;
 use saphyr::{LoadableYamlNode as _, Scalar, Yaml};
 use serde_json::{Map, Value, json};
 
-/// Where the templates lie.
 pub(super) const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 
 /// A template as JSON, functions in their long form.
@@ -25,7 +24,6 @@ impl Template {
         Self { root: to_json(document) }
     }
 
-    /// A top-level section.
     pub(super) fn section(&self, name: &str) -> &Value {
         self.root.get(name).unwrap_or_else(|| panic!("the template has no {name}"))
     }
@@ -39,7 +37,6 @@ impl Template {
         &self.section("Globals")["Function"]
     }
 
-    /// Logical ids and resources.
     pub(super) fn resources(&self) -> impl Iterator<Item = (&str, &Value)> {
         let resources = self.section("Resources").as_object().unwrap();
         resources.iter().map(|(id, resource)| (id.as_str(), resource))

@@ -15,7 +15,6 @@ const TIE: f64 = 0.01;
 pub struct Picture {
     /// What its data URL calls it.
     pub media_type: String,
-    /// Its pixels.
     pub pixels: RgbImage,
 }
 

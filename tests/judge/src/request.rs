@@ -9,9 +9,7 @@ use crate::picture::Picture;
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Asked {
-    /// The model asked for.
     pub model: String,
-    /// The conversation.
     pub messages: Vec<AskedMessage>,
     /// From 0 to 2.
     #[serde(default)]
@@ -22,7 +20,6 @@ pub struct Asked {
     /// Most tokens of the answer, those of its thoughts included.
     #[serde(default)]
     pub max_completion_tokens: Option<u32>,
-    /// For repeatable sampling.
     #[serde(default)]
     pub seed: Option<i64>,
     /// The share of the likeliest words, 0 to 1.
@@ -48,23 +45,18 @@ pub struct Asked {
     pub pictures: Vec<Picture>,
 }
 
-/// A message.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AskedMessage {
     /// `system`, `user` or `assistant`.
     pub role: String,
-    /// What is said.
     pub content: AskedContent,
 }
 
-/// What a message says.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(untagged)]
 pub enum AskedContent {
-    /// Words alone.
     Text(String),
-    /// Words and pictures.
     Parts(Vec<AskedPart>),
 }
 
@@ -72,19 +64,10 @@ pub enum AskedContent {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case", deny_unknown_fields)]
 pub enum AskedPart {
-    /// Words.
-    Text {
-        /// The words.
-        text: String,
-    },
-    /// A picture.
-    ImageUrl {
-        /// Where it is.
-        image_url: AskedUrl,
-    },
+    Text { text: String },
+    ImageUrl { image_url: AskedUrl },
 }
 
-/// Where a picture is.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AskedUrl {
@@ -96,7 +79,6 @@ pub struct AskedUrl {
 #[derive(Clone, Debug, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case", deny_unknown_fields)]
 pub enum AskedFormat {
-    /// JSON of a schema.
     JsonSchema {
         /// The schema with its name.
         json_schema: AskedSchema,
@@ -111,7 +93,6 @@ pub struct AskedSchema {
     pub name: String,
     /// Whether the model must keep to it.
     pub strict: bool,
-    /// The schema.
     pub schema: Value,
 }
 
@@ -221,7 +202,6 @@ mod tests {
 
     use super::*;
 
-    /// A transparent pixel.
     const PNG: &str =
         "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==";
 

@@ -22,9 +22,7 @@ pub(crate) const SWEEP_MS: u64 = 60_000;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{law} is broken: {what}")]
 pub struct Broken {
-    /// Its id.
     pub law: &'static str,
-    /// How.
     pub what: String,
 }
 

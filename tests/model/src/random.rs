@@ -12,7 +12,6 @@ impl Random {
         Self(SplitMix(seed))
     }
 
-    /// The next 64 bits.
     pub const fn next(&mut self) -> u64 {
         self.0.bits()
     }
@@ -33,12 +32,10 @@ impl Random {
         self.next() % 1000 < chance
     }
 
-    /// The next 128 bits.
     pub const fn wide(&mut self) -> u128 {
         (self.next() as u128) << 64 | self.next() as u128
     }
 
-    /// The next 32 bytes.
     pub fn bytes(&mut self) -> [u8; 32] {
         let mut bytes = [0; 32];
         for chunk in bytes.as_chunks_mut::<8>().0 {

@@ -52,7 +52,6 @@ pub enum Fault {
     Broken {
         /// When, in milliseconds since the season began.
         at: u64,
-        /// Which, and how.
         broken: Broken,
     },
     /// A decision broke the contract of ledgers.
@@ -80,15 +79,11 @@ pub struct Tally {
     pub hosts_died: u64,
     /// Workers that died between their finding and its commit.
     pub workers_died: u64,
-    /// Messages that never arrived.
     pub messages_lost: u64,
-    /// Messages that arrived twice.
     pub messages_doubled: u64,
-    /// Duels made.
     pub duels_made: u64,
     /// Duels that ended without a verdict.
     pub duels_void: u64,
-    /// Calls of the judge.
     pub judge_calls: u64,
     /// Miners that took another's place.
     pub newcomers: u64,
@@ -139,7 +134,6 @@ enum Event {
     HandIn(usize, u64, TaskId),
     /// A request comes once more.
     Repeat(Box<Submit>),
-    /// A client wants something.
     Client,
     /// It looks after its task.
     Look(TaskId),
@@ -262,17 +256,14 @@ impl Season {
         &self.setup
     }
 
-    /// When it ended.
     pub const fn ended(&self) -> UnixMs {
         self.now
     }
 
-    /// Who judged it.
     pub const fn judge(&self) -> &ModelJudge {
         &self.judge
     }
 
-    /// What happened in it.
     pub const fn tally(&self) -> &Tally {
         &self.tally
     }
@@ -292,7 +283,6 @@ impl Season {
         &self.played
     }
 
-    /// Its full hours.
     pub fn hours(&self) -> &[Hour] {
         &self.decisions.hours
     }

@@ -6,7 +6,6 @@ use sn17_core::policy::{FairPlayRules, PairChoice, Policy, WeightScheme};
 
 use crate::judge::Accuracy;
 
-/// One season.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub struct Setup {
     /// Where all its randomness comes from.
@@ -26,7 +25,6 @@ pub struct Setup {
     pub accuracy: Accuracy,
     /// The share of miners whose quality changes once, in the middle half of the season, in thousandths.
     pub changing_per_mille: u64,
-    /// The rules.
     #[serde(skip)]
     pub policy: Policy,
 }

@@ -10,7 +10,6 @@ const MOMENTUM: f32 = 0.95;
 /// Keeps weights small, since there are more of them than pictures of each kind.
 const PENALTY: f32 = 3e-3;
 
-/// A linear layer.
 #[derive(Clone, Debug, serde::Serialize)]
 pub(crate) struct Head {
     pub(crate) bias: f32,

@@ -19,7 +19,6 @@ use crate::statistics::count;
 
 /// The threshold of the default policy.
 const THRESHOLD: f64 = 0.6;
-/// Amounts of damage.
 const AMOUNTS: [f32; 3] = [0.2, 0.5, 0.8];
 /// Unless all are asked for, each seventh object is damaged: it takes two seconds to look at one.
 const DAMAGED: usize = 7;

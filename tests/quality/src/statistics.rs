@@ -1,6 +1,5 @@
 //! Figures that say how well one list follows another.
 
-/// Spearman's rank correlation.
 pub(crate) fn rank_correlation(one: &[f64], other: &[f64]) -> f64 {
     let [one, other] = [ranks(one), ranks(other)];
     let mean = |list: &[f64]| list.iter().sum::<f64>() / count(list.len());

@@ -22,7 +22,6 @@ const AMOUNTS: [f32; 2] = [0.35, 0.8];
 /// Each fifth object is kept out of the training, to test the head with it.
 const KEPT_OUT: usize = 5;
 
-/// One picture.
 struct Sample {
     features: Vec<f32>,
     damage: Option<Damage>,

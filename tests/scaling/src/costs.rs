@@ -35,19 +35,14 @@ const STATUSES: f64 = 20.0;
 /// What one operation asked of AWS.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Operation {
-    /// Its name.
     pub name: &'static str,
     /// Calls to DynamoDB, by operation.
     pub calls: BTreeMap<String, usize>,
     /// Write request units, table and indexes together.
     pub write_units: f64,
-    /// Read request units.
     pub read_units: f64,
-    /// Objects written to S3.
     pub s3_puts: usize,
-    /// Objects read from S3.
     pub s3_gets: usize,
-    /// Requests to SQS.
     pub sqs_requests: usize,
 }
 

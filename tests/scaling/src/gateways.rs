@@ -26,11 +26,9 @@ const fn limit(key: u32) -> u32 {
 /// What came of the quotas.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 pub struct Quotas {
-    /// Tasks counted.
     pub granted: u64,
     /// Tasks refused although the key sent fewer than its limit.
     pub refused: u64,
-    /// Writes to quota windows.
     pub writes: u64,
     /// What the processes have leased of the busiest key's window.
     pub busiest_leased: u64,
@@ -59,7 +57,6 @@ impl Gateways {
         Self { known, leases, windows: HashMap::new(), quotas: Quotas::default() }
     }
 
-    /// How many there are.
     pub fn count(&self) -> usize {
         self.leases.len()
     }
@@ -155,7 +152,6 @@ pub struct QuotaHour {
     pub granted: f64,
     /// The same after another minute of asking.
     pub granted_after: f64,
-    /// Writes to the window.
     pub writes: u64,
     /// Writes to the busiest part in its busiest second.
     pub write_peak: f64,

@@ -39,11 +39,9 @@ pub enum Looker {
 /// What happened to the hints.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 pub struct HintCounts {
-    /// Reads of the item.
     pub reads: u64,
     /// Tries to lease the refresh; all but `refreshes` were refused, and paid for.
     pub lease_tries: u64,
-    /// Refreshes.
     pub refreshes: u64,
     /// Read request units of looking at every shard's head.
     pub head_units: f64,
@@ -64,7 +62,6 @@ pub struct HintItem {
     shards: u16,
     age_ms: u64,
     entry_bytes: usize,
-    /// What happened.
     pub counts: HintCounts,
 }
 
@@ -115,7 +112,6 @@ impl HintItem {
         }
     }
 
-    /// A process's copy.
     pub fn cache(&mut self, looker: Looker) -> &mut HintCache {
         match looker {
             Looker::Gateway(process) => &mut self.gateways[process],

@@ -21,10 +21,8 @@ pub const MINERS: u16 = 256;
 /// API keys besides the busiest.
 pub const API_KEYS: u32 = 10_000;
 
-/// A load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Load {
-    /// Its name.
     pub name: &'static str,
     /// Tasks accepted in a second.
     pub adds_per_sec: u64,

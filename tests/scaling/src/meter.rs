@@ -40,15 +40,11 @@ pub enum Kind {
     BusiestQuota,
     /// The quota windows of every other API key.
     Quota,
-    /// Nonces.
     Nonce,
     /// Sessions.
     Miner,
-    /// Tasks.
     Task,
-    /// The hints.
     Hints,
-    /// The queue for anyone.
     OpenAnyone,
     /// The queue for strong miners.
     OpenStrong,
@@ -107,12 +103,10 @@ impl Meter {
         *self.second.entry(partition).or_default() += units;
     }
 
-    /// Adds write request units.
     pub fn write(&mut self, partition: Partition, units: usize) {
         self.add(partition, Units { write: units, read_halves: 0 });
     }
 
-    /// Ends a second.
     pub fn end_second(&mut self) {
         self.seconds += 1.0;
         let kinds = &mut self.kinds;

@@ -3,7 +3,6 @@
 /// What is paid for, its price for a million in dollars, and where it was checked.
 #[derive(Clone, Copy, Debug)]
 pub struct Price {
-    /// What is paid for.
     pub what: &'static str,
     /// Dollars for a million of it.
     pub per_million: f64,
@@ -41,13 +40,11 @@ pub const SQS_REQUEST: Price = Price {
     per_million: 0.4,
     page: "<https://cloudburn.io/blog/amazon-sqs-pricing> (March 2026)",
 };
-/// A PUT to S3.
 pub const S3_PUT: Price = Price {
     what: "S3 Standard: PUT",
     per_million: 5.0,
     page: "<https://c3x.dev/blog/s3-request-fees-explained>",
 };
-/// A GET from S3.
 pub const S3_GET: Price = Price {
     what: "S3 Standard: GET",
     per_million: 0.4,

@@ -29,7 +29,6 @@ const RUSH_MS: u64 = 1000;
 /// Calls to DynamoDB of a decision after its queries: the tasks, and the commit.
 const COMMIT_CALLS: u64 = 2;
 
-/// A pull under way.
 #[derive(Debug)]
 pub(crate) struct Puller {
     miner: u16,
@@ -62,7 +61,6 @@ impl Puller {
     }
 }
 
-/// How pulls went.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct PullCounts {
     /// Pulls that brought a client's task.
@@ -71,7 +69,6 @@ pub struct PullCounts {
     pub synthetic: u64,
     /// Pulls that lost every race.
     pub given_up: u64,
-    /// Commits of clients' tasks.
     pub commits: u64,
     /// Of them those that others were ahead of.
     pub conflicts: u64,

@@ -67,7 +67,6 @@ pub fn stored_by(write: Write, rev: u64) -> Stored {
 }
 
 impl Queues {
-    /// No tasks.
     pub fn new(shards: u16, policy: Policy) -> Self {
         let empty = vec![BTreeMap::new(); usize::from(shards)];
         Self {
@@ -89,7 +88,6 @@ impl Queues {
         shard_of(id, self.shards)
     }
 
-    /// Accepts a task.
     pub fn accept(&mut self, id: TaskId) {
         let position = fresh_position(id);
         self.waiting.insert(position);
@@ -175,7 +173,6 @@ pub struct Unsharded {
 }
 
 impl Unsharded {
-    /// Accepts a task.
     pub fn accept(&mut self, id: TaskId) {
         self.queues[0].insert(fresh_position(id));
     }

@@ -12,7 +12,6 @@ impl Random {
         Self(SplitMix(seed))
     }
 
-    /// The next 64 bits.
     pub const fn next(&mut self) -> u64 {
         self.0.bits()
     }
@@ -23,7 +22,6 @@ impl Random {
         u64::try_from(wide >> 64).expect("the upper half of 128 bits")
     }
 
-    /// A position below `length`.
     pub fn index(&mut self, length: usize) -> usize {
         usize::try_from(self.below(length as u64)).unwrap_or_default()
     }

@@ -22,7 +22,6 @@ pub const TABLE_UNITS_MAX: f64 = 40_000.0;
 /// What a load came to.
 #[derive(Clone, Debug, Serialize)]
 pub struct Report {
-    /// The load.
     pub load: Load,
     /// Shards of the queues and the calendar.
     pub shards: u16,
@@ -32,13 +31,9 @@ pub struct Report {
     pub miner_processes: usize,
     /// What each kind of partition key consumed.
     pub kinds: BTreeMap<Kind, Consumed>,
-    /// The quotas.
     pub quotas: Quotas,
-    /// The hints.
     pub hints: HintCounts,
-    /// The pulls.
     pub pulls: PullCounts,
-    /// How long tasks waited.
     pub waits: WaitFigures,
 }
 

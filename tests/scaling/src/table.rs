@@ -44,7 +44,6 @@ const fn verdict(holds: bool) -> &'static str {
     if holds { "holds" } else { "**broken**" }
 }
 
-/// The document.
 pub fn document(trials: &Trials) -> String {
     let mut text = head(trials);
     search(&mut text, trials);

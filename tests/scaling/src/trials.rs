@@ -28,7 +28,6 @@ impl Size {
     }
 }
 
-/// What was found.
 #[derive(Clone, Debug, Serialize)]
 pub struct Trials {
     /// How long the loads were looked at.
@@ -75,7 +74,6 @@ pub const EXCESS_MS_MAX: u64 = 2_000;
 pub const IDLE_SECS: [u64; 3] = [1, 10, 64];
 
 impl Trials {
-    /// Runs every load.
     pub fn run(size: Size) -> Self {
         let steady = Load { name: "flood, after ten minutes", since_ms: 600_000, ..FLOOD };
         let search = |shards| {

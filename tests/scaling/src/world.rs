@@ -34,7 +34,6 @@ const KEPT_MS: u64 = 1000;
 /// More tasks a second than this are a flood.
 const FLOOD: u64 = 10_000;
 
-/// What happens later.
 pub(crate) enum Event {
     /// A process has read the hints.
     HintsRead(Looker, UnixMs, Option<Box<Puller>>),
@@ -46,7 +45,6 @@ pub(crate) enum Event {
     Commit(Box<Puller>),
 }
 
-/// The whole.
 pub(crate) struct World {
     pub(crate) load: Load,
     pub(crate) policy: Policy,

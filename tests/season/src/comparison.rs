@@ -69,11 +69,8 @@ impl Size {
 /// Mean and range over seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct Spread {
-    /// The mean.
     pub mean: f64,
-    /// The lowest.
     pub min: f64,
-    /// The highest.
     pub max: f64,
 }
 
@@ -91,7 +88,6 @@ impl Spread {
 /// A point of a curve over all seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize)]
 pub struct CurvePoint {
-    /// Judged duels.
     pub duels: u64,
     /// Calls that the judge had answered about duels, on average.
     pub judge_calls: f64,
@@ -104,9 +100,7 @@ pub struct CurvePoint {
 /// What came of one policy before one judge.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Row {
-    /// The policy.
     pub policy: &'static str,
-    /// The judge.
     pub judge: Accuracy,
     /// Judged duels of a season, on average.
     pub duels: f64,
@@ -124,16 +118,12 @@ pub struct Row {
     pub curve: Vec<CurvePoint>,
 }
 
-/// A whole comparison.
 #[derive(Clone, Debug, Serialize)]
 pub struct Comparison {
-    /// How large it was.
     pub size: Size,
     /// The calls at which policies are compared at equal calls.
     pub equal_calls: u64,
-    /// The policies by name.
     pub policies: BTreeMap<&'static str, Policy>,
-    /// What was compared.
     pub rows: Vec<Row>,
     /// What happened in all seasons together, and how often the laws were held to it.
     pub tally: Tally,

@@ -7,7 +7,6 @@ use sn17_model::Accuracy;
 /// A policy by its name.
 #[derive(Clone, Copy, Debug)]
 pub struct Contender {
-    /// What reports call it.
     pub name: &'static str,
     /// Its numbers; the judge is on.
     pub policy: Policy,

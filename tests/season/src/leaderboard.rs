@@ -15,7 +15,6 @@ pub struct LeaderboardPage {
     pub rows: Vec<LeaderboardRow>,
 }
 
-/// One miner.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct LeaderboardRow {
     /// What the network shows of it.

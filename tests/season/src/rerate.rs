@@ -58,7 +58,6 @@ fn rule(judge: &ModelJudge, policy: &Policy, nonce: u64, duel: &Duel, qualities:
 /// The records and histories, by key.
 struct Rows<'a> {
     items: BTreeMap<Key, Stored>,
-    /// Who is registered.
     present: BTreeSet<Hotkey>,
     season: &'a Season,
     policy: &'a Policy,

@@ -10,7 +10,6 @@ pub(crate) enum Anchor {
     End,
 }
 
-/// A picture that grows.
 #[derive(Debug)]
 pub(crate) struct Picture {
     body: String,
@@ -65,7 +64,6 @@ impl Picture {
         ));
     }
 
-    /// The whole file.
     pub(crate) fn close(self) -> String {
         let Self { body, width, height } = self;
         format!(

@@ -9,7 +9,6 @@ use std::path::PathBuf;
 
 /// Set to `keep`, it has the lists written anew.
 const VARIABLE: &str = "SN17_SURFACE";
-/// Where the lists lie.
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/released");
 
 /// What the code offers now, and what it asks for.
@@ -39,7 +38,6 @@ impl Demand {
 /// Stands between an item and what it asks for.
 const NEEDS: &str = " needs ";
 
-/// One kept list.
 #[derive(Clone, Debug)]
 pub struct Released {
     name: String,

@@ -66,7 +66,6 @@ pub struct JudgeFigures {
     pub canaries_wrong: u64,
     /// The share of right answers to questions with known answers, 0 to 1, as a moving average; 1 before the first.
     pub canary_accuracy: f64,
-    /// Tokens used.
     pub tokens: u64,
 }
 

@@ -9,11 +9,9 @@ use crate::LoadedPrompt;
 /// One question to a judge: which of two results is the worse one.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Question {
-    /// What both should show.
     pub prompt: LoadedPrompt,
     /// The first result: a PNG grid of four views.
     pub first: Bytes,
-    /// The second result, likewise.
     pub second: Bytes,
     /// The seed for a judge that decides at random.
     pub seed: u64,
@@ -38,7 +36,6 @@ pub enum JudgeKind {
     BuiltIn,
 }
 
-/// Compares two results.
 #[async_trait]
 pub trait Judge: Send + Sync {
     /// Asks once. Whatever the pictures show, the judge MUST return an error or one of the three answers: the first,
@@ -78,7 +75,6 @@ pub enum JudgeError {
     Throttled {
         /// Seconds until it may be asked again.
         retry_after_secs: u64,
-        /// Why, in words.
         reason: String,
     },
 }

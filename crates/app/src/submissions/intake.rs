@@ -21,7 +21,6 @@ const COMPRESSION: i64 = 2;
 /// The only supported data format.
 const DATA_FORMAT: &str = "ply";
 
-/// A submission being received.
 pub(super) struct Intake<'a> {
     app: &'a App,
     caller: &'a VerifiedDendrite,

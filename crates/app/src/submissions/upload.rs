@@ -29,7 +29,6 @@ impl SplatUpload {
         Ok(Self { blobs, key, id, hasher: Sha256::new(), bytes: 0, is_over: false })
     }
 
-    /// Appends a piece.
     pub(crate) async fn push(&mut self, piece: Bytes) -> PortResult<()> {
         self.hasher.update(&piece);
         self.bytes += piece.len() as u64;
@@ -46,13 +45,11 @@ impl SplatUpload {
         self.bytes
     }
 
-    /// What has arrived.
     pub(crate) fn payload(&self) -> Payload {
         let sha256 = self.hasher.clone().finalize().into();
         Payload { blob: self.key.0.clone(), bytes: self.bytes, sha256 }
     }
 
-    /// Keeps the finished blob.
     pub(crate) fn keep(mut self) {
         self.is_over = true;
     }

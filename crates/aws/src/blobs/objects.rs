@@ -24,14 +24,12 @@ pub(super) struct Objects {
 /// A multipart upload on the service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Multipart {
-    /// The object's key.
     pub(super) key: String,
     /// The id that S3 gave the upload.
     pub(super) id: String,
 }
 
 impl Objects {
-    /// Writes a whole object.
     pub(super) async fn put(&self, key: &str, bytes: Bytes) -> PortResult<()> {
         let request = self.client.put_object().bucket(&self.bucket).key(key);
         let request = request.checksum_algorithm(CHECKSUM).body(ByteStream::from(bytes));
@@ -40,7 +38,6 @@ impl Objects {
         Ok(())
     }
 
-    /// Starts a multipart upload.
     pub(super) async fn create(&self, key: &str) -> PortResult<Multipart> {
         let request = self.client.create_multipart_upload().bucket(&self.bucket).key(key);
         // The checksum covers the whole object, not its parts' checksums: a reader can only verify the former.

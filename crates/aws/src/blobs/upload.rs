@@ -28,7 +28,6 @@ pub(super) struct Upload {
 }
 
 impl Upload {
-    /// An upload without bytes.
     pub(super) fn new(key: String, orphans: Arc<Orphans>) -> Self {
         Self { key, buffer: Vec::new(), multipart: None, parts: Vec::new(), orphans }
     }

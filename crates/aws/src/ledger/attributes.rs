@@ -63,7 +63,6 @@ pub(super) fn is_expired(attributes: &Attributes, now: UnixMs) -> bool {
     number(attributes, EXPIRES).is_some_and(|expires| expires <= now.0)
 }
 
-/// The item of `key`.
 pub(super) fn stored(key: &Key, attributes: &Attributes) -> PortResult<Stored> {
     row::stored(key, |name| field(attributes, name)).map_err(corrupt)
 }

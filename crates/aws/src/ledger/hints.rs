@@ -135,7 +135,6 @@ impl QueueHints {
         shards
     }
 
-    /// The unfinished counts.
     pub fn progress(&self) -> CountProgress {
         let counting = OpenQueue::ALL.into_iter().flat_map(|queue| {
             (0..).zip(self.shards(queue)).filter_map(move |(shard, hint)| {
@@ -174,9 +173,7 @@ impl QueueHints {
 /// A task's entry that a commit of this process added to a queue or took from it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OwnChange {
-    /// Which queue.
     pub queue: OpenQueue,
-    /// Which shard.
     pub shard: u16,
     /// When the task was accepted.
     pub created: UnixMs,
@@ -200,7 +197,6 @@ pub struct HintCache {
 /// What a caller that needs hints must do.
 #[derive(Debug)]
 pub enum Lookup {
-    /// Use these.
     Use(Arc<QueueHints>),
     /// There are no hints yet. Another caller is fetching them, or has just failed to find any.
     Unknown,
@@ -209,7 +205,6 @@ pub enum Lookup {
 }
 
 impl HintCache {
-    /// An empty cache.
     pub fn new(shards: u16) -> Self {
         let own = OpenQueue::ALL.map(|_| vec![None; usize::from(shards)]);
         Self { hints: None, checked: UnixMs(0), busy_since: None, own }

@@ -34,9 +34,7 @@ pub const SPREAD_MAX: u64 = 32;
 /// A query of a shard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OpenQuery {
-    /// Which queue.
     pub queue: OpenQueue,
-    /// Which shard of it.
     pub shard: u16,
     /// Only entries after this position.
     pub after: Option<OpenPosition>,

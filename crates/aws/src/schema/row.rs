@@ -38,7 +38,6 @@ pub struct Row {
     pub place: Place,
     /// The value as JSON.
     pub value: String,
-    /// Its revision.
     pub rev: u64,
     /// The decision that wrote it.
     pub decision: DecisionId,

@@ -120,19 +120,14 @@ fn write_units(bytes: usize) -> usize {
     bytes.div_ceil(WRITE_UNIT_BYTES).max(1)
 }
 
-/// One of the indexes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Index {
-    /// `open`.
     Open,
-    /// `due`.
     Due,
-    /// `owned`.
     Owned,
 }
 
 impl Index {
-    /// All indexes.
     pub const ALL: [Self; 3] = [Self::Open, Self::Due, Self::Owned];
 }
 

@@ -25,7 +25,6 @@ pub struct Access {
     pub credentials: Credentials,
     /// The secret that API keys are hashed with. It is the same on every host of the deployment.
     pub key_secret: KeySecret,
-    /// The operators' key.
     pub admin_key: Secret,
 }
 
@@ -34,7 +33,6 @@ pub struct Access {
 pub struct Secret(String);
 
 impl Secret {
-    /// The text.
     pub fn reveal(&self) -> &str {
         &self.0
     }

@@ -6,7 +6,6 @@ use sn17_core::typed::bare;
 use sn17_wire::prompt::RefusedWords;
 use sn17_wire::ss58;
 
-/// Maximum number of shards.
 const SHARDS_MAX: u16 = 1024;
 /// Maximum number of shards of a network that has an edge. A refresh of the hints makes six calls for each shard (read
 /// the first entry and count, in three queues), and one request may make 1,000 on Cloudflare's paid plan

@@ -10,16 +10,13 @@ use parking_lot::Mutex;
 
 use crate::intermediary::{behind, operation};
 
-/// Calls that were made.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Tally {
     /// Queries for pages of open tasks; those that take the hints are not among them.
     pub(crate) queries: usize,
     /// Transactions.
     pub(crate) commits: usize,
-    /// Transactions that were refused.
     pub(crate) refused: usize,
-    /// Everything.
     pub(crate) calls: usize,
 }
 
@@ -28,7 +25,6 @@ pub(crate) struct Tally {
 pub(crate) struct Traffic(Arc<Mutex<Tally>>);
 
 impl Traffic {
-    /// `http`, counted here.
     pub(crate) fn over(&self, http: SharedHttpClient) -> SharedHttpClient {
         let traffic = self.clone();
         behind(http, move |request, connector| traffic.count(request, &connector))

@@ -23,11 +23,9 @@ pub(crate) struct Call {
     pub(crate) is_refused: bool,
     /// Write request units, table and indexes together.
     pub(crate) write_units: f64,
-    /// Read request units.
     pub(crate) read_units: f64,
 }
 
-/// Every call so far.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Calls(Arc<Mutex<Vec<Call>>>);
 
@@ -36,9 +34,7 @@ pub(crate) struct Calls(Arc<Mutex<Vec<Call>>>);
 pub(crate) struct Cost {
     /// How often each operation was called.
     pub(crate) calls: BTreeMap<String, usize>,
-    /// Write request units.
     pub(crate) write_units: f64,
-    /// Read request units.
     pub(crate) read_units: f64,
 }
 

@@ -31,7 +31,6 @@ use sn17_store::conformance::{Harness, ManualClock};
 use sn17_store::{Embedded, Options};
 use tokio::sync::Mutex;
 
-/// Where a DynamoDB listens.
 #[derive(Clone, Debug)]
 pub(crate) struct Engine {
     endpoint: String,
@@ -52,7 +51,6 @@ impl Engine {
         std::env::var("SN17_AWS_ENDPOINT").ok().map(|endpoint| Self { endpoint })
     }
 
-    /// Its URL.
     pub(crate) fn endpoint(&self) -> &str {
         &self.endpoint
     }
@@ -84,7 +82,6 @@ impl Engine {
     }
 }
 
-/// Plain HTTP.
 pub(crate) fn http() -> SharedHttpClient {
     Builder::new().build_http()
 }

@@ -80,7 +80,6 @@ pub(crate) fn unique(prefix: &str) -> String {
     format!("{prefix}-{:x}-{process:x}-{number:x}", *BEGUN_MS)
 }
 
-/// Makes a bucket.
 pub(crate) async fn bucket(clients: &Clients) -> String {
     let name = unique("blobs");
     clients.s3().create_bucket().bucket(&name).send().await.unwrap();
@@ -132,7 +131,6 @@ pub(crate) struct Scripted {
 pub(crate) struct Asked {
     /// Path and query.
     pub(crate) uri: String,
-    /// Its body.
     pub(crate) body: Vec<u8>,
 }
 

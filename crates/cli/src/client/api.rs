@@ -39,7 +39,6 @@ pub(super) struct Api {
     client: Client,
 }
 
-/// A request has failed.
 struct Failure {
     error: anyhow::Error,
     /// After how many seconds it may succeed; none if never.

@@ -148,7 +148,6 @@ async fn open_validator(
 }
 
 impl Place {
-    /// Follows the other gateways.
     fn join(&mut self, urls: &[String]) -> anyhow::Result<()> {
         let others = urls.iter().filter(|url| **url != self.client.base);
         self.arguments.cluster = ClusterArgs::peers(others)?;

@@ -18,7 +18,6 @@ use super::{OtherKindOnly, ending_of, random_seed};
 use crate::host;
 use crate::miner::proxy::{self, Proxy};
 
-/// Timeout for connecting.
 const CONNECTED_WITHIN: Duration = Duration::from_secs(5);
 /// Timeout for the answer to a check. A server that has accepted the connection but answers later is busy.
 const CHECKED_WITHIN: Duration = Duration::from_secs(8);
@@ -39,7 +38,6 @@ enum Layout {
     Json,
 }
 
-/// A generator's server.
 #[derive(Debug)]
 pub(crate) struct Endpoint {
     /// The possible URLs of its route.

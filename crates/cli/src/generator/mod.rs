@@ -29,14 +29,12 @@ use pool::Pool;
 /// Longest time for one task, with all attempts at it.
 pub(crate) const GENERATED_WITHIN: Duration = Duration::from_secs(280);
 
-/// A source of splats.
 #[derive(Debug)]
 pub(crate) enum Generator {
     /// A server that makes a splat of a prompt, as the base miners do.
     Endpoint(Box<Endpoint>),
     Command(Command),
     Several(Pool),
-    /// Existing splat files.
     Folder(Vec<PathBuf>),
     /// Objects composed from simple shapes.
     Procedural(Composer),

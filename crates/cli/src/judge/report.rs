@@ -14,7 +14,6 @@ pub(super) struct Asked {
     pub(super) seconds: f64,
 }
 
-/// The figures so far.
 #[derive(Debug, Default)]
 pub(super) struct Report {
     /// Pairs that the better result would have won.

@@ -34,7 +34,6 @@ const SHOWN_MAX: usize = 120;
 /// Status codes with which a proxy says that it has not reached the server, or wants a password.
 const OF_A_PROXY: [u16; 4] = [407, 502, 503, 504];
 
-/// Why a request failed.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum LinkError {
     /// The validator did not answer.
@@ -49,7 +48,6 @@ pub(crate) enum LinkError {
     /// A web server or a proxy answered in the validator's place.
     #[error("no validator answers, but status {status} with {words}{}", proxy::note(.proxy.as_ref()))]
     Foreign {
-        /// The HTTP status.
         status: u16,
         /// The first words of the answer.
         words: String,
@@ -99,7 +97,6 @@ impl Link {
         Ok(Self { axon, keypair, client, uuid, nonce: AtomicU64::new(0), proxy, is_signed_in_url })
     }
 
-    /// Asks for a task.
     pub(crate) async fn pull(&self) -> Result<PullTaskReply, LinkError> {
         let build = |signing: &Signing<'_>| synapse::pull_task(&self.axon, signing);
         let (status, headers, body) = self.ask(build, PULLED_WITHIN).await?;
@@ -266,7 +263,6 @@ fn nanoseconds() -> u64 {
     u64::try_from(since_epoch.as_nanos()).unwrap_or(u64::MAX)
 }
 
-/// Now, in Unix seconds.
 pub(crate) fn now_secs() -> u64 {
     SystemClock::default().now().secs()
 }

@@ -108,7 +108,6 @@ impl Identity {
         !self.validators.is_empty() || self.network.is_given()
     }
 
-    /// Reads the hotkey.
     fn open(&self) -> anyhow::Result<Opened> {
         check_complete(&self.missing())?;
         let file = self.wallet.file(self.hotkey.as_deref())?;

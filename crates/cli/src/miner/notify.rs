@@ -27,7 +27,6 @@ const WAITING_MAX: usize = 256;
 /// Discord takes 2,000 characters, and a validator's reason may have any length.
 const WORDS_CHARS_MAX: usize = 1_000;
 
-/// Where alerts go.
 #[derive(Debug)]
 pub(super) struct Webhook {
     /// A secret: whoever knows it can write into the chat.

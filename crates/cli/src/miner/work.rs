@@ -42,7 +42,6 @@ pub(crate) type Observer = Arc<dyn Fn(&Link, Event<'_>) + Send + Sync>;
 pub(crate) struct Options {
     /// Stop after this number of submissions; never if `None`.
     pub(crate) submissions_max: Option<usize>,
-    /// Called for each event.
     pub(crate) report: Observer,
 }
 

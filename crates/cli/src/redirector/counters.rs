@@ -34,7 +34,6 @@ impl Default for Counters {
 }
 
 impl Counters {
-    /// Counts an answer.
     pub(super) fn answered(&self, path: &str, status: u16) {
         let route = ROUTES.into_iter().find(|route| *route == path).unwrap_or("other");
         self.answers.get_or_create(&Labels { route, status }).inc();

@@ -45,7 +45,6 @@ struct Gateways {
 /// What a gateway has answered.
 struct Answer {
     latency_ms: f64,
-    /// Its list.
     gateways: Vec<Gateway>,
     /// The tasks that were taken on.
     taken: Vec<BorrowedTask>,

@@ -31,7 +31,6 @@ pub(crate) struct DataFolder {
 pub(crate) struct Running {
     /// Base URL on the loopback interface.
     pub(crate) url: String,
-    /// Process id.
     pub(crate) pid: u32,
 }
 

@@ -79,13 +79,11 @@ impl GatewayLink {
         own.with_context(|| format!("it does not list itself as {}", self.name.domain))
     }
 
-    /// Asks for tasks.
     pub(super) async fn tasks(&self, proof: Proof, count: usize) -> anyhow::Result<TasksReply> {
         let body = GetTasks { proof, requested_task_count: count as u64 };
         read(self.client.post(format!("{}/get_tasks", self.url)).json(&body), TASKS_BYTES_MAX).await
     }
 
-    /// Returns a task.
     pub(super) async fn return_task(
         &self,
         proof: Proof,

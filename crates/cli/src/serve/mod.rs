@@ -46,7 +46,6 @@ pub(crate) use scoring::Scoring;
 use scoring::Start;
 use sn17_outbound::{Outbound, WebhookSender};
 
-/// A running network.
 #[derive(Debug)]
 pub(crate) struct Network {
     pub(crate) app: Arc<App>,
@@ -424,7 +423,6 @@ pub(crate) async fn stop_signal() -> anyhow::Result<()> {
     }
 }
 
-/// Waits for Ctrl-C.
 #[cfg(not(unix))]
 pub(crate) async fn stop_signal() -> anyhow::Result<()> {
     tokio::signal::ctrl_c().await.context("cannot listen for signals")

@@ -24,14 +24,18 @@ use crate::models::without_network;
 /// Pause after the models could not be made ready.
 const AGAIN_AFTER: Duration = Duration::from_secs(60);
 
-/// What scores the submissions.
 #[derive(Clone, Debug)]
 pub(crate) enum Scoring {
     /// Models, in a child process.
-    Models { folder: PathBuf, version: String, synthetic: bool },
+    Models {
+        folder: PathBuf,
+        version: String,
+        synthetic: bool,
+    },
     /// Models that are downloaded first. Submissions wait for them.
-    Awaited { bytes: u64 },
-    /// Scripted verdicts.
+    Awaited {
+        bytes: u64,
+    },
     Script,
     /// Submissions are not scored here.
     Off,

@@ -38,7 +38,6 @@ struct ScriptedVerdict {
     /// The score, 0 to 1.
     #[serde(default = "default_score")]
     score: f64,
-    /// Milliseconds until the verdict.
     #[serde(default)]
     delay_ms: u64,
     /// If set, the submission is refused as an invalid splat, for this reason.

@@ -151,7 +151,6 @@ pub(super) fn open<R: Read + Seek>(source: R) -> Option<ZipArchive<R>> {
     archive.index_for_name(META).is_some().then_some(archive)
 }
 
-/// Reads an archive.
 pub(super) fn read<R: Read + Seek>(mut archive: ZipArchive<R>, limits: &Limits) -> anyhow::Result<Splats> {
     let text = entry(&mut archive, META)?;
     read_with(&text, limits, |name| entry(&mut archive, name))

@@ -18,7 +18,6 @@ pub struct Pace {
     /// As [`DuelRules::slots`].
     pub(super) slots: u32,
     pub(super) start_delay_secs: u64,
-    /// Time between two duels.
     pub(super) interval_ms: u64,
     pub(super) pending_max: usize,
     /// The uids that can be invited; none if any may be.

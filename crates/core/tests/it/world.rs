@@ -18,7 +18,6 @@ use sn17_core::submit::{self, Payload, Submit, SubmitReply};
 use sn17_core::task::{self, NewTask};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
-/// Where every run begins.
 pub(crate) const START: UnixMs = UnixMs(1_760_000_000_000);
 
 /// The network: its clock, its rows and what its commits have caused.
@@ -29,7 +28,6 @@ pub(crate) struct World {
     pub(crate) timers: Vec<(UnixMs, TaskId)>,
     /// Scoring work not yet done.
     pub(crate) scoring: Vec<(TaskId, Hotkey)>,
-    /// Comparisons not yet made.
     pub(crate) judging: Vec<Contest>,
     /// Tasks whose clients are told of their end.
     pub(crate) notified: Vec<TaskId>,

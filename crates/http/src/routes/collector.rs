@@ -29,7 +29,6 @@ const GET_BYTES_MAX: u64 = 4 << 10;
 /// The file name of a downloaded batch.
 const FILENAME: &str = "prompts.json";
 
-/// The prompt collector's routes.
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::generator("/submit", post(submit)).with_body(SUBMIT_BYTES_MAX),

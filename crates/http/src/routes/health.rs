@@ -41,7 +41,6 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// The route of Prometheus.
 pub(super) fn metrics_routes() -> Vec<Route> {
     vec![Route::anyone("/metrics", get(metrics))]
 }

@@ -35,7 +35,6 @@ impl Plain for State<Arc<Server>> {}
 impl Plain for Request {}
 impl<T> Plain for Path<T> {}
 
-/// A handler's second argument.
 pub(super) trait Second {
     type Caller;
 }

@@ -33,7 +33,6 @@ const FINAL: HeaderValue = HeaderValue::from_static("public, max-age=86400, immu
 const LINK: HeaderValue = HeaderValue::from_static("public, max-age=60");
 const PNG: HeaderValue = HeaderValue::from_static("image/png");
 
-/// The public routes.
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::public("/leaderboard", get(leaderboard)),

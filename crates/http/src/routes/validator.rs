@@ -42,7 +42,6 @@ const UPLOAD_MEMORY_BYTES: usize = 4 << 20;
 const PICTURE_COPIES: u64 = 4;
 const HTML: HeaderValue = HeaderValue::from_static("text/html; charset=utf-8");
 
-/// The validators' routes.
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::anyone("/get_tasks", post(get_tasks)).with_body(GET_TASKS_BYTES_MAX),

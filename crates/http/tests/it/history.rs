@@ -17,7 +17,6 @@ fn path(rest: &str) -> String {
     format!("/v1/miners/{}{rest}", ss58::encode(&miner(1).hotkey()))
 }
 
-/// Asks without a key.
 async fn look(world: &World, rest: &str) -> Answer {
     world.send(Request::get(path(rest)).body(Body::empty()).unwrap()).await
 }

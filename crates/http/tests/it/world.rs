@@ -41,7 +41,6 @@ pub(crate) struct World {
     nonces: AtomicU64,
 }
 
-/// An answer, read whole.
 #[derive(Debug)]
 pub(crate) struct Answer {
     pub(crate) status: u16,
@@ -229,7 +228,6 @@ impl World {
         answer.json()["id"].as_str().unwrap().parse().unwrap()
     }
 
-    /// A signed `PullTask`.
     pub(crate) fn pull_request(&self, keypair: &Keypair) -> DendriteRequest {
         synapse::pull_task(&self.axon(), &self.signing(keypair))
     }

@@ -14,7 +14,6 @@ pub(super) struct Written {
     pub(super) category: String,
     /// The object, in lower case.
     pub(super) object: String,
-    /// The sentence.
     pub(super) prompt: String,
 }
 

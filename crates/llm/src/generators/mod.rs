@@ -78,10 +78,8 @@ impl Default for Settings {
 /// Why a generator cannot be created.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum GeneratorError {
-    /// There is no model.
     #[error("a generator of prompts needs a model")]
     NoModel,
-    /// There is no category.
     #[error("a generator of lists needs a category")]
     NoCategory,
     /// A setting is 0, so the generator could never finish a batch.

@@ -11,7 +11,6 @@ use crate::{KEY, chat, hasty, parrot};
 
 const PROMPT: &str = "a very private hat";
 
-/// Everything that is logged.
 #[derive(Clone, Default)]
 struct Log(Arc<Mutex<Vec<u8>>>);
 

@@ -13,7 +13,6 @@ use super::{DownloadError, Remote};
 pub(super) enum Body {
     /// The rest of the file, as asked for.
     Rest,
-    /// The whole file.
     Whole,
     /// Neither. The file has to be asked for from its start.
     Useless,

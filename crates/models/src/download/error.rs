@@ -23,7 +23,6 @@ pub enum DownloadError {
         "cannot reach {host}: {cause}; check this machine's network, or name a proxy in HTTPS_PROXY or a mirror in HF_ENDPOINT"
     )]
     Unreachable {
-        /// The server.
         host: String,
         /// The error of the connection.
         cause: String,
@@ -31,7 +30,6 @@ pub enum DownloadError {
     /// The connection broke again and again, or the server sent nothing for a long time.
     #[error("the download from {host} broke off: {cause}; start it again, and it continues where it stopped")]
     Interrupted {
-        /// The server.
         host: String,
         /// What broke it off the last time.
         cause: String,
@@ -47,9 +45,7 @@ pub enum DownloadError {
     /// The server, or a proxy on the way, does not give the file to this program.
     #[error("{host} refuses to send `{name}` ({status}); if a proxy blocks it, name a mirror in HF_ENDPOINT")]
     Refused {
-        /// The server.
         host: String,
-        /// The file's name.
         name: String,
         /// 401 or 403.
         status: u16,
@@ -57,9 +53,7 @@ pub enum DownloadError {
     /// The server does not have the file.
     #[error("{host} does not have `{name}` ({status}); update sn17, or name another server in HF_ENDPOINT")]
     Missing {
-        /// The server.
         host: String,
-        /// The file's name.
         name: String,
         /// 404 or 410.
         status: u16,
@@ -67,7 +61,6 @@ pub enum DownloadError {
     /// The server has had too many requests from this network.
     #[error("{host} has had too many requests from this network (429); try again {}", after(.wait))]
     TooManyRequests {
-        /// The server.
         host: String,
         /// The time after which it accepts requests again, if it names one.
         wait: Option<Duration>,
@@ -75,7 +68,6 @@ pub enum DownloadError {
     /// The server has a fault, or answers in a way that makes no sense.
     #[error("{host} cannot send the file now (status {status}); try again later")]
     Status {
-        /// The server.
         host: String,
         /// The status of its answer.
         status: u16,
@@ -85,9 +77,7 @@ pub enum DownloadError {
         "{host} has another `{name}`, with {found} bytes in place of {expected}; update sn17, or name another server in HF_ENDPOINT"
     )]
     Length {
-        /// The server.
         host: String,
-        /// The file's name.
         name: String,
         /// The length of the published file in bytes.
         expected: u64,
@@ -98,12 +88,7 @@ pub enum DownloadError {
     #[error(
         "`{name}` from {host} was damaged or exchanged on the way, and was deleted; try again, or use another network"
     )]
-    Checksum {
-        /// The server.
-        host: String,
-        /// The file's name.
-        name: String,
-    },
+    Checksum { host: String, name: String },
     /// The disk has too little space.
     #[error(
         "the disk of `{}` has too little space: {} MB more are needed; free some, or choose another folder",
@@ -119,7 +104,6 @@ pub enum DownloadError {
     /// A file cannot be read or written.
     #[error("cannot read or write `{}`: {cause}; check its permissions, or choose another folder", path.display())]
     File {
-        /// The file or folder.
         path: PathBuf,
         /// The error of the operating system.
         cause: io::Error,

@@ -85,7 +85,6 @@ impl Partial {
         Ok(())
     }
 
-    /// Deletes what it has.
     pub(super) async fn clear(&mut self) -> Result<(), DownloadError> {
         self.content.run(Content::clear).await.map_err(|error| self.error(error))?;
         self.bytes = 0;

@@ -43,7 +43,6 @@ const SEEN_AFTER: [usize; 3] = [3, 6, 9];
 /// Number of figures that the head looks at.
 pub(super) const FEATURES: i64 = 4 * WIDTH;
 
-/// What the graph gives.
 pub(super) struct Outputs<'a> {
     /// Unit vectors that compare pictures.
     pub(super) embeddings: &'a Tensor,

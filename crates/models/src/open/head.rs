@@ -5,10 +5,8 @@
 
 use serde::Deserialize;
 
-/// The trained figures.
 const TRAINED: &str = include_str!("quality-head.json");
 
-/// The layer's figures.
 #[derive(Clone, Debug, Deserialize)]
 pub(super) struct Head {
     pub(super) bias: f32,

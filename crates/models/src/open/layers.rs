@@ -78,7 +78,6 @@ impl<'a> Network<'a> {
         self.graph.op_with("Gemm", &[rows, &weight, &bias], vec![int("transB", 1)])
     }
 
-    /// Layer normalisation.
     pub(super) fn norm(&mut self, rows: &Value, name: &str, width: i64) -> Value {
         let weight = self.weights(&format!("{name}.weight"), &[width]);
         let bias = self.weights(&format!("{name}.bias"), &[width]);
@@ -200,7 +199,6 @@ impl<'a> Network<'a> {
     }
 }
 
-/// Vectors of length 1.
 pub(super) fn unit_rows(graph: &mut GraphBuilder, rows: &Value) -> Value {
     graph.op_with("LpNormalization", &[rows], vec![int("axis", -1), int("p", 2)])
 }

@@ -16,27 +16,19 @@ pub enum WeightsError {
     /// The file cannot be read.
     #[error("cannot read the weights `{}`", path.display())]
     Read {
-        /// The file.
         path: PathBuf,
         /// The error of the operating system.
         source: io::Error,
     },
     /// The file has no valid header, or is shorter or longer than its header says.
     #[error("`{}` is not a whole safetensors file: {reason}", path.display())]
-    Format {
-        /// The file.
-        path: PathBuf,
-        /// What is wrong.
-        reason: String,
-    },
+    Format { path: PathBuf, reason: String },
     /// The file is that of another network.
     #[error("`{}` has no weights `{name}` of {expected:?} floats", path.display())]
     Missing {
-        /// The file.
         path: PathBuf,
         /// The name of the weights.
         name: String,
-        /// Their shape.
         expected: Vec<i64>,
     },
 }
@@ -45,7 +37,6 @@ pub enum WeightsError {
 #[derive(Debug)]
 pub(super) struct Weights {
     path: PathBuf,
-    /// Where the data begin.
     start: u64,
     header: Metadata,
 }

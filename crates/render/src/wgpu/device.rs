@@ -48,7 +48,6 @@ const TILES: &str = include_str!("tiles.wgsl");
 const EXACT_F64: &str = include_str!("exact_f64.wgsl");
 const EXACT_F32: &str = include_str!("exact_f32.wgsl");
 
-/// The kernels, compiled.
 #[derive(Debug)]
 pub(super) struct Kernels {
     pub(super) project: wgpu::ComputePipeline,
@@ -62,7 +61,6 @@ pub(super) struct Kernels {
     pub(super) find_depths: wgpu::ComputePipeline,
 }
 
-/// An open device.
 #[derive(Debug)]
 pub(super) struct Gpu {
     pub(super) name: String,

@@ -23,7 +23,6 @@ const PROJECT_THREADS: u32 = 256;
 const DIGIT_BITS: u32 = 4;
 const DIGITS: u32 = 1 << DIGIT_BITS;
 
-/// What is drawn.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Drawing {
     /// Pictures: colours over this background, and how much of each pixel the object covers.

@@ -13,7 +13,6 @@ pub(crate) fn path(name: &str) -> Option<PathBuf> {
     Some(PathBuf::from(folder).join(name))
 }
 
-/// Reads a sample splat.
 pub(crate) fn splats(name: &str) -> Option<Splats> {
     let bytes = std::fs::read(path(name)?).unwrap();
     Some(decode(&bytes, &Limits::default()).unwrap())

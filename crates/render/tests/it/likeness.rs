@@ -18,7 +18,6 @@ const JITTERED_AT_LEAST: f64 = 0.84;
 /// The salt of the sketches; which one does not matter.
 const SALT: u64 = 17;
 
-/// Prompts of generated objects.
 pub(crate) const OBJECTS: [&str; 40] = [
     "a red robot",
     "a wooden chair",

@@ -18,7 +18,6 @@ pub enum TokenizerError {
     /// The file cannot be read, or is not text of the expected kind.
     #[error("cannot read the vocabulary `{}`", path.display())]
     Read {
-        /// The vocabulary file.
         path: PathBuf,
         /// The error of the operating system or the decoder.
         source: io::Error,
@@ -31,7 +30,6 @@ pub enum TokenizerError {
     Merge {
         /// The line's number, counted from 1, including the header.
         line: usize,
-        /// The line.
         text: String,
     },
     /// The file is not a `tokenizer.json` with pieces and their probabilities.
@@ -42,9 +40,7 @@ pub enum TokenizerError {
 /// The tokenizer of a set of models.
 #[derive(Clone, Debug)]
 pub enum Tokenizer {
-    /// CLIP's.
     Clip(Box<ClipTokenizer>),
-    /// `SigLIP`'s.
     Unigram(UnigramTokenizer),
 }
 

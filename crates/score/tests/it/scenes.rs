@@ -15,7 +15,6 @@ pub(crate) fn views(scene: &Scene) -> Vec<Vec<u8>> {
     frames.into_iter().map(|frame| frame.pixels).collect()
 }
 
-/// Sixteen empty views.
 pub(crate) fn blank() -> Vec<Vec<u8>> {
     vec![vec![255; 518 * 518 * 3]; 16]
 }

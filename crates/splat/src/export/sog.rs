@@ -52,7 +52,6 @@ fn archive(splats: &Splats) -> io::Result<Vec<u8>> {
     zip.finish()
 }
 
-/// A nearly square picture.
 fn picture(count: usize, pixel: &dyn Fn(usize) -> [u8; 4]) -> io::Result<Vec<u8>> {
     let width = count.isqrt().next_multiple_of(4);
     let height = count.div_ceil(width).next_multiple_of(4);

@@ -58,7 +58,6 @@ pub(super) fn read(mut reader: &mut dyn BufRead, limits: &Limits) -> Result<Spla
     Ok(splats)
 }
 
-/// A section's header.
 struct Section {
     level: u16,
     count: u32,

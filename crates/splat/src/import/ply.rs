@@ -52,7 +52,6 @@ pub(super) fn check_others(others: &[Element], vertices: &Element) -> Result<(),
     Ok(check_preamble(total_bytes(others)?, total_bytes(std::slice::from_ref(vertices))?)?)
 }
 
-/// How numbers are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Encoding {
     Text,
@@ -128,7 +127,6 @@ impl<'a> Rows<'a> {
         Ok(Some(Row(&self.numbers)))
     }
 
-    /// Reads past all rows.
     pub(super) fn skip(mut self) -> Result<(), SplatError> {
         // Without properties there is nothing to read, however many rows are announced.
         while !self.scalars.is_empty() && self.next()?.is_some() {}

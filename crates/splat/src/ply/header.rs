@@ -117,7 +117,6 @@ pub(crate) struct PlyHeader {
 /// One element of a header.
 pub(crate) struct Element {
     pub(crate) name: String,
-    /// Number of its rows.
     pub(crate) count: u64,
     pub(crate) properties: Vec<(String, Scalar)>,
     /// The last property with a list type, if there is one.
@@ -190,7 +189,6 @@ impl PlyHeader {
         Ok(())
     }
 
-    /// Bytes of the vertices.
     pub(crate) fn vertices_bytes(&self) -> u64 {
         self.count.saturating_mul(self.row_bytes as u64)
     }

@@ -45,7 +45,6 @@ pub fn encode_ply(splats: &Splats) -> Result<Vec<u8>, SplatError> {
     Ok(bytes)
 }
 
-/// The text header.
 pub(crate) fn header(count: usize, sh_degree: u8, normals: Normals) -> String {
     let mut header = format!("ply\nformat binary_little_endian 1.0\nelement vertex {count}\n");
     let mut property = |name: &str, index: Option<usize>| {

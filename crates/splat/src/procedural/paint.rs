@@ -6,7 +6,6 @@ use super::vector::between;
 
 pub(super) type Color = [f32; 3];
 
-/// How a surface looks.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Paint {
     pub(super) color: Color,

@@ -69,7 +69,6 @@ impl Part {
         self.turn(radians, 2, 0)
     }
 
-    /// Moves the part.
     pub(super) fn by(mut self, way: [f32; 3]) -> Self {
         self.center = add(self.center, way);
         self

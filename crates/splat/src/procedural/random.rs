@@ -10,7 +10,6 @@ impl Random {
         Self(SplitMix(seed))
     }
 
-    /// 32 random bits.
     pub(super) fn bits(&mut self) -> u32 {
         u32::try_from(self.0.bits() >> 32).unwrap_or(0)
     }

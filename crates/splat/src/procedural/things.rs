@@ -44,7 +44,6 @@ const fn thing(names: &'static str, prompts: &'static str, make: fn(&Look) -> Ve
 }
 
 impl Thing {
-    /// The usual name.
     pub(super) fn name(&self) -> &'static str {
         self.names.split(", ").next().unwrap_or_default()
     }
@@ -54,7 +53,6 @@ fn all() -> impl Iterator<Item = &'static Thing> {
     KINDS.into_iter().flatten()
 }
 
-/// Prompts for all things.
 pub(super) fn prompts() -> impl Iterator<Item = String> {
     all().flat_map(|thing| thing.prompts.split(", ").map(|prompt| prompt.replace('*', thing.name())))
 }

@@ -21,7 +21,6 @@ pub(super) struct Turned {
 struct Piece {
     from: [f32; 2],
     to: [f32; 2],
-    /// Normals at both ends.
     normals: [[f32; 2]; 2],
 }
 
@@ -51,7 +50,6 @@ impl Turned {
         Self::new(&to_axis(&line))
     }
 
-    /// A ring lying flat.
     pub(super) fn ring(radius: f32, thickness: f32) -> Self {
         let circle: Vec<[f32; 2]> = (0_u8..=16)
             .map(|step| {

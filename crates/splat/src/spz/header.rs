@@ -77,7 +77,6 @@ impl Header {
         Ok(Self { version, count, sh_degree, fractional_bits, flags, streams })
     }
 
-    /// The header's 16 bytes.
     pub(crate) fn to_bytes(self) -> [u8; HEADER_BYTES] {
         let mut bytes = [0; HEADER_BYTES];
         bytes[..4].copy_from_slice(&MAGIC.to_le_bytes());

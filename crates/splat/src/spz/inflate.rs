@@ -97,7 +97,6 @@ impl Zstd {
     }
 }
 
-/// Opens a gzip member.
 pub(crate) fn open_gzip<'a>(reader: &'a mut dyn BufRead) -> Box<dyn Inflate<'a> + 'a> {
     Box::new(GzDecoder::new(Cursor::new(Vec::new()).chain(reader)))
 }

@@ -67,7 +67,6 @@ impl Payload {
         [self.header(), self.arrays.concat()].concat()
     }
 
-    /// The network's container.
     pub(crate) fn network(&self) -> Vec<u8> {
         zstd_frame(&self.bytes())
     }

@@ -13,7 +13,6 @@ use super::{no_blob, no_upload};
 /// Size of the chunks that readers get, in bytes: the maximum that the port allows.
 const CHUNK_BYTES: usize = 1 << 20;
 
-/// Blobs in a map.
 #[derive(Debug, Default)]
 pub struct MemoryBlobs(Mutex<State>);
 

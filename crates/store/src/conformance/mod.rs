@@ -31,10 +31,8 @@ use crate::{Clock, Embedded};
 /// A fresh ledger and the queue that its effects go to.
 #[async_trait]
 pub trait Harness: Send + Sync {
-    /// The ledger.
     fn ledger(&self) -> Arc<dyn Ledger>;
 
-    /// The queue.
     fn queue(&self) -> Arc<dyn Queue>;
 
     /// The current time of the clock that the ledger and the queue use.
@@ -79,7 +77,6 @@ impl ManualClock {
         self.clock.clone()
     }
 
-    /// The current time.
     pub fn now(&self) -> UnixMs {
         self.clock.now()
     }

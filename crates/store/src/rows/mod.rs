@@ -32,7 +32,6 @@ pub(crate) trait Rows: Send + Sync {
 
 /// The rows at one instant.
 pub(crate) trait Snapshot {
-    /// One row's value.
     fn get(&self, row: &[u8]) -> Result<Option<fjall::UserValue>, RowsError>;
 
     /// Visits the rows from `from` up to but excluding `to`, in key order, until `visit` returns `Break`.

@@ -15,7 +15,6 @@ pub(super) struct Base64Stream {
 }
 
 impl Base64Stream {
-    /// Bytes decoded so far.
     pub(super) const fn decoded(&self) -> u64 {
         self.decoded
     }

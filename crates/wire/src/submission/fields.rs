@@ -14,9 +14,7 @@ pub(super) enum Slot {
     Skip,
     /// The results, a base64 text.
     Results,
-    /// A short string.
     Text(TextField),
-    /// A whole number.
     Integer(IntegerField),
     /// An object that contains a known field, or null.
     Object(Parent),
@@ -133,7 +131,6 @@ impl Found {
         Ok(())
     }
 
-    /// Stores a short string.
     pub(super) fn text(&mut self, field: TextField, text: String) {
         let place = match field {
             TextField::TaskId => &mut self.task_id,
@@ -145,7 +142,6 @@ impl Found {
         *place = Some(text);
     }
 
-    /// Stores a whole number.
     pub(super) const fn integer(&mut self, field: IntegerField, integer: i64) {
         let place = match field {
             IntegerField::DataVersion => &mut self.data_ver,

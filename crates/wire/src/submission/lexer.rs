@@ -167,7 +167,6 @@ impl SubmissionScanner {
         Ok(1)
     }
 
-    /// Begins a value.
     fn value(&mut self, byte: u8) -> Result<(), ScanError> {
         self.state = match (byte, self.slot) {
             (b'{', Slot::Skip | Slot::Object(_)) => return self.open(true),

@@ -36,7 +36,6 @@ pub(crate) fn keypair(name: &str) -> Option<Keypair> {
     Some(Keypair::from_mini_secret(&bytes(&seed)))
 }
 
-/// Bytes from hexadecimal text.
 pub(crate) fn bytes<const N: usize>(hex_text: &str) -> [u8; N] {
     let text = hex_text.strip_prefix("0x").unwrap_or(hex_text);
     let mut bytes = [0; N];

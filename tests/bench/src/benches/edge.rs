@@ -106,7 +106,6 @@ impl Outputs {
         address.parse().with_context(|| format!("{} is no address of this machine", self.url))
     }
 
-    /// An edge's variables.
     fn variables(&self) -> Vec<(&'static str, String)> {
         vec![
             ("SN17_TABLE", self.table.clone()),

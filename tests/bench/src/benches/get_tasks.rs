@@ -19,7 +19,6 @@ use crate::network::{self, Network, Scoring};
 
 /// Tasks are passed over for good only when they are older than this. Before, each request looks at them again.
 const SETTLED_AFTER: Duration = Duration::from_secs(10);
-/// Tasks in an answer.
 const TASKS: u64 = 10;
 /// Tasks that wait, enough for all runs: each validator gets each of them once.
 const WAITING: usize = 100_000;

@@ -11,7 +11,6 @@ use h3_quinn::OpenStreams;
 use quinn::Endpoint;
 use tokio::task::JoinHandle;
 
-/// A connection over QUIC.
 pub(super) struct Http3 {
     requests: SendRequest<OpenStreams, Bytes>,
     driver: JoinHandle<()>,

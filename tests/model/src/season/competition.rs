@@ -32,7 +32,6 @@ pub struct Point {
 pub enum Played {
     /// A duel ended with a verdict.
     Duel {
-        /// Its nonce.
         nonce: u64,
         /// When.
         at: UnixMs,

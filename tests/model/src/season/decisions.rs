@@ -62,7 +62,6 @@ impl Decisions {
         Ok(())
     }
 
-    /// Ends an hour.
     pub(super) fn close_hour(&mut self, state: blake3::Hash) {
         let decisions = std::mem::take(&mut self.decisions);
         self.hours.push(Hour { decisions, outcomes: self.outcomes.finalize(), state });

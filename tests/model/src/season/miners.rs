@@ -218,7 +218,6 @@ impl Season {
         Ok(())
     }
 
-    /// Who is registered now.
     pub(super) fn neurons(&self) -> Vec<Neuron> {
         self.miners.iter().filter(|miner| !miner.is_absent).map(Miner::neuron).collect()
     }

@@ -12,7 +12,6 @@ use super::{Event, Fault, MINUTE_MS, SWEEP_MAX, SWEEP_MS, Season};
 use crate::miners::draw_score;
 use crate::random::Random;
 
-/// Views of a splat.
 const VIEWS: usize = 16;
 
 impl Season {

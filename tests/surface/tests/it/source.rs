@@ -5,12 +5,10 @@ use std::path::{Path, PathBuf};
 
 use syn::Attribute;
 
-/// The root folder.
 pub(crate) const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 /// The folders of packages, or packages, that are shipped.
 const SHIPPED: [&str; 4] = ["crates", "edge", "functions", "gpu-workers"];
 
-/// A source file.
 pub(crate) struct Source {
     /// Its module, after the package's folder: `wire::client`.
     pub(crate) module: String,

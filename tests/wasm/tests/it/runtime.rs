@@ -51,7 +51,6 @@ impl Runtime {
         Some(Self { command: tool("SN17_NODE", "node")?, first: vec!["--no-warnings".into(), script.into()] })
     }
 
-    /// What a program prints.
     #[track_caller]
     pub(crate) fn run(&self, program: &Path, arguments: &[String]) -> String {
         let output = Command::new(&self.command)

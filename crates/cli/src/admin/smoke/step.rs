@@ -6,7 +6,6 @@ use serde_json::json;
 
 use crate::terminal::{printable, printable_json};
 
-/// One step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     Ready,

@@ -26,7 +26,6 @@ const ADMIN_KEY: &str = "an admin key of the tests";
 struct Network {
     app: Arc<App>,
     url: String,
-    /// Whether anything was scored.
     has_scored: Arc<AtomicBool>,
 }
 

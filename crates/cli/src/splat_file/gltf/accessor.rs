@@ -15,7 +15,6 @@ pub(super) struct Column<'a> {
     is_normalized: bool,
 }
 
-/// The types of numbers.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Component {
     I8,

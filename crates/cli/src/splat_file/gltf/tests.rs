@@ -54,7 +54,6 @@ fn plain_document() -> (Value, Vec<u8>) {
     ])
 }
 
-/// The binary form.
 fn glb(document: &Value, data: &[u8]) -> Vec<u8> {
     let text = document.to_string();
     let mut file = [MAGIC, &2_u32.to_le_bytes(), &0_u32.to_le_bytes()].concat();

@@ -17,7 +17,6 @@ use crate::{Server, body, holder};
 /// Maximum size of a body: a page of miners with the largest possible records.
 const BODY_BYTES_MAX: u64 = 4 << 20;
 
-/// The routes of standings.
 pub(in crate::routes) fn routes() -> Vec<Route> {
     vec![Route::operator("/admin/standings", get(export).put(restore)).with_body(BODY_BYTES_MAX)]
 }

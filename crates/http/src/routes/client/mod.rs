@@ -38,7 +38,6 @@ pub(super) const MODELS: HeaderName = HeaderName::from_static("x-sn17-models");
 /// The only value of [`SYNTHETIC`]; otherwise the header is absent.
 pub(super) const YES: HeaderValue = HeaderValue::from_static("true");
 
-/// The clients' routes.
 pub(super) fn routes(policy: &Policy) -> Vec<Route> {
     vec![
         Route::client_with_task("/add_task", post(add_task)).with_body(prompt::body_bytes_max(&policy.tasks)),

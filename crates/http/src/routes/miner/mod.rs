@@ -34,7 +34,6 @@ const PICTURE_COPIES: u64 = 5;
 /// Seconds after which to retry a pull whose picture found no memory.
 const PICTURE_RETRY_SECS: u64 = 5;
 
-/// The miners' routes.
 pub(super) fn routes(policy: &Policy) -> Vec<Route> {
     vec![
         Route::hotkey("/PullTask", post(pull_task)).with_body(SMALL_BODY_BYTES_MAX),

@@ -109,7 +109,6 @@ struct Follower {
     sent: String,
     /// When something was last sent.
     spoke: UnixMs,
-    /// When the stream ends.
     until: UnixMs,
     /// The task, if it is known already.
     next: Option<TaskDetails>,

@@ -107,7 +107,6 @@ pub(in crate::routes) struct FileOf<'a> {
     pub(in crate::routes) result: &'a TaskResult,
     /// What its files are saved as, without an ending.
     pub(in crate::routes) name: &'a str,
-    /// Who asks.
     pub(in crate::routes) holder: Holder,
 }
 

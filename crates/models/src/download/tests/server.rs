@@ -19,7 +19,6 @@ pub(super) enum Step {
 }
 
 pub(super) struct Server {
-    /// Its host and port.
     pub(super) host: String,
     requests: Arc<Mutex<Vec<String>>>,
 }
