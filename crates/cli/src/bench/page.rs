@@ -72,12 +72,7 @@ fn reasons(report: &Report) -> String {
         report.against.as_ref().map(|against| ("Not accepted of the second generator", &against.summary));
     let lists = [("Not accepted", &report.summary)].into_iter().chain(other).map(|(title, summary)| {
         let rows = summary.reasons.iter().map(|reason| {
-            format!(
-                r#"<tr><th scope="row">{} {}<td>{}"#,
-                reason.count,
-                reason.verdict.name(),
-                escaped(&reason.reason)
-            )
+            format!(r#"<tr><th scope="row">{}<td>{}"#, reason.heading(), escaped(&reason.reason))
         });
         let rows: String = rows.collect();
         let list = if rows.is_empty() {

@@ -171,16 +171,12 @@ impl Report {
         let figures = self.figures();
         let width = figures.iter().map(|(_, figures)| figures[0].chars().count()).max().unwrap_or_default();
         let line = |(name, figures): &(_, Vec<String>)| {
-            format!("{name:<21}{:<width$}   {}", figures[0], figures[1..].concat())
+            format!("{name:<23}{:<width$}   {}", figures[0], figures[1..].concat())
         };
         let mut lines: Vec<String> = figures.iter().map(line).collect();
         let reasons = &self.summary.reasons;
         for reason in reasons.iter().take(REASONS_SHOWN) {
-            lines.push(format!(
-                "{:<21}{}",
-                format!("{} {}", reason.count, reason.verdict.name()),
-                reason.reason
-            ));
+            lines.push(format!("{:<23}{}", reason.heading(), reason.reason));
         }
         lines.extend((reasons.len() > REASONS_SHOWN).then(|| "the page has further reasons".to_owned()));
         lines.push(String::new());

@@ -89,10 +89,17 @@ impl Summary {
             ("  ssim", metric(|all| all.ssim)),
             ("  lpips", metric(|all| all.lpips)),
             ("time (median, 95 %)", spread(self.seconds, seconds)),
-            ("splats", spread(self.splats, |splats| format!("{splats:.0}"))),
+            ("splats (median, 95 %)", spread(self.splats, |splats| format!("{splats:.0}"))),
             ("  as a file", spread(self.file_bytes, megabytes)),
             ("  in memory", spread(self.memory_bytes, megabytes)),
         ]
+    }
+}
+
+impl Reason {
+    /// What stands before the reason.
+    pub(super) fn heading(&self) -> String {
+        format!("{} {}{}", self.count, self.verdict.name(), if self.count > 1 { ", such as" } else { "" })
     }
 }
 
