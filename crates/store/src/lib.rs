@@ -1,12 +1,13 @@
 //! The embedded adapters for the ledger, queue and blob ports, and the conformance suites for all adapters.
 //!
 //! [`Embedded`] implements the ledger and the queue, in one durable folder or in memory. [`FolderBlobs`] and
-//! [`MemoryBlobs`] store blobs. [`conformance`] holds the tests that every adapter must pass, including the adapters
+//! [`MemoryBlobs`] store blobs. `conformance` holds the tests that every adapter must pass, including the adapters
 //! in other crates.
 
 mod blobs;
 mod clock;
 mod codec;
+#[cfg(any(test, feature = "conformance"))]
 pub mod conformance;
 mod counters;
 mod disk;
