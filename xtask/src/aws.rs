@@ -16,8 +16,8 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use clap::Subcommand;
 
-use crate::programs;
 use crate::report::Report;
+use crate::test::programs;
 use crate::workspace::Workspace;
 use engine::Engine;
 

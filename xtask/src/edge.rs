@@ -16,8 +16,8 @@ use anyhow::Context;
 use clap::{Subcommand, ValueEnum};
 
 use crate::aws::{Background, Local, Outputs};
-use crate::programs::{self, Host, Lints};
 use crate::report::Report;
+use crate::test::programs::{self, Host, Lints};
 use crate::workspace::Workspace;
 
 pub(crate) use clippy::compile;

@@ -7,7 +7,7 @@ use std::process::Command;
 
 use anyhow::Context;
 
-use crate::vulkan;
+use crate::tools::vulkan;
 use crate::workspace::Workspace;
 
 /// Runs the measurements of `tests/bench` in a release build.

@@ -3,26 +3,15 @@
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
 
 mod aws;
-mod debian;
-mod dependencies;
 mod dist;
 mod edge;
-mod environment;
 mod hand_over;
-mod language_model;
-mod libtest;
-mod links;
-mod lints;
+mod lint;
 mod markdown;
-mod page;
 mod process;
-mod programs;
-mod python;
-mod readme;
 mod report;
-mod stages;
-mod vulkan;
-mod wasm;
+mod test;
+mod tools;
 mod workspace;
 
 use std::path::PathBuf;
@@ -30,7 +19,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
-use crate::stages::Tier;
+use crate::test::Tier;
 use crate::workspace::Workspace;
 
 #[derive(Debug, Parser)]
@@ -129,14 +118,12 @@ fn main() -> ExitCode {
 fn run(command: Command) -> anyhow::Result<bool> {
     let workspace = Workspace::load(matches!(command, Command::Test { full: true, .. }))?;
     match command {
-        Command::Test { hosts: false, names, .. } if !names.is_empty() => {
-            stages::test_only(&workspace, &names)
-        }
+        Command::Test { hosts: false, names, .. } if !names.is_empty() => test::test_only(&workspace, &names),
         Command::Test { hosts, .. } => {
-            stages::test(&workspace, if hosts { Tier::Hosts } else { Tier::Product })
+            test::test(&workspace, if hosts { Tier::Hosts } else { Tier::Product })
         }
-        Command::Lint => lints::lint(&workspace),
-        Command::Ci => stages::test(&workspace, Tier::Everything),
+        Command::Lint => lint::lint(&workspace),
+        Command::Ci => test::test(&workspace, Tier::Everything),
         Command::Bench { full, names } => hand_over::bench(&workspace, full, &names),
         Command::Season { full } => hand_over::season(&workspace, full),
         Command::Quality { arguments } => hand_over::quality(&workspace, &arguments),
@@ -144,7 +131,7 @@ fn run(command: Command) -> anyhow::Result<bool> {
         Command::Aws { action } => aws::run(&workspace, &action),
         Command::Edge { action } => edge::run(&workspace, &action),
         Command::CheckDeps => {
-            let faults = dependencies::check(&workspace)?;
+            let faults = lint::dependencies::check(&workspace)?;
             for fault in &faults {
                 println!("{fault}");
             }

@@ -12,8 +12,8 @@ use anyhow::Context;
 use serde_json::Value;
 
 use super::background::Background;
-use crate::environment::{self, Environment};
 use crate::process;
+use crate::tools::environment::{self, Environment};
 use crate::workspace::Workspace;
 
 /// The engines' versions: what is known of them was found out with these.

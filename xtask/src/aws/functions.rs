@@ -10,7 +10,7 @@ use anyhow::Context;
 use serde_json::json;
 
 use super::runtime_api::RuntimeApi;
-use crate::environment::Environment;
+use crate::tools::environment::Environment;
 use crate::workspace::Workspace;
 
 /// cargo-lambda with the linker that it takes for other processors.

@@ -7,11 +7,14 @@ use std::time::{Duration, Instant};
 use super::Local;
 use super::deployment::{self, Outputs, State};
 use crate::edge::{self, Built};
-use crate::programs::{ADAPTERS, Host, Program};
+use crate::process;
 use crate::report::{Outcome, Report, Test, TestResult};
-use crate::stages::house;
+use crate::test::house;
+use crate::test::libtest;
+use crate::test::programs as test_programs;
+use crate::test::programs::{ADAPTERS, Host, Program};
+use crate::test::python;
 use crate::workspace::Workspace;
-use crate::{libtest, process, programs as test_programs, python};
 
 /// The suite's name in the report.
 const SUITE: &str = "aws";

@@ -11,10 +11,10 @@ use flate2::read::GzEncoder;
 
 use super::{Size, clippy};
 use crate::aws::{Background, Outputs, free_address};
-use crate::environment::Environment;
 use crate::process::{self, BESIDE_LIMIT, Finished};
-use crate::programs::Lints;
-use crate::wasm;
+use crate::test::programs::Lints;
+use crate::test::wasm;
+use crate::tools::environment::Environment;
 use crate::workspace::Workspace;
 
 /// The package.

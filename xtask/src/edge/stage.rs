@@ -2,11 +2,12 @@
 
 use super::{Build, Built};
 use crate::aws::{Local, Outputs};
-use crate::programs::Program;
 use crate::report::{Outcome, Report};
-use crate::stages::house;
+use crate::test::house;
+use crate::test::programs;
+use crate::test::programs::Program;
+use crate::test::python;
 use crate::workspace::Workspace;
-use crate::{programs, python};
 
 /// Reports what came of building an edge and holds its size against the budget; the edge, if it could be built.
 pub(crate) fn judge((edge, built, took): Built, report: &mut Report) -> Option<Build> {

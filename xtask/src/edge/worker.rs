@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 use super::{Size, clippy};
 use crate::aws::{Background, Outputs, free_address};
 use crate::process::{self, BESIDE_LIMIT};
-use crate::programs::Lints;
-use crate::wasm;
+use crate::test::programs::Lints;
+use crate::test::wasm;
 use crate::workspace::Workspace;
 
 /// The package.

@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use anyhow::Context;
 use serde_json::json;
 
-use crate::debian;
+use crate::tools::debian;
 use crate::workspace::Workspace;
 
 /// The driver, and the loader that programs find it by.

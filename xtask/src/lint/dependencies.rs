@@ -203,7 +203,7 @@ pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
     for package in &workspace.packages {
         check_manifest(workspace, package, &mut faults)?;
         let Some(rule) = RULES.iter().find(|rule| rule.package == package.name) else {
-            faults.push(format!("{}: has no rule in xtask/src/dependencies.rs", package.name));
+            faults.push(format!("{}: has no rule in xtask/src/lint/dependencies.rs", package.name));
             continue;
         };
         check_reach(workspace, package, rule, &mut faults);

@@ -7,11 +7,12 @@ use std::time::Duration;
 
 use anyhow::Context;
 
+use crate::hand_over;
 use crate::markdown::{self, Line};
+use crate::process;
 use crate::report::{Outcome, Report};
-use crate::stages::house;
+use crate::test::house;
 use crate::workspace::Workspace;
-use crate::{hand_over, process};
 
 /// Before the commands: the first one that fails ends them, and what they left running ends with them.
 const PRELUDE: &str = "set -euxo pipefail\ntrap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n";
@@ -79,7 +80,7 @@ mod tests {
 
     #[test]
     fn the_program_of_the_tests_stands_in_for_a_release_build() {
-        let readme = include_str!("../../README.md");
+        let readme = include_str!("../../../README.md");
         let commands = with_program_of_tests(&shell_blocks(markdown::lines(readme)));
         assert!(commands.starts_with("\"${CARGO_TARGET_DIR:-target}/debug/sn17\" demo\n"), "{commands}");
         assert!(!commands.contains("cargo ") && !commands.contains("release"), "{commands}");

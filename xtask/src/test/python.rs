@@ -3,11 +3,11 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use crate::environment::{self, Environment};
 use crate::hand_over::give_fixtures;
-use crate::libtest;
 use crate::process;
 use crate::report::{Outcome, Report};
+use crate::test::libtest;
+use crate::tools::environment::{self, Environment};
 use crate::workspace::Workspace;
 
 /// The program that runs the miners.

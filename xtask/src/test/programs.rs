@@ -10,11 +10,11 @@ use anyhow::Context;
 use serde::Deserialize;
 
 use crate::hand_over::give_fixtures;
-use crate::language_model;
-use crate::libtest;
 use crate::process;
 use crate::report::{Outcome, Report};
-use crate::stages::house;
+use crate::test::house;
+use crate::test::language_model;
+use crate::test::libtest;
 use crate::workspace::Workspace;
 
 /// Clippy in place of the compiler, for cargo's variable `RUSTC_WORKSPACE_WRAPPER`. What it compiles is not optimised as

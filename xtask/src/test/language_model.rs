@@ -3,12 +3,12 @@
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use crate::environment::Environment;
-use crate::libtest;
 use crate::process;
-use crate::programs::Program;
 use crate::report::{Outcome, Report};
-use crate::stages::IN_FULL;
+use crate::test::IN_FULL;
+use crate::test::libtest;
+use crate::test::programs::Program;
+use crate::tools::environment::Environment;
 use crate::workspace::Workspace;
 
 /// The test program that has them.

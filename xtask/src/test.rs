@@ -3,6 +3,14 @@
 //! Compilers compute, the black-box tests mostly wait for clocks and other programs. So both go on side by side: a test
 //! program runs as soon as it can, while the next one is still being compiled.
 
+pub(crate) mod language_model;
+pub(crate) mod libtest;
+mod page;
+pub(crate) mod programs;
+pub(crate) mod python;
+mod readme;
+pub(crate) mod wasm;
+
 use std::path::PathBuf;
 use std::process::Command;
 use std::sync::mpsc::{self, Receiver};
@@ -12,12 +20,16 @@ use std::time::Instant;
 use anyhow::Context;
 use clap::ValueEnum;
 
+use crate::aws;
+use crate::edge;
 use crate::edge::Edge;
+use crate::lint;
+use crate::process;
 use crate::process::BESIDE_LIMIT;
-use crate::programs::{self, ADAPTERS, BLACK_BOX, Lints, Packages, Program};
 use crate::report::{Outcome, Report};
+use crate::tools::vulkan;
 use crate::workspace::Workspace;
-use crate::{aws, edge, language_model, lints, page, process, python, readme, vulkan, wasm};
+use programs::{ADAPTERS, BLACK_BOX, Lints, Packages, Program};
 
 /// Why something is left to the full size.
 pub(crate) const IN_FULL: &str = "it takes minutes; --full does it";
@@ -64,7 +76,7 @@ pub(crate) fn test(workspace: &Workspace, tier: Tier) -> anyhow::Result<bool> {
         let lints = scope.spawn(|| {
             let mut report = Report::default();
             if tier == Tier::Everything {
-                lints::quick(workspace, &mut report);
+                lint::quick(workspace, &mut report);
             }
             report
         });
@@ -111,7 +123,7 @@ pub(crate) fn test(workspace: &Workspace, tier: Tier) -> anyhow::Result<bool> {
             drop((to_black_box, to_others));
             drop(to_hosts);
             if tier == Tier::Everything {
-                lints::slow(workspace, &mut report);
+                lint::slow(workspace, &mut report);
             }
             report
         });

@@ -1,14 +1,16 @@
 //! The checks that run nothing: formatter, dependency rule, links, clippy, licences and advisories, and the documentation.
 
+pub(crate) mod dependencies;
+mod links;
+
 use std::process::Command;
 use std::time::Duration;
 
-use crate::environment::Environment;
 use crate::process::{self, BESIDE_LIMIT};
 use crate::report::{Outcome, Report};
-use crate::stages::{IN_FULL, house};
+use crate::test::{IN_FULL, house};
+use crate::tools::environment::Environment;
 use crate::workspace::Workspace;
-use crate::{dependencies, links};
 
 /// Bound on a check that compiles nothing.
 const CHECK_LIMIT: Duration = Duration::from_secs(600);

@@ -8,11 +8,11 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 
-use crate::debian;
-use crate::libtest;
 use crate::process::{self, Finished};
 use crate::report::{Outcome, Report};
-use crate::stages::house;
+use crate::test::house;
+use crate::test::libtest;
+use crate::tools::debian;
 use crate::workspace::Workspace;
 
 /// The folder of the tests and their packages.
