@@ -9,12 +9,11 @@ mod identities;
 mod runtime_api;
 mod stage;
 
-use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use anyhow::Context;
 use clap::Subcommand;
+use fs_err as fs;
 
 use crate::report::Report;
 use crate::test::programs;
@@ -100,7 +99,7 @@ impl Local {
     /// One of several side by side, whose files lie in the folder `target/NAME`.
     fn named(workspace: &Workspace, name: &str) -> anyhow::Result<Self> {
         let folder = workspace.keep().join(name);
-        fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
+        fs::create_dir_all(&folder)?;
         let engine = Background::new(&folder, "engine", "aws_engine.py");
         let front = Background::new(&folder, "front", "aws front");
         Ok(Self { folder, engine, front })

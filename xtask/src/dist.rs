@@ -4,12 +4,12 @@ mod files;
 mod notices;
 mod onnx_runtime;
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use anyhow::Context;
+use fs_err as fs;
 
 use crate::process;
 use crate::workspace::Workspace;
@@ -57,21 +57,21 @@ pub(crate) fn run(workspace: &Workspace, args: &DistArgs) -> anyhow::Result<bool
     };
     let target = host_target()?;
     let out = workspace.keep().join("dist");
-    fs::create_dir_all(&out).with_context(|| format!("cannot create {}", out.display()))?;
+    fs::create_dir_all(&out)?;
 
     let files = collect(workspace, &programs, &target, &out)?;
     let name = format!("sn17-{}-{target}", env!("CARGO_PKG_VERSION"));
     let archive = out.join(format!("{name}.tar.gz"));
     let sums = files.write_archive(&name, &archive)?;
-    write(&out.join("SHA256SUMS"), &sums)?;
+    fs::write(out.join("SHA256SUMS"), &sums)?;
     println!("{}", workspace.relative(&archive).display());
     if args.container {
         let context = out.join("container");
         if context.exists() {
-            fs::remove_dir_all(&context).with_context(|| format!("cannot remove {}", context.display()))?;
+            fs::remove_dir_all(&context)?;
         }
         let mut parts = files.only(&IN_CONTAINER);
-        parts.add("Containerfile", read(&workspace.root.join(CONTAINERFILE))?);
+        parts.add("Containerfile", fs::read(workspace.root.join(CONTAINERFILE))?);
         parts.write_folder(&context)?;
         println!("{}", workspace.relative(&context).display());
     }
@@ -92,15 +92,15 @@ fn collect(workspace: &Workspace, programs: &Path, target: &str, out: &Path) -> 
     let mut files = Files::default();
     let scratch = out.join(".scratch");
     if scratch.exists() {
-        fs::remove_dir_all(&scratch).with_context(|| format!("cannot remove {}", scratch.display()))?;
+        fs::remove_dir_all(&scratch)?;
     }
     let manual = scratch.join("man1");
-    fs::create_dir_all(&manual).with_context(|| format!("cannot create {}", manual.display()))?;
+    fs::create_dir_all(&manual)?;
     for (_, program) in PROGRAMS {
         let stripped = scratch.join(program);
         step(Command::new("strip").arg("-o").arg(&stripped).arg(programs.join(program)))
             .context("the archive takes stripped programs")?;
-        files.add_program(&format!("bin/{program}"), read(&stripped)?);
+        files.add_program(&format!("bin/{program}"), fs::read(&stripped)?);
     }
 
     let sn17 = scratch.join("sn17");
@@ -114,19 +114,19 @@ fn collect(workspace: &Workspace, programs: &Path, target: &str, out: &Path) -> 
         files.add(place, step(sn17().args(["completions", shell]))?.into_bytes());
     }
     step(sn17().arg("manual").arg(&manual))?;
-    for page in fs::read_dir(&manual).context("cannot read the manual pages")? {
+    for page in fs::read_dir(&manual)? {
         let page = page?.path();
         let name = page.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        files.add(&format!("share/man/man1/{name}"), read(&page)?);
+        files.add(&format!("share/man/man1/{name}"), fs::read(&page)?);
     }
-    fs::remove_dir_all(&scratch).with_context(|| format!("cannot remove {}", scratch.display()))?;
+    fs::remove_dir_all(&scratch)?;
 
     for (source, place) in COPIED {
-        files.add(place, read(&workspace.root.join(source))?);
+        files.add(place, fs::read(workspace.root.join(source))?);
     }
     onnx_runtime::add(workspace, &mut files)?;
     files.add("share/doc/sn17/THIRD-PARTY-LICENSES.txt", notices::of(workspace, target)?.into_bytes());
-    let readme = String::from_utf8(read(&workspace.root.join(README))?)?;
+    let readme = String::from_utf8(fs::read(workspace.root.join(README))?)?;
     files.add("README.md", readme.replace("{glibc}", &files.glibc()).into_bytes());
     Ok(files)
 }
@@ -144,14 +144,6 @@ fn step(command: &mut Command) -> anyhow::Result<String> {
     let name = command.get_program().to_string_lossy();
     anyhow::ensure!(finished.is_success, "`{name}` failed ({}): {}", finished.ending, finished.last_words());
     Ok(finished.stdout)
-}
-
-fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
-    fs::read(file).with_context(|| format!("cannot read {}", file.display()))
-}
-
-fn write(file: &Path, content: &str) -> anyhow::Result<()> {
-    fs::write(file, content).with_context(|| format!("cannot write {}", file.display()))
 }
 
 #[cfg(test)]

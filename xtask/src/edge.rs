@@ -6,7 +6,6 @@ mod spin;
 mod stage;
 mod worker;
 
-use std::fs;
 use std::path::PathBuf;
 use std::sync::mpsc::{self, Sender};
 use std::thread;
@@ -14,6 +13,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use clap::{Subcommand, ValueEnum};
+use fs_err as fs;
 
 use crate::aws::{Background, Local, Outputs};
 use crate::report::Report;

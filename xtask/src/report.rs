@@ -1,10 +1,9 @@
 //! What was checked and how it went: the lines on the screen and target/report/tests.json.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::time::Duration;
 
-use anyhow::Context;
+use fs_err as fs;
 use serde::{Serialize, Serializer};
 
 use crate::process::Finished;
@@ -100,10 +99,10 @@ impl Report {
     /// Writes the report, prints the closing line, and tells whether nothing failed.
     pub(crate) fn close(self, workspace: &Workspace) -> anyhow::Result<bool> {
         let folder = workspace.keep().join("report");
-        fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
+        fs::create_dir_all(&folder)?;
         let path = folder.join("tests.json");
         let text = serde_json::to_string_pretty(&self.tests)?;
-        fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))?;
+        fs::write(&path, text)?;
         for (test, took) in slowest(&self.tests) {
             println!("{:>7.1} s  {}, {}: {}", took.as_secs_f64(), test.suite, test.host, test.name);
         }

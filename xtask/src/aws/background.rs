@@ -1,6 +1,5 @@
 //! Programs that go on running when this one has ended, known by a file with their process id.
 
-use std::fs::{self, File};
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::os::unix::process::CommandExt;
@@ -10,6 +9,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
+use fs_err::{self as fs, File};
 
 use crate::process;
 
@@ -43,18 +43,17 @@ impl Background {
     /// waits until it answers a GET with 200.
     pub(crate) fn start(&self, command: &mut Command, address: SocketAddr, path: &str) -> anyhow::Result<()> {
         let log = self.log();
-        let output = File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
-        let errors = output.try_clone().context("cannot share a file")?;
+        let output = File::create(&log)?;
+        let errors = output.try_clone()?;
         let name = command.get_program().to_string_lossy().into_owned();
         let mut child = command
             .stdin(Stdio::null())
-            .stdout(output)
-            .stderr(errors)
+            .stdout(output.into_file())
+            .stderr(errors.into_file())
             .process_group(0)
             .spawn()
             .with_context(|| format!("cannot run `{name}`"))?;
-        let written = fs::write(&self.file, child.id().to_string());
-        written.with_context(|| format!("cannot write {}", self.file.display()))?;
+        fs::write(&self.file, child.id().to_string())?;
         let started = Instant::now();
         // The child itself tells whether it has ended: `ps` shows no command line while a script gives way to its interpreter.
         while started.elapsed() < READY_WITHIN
@@ -93,7 +92,7 @@ impl Background {
             let asked = Instant::now();
             while asked.elapsed() < ENDS_WITHIN {
                 if !self.is_running(pid)? {
-                    fs::remove_file(&self.file).context("cannot forget a process id")?;
+                    fs::remove_file(&self.file)?;
                     return Ok(true);
                 }
                 thread::sleep(POLL_INTERVAL);

@@ -1,13 +1,13 @@
 //! From the shipped template to a network that runs, and what came of each of its parts.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use anyhow::Context;
+use fs_err as fs;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -127,13 +127,13 @@ pub(super) fn build_functions(workspace: &Workspace) -> anyhow::Result<()> {
 pub(super) fn provide_functions(workspace: &Workspace) -> anyhow::Result<()> {
     for function in FUNCTIONS {
         let folder = workspace.keep().join("lambda").join(function);
-        fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
+        fs::create_dir_all(&folder)?;
         let (program, bootstrap) = (workspace.program(function), folder.join("bootstrap"));
         let mut strip = Command::new("strip");
         let stripped = process::run(strip.arg("-o").arg(&bootstrap).arg(&program), BUILD_LIMIT);
         // Without the tool, debug information only makes the upload longer.
         if !stripped.is_ok_and(|stripped| stripped.is_success) {
-            fs::copy(&program, &bootstrap).with_context(|| format!("cannot copy {}", program.display()))?;
+            fs::copy(&program, &bootstrap)?;
         }
     }
     Ok(())
@@ -157,7 +157,7 @@ pub(super) fn package(
 /// What [`package`] gave for a template.
 pub(super) fn packaged_before(folder: &Path, template: &str) -> anyhow::Result<Value> {
     let file = packaged_file(folder, template);
-    let text = fs::read(&file).with_context(|| format!("cannot read {}", file.display()))?;
+    let text = fs::read(&file)?;
     serde_json::from_slice(&text).with_context(|| format!("{} is not JSON", file.display()))
 }
 
@@ -176,7 +176,7 @@ fn parts(
     let created = resources(workspace, engine, STACK)?;
     let mut parts = listed("", template, &created);
     let file = workspace.root.join("template.yaml");
-    let text = fs::read_to_string(&file).with_context(|| format!("cannot read {}", file.display()))?;
+    let text = fs::read_to_string(&file)?;
     for (stack, nested) in nested_templates(&text) {
         let template = package(workspace, engine, folder, nested)?;
         let prefix = format!("{stack}/");
@@ -342,13 +342,13 @@ impl Outputs {
     }
 
     pub(crate) fn read(file: &Path) -> anyhow::Result<Self> {
-        let text = fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
+        let text = fs::read(file)?;
         serde_json::from_slice(&text).with_context(|| format!("cannot understand {}", file.display()))
     }
 
     pub(crate) fn write(&self, file: &Path) -> anyhow::Result<()> {
         let text = serde_json::to_string_pretty(self)?;
-        fs::write(file, text).with_context(|| format!("cannot write {}", file.display()))
+        Ok(fs::write(file, text)?)
     }
 
     /// An edge's variables, of which what is not here keeps its default.

@@ -1,7 +1,6 @@
 //! The engines in place of AWS: ministack for everything, and the AWS command line to talk to it.
 
 use std::ffi::OsStr;
-use std::fs;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -9,6 +8,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
+use fs_err as fs;
 use serde_json::Value;
 
 use super::background::Background;
@@ -80,9 +80,9 @@ impl Engine {
     /// Starts ministack and waits until it answers.
     pub(super) fn start(&self, background: &Background) -> anyhow::Result<()> {
         if self.temporary.exists() {
-            fs::remove_dir_all(&self.temporary).context("cannot remove what an earlier run has left")?;
+            fs::remove_dir_all(&self.temporary)?;
         }
-        fs::create_dir_all(&self.temporary).context("cannot make a folder")?;
+        fs::create_dir_all(&self.temporary)?;
         let mut command = Command::new(&self.python);
         // Functions inherit this environment, so it holds nothing of the caller's but what a program needs to run.
         command.env_clear().arg(&self.script);

@@ -1,12 +1,12 @@
 //! The functions as they are shipped: the size of each one's archive, and the time until it asks for work.
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
+use fs_err as fs;
 use serde_json::json;
 
 use super::runtime_api::RuntimeApi;
@@ -82,7 +82,7 @@ fn build_shipped(workspace: &Workspace, programs: &Path) -> anyhow::Result<BTree
         .into_iter()
         .map(|name| {
             let zip = workspace.target.join("lambda").join(name).join("bootstrap.zip");
-            let bytes = fs::metadata(&zip).with_context(|| format!("cannot see {}", zip.display()))?.len();
+            let bytes = fs::metadata(&zip)?.len();
             Ok((name, bytes))
         })
         .collect()

@@ -1,10 +1,10 @@
 //! Who the programs outside Lambda are to AWS. Each is a user who may do what the program's template lets it do, and
 //! nothing else, so that a permission that is missing there is missed in the tests.
 
-use std::fs;
 use std::path::Path;
 
 use anyhow::Context;
+use fs_err as fs;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
@@ -59,8 +59,7 @@ pub(super) fn create(
     ];
     let parameters = named.parameters();
     let file = folder.join("identities.json");
-    fs::write(&file, template(&parameters, &users).to_string())
-        .with_context(|| format!("cannot write {}", file.display()))?;
+    fs::write(&file, template(&parameters, &users).to_string())?;
     let values: Vec<String> = parameters.iter().map(|(name, value)| format!("{name}={value}")).collect();
     engine.deploy(&workspace.root, STACK, &file, &values)?;
     let access_key = |user: &str| -> anyhow::Result<AccessKey> {

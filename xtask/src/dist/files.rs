@@ -1,13 +1,12 @@
 //! The files of an archive. The same files always give the same archive, to the byte.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::io::{BufWriter, Write};
 use std::path::Path;
 
 use anyhow::Context;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use fs_err::{self as fs};
 use sha2::{Digest, Sha256};
 
 /// The time of every file in an archive: the beginning of 2020. Some programs warn of times that are much older.
@@ -53,7 +52,7 @@ impl Files {
     /// `sha256sum --check`.
     pub(super) fn write_archive(&self, folder: &str, archive: &Path) -> anyhow::Result<String> {
         let bytes = self.packed(folder).context("cannot pack the archive")?;
-        fs::write(archive, &bytes).with_context(|| format!("cannot write {}", archive.display()))?;
+        fs::write(archive, &bytes)?;
         let name = archive.file_name().unwrap_or_default().to_string_lossy();
         Ok(format!("{}  {name}\n", hex::encode(Sha256::digest(&bytes))))
     }
@@ -76,8 +75,7 @@ impl Files {
     /// Writes the files to a folder.
     pub(super) fn write_folder(&self, folder: &Path) -> anyhow::Result<()> {
         for (place, content) in &self.0 {
-            let file = folder.join(place);
-            content.write(&file).with_context(|| format!("cannot write {}", file.display()))?;
+            content.write(&folder.join(place))?;
         }
         Ok(())
     }
@@ -88,9 +86,7 @@ impl Content {
         if let Some(folder) = path.parent() {
             fs::create_dir_all(folder)?;
         }
-        let mut file = BufWriter::new(File::create(path)?);
-        file.write_all(&self.bytes)?;
-        file.flush()?;
+        fs::write(path, &self.bytes)?;
         #[cfg(unix)]
         fs::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(self.mode))?;
         Ok(())

@@ -1,10 +1,10 @@
 //! The licences of the libraries that are compiled into the programs; most ask to be passed on with them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use fs_err as fs;
 use serde::Deserialize;
 
 use super::PROGRAMS;
@@ -106,11 +106,11 @@ fn compiled_in(metadata: &Metadata) -> BTreeSet<&str> {
 fn licences(package: &Package) -> anyhow::Result<Vec<String>> {
     let folder = package.manifest_path.parent().unwrap_or(Path::new("."));
     let mut texts = Vec::new();
-    for entry in fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))? {
+    for entry in fs::read_dir(folder)? {
         let path = entry?.path();
         let name = path.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
         if path.is_file() && NAMES.iter().any(|beginning| name.starts_with(beginning)) {
-            let text = fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?;
+            let text = fs::read(&path)?;
             let text = String::from_utf8_lossy(&text);
             // Line ends and spaces at them differ between copies of the same text.
             texts.push(text.trim().lines().map(str::trim_end).collect::<Vec<_>>().join("\n"));

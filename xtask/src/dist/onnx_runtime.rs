@@ -1,15 +1,14 @@
 //! ONNX Runtime, which `sn17` runs its models on, with its licence. It comes out of Python's wheel, as it does where `sn17`
 //! fetches it itself.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
 use anyhow::Context;
+use fs_err as fs;
 
 use super::files::Files;
-use super::read;
 use crate::process;
 use crate::workspace::Workspace;
 
@@ -27,9 +26,9 @@ pub(super) fn add(workspace: &Workspace, files: &mut Files) -> anyhow::Result<()
     let content = unpacked(&workspace.keep().join(format!("onnxruntime-{VERSION}")))?;
     let library = library_in(&content.join("capi"))?;
     let name = library.file_name().unwrap_or_default().to_string_lossy();
-    files.add(&format!("{PLACE}/{name}"), read(&library)?);
-    files.add(&format!("{PLACE}/LICENSE-onnxruntime"), read(&content.join("LICENSE"))?);
-    let notices = read(&content.join("ThirdPartyNotices.txt"))?;
+    files.add(&format!("{PLACE}/{name}"), fs::read(&library)?);
+    files.add(&format!("{PLACE}/LICENSE-onnxruntime"), fs::read(content.join("LICENSE"))?);
+    let notices = fs::read(content.join("ThirdPartyNotices.txt"))?;
     files.add(&format!("{PLACE}/ThirdPartyNotices-onnxruntime.txt"), notices);
     Ok(())
 }
@@ -43,7 +42,7 @@ fn unpacked(folder: &Path) -> anyhow::Result<PathBuf> {
     // Only what was unpacked whole gets its name.
     let partial = folder.with_extension("part");
     if partial.exists() {
-        fs::remove_dir_all(&partial).with_context(|| format!("cannot remove {}", partial.display()))?;
+        fs::remove_dir_all(&partial)?;
     }
     let mut download = Command::new("python3");
     download.args(["-m", "pip", "download", "--quiet", "--no-deps", "--only-binary=:all:"]);
@@ -51,7 +50,7 @@ fn unpacked(folder: &Path) -> anyhow::Result<PathBuf> {
     python(download.arg(format!("onnxruntime=={VERSION}")))?;
     let wheel = only_file_in(&partial)?;
     python(Command::new("python3").args(["-m", "zipfile", "-e"]).arg(&wheel).arg(&partial))?;
-    fs::rename(&partial, folder).with_context(|| format!("cannot create {}", folder.display()))?;
+    fs::rename(&partial, folder)?;
     Ok(content)
 }
 
@@ -72,7 +71,7 @@ fn only_file_in(folder: &Path) -> anyhow::Result<PathBuf> {
 
 /// The library itself, without those for graphics cards and for Python.
 fn library_in(folder: &Path) -> anyhow::Result<PathBuf> {
-    let entries = fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
+    let entries = fs::read_dir(folder)?;
     let mut paths = entries.filter_map(|entry| Some(entry.ok()?.path()));
     let library = paths.find(|path| {
         let name = path.file_name().unwrap_or_default().to_string_lossy();

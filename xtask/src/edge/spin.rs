@@ -1,6 +1,5 @@
 //! The Spin component: its tools, its size, and its start in Wasmtime.
 
-use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -8,6 +7,7 @@ use std::process::Command;
 use anyhow::Context;
 use flate2::Compression;
 use flate2::read::GzEncoder;
+use fs_err::{self as fs, File};
 
 use super::{Size, clippy};
 use crate::aws::{Background, Outputs, free_address};
@@ -85,7 +85,7 @@ pub(super) fn build(workspace: &Workspace, lints: Lints) -> anyhow::Result<Resul
     let compiled = component.with_extension("cwasm");
     let fresh = component.with_extension("cwasm.new");
     run(Command::new(&wasmtime).arg("compile").arg(&composed).arg("-o").arg(&fresh))?;
-    fs::rename(&fresh, &compiled).with_context(|| format!("cannot name {}", compiled.display()))?;
+    fs::rename(&fresh, &compiled)?;
     Ok(Ok(Built { size: size(&component)?, wasmtime, compiled }))
 }
 
@@ -171,8 +171,8 @@ fn make_executable(program: &Path) -> anyhow::Result<()> {
 }
 
 fn size(component: &Path) -> anyhow::Result<Size> {
-    let file = File::open(component).with_context(|| format!("cannot read {}", component.display()))?;
-    let bytes = file.metadata().context("cannot tell a file's size")?.len();
+    let file = File::open(component)?;
+    let bytes = file.metadata()?.len();
     let gzipped_bytes = io::copy(&mut GzEncoder::new(file, Compression::best()), &mut io::sink())
         .with_context(|| format!("cannot read {}", component.display()))?;
     Ok(Size { bytes, gzipped_bytes, gzipped_bytes_max: GZIPPED_BYTES_MAX })

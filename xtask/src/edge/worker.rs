@@ -1,10 +1,10 @@
 //! The Worker: its tools, its bundle, and its start in Cloudflare's runtime.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::Context;
+use fs_err as fs;
 use serde_json::{Value, json};
 
 use super::{Size, clippy};
@@ -74,8 +74,7 @@ pub(super) fn start(
     let bundle = built.tools.folder.join("bundle");
     copy(&folder(workspace).join("build"), &bundle)?;
     let config = built.tools.folder.join("local.json");
-    fs::write(&config, local_config(workspace, &bundle, outputs)?.to_string())
-        .with_context(|| format!("cannot write {}", config.display()))?;
+    fs::write(&config, local_config(workspace, &bundle, outputs)?.to_string())?;
     let mut command = built.tools.wrangler(workspace);
     command.args(["dev", "--local", "--test-scheduled", "--config"]).arg(config);
     command.args(["--ip", &address.ip().to_string(), "--port", &address.port().to_string()]);
@@ -86,8 +85,7 @@ pub(super) fn start(
 
 /// The settings of wrangler.toml's top level for the bundle that is there, with the deployment's names and keys.
 fn local_config(workspace: &Workspace, bundle: &Path, outputs: &Outputs) -> anyhow::Result<Value> {
-    let text =
-        fs::read_to_string(folder(workspace).join("wrangler.toml")).context("cannot read wrangler.toml")?;
+    let text = fs::read_to_string(folder(workspace).join("wrangler.toml"))?;
     let shipped: toml::Table = text.parse().context("cannot understand wrangler.toml")?;
     Ok(json!({
         "name": shipped.get("name"),
@@ -101,14 +99,14 @@ fn local_config(workspace: &Workspace, bundle: &Path, outputs: &Outputs) -> anyh
 
 /// Copies a folder's files, those of folders in it too.
 fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
-    fs::create_dir_all(to).with_context(|| format!("cannot make {}", to.display()))?;
-    for entry in fs::read_dir(from).with_context(|| format!("cannot read {}", from.display()))? {
-        let path = entry.context("cannot read a folder")?.path();
+    fs::create_dir_all(to)?;
+    for entry in fs::read_dir(from)? {
+        let path = entry?.path();
         let target = to.join(path.file_name().context("an entry has a name")?);
         if path.is_dir() {
             copy(&path, &target)?;
         } else {
-            fs::copy(&path, &target).with_context(|| format!("cannot copy {}", path.display()))?;
+            fs::copy(&path, &target)?;
         }
     }
     Ok(())
@@ -148,13 +146,13 @@ impl Tools {
     /// Installs them if need be; the inner error says why they cannot be had.
     fn prepare(workspace: &Workspace) -> anyhow::Result<Result<Self, String>> {
         let tools = Self { folder: workspace.keep().join("edge-worker") };
-        let npm = fs::read_to_string(folder(workspace).join(NPM_FILE)).context("cannot read package.json")?;
+        let npm = fs::read_to_string(folder(workspace).join(NPM_FILE))?;
         let recipe = format!("{CARGO_TOOLS:?}\n{npm}");
         let marker = tools.folder.join(MARKER);
         if fs::read_to_string(&marker).is_ok_and(|made_from| made_from == recipe) {
             return Ok(Ok(tools));
         }
-        fs::create_dir_all(&tools.folder).context("cannot make a folder")?;
+        fs::create_dir_all(&tools.folder)?;
         if let Err(reason) = tools.install_from_npm(workspace)? {
             return Ok(Err(reason));
         }
@@ -165,14 +163,13 @@ impl Tools {
                 return Ok(Err(reason));
             }
         }
-        fs::remove_dir_all(&build).context("cannot remove what cargo has built")?;
-        fs::write(&marker, recipe).with_context(|| format!("cannot write {}", marker.display()))?;
+        fs::remove_dir_all(&build)?;
+        fs::write(&marker, recipe)?;
         Ok(Ok(tools))
     }
 
     fn install_from_npm(&self, workspace: &Workspace) -> anyhow::Result<Result<(), String>> {
-        fs::copy(folder(workspace).join(NPM_FILE), self.folder.join(NPM_FILE))
-            .context("cannot copy package.json")?;
+        fs::copy(folder(workspace).join(NPM_FILE), self.folder.join(NPM_FILE))?;
         let mut npm = Command::new("npm");
         npm.args(["install", "--no-package-lock", "--no-audit", "--no-fund"]).current_dir(&self.folder);
         let installed = match process::run(&mut npm, BESIDE_LIMIT) {

@@ -3,10 +3,10 @@
 mod named;
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::Path;
 
 use anyhow::Context;
+use fs_err as fs;
 use toml::{Table, Value};
 
 use crate::edge;
@@ -310,6 +310,6 @@ fn check_manifest(workspace: &Workspace, package: &Package, faults: &mut Vec<Str
 }
 
 fn read_toml(path: &Path) -> anyhow::Result<Table> {
-    let text = fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let text = fs::read_to_string(path)?;
     text.parse().with_context(|| format!("cannot parse {}", path.display()))
 }

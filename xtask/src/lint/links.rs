@@ -1,10 +1,10 @@
 //! Whether the links between the pages of the repository lead somewhere.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use anyhow::Context as _;
+use fs_err as fs;
+use walkdir::WalkDir;
 
 use crate::markdown;
 use crate::workspace::Workspace;
@@ -14,15 +14,14 @@ const FOLDERS: [&str; 2] = ["docs", "infra"];
 
 /// A line for each link that leads nowhere.
 pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
-    let mut pages = pages_in(&workspace.root)?;
-    let mut folders: Vec<PathBuf> = FOLDERS.map(|folder| workspace.root.join(folder)).into();
-    while let Some(folder) = folders.pop() {
-        pages.extend(pages_in(&folder)?);
-        folders.extend(entries(&folder)?.into_iter().filter(|path| path.is_dir()));
-    }
+    let below = FOLDERS.map(|folder| WalkDir::new(workspace.root.join(folder)));
     let mut faults = Vec::new();
-    for page in pages {
-        let text = read(&page)?;
+    for entry in below.into_iter().chain([WalkDir::new(&workspace.root).max_depth(1)]).flatten() {
+        let page = entry?.into_path();
+        if page.extension().is_none_or(|extension| extension != "md") {
+            continue;
+        }
+        let text = fs::read_to_string(&page)?;
         for link in links(&text) {
             if let Some(fault) = fault(&page, &link)? {
                 faults.push(format!("{}: `{link}` {fault}", workspace.relative(&page).display()));
@@ -31,21 +30,6 @@ pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
     }
     faults.sort();
     Ok(faults)
-}
-
-fn pages_in(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    let mut paths = entries(folder)?;
-    paths.retain(|path| path.extension().is_some_and(|extension| extension == "md"));
-    Ok(paths)
-}
-
-fn entries(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {
-    let read = || fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<std::io::Result<_>>();
-    read().with_context(|| format!("cannot read {}", folder.display()))
-}
-
-fn read(page: &Path) -> anyhow::Result<String> {
-    fs::read_to_string(page).with_context(|| format!("cannot read {}", page.display()))
 }
 
 /// What is wrong with a link on this page. Links to other sites are not followed.
@@ -58,7 +42,7 @@ fn fault(page: &Path, link: &str) -> anyhow::Result<Option<&'static str>> {
     if !file.exists() {
         return Ok(Some("names no file"));
     }
-    if anchor.is_empty() || anchors(&read(&file)?).contains(anchor) {
+    if anchor.is_empty() || anchors(&fs::read_to_string(&file)?).contains(anchor) {
         return Ok(None);
     }
     Ok(Some("names no heading of that page"))

@@ -1,12 +1,11 @@
 //! The page in a browser: its types, its style, and its tests in Chromium.
 
 use std::env;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use anyhow::Context;
+use fs_err as fs;
 
 use crate::process::{self, Finished};
 use crate::report::{Outcome, Report};
@@ -68,7 +67,7 @@ pub(crate) fn run(workspace: &Workspace, report: &mut Report) -> anyhow::Result<
 
 /// Installs the packages if need be; the inner error says why they cannot be had.
 fn install(folder: &Path) -> anyhow::Result<Result<(), String>> {
-    let recipe = fs::read_to_string(folder.join("package.json")).context("cannot read package.json")?;
+    let recipe = fs::read_to_string(folder.join("package.json"))?;
     let marker = folder.join(MARKER);
     if fs::read_to_string(&marker).is_ok_and(|made_from| made_from == recipe) {
         return Ok(Ok(()));
@@ -80,7 +79,7 @@ fn install(folder: &Path) -> anyhow::Result<Result<(), String>> {
     if !installed.is_success {
         return Ok(Err(format!("npm install: {}", installed.last_words())));
     }
-    fs::write(&marker, recipe).with_context(|| format!("cannot write {}", marker.display()))?;
+    fs::write(&marker, recipe)?;
     Ok(Ok(()))
 }
 

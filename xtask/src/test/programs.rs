@@ -1,13 +1,13 @@
 //! The workspace's own test programs: built by cargo, run and read one program at a time.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use anyhow::Context;
+use fs_err as fs;
 use serde::Deserialize;
+use walkdir::WalkDir;
 
 use crate::hand_over::give_fixtures;
 use crate::process;
@@ -314,11 +314,9 @@ pub(crate) fn run_doctests(workspace: &Workspace, report: &mut Report) -> anyhow
 
 /// Whether a file of this folder has a block of Rust in its documentation.
 fn has_example(folder: &Path) -> anyhow::Result<bool> {
-    for entry in fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))? {
-        let path = entry.context("cannot read a folder")?.path();
-        let found =
-            if path.is_dir() { has_example(&path)? } else { opens_example(&fs::read_to_string(&path)?) };
-        if found {
+    for entry in WalkDir::new(folder) {
+        let path = entry?.into_path();
+        if !path.is_dir() && opens_example(&fs::read_to_string(&path)?) {
             return Ok(true);
         }
     }

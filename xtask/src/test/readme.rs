@@ -1,11 +1,11 @@
 //! The commands of the README, and of the pages that a reader can follow from an empty folder, run as the reader runs them.
 
 use std::env;
-use std::fs;
 use std::process::Command;
 use std::time::Duration;
 
 use anyhow::Context;
+use fs_err as fs;
 
 use crate::hand_over;
 use crate::markdown::{self, Line};
@@ -26,7 +26,7 @@ const SECTIONS: [(&str, &str); 2] = [("docs/api.md", "A first task"), ("docs/sim
 /// the tests were built with, which does what they ask for and is there already.
 pub(crate) fn run(workspace: &Workspace, report: &mut Report) {
     house(report, "README", || {
-        let commands = shell_blocks(markdown::lines(&read(workspace, "README.md")?));
+        let commands = shell_blocks(markdown::lines(&fs::read_to_string(workspace.root.join("README.md"))?));
         let commands = if workspace.is_full { commands } else { with_program_of_tests(&commands) };
         run_commands(workspace, &commands, Command::new("bash").current_dir(&workspace.root))
     });
@@ -36,15 +36,11 @@ pub(crate) fn run(workspace: &Workspace, report: &mut Report) {
 }
 
 fn run_section(workspace: &Workspace, page: &str, heading: &str) -> anyhow::Result<Outcome> {
-    let commands = shell_blocks(markdown::section(&read(workspace, page)?, heading));
+    let commands = shell_blocks(markdown::section(&fs::read_to_string(workspace.root.join(page))?, heading));
     let folder = tempfile::tempdir().context("cannot make a folder")?;
     let mut shell = Command::new("bash");
     shell.current_dir(folder.path()).env("PATH", path_with_program(workspace)?);
     run_commands(workspace, &commands, &mut shell)
-}
-
-fn read(workspace: &Workspace, page: &str) -> anyhow::Result<String> {
-    fs::read_to_string(workspace.root.join(page)).with_context(|| format!("cannot read {page}"))
 }
 
 fn run_commands(workspace: &Workspace, commands: &str, shell: &mut Command) -> anyhow::Result<Outcome> {
@@ -98,13 +94,13 @@ mod tests {
     #[cfg(unix)]
     #[test]
     fn a_section_is_run_in_an_empty_folder_with_the_built_program() {
-        use std::os::unix::fs::PermissionsExt as _;
+        use std::os::unix::fs::PermissionsExt;
 
         let folder = tempfile::tempdir().unwrap();
         let programs = folder.path().join("target/debug");
         fs::create_dir_all(&programs).unwrap();
         fs::write(programs.join("sn17"), "#!/bin/sh\necho it runs\n").unwrap();
-        fs::set_permissions(programs.join("sn17"), fs::Permissions::from_mode(0o755)).unwrap();
+        fs::set_permissions(programs.join("sn17"), PermissionsExt::from_mode(0o755)).unwrap();
         let page = "## First\n```sh\ntest -z \"$(ls)\"\nsleep 100 &\nsn17 > said\n```\n```sh\ngrep runs said\n```\n\
                     ## Second\n```sh\ncat said\n```\n## Third\n```text\nfalse\n```\n";
         fs::write(folder.path().join("page.md"), page).unwrap();

@@ -1,11 +1,11 @@
 //! Programs and libraries out of Debian's packages, unpacked and not installed: that needs no rights and changes no system.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use anyhow::Context;
+use fs_err as fs;
+use walkdir::{DirEntry, WalkDir};
 
 use crate::process;
 
@@ -28,12 +28,12 @@ pub(crate) fn unpacked(folder: &Path, packages: &[&str]) -> anyhow::Result<Resul
 /// Downloads the packages that the system lacks and unpacks them.
 fn fetch(folder: &Path, wanted: &[&str]) -> anyhow::Result<Result<(), String>> {
     if folder.exists() {
-        fs::remove_dir_all(folder).with_context(|| format!("cannot remove {}", folder.display()))?;
+        fs::remove_dir_all(folder)?;
     }
     let packages = folder.join("packages");
     let lists = folder.join("lists");
     for made in [&packages, &lists.join("partial")] {
-        fs::create_dir_all(made).with_context(|| format!("cannot make {}", made.display()))?;
+        fs::create_dir_all(made)?;
     }
     // The system's package lists first; a fresh container has none, and gets some of our own.
     let own = [
@@ -91,26 +91,16 @@ fn unpack(folder: &Path, packages: &Path) -> anyhow::Result<Result<(), String>> 
         }
     }
     // They take as much again as what was in them.
-    fs::remove_dir_all(packages).with_context(|| format!("cannot remove {}", packages.display()))?;
+    fs::remove_dir_all(packages)?;
     let ready = folder.join(READY);
-    fs::write(&ready, "").with_context(|| format!("cannot write {}", ready.display()))?;
+    fs::write(&ready, "")?;
     Ok(Ok(()))
 }
 
 /// The file of this name somewhere below a folder.
 pub(crate) fn find(folder: &Path, name: &str) -> Option<PathBuf> {
-    let mut folders = vec![folder.to_owned()];
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(folder).ok()?.flatten() {
-            let kind = entry.file_type().ok()?;
-            if kind.is_dir() {
-                folders.push(entry.path());
-            } else if entry.file_name() == name {
-                return Some(entry.path());
-            }
-        }
-    }
-    None
+    let mut entries = WalkDir::new(folder).into_iter().flatten();
+    entries.find(|entry| !entry.file_type().is_dir() && entry.file_name() == name).map(DirEntry::into_path)
 }
 
 #[cfg(test)]

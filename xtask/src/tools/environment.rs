@@ -1,12 +1,11 @@
 //! Environments of Python packages, made once and kept between runs.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use anyhow::Context;
+use fs_err as fs;
 
 use crate::process;
 use crate::workspace::Workspace;
@@ -50,7 +49,7 @@ impl Environment {
             return Ok(Ok(programs));
         }
         if folder.exists() {
-            fs::remove_dir_all(&folder).with_context(|| format!("cannot remove {}", folder.display()))?;
+            fs::remove_dir_all(&folder)?;
         }
         if let Err(reason) = make(uv, &folder)? {
             return Ok(Err(reason));
@@ -66,7 +65,7 @@ impl Environment {
         if !imported.is_success {
             return Ok(Err(format!("{} does not import: {}", self.module, imported.last_words())));
         }
-        fs::write(&marker, recipe).with_context(|| format!("cannot write {}", marker.display()))?;
+        fs::write(&marker, recipe)?;
         Ok(Ok(programs))
     }
 }

@@ -2,10 +2,10 @@
 //! Debian's packages.
 
 use std::env;
-use std::fs;
 use std::path::PathBuf;
 
 use anyhow::Context;
+use fs_err as fs;
 use serde_json::json;
 
 use crate::tools::debian;
@@ -44,7 +44,7 @@ pub(crate) fn variables(workspace: &Workspace) -> anyhow::Result<Result<Variable
     let manifest = folder.join("driver.json");
     let text =
         json!({"file_format_version": "1.0.0", "ICD": {"library_path": driver, "api_version": "1.3.0"}});
-    fs::write(&manifest, text.to_string()).with_context(|| format!("cannot write {}", manifest.display()))?;
+    fs::write(&manifest, text.to_string())?;
     let libraries = driver.parent().unwrap_or(&folder).to_owned();
     let before = env::var_os("LD_LIBRARY_PATH")
         .into_iter()

@@ -1,10 +1,10 @@
 //! The crates that the system must be built on, each a direct dependency of the packages whose business it is.
 
-use std::fs;
 use std::io;
 use std::path::Path;
 
 use anyhow::Context;
+use fs_err as fs;
 
 use crate::workspace::{Package, Workspace};
 
