@@ -55,20 +55,20 @@ pub(crate) enum Action {
 
 /// Does it; whether everything is as it should be.
 pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool> {
-    let local = Local::new(workspace)?;
+    let local = Local::new(workspace);
     match action {
         Action::Up => {
             deployment::build_functions(workspace)?;
             deployment::provide_functions(workspace)?;
-            let outputs = local.up(workspace)?.map_err(anyhow::Error::msg)?;
+            let outputs = local.up(workspace)?;
             println!("{}", outputs.table());
             println!("{}", local.advice(&outputs));
             Ok(outputs.failed().is_empty())
         }
         Action::Test => {
-            let mut report = Report::default();
-            let programs = programs::build_all(workspace, &mut report);
-            stage_alone(workspace, &programs, &mut report)?;
+            let report = Report::default();
+            let programs = programs::build_all(workspace, &report);
+            stage_alone(workspace, &programs, &report);
             report.close(workspace)
         }
         Action::Down => {
@@ -92,22 +92,20 @@ pub(crate) struct Local {
 
 impl Local {
     /// The deployment of the developer's commands.
-    pub(crate) fn new(workspace: &Workspace) -> anyhow::Result<Self> {
+    pub(crate) fn new(workspace: &Workspace) -> Self {
         Self::named(workspace, "aws")
     }
 
     /// One of several side by side, whose files lie in the folder `target/NAME`.
-    fn named(workspace: &Workspace, name: &str) -> anyhow::Result<Self> {
+    fn named(workspace: &Workspace, name: &str) -> Self {
         let folder = workspace.keep().join(name);
-        fs::create_dir_all(&folder)?;
         let engine = Background::new(&folder, "engine", "aws_engine.py");
         let front = Background::new(&folder, "front", "aws front");
-        Ok(Self { folder, engine, front })
+        Self { folder, engine, front }
     }
 
-    /// Deploys the network anew, with the functions that were provided last; the inner error says why that cannot be
-    /// tried here.
-    pub(crate) fn up(&self, workspace: &Workspace) -> anyhow::Result<Result<Outputs, String>> {
+    /// Deploys the network anew, with the functions that were provided last.
+    pub(crate) fn up(&self, workspace: &Workspace) -> anyhow::Result<Outputs> {
         let deploy = |engine: &Engine| {
             let outputs = deployment::deploy(workspace, engine, &self.folder)?;
             self.front.start(&mut outputs.front(engine)?, outputs.address()?, "/healthz")?;
@@ -117,8 +115,8 @@ impl Local {
         self.start(workspace, deploy)
     }
 
-    /// Starts the engines and deploys nothing; their address, or why that cannot be tried here.
-    fn up_empty(&self, workspace: &Workspace) -> anyhow::Result<Result<String, String>> {
+    /// Starts the engines and deploys nothing; their address.
+    fn up_empty(&self, workspace: &Workspace) -> anyhow::Result<String> {
         self.start(workspace, |engine| Ok(engine.endpoint()))
     }
 
@@ -127,17 +125,15 @@ impl Local {
         &self,
         workspace: &Workspace,
         then: impl FnOnce(&Engine) -> anyhow::Result<T>,
-    ) -> anyhow::Result<Result<T, String>> {
+    ) -> anyhow::Result<T> {
         self.down()?;
-        let engine = match Engine::prepare(workspace, &self.folder)? {
-            Ok(engine) => engine,
-            Err(reason) => return Ok(Err(reason)),
-        };
+        fs::create_dir_all(&self.folder)?;
+        let engine = Engine::prepare(workspace, &self.folder)?;
         let done = engine.start(&self.engine).and_then(|()| then(&engine));
         if done.is_err() {
             self.down()?;
         }
-        done.map(Ok)
+        done
     }
 
     /// Ends what runs, also what a run that was cut off has left; whether anything ran.

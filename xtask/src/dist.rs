@@ -138,12 +138,8 @@ fn host_target() -> anyhow::Result<String> {
     Ok(host.context("rustc names no host")?.to_owned())
 }
 
-/// Runs a program that must succeed, and returns its output.
 fn step(command: &mut Command) -> anyhow::Result<String> {
-    let finished = process::run(command, STEP_LIMIT)?;
-    let name = command.get_program().to_string_lossy();
-    anyhow::ensure!(finished.is_success, "`{name}` failed ({}): {}", finished.ending, finished.last_words());
-    Ok(finished.stdout)
+    process::succeed(command, STEP_LIMIT)
 }
 
 #[cfg(test)]

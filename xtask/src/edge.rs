@@ -81,12 +81,12 @@ pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool
         Action::Build { edges } => {
             let mut is_well = true;
             for (edge, built, _) in build_all(workspace, edges) {
-                is_well &= match built? {
+                is_well &= match built {
                     Ok(build) => {
                         println!("{}", build.size().row(edge));
                         build.size().is_within()
                     }
-                    Err(reason) => said(edge, &reason),
+                    Err(error) => said(edge, &format!("{error:#}")),
                 };
             }
             Ok(is_well)
@@ -95,19 +95,19 @@ pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool
             let (local, outputs) = deployment(workspace)?;
             let mut is_well = true;
             for (edge, built, _) in build_all(workspace, edges) {
-                is_well &= match built? {
+                is_well &= match built {
                     Ok(build) => {
                         let outputs = build.up(workspace, &local, &outputs)?;
                         println!("{}", edge.advice(&local, &outputs));
                         true
                     }
-                    Err(reason) => said(edge, &reason),
+                    Err(error) => said(edge, &format!("{error:#}")),
                 };
             }
             Ok(is_well)
         }
         Action::Down { edges } => {
-            let local = Local::new(workspace)?;
+            let local = Local::new(workspace);
             for edge in chosen(edges) {
                 let was_running = edge.down(&local)?;
                 println!("{:<6} {}", edge.name(), if was_running { "ended" } else { "was not running" });
@@ -115,7 +115,7 @@ pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool
             Ok(true)
         }
         Action::Status { edges } => {
-            let local = Local::new(workspace)?;
+            let local = Local::new(workspace);
             let mut all_run = true;
             for edge in chosen(edges) {
                 let background = edge.background(&local);
@@ -131,11 +131,11 @@ pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool
         }
         Action::Test { edges } => {
             let (local, outputs) = deployment(workspace)?;
-            let mut report = Report::default();
-            let programs = programs::build_all(workspace, &mut report);
+            let report = Report::default();
+            let programs = programs::build_all(workspace, &report);
             for built in build_all(workspace, edges) {
-                if let Some(build) = stage::judge(built, &mut report) {
-                    stage::test(workspace, &local, &outputs, &build, &programs, &mut report)?;
+                if let Some(build) = stage::judge(built, &report) {
+                    stage::test(workspace, &local, &outputs, &build, &programs, &report);
                 }
             }
             report.close(workspace)
@@ -154,7 +154,7 @@ fn chosen(edges: &[Edge]) -> Vec<Edge> {
 }
 
 /// What came of building an edge, and how long it took.
-pub(crate) type Built = (Edge, anyhow::Result<Result<Build, String>>, Duration);
+pub(crate) type Built = (Edge, anyhow::Result<Build>, Duration);
 
 /// Builds edges at the same time and hands each over as soon as it is there: each ends with a long step that takes one
 /// core, and has a profile, and with it a folder, of its own.
@@ -186,7 +186,7 @@ fn said(edge: Edge, reason: &str) -> bool {
 
 /// The deployment that runs.
 fn deployment(workspace: &Workspace) -> anyhow::Result<(Local, Outputs)> {
-    let local = Local::new(workspace)?;
+    let local = Local::new(workspace);
     let outputs = local.running()?.context("no deployment runs: `cargo xtask aws up` starts one")?;
     Ok((local, outputs))
 }
@@ -221,13 +221,13 @@ impl Edge {
         }
     }
 
-    /// Builds it as it is shipped; the inner error says why that cannot be tried here.
-    fn build(self, workspace: &Workspace, lints: Lints) -> anyhow::Result<Result<Build, String>> {
-        let built = match self {
-            Self::Worker => worker::build(workspace, lints)?.map(Runtime::Worker),
-            Self::Spin => spin::build(workspace, lints)?.map(Runtime::Spin),
+    /// Builds it as it is shipped.
+    fn build(self, workspace: &Workspace, lints: Lints) -> anyhow::Result<Build> {
+        let runtime = match self {
+            Self::Worker => Runtime::Worker(worker::build(workspace, lints)?),
+            Self::Spin => Runtime::Spin(spin::build(workspace, lints)?),
         };
-        Ok(built.map(|runtime| Build { edge: self, runtime }))
+        Ok(Build { edge: self, runtime })
     }
 
     /// Ends it; whether it ran.

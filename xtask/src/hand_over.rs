@@ -7,6 +7,7 @@ use std::process::Command;
 
 use anyhow::Context;
 
+use crate::report::Skipped;
 use crate::tools::vulkan;
 use crate::workspace::Workspace;
 
@@ -18,11 +19,12 @@ pub(crate) fn bench(workspace: &Workspace, full: bool, names: &[String]) -> anyh
         command.arg("--full");
     }
     give_fixtures(workspace, &mut command);
-    match vulkan::variables(workspace)? {
+    match vulkan::variables(workspace) {
         Ok(variables) => {
             command.envs(variables);
         }
-        Err(reason) => eprintln!("{reason}"),
+        Err(error) if error.is::<Skipped>() => eprintln!("{error:#}"),
+        Err(error) => return Err(error),
     }
     succeed(&mut command)
 }

@@ -7,8 +7,8 @@ use std::process::Command;
 use std::time::Duration;
 
 use crate::process::{self, BESIDE_LIMIT};
-use crate::report::{Outcome, Report};
-use crate::test::{IN_FULL, house};
+use crate::report::{Report, Skipped};
+use crate::test::IN_FULL;
 use crate::tools::environment::Environment;
 use crate::workspace::Workspace;
 
@@ -25,58 +25,53 @@ const DENY: Environment = Environment {
 
 /// Runs them all and writes the report; whether nothing failed.
 pub(crate) fn lint(workspace: &Workspace) -> anyhow::Result<bool> {
-    let mut report = Report::default();
-    quick(workspace, &mut report);
-    house(&mut report, "clippy", || {
+    let report = Report::default();
+    quick(workspace, &report);
+    report.check("clippy", || {
         let arguments = ["clippy", "--quiet", "--workspace", "--all-targets", "--", "-D", "warnings"];
-        Ok(process::run(&mut workspace.cargo(&arguments), BESIDE_LIMIT)?.into())
+        process::succeed(&mut workspace.cargo(&arguments), BESIDE_LIMIT)
     });
-    slow(workspace, &mut report);
+    slow(workspace, &report);
     report.close(workspace)
 }
 
 /// What takes seconds.
-pub(crate) fn quick(workspace: &Workspace, report: &mut Report) {
-    house(report, "fmt", || {
-        Ok(process::run(&mut workspace.cargo(&["fmt", "--all", "--check"]), CHECK_LIMIT)?.into())
-    });
-    house(report, "check-deps", || Ok(faults(&dependencies::check(workspace)?)));
-    house(report, "links", || Ok(faults(&links::check(workspace)?)));
-    house(report, "deny", || deny(workspace, &["bans", "licenses", "sources"]));
-    house(report, "advisories", || deny(workspace, &["advisories"]));
+pub(crate) fn quick(workspace: &Workspace, report: &Report) {
+    report.check("fmt", || process::succeed(&mut workspace.cargo(&["fmt", "--all", "--check"]), CHECK_LIMIT));
+    report.check("check-deps", || faults(&dependencies::check(workspace)?));
+    report.check("links", || faults(&links::check(workspace)?));
+    report.check("deny", || deny(workspace, &["bans", "licenses", "sources"]));
+    report.check("advisories", || deny(workspace, &["advisories"]));
 }
 
-fn faults(found: &[String]) -> Outcome {
-    if found.is_empty() { Outcome::Passed } else { Outcome::Failed(found.join("\n")) }
+fn faults(found: &[String]) -> anyhow::Result<()> {
+    anyhow::ensure!(found.is_empty(), "{}", found.join("\n"));
+    Ok(())
 }
 
 /// What compiles everything anew; clippy takes part in the build of the tests, too.
-pub(crate) fn slow(workspace: &Workspace, report: &mut Report) {
+pub(crate) fn slow(workspace: &Workspace, report: &Report) {
     // What a user builds first must have all the features that it needs without the other packages.
-    house(report, "sn17 alone", || {
-        Ok(process::run(&mut workspace.cargo(&["check", "--quiet"]), BESIDE_LIMIT)?.into())
-    });
-    house(report, "documentation", || {
+    report
+        .check("sn17 alone", || process::succeed(&mut workspace.cargo(&["check", "--quiet"]), BESIDE_LIMIT));
+    report.check("documentation", || {
         if !workspace.is_full {
-            return Ok(Outcome::Skipped(IN_FULL.into()));
+            anyhow::bail!(Skipped(IN_FULL.into()));
         }
         let arguments = ["doc", "--quiet", "--workspace", "--no-deps", "--document-private-items"];
         let mut command = workspace.cargo(&arguments);
         command.env("RUSTDOCFLAGS", "-D warnings");
-        Ok(process::run(&mut command, BESIDE_LIMIT)?.into())
+        process::succeed(&mut command, BESIDE_LIMIT)
     });
 }
 
-fn deny(workspace: &Workspace, checks: &[&str]) -> anyhow::Result<Outcome> {
-    let programs = match DENY.programs(workspace)? {
-        Ok(programs) => programs,
-        Err(reason) => return Ok(Outcome::Skipped(reason)),
-    };
-    let mut command = Command::new(programs.join("cargo-deny"));
+fn deny(workspace: &Workspace, checks: &[&str]) -> anyhow::Result<()> {
+    let mut command = Command::new(DENY.programs(workspace)?.join("cargo-deny"));
     command.current_dir(&workspace.root).arg("check").args(checks);
     let finished = process::run(&mut command, CHECK_LIMIT)?;
     if finished.stderr.contains("failed to fetch advisory database") {
-        return Ok(Outcome::Skipped("the advisory database cannot be reached".into()));
+        anyhow::bail!(Skipped("the advisory database cannot be reached".into()));
     }
-    Ok(finished.into())
+    anyhow::ensure!(finished.is_success, "{}\n{}", finished.output().trim_end(), finished.ending);
+    Ok(())
 }

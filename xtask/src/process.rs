@@ -47,6 +47,14 @@ pub(crate) fn run(command: &mut Command, limit: Duration) -> anyhow::Result<Fini
     run_with(command, limit, |_| {})
 }
 
+/// As [`run`], for a program that must succeed; its standard output.
+pub(crate) fn succeed(command: &mut Command, limit: Duration) -> anyhow::Result<String> {
+    let finished = run(command, limit)?;
+    let name = command.get_program().display();
+    anyhow::ensure!(finished.is_success, "{}\n`{name}`: {}", finished.output().trim_end(), finished.ending);
+    Ok(finished.stdout)
+}
+
 /// As [`run`], and hands each line of the standard output to `on_line` as soon as it is there.
 pub(crate) fn run_with(
     command: &mut Command,

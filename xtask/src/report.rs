@@ -1,16 +1,19 @@
 //! What was checked and how it went: the lines on the screen and target/report/tests.json.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
+use std::fmt;
+use std::time::{Duration, Instant};
 
 use fs_err as fs;
+use parking_lot::Mutex;
 use serde::{Serialize, Serializer};
 
-use crate::process::Finished;
 use crate::workspace::Workspace;
 
 /// The suite of the checks of the house itself.
 const HOUSE: &str = "house";
+/// The host of a test that needs no client, runtime or deployment.
+pub(crate) const NATIVE: &str = "native";
 /// How many of the slowest tests are named at the end.
 const SLOWEST: usize = 10;
 /// Quicker tests are not among them.
@@ -47,15 +50,65 @@ pub(crate) struct Test {
     pub(crate) took: Option<Duration>,
 }
 
-/// Collects tests as they end.
+/// The error of a check that cannot be tried here, with the reason. Every other error is a failure.
+#[derive(Debug)]
+pub(crate) struct Skipped(pub(crate) String);
+
+impl fmt::Display for Skipped {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.0)
+    }
+}
+
+impl std::error::Error for Skipped {}
+
+/// Collects tests as they end, from any thread.
 #[derive(Debug, Default)]
 pub(crate) struct Report {
-    tests: Vec<Test>,
+    tests: Mutex<Vec<Test>>,
 }
 
 impl Report {
-    /// Notes the tests of one suite and prints a line about them, with the text of those that did not pass.
-    pub(crate) fn suite(&mut self, label: &str, tests: Vec<Test>, took: Duration) {
+    /// Times one check and notes how it went; what it gives, if it passed.
+    pub(crate) fn check<T>(&self, name: &str, check: impl FnOnce() -> anyhow::Result<T>) -> Option<T> {
+        let start = Instant::now();
+        let outcome = check();
+        self.note(name, outcome, start.elapsed())
+    }
+
+    /// The same for a check that is over.
+    pub(crate) fn note<T>(&self, name: &str, outcome: anyhow::Result<T>, took: Duration) -> Option<T> {
+        let result = match &outcome {
+            Ok(_) => TestResult::Passed,
+            Err(error) if error.is::<Skipped>() => TestResult::Skipped,
+            Err(_) => TestResult::Failed,
+        };
+        let test = Test {
+            suite: HOUSE.into(),
+            host: NATIVE.into(),
+            name: name.into(),
+            result,
+            reason: outcome.as_ref().err().map(|error| format!("{error:#}")),
+            took: Some(took),
+        };
+        self.add(name, vec![test], took);
+        outcome.ok()
+    }
+
+    /// Times a suite and notes its tests. One that cannot be run counts as a single check.
+    pub(crate) fn suite(&self, label: &str, run: impl FnOnce() -> anyhow::Result<Vec<Test>>) {
+        let start = Instant::now();
+        match run() {
+            Ok(tests) if tests.is_empty() => {}
+            Ok(tests) => self.add(label, tests, start.elapsed()),
+            Err(error) => {
+                self.note::<()>(label, Err(error), start.elapsed());
+            }
+        }
+    }
+
+    /// Prints a line about the tests, with the text of those that did not pass.
+    fn add(&self, label: &str, tests: Vec<Test>, took: Duration) {
         let (passed, failed, skipped) = count(&tests);
         let figures = format!("{passed} passed, {failed} failed, {skipped} skipped");
         let mut lines = format!("{label:<44} {figures:<36} {:>7.1} s", took.as_secs_f64());
@@ -70,65 +123,23 @@ impl Report {
         }
         // In one piece: others print at the same time.
         println!("{lines}");
-        self.tests.extend(tests);
-    }
-
-    /// Notes one check of the house itself; `outcome` holds what is wrong, if anything.
-    pub(crate) fn house(&mut self, name: &str, outcome: Outcome, took: Duration) {
-        let (result, reason) = match outcome {
-            Outcome::Passed => (TestResult::Passed, None),
-            Outcome::Failed(reason) => (TestResult::Failed, Some(reason)),
-            Outcome::Skipped(reason) => (TestResult::Skipped, Some(reason)),
-        };
-        let test = Test {
-            suite: HOUSE.into(),
-            host: "native".into(),
-            name: name.into(),
-            result,
-            reason,
-            took: Some(took),
-        };
-        self.suite(name, vec![test], took);
-    }
-
-    /// Takes over what another one has collected and printed.
-    pub(crate) fn append(&mut self, other: Self) {
-        self.tests.extend(other.tests);
+        self.tests.lock().extend(tests);
     }
 
     /// Writes the report, prints the closing line, and tells whether nothing failed.
     pub(crate) fn close(self, workspace: &Workspace) -> anyhow::Result<bool> {
+        let tests = self.tests.into_inner();
         let folder = workspace.keep().join("report");
         fs::create_dir_all(&folder)?;
         let path = folder.join("tests.json");
-        let text = serde_json::to_string_pretty(&self.tests)?;
+        let text = serde_json::to_string_pretty(&tests)?;
         fs::write(&path, text)?;
-        for (test, took) in slowest(&self.tests) {
+        for (test, took) in slowest(&tests) {
             println!("{:>7.1} s  {}, {}: {}", took.as_secs_f64(), test.suite, test.host, test.name);
         }
-        let (passed, failed, skipped) = count(&self.tests);
+        let (passed, failed, skipped) = count(&tests);
         println!("{passed} passed, {failed} failed, {skipped} skipped");
         Ok(failed == 0)
-    }
-}
-
-/// How a check of the house ended.
-#[derive(Debug)]
-pub(crate) enum Outcome {
-    /// It holds.
-    Passed,
-    /// It does not hold, and this is what is wrong.
-    Failed(String),
-    /// It was not tried, for this reason.
-    Skipped(String),
-}
-
-impl From<Finished> for Outcome {
-    fn from(finished: Finished) -> Self {
-        if finished.is_success {
-            return Self::Passed;
-        }
-        Self::Failed(format!("{}\n{}", finished.output().trim_end(), finished.ending))
     }
 }
 
@@ -162,4 +173,32 @@ fn as_seconds<S: Serializer>(took: &Option<Duration>, serializer: S) -> Result<S
 fn indented(text: &str) -> String {
     let lines = text.lines().map(|line| format!("\n    {line}"));
     lines.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use anyhow::{Context as _, anyhow};
+
+    use super::*;
+
+    #[test]
+    fn only_what_cannot_be_tried_is_skipped() {
+        let report = Report::default();
+        assert_eq!(report.check("passes", || Ok(1)), Some(1));
+        assert_eq!(report.check::<()>("fails", || Err(anyhow!("wrong"))), None);
+        assert_eq!(
+            report.check::<()>("lacks a tool", || Err(Skipped("no npm".into())).context("page")),
+            None
+        );
+        report.suite("cannot start", || Err(anyhow!("no such file")));
+        let tests = report.tests.into_inner();
+        let results: Vec<_> = tests.iter().map(|test| (test.result, test.reason.as_deref())).collect();
+        let expected = [
+            (TestResult::Passed, None),
+            (TestResult::Failed, Some("wrong")),
+            (TestResult::Skipped, Some("page: no npm")),
+            (TestResult::Failed, Some("no such file")),
+        ];
+        assert_eq!(results, expected);
+    }
 }

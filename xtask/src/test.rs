@@ -3,19 +3,17 @@
 //! Compilers compute, the black-box tests mostly wait for clocks and other programs. So both go on side by side: a test
 //! program runs as soon as it can, while the next one is still being compiled.
 
-pub(crate) mod language_model;
+mod language_model;
 pub(crate) mod libtest;
 mod page;
 pub(crate) mod programs;
-pub(crate) mod python;
+mod python;
 mod readme;
-pub(crate) mod wasm;
+mod wasm;
 
-use std::path::PathBuf;
 use std::process::Command;
 use std::sync::mpsc::{self, Receiver};
 use std::thread;
-use std::time::Instant;
 
 use anyhow::Context;
 use clap::ValueEnum;
@@ -26,7 +24,8 @@ use crate::edge::Edge;
 use crate::lint;
 use crate::process;
 use crate::process::BESIDE_LIMIT;
-use crate::report::{Outcome, Report};
+use crate::report::Report;
+use crate::tools::Variables;
 use crate::tools::vulkan;
 use crate::workspace::Workspace;
 use programs::{ADAPTERS, BLACK_BOX, Lints, Packages, Program};
@@ -36,9 +35,6 @@ pub(crate) const IN_FULL: &str = "it takes minutes; --full does it";
 
 /// Tests of other packages that say the most about a crate, by its folder; they are run with it.
 const CLOSEST: [(&str, &[&str]); 1] = [("core", &["model"])];
-
-/// Programs for the WASM runtimes and the like, by the variable that tells the tests of them.
-type Variables = Vec<(&'static str, PathBuf)>;
 
 /// How much is done.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -70,19 +66,13 @@ enum Stage {
 
 /// Does it and writes the report; whether nothing failed.
 pub(crate) fn test(workspace: &Workspace, tier: Tier) -> anyhow::Result<bool> {
-    let mut report = Report::default();
+    let report = Report::default();
     let variables = thread::scope(|scope| {
         // They wait for the disk and for packages to come, the variables for the compiler.
-        let lints = scope.spawn(|| {
-            let mut report = Report::default();
-            if tier == Tier::Everything {
-                lint::quick(workspace, &mut report);
-            }
-            report
-        });
-        let variables = variables(workspace, &mut report);
-        report.append(lints.join().expect("they report their errors"));
-        variables
+        if tier == Tier::Everything {
+            scope.spawn(|| lint::quick(workspace, &report));
+        }
+        variables(workspace, &report)
     });
     let (to_black_box, black_box) = mpsc::channel();
     let (to_others, others) = mpsc::channel();
@@ -91,8 +81,8 @@ pub(crate) fn test(workspace: &Workspace, tier: Tier) -> anyhow::Result<bool> {
     let (to_edges, edges) = mpsc::channel();
     let (served, after_serve) = mpsc::channel();
     thread::scope(|scope| {
-        let building = process::beside(scope, || {
-            let mut report = Report::default();
+        let report = &report;
+        process::beside(scope, move || {
             let mut programs = Vec::new();
             let lints = if tier == Tier::Everything { Lints::On } else { Lints::Off };
             let packages = if tier == Tier::Product { Packages::Product } else { Packages::All };
@@ -104,7 +94,7 @@ pub(crate) fn test(workspace: &Workspace, tier: Tier) -> anyhow::Result<bool> {
                 edge::build(workspace, &[Edge::Spin], lints, &to_edges);
             }
             drop(to_edges);
-            programs::build(workspace, packages, lints, &mut report, |program| {
+            programs::build(workspace, packages, lints, report, |program| {
                 programs.push(program.clone());
                 let suites = [BLACK_BOX, ADAPTERS];
                 if suites.iter().all(|suite| programs.iter().any(|program| program.suite == *suite))
@@ -123,52 +113,40 @@ pub(crate) fn test(workspace: &Workspace, tier: Tier) -> anyhow::Result<bool> {
             drop((to_black_box, to_others));
             drop(to_hosts);
             if tier == Tier::Everything {
-                lint::slow(workspace, &mut report);
+                lint::slow(workspace, report);
             }
-            report
         });
         let told = &variables;
-        let computing = process::beside(scope, move || {
-            let mut report = Report::default();
-            run_others(workspace, others, told, &mut report).map(|()| report)
-        });
-        let hosts = (tier >= Tier::Hosts).then(|| {
+        let computing = process::beside(scope, move || run_others(workspace, others, told, report));
+        if tier >= Tier::Hosts {
             scope.spawn(move || {
-                let mut report = Report::default();
                 let programs = built.recv().unwrap_or_default();
-                aws::stage(workspace, &programs, edges, &after_serve, &mut report).map(|()| report)
-            })
-        });
+                aws::stage(workspace, &programs, edges, &after_serve, report);
+            });
+        }
         // `sn17` is built before the suite that drives it is handed over.
         let black_box = black_box.recv();
-        let users = scope.spawn(|| {
-            let mut report = Report::default();
-            python::run(workspace, &mut report)?;
-            page::run(workspace, &mut report)?;
+        let users = scope.spawn(move || {
+            python::run(workspace, report);
+            page::run(workspace, report);
             if tier == Tier::Everything {
-                readme::run(workspace, &mut report);
+                readme::run(workspace, report);
             }
-            anyhow::Ok(report)
         });
         if let Ok(program) = black_box {
-            programs::run(workspace, &program, &variables, &mut report)?;
-            programs::run_over_http3(workspace, &program, &mut report)?;
+            programs::run(workspace, &program, &variables, report);
+            programs::run_over_http3(workspace, &program, report);
         }
-        report.append(users.join().expect("it returns its errors")?);
+        users.join().expect("it reports its errors");
         drop(served);
-        if let Some(hosts) = hosts {
-            report.append(hosts.join().expect("it returns its errors")?);
-        }
-        report.append(building.join().expect("it reports its errors"));
-        report.append(computing.join().expect("it returns its errors")?);
-        anyhow::Ok(())
+        computing.join().expect("it returns its errors")
     })?;
     report.close(workspace)
 }
 
 /// Tests single packages, by the names of their folders, and single stages.
 pub(crate) fn test_only(workspace: &Workspace, names: &[String]) -> anyhow::Result<bool> {
-    let mut report = Report::default();
+    let report = Report::default();
     let (mut packages, mut stages) = (Vec::new(), Vec::new());
     for name in names {
         if let Ok(stage) = Stage::from_str(name, true) {
@@ -187,27 +165,24 @@ pub(crate) fn test_only(workspace: &Workspace, names: &[String]) -> anyhow::Resu
         }
     }
     if !packages.is_empty() {
-        let variables = if packages.contains(&wasm::PACKAGE) {
-            variables(workspace, &mut report)
-        } else {
-            Variables::new()
-        };
+        let variables =
+            if packages.contains(&wasm::PACKAGE) { variables(workspace, &report) } else { Variables::new() };
         let mut built = Vec::new();
-        programs::build(workspace, Packages::Named(&packages), Lints::Off, &mut report, |program| {
+        programs::build(workspace, Packages::Named(&packages), Lints::Off, &report, |program| {
             built.push(program);
         });
         for program in &built {
-            programs::run(workspace, program, &variables, &mut report)?;
+            programs::run(workspace, program, &variables, &report);
         }
     }
     for stage in stages {
-        stage.run(workspace, &mut report)?;
+        stage.run(workspace, &report);
     }
     report.close(workspace)
 }
 
 impl Stage {
-    fn run(self, workspace: &Workspace, report: &mut Report) -> anyhow::Result<()> {
+    fn run(self, workspace: &Workspace, report: &Report) {
         let programs = match self {
             Self::Serve | Self::Miners | Self::Page | Self::Season | Self::Hosts => {
                 programs::build_all(workspace, report)
@@ -216,20 +191,14 @@ impl Stage {
         };
         match self {
             Self::Serve => {
-                let mut suites = programs.iter().filter(|program| program.suite == BLACK_BOX);
-                suites.try_for_each(|program| programs::run(workspace, program, &Variables::new(), report))
+                let suites = programs.iter().filter(|program| program.suite == BLACK_BOX);
+                suites.for_each(|program| programs::run(workspace, program, &[], report));
             }
             Self::Miners => python::run(workspace, report),
             Self::Page => page::run(workspace, report),
             Self::Hosts => aws::stage_alone(workspace, &programs, report),
-            Self::Season => {
-                season(workspace, report);
-                Ok(())
-            }
-            Self::Readme => {
-                readme::run(workspace, report);
-                Ok(())
-            }
+            Self::Season => season(workspace, report),
+            Self::Readme => readme::run(workspace, report),
         }
     }
 }
@@ -239,68 +208,39 @@ fn run_others(
     workspace: &Workspace,
     programs: Receiver<Program>,
     variables: &Variables,
-    report: &mut Report,
+    report: &Report,
 ) -> anyhow::Result<()> {
     let mut built = Vec::new();
     for program in programs {
-        programs::run(workspace, &program, variables, report)?;
+        programs::run(workspace, &program, variables, report);
         built.push(program);
     }
     programs::run_doctests(workspace, report)?;
     season(workspace, report);
-    language_model::run(workspace, &built, report)
+    language_model::run(workspace, &built, report);
+    Ok(())
 }
 
-fn season(workspace: &Workspace, report: &mut Report) {
-    house(report, "season", || {
+fn season(workspace: &Workspace, report: &Report) {
+    report.check("season", || {
         // It writes no report: one of the full size stays as it is.
-        Ok(process::run(&mut Command::new(workspace.program("sn17-season")), BESIDE_LIMIT)?.into())
+        process::succeed(&mut Command::new(workspace.program("sn17-season")), BESIDE_LIMIT)
     });
 }
 
 /// What the tests are told of besides themselves.
-fn variables(workspace: &Workspace, report: &mut Report) -> Variables {
+fn variables(workspace: &Workspace, report: &Report) -> Variables {
     thread::scope(|scope| {
         // What is fetched comes while the compiler works.
         let fetching = scope.spawn(|| {
-            let (mut variables, mut report) = (Variables::new(), Report::default());
-            house(&mut report, "wasmtime", || {
-                let found = edge::wasmtime(workspace)?;
-                Ok(found_for(&mut variables, found.map(|program| vec![("SN17_WASMTIME", program)])))
-            });
-            house(&mut report, "vulkan", || {
-                let found = vulkan::variables(workspace)?;
-                Ok(found_for(&mut variables, found))
-            });
-            (variables, report)
+            let wasmtime = report.check("wasmtime", || edge::wasmtime(workspace));
+            (wasmtime, report.check("vulkan", || vulkan::variables(workspace)))
         });
-        let mut built = None;
-        house(report, "wasm programs", || {
-            let (outcome, folder) = wasm::build(workspace)?;
-            built = matches!(outcome, Outcome::Passed).then_some(("SN17_WASM", folder));
-            Ok(outcome)
-        });
-        let (mut variables, fetched) = fetching.join().expect("it reports its errors");
-        report.append(fetched);
-        variables.extend(built);
+        let built = report.check("wasm programs", || wasm::build(workspace));
+        let (wasmtime, vulkan) = fetching.join().expect("it reports its errors");
+        let mut variables = vulkan.unwrap_or_default();
+        variables.extend(wasmtime.map(|program| ("SN17_WASMTIME", program)));
+        variables.extend(built.map(|folder| ("SN17_WASM", folder)));
         variables
     })
-}
-
-/// Takes over what was found, or says why nothing was.
-fn found_for(variables: &mut Variables, found: Result<Variables, String>) -> Outcome {
-    match found {
-        Ok(found) => {
-            variables.extend(found);
-            Outcome::Passed
-        }
-        Err(reason) => Outcome::Skipped(reason),
-    }
-}
-
-/// Times one check of the house; one that cannot even be run has failed.
-pub(crate) fn house(report: &mut Report, name: &str, check: impl FnOnce() -> anyhow::Result<Outcome>) {
-    let start = Instant::now();
-    let outcome = check().unwrap_or_else(|error| Outcome::Failed(format!("{error:#}")));
-    report.house(name, outcome, start.elapsed());
 }

@@ -2,4 +2,39 @@
 
 pub(crate) mod debian;
 pub(crate) mod environment;
+pub(crate) mod rustup;
 pub(crate) mod vulkan;
+
+use std::env;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::Duration;
+
+use crate::process;
+use crate::report::Skipped;
+
+/// Names and values of the variables that tell a program where its tools are.
+pub(crate) type Variables = Vec<(&'static str, PathBuf)>;
+
+/// Runs one step of getting a tool; its standard output. If it fails, whatever needs the tool is skipped.
+pub(crate) fn step(what: &str, command: &mut Command, limit: Duration) -> Result<String, Skipped> {
+    match process::run(command, limit) {
+        Ok(finished) if finished.is_success => Ok(finished.stdout),
+        Ok(finished) => Err(Skipped(format!("{what}: {}", finished.last_words()))),
+        Err(error) => Err(Skipped(format!("{what}: {error:#}"))),
+    }
+}
+
+/// Installs what the `package.json` of a folder names.
+pub(crate) fn npm_install(folder: &Path, limit: Duration) -> Result<(), Skipped> {
+    let mut npm = Command::new("npm");
+    npm.args(["install", "--no-package-lock", "--no-audit", "--no-fund"]).current_dir(folder);
+    step("npm install, which needs Node.js 20", &mut npm, limit).map(drop)
+}
+
+/// The search path for programs, with these folders first.
+pub(crate) fn path_with(first: &[&Path]) -> Result<OsString, env::JoinPathsError> {
+    let others = env::var_os("PATH").unwrap_or_default();
+    env::join_paths(first.iter().map(PathBuf::from).chain(env::split_paths(&others)))
+}

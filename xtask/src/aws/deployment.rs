@@ -17,7 +17,7 @@ use crate::process;
 use crate::workspace::Workspace;
 
 /// The programs of the package `sn17-functions`.
-const FUNCTIONS: [&str; 5] = ["gateway", "miner", "dispatch", "sweeper", "chain"];
+pub(super) const FUNCTIONS: [&str; 5] = ["gateway", "miner", "dispatch", "sweeper", "chain"];
 /// Name of the stack.
 const STACK: &str = "sn17";
 /// A well-known development account of Substrate (`//Alice`), whose key everybody has.
@@ -115,12 +115,8 @@ pub(super) fn deploy(workspace: &Workspace, engine: &Engine, folder: &Path) -> a
 
 /// Builds the functions for this machine.
 pub(super) fn build_functions(workspace: &Workspace) -> anyhow::Result<()> {
-    let built = process::run(
-        &mut workspace.cargo(&["build", "--quiet", "--package", "sn17-functions", "--bins"]),
-        BUILD_LIMIT,
-    )?;
-    anyhow::ensure!(built.is_success, "the functions cannot be built:\n{}", built.output());
-    Ok(())
+    let mut build = workspace.cargo(&["build", "--quiet", "--package", "sn17-functions", "--bins"]);
+    process::succeed(&mut build, BUILD_LIMIT).map(drop)
 }
 
 /// Puts the functions that were built last where the template looks for them.

@@ -53,23 +53,16 @@ pub(super) struct Engine {
 }
 
 impl Engine {
-    /// Installs the engines if need be; the inner error says why they cannot be had.
-    pub(super) fn prepare(workspace: &Workspace, folder: &Path) -> anyhow::Result<Result<Self, String>> {
-        let ministack = match MINISTACK.programs(workspace)? {
-            Ok(programs) => programs,
-            Err(reason) => return Ok(Err(reason)),
-        };
-        let command_line = match COMMAND_LINE.programs(workspace)? {
-            Ok(programs) => programs,
-            Err(reason) => return Ok(Err(reason)),
-        };
-        Ok(Ok(Self {
-            address: free_address()?,
-            python: ministack.join("python"),
+    /// Installs the engines if need be.
+    pub(super) fn prepare(workspace: &Workspace, folder: &Path) -> anyhow::Result<Self> {
+        Ok(Self {
+            python: MINISTACK.programs(workspace)?.join("python"),
             script: workspace.root.join("xtask/engines/aws_engine.py"),
-            aws: command_line.join("aws"),
+            aws: COMMAND_LINE.programs(workspace)?.join("aws"),
+            // After the installation, during which another program could take it.
+            address: free_address()?,
             temporary: folder.join("temporary"),
-        }))
+        })
     }
 
     /// Where the SDKs find it.

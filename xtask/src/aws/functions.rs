@@ -9,15 +9,15 @@ use anyhow::Context;
 use fs_err as fs;
 use serde_json::json;
 
+use super::deployment::FUNCTIONS;
 use super::runtime_api::RuntimeApi;
 use crate::tools::environment::Environment;
+use crate::tools::{self, rustup};
 use crate::workspace::Workspace;
 
 /// cargo-lambda with the linker that it takes for other processors.
 const CARGO_LAMBDA: Environment =
     Environment { name: "cargo-lambda", recipe: &[&["install", "cargo-lambda==1.9.2"]], module: "ziglang" };
-/// The functions.
-const FUNCTIONS: [&str; 5] = ["gateway", "miner", "dispatch", "sweeper", "chain"];
 /// The profile that they are shipped with.
 const PROFILE: &str = "function";
 /// The processor that they are shipped for, as the template's default says.
@@ -34,10 +34,7 @@ const START_LIMIT: Duration = Duration::from_secs(20);
 /// Archives are for arm64. Starts are measured on this machine's processor, with everything that a function asks for at
 /// its start answered at once, over plain HTTP on loopback.
 pub(super) fn measure(workspace: &Workspace) -> anyhow::Result<bool> {
-    let programs = match CARGO_LAMBDA.programs(workspace)? {
-        Ok(programs) => programs,
-        Err(reason) => anyhow::bail!("cargo-lambda cannot be installed: {reason}"),
-    };
+    let programs = CARGO_LAMBDA.programs(workspace).context("cargo-lambda cannot be installed")?;
     let zips = build_shipped(workspace, &programs)?;
     build_native(workspace)?;
     let folder = workspace.target.join(PROFILE);
@@ -69,11 +66,9 @@ pub(super) fn measure(workspace: &Workspace) -> anyhow::Result<bool> {
 
 /// The archives as `cargo lambda build` makes them: name and size in bytes.
 fn build_shipped(workspace: &Workspace, programs: &Path) -> anyhow::Result<BTreeMap<&'static str, u64>> {
-    let target = Command::new("rustup").args(["target", "add", SHIPPED_TARGET]).status();
-    anyhow::ensure!(target.is_ok_and(|status| status.success()), "rustup cannot add {SHIPPED_TARGET}");
+    rustup::add_target(SHIPPED_TARGET)?;
     // Zig, which links for the other processor, is found by its interpreter, which must come first.
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let path = std::env::join_paths([programs.to_owned()].into_iter().chain(std::env::split_paths(&path)))?;
+    let path = tools::path_with(&[programs])?;
     let mut build =
         workspace.cargo(&["lambda", "build", "--arm64", "--output-format", "zip", "--profile", PROFILE]);
     let status = build.args(["--package", "sn17-functions"]).env("PATH", path).status();

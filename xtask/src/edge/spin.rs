@@ -1,6 +1,7 @@
 //! The Spin component: its tools, its size, and its start in Wasmtime.
 
 use std::io;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -11,10 +12,10 @@ use fs_err::{self as fs, File};
 
 use super::{Size, clippy};
 use crate::aws::{Background, Outputs, free_address};
-use crate::process::{self, BESIDE_LIMIT, Finished};
+use crate::process::{self, BESIDE_LIMIT};
 use crate::test::programs::Lints;
-use crate::test::wasm;
 use crate::tools::environment::Environment;
+use crate::tools::{self, rustup};
 use crate::workspace::Workspace;
 
 /// The package.
@@ -55,27 +56,17 @@ pub(super) struct Built {
     compiled: PathBuf,
 }
 
-/// Builds the component as it is shipped, and compiles it for this machine; the inner error says why that cannot be
-/// tried here.
-pub(super) fn build(workspace: &Workspace, lints: Lints) -> anyhow::Result<Result<Built, String>> {
-    if let Err(reason) = wasm::install_target(TARGET)? {
-        return Ok(Err(reason));
-    }
-    let programs = match WASMTIME.programs(workspace)? {
-        Ok(programs) => programs,
-        Err(reason) => return Ok(Err(reason)),
-    };
-    let wasmtime = match wasmtime(&programs)? {
-        Ok(wasmtime) => wasmtime,
-        Err(reason) => return Ok(Err(reason)),
-    };
+/// Builds the component as it is shipped, and compiles it for this machine.
+pub(super) fn build(workspace: &Workspace, lints: Lints) -> anyhow::Result<Built> {
+    rustup::add_target(TARGET)?;
+    let programs = WASMTIME.programs(workspace)?;
+    let wasmtime = wasmtime(&programs)?;
     let arguments = ["build", "--quiet", "--package", PACKAGE, "--target", TARGET, "--profile", PROFILE];
     let mut command = workspace.cargo(&arguments);
     if lints == Lints::On {
         clippy::take_part(&mut command)?;
     }
-    let finished = process::run(&mut command, BESIDE_LIMIT)?;
-    anyhow::ensure!(finished.is_success, "the component cannot be built:\n{}", finished.output());
+    run(&mut command)?;
     let folder = workspace.target.join(TARGET).join(PROFILE);
     let component = folder.join(format!("{}.wasm", PACKAGE.replace('-', "_")));
     let tools = programs.join("wasm-tools");
@@ -86,7 +77,7 @@ pub(super) fn build(workspace: &Workspace, lints: Lints) -> anyhow::Result<Resul
     let fresh = component.with_extension("cwasm.new");
     run(Command::new(&wasmtime).arg("compile").arg(&composed).arg("-o").arg(&fresh))?;
     fs::rename(&fresh, &compiled)?;
-    Ok(Ok(Built { size: size(&component)?, wasmtime, compiled }))
+    Ok(Built { size: size(&component)?, wasmtime, compiled })
 }
 
 /// Starts it over a deployment and waits until it answers: its URL without a slash at the end.
@@ -128,9 +119,7 @@ fn without_spin(workspace: &Workspace, tools: &Path, component: &Path) -> anyhow
 
 /// Runs a tool; what it prints.
 fn run(command: &mut Command) -> anyhow::Result<String> {
-    let finished = process::run(command, BESIDE_LIMIT)?;
-    anyhow::ensure!(finished.is_success, "{command:?}: {}", finished.output().trim());
-    Ok(finished.stdout)
+    process::succeed(command, BESIDE_LIMIT)
 }
 
 /// What the component of this description imports beyond [`IMPORTS`].
@@ -139,35 +128,20 @@ fn foreign_imports(description: &str) -> impl Iterator<Item = &str> {
     imported.filter(|name| !IMPORTS.iter().any(|known| name.starts_with(known)))
 }
 
-/// The host's program, for whatever else runs in it; the inner error says why it cannot be had.
-pub(crate) fn runtime(workspace: &Workspace) -> anyhow::Result<Result<PathBuf, String>> {
-    match WASMTIME.programs(workspace)? {
-        Ok(programs) => wasmtime(&programs),
-        Err(reason) => Ok(Err(reason)),
-    }
+/// The host's program, for whatever else runs in it.
+pub(crate) fn runtime(workspace: &Workspace) -> anyhow::Result<PathBuf> {
+    wasmtime(&WASMTIME.programs(workspace)?)
 }
 
-fn wasmtime(programs: &Path) -> anyhow::Result<Result<PathBuf, String>> {
+fn wasmtime(programs: &Path) -> anyhow::Result<PathBuf> {
     let mut ask = Command::new(programs.join("python"));
     ask.args(["-c", &format!("import {0}; print({0}.__path__[0])", WASMTIME.module)]);
     let folder = process::run(&mut ask, BESIDE_LIMIT)?;
     let program = Path::new(folder.stdout.trim()).join("wasmtime");
-    make_executable(&program)?;
-    Ok(match process::run(Command::new(&program).arg("--version"), BESIDE_LIMIT) {
-        Ok(Finished { is_success: true, .. }) => Ok(program),
-        Ok(finished) => Err(format!("wasmtime does not run here: {}", finished.last_words())),
-        Err(error) => Err(format!("wasmtime does not run here: {error:#}")),
-    })
-}
-
-/// The package leaves it a plain file.
-fn make_executable(program: &Path) -> anyhow::Result<()> {
-    use std::os::unix::fs::PermissionsExt as _;
-    let shown = program.display();
-    let mut permissions =
-        fs::metadata(program).with_context(|| format!("{shown} is not there"))?.permissions();
-    permissions.set_mode(0o755);
-    fs::set_permissions(program, permissions).with_context(|| format!("cannot make {shown} executable"))
+    // The package leaves it a plain file.
+    fs::set_permissions(&program, PermissionsExt::from_mode(0o755))?;
+    tools::step("wasmtime does not run here", Command::new(&program).arg("--version"), BESIDE_LIMIT)?;
+    Ok(program)
 }
 
 fn size(component: &Path) -> anyhow::Result<Size> {

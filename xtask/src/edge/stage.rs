@@ -2,27 +2,23 @@
 
 use super::{Build, Built};
 use crate::aws::{Local, Outputs};
-use crate::report::{Outcome, Report};
-use crate::test::house;
+use crate::report::Report;
 use crate::test::programs;
 use crate::test::programs::Program;
-use crate::test::python;
 use crate::workspace::Workspace;
 
 /// Reports what came of building an edge and holds its size against the budget; the edge, if it could be built.
-pub(crate) fn judge((edge, built, took): Built, report: &mut Report) -> Option<Build> {
-    let (build, outcome) = match built {
-        Ok(Ok(build)) => {
-            let size = build.size();
-            println!("{}", size.row(edge));
-            let outcome = if size.is_within() { Outcome::Passed } else { Outcome::Failed(size.row(edge)) };
-            (Some(build), outcome)
-        }
-        Ok(Err(reason)) => (None, Outcome::Skipped(reason)),
-        Err(error) => (None, Outcome::Failed(format!("{error:#}"))),
+pub(crate) fn judge((edge, built, took): Built, report: &Report) -> Option<Build> {
+    let name = format!("edge {}, build and size", edge.name());
+    let build = match built {
+        Ok(build) => build,
+        Err(error) => return report.note(&name, Err(error), took),
     };
-    report.house(&format!("edge {}, build and size", edge.name()), outcome, took);
-    build
+    let row = build.size().row(edge);
+    println!("{row}");
+    // One that is too large is tested all the same.
+    report.note(&name, if build.size().is_within() { Ok(()) } else { Err(anyhow::anyhow!(row)) }, took);
+    Some(build)
 }
 
 /// Runs an edge over a deployment, and what there is to run against it.
@@ -32,26 +28,16 @@ pub(crate) fn test(
     outputs: &Outputs,
     build: &Build,
     programs: &[Program],
-    report: &mut Report,
-) -> anyhow::Result<()> {
+    report: &Report,
+) {
     let edge = build.edge;
     let name = edge.name();
-    let mut is_up = false;
-    house(report, &format!("edge {name}, start"), || {
-        build.up(workspace, local, outputs)?;
-        is_up = true;
-        Ok(Outcome::Passed)
-    });
-    if !is_up {
-        return Ok(());
+    if report.check(&format!("edge {name}, start"), || build.up(workspace, local, outputs)).is_none() {
+        return;
     }
-    let outputs_file = edge.outputs_file(local);
-    let tested = python::run_redirected(workspace, name, &outputs_file, report)
-        .and_then(|()| programs::run_deployed(workspace, edge.host(), &outputs_file, programs, report));
-    house(report, &format!("edge {name}, end"), || {
-        let was_running = edge.down(local)?;
-        let ended = || Outcome::Failed(format!("it ended by itself: {}", edge.last_words(local)));
-        Ok(if was_running { Outcome::Passed } else { ended() })
+    programs::run_deployed(workspace, edge.host(), &edge.outputs_file(local), programs, report);
+    report.check(&format!("edge {name}, end"), || {
+        anyhow::ensure!(edge.down(local)?, "it ended by itself: {}", edge.last_words(local));
+        Ok(())
     });
-    tested
 }

@@ -11,7 +11,7 @@ use super::{Size, clippy};
 use crate::aws::{Background, Outputs, free_address};
 use crate::process::{self, BESIDE_LIMIT};
 use crate::test::programs::Lints;
-use crate::test::wasm;
+use crate::tools::{self, rustup};
 use crate::workspace::Workspace;
 
 /// The package.
@@ -40,26 +40,19 @@ pub(super) struct Built {
     tools: Tools,
 }
 
-/// Builds the bundle as it is shipped; the inner error says why that cannot be tried here.
-pub(super) fn build(workspace: &Workspace, lints: Lints) -> anyhow::Result<Result<Built, String>> {
-    if let Err(reason) = wasm::install_target(TARGET)? {
-        return Ok(Err(reason));
-    }
-    let tools = match Tools::prepare(workspace)? {
-        Ok(tools) => tools,
-        Err(reason) => return Ok(Err(reason)),
-    };
+/// Builds the bundle as it is shipped.
+pub(super) fn build(workspace: &Workspace, lints: Lints) -> anyhow::Result<Built> {
+    rustup::add_target(TARGET)?;
+    let tools = Tools::prepare(workspace)?;
     // A deployment that stops before the upload: it runs the build of wrangler.toml and measures what would be sent.
-    let mut command = tools.wrangler(workspace);
+    let mut command = tools.wrangler(workspace)?;
     command.args(["deploy", "--dry-run", "--env", "production", "--outdir"]).arg(tools.folder.join("upload"));
     if lints == Lints::On {
         clippy::take_part(&mut command)?;
     }
-    let finished = process::run(&mut command, BESIDE_LIMIT)?;
-    anyhow::ensure!(finished.is_success, "wrangler: {}", finished.output().trim());
-    let size = size(&finished.stdout)
-        .with_context(|| format!("wrangler tells no size:\n{}", finished.stdout.trim()))?;
-    Ok(Ok(Built { size, tools }))
+    let said = process::succeed(&mut command, BESIDE_LIMIT)?;
+    let size = size(&said).with_context(|| format!("wrangler tells no size:\n{}", said.trim()))?;
+    Ok(Built { size, tools })
 }
 
 /// Starts it over a deployment and waits until it answers: its URL without a slash at the end.
@@ -75,7 +68,7 @@ pub(super) fn start(
     copy(&folder(workspace).join("build"), &bundle)?;
     let config = built.tools.folder.join("local.json");
     fs::write(&config, local_config(workspace, &bundle, outputs)?.to_string())?;
-    let mut command = built.tools.wrangler(workspace);
+    let mut command = built.tools.wrangler(workspace)?;
     command.args(["dev", "--local", "--test-scheduled", "--config"]).arg(config);
     command.args(["--ip", &address.ip().to_string(), "--port", &address.port().to_string()]);
     command.args(["--inspector-port", "0", "--show-interactive-dev-session=false", "--log-level", "log"]);
@@ -143,48 +136,33 @@ struct Tools {
 }
 
 impl Tools {
-    /// Installs them if need be; the inner error says why they cannot be had.
-    fn prepare(workspace: &Workspace) -> anyhow::Result<Result<Self, String>> {
+    /// Installs them if need be.
+    fn prepare(workspace: &Workspace) -> anyhow::Result<Self> {
         let tools = Self { folder: workspace.keep().join("edge-worker") };
         let npm = fs::read_to_string(folder(workspace).join(NPM_FILE))?;
         let recipe = format!("{CARGO_TOOLS:?}\n{npm}");
         let marker = tools.folder.join(MARKER);
         if fs::read_to_string(&marker).is_ok_and(|made_from| made_from == recipe) {
-            return Ok(Ok(tools));
+            return Ok(tools);
         }
         fs::create_dir_all(&tools.folder)?;
-        if let Err(reason) = tools.install_from_npm(workspace)? {
-            return Ok(Err(reason));
-        }
+        tools.install_from_npm(workspace)?;
         // The tools share most of what they are made of.
         let build = tools.folder.join("build");
         for (package, version, program) in CARGO_TOOLS {
-            if let Err(reason) = tools.install_from_cargo(workspace, &build, package, version, program)? {
-                return Ok(Err(reason));
-            }
+            tools.install_from_cargo(workspace, &build, package, version, program)?;
         }
         fs::remove_dir_all(&build)?;
         fs::write(&marker, recipe)?;
-        Ok(Ok(tools))
+        Ok(tools)
     }
 
-    fn install_from_npm(&self, workspace: &Workspace) -> anyhow::Result<Result<(), String>> {
+    fn install_from_npm(&self, workspace: &Workspace) -> anyhow::Result<()> {
         fs::copy(folder(workspace).join(NPM_FILE), self.folder.join(NPM_FILE))?;
-        let mut npm = Command::new("npm");
-        npm.args(["install", "--no-package-lock", "--no-audit", "--no-fund"]).current_dir(&self.folder);
-        let installed = match process::run(&mut npm, BESIDE_LIMIT) {
-            Ok(installed) => installed,
-            Err(error) => return Ok(Err(format!("npm is needed: {error:#}"))),
-        };
-        if !installed.is_success {
-            return Ok(Err(format!("npm install: {}", installed.last_words())));
-        }
-        let version = process::run(Command::new(self.programs().join("node")).arg("--version"), BESIDE_LIMIT);
-        Ok(match version {
-            Ok(version) if version.is_success => Ok(()),
-            Ok(version) => Err(format!("node: {}", version.last_words())),
-            Err(error) => Err(format!("npm has installed no node: {error:#}")),
-        })
+        tools::npm_install(&self.folder, BESIDE_LIMIT)?;
+        let mut node = Command::new(self.programs().join("node"));
+        tools::step("the node that npm has installed", node.arg("--version"), BESIDE_LIMIT)?;
+        Ok(())
     }
 
     /// Unoptimised: they run once, and are ready sooner.
@@ -195,7 +173,7 @@ impl Tools {
         package: &str,
         version: &str,
         program: &str,
-    ) -> anyhow::Result<Result<(), String>> {
+    ) -> anyhow::Result<()> {
         let mut cargo = workspace.cargo(&["install", "--quiet", "--debug", "--force", "--bin", program]);
         cargo
             .arg(format!("{package}@{version}"))
@@ -204,11 +182,8 @@ impl Tools {
             .arg("--target-dir")
             .arg(build);
         cargo.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_INCREMENTAL", "0");
-        let installed = process::run(&mut cargo, BESIDE_LIMIT)?;
-        if !installed.is_success {
-            return Ok(Err(format!("cargo install {package}: {}", installed.last_words())));
-        }
-        Ok(Ok(()))
+        tools::step(&format!("cargo install {package}"), &mut cargo, BESIDE_LIMIT)?;
+        Ok(())
     }
 
     /// The programs from npm.
@@ -217,12 +192,12 @@ impl Tools {
     }
 
     /// wrangler in the Worker's folder, which sends nothing home and finds the tools of the build.
-    fn wrangler(&self, workspace: &Workspace) -> Command {
+    fn wrangler(&self, workspace: &Workspace) -> anyhow::Result<Command> {
         let (programs, installed) = (self.programs(), self.folder.join("bin"));
         let mut command = Command::new(programs.join("wrangler"));
         command
             .current_dir(folder(workspace))
-            .env("PATH", path(&[&programs, &installed]))
+            .env("PATH", tools::path_with(&[&programs, &installed])?)
             .env("WASM_BINDGEN_BIN", installed.join("wasm-bindgen"))
             .env("WASM_OPT_BIN", programs.join("wasm-opt"))
             .env("ESBUILD_BIN", programs.join("esbuild"))
@@ -233,15 +208,8 @@ impl Tools {
             .env("CLOUDFLARE_CF_FETCH_ENABLED", "false")
             .env("CI", "1")
             .env("NO_COLOR", "1");
-        command
+        Ok(command)
     }
-}
-
-/// The search path with these folders first.
-fn path(first: &[&Path]) -> std::ffi::OsString {
-    let others = std::env::var_os("PATH").unwrap_or_default();
-    let folders = first.iter().map(PathBuf::from).chain(std::env::split_paths(&others));
-    std::env::join_paths(folders).unwrap_or(others)
 }
 
 #[cfg(test)]

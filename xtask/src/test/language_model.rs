@@ -1,10 +1,9 @@
 //! The tests that need a real implementation of the OpenAI API.
 
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use crate::process;
-use crate::report::{Outcome, Report};
+use crate::report::{Report, Skipped};
 use crate::test::IN_FULL;
 use crate::test::libtest;
 use crate::test::programs::Program;
@@ -40,27 +39,15 @@ const SERVER: Environment = Environment {
 };
 
 /// Runs them beside the server, one after another: it has one place.
-pub(crate) fn run(workspace: &Workspace, programs: &[Program], report: &mut Report) -> anyhow::Result<()> {
-    let label = format!("{SUITE}, {HOST}");
-    if !workspace.is_full {
-        report.house(&label, Outcome::Skipped(IN_FULL.into()), Duration::ZERO);
-        return Ok(());
-    }
+pub(crate) fn run(workspace: &Workspace, programs: &[Program], report: &Report) {
     for program in programs.iter().filter(|program| program.suite == SUITE) {
-        let start = Instant::now();
-        let python = match SERVER.programs(workspace)? {
-            Ok(programs) => programs.join("python"),
-            Err(reason) => {
-                report.house(&label, Outcome::Skipped(reason), start.elapsed());
-                continue;
-            }
-        };
-        let mut command = Command::new(python);
-        command.arg(workspace.root.join(SCRIPT));
-        program.append_to(workspace, &mut command);
-        command.args([FILTER, "--test-threads", "1"]);
-        let finished = process::run(&mut command, RUN_LIMIT)?;
-        report.suite(&label, libtest::read(SUITE, HOST, &finished), start.elapsed());
+        libtest::run(report, SUITE, HOST, RUN_LIMIT, || {
+            anyhow::ensure!(workspace.is_full, Skipped(IN_FULL.into()));
+            let mut command = Command::new(SERVER.programs(workspace)?.join("python"));
+            command.arg(workspace.root.join(SCRIPT));
+            program.append_to(workspace, &mut command);
+            command.args([FILTER, "--test-threads", "1"]);
+            Ok(command)
+        });
     }
-    Ok(())
 }

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::process::Command;
 use std::time::Duration;
 
-use crate::process::Finished;
-use crate::report::{Test, TestResult};
+use crate::process::{self, Finished};
+use crate::report::{NATIVE, Report, Test, TestResult};
 
 /// The name of the test that stands for a whole program.
 const PROGRAM: &str = "(program)";
@@ -23,10 +23,22 @@ pub(crate) fn report_times(command: &mut Command) {
     command.args(["-Z", "unstable-options", "--report-time"]).env("RUSTC_BOOTSTRAP", "1");
 }
 
-/// Reads what one test program left, or any program that prints in the same form.
+/// Runs a test program, or any program that prints in the same form, and reports its tests. `prepare` gives the command.
+pub(crate) fn run(
+    report: &Report,
+    suite: &str,
+    host: &str,
+    limit: Duration,
+    prepare: impl FnOnce() -> anyhow::Result<Command>,
+) {
+    let label = if host == NATIVE { suite.to_owned() } else { format!("{suite}, {host}") };
+    report.suite(&label, || Ok(read(suite, host, &process::run(&mut prepare()?, limit)?)));
+}
+
+/// Reads what such a program left.
 ///
 /// A program that ends badly without a failed test, or whose own count differs, counts as one failed test.
-pub(crate) fn read(suite: &str, host: &str, finished: &Finished) -> Vec<Test> {
+fn read(suite: &str, host: &str, finished: &Finished) -> Vec<Test> {
     let stdout = &finished.stdout;
     let shown = shown_output(stdout);
     let mut tests = Vec::new();

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use fs_err as fs;
 use serde::Deserialize;
@@ -11,10 +11,10 @@ use walkdir::WalkDir;
 
 use crate::hand_over::give_fixtures;
 use crate::process;
-use crate::report::{Outcome, Report};
-use crate::test::house;
+use crate::report::{NATIVE, Report};
 use crate::test::language_model;
 use crate::test::libtest;
+use crate::test::python;
 use crate::workspace::Workspace;
 
 /// Clippy in place of the compiler, for cargo's variable `RUSTC_WORKSPACE_WRAPPER`. What it compiles is not optimised as
@@ -93,11 +93,11 @@ pub(crate) fn build(
     workspace: &Workspace,
     packages: Packages<'_>,
     lints: Lints,
-    report: &mut Report,
+    report: &Report,
     mut on_program: impl FnMut(Program) + Send,
 ) {
     let mut warnings = Vec::new();
-    house(report, "build of the tests", || {
+    report.check("build of the tests", || {
         let mut command = workspace.cargo(&["test", "--no-run", "--no-fail-fast"]);
         match packages {
             Packages::All => command.arg("--workspace").args(without(&EDGES)),
@@ -124,11 +124,14 @@ pub(crate) fn build(
         // They find or build the rest themselves.
         missing.waiting.into_iter().for_each(|(program, _)| on_program(program));
         // What was built before another package failed is still worth running.
-        Ok(if built.is_success { Outcome::Passed } else { Outcome::Failed(errors + &built.stderr) })
+        anyhow::ensure!(built.is_success, "{errors}{}", built.stderr);
+        Ok(())
     });
     if lints == Lints::On {
-        let outcome = if warnings.is_empty() { Outcome::Passed } else { Outcome::Failed(warnings.concat()) };
-        report.house("clippy", outcome, Duration::ZERO);
+        report.check("clippy", || {
+            anyhow::ensure!(warnings.is_empty(), "{}", warnings.concat());
+            Ok(())
+        });
     }
 }
 
@@ -138,7 +141,7 @@ fn without<'a>(packages: &'a [&'a str]) -> impl Iterator<Item = &'a str> {
 }
 
 /// Builds them all, for those who need the programs together.
-pub(crate) fn build_all(workspace: &Workspace, report: &mut Report) -> Vec<Program> {
+pub(crate) fn build_all(workspace: &Workspace, report: &Report) -> Vec<Program> {
     let mut programs = Vec::new();
     build(workspace, Packages::All, Lints::Off, report, |program| programs.push(program));
     programs
@@ -150,9 +153,8 @@ pub(crate) fn run(
     workspace: &Workspace,
     program: &Program,
     variables: &[(&'static str, PathBuf)],
-    report: &mut Report,
-) -> anyhow::Result<()> {
-    let start = Instant::now();
+    report: &Report,
+) {
     let mut command = program.command(workspace);
     if program.suite == BLACK_BOX {
         for host in Host::ALL {
@@ -163,52 +165,37 @@ pub(crate) fn run(
         command.args(["--skip", language_model::FILTER]);
     }
     command.envs(variables.iter().map(|(name, value)| (name, value)));
-    let finished = process::run(&mut command, RUN_LIMIT)?;
-    let tests = libtest::read(&program.suite, "native", &finished);
-    if !tests.is_empty() {
-        report.suite(&program.suite, tests, start.elapsed());
-    }
-    Ok(())
+    libtest::run(report, &program.suite, NATIVE, RUN_LIMIT, || Ok(command));
 }
 
 /// Runs the black-box suite once more, its requests over HTTP/3: what every host must do, or in short what miners and
 /// validators do.
-pub(crate) fn run_over_http3(
-    workspace: &Workspace,
-    program: &Program,
-    report: &mut Report,
-) -> anyhow::Result<()> {
-    let start = Instant::now();
+pub(crate) fn run_over_http3(workspace: &Workspace, program: &Program, report: &Report) {
     let mut command = program.command(workspace);
     let filters: &[&str] =
         if workspace.is_full { &["::embedded::"] } else { &["mining::embedded::", "validators::embedded::"] };
     command.args(filters).env("SN17_OVER_HTTP3", "1");
-    let finished = process::run(&mut command, RUN_LIMIT)?;
-    let tests = libtest::read(&program.suite, "http/3", &finished);
-    report.suite(&format!("{}, http/3", program.suite), tests, start.elapsed());
-    Ok(())
+    libtest::run(report, &program.suite, "http/3", RUN_LIMIT, || Ok(command));
 }
 
-/// Runs the tests of one host of the deployment that `outputs` describes.
+/// Runs the Python miners and the black-box tests on one host of the deployment that `outputs` describes.
 pub(crate) fn run_deployed(
     workspace: &Workspace,
     host: Host,
     outputs: &Path,
     programs: &[Program],
-    report: &mut Report,
-) -> anyhow::Result<()> {
+    report: &Report,
+) {
+    // The miners come first: the worker of the other tests ends without a word, and the engine may give its messages away.
+    python::run_deployed(workspace, host, outputs, report);
     for program in programs.iter().filter(|program| program.suite == BLACK_BOX) {
-        let start = Instant::now();
         let mut command = program.command(workspace);
         command
             .arg(host.filter())
             .env("SN17_AWS_OUTPUTS", outputs)
             .env("RUST_TEST_THREADS", DEPLOYED_THREADS);
-        let finished = process::run(&mut command, RUN_LIMIT)?;
-        let tests = libtest::read(&program.suite, host.name(), &finished);
-        report.suite(&format!("{}, {}", program.suite, host.name()), tests, start.elapsed());
+        libtest::run(report, &program.suite, host.name(), RUN_LIMIT, || Ok(command));
     }
-    Ok(())
 }
 
 impl Host {
@@ -293,7 +280,7 @@ impl Program {
 }
 
 /// Runs the examples in the documentation of the packages that have any: rustdoc compiles a package anew for them.
-pub(crate) fn run_doctests(workspace: &Workspace, report: &mut Report) -> anyhow::Result<()> {
+pub(crate) fn run_doctests(workspace: &Workspace, report: &Report) -> anyhow::Result<()> {
     let mut names = Vec::new();
     for package in &workspace.packages {
         let sources = package.manifest_path.with_file_name("src");
@@ -304,11 +291,9 @@ pub(crate) fn run_doctests(workspace: &Workspace, report: &mut Report) -> anyhow
     if names.is_empty() {
         return Ok(());
     }
-    let start = Instant::now();
     let mut command = workspace.cargo(&["test", "--doc", "--no-fail-fast"]);
     command.args(names.into_iter().flat_map(|name| ["--package", name]));
-    let finished = process::run(&mut command, BUILD_LIMIT)?;
-    report.suite("doctests", libtest::read("doctests", "native", &finished), start.elapsed());
+    libtest::run(report, "doctests", NATIVE, BUILD_LIMIT, || Ok(command));
     Ok(())
 }
 

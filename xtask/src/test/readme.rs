@@ -1,6 +1,5 @@
 //! The commands of the README, and of the pages that a reader can follow from an empty folder, run as the reader runs them.
 
-use std::env;
 use std::process::Command;
 use std::time::Duration;
 
@@ -10,8 +9,8 @@ use fs_err as fs;
 use crate::hand_over;
 use crate::markdown::{self, Line};
 use crate::process;
-use crate::report::{Outcome, Report};
-use crate::test::house;
+use crate::report::Report;
+use crate::tools;
 use crate::workspace::Workspace;
 
 /// Before the commands: the first one that fails ends them, and what they left running ends with them.
@@ -24,37 +23,31 @@ const SECTIONS: [(&str, &str); 2] = [("docs/api.md", "A first task"), ("docs/sim
 
 /// Runs each page from top to bottom in a shell of its own: in the full size with a release build, else with the program that
 /// the tests were built with, which does what they ask for and is there already.
-pub(crate) fn run(workspace: &Workspace, report: &mut Report) {
-    house(report, "README", || {
+pub(crate) fn run(workspace: &Workspace, report: &Report) {
+    report.check("README", || {
         let commands = shell_blocks(markdown::lines(&fs::read_to_string(workspace.root.join("README.md"))?));
         let commands = if workspace.is_full { commands } else { with_program_of_tests(&commands) };
         run_commands(workspace, &commands, Command::new("bash").current_dir(&workspace.root))
     });
     for (page, heading) in SECTIONS {
-        house(report, &format!("{page}, {heading}"), || run_section(workspace, page, heading));
+        report.check(&format!("{page}, {heading}"), || run_section(workspace, page, heading));
     }
 }
 
-fn run_section(workspace: &Workspace, page: &str, heading: &str) -> anyhow::Result<Outcome> {
+fn run_section(workspace: &Workspace, page: &str, heading: &str) -> anyhow::Result<()> {
     let commands = shell_blocks(markdown::section(&fs::read_to_string(workspace.root.join(page))?, heading));
     let folder = tempfile::tempdir().context("cannot make a folder")?;
+    let built = workspace.target.join(if workspace.is_full { "release" } else { "debug" });
     let mut shell = Command::new("bash");
-    shell.current_dir(folder.path()).env("PATH", path_with_program(workspace)?);
+    shell.current_dir(folder.path()).env("PATH", tools::path_with(&[&built])?);
     run_commands(workspace, &commands, &mut shell)
 }
 
-fn run_commands(workspace: &Workspace, commands: &str, shell: &mut Command) -> anyhow::Result<Outcome> {
+fn run_commands(workspace: &Workspace, commands: &str, shell: &mut Command) -> anyhow::Result<()> {
     anyhow::ensure!(!commands.is_empty(), "there is no block that is fenced as ```sh");
     shell.arg("-c").arg(format!("{PRELUDE}{commands}"));
     hand_over::give_fixtures(workspace, shell);
-    Ok(process::run(shell, LIMIT)?.into())
-}
-
-/// The search path for programs, with the built `sn17` before all others.
-fn path_with_program(workspace: &Workspace) -> anyhow::Result<std::ffi::OsString> {
-    let built = workspace.target.join(if workspace.is_full { "release" } else { "debug" });
-    let others = env::var_os("PATH").unwrap_or_default();
-    env::join_paths([built].into_iter().chain(env::split_paths(&others))).context("cannot set PATH")
+    process::succeed(shell, LIMIT).map(drop)
 }
 
 /// The blocks fenced as shell in one piece, but for xtask's own commands.
@@ -111,13 +104,9 @@ mod tests {
             is_full: false,
         };
         let run = |heading| run_section(&workspace, "page.md", heading);
-        let first = run("First").unwrap();
-        assert!(matches!(first, Outcome::Passed), "{first:?}");
-        let second = run("Second").unwrap();
-        assert!(
-            matches!(&second, Outcome::Failed(said) if said.contains("said: No such file")),
-            "{second:?}"
-        );
-        assert!(run("Third").is_err(), "it has nothing to run");
+        run("First").unwrap();
+        let said = |heading| run(heading).unwrap_err().to_string();
+        assert!(said("Second").contains("said: No such file"));
+        assert!(said("Third").contains("there is no block"));
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use fs_err as fs;
 use walkdir::{DirEntry, WalkDir};
 
-use crate::process;
+use crate::tools;
 
 /// Bound on one step of the fetching.
 const STEP_LIMIT: Duration = Duration::from_secs(900);
@@ -15,18 +15,16 @@ const STEP_LIMIT: Duration = Duration::from_secs(900);
 const READY: &str = ".ready";
 
 /// The folder under `folder` that has these packages, and those that they need and the system lacks, as they would be in
-/// `/`. They are fetched if need be; the inner error says why they cannot be had.
-pub(crate) fn unpacked(folder: &Path, packages: &[&str]) -> anyhow::Result<Result<PathBuf, String>> {
-    if !folder.join(READY).exists()
-        && let Err(reason) = fetch(folder, packages)?
-    {
-        return Ok(Err(reason));
+/// `/`. They are fetched if need be.
+pub(crate) fn unpacked(folder: &Path, packages: &[&str]) -> anyhow::Result<PathBuf> {
+    if !folder.join(READY).exists() {
+        fetch(folder, packages)?;
     }
-    Ok(Ok(folder.join("root")))
+    Ok(folder.join("root"))
 }
 
 /// Downloads the packages that the system lacks and unpacks them.
-fn fetch(folder: &Path, wanted: &[&str]) -> anyhow::Result<Result<(), String>> {
+fn fetch(folder: &Path, wanted: &[&str]) -> anyhow::Result<()> {
     if folder.exists() {
         fs::remove_dir_all(folder)?;
     }
@@ -42,38 +40,20 @@ fn fetch(folder: &Path, wanted: &[&str]) -> anyhow::Result<Result<(), String>> {
         "-o".to_owned(),
         format!("Dir::Cache={}", folder.join("cache").display()),
     ];
-    let mut last = String::new();
-    for options in [&[][..], &own[..]] {
-        let apt = |arguments: &[&str]| {
-            let mut command = Command::new("apt-get");
-            command.args(options).args(arguments).current_dir(&packages).env("LC_ALL", "C");
-            process::run(&mut command, STEP_LIMIT)
-        };
-        if !options.is_empty() {
-            match apt(&["update", "--quiet"]) {
-                Ok(updated) if updated.is_success => {}
-                Ok(updated) => return Ok(Err(format!("apt-get update: {}", updated.last_words()))),
-                Err(error) => return Ok(Err(format!("apt-get does not run ({error:#})"))),
-            }
-        }
-        let planned = match apt(&[&["install", "--simulate", "--no-install-recommends"][..], wanted].concat())
-        {
-            Ok(planned) => planned,
-            Err(error) => return Ok(Err(format!("apt-get does not run ({error:#})"))),
-        };
-        if !planned.is_success {
-            last = format!("apt-get: {}", planned.last_words());
-            continue;
-        }
-        let names = planned_names(&planned.stdout);
-        let downloaded = apt(&[&["download", "--quiet"], &names[..]].concat())?;
-        if !downloaded.is_success {
-            last = format!("apt-get download: {}", downloaded.last_words());
-            continue;
-        }
-        return unpack(folder, &packages);
+    let apt = |options: &[String], arguments: &[&str]| {
+        let mut command = Command::new("apt-get");
+        command.args(options).args(arguments).current_dir(&packages).env("LC_ALL", "C");
+        tools::step(&format!("apt-get {}", arguments[0]), &mut command, STEP_LIMIT)
+    };
+    let download = |options: &[String]| {
+        let plan = apt(options, &[&["install", "--simulate", "--no-install-recommends"], wanted].concat())?;
+        apt(options, &[&["download", "--quiet"], &planned_names(&plan)[..]].concat())
+    };
+    if download(&[]).is_err() {
+        apt(&own, &["update", "--quiet"])?;
+        download(&own)?;
     }
-    Ok(Err(last))
+    unpack(folder, &packages)
 }
 
 /// The packages that apt would install.
@@ -81,20 +61,15 @@ fn planned_names(plan: &str) -> Vec<&str> {
     plan.lines().filter_map(|line| line.strip_prefix("Inst ")?.split(' ').next()).collect()
 }
 
-fn unpack(folder: &Path, packages: &Path) -> anyhow::Result<Result<(), String>> {
+fn unpack(folder: &Path, packages: &Path) -> anyhow::Result<()> {
     let root = folder.join("root");
     for entry in fs::read_dir(packages)? {
         let package = entry?.path();
-        let unpacked = process::run(Command::new("dpkg-deb").arg("-x").args([&package, &root]), STEP_LIMIT)?;
-        if !unpacked.is_success {
-            return Ok(Err(format!("dpkg-deb: {}", unpacked.last_words())));
-        }
+        tools::step("dpkg-deb", Command::new("dpkg-deb").arg("-x").args([&package, &root]), STEP_LIMIT)?;
     }
     // They take as much again as what was in them.
     fs::remove_dir_all(packages)?;
-    let ready = folder.join(READY);
-    fs::write(&ready, "")?;
-    Ok(Ok(()))
+    Ok(fs::write(folder.join(READY), "")?)
 }
 
 /// The file of this name somewhere below a folder.
@@ -125,7 +100,7 @@ mod tests {
             return;
         }
         let folder = tempfile::tempdir().unwrap();
-        let root = unpacked(&folder.path().join("hello"), &["hello"]).unwrap().unwrap();
+        let root = unpacked(&folder.path().join("hello"), &["hello"]).unwrap();
         assert!(find(&root, "hello").is_some());
     }
 

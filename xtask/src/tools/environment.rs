@@ -2,12 +2,13 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use fs_err as fs;
+use parking_lot::Mutex;
 
 use crate::process;
+use crate::tools;
 use crate::workspace::Workspace;
 
 /// Bound on one step of the making.
@@ -30,43 +31,36 @@ pub(crate) struct Environment {
 const UV: Environment = Environment { name: "uv", recipe: &[&["install", "uv==0.13.15"]], module: "uv" };
 
 impl Environment {
-    /// The folder of its programs, `python` among them; it is made if need be. The inner error says why it cannot.
-    pub(crate) fn programs(&self, workspace: &Workspace) -> anyhow::Result<Result<PathBuf, String>> {
+    /// The folder of its programs, `python` among them; it is made if need be.
+    pub(crate) fn programs(&self, workspace: &Workspace) -> anyhow::Result<PathBuf> {
         // Whoever comes second finds what the first one has made.
         static MAKING: Mutex<()> = Mutex::new(());
-        let _making = MAKING.lock().unwrap_or_else(PoisonError::into_inner);
-        let uv = UV.made_with(workspace, None)?.ok().map(|programs| programs.join("uv"));
+        let _making = MAKING.lock();
+        let uv = UV.made_with(workspace, None).ok().map(|programs| programs.join("uv"));
         self.made_with(workspace, uv.as_deref())
     }
 
     /// The same, with or without the quicker installer.
-    fn made_with(&self, workspace: &Workspace, uv: Option<&Path>) -> anyhow::Result<Result<PathBuf, String>> {
+    fn made_with(&self, workspace: &Workspace, uv: Option<&Path>) -> anyhow::Result<PathBuf> {
         let folder = workspace.keep().join(format!("venv-{}", self.name));
         let programs = folder.join("bin");
         let marker = folder.join(MARKER);
         let recipe = format!("{:?}\n", self.recipe);
         if fs::read_to_string(&marker).is_ok_and(|made_by| made_by == recipe) {
-            return Ok(Ok(programs));
+            return Ok(programs);
         }
         if folder.exists() {
             fs::remove_dir_all(&folder)?;
         }
-        if let Err(reason) = make(uv, &folder)? {
-            return Ok(Err(reason));
-        }
+        make(uv, &folder)?;
         for arguments in self.recipe {
-            if let Err(reason) = install(uv, &folder, arguments)? {
-                return Ok(Err(reason));
-            }
+            install(uv, &folder, arguments)?;
         }
         let import = format!("import {}", self.module);
         let mut python = Command::new(programs.join("python"));
-        let imported = process::run(python.args(["-c", &import]), INSTALL_LIMIT)?;
-        if !imported.is_success {
-            return Ok(Err(format!("{} does not import: {}", self.module, imported.last_words())));
-        }
+        tools::step(&import, python.args(["-c", &import]), INSTALL_LIMIT)?;
         fs::write(&marker, recipe)?;
-        Ok(Ok(programs))
+        Ok(programs)
     }
 }
 
@@ -79,36 +73,30 @@ pub(crate) fn command(program: &Path) -> Command {
 }
 
 /// Makes an environment that has nothing but pip.
-fn make(uv: Option<&Path>, folder: &Path) -> anyhow::Result<Result<(), String>> {
+fn make(uv: Option<&Path>, folder: &Path) -> anyhow::Result<()> {
     if let Some(uv) = uv {
         let mut command = Command::new(uv);
         command.args(["--quiet", "venv", "--seed", "--python", "python3"]).arg(folder);
         if process::run(&mut command, INSTALL_LIMIT)?.is_success {
-            return Ok(Ok(()));
+            return Ok(());
         }
     }
     let mut python = Command::new("python3");
-    Ok(match process::run(python.args(["-m", "venv", "--clear"]).arg(folder), INSTALL_LIMIT) {
-        Ok(made) if made.is_success => Ok(()),
-        Ok(made) => Err(format!("python3 -m venv: {}", made.output().trim())),
-        Err(error) => Err(format!("Python 3 is needed: {error:#}")),
-    })
+    tools::step("python3 -m venv", python.args(["-m", "venv", "--clear"]).arg(folder), INSTALL_LIMIT)?;
+    Ok(())
 }
 
 /// Does one step of a recipe: with uv, or where that does not do, as behind an index that only pip is told of, with pip.
-fn install(uv: Option<&Path>, folder: &Path, arguments: &[&str]) -> anyhow::Result<Result<(), String>> {
+fn install(uv: Option<&Path>, folder: &Path, arguments: &[&str]) -> anyhow::Result<()> {
     if let Some(uv) = uv {
         let mut command = Command::new(uv);
         command.args(["--quiet", "pip"]).args(arguments).env("VIRTUAL_ENV", folder);
         if process::run(&mut command, INSTALL_LIMIT)?.is_success {
-            return Ok(Ok(()));
+            return Ok(());
         }
     }
     let mut command = Command::new(folder.join("bin/python"));
     command.args(["-m", "pip", "--quiet", "--disable-pip-version-check", "--no-input"]).args(arguments);
-    let finished = process::run(&mut command, INSTALL_LIMIT)?;
-    if finished.is_success {
-        return Ok(Ok(()));
-    }
-    Ok(Err(format!("pip {}: {}", arguments.join(" "), finished.last_words())))
+    tools::step(&format!("pip {}", arguments.join(" ")), &mut command, INSTALL_LIMIT)?;
+    Ok(())
 }

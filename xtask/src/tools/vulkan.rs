@@ -8,6 +8,8 @@ use anyhow::Context;
 use fs_err as fs;
 use serde_json::json;
 
+use crate::report::Skipped;
+use crate::tools::Variables;
 use crate::tools::debian;
 use crate::workspace::Workspace;
 
@@ -18,29 +20,22 @@ const DRIVER: &str = "libvulkan_lvp.so";
 /// Where systems keep the manifests of installed drivers.
 const MANIFESTS: [&str; 2] = ["/usr/share/vulkan/icd.d", "/etc/vulkan/icd.d"];
 
-/// Variables by which test programs find a driver; with [`EXPECTED`] among them they fail where they find none. The
-/// inner error says why there is none.
-pub(crate) fn variables(workspace: &Workspace) -> anyhow::Result<Result<Variables, String>> {
+/// Variables by which test programs find a driver; with [`EXPECTED`] among them they fail where they find none.
+pub(crate) fn variables(workspace: &Workspace) -> anyhow::Result<Variables> {
     let is_there = env::var_os("VK_DRIVER_FILES").is_some()
         || MANIFESTS
             .iter()
             .any(|folder| fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_some()));
     if is_there {
         // Whether it has a device is for the tests to find out.
-        return Ok(Ok(Vec::new()));
+        return Ok(Vec::new());
     }
     let folder = workspace.keep().join("vulkan");
-    let root = match debian::unpacked(&folder, &PACKAGES)? {
-        Ok(root) => root,
-        Err(reason) => {
-            return Ok(Err(format!(
-                "no Vulkan driver, and {reason}; install mesa-vulkan-drivers and libvulkan1"
-            )));
-        }
-    };
-    let Some(driver) = debian::find(&root, DRIVER) else {
-        return Ok(Err(format!("{} has no {DRIVER}; delete the folder to fetch it again", folder.display())));
-    };
+    let root = debian::unpacked(&folder, &PACKAGES)
+        .context("no Vulkan driver; install mesa-vulkan-drivers and libvulkan1")?;
+    let lost =
+        || Skipped(format!("{} has no {DRIVER}; delete the folder to fetch it again", folder.display()));
+    let driver = debian::find(&root, DRIVER).ok_or_else(lost)?;
     let manifest = folder.join("driver.json");
     let text =
         json!({"file_format_version": "1.0.0", "ICD": {"library_path": driver, "api_version": "1.3.0"}});
@@ -50,15 +45,12 @@ pub(crate) fn variables(workspace: &Workspace) -> anyhow::Result<Result<Variable
         .into_iter()
         .flat_map(|paths| env::split_paths(&paths).collect::<Vec<PathBuf>>());
     let libraries = env::join_paths([libraries].into_iter().chain(before)).context("a path has a colon")?;
-    Ok(Ok(vec![
+    Ok(vec![
         ("VK_DRIVER_FILES", manifest),
         ("LD_LIBRARY_PATH", libraries.into()),
         (EXPECTED, PathBuf::from("1")),
-    ]))
+    ])
 }
 
 /// Tells test programs that there is a driver.
 const EXPECTED: &str = "SN17_EXPECT_VULKAN";
-
-/// Names and values of variables.
-pub(crate) type Variables = Vec<(&'static str, PathBuf)>;
