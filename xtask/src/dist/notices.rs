@@ -2,14 +2,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::Context;
 use fs_err as fs;
 use serde::Deserialize;
 
 use super::PROGRAMS;
+use crate::process;
 use crate::workspace::Workspace;
 
+/// Cargo may have to download packages first, or wait for another cargo that does.
+const ASK_LIMIT: Duration = Duration::from_secs(1800);
 /// What the names of licence files begin with, in small letters.
 const NAMES: [&str; 5] = ["license", "licence", "copying", "notice", "unlicense"];
 /// Between two licences.
@@ -18,12 +22,10 @@ const RULE: &str = "\n----------------------------------------------------------
 #[derive(Deserialize)]
 struct Metadata {
     packages: Vec<Package>,
-    resolve: Resolve,
 }
 
 #[derive(Deserialize)]
 struct Package {
-    id: String,
     name: String,
     version: String,
     license: Option<String>,
@@ -32,47 +34,21 @@ struct Package {
     source: Option<String>,
 }
 
-#[derive(Deserialize)]
-struct Resolve {
-    nodes: Vec<Node>,
-}
-
-#[derive(Deserialize)]
-struct Node {
-    id: String,
-    deps: Vec<Edge>,
-}
-
-#[derive(Deserialize)]
-struct Edge {
-    pkg: String,
-    dep_kinds: Vec<Kind>,
-}
-
-#[derive(Deserialize)]
-struct Kind {
-    /// None for what is compiled in, else `dev` or `build`.
-    kind: Option<String>,
-}
-
 /// All licences in one text, each with the libraries that it is for.
 pub(super) fn of(workspace: &Workspace, target: &str) -> anyhow::Result<String> {
     let mut ask =
         workspace.cargo(&["metadata", "--format-version", "1", "--locked", "--filter-platform", target]);
-    let output = ask.output().context("cannot run cargo metadata")?;
-    anyhow::ensure!(
-        output.status.success(),
-        "cargo metadata failed: {}",
-        String::from_utf8_lossy(&output.stderr).trim()
-    );
-    let metadata: Metadata =
-        serde_json::from_slice(&output.stdout).context("cannot read cargo's metadata")?;
-    let compiled_in = compiled_in(&metadata);
+    let metadata: Metadata = serde_json::from_str(&process::succeed(&mut ask, ASK_LIMIT)?)
+        .context("cannot read cargo's metadata")?;
+    let compiled_in = compiled_in(workspace, target)?;
     // Many libraries have the same text.
     let mut texts: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
     let packages = metadata.packages.iter().filter(|package| package.source.is_some());
-    for package in packages.filter(|package| compiled_in.contains(package.id.as_str())) {
+    for package in packages {
         let Package { name, version, .. } = package;
+        if !compiled_in.contains(&format!("{name} v{version}")) {
+            continue;
+        }
         for text in licences(package)? {
             texts.entry(text).or_default().insert(format!("{name} {version}"));
         }
@@ -84,22 +60,13 @@ pub(super) fn of(workspace: &Workspace, target: &str) -> anyhow::Result<String> 
     Ok(texts.into_iter().map(licence).collect::<Vec<_>>().join(RULE))
 }
 
-/// The ids of everything that the programs are made of.
-fn compiled_in(metadata: &Metadata) -> BTreeSet<&str> {
-    let nodes: BTreeMap<&str, &Node> =
-        metadata.resolve.nodes.iter().map(|node| (node.id.as_str(), node)).collect();
-    let is_program = |package: &&Package| PROGRAMS.iter().any(|(name, _)| package.name == *name);
-    let mut waiting: Vec<&str> =
-        metadata.packages.iter().filter(is_program).map(|package| package.id.as_str()).collect();
-    let mut found = BTreeSet::new();
-    while let Some(id) = waiting.pop() {
-        if found.insert(id) {
-            let edges = nodes.get(id).into_iter().flat_map(|node| &node.deps);
-            let normal = edges.filter(|edge| edge.dep_kinds.iter().any(|kind| kind.kind.is_none()));
-            waiting.extend(normal.map(|edge| edge.pkg.as_str()));
-        }
-    }
-    found
+/// Everything that the programs are made of, as `NAME vVERSION`.
+fn compiled_in(workspace: &Workspace, target: &str) -> anyhow::Result<BTreeSet<String>> {
+    let mut tree =
+        workspace.cargo(&["tree", "--locked", "--edges", "normal", "--prefix", "none", "--target", target]);
+    tree.args(PROGRAMS.iter().flat_map(|(package, _)| ["--package", package]));
+    let tree = process::succeed(&mut tree, ASK_LIMIT)?;
+    Ok(tree.lines().map(|line| line.split(' ').take(2).collect::<Vec<_>>().join(" ")).collect())
 }
 
 /// The texts in a package's folder or, if it has none, the name of its licence.
