@@ -19,6 +19,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
+use crate::report::Report;
 use crate::test::Tier;
 use crate::workspace::Workspace;
 
@@ -85,7 +86,8 @@ enum Command {
         #[command(subcommand)]
         action: edge::Action,
     },
-    /// Checks which package may depend on which, and that the manifests follow the workspace.
+    /// Checks which package may depend on which, that the manifests follow the workspace, and that no dependency is
+    /// unused.
     CheckDeps,
     /// Writes small ONNX models with the real input and output contract.
     Models {
@@ -131,12 +133,9 @@ fn run(command: Command) -> anyhow::Result<bool> {
         Command::Aws { action } => aws::run(&workspace, &action),
         Command::Edge { action } => edge::run(&workspace, &action),
         Command::CheckDeps => {
-            let faults = lint::dependencies::check(&workspace)?;
-            for fault in &faults {
-                println!("{fault}");
-            }
-            println!("{} packages, {} faults", workspace.packages.len(), faults.len());
-            Ok(faults.is_empty())
+            let report = Report::default();
+            lint::check_dependencies(&workspace, &report);
+            Ok(report.has_no_failure())
         }
         Command::Models { synthetic } => hand_over::golden(&workspace, "models", &synthetic),
         Command::Fixtures { folder } => hand_over::golden(&workspace, "splats", &folder),

@@ -126,6 +126,10 @@ impl Report {
         self.tests.lock().extend(tests);
     }
 
+    pub(crate) fn has_no_failure(&self) -> bool {
+        self.tests.lock().iter().all(|test| test.result != TestResult::Failed)
+    }
+
     /// Writes the report, prints the closing line, and tells whether nothing failed.
     pub(crate) fn close(self, workspace: &Workspace) -> anyhow::Result<bool> {
         let tests = self.tests.into_inner();

@@ -199,7 +199,7 @@ const INHERITED_KEYS: [&str; 5] = ["version", "edition", "rust-version", "licens
 pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
     let mut faults = Vec::new();
     check_root(workspace, &mut faults)?;
-    named::check(workspace, &mut faults)?;
+    named::check(workspace, &mut faults);
     for package in &workspace.packages {
         check_manifest(workspace, package, &mut faults)?;
         let Some(rule) = RULES.iter().find(|rule| rule.package == package.name) else {

@@ -1,17 +1,11 @@
 //! The crates that the system must be built on, each a direct dependency of the packages whose business it is.
 
-use std::io;
-use std::path::Path;
-
-use anyhow::Context;
-use fs_err as fs;
-
-use crate::workspace::{Package, Workspace};
+use crate::workspace::{Dependency, Workspace};
 
 /// A crate and who must use it.
 struct Named {
     dependency: &'static str,
-    /// Packages that declare it and name it in their sources.
+    /// Packages that declare it; cargo-shear sees to it that they use it.
     packages: &'static [&'static str],
 }
 
@@ -47,70 +41,25 @@ const NAMED: &[Named] = &[
     },
 ];
 
-/// Names whoever lacks a crate that it must use, or declares it without using it.
-pub(super) fn check(workspace: &Workspace, faults: &mut Vec<String>) -> anyhow::Result<()> {
+/// Names whoever lacks a crate that it must use.
+pub(super) fn check(workspace: &Workspace, faults: &mut Vec<String>) {
     for Named { dependency, packages } in NAMED {
         for name in *packages {
             let Some(package) = workspace.packages.iter().find(|package| package.name == *name) else {
                 faults.push(format!("{name}: must depend on {dependency}, and is not there"));
                 continue;
             };
-            let is_declared = |declared: &crate::workspace::Dependency| {
-                declared.name == *dependency && declared.kind.is_none()
-            };
+            let is_declared = |declared: &Dependency| declared.name == *dependency && declared.kind.is_none();
             if !package.dependencies.iter().any(is_declared) {
                 faults.push(format!("{name}: must depend on {dependency} directly"));
-            } else if !is_used(package, dependency)? {
-                faults.push(format!("{name}: depends on {dependency} and does not use it"));
             }
         }
     }
-    Ok(())
-}
-
-/// Whether the package's sources name the crate.
-fn is_used(package: &Package, dependency: &str) -> anyhow::Result<bool> {
-    let folder = package.manifest_path.parent().context("a manifest lies in a folder")?.join("src");
-    let path = format!("{}::", dependency.replace('-', "_"));
-    any_source(&folder, &|text| has_path(text, &path))
-        .with_context(|| format!("cannot read {}", folder.display()))
-}
-
-/// Whether a text holds this path, and not only one that ends with it.
-fn has_path(text: &str, path: &str) -> bool {
-    let is_start = |(at, _): (usize, &str)| {
-        !text[..at].ends_with(|character: char| character.is_alphanumeric() || matches!(character, '_' | ':'))
-    };
-    text.match_indices(path).any(is_start)
-}
-
-fn any_source(folder: &Path, is_it: &impl Fn(&str) -> bool) -> io::Result<bool> {
-    for entry in fs::read_dir(folder)? {
-        let path = entry?.path();
-        let found = if path.is_dir() {
-            any_source(&path, is_it)?
-        } else {
-            path.extension().is_some_and(|extension| extension == "rs") && is_it(&fs::read_to_string(&path)?)
-        };
-        if found {
-            return Ok(true);
-        }
-    }
-    Ok(false)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_path_is_told_from_one_that_ends_alike() {
-        assert!(has_path("use worker::event;", "worker::"));
-        assert!(has_path("#[worker::event(fetch)]", "worker::"));
-        for other in ["use sn17_jobs::score;", "use crate::worker::build;", "the worker: one", "worker"] {
-            assert!(!has_path(other, "worker::"), "{other}");
-        }
-    }
 
     #[test]
     fn every_crate_is_listed_once() {
