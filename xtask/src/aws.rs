@@ -16,7 +16,7 @@ use clap::Subcommand;
 use fs_err as fs;
 
 use crate::report::Report;
-use crate::test::programs;
+use crate::test::programs::{Packages, Programs};
 use crate::workspace::Workspace;
 use engine::Engine;
 
@@ -67,7 +67,7 @@ pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool
         }
         Action::Test => {
             let report = Report::default();
-            let programs = programs::build_all(workspace, &report);
+            let programs = Programs::of(workspace, Packages::All, &report);
             stage_alone(workspace, &programs, &report);
             report.close(workspace)
         }

@@ -17,7 +17,7 @@ use fs_err as fs;
 
 use crate::aws::{Background, Local, Outputs};
 use crate::report::Report;
-use crate::test::programs::{self, Host, Lints};
+use crate::test::programs::{Host, Lints, Packages, Programs};
 use crate::workspace::Workspace;
 
 pub(crate) use clippy::compile;
@@ -132,7 +132,7 @@ pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool
         Action::Test { edges } => {
             let (local, outputs) = deployment(workspace)?;
             let report = Report::default();
-            let programs = programs::build_all(workspace, &report);
+            let programs = Programs::of(workspace, Packages::All, &report);
             for built in build_all(workspace, edges) {
                 if let Some(build) = stage::judge(built, &report) {
                     stage::test(workspace, &local, &outputs, &build, &programs, &report);

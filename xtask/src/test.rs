@@ -12,7 +12,7 @@ mod readme;
 mod wasm;
 
 use std::process::Command;
-use std::sync::mpsc::{self, Receiver};
+use std::sync::mpsc;
 use std::thread;
 
 use anyhow::Context;
@@ -28,7 +28,7 @@ use crate::report::Report;
 use crate::tools::Variables;
 use crate::tools::vulkan;
 use crate::workspace::Workspace;
-use programs::{ADAPTERS, BLACK_BOX, Lints, Packages, Program};
+use programs::{ADAPTERS, BLACK_BOX, Lints, Packages, Programs};
 
 /// Why something is left to the full size.
 pub(crate) const IN_FULL: &str = "it takes minutes; --full does it";
@@ -74,74 +74,78 @@ pub(crate) fn test(workspace: &Workspace, tier: Tier) -> anyhow::Result<bool> {
         }
         variables(workspace, &report)
     });
-    let (to_black_box, black_box) = mpsc::channel();
-    let (to_others, others) = mpsc::channel();
-    let (to_hosts, built) = mpsc::channel();
-    let mut to_hosts = Some(to_hosts);
-    let (to_edges, edges) = mpsc::channel();
-    let (served, after_serve) = mpsc::channel();
+    let lints = if tier == Tier::Everything { Lints::On } else { Lints::Off };
+    let packages = if tier == Tier::Product { Packages::Product } else { Packages::All };
+    let programs = Programs::default();
+    let (to_hosts, edges) = mpsc::channel();
     thread::scope(|scope| {
-        let report = &report;
+        let (programs, variables, report) = (&programs, &variables, &report);
         process::beside(scope, move || {
-            let mut programs = Vec::new();
-            let lints = if tier == Tier::Everything { Lints::On } else { Lints::Off };
-            let packages = if tier == Tier::Product { Packages::Product } else { Packages::All };
             if tier >= Tier::Hosts {
                 // Before all else: the suites of the edges wait more than they compute, which others do meanwhile. The
                 // Worker's build ends with a long step that takes one core, which leaves the other one to the tests' build.
-                let to_worker = to_edges.clone();
-                scope.spawn(move || edge::build(workspace, &[Edge::Worker], lints, &to_worker));
-                edge::build(workspace, &[Edge::Spin], lints, &to_edges);
+                let from_worker = to_hosts.clone();
+                scope.spawn(move || edge::build(workspace, &[Edge::Worker], lints, &from_worker));
+                edge::build(workspace, &[Edge::Spin], lints, &to_hosts);
             }
-            drop(to_edges);
-            programs::build(workspace, packages, lints, report, |program| {
-                programs.push(program.clone());
-                let suites = [BLACK_BOX, ADAPTERS];
-                if suites.iter().all(|suite| programs.iter().any(|program| program.suite == *suite))
-                    && let Some(to_hosts) = to_hosts.take()
-                {
-                    let _ = to_hosts.send(programs.clone());
-                }
-                // Whoever runs them ends early only by a panic, which is seen when it is joined.
-                let _ = match program.suite.as_str() {
-                    BLACK_BOX => to_black_box.send(program),
-                    // They run once, with the engines.
-                    ADAPTERS if tier >= Tier::Hosts => Ok(()),
-                    _ => to_others.send(program),
-                };
-            });
-            drop((to_black_box, to_others));
             drop(to_hosts);
+            programs.build(workspace, packages, lints, report);
             if tier == Tier::Everything {
                 lint::slow(workspace, report);
             }
         });
-        let told = &variables;
-        let computing = process::beside(scope, move || run_others(workspace, others, told, report));
+        process::beside(scope, move || test_packages(workspace, tier, programs, variables, report));
+        let serve = scope.spawn(move || test_serve(workspace, tier, programs, variables, report));
         if tier >= Tier::Hosts {
-            scope.spawn(move || {
-                let programs = built.recv().unwrap_or_default();
-                aws::stage(workspace, &programs, edges, &after_serve, report);
-            });
+            aws::stage(workspace, programs, edges, || serve.join().expect("it reports its errors"), report);
         }
-        // `sn17` is built before the suite that drives it is handed over.
-        let black_box = black_box.recv();
-        let users = scope.spawn(move || {
+    });
+    report.close(workspace)
+}
+
+/// What computes more than it waits.
+fn test_packages(
+    workspace: &Workspace,
+    tier: Tier,
+    programs: &Programs,
+    variables: &Variables,
+    report: &Report,
+) {
+    for program in programs.each() {
+        // The adapters' tests run once, with the engines.
+        let is_with_hosts = program.suite == ADAPTERS && tier >= Tier::Hosts;
+        if program.suite != BLACK_BOX && !is_with_hosts {
+            programs::run(workspace, &program, variables, report);
+        }
+    }
+    programs::run_doctests(workspace, report);
+    season(workspace, report);
+    language_model::run(workspace, programs, report);
+}
+
+/// Everything that uses `sn17 serve` from outside.
+fn test_serve(
+    workspace: &Workspace,
+    tier: Tier,
+    programs: &Programs,
+    variables: &Variables,
+    report: &Report,
+) {
+    // `sn17` is there when the suite that drives it is ready.
+    let black_box = programs.suite(BLACK_BOX);
+    thread::scope(|scope| {
+        scope.spawn(|| {
             python::run(workspace, report);
             page::run(workspace, report);
             if tier == Tier::Everything {
                 readme::run(workspace, report);
             }
         });
-        if let Ok(program) = black_box {
-            programs::run(workspace, &program, &variables, report);
+        if let Some(program) = black_box {
+            programs::run(workspace, &program, variables, report);
             programs::run_over_http3(workspace, &program, report);
         }
-        users.join().expect("it reports its errors");
-        drop(served);
-        computing.join().expect("it returns its errors")
-    })?;
-    report.close(workspace)
+    });
 }
 
 /// Tests single packages, by the names of their folders, and single stages.
@@ -167,12 +171,8 @@ pub(crate) fn test_only(workspace: &Workspace, names: &[String]) -> anyhow::Resu
     if !packages.is_empty() {
         let variables =
             if packages.contains(&wasm::PACKAGE) { variables(workspace, &report) } else { Variables::new() };
-        let mut built = Vec::new();
-        programs::build(workspace, Packages::Named(&packages), Lints::Off, &report, |program| {
-            built.push(program);
-        });
-        for program in &built {
-            programs::run(workspace, program, &variables, &report);
+        for program in Programs::of(workspace, Packages::Named(&packages), &report).each() {
+            programs::run(workspace, &program, &variables, &report);
         }
     }
     for stage in stages {
@@ -183,16 +183,15 @@ pub(crate) fn test_only(workspace: &Workspace, names: &[String]) -> anyhow::Resu
 
 impl Stage {
     fn run(self, workspace: &Workspace, report: &Report) {
-        let programs = match self {
-            Self::Serve | Self::Miners | Self::Page | Self::Season | Self::Hosts => {
-                programs::build_all(workspace, report)
-            }
-            Self::Readme => Vec::new(),
-        };
+        let programs = Programs::default();
+        if self != Self::Readme {
+            programs.build(workspace, Packages::All, Lints::Off, report);
+        }
         match self {
             Self::Serve => {
-                let suites = programs.iter().filter(|program| program.suite == BLACK_BOX);
-                suites.for_each(|program| programs::run(workspace, program, &[], report));
+                if let Some(program) = programs.suite(BLACK_BOX) {
+                    programs::run(workspace, &program, &[], report);
+                }
             }
             Self::Miners => python::run(workspace, report),
             Self::Page => page::run(workspace, report),
@@ -201,24 +200,6 @@ impl Stage {
             Self::Readme => readme::run(workspace, report),
         }
     }
-}
-
-/// What computes more than it waits.
-fn run_others(
-    workspace: &Workspace,
-    programs: Receiver<Program>,
-    variables: &Variables,
-    report: &Report,
-) -> anyhow::Result<()> {
-    let mut built = Vec::new();
-    for program in programs {
-        programs::run(workspace, &program, variables, report);
-        built.push(program);
-    }
-    programs::run_doctests(workspace, report)?;
-    season(workspace, report);
-    language_model::run(workspace, &built, report);
-    Ok(())
 }
 
 fn season(workspace: &Workspace, report: &Report) {

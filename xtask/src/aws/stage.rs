@@ -1,6 +1,5 @@
 //! The stage of the tests that runs against deployed networks.
 
-use std::sync::mpsc::{self, Receiver};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -9,7 +8,7 @@ use super::deployment::{self, Outputs, State};
 use crate::edge::{self, Built};
 use crate::report::{Report, Test, TestResult};
 use crate::test::libtest;
-use crate::test::programs::{self, ADAPTERS, Host, Program};
+use crate::test::programs::{self, ADAPTERS, BLACK_BOX, Host, Programs};
 use crate::workspace::Workspace;
 
 /// The suite's name in the report.
@@ -24,36 +23,37 @@ const LONG_POLL_MAX: Duration = Duration::from_secs(20);
 const RUN_LIMIT: Duration = Duration::from_secs(1800);
 
 /// Builds the edges and tests the network on every host that is deployed, beside nothing else.
-pub(crate) fn run_alone(workspace: &Workspace, programs: &[Program], report: &Report) {
-    let (_, at_once) = mpsc::channel();
-    run(workspace, programs, edge::build_all(workspace, &[]), &at_once, report);
+pub(crate) fn run_alone(workspace: &Workspace, programs: &Programs, report: &Report) {
+    run(workspace, programs, edge::build_all(workspace, &[]), || (), report);
 }
 
-/// Tests the network on every host that is deployed: one edge after the other, and beside them, once the sender of `after`
-/// is gone, the functions and the adapters, which all of them use.
+/// Tests the network on every host that is deployed: one edge after the other, and beside them, once `wait` has
+/// returned, the functions and the adapters, which all of them use.
 ///
 /// The functions and the edges have a deployment each, so that their tests, which mostly wait, can go on side by side. All
 /// three at once would keep each other waiting for longer than a miner does.
 pub(crate) fn run(
     workspace: &Workspace,
-    programs: &[Program],
+    programs: &Programs,
     edges: impl IntoIterator<Item = Built> + Send,
-    after: &Receiver<()>,
+    wait: impl FnOnce(),
     report: &Report,
 ) {
+    // Waits for both: what is deployed is there when they are ready.
+    programs.suite(BLACK_BOX);
+    programs.suite(ADAPTERS);
     if report.check("aws functions", || deployment::provide_functions(workspace)).is_none() {
         return;
     }
     thread::scope(|scope| {
         scope.spawn(|| test_edges(workspace, programs, edges, report));
-        // Nothing is ever sent.
-        let _ = after.recv();
+        wait();
         scope.spawn(|| test_adapters(workspace, programs, report));
         test_functions(workspace, programs, report);
     });
 }
 
-fn test_functions(workspace: &Workspace, programs: &[Program], report: &Report) {
+fn test_functions(workspace: &Workspace, programs: &Programs, report: &Report) {
     let local = Local::new(workspace);
     let Some(outputs) = report.check("aws", || local.up(workspace)) else { return };
     report.suite("aws deployment", || Ok(parts(&outputs)));
@@ -62,10 +62,10 @@ fn test_functions(workspace: &Workspace, programs: &[Program], report: &Report) 
 }
 
 /// The adapters need engines and no network, and keep these busy: so they have their own.
-fn test_adapters(workspace: &Workspace, programs: &[Program], report: &Report) {
+fn test_adapters(workspace: &Workspace, programs: &Programs, report: &Report) {
     let local = Local::named(workspace, "aws-adapters");
     let endpoint = report.check("aws engines", || local.up_empty(workspace));
-    for program in programs.iter().filter(|program| program.suite == ADAPTERS) {
+    if let Some(program) = programs.suite(ADAPTERS) {
         let mut command = program.command(workspace);
         command.env("RUST_TEST_THREADS", ADAPTERS_THREADS);
         // What needs the engine skips itself without one.
@@ -80,7 +80,7 @@ fn test_adapters(workspace: &Workspace, programs: &[Program], report: &Report) {
 /// Tests one edge after the other, as soon as each is built, over one deployment.
 fn test_edges(
     workspace: &Workspace,
-    programs: &[Program],
+    programs: &Programs,
     edges: impl IntoIterator<Item = Built>,
     report: &Report,
 ) {

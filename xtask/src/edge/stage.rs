@@ -4,7 +4,7 @@ use super::{Build, Built};
 use crate::aws::{Local, Outputs};
 use crate::report::Report;
 use crate::test::programs;
-use crate::test::programs::Program;
+use crate::test::programs::Programs;
 use crate::workspace::Workspace;
 
 /// Reports what came of building an edge and holds its size against the budget; the edge, if it could be built.
@@ -27,7 +27,7 @@ pub(crate) fn test(
     local: &Local,
     outputs: &Outputs,
     build: &Build,
-    programs: &[Program],
+    programs: &Programs,
     report: &Report,
 ) {
     let edge = build.edge;

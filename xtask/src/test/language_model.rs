@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::report::{Report, Skipped};
 use crate::test::IN_FULL;
 use crate::test::libtest;
-use crate::test::programs::Program;
+use crate::test::programs::Programs;
 use crate::tools::environment::Environment;
 use crate::workspace::Workspace;
 
@@ -39,8 +39,8 @@ const SERVER: Environment = Environment {
 };
 
 /// Runs them beside the server, one after another: it has one place.
-pub(crate) fn run(workspace: &Workspace, programs: &[Program], report: &Report) {
-    for program in programs.iter().filter(|program| program.suite == SUITE) {
+pub(crate) fn run(workspace: &Workspace, programs: &Programs, report: &Report) {
+    if let Some(program) = programs.suite(SUITE) {
         libtest::run(report, SUITE, HOST, RUN_LIMIT, || {
             anyhow::ensure!(workspace.is_full, Skipped(IN_FULL.into()));
             let mut command = Command::new(SERVER.programs(workspace)?.join("python"));

@@ -38,7 +38,7 @@ pub(crate) fn run(
 /// Reads what such a program left.
 ///
 /// A program that ends badly without a failed test, or whose own count differs, counts as one failed test.
-fn read(suite: &str, host: &str, finished: &Finished) -> Vec<Test> {
+pub(super) fn read(suite: &str, host: &str, finished: &Finished) -> Vec<Test> {
     let stdout = &finished.stdout;
     let shown = shown_output(stdout);
     let mut tests = Vec::new();

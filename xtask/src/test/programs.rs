@@ -6,6 +6,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use fs_err as fs;
+use parking_lot::{Condvar, Mutex};
 use serde::Deserialize;
 use walkdir::WalkDir;
 
@@ -31,8 +32,8 @@ pub(crate) const BLACK_BOX: &str = "tests/it";
 const DRIVEN: &str = "sn17";
 /// The tests of AWS's adapters.
 pub(crate) const ADAPTERS: &str = "aws/it";
-/// The programs that are deployed, or run beside a deployment. They are there when the adapters' tests are handed over, so
-/// that whoever has these and the black-box suite need not wait for the rest of the build.
+/// The programs that are deployed, or run beside a deployment. The adapters' tests are ready only when these are there, so
+/// that whoever has those and the black-box suite need not wait for the rest of the build.
 const DEPLOYED: [&str; 8] =
     ["chain", "dispatch", "duelist", "gateway", "miner", "scorer", "scripted_worker", "sweeper"];
 /// The packages that compile for WASM alone and have no tests of their own: whoever runs them builds them.
@@ -56,15 +57,15 @@ pub(crate) enum Host {
 }
 
 /// A test program that cargo built.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Program {
     /// Package and target.
     pub(crate) suite: String,
     /// The package's folder, in which cargo would run it.
     folder: PathBuf,
     executable: PathBuf,
-    /// Whether its tests are outside the crates that they test.
-    is_integration: bool,
+    /// The programs that its tests run, by their names.
+    driven: Vec<String>,
 }
 
 /// Whether clippy looks at our own packages while they are compiled.
@@ -87,17 +88,31 @@ pub(crate) enum Packages<'a> {
     Named(&'a [&'a str]),
 }
 
-/// Builds the unit and integration tests of these packages, and hands over each program as
-/// soon as the programs that it drives are there too.
-pub(crate) fn build(
-    workspace: &Workspace,
-    packages: Packages<'_>,
-    lints: Lints,
-    report: &Report,
-    mut on_program: impl FnMut(Program) + Send,
-) {
-    let mut warnings = Vec::new();
-    report.check("build of the tests", || {
+/// The test programs of one build. Other threads take each as soon as it can be run, while the build goes on.
+#[derive(Debug, Default)]
+pub(crate) struct Programs {
+    built: Mutex<Built>,
+    changed: Condvar,
+}
+
+#[derive(Debug, Default)]
+struct Built {
+    tests: Vec<Program>,
+    /// The names of the other programs.
+    others: BTreeSet<String>,
+    is_over: bool,
+}
+
+impl Programs {
+    /// Builds them, for those who do nothing meanwhile.
+    pub(crate) fn of(workspace: &Workspace, packages: Packages<'_>, report: &Report) -> Self {
+        let programs = Self::default();
+        programs.build(workspace, packages, Lints::Off, report);
+        programs
+    }
+
+    /// Builds the unit and integration tests. What was built before another package failed is still worth running.
+    pub(crate) fn build(&self, workspace: &Workspace, packages: Packages<'_>, lints: Lints, report: &Report) {
         let mut command = workspace.cargo(&["test", "--no-run", "--no-fail-fast"]);
         match packages {
             Packages::All => command.arg("--workspace").args(without(&EDGES)),
@@ -109,42 +124,69 @@ pub(crate) fn build(
             // What `cargo clippy` does, except that code comes out of it too, and nothing is compiled twice.
             command.env("RUSTC_WORKSPACE_WRAPPER", CLIPPY);
         }
-        let mut errors = String::new();
-        let mut missing = Missing::default();
-        let built = process::run_with(&mut command, BUILD_LIMIT, |line| match message(line) {
-            Some(Message::Test(program)) => {
-                let driven = program.driven(workspace).map(str::to_owned).collect();
-                missing.add(program, driven).into_iter().for_each(&mut on_program);
-            }
-            Some(Message::Program(name)) => missing.found(name).into_iter().for_each(&mut on_program),
-            Some(Message::Said { is_error: true, text }) => errors.push_str(&text),
-            Some(Message::Said { is_error: false, text }) => warnings.push(text),
-            None => {}
-        })?;
-        // They find or build the rest themselves.
-        missing.waiting.into_iter().for_each(|(program, _)| on_program(program));
-        // What was built before another package failed is still worth running.
-        anyhow::ensure!(built.is_success, "{errors}{}", built.stderr);
-        Ok(())
-    });
-    if lints == Lints::On {
-        report.check("clippy", || {
-            anyhow::ensure!(warnings.is_empty(), "{}", warnings.concat());
+        let (mut errors, mut warnings) = (String::new(), Vec::new());
+        report.check("build of the tests", || {
+            let finished =
+                process::run_with(&mut command, BUILD_LIMIT, |line| match message(workspace, line) {
+                    Some(Message::Test(program)) => self.change(|built| built.tests.push(program)),
+                    Some(Message::Program(name)) => self.change(|built| built.others.extend([name])),
+                    Some(Message::Said { is_error: true, text }) => errors.push_str(&text),
+                    Some(Message::Said { is_error: false, text }) => warnings.push(text),
+                    None => {}
+                });
+            self.change(|built| built.is_over = true);
+            let finished = finished?;
+            anyhow::ensure!(finished.is_success, "{errors}{}", finished.stderr);
             Ok(())
         });
+        if lints == Lints::On {
+            report.check("clippy", || {
+                anyhow::ensure!(warnings.is_empty(), "{}", warnings.concat());
+                Ok(())
+            });
+        }
+    }
+
+    /// Waits until this suite can be run; none if the build ends without it.
+    pub(crate) fn suite(&self, name: &str) -> Option<Program> {
+        self.wait_for(|program| program.suite == name)
+    }
+
+    /// Each program once, as soon as it can be run.
+    pub(crate) fn each(&self) -> impl Iterator<Item = Program> {
+        let mut taken = Vec::new();
+        std::iter::from_fn(move || {
+            let program = self.wait_for(|program| !taken.contains(program))?;
+            taken.push(program.clone());
+            Some(program)
+        })
+    }
+
+    fn wait_for(&self, is_wanted: impl Fn(&Program) -> bool) -> Option<Program> {
+        let mut built = self.built.lock();
+        while !built.is_over && built.ready(&is_wanted).is_none() {
+            self.changed.wait(&mut built);
+        }
+        built.ready(&is_wanted).cloned()
+    }
+
+    fn change(&self, change: impl FnOnce(&mut Built)) {
+        change(&mut self.built.lock());
+        self.changed.notify_all();
+    }
+}
+
+impl Built {
+    /// Once the build is over, a test finds or builds what it lacks itself.
+    fn ready(&self, is_wanted: impl Fn(&Program) -> bool) -> Option<&Program> {
+        let mut wanted = self.tests.iter().filter(|program| is_wanted(program));
+        wanted.find(|program| self.is_over || program.driven.iter().all(|name| self.others.contains(name)))
     }
 }
 
 /// Cargo's arguments that leave packages out.
 fn without<'a>(packages: &'a [&'a str]) -> impl Iterator<Item = &'a str> {
     packages.iter().flat_map(|package| ["--exclude", package])
-}
-
-/// Builds them all, for those who need the programs together.
-pub(crate) fn build_all(workspace: &Workspace, report: &Report) -> Vec<Program> {
-    let mut programs = Vec::new();
-    build(workspace, Packages::All, Lints::Off, report, |program| programs.push(program));
-    programs
 }
 
 /// Runs the tests of one program that need neither a deployment nor a language model, with `variables` in their
@@ -183,12 +225,12 @@ pub(crate) fn run_deployed(
     workspace: &Workspace,
     host: Host,
     outputs: &Path,
-    programs: &[Program],
+    programs: &Programs,
     report: &Report,
 ) {
     // The miners come first: the worker of the other tests ends without a word, and the engine may give its messages away.
     python::run_deployed(workspace, host, outputs, report);
-    for program in programs.iter().filter(|program| program.suite == BLACK_BOX) {
+    if let Some(program) = programs.suite(BLACK_BOX) {
         let mut command = program.command(workspace);
         command
             .arg(host.filter())
@@ -219,46 +261,7 @@ impl Host {
     }
 }
 
-/// Test programs whose own programs are still being compiled.
-#[derive(Debug, Default)]
-struct Missing {
-    /// The programs that are there.
-    there: BTreeSet<String>,
-    waiting: Vec<(Program, Vec<String>)>,
-}
-
-impl Missing {
-    /// Adds a test program that drives others; those that can be run now.
-    fn add(&mut self, program: Program, driven: Vec<String>) -> Vec<Program> {
-        self.waiting.push((program, driven));
-        self.ready()
-    }
-
-    /// Notes a program; the test programs that can be run now.
-    fn found(&mut self, name: String) -> Vec<Program> {
-        self.there.insert(name);
-        self.ready()
-    }
-
-    fn ready(&mut self) -> Vec<Program> {
-        let there = &self.there;
-        let ready = self.waiting.extract_if(.., |(_, driven)| driven.iter().all(|name| there.contains(name)));
-        ready.map(|(program, _)| program).collect()
-    }
-}
-
 impl Program {
-    /// The programs that its tests run: those of its package, unless it is inside one of them.
-    fn driven<'a>(&self, workspace: &'a Workspace) -> impl Iterator<Item = &'a str> {
-        let own = workspace.programs_in(&self.folder).filter(|_| self.is_integration);
-        let others: &[&str] = match self.suite.as_str() {
-            BLACK_BOX => &[DRIVEN],
-            ADAPTERS => &DEPLOYED,
-            _ => &[],
-        };
-        own.chain(others.iter().copied())
-    }
-
     /// A run of all its tests.
     pub(crate) fn command(&self, workspace: &Workspace) -> Command {
         let mut command = Command::new(&self.executable);
@@ -280,21 +283,21 @@ impl Program {
 }
 
 /// Runs the examples in the documentation of the packages that have any: rustdoc compiles a package anew for them.
-pub(crate) fn run_doctests(workspace: &Workspace, report: &Report) -> anyhow::Result<()> {
-    let mut names = Vec::new();
-    for package in &workspace.packages {
-        let sources = package.manifest_path.with_file_name("src");
-        if sources.is_dir() && has_example(&sources)? {
-            names.push(package.name.as_str());
+pub(crate) fn run_doctests(workspace: &Workspace, report: &Report) {
+    report.suite("doctests", || {
+        let mut arguments = Vec::new();
+        for package in &workspace.packages {
+            let sources = package.manifest_path.with_file_name("src");
+            if sources.is_dir() && has_example(&sources)? {
+                arguments.extend(["--package", &package.name]);
+            }
         }
-    }
-    if names.is_empty() {
-        return Ok(());
-    }
-    let mut command = workspace.cargo(&["test", "--doc", "--no-fail-fast"]);
-    command.args(names.into_iter().flat_map(|name| ["--package", name]));
-    libtest::run(report, "doctests", NATIVE, BUILD_LIMIT, || Ok(command));
-    Ok(())
+        if arguments.is_empty() {
+            return Ok(Vec::new());
+        }
+        let mut command = workspace.cargo(&["test", "--doc", "--no-fail-fast"]);
+        Ok(libtest::read("doctests", NATIVE, &process::run(command.args(arguments), BUILD_LIMIT)?))
+    });
 }
 
 /// Whether a file of this folder has a block of Rust in its documentation.
@@ -332,7 +335,7 @@ enum Message {
 }
 
 /// The message in one line of cargo's output, if it is of use here.
-fn message(line: &str) -> Option<Message> {
+fn message(workspace: &Workspace, line: &str) -> Option<Message> {
     #[derive(Deserialize)]
     struct Line {
         manifest_path: PathBuf,
@@ -370,12 +373,28 @@ fn message(line: &str) -> Option<Message> {
     let package = folder.file_name()?.to_string_lossy().into_owned();
     let kind = line.target.kind.first().map(String::as_str);
     let suite = if kind == Some("lib") { package } else { format!("{package}/{}", line.target.name) };
-    Some(Message::Test(Program { suite, folder, executable, is_integration: kind == Some("test") }))
+    // A test inside a crate cannot name the programs of its package.
+    let own = workspace.programs_in(&folder).filter(|_| kind == Some("test"));
+    let others: &[&str] = match suite.as_str() {
+        BLACK_BOX => &[DRIVEN],
+        ADAPTERS => &DEPLOYED,
+        _ => &[],
+    };
+    let driven = own.chain(others.iter().copied()).map(str::to_owned).collect();
+    Some(Message::Test(Program { suite, folder, executable, driven }))
 }
 
 #[cfg(test)]
 mod tests {
+    use std::thread;
+
     use super::*;
+
+    fn message(line: &str) -> Option<Message> {
+        let workspace =
+            Workspace { root: "/x".into(), target: "/x/target".into(), packages: Vec::new(), is_full: false };
+        super::message(&workspace, line)
+    }
 
     #[test]
     fn a_test_program_is_known_by_its_package_and_target() {
@@ -389,21 +408,30 @@ mod tests {
 
     #[test]
     fn a_test_program_waits_for_what_it_drives() {
-        let program = |suite: &str| Program {
+        let program = |suite: &str, driven: &[&str]| Program {
             suite: suite.into(),
             folder: PathBuf::new(),
             executable: PathBuf::new(),
-            is_integration: true,
+            driven: driven.iter().map(|name| (*name).to_owned()).collect(),
         };
-        let suites = |programs: Vec<Program>| -> Vec<String> {
-            programs.into_iter().map(|program| program.suite).collect()
-        };
-        let mut missing = Missing::default();
-        assert_eq!(suites(missing.add(program("cli/it"), vec!["sn17".into()])), [""; 0]);
-        assert_eq!(suites(missing.add(program("core/it"), Vec::new())), ["core/it"]);
-        assert_eq!(suites(missing.found("scorer".into())), [""; 0]);
-        assert_eq!(suites(missing.found("sn17".into())), ["cli/it"]);
-        assert_eq!(suites(missing.add(program("tests/it"), vec!["sn17".into()])), ["tests/it"]);
+        let programs = Programs::default();
+        let add = |suite, driven| programs.change(|built| built.tests.push(program(suite, driven)));
+        let mut suites = programs.each().map(|program| program.suite);
+        add("cli/it", &["sn17"]);
+        add("gpu-workers/it", &["scorer", "duelist"]);
+        programs.change(|built| built.others.extend(["scorer".into()]));
+        add("core/it", &[]);
+        assert_eq!(suites.next().unwrap(), "core/it");
+        thread::scope(|scope| {
+            let built = scope.spawn(|| programs.suite("cli/it"));
+            let never_built = scope.spawn(|| programs.suite("never/built"));
+            programs.change(|built| built.others.extend(["sn17".into()]));
+            assert!(built.join().unwrap().is_some());
+            assert_eq!(suites.next().unwrap(), "cli/it");
+            programs.change(|built| built.is_over = true);
+            assert_eq!(never_built.join().unwrap(), None);
+        });
+        assert_eq!(suites.collect::<Vec<_>>(), ["gpu-workers/it"]);
     }
 
     #[test]
