@@ -16,7 +16,7 @@ use clap::Subcommand;
 use fs_err as fs;
 
 use crate::report::Report;
-use crate::test::programs::{Packages, Programs};
+use crate::test::build::{Packages, Programs};
 use crate::workspace::Workspace;
 use engine::Engine;
 

@@ -17,7 +17,8 @@ use fs_err as fs;
 
 use crate::aws::{Background, Local, Outputs};
 use crate::report::Report;
-use crate::test::programs::{Host, Lints, Packages, Programs};
+use crate::test::black_box::Host;
+use crate::test::build::{Lints, Packages, Programs};
 use crate::workspace::Workspace;
 
 pub(crate) use clippy::compile;

@@ -3,10 +3,13 @@
 //! Compilers compute, the black-box tests mostly wait for clocks and other programs. So both go on side by side: a test
 //! program runs as soon as it can, while the next one is still being compiled.
 
+pub(crate) mod black_box;
+pub(crate) mod build;
+mod doctests;
 mod language_model;
 pub(crate) mod libtest;
 mod page;
-pub(crate) mod programs;
+mod program;
 mod python;
 mod readme;
 mod wasm;
@@ -18,17 +21,13 @@ use std::thread;
 use anyhow::Context;
 use clap::ValueEnum;
 
-use crate::aws;
-use crate::edge;
-use crate::edge::Edge;
-use crate::lint;
-use crate::process;
-use crate::process::BESIDE_LIMIT;
+use crate::edge::{self, Edge};
+use crate::process::{self, BESIDE_LIMIT};
 use crate::report::Report;
-use crate::tools::Variables;
-use crate::tools::vulkan;
+use crate::tools::{Variables, vulkan};
 use crate::workspace::Workspace;
-use programs::{ADAPTERS, BLACK_BOX, Lints, Packages, Programs};
+use crate::{aws, lint};
+use build::{ADAPTERS, BLACK_BOX, Lints, Packages, Programs};
 
 /// Why something is left to the full size.
 pub(crate) const IN_FULL: &str = "it takes minutes; --full does it";
@@ -115,10 +114,10 @@ fn test_packages(
         // The adapters' tests run once, with the engines.
         let is_with_hosts = program.suite == ADAPTERS && tier >= Tier::Hosts;
         if program.suite != BLACK_BOX && !is_with_hosts {
-            programs::run(workspace, &program, variables, report);
+            program::run(workspace, &program, variables, report);
         }
     }
-    programs::run_doctests(workspace, report);
+    doctests::run(workspace, report);
     season(workspace, report);
     language_model::run(workspace, programs, report);
 }
@@ -142,8 +141,8 @@ fn test_serve(
             }
         });
         if let Some(program) = black_box {
-            programs::run(workspace, &program, variables, report);
-            programs::run_over_http3(workspace, &program, report);
+            program::run(workspace, &program, variables, report);
+            black_box::run_over_http3(workspace, &program, report);
         }
     });
 }
@@ -172,7 +171,7 @@ pub(crate) fn test_only(workspace: &Workspace, names: &[String]) -> anyhow::Resu
         let variables =
             if packages.contains(&wasm::PACKAGE) { variables(workspace, &report) } else { Variables::new() };
         for program in Programs::of(workspace, Packages::Named(&packages), &report).each() {
-            programs::run(workspace, &program, &variables, &report);
+            program::run(workspace, &program, &variables, &report);
         }
     }
     for stage in stages {
@@ -190,7 +189,7 @@ impl Stage {
         match self {
             Self::Serve => {
                 if let Some(program) = programs.suite(BLACK_BOX) {
-                    programs::run(workspace, &program, &[], report);
+                    program::run(workspace, &program, &[], report);
                 }
             }
             Self::Miners => python::run(workspace, report),

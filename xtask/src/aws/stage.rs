@@ -7,8 +7,9 @@ use super::Local;
 use super::deployment::{self, Outputs, State};
 use crate::edge::{self, Built};
 use crate::report::{Report, Test, TestResult};
+use crate::test::black_box::{self, Host};
+use crate::test::build::{ADAPTERS, BLACK_BOX, Programs};
 use crate::test::libtest;
-use crate::test::programs::{self, ADAPTERS, BLACK_BOX, Host, Programs};
 use crate::workspace::Workspace;
 
 /// The suite's name in the report.
@@ -57,7 +58,7 @@ fn test_functions(workspace: &Workspace, programs: &Programs, report: &Report) {
     let local = Local::new(workspace);
     let Some(outputs) = report.check("aws", || local.up(workspace)) else { return };
     report.suite("aws deployment", || Ok(parts(&outputs)));
-    programs::run_deployed(workspace, Host::Lambda, &local.outputs_file(), programs, report);
+    black_box::run_deployed(workspace, Host::Lambda, &local.outputs_file(), programs, report);
     report.check("aws down", || local.down());
 }
 

@@ -9,7 +9,7 @@ use std::process::{Command, ExitCode};
 use clap::ValueEnum as _;
 
 use super::Edge;
-use crate::test::programs::CLIPPY;
+use crate::test::build::CLIPPY;
 
 /// Names the program that cargo runs in the compiler's place.
 const WRAPPER: &str = "RUSTC_WORKSPACE_WRAPPER";

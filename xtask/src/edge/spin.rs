@@ -13,7 +13,7 @@ use fs_err::{self as fs, File};
 use super::{Size, clippy};
 use crate::aws::{Background, Outputs, free_address};
 use crate::process::{self, BESIDE_LIMIT};
-use crate::test::programs::Lints;
+use crate::test::build::Lints;
 use crate::tools::environment::Environment;
 use crate::tools::{self, rustup};
 use crate::workspace::Workspace;

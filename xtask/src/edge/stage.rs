@@ -3,8 +3,8 @@
 use super::{Build, Built};
 use crate::aws::{Local, Outputs};
 use crate::report::Report;
-use crate::test::programs;
-use crate::test::programs::Programs;
+use crate::test::black_box;
+use crate::test::build::Programs;
 use crate::workspace::Workspace;
 
 /// Reports what came of building an edge and holds its size against the budget; the edge, if it could be built.
@@ -35,7 +35,7 @@ pub(crate) fn test(
     if report.check(&format!("edge {name}, start"), || build.up(workspace, local, outputs)).is_none() {
         return;
     }
-    programs::run_deployed(workspace, edge.host(), &edge.outputs_file(local), programs, report);
+    black_box::run_deployed(workspace, edge.host(), &edge.outputs_file(local), programs, report);
     report.check(&format!("edge {name}, end"), || {
         anyhow::ensure!(edge.down(local)?, "it ended by itself: {}", edge.last_words(local));
         Ok(())

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::{Size, clippy};
 use crate::aws::{Background, Outputs, free_address};
 use crate::process::{self, BESIDE_LIMIT};
-use crate::test::programs::Lints;
+use crate::test::build::Lints;
 use crate::tools::{self, rustup};
 use crate::workspace::Workspace;
 

@@ -4,9 +4,8 @@ use std::process::Command;
 use std::time::Duration;
 
 use crate::report::{Report, Skipped};
-use crate::test::IN_FULL;
-use crate::test::libtest;
-use crate::test::programs::Programs;
+use crate::test::build::Programs;
+use crate::test::{IN_FULL, libtest};
 use crate::tools::environment::Environment;
 use crate::workspace::Workspace;
 

@@ -6,12 +6,10 @@ use std::time::Duration;
 use anyhow::Context;
 use fs_err as fs;
 
-use crate::hand_over;
 use crate::markdown::{self, Line};
-use crate::process;
 use crate::report::Report;
-use crate::tools;
 use crate::workspace::Workspace;
+use crate::{hand_over, process, tools};
 
 /// Before the commands: the first one that fails ends them, and what they left running ends with them.
 const PRELUDE: &str = "set -euxo pipefail\ntrap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n";

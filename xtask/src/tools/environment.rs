@@ -7,9 +7,8 @@ use std::time::Duration;
 use fs_err as fs;
 use parking_lot::Mutex;
 
-use crate::process;
-use crate::tools;
 use crate::workspace::Workspace;
+use crate::{process, tools};
 
 /// Bound on one step of the making.
 const INSTALL_LIMIT: Duration = Duration::from_secs(900);

@@ -9,8 +9,7 @@ use fs_err as fs;
 use serde_json::json;
 
 use crate::report::Skipped;
-use crate::tools::Variables;
-use crate::tools::debian;
+use crate::tools::{Variables, debian};
 use crate::workspace::Workspace;
 
 /// The driver, and the loader that programs find it by.

@@ -1,31 +1,22 @@
-//! The workspace's own test programs: built by cargo, run and read one program at a time.
+//! The build of the workspace's own test programs.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::PathBuf;
 use std::time::Duration;
 
-use fs_err as fs;
 use parking_lot::{Condvar, Mutex};
 use serde::Deserialize;
-use walkdir::WalkDir;
 
-use crate::hand_over::give_fixtures;
 use crate::process;
-use crate::report::{NATIVE, Report};
-use crate::test::language_model;
-use crate::test::libtest;
-use crate::test::python;
+use crate::report::Report;
+use crate::test::program::Program;
 use crate::workspace::Workspace;
 
 /// Clippy in place of the compiler, for cargo's variable `RUSTC_WORKSPACE_WRAPPER`. What it compiles is not optimised as
 /// well as the compiler does it, so nothing that is shipped or measured comes from it.
 pub(crate) const CLIPPY: &str = "clippy-driver";
 /// Bound on building every test program.
-const BUILD_LIMIT: Duration = Duration::from_secs(3600);
-/// Bound on one test program.
-const RUN_LIMIT: Duration = Duration::from_secs(1800);
-
+pub(super) const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 /// The black-box suite, part of whose tests need a deployment.
 pub(crate) const BLACK_BOX: &str = "tests/it";
 /// The program that it drives; only where it is deployed does it drive others.
@@ -41,33 +32,6 @@ const EDGES: [&str; 2] = ["sn17-edge-spin", "sn17-edge-worker"];
 /// The packages that only other hosts than `sn17 serve` need: the adapters of AWS, what runs there, and the measurements.
 const HOSTS_ONLY: [&str; 5] =
     ["sn17-aws", "sn17-bench", "sn17-functions", "sn17-gpu-workers", "sn17-scaling"];
-/// Tests of a deployment at once, all that there are: they wait for each other more than they compute, and go on sooner if
-/// those that can work together have all come.
-const DEPLOYED_THREADS: &str = "64";
-
-/// What serves a deployed network. The tests that need it lie in modules of its name.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Host {
-    /// The functions.
-    Lambda,
-    /// The edge on Cloudflare's runtime.
-    Worker,
-    /// The edge in Spin's world.
-    Spin,
-}
-
-/// A test program that cargo built.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Program {
-    /// Package and target.
-    pub(crate) suite: String,
-    /// The package's folder, in which cargo would run it.
-    folder: PathBuf,
-    executable: PathBuf,
-    /// The programs that its tests run, by their names.
-    driven: Vec<String>,
-}
-
 /// Whether clippy looks at our own packages while they are compiled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lints {
@@ -189,140 +153,6 @@ fn without<'a>(packages: &'a [&'a str]) -> impl Iterator<Item = &'a str> {
     packages.iter().flat_map(|package| ["--exclude", package])
 }
 
-/// Runs the tests of one program that need neither a deployment nor a language model, with `variables` in their
-/// environment.
-pub(crate) fn run(
-    workspace: &Workspace,
-    program: &Program,
-    variables: &[(&'static str, PathBuf)],
-    report: &Report,
-) {
-    let mut command = program.command(workspace);
-    if program.suite == BLACK_BOX {
-        for host in Host::ALL {
-            command.args(["--skip", host.filter()]);
-        }
-    }
-    if program.suite == language_model::SUITE {
-        command.args(["--skip", language_model::FILTER]);
-    }
-    command.envs(variables.iter().map(|(name, value)| (name, value)));
-    libtest::run(report, &program.suite, NATIVE, RUN_LIMIT, || Ok(command));
-}
-
-/// Runs the black-box suite once more, its requests over HTTP/3: what every host must do, or in short what miners and
-/// validators do.
-pub(crate) fn run_over_http3(workspace: &Workspace, program: &Program, report: &Report) {
-    let mut command = program.command(workspace);
-    let filters: &[&str] =
-        if workspace.is_full { &["::embedded::"] } else { &["mining::embedded::", "validators::embedded::"] };
-    command.args(filters).env("SN17_OVER_HTTP3", "1");
-    libtest::run(report, &program.suite, "http/3", RUN_LIMIT, || Ok(command));
-}
-
-/// Runs the Python miners and the black-box tests on one host of the deployment that `outputs` describes.
-pub(crate) fn run_deployed(
-    workspace: &Workspace,
-    host: Host,
-    outputs: &Path,
-    programs: &Programs,
-    report: &Report,
-) {
-    // The miners come first: the worker of the other tests ends without a word, and the engine may give its messages away.
-    python::run_deployed(workspace, host, outputs, report);
-    if let Some(program) = programs.suite(BLACK_BOX) {
-        let mut command = program.command(workspace);
-        command
-            .arg(host.filter())
-            .env("SN17_AWS_OUTPUTS", outputs)
-            .env("RUST_TEST_THREADS", DEPLOYED_THREADS);
-        libtest::run(report, &program.suite, host.name(), RUN_LIMIT, || Ok(command));
-    }
-}
-
-impl Host {
-    const ALL: [Self; 3] = [Self::Lambda, Self::Worker, Self::Spin];
-
-    pub(crate) const fn name(self) -> &'static str {
-        match self {
-            Self::Lambda => "lambda",
-            Self::Worker => "worker",
-            Self::Spin => "spin",
-        }
-    }
-
-    /// What the names of its tests hold, and no others.
-    pub(crate) const fn filter(self) -> &'static str {
-        match self {
-            Self::Lambda => "::lambda::",
-            Self::Worker => "::worker::",
-            Self::Spin => "::spin::",
-        }
-    }
-}
-
-impl Program {
-    /// A run of all its tests.
-    pub(crate) fn command(&self, workspace: &Workspace) -> Command {
-        let mut command = Command::new(&self.executable);
-        self.prepare(workspace, &mut command);
-        command
-    }
-
-    /// Gives a run of all its tests to a command that runs what its arguments say.
-    pub(crate) fn append_to(&self, workspace: &Workspace, command: &mut Command) {
-        self.prepare(workspace, command.arg(&self.executable));
-    }
-
-    fn prepare(&self, workspace: &Workspace, command: &mut Command) {
-        command.arg("--show-output").current_dir(&self.folder).env("CARGO_MANIFEST_DIR", &self.folder);
-        libtest::report_times(command);
-        workspace.tell_size(command);
-        give_fixtures(workspace, command);
-    }
-}
-
-/// Runs the examples in the documentation of the packages that have any: rustdoc compiles a package anew for them.
-pub(crate) fn run_doctests(workspace: &Workspace, report: &Report) {
-    report.suite("doctests", || {
-        let mut arguments = Vec::new();
-        for package in &workspace.packages {
-            let sources = package.manifest_path.with_file_name("src");
-            if sources.is_dir() && has_example(&sources)? {
-                arguments.extend(["--package", &package.name]);
-            }
-        }
-        if arguments.is_empty() {
-            return Ok(Vec::new());
-        }
-        let mut command = workspace.cargo(&["test", "--doc", "--no-fail-fast"]);
-        Ok(libtest::read("doctests", NATIVE, &process::run(command.args(arguments), BUILD_LIMIT)?))
-    });
-}
-
-/// Whether a file of this folder has a block of Rust in its documentation.
-fn has_example(folder: &Path) -> anyhow::Result<bool> {
-    for entry in WalkDir::new(folder) {
-        let path = entry?.into_path();
-        if !path.is_dir() && opens_example(&fs::read_to_string(&path)?) {
-            return Ok(true);
-        }
-    }
-    Ok(false)
-}
-
-/// Whether documentation in this source opens a block that rustdoc takes for Rust.
-fn opens_example(source: &str) -> bool {
-    let documentation = source.lines().map(str::trim_start);
-    let documentation =
-        documentation.filter_map(|line| line.strip_prefix("///").or(line.strip_prefix("//!")));
-    let fences = documentation.filter_map(|line| line.trim_start().strip_prefix("```"));
-    // Every second fence closes a block.
-    fences.step_by(2).any(|language| {
-        ["", "rust", "no_run", "should_panic", "compile_fail"].iter().any(|rust| language.trim() == *rust)
-    })
-}
-
 /// What cargo tells in one line.
 #[derive(Debug)]
 enum Message {
@@ -432,12 +262,6 @@ mod tests {
             assert_eq!(never_built.join().unwrap(), None);
         });
         assert_eq!(suites.collect::<Vec<_>>(), ["gpu-workers/it"]);
-    }
-
-    #[test]
-    fn examples_are_blocks_of_rust_in_documentation() {
-        assert!(opens_example("/// ```text\n/// x\n/// ```\n\n    /// ```no_run\n    /// ```\n"));
-        assert!(!opens_example("//! ```text\n//! x\n//! ```\nconst FENCE: &str = \"\n```\n\";\n"));
     }
 
     #[test]

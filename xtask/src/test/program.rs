@@ -1,0 +1,69 @@
+//! A test program of the workspace, and how it is run.
+
+use std::path::PathBuf;
+use std::process::Command;
+use std::time::Duration;
+
+use crate::hand_over::give_fixtures;
+use crate::report::{NATIVE, Report};
+use crate::test::black_box::Host;
+use crate::test::build::BLACK_BOX;
+use crate::test::{language_model, libtest};
+use crate::workspace::Workspace;
+
+/// Bound on one test program.
+pub(super) const RUN_LIMIT: Duration = Duration::from_secs(1800);
+
+/// A test program that cargo built.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Program {
+    /// Package and target.
+    pub(crate) suite: String,
+    /// The package's folder, in which cargo would run it.
+    pub(super) folder: PathBuf,
+    pub(super) executable: PathBuf,
+    /// The programs that its tests run, by their names.
+    pub(super) driven: Vec<String>,
+}
+
+/// Runs the tests of one program that need neither a deployment nor a language model, with `variables` in their
+/// environment.
+pub(crate) fn run(
+    workspace: &Workspace,
+    program: &Program,
+    variables: &[(&'static str, PathBuf)],
+    report: &Report,
+) {
+    let mut command = program.command(workspace);
+    if program.suite == BLACK_BOX {
+        for host in Host::ALL {
+            command.args(["--skip", host.filter()]);
+        }
+    }
+    if program.suite == language_model::SUITE {
+        command.args(["--skip", language_model::FILTER]);
+    }
+    command.envs(variables.iter().map(|(name, value)| (name, value)));
+    libtest::run(report, &program.suite, NATIVE, RUN_LIMIT, || Ok(command));
+}
+
+impl Program {
+    /// A run of all its tests.
+    pub(crate) fn command(&self, workspace: &Workspace) -> Command {
+        let mut command = Command::new(&self.executable);
+        self.prepare(workspace, &mut command);
+        command
+    }
+
+    /// Gives a run of all its tests to a command that runs what its arguments say.
+    pub(crate) fn append_to(&self, workspace: &Workspace, command: &mut Command) {
+        self.prepare(workspace, command.arg(&self.executable));
+    }
+
+    fn prepare(&self, workspace: &Workspace, command: &mut Command) {
+        command.arg("--show-output").current_dir(&self.folder).env("CARGO_MANIFEST_DIR", &self.folder);
+        libtest::report_times(command);
+        workspace.tell_size(command);
+        give_fixtures(workspace, command);
+    }
+}
