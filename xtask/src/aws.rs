@@ -165,12 +165,10 @@ impl Local {
         Ok(true)
     }
 
-    /// The folder of what runs here.
     pub(crate) fn folder(&self) -> &Path {
         &self.folder
     }
 
-    /// Where the outputs lie.
     pub(crate) fn outputs_file(&self) -> PathBuf {
         self.folder.join("outputs.json")
     }

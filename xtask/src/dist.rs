@@ -87,7 +87,6 @@ fn built(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     Ok(workspace.target.join("release"))
 }
 
-/// Everything that the archive has.
 fn collect(workspace: &Workspace, programs: &Path, target: &str, out: &Path) -> anyhow::Result<Files> {
     let mut files = Files::default();
     let scratch = out.join(".scratch");

@@ -25,10 +25,8 @@ pub(crate) use clippy::compile;
 pub(crate) use spin::runtime as wasmtime;
 pub(crate) use stage::{judge as judge_stage, test as test_stage};
 
-/// How many lines are shown of a log.
 const LOG_LINES: usize = 20;
 
-/// An edge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Edge {
     /// Cloudflare's runtime.
@@ -58,11 +56,9 @@ pub(crate) enum Action {
 struct Size {
     bytes: u64,
     gzipped_bytes: u64,
-    /// Budget for the gzipped ones.
     gzipped_bytes_max: u64,
 }
 
-/// An edge that was built.
 #[derive(Debug)]
 pub(crate) struct Build {
     edge: Edge,
@@ -207,7 +203,6 @@ impl Edge {
         }
     }
 
-    /// What it is compiled for.
     const fn target(self) -> &'static str {
         match self {
             Self::Worker => worker::TARGET,
@@ -301,7 +296,6 @@ impl Size {
         self.gzipped_bytes <= self.gzipped_bytes_max
     }
 
-    /// One line of the table.
     fn row(self, edge: Edge) -> String {
         #[expect(clippy::cast_precision_loss, reason = "megabytes for people")]
         let megabytes = |bytes: u64| bytes as f64 / 1e6;

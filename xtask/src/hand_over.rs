@@ -39,7 +39,6 @@ pub(crate) fn season(workspace: &Workspace, full: bool) -> anyhow::Result<bool> 
     succeed(&mut command)
 }
 
-/// Runs `tests/quality` in a release build.
 pub(crate) fn quality(workspace: &Workspace, arguments: &[String]) -> anyhow::Result<bool> {
     let mut command = workspace.cargo(&["run", "--release", "--quiet", "--package", "sn17-quality", "--"]);
     succeed(command.args(arguments))

@@ -7,7 +7,6 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 
-/// How often a running program is looked at.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// What Unix lets anyone add to a thread's niceness: 19 is the most that there is.
@@ -17,16 +16,13 @@ const LOWEST_PRIORITY: i32 = 19;
 /// Bound on a program that may run [`beside`] others, which can leave it little of the processors for long.
 pub(crate) const BESIDE_LIMIT: Duration = Duration::from_secs(7200);
 
-/// What a finished program left.
 #[derive(Debug)]
 pub(crate) struct Finished {
     /// Whether it ended by itself and with status 0.
     pub(crate) is_success: bool,
     /// How it ended, in words.
     pub(crate) ending: String,
-    /// Its standard output.
     pub(crate) stdout: String,
-    /// Its standard error.
     pub(crate) stderr: String,
 }
 
@@ -36,7 +32,6 @@ impl Finished {
         format!("{}{}", self.stdout, self.stderr)
     }
 
-    /// The last line of its standard error.
     pub(crate) fn last_words(&self) -> &str {
         self.stderr.trim().lines().last().unwrap_or("no reason given")
     }

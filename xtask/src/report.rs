@@ -19,11 +19,9 @@ const SLOWEST: usize = 10;
 /// Quicker tests are not among them.
 const SLOW: Duration = Duration::from_secs(2);
 
-/// How one test ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum TestResult {
-    /// It holds.
     Passed,
     /// It does not hold, or could not be tried because of a fault of ours.
     Failed,
@@ -31,16 +29,13 @@ pub(crate) enum TestResult {
     Skipped,
 }
 
-/// One test.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Test {
     /// The group it belongs to: a package and target, or `house`.
     pub(crate) suite: String,
     /// What it ran on: `native`, or a client or runtime.
     pub(crate) host: String,
-    /// The test's own name.
     pub(crate) name: String,
-    /// How it ended.
     pub(crate) result: TestResult,
     /// Why it was skipped, or what went wrong.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -152,7 +147,6 @@ fn count(tests: &[Test]) -> (usize, usize, usize) {
     (of(TestResult::Passed), of(TestResult::Failed), of(TestResult::Skipped))
 }
 
-/// The skipped tests by their reasons.
 fn skipped_by_reason(tests: &[Test]) -> BTreeMap<&str, Vec<&str>> {
     let mut skipped: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for test in tests.iter().filter(|test| test.result == TestResult::Skipped) {

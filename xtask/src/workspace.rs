@@ -8,7 +8,6 @@ use std::process::Command;
 use anyhow::Context;
 use serde::Deserialize;
 
-/// The workspace and its packages.
 #[derive(Debug)]
 pub(crate) struct Workspace {
     /// The folder of the root manifest.
@@ -27,36 +26,28 @@ const FULL: &str = "SN17_FULL";
 /// One of our own packages.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Package {
-    /// The package's name.
     pub(crate) name: String,
-    /// The path of its manifest.
     pub(crate) manifest_path: PathBuf,
-    /// What it declares to depend on.
     pub(crate) dependencies: Vec<Dependency>,
-    /// What it is compiled to.
     pub(crate) targets: Vec<Target>,
 }
 
 /// A library, a program or a test.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Target {
-    /// Its name.
     pub(crate) name: String,
     /// `lib`, `bin`, `test` and the like.
     pub(crate) kind: Vec<String>,
 }
 
-/// A declared dependency.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Dependency {
-    /// The package depended on.
     pub(crate) name: String,
     /// None for a normal dependency, else `dev` or `build`.
     pub(crate) kind: Option<String>,
 }
 
 impl Workspace {
-    /// Asks cargo.
     pub(crate) fn load(is_full: bool) -> anyhow::Result<Self> {
         #[derive(Deserialize)]
         struct Metadata {
@@ -81,7 +72,6 @@ impl Workspace {
         })
     }
 
-    /// Whether there is a package of this name.
     pub(crate) fn has(&self, package: &str) -> bool {
         self.packages.iter().any(|candidate| candidate.name == package)
     }
@@ -95,7 +85,6 @@ impl Workspace {
             .map(|target| target.name.as_str())
     }
 
-    /// The package in a folder of this name.
     pub(crate) fn in_folder(&self, name: &str) -> Option<&str> {
         let is_there =
             |package: &&Package| package.manifest_path.parent().is_some_and(|folder| folder.ends_with(name));

@@ -15,16 +15,13 @@ use crate::process;
 
 /// A server answers within this after its start, on a machine that is busy.
 const READY_WITHIN: Duration = Duration::from_secs(180);
-/// Bound on one answer.
 const ANSWER_LIMIT: Duration = Duration::from_secs(30);
 /// A program that is asked to end has so long before it is made to.
 const ENDS_WITHIN: Duration = Duration::from_secs(10);
 /// Bound on asking the system about a process.
 const ASK_LIMIT: Duration = Duration::from_secs(10);
-/// How often it is asked.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// A program in the background.
 #[derive(Debug)]
 pub(crate) struct Background {
     /// Holds the process id.
@@ -75,7 +72,6 @@ impl Background {
         Ok(self.is_running(pid)?.then_some(pid))
     }
 
-    /// Where it writes to.
     pub(crate) fn log(&self) -> PathBuf {
         self.file.with_extension("log")
     }

@@ -18,13 +18,11 @@ use crate::workspace::Workspace;
 
 /// The programs of the package `sn17-functions`.
 pub(super) const FUNCTIONS: [&str; 5] = ["gateway", "miner", "dispatch", "sweeper", "chain"];
-/// Name of the stack.
 const STACK: &str = "sn17";
 /// A well-known development account of Substrate (`//Alice`), whose key everybody has.
 const VALIDATOR: &str = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
 /// What the refusal of large bodies names. Nothing listens there.
 const EDGE_URL: &str = "https://edge.sn17.example";
-/// Bound on building the functions.
 const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 /// Times of the game that a test can wait for, and everybody strong, so that who gets a task does not depend on rank.
 /// What a queue's properties repeat (visibility, attempts) keeps its default.
@@ -73,7 +71,6 @@ pub(crate) struct Part {
     pub(crate) logical_id: String,
     kind: String,
     pub(crate) state: State,
-    /// Why it was not created.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) reason: Option<String>,
 }
@@ -113,7 +110,6 @@ pub(super) fn deploy(workspace: &Workspace, engine: &Engine, folder: &Path) -> a
     }
 }
 
-/// Builds the functions for this machine.
 pub(super) fn build_functions(workspace: &Workspace) -> anyhow::Result<()> {
     let mut build = workspace.cargo(&["build", "--quiet", "--package", "sn17-functions", "--bins"]);
     process::succeed(&mut build, BUILD_LIMIT).map(drop)
@@ -368,7 +364,6 @@ impl Outputs {
         self.edge_url.clone()
     }
 
-    /// The network's address.
     pub(super) fn address(&self) -> anyhow::Result<SocketAddr> {
         let address = self.url.trim_start_matches("http://");
         address.parse().with_context(|| format!("{address} is no address"))
@@ -382,7 +377,6 @@ impl Outputs {
         Ok(command)
     }
 
-    /// Every part that was not created.
     pub(crate) fn not_created(&self) -> impl Iterator<Item = &Part> {
         self.parts.iter().filter(|part| part.state != State::Created)
     }

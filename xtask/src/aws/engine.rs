@@ -37,16 +37,13 @@ const COMMAND_LIMIT: Duration = Duration::from_secs(600);
 /// Pause before a stack that is being made is looked at again.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// The engines, installed.
 #[derive(Debug)]
 pub(super) struct Engine {
-    /// Where it listens.
     pub(super) address: SocketAddr,
     /// Runs ministack.
     python: PathBuf,
     /// Its start.
     script: PathBuf,
-    /// The AWS command line.
     aws: PathBuf,
     /// Folder of temporary files, the functions' code among them.
     temporary: PathBuf,

@@ -18,7 +18,6 @@ use crate::workspace::Workspace;
 /// cargo-lambda with the linker that it takes for other processors.
 const CARGO_LAMBDA: Environment =
     Environment { name: "cargo-lambda", recipe: &[&["install", "cargo-lambda==1.9.2"]], module: "ziglang" };
-/// The profile that they are shipped with.
 const PROFILE: &str = "function";
 /// The processor that they are shipped for, as the template's default says.
 const SHIPPED_TARGET: &str = "aarch64-unknown-linux-gnu";

@@ -12,7 +12,6 @@ use super::deployment;
 use super::engine::{Engine, REGION};
 use crate::workspace::Workspace;
 
-/// Name of the stack.
 const STACK: &str = "sn17-identities";
 /// The engine's account where the key names none.
 const ACCOUNT: &str = "000000000000";
@@ -25,7 +24,6 @@ pub(super) struct Identities {
     pub(super) edge: AccessKey,
 }
 
-/// Both parts of an access key.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct AccessKey {
     pub(super) id: String,

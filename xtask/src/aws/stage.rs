@@ -12,7 +12,6 @@ use crate::test::build::{ADAPTERS, BLACK_BOX, Programs};
 use crate::test::libtest;
 use crate::workspace::Workspace;
 
-/// The suite's name in the report.
 const SUITE: &str = "aws";
 /// What the engines stand for.
 const HOST: &str = "ministack";
@@ -20,7 +19,6 @@ const HOST: &str = "ministack";
 const ADAPTERS_THREADS: &str = "16";
 /// The longest that SQS waits for a message: for so long the engine may still give one to a worker that has ended.
 const LONG_POLL_MAX: Duration = Duration::from_secs(20);
-/// Bound on one test program.
 const RUN_LIMIT: Duration = Duration::from_secs(1800);
 
 /// Builds the edges and tests the network on every host that is deployed, beside nothing else.

@@ -27,7 +27,6 @@ impl Files {
         self.0.insert(place.to_owned(), Content { bytes, mode: 0o644 });
     }
 
-    /// Adds a file that can be run.
     pub(super) fn add_program(&mut self, place: &str, bytes: Vec<u8>) {
         self.0.insert(place.to_owned(), Content { bytes, mode: 0o755 });
     }
@@ -72,7 +71,6 @@ impl Files {
         archive.into_inner()?.finish()
     }
 
-    /// Writes the files to a folder.
     pub(super) fn write_folder(&self, folder: &Path) -> anyhow::Result<()> {
         for (place, content) in &self.0 {
             content.write(&folder.join(place))?;

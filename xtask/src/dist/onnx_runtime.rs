@@ -18,7 +18,6 @@ const VERSION: &str = "1.32.0";
 const WHEEL_PYTHON: &str = "3.12";
 /// Where `sn17` looks first, seen from the folder above its own.
 const PLACE: &str = "lib/sn17";
-/// Bound on the download.
 const FETCH_LIMIT: Duration = Duration::from_secs(900);
 
 /// Adds the library and its licences.

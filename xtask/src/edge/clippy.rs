@@ -50,7 +50,6 @@ fn is_emit(argument: &OsString) -> bool {
     argument.to_str().is_some_and(|argument| argument.starts_with(EMIT))
 }
 
-/// Whether an edge's own crate is compiled.
 fn is_edge(arguments: &[OsString]) -> bool {
     let mut names = arguments.windows(2).filter(|pair| pair[0] == "--crate-name").map(|pair| &pair[1]);
     names.any(|name| Edge::value_variants().iter().any(|edge| *name == *edge.package().replace('-', "_")))

@@ -18,9 +18,7 @@ use crate::tools::environment::Environment;
 use crate::tools::{self, rustup};
 use crate::workspace::Workspace;
 
-/// The package.
 pub(super) const PACKAGE: &str = "sn17-edge-spin";
-/// What it is compiled for.
 pub(super) const TARGET: &str = "wasm32-wasip2";
 /// What the runtime's command line holds.
 pub(super) const SIGN: &str = "wasmtime";

@@ -14,9 +14,7 @@ use crate::test::build::Lints;
 use crate::tools::{self, rustup};
 use crate::workspace::Workspace;
 
-/// The package.
 pub(super) const PACKAGE: &str = "sn17-edge-worker";
-/// What it is compiled for.
 pub(super) const TARGET: &str = "wasm32-unknown-unknown";
 /// What the runtime's command line holds.
 pub(super) const SIGN: &str = "wrangler";
@@ -124,7 +122,6 @@ fn kibibytes(text: &str) -> Option<u64> {
     Some(hundredths.checked_mul(1024)?.div_ceil(100))
 }
 
-/// The package's folder.
 fn folder(workspace: &Workspace) -> PathBuf {
     workspace.root.join("edge/worker")
 }
@@ -186,7 +183,6 @@ impl Tools {
         Ok(())
     }
 
-    /// The programs from npm.
     fn programs(&self) -> PathBuf {
         self.folder.join("node_modules/.bin")
     }

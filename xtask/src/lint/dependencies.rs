@@ -14,13 +14,11 @@ use crate::workspace::{Package, Workspace};
 
 /// What a package may name as a dependency, of our own packages.
 enum Reach {
-    /// These and no others.
     Only(&'static [&'static str]),
     /// Any of them: entry points and developer tools.
     Anything,
 }
 
-/// What is asked of one package.
 struct Rule {
     package: &'static str,
     reach: Reach,

@@ -15,7 +15,6 @@ use crate::workspace::Workspace;
 /// Clippy in place of the compiler, for cargo's variable `RUSTC_WORKSPACE_WRAPPER`. What it compiles is not optimised as
 /// well as the compiler does it, so nothing that is shipped or measured comes from it.
 pub(crate) const CLIPPY: &str = "clippy-driver";
-/// Bound on building every test program.
 pub(super) const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 /// The black-box suite, part of whose tests need a deployment.
 pub(crate) const BLACK_BOX: &str = "tests/it";
@@ -41,14 +40,11 @@ pub(crate) enum Lints {
     On,
 }
 
-/// Whose tests are built.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Packages<'a> {
-    /// Those of every package.
     All,
     /// Without those that only other hosts than `sn17 serve` need.
     Product,
-    /// Those of these packages.
     Named(&'a [&'a str]),
 }
 
@@ -148,7 +144,6 @@ impl Built {
     }
 }
 
-/// Cargo's arguments that leave packages out.
 fn without<'a>(packages: &'a [&'a str]) -> impl Iterator<Item = &'a str> {
     packages.iter().flat_map(|package| ["--exclude", package])
 }

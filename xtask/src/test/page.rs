@@ -24,7 +24,6 @@ const PACKAGES: [&str; 2] = ["chromium", "fonts-dejavu-core"];
 const UNPACKED: &str = "unpacked-chromium.sh";
 /// Tells complete packages from those whose installation was cut off; it holds what they were made from.
 const MARKER: &str = "node_modules/.ready";
-/// Bound on the installation and on each check.
 const STEP_LIMIT: Duration = Duration::from_secs(900);
 /// Bound on all tests together. They share the processors with compilers.
 const RUN_LIMIT: Duration = Duration::from_secs(1800);

@@ -11,10 +11,8 @@ use crate::test::build::BLACK_BOX;
 use crate::test::{language_model, libtest};
 use crate::workspace::Workspace;
 
-/// Bound on one test program.
 pub(super) const RUN_LIMIT: Duration = Duration::from_secs(1800);
 
-/// A test program that cargo built.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Program {
     /// Package and target.

@@ -11,7 +11,6 @@ use crate::workspace::Workspace;
 pub(crate) const PACKAGE: &str = "sn17-wasm-vectors";
 /// The target of programs that have a console and nothing else.
 const TARGET: &str = "wasm32-wasip1";
-/// Bound on one build.
 const BUILD_LIMIT: Duration = Duration::from_secs(1800);
 
 /// Builds the vectors and the simulated season; the folder that then holds them.

@@ -9,7 +9,6 @@ use walkdir::{DirEntry, WalkDir};
 
 use crate::tools;
 
-/// Bound on one step of the fetching.
 const STEP_LIMIT: Duration = Duration::from_secs(900);
 /// Tells a complete folder from one whose fetching was cut off.
 const READY: &str = ".ready";

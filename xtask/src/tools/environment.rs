@@ -10,7 +10,6 @@ use parking_lot::Mutex;
 use crate::workspace::Workspace;
 use crate::{process, tools};
 
-/// Bound on one step of the making.
 const INSTALL_LIMIT: Duration = Duration::from_secs(900);
 /// The file that tells a complete environment from one whose making was cut off; it holds the recipe.
 const MARKER: &str = ".ready";

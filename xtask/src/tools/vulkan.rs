@@ -14,7 +14,6 @@ use crate::workspace::Workspace;
 
 /// The driver, and the loader that programs find it by.
 const PACKAGES: [&str; 2] = ["mesa-vulkan-drivers", "libvulkan1"];
-/// The driver's library.
 const DRIVER: &str = "libvulkan_lvp.so";
 /// Where systems keep the manifests of installed drivers.
 const MANIFESTS: [&str; 2] = ["/usr/share/vulkan/icd.d", "/etc/vulkan/icd.d"];

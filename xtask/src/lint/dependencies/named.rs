@@ -2,7 +2,6 @@
 
 use crate::workspace::{Dependency, Workspace};
 
-/// A crate and who must use it.
 struct Named {
     dependency: &'static str,
     /// Packages that declare it; cargo-shear sees to it that they use it.
