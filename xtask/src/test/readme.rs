@@ -19,7 +19,7 @@ const LIMIT: Duration = Duration::from_secs(3600);
 /// Pages with a section whose commands work in an empty folder, for a reader who has `sn17`.
 const SECTIONS: [(&str, &str); 2] = [("docs/api.md", "A first task"), ("docs/simulate.md", "Simulation")];
 
-/// Runs each page from top to bottom in a shell of its own: in the full size with a release build, else with the program that
+/// Runs each page from top to bottom in a shell of its own: in the full size with the README's own build, else with the program that
 /// the tests were built with, which does what they ask for and is there already.
 pub(crate) fn run(workspace: &Workspace, report: &Report) {
     report.check("README", || {
@@ -35,7 +35,7 @@ pub(crate) fn run(workspace: &Workspace, report: &Report) {
 fn run_section(workspace: &Workspace, page: &str, heading: &str) -> anyhow::Result<()> {
     let commands = shell_blocks(markdown::section(&fs::read_to_string(workspace.root.join(page))?, heading));
     let folder = tempfile::tempdir().context("cannot make a folder")?;
-    let built = workspace.target.join(if workspace.is_full { "release" } else { "debug" });
+    let built = workspace.target.join(if workspace.is_full { "quick" } else { "debug" });
     let mut shell = Command::new("bash");
     shell.current_dir(folder.path()).env("PATH", tools::path_with(&[&built])?);
     run_commands(workspace, &commands, &mut shell)
@@ -56,9 +56,9 @@ fn shell_blocks<'a>(lines: impl Iterator<Item = Line<'a>>) -> String {
 
 fn with_program_of_tests(commands: &str) -> String {
     commands
-        .replace("cargo run --release --", "\"${CARGO_TARGET_DIR:-target}/debug/sn17\"")
-        .replace("cargo build --release\n", "")
-        .replace("/release:", "/debug:")
+        .replace("cargo run --profile quick --", "\"${CARGO_TARGET_DIR:-target}/debug/sn17\"")
+        .replace("cargo build --profile quick\n", "")
+        .replace("/quick:", "/debug:")
 }
 
 #[cfg(test)]
@@ -66,19 +66,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_program_of_the_tests_stands_in_for_a_release_build() {
+    fn the_program_of_the_tests_stands_in_for_the_first_build() {
         let readme = include_str!("../../../README.md");
         let commands = with_program_of_tests(&shell_blocks(markdown::lines(readme)));
         assert!(commands.starts_with("\"${CARGO_TARGET_DIR:-target}/debug/sn17\" demo\n"), "{commands}");
-        assert!(!commands.contains("cargo ") && !commands.contains("release"), "{commands}");
+        assert!(!commands.contains("cargo ") && !commands.contains("quick"), "{commands}");
     }
 
     #[test]
     fn shell_blocks_are_run_in_order_and_nothing_else() {
-        let readme = "# Title\n```sh\ncargo run --release -- demo\ncargo xtask test\n```\ntext\n```json\n{}\n```\n\
+        let readme = "# Title\n```sh\ncargo run --profile quick -- demo\ncargo xtask test\n```\ntext\n```json\n{}\n```\n\
                       ```sh\ncat > x <<EOF\n  a\nEOF\n```\n";
         let blocks = |page| shell_blocks(markdown::lines(page));
-        assert_eq!(blocks(readme), "cargo run --release -- demo\ncat > x <<EOF\n  a\nEOF\n");
+        assert_eq!(blocks(readme), "cargo run --profile quick -- demo\ncat > x <<EOF\n  a\nEOF\n");
         assert_eq!(blocks("no blocks\n```text\nls\n```\n"), "");
     }
 
