@@ -11,6 +11,7 @@
     reason = "tests say what they skip and what they measured"
 )]
 
+mod backup;
 mod binary;
 mod chain;
 mod cluster;

@@ -125,6 +125,11 @@ pub trait Ledger: Send + Sync {
     /// Items whose due time (see `sn17_core::index::due_entry`) is not after `now`, longest overdue first.
     async fn due(&self, now: UnixMs, limit: usize) -> PortResult<Vec<Due>>;
 
+    /// All that is stored, as of one commit, for a backup. None if the store has backups of its own.
+    fn dump(&self) -> Option<futures_util::stream::BoxStream<'static, PortResult<Bytes>>> {
+        None
+    }
+
     /// Number of tasks in the queues of open tasks. A hint that may be some seconds old.
     async fn open_tasks(&self) -> PortResult<u64>;
 

@@ -9,11 +9,13 @@ mod smoke;
 mod standings;
 mod status;
 
+use std::io::Write;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
+use futures_util::StreamExt as _;
 use serde::{Deserialize, Serialize};
 use sn17_app::{App, KeyLimits, KeyRow};
 use sn17_store::OpenError;
@@ -187,6 +189,20 @@ impl Admin {
         match self {
             Self::Store(app) => Ok(app.revoke_keys(prefix).await?),
             Self::Server(server) => server.revoke_keys(prefix).await,
+        }
+    }
+
+    /// Writes all rows of the store as of one commit.
+    pub(crate) async fn dump(&self, file: &mut impl Write) -> anyhow::Result<()> {
+        match self {
+            Self::Server(server) => server.dump(file).await,
+            Self::Store(app) => {
+                let mut pieces = app.ports().ledger.dump().context("this store makes no dump")?;
+                while let Some(piece) = pieces.next().await {
+                    file.write_all(&piece?)?;
+                }
+                Ok(())
+            }
         }
     }
 

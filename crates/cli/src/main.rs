@@ -8,6 +8,7 @@
 
 mod admin;
 mod apart;
+mod backup;
 mod bench;
 mod bounded;
 mod client;
@@ -75,6 +76,10 @@ enum Command {
     Status(admin::ShortStatusArgs),
     /// Look after a network, on this machine or deployed.
     Admin(admin::AdminArgs),
+    /// Copy a network on this machine into a new folder, also while it runs, and check the copy.
+    Backup(backup::BackupArgs),
+    /// Fill an empty data folder from a backup.
+    Restore(backup::RestoreArgs),
     /// Print the numbers of the network's rules, as a file to copy and change.
     Policy(policy::PolicyArgs),
     /// Sign a validator's requests to gateways, for `serve --gateways`.
@@ -137,6 +142,8 @@ fn main() -> ExitCode {
         Command::Keys(args) => keys::run(&args),
         Command::Status(args) => admin::run(args.into()),
         Command::Admin(args) => admin::run(args),
+        Command::Backup(args) => backup::back_up(&args),
+        Command::Restore(args) => backup::restore(&args),
         Command::Policy(args) => policy::run(&args),
         Command::Signer(args) => signer::run(&args),
         Command::Redirector(args) => redirector::run(args),

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 
 use async_trait::async_trait;
+use bytes::Bytes;
+use futures_util::stream::BoxStream;
 use sn17_app::ports::{Decide, Due, Ledger, Nonce, PortError, PortErrorKind, PortResult, QuotaWindow};
 use sn17_core::index::{OpenPosition, OpenQueue, due_entry, judged_entry};
 use sn17_core::ledger::{DecisionId, LoadSpec, Stored, View};
@@ -25,7 +27,7 @@ use crate::rows::{Rows, try_scan};
 use crate::sweep::SWEEP_MAX;
 use crate::transact::{look, look_at};
 use crate::writer::{Answer, Batch, Job, NEXT_NUMBER_ROW, Progress, Shared};
-use crate::{counters, formats, purge, sweep, transact, verify, writer};
+use crate::{counters, dump, formats, purge, sweep, transact, verify, writer};
 
 /// Maximum number of jobs queued for the writer. When the queue is full, callers wait until there is room.
 const JOBS_MAX: usize = 4096;
@@ -203,7 +205,7 @@ impl Embedded {
         self.run(|batch| verify::verify(batch)).await
     }
 
-    pub(crate) fn shared(&self) -> &Shared {
+    pub(crate) fn shared(&self) -> &Arc<Shared> {
         &self.0.shared
     }
 
@@ -278,6 +280,10 @@ fn recover_messages(rows: &dyn Rows) -> PortResult<Indexes> {
 impl Ledger for Embedded {
     async fn transact(&self, id: DecisionId, now: UnixMs, load: LoadSpec, decide: Decide) -> PortResult<()> {
         self.run(move |batch| transact::transact(batch, id, now, load, decide)).await
+    }
+
+    fn dump(&self) -> Option<BoxStream<'static, PortResult<Bytes>>> {
+        Some(dump::of(self))
     }
 
     async fn read(&self, now: UnixMs, load: LoadSpec) -> PortResult<View> {

@@ -113,7 +113,7 @@ fn name_new(folder: &Path, format: u8) -> io::Result<()> {
     name(folder, format)
 }
 
-fn name(folder: &Path, format: u8) -> io::Result<()> {
+pub(crate) fn name(folder: &Path, format: u8) -> io::Result<()> {
     let mut file = File::create(folder.join(NAME_FILE))?;
     writeln!(file, "{format} (written by sn17 {})", env!("CARGO_PKG_VERSION"))?;
     file.sync_all()?;

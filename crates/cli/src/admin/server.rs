@@ -1,8 +1,10 @@
 //! An HTTP client for the admin routes of a running network.
 
+use std::io::Write;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use reqwest::StatusCode;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use sn17_app::{KeyLimits, RestoreMode};
@@ -15,6 +17,8 @@ use super::{DeadLetter, ListedKey};
 
 /// Timeout of an admin request. Registering the miners of a whole subnet takes seconds if the store is remote.
 const ANSWER_WITHIN: Duration = Duration::from_secs(60);
+/// Timeout of the whole store, which may be written to a slow disk.
+const DUMPED_WITHIN: Duration = Duration::from_secs(6 * 3600);
 
 /// A client for the admin routes of a running network.
 pub(crate) struct Server {
@@ -125,6 +129,22 @@ impl Server {
     ) -> anyhow::Result<Vec<RestoreRow>> {
         let url = self.url(&format!("standings?dry_run={}", mode == RestoreMode::DryRun));
         Ok(self.send::<RestoreReply>(self.client.put(url).json(&Standings::of(page))).await?.miners)
+    }
+
+    pub(super) async fn dump(&self, file: &mut impl Write) -> anyhow::Result<()> {
+        let request =
+            self.client.get(self.url("dump")).timeout(DUMPED_WITHIN).header("x-admin-key", &self.admin_key);
+        let mut response = request.send().await.context("the network's admin routes do not answer")?;
+        let status = response.status();
+        anyhow::ensure!(
+            status != StatusCode::NOT_FOUND,
+            "the running version makes no backups: stop it, and copy its folder"
+        );
+        anyhow::ensure!(status.is_success(), "the server answered {status}: {}", response.text().await?);
+        while let Some(piece) = response.chunk().await? {
+            file.write_all(&piece)?;
+        }
+        Ok(())
     }
 
     pub(super) fn url(&self, path: &str) -> String {

@@ -142,6 +142,7 @@ pub(crate) fn router(server: &Arc<Server>) -> Router<Arc<Server>> {
         (Surface::Operator, has_admin && has.has_clients(), admin::status::routes()),
         (Surface::Operator, has_admin && has.has_collector(), admin::metagraph::routes()),
         (Surface::Operator, has_admin && has.has_collector(), admin::key_routes()),
+        (Surface::Operator, has_admin && has.has_collector(), admin::dump::routes()),
         (Surface::Operator, has_admin && has.has_dead_letters(), admin::dead_letter_routes()),
     ];
     // The surfaces of all routes, served here or not: an unknown path is refused like its neighbours.

@@ -1,5 +1,6 @@
 //! Admin routes for API keys and dead letters.
 
+pub(super) mod dump;
 pub(super) mod metagraph;
 pub(super) mod standings;
 pub(super) mod status;

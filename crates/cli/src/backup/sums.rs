@@ -1,0 +1,97 @@
+//! The checksums of a backup's files, in the format of `sha256sum`.
+
+use std::fmt::Write as _;
+use std::fs::{self, File};
+use std::io::{self, Read as _};
+use std::path::{Component, Path, PathBuf};
+
+use anyhow::Context as _;
+use sha2::{Digest as _, Sha256};
+
+use crate::serve::data::write_secret;
+
+/// It is written last, so a backup that has it is whole.
+const FILE: &str = "SHA256SUMS";
+
+/// Each file by its path within the backup, with its SHA-256 in hexadecimal.
+#[derive(Debug, Default)]
+pub(super) struct Sums(pub(super) Vec<(PathBuf, String)>);
+
+impl Sums {
+    pub(super) fn write(&self, backup: &Path) -> anyhow::Result<()> {
+        let mut text = String::new();
+        for (path, sum) in &self.0 {
+            writeln!(text, "{sum}  {}", path.display())?;
+        }
+        write_secret(&backup.join(FILE), text.as_bytes())
+    }
+
+    pub(super) fn read(backup: &Path) -> anyhow::Result<Self> {
+        let file = backup.join(FILE);
+        let text = fs::read_to_string(&file)
+            .with_context(|| format!("{} is no whole backup: cannot read its {FILE}", backup.display()))?;
+        let entry = |(line, number): (&str, usize)| {
+            let (sum, path) = line.split_once("  ").unwrap_or_default();
+            let path = PathBuf::from(path);
+            let is_inside = path.components().all(|part| matches!(part, Component::Normal(_)));
+            anyhow::ensure!(
+                sum.len() == 64 && is_inside,
+                "line {number} of {} is damaged; take another backup",
+                file.display()
+            );
+            Ok((path, sum.to_owned()))
+        };
+        text.lines().zip(1..).map(entry).collect::<anyhow::Result<_>>().map(Self)
+    }
+
+    /// Reads every file. Returns the number of their bytes.
+    pub(super) fn check(&self, backup: &Path) -> anyhow::Result<u64> {
+        let mut bytes = 0;
+        for (path, sum) in &self.0 {
+            let file = backup.join(path);
+            let fault = |what: &str| {
+                let advice = if path.starts_with(super::BLOBS) {
+                    format!("take another backup, or do without this file by deleting its line in {FILE}")
+                } else {
+                    "take another backup".to_owned()
+                };
+                format!("{} {what}; {advice}", file.display())
+            };
+            let read = File::open(&file)
+                .and_then(|opened| Ok((opened.metadata()?.len(), copy(opened, io::sink())?)));
+            let (length, found) = read.with_context(|| fault("cannot be read"))?;
+            anyhow::ensure!(found == *sum, fault("is damaged"));
+            bytes += length;
+        }
+        Ok(bytes)
+    }
+}
+
+/// Returns the checksum of what it has copied.
+pub(super) fn copy(mut from: File, mut to: impl io::Write) -> io::Result<String> {
+    let (mut hash, mut buffer) = (Sha256::new(), vec![0; 256 << 10]);
+    loop {
+        let length = from.read(&mut buffer)?;
+        if length == 0 {
+            return Ok(hex::encode(hash.finalize()));
+        }
+        hash.update(&buffer[..length]);
+        to.write_all(&buffer[..length])?;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_line_leads_out_of_the_backup() {
+        let backup = tempfile::tempdir().unwrap();
+        for (path, is_taken) in
+            [("blobs/a.spz", true), ("../a", false), ("blobs/../../a", false), ("/a", false)]
+        {
+            fs::write(backup.path().join(FILE), format!("{}  {path}\n", "0".repeat(64))).unwrap();
+            assert_eq!(Sums::read(backup.path()).is_ok(), is_taken, "{path}");
+        }
+    }
+}
