@@ -70,9 +70,9 @@ pub enum Dialect {
     Splat,
     /// `.ksplat` of `GaussianSplats3D`.
     Ksplat,
-    /// `.sog` of `SuperSplat`, whose pictures are not decoded here but by the `sn17` program.
+    /// `.sog` of `SuperSplat`, whose pictures are not decoded here but by `sn17-splat-file`.
     Sog,
-    /// glTF with `KHR_gaussian_splatting`, which is not read here but by the `sn17` program.
+    /// glTF with `KHR_gaussian_splatting`, which is not read here but by `sn17-splat-file`.
     Gltf,
 }
 

@@ -1,10 +1,10 @@
 //! Files that another one names and that lie beside it, such as the pictures of an unpacked SOG.
 
+use std::fs::File;
+use std::io::Read as _;
 use std::path::{Component, Path};
 
-use anyhow::ensure;
-
-use crate::bounded::read_within;
+use anyhow::{Context as _, ensure};
 
 /// Reads a file by the name that another file in `folder` has for it. `None` stands for a file without a folder, such as an
 /// answer of a generator.
@@ -21,7 +21,12 @@ pub(super) fn read(folder: Option<&Path>, name: &str, bytes_max: u64) -> anyhow:
         "it names a file outside of its folder: `{}`",
         name.escape_debug()
     );
-    read_within(&folder.join(name), bytes_max)
+    let (path, mut bytes) = (folder.join(name), Vec::new());
+    File::open(&path)
+        .and_then(|file| file.take(bytes_max.saturating_add(1)).read_to_end(&mut bytes))
+        .with_context(|| format!("cannot read {}", path.display()))?;
+    ensure!(bytes.len() as u64 <= bytes_max, "{} has more than {bytes_max} bytes", path.display());
+    Ok(bytes)
 }
 
 #[cfg(test)]

@@ -7,7 +7,6 @@ use zip::write::SimpleFileOptions;
 use sn17_splat::Dialect;
 
 use super::*;
-use crate::splat_file;
 
 /// An archive of two splats, whose pictures have these pixels.
 fn archive(meta: &Value, pictures: &[(&str, u32, &[[u8; 4]])]) -> Vec<u8> {
@@ -126,14 +125,14 @@ fn an_unpacked_archive_is_read_by_its_folder_and_by_its_description() {
     let folder = tempfile::tempdir().unwrap();
     open(Cursor::new(bytes)).unwrap().extract(folder.path()).unwrap();
     for path in [folder.path().to_owned(), folder.path().join(META)] {
-        let file = splat_file::read(&path).unwrap();
+        let file = crate::read(&path).unwrap();
         assert_eq!((file.splats, file.dialect), (packed.clone(), Dialect::Sog), "{}", path.display());
     }
     std::fs::remove_file(folder.path().join("colors")).unwrap();
-    let said = format!("{:#}", splat_file::read(folder.path()).unwrap_err());
+    let said = format!("{:#}", crate::read(folder.path()).unwrap_err());
     assert!(said.contains("meta.json: cannot read") && said.contains("colors"), "{said}");
     std::fs::remove_file(folder.path().join(META)).unwrap();
-    let said = splat_file::read(folder.path()).unwrap_err().to_string();
+    let said = crate::read(folder.path()).unwrap_err().to_string();
     assert!(said.contains("is a folder: give the splat file in it"), "{said}");
 }
 

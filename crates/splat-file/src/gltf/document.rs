@@ -12,10 +12,10 @@ use serde::de::IgnoredAny;
 use sn17_splat::Limits;
 
 use super::transform::Transform;
-use crate::splat_file::beside;
+use crate::beside;
 
 /// First bytes of the binary form.
-pub(in crate::splat_file) const MAGIC: &[u8] = b"glTF";
+pub(crate) const MAGIC: &[u8] = b"glTF";
 /// Bytes of the binary form's header.
 const HEADER_BYTES: usize = 12;
 /// Bytes of the length and the type before each of its chunks.

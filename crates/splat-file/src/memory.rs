@@ -10,7 +10,7 @@ const SPLAT_BYTES: u64 = 256;
 const FILE_SHARE: u64 = 4;
 
 /// The limits for a user's own file. They are never below those for strangers' files.
-pub(crate) fn limits() -> Limits {
+pub fn limits() -> Limits {
     // Where the system does not say what is free, it has to cope.
     free_bytes().map_or(Limits { compressed_bytes_max: u64::MAX, splats_max: u32::MAX }, limits_for)
 }
