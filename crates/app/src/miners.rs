@@ -100,10 +100,15 @@ impl App {
         }
     }
 
-    /// Records the request's nonce as used. Returns false if it was used before (AU-2).
+    /// Records the request's nonce as used. Returns false if it was used before, or may have been (AU-2).
     pub(crate) async fn claim(&self, caller: &VerifiedDendrite) -> PortResult<bool> {
+        let now = self.now();
+        // A request may have waited since it was verified, as for an upload slot. By now an earlier use is forgotten.
+        if now >= caller.nonce_expires() {
+            return Ok(false);
+        }
         let nonce = Nonce { hotkey: caller.hotkey(), uuid: caller.uuid().to_owned(), nonce: caller.nonce() };
-        self.ports.ledger.claim_nonce(&nonce, self.now(), caller.nonce_expires()).await
+        self.ports.ledger.claim_nonce(&nonce, now, caller.nonce_expires()).await
     }
 
     /// The prompt as a string: the text, or the picture in base64.
