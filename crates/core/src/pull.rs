@@ -221,8 +221,9 @@ fn candidates(view: &View, strong: bool) -> Vec<Candidate<'_>> {
 /// only wait for their deadline are not loaded.
 fn too_old(queue: OpenQueue, now: UnixMs, policy: &Policy) -> OpenPosition {
     let secs = match queue {
-        OpenQueue::Anyone | OpenQueue::StrongOnly => policy.tasks.assignable_secs,
-        OpenQueue::Surplus => policy.tasks.deadline_secs,
+        OpenQueue::Anyone => policy.tasks.assignable_secs,
+        // A surplus task whose copies are taken waits for a strong miner among the others, until its deadline.
+        OpenQueue::StrongOnly | OpenQueue::Surplus => policy.tasks.deadline_secs,
     };
     let oldest_ms = now.0.saturating_sub(secs.saturating_mul(1000));
     OpenPosition { created: UnixMs(oldest_ms), task: TaskId(0) }
