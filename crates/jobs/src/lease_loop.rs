@@ -223,6 +223,8 @@ impl LeaseLoop {
 
     async fn attempt_and_answer(&self, delivery: &Delivery) -> PortResult<Disposition> {
         let disposition = tokio::select! {
+            // In a fixed order, so that a simulation can be repeated.
+            biased;
             disposition = self.work.attempt(&self.app, delivery) => disposition?,
             // What the attempt has settled stays settled: the next worker finds it so and does not repeat it (SB-1,
             // DU-1).

@@ -16,21 +16,19 @@ use sn17_core::{TaskId, UnixMs};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::clock::Clock;
-use crate::codec::{API_KEYS, Table, decode, item_key, message_name, owned_position, owned_row};
+use crate::codec::{API_KEYS, decode, item_key, owned_position, owned_row};
 use crate::counters::CountedUp;
-use crate::index_entries::IndexEntries;
-use crate::indexes::Indexes;
-use crate::messages::Message;
 use crate::purge::NextPurge;
+use crate::recovery::recover;
 use crate::rows::memory::MemoryRows;
 use crate::rows::{Rows, try_scan};
 use crate::sweep::SWEEP_MAX;
 use crate::transact::{look, look_at};
-use crate::writer::{Answer, Batch, Job, NEXT_NUMBER_ROW, Progress, Shared};
+use crate::writer::{Answer, Batch, Job, Shared};
 use crate::{counters, dump, formats, purge, sweep, transact, verify, writer};
 
 /// Maximum number of jobs queued for the writer. When the queue is full, callers wait until there is room.
-const JOBS_MAX: usize = 4096;
+pub(crate) const JOBS_MAX: usize = 4096;
 /// Number of due-calendar entries read from the index at a time.
 const DUE_PAGE: usize = 256;
 
@@ -136,8 +134,7 @@ impl Embedded {
     }
 
     fn start(rows: Box<dyn Rows>, clock: Clock, options: Options) -> Result<Self, OpenError> {
-        let (indexes, progress) = recover(&*rows).map_err(OpenError::Content)?;
-        let shared = Arc::new(Shared::new(rows, clock, options, indexes));
+        let (shared, progress) = recover(rows, clock, options).map_err(OpenError::Content)?;
         let (sender, jobs) = mpsc::channel(JOBS_MAX);
         // The writer thread drops `alive` when it ends, which ends the watchdog.
         let (alive, watched) = std::sync::mpsc::channel();
@@ -154,8 +151,12 @@ impl Embedded {
                 drop(alive);
             })
             .map_err(OpenError::Thread)?;
-        let next_purge = NextPurge::default();
-        Ok(Self(Arc::new(Handle { jobs: Some(sender), shared, thread: Some(thread), next_purge })))
+        Ok(Self::of(shared, sender, Some(thread)))
+    }
+
+    /// The handle of a store whose writer takes these jobs.
+    pub(crate) fn of(shared: Arc<Shared>, jobs: mpsc::Sender<Job>, thread: Option<JoinHandle<()>>) -> Self {
+        Self(Arc::new(Handle { jobs: Some(jobs), shared, thread, next_purge: NextPurge::default() }))
     }
 
     /// Waits until a failed or hanging write stops the store, and returns the reason. The host should then exit: a
@@ -237,43 +238,6 @@ impl Embedded {
 
 fn unavailable() -> PortError {
     PortError::new(PortErrorKind::Unavailable, "the store is closed")
-}
-
-/// Rebuilds the in-memory state from the rows: the indexes and the next message number. The two long scans run in
-/// parallel, which halves the restart time with a million open tasks.
-fn recover(rows: &dyn Rows) -> PortResult<(Indexes, Progress)> {
-    let (entries, messages) = std::thread::scope(|scope| {
-        let entries = scope.spawn(|| recover_index_entries(rows));
-        let messages = recover_messages(rows);
-        let panicked = |_| PortError::new(PortErrorKind::Unavailable, "reading the indexes panicked");
-        (entries.join().map_err(panicked).flatten(), messages)
-    });
-    let indexes = Indexes::join(entries?, messages?);
-    let next_number = rows.snapshot().get(&NEXT_NUMBER_ROW)?.map_or(Ok(0), |value| decode(&value))?;
-    let sweep_from = Table::Expiry.range().0.to_vec();
-    Ok((indexes, Progress { next_number, sweep_from }))
-}
-
-fn recover_index_entries(rows: &dyn Rows) -> PortResult<Indexes> {
-    let mut entries: Vec<(Key, IndexEntries)> = Vec::new();
-    let (from, to) = Table::IndexEntries.range();
-    try_scan(&*rows.snapshot(), &from, &to, |row, value| {
-        entries.push((item_key(row)?, decode(value)?));
-        Ok(true)
-    })?;
-    Ok(Indexes::of_items(&entries))
-}
-
-fn recover_messages(rows: &dyn Rows) -> PortResult<Indexes> {
-    let mut messages = Vec::new();
-    let (from, to) = Table::Messages.range();
-    try_scan(&*rows.snapshot(), &from, &to, |row, value| {
-        let (queue, number) = message_name(row)?;
-        let message: Message = decode(value)?;
-        messages.push((queue, message.visible_at, number));
-        Ok(true)
-    })?;
-    Ok(Indexes::of_messages(&messages))
 }
 
 #[async_trait]

@@ -21,7 +21,10 @@ mod messages;
 mod purge;
 mod queue;
 mod recent;
+mod recovery;
 mod rows;
+#[cfg(feature = "conformance")]
+pub mod stepped;
 mod sweep;
 mod transact;
 mod verify;

@@ -83,27 +83,29 @@ pub(crate) struct Progress {
 /// Runs jobs until every sender is gone or a commit fails; the body of the writer's thread.
 pub(crate) fn run(shared: &Shared, mut progress: Progress, mut jobs: mpsc::Receiver<Job>) {
     let stop_on_panic = StopOnPanic(&shared.watchdog);
-    let mut answers: Vec<Answer> = Vec::with_capacity(BATCH_MAX);
     while let Some(first) = jobs.blocking_recv() {
-        if shared.watchdog.check().is_err() {
-            break;
-        }
-        let mut batch = Batch::new(shared, &mut progress);
-        answers.push(first(&mut batch));
-        while answers.len() < BATCH_MAX
-            && let Ok(job) = jobs.try_recv()
-        {
-            answers.push(job(&mut batch));
-        }
-        let outcome = batch.commit();
-        for answer in answers.drain(..) {
-            answer(outcome.clone());
-        }
-        if outcome.is_err() {
+        let waiting = std::iter::once(first).chain(std::iter::from_fn(|| jobs.try_recv().ok()));
+        if step(shared, &mut progress, waiting.take(BATCH_MAX)).is_err() {
             break;
         }
     }
     drop(stop_on_panic);
+}
+
+/// Runs jobs, commits their changes together, and then answers their callers.
+pub(crate) fn step(
+    shared: &Shared,
+    progress: &mut Progress,
+    jobs: impl Iterator<Item = Job>,
+) -> PortResult<()> {
+    shared.watchdog.check()?;
+    let mut batch = Batch::new(shared, progress);
+    let answers: Vec<Answer> = jobs.map(|job| job(&mut batch)).collect();
+    let outcome = batch.commit();
+    for answer in answers {
+        answer(outcome.clone());
+    }
+    outcome
 }
 
 /// Stops the store if the writer thread panics. Only a bug in the store itself can cause that: panics of decisions are
@@ -131,7 +133,7 @@ pub(crate) struct Batch<'a> {
 }
 
 impl<'a> Batch<'a> {
-    fn new(shared: &'a Shared, progress: &'a mut Progress) -> Self {
+    pub(crate) fn new(shared: &'a Shared, progress: &'a mut Progress) -> Self {
         Self {
             shared,
             progress,

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
+use std::sync::Arc;
 
 use fjall::UserValue;
 use parking_lot::{RwLock, RwLockReadGuard};
 
 use super::{Change, Rows, RowsError, Snapshot, Visit};
 
-/// Rows in a map behind a lock.
-#[derive(Default)]
-pub(crate) struct MemoryRows(RwLock<BTreeMap<Vec<u8>, UserValue>>);
+/// Rows in a map behind a lock. Clones share it.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct MemoryRows(Arc<RwLock<BTreeMap<Vec<u8>, UserValue>>>);
 
 impl Rows for MemoryRows {
     fn snapshot(&self) -> Box<dyn Snapshot + '_> {
