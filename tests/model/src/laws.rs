@@ -33,17 +33,17 @@ pub(crate) type Before = (Key, Option<Item>);
 
 /// What the laws remember of a season.
 #[derive(Debug, Default)]
-pub(crate) struct Laws {
+pub struct Laws {
     /// RW-1: the seconds in which each registered miner's accepted results were received.
     accepted: BTreeMap<Hotkey, Vec<u64>>,
     /// DU-1: duels that ended with a verdict.
-    judged: u64,
+    pub judged: u64,
     /// DU-1: duels in the records of miners that have left.
     departed_duels: u64,
     /// AS-1: tasks that their miner may exchange for another, since their prompts are gone.
-    pub(crate) lost: BTreeSet<(TaskId, Hotkey)>,
+    pub lost: BTreeSet<(TaskId, Hotkey)>,
     /// SB-1: verdicts that took effect.
-    pub(crate) verdicts: u64,
+    pub verdicts: u64,
     /// CD-2: cooldowns that were recomputed.
     pub(crate) cooldowns: u64,
     /// DU-2: pairs that were recomputed.
@@ -56,7 +56,7 @@ pub(crate) struct Laws {
 
 impl Laws {
     /// Checks a commit that has just taken effect.
-    pub(crate) fn check_commit(
+    pub fn check_commit(
         &mut self,
         ledger: &MapLedger,
         now: UnixMs,
@@ -171,7 +171,7 @@ impl Laws {
     }
 
     /// TK-1: everything has ended that nobody works on any more.
-    pub(crate) fn check_over(&self, ledger: &MapLedger, now: UnixMs) -> Checked {
+    pub fn check_over(&self, ledger: &MapLedger, now: UnixMs) -> Checked {
         let is_waiting = |(key, stored): &(&Key, &Stored)| match (key, &stored.item) {
             (_, Item::Task(task)) => task.state == TaskState::Open,
             (_, Item::Submission(submission)) => {
@@ -195,7 +195,11 @@ impl Laws {
         old: Option<&Submission>,
         new: &Submission,
     ) -> Checked {
-        if old.is_some_and(|old| !matches!(old.state, SubmissionState::Submitted { .. })) {
+        if let Some(old) = old.filter(|old| !matches!(old.state, SubmissionState::Submitted { .. })) {
+            // Its client may delete the prompt and the splat.
+            if *new == (Submission { prompt: Prompt::Text(String::new()), blob: None, ..old.clone() }) {
+                return Ok(());
+            }
             return broken("SB-1", format!("the settled submission of {hotkey:?} for {task} has changed"));
         }
         if old.is_none() {
@@ -278,7 +282,7 @@ impl Laws {
     }
 
     /// What must be true of everybody at any time.
-    pub(crate) fn check_everybody(&self, ledger: &MapLedger, now: UnixMs, policy: &Policy) -> Checked {
+    pub fn check_everybody(&self, ledger: &MapLedger, now: UnixMs, policy: &Policy) -> Checked {
         let mut duels = self.departed_duels;
         let mut holds: BTreeMap<Hotkey, TaskId> = BTreeMap::new();
         let mut sides: Vec<(TaskId, Hotkey)> = Vec::new();
@@ -322,6 +326,11 @@ impl Laws {
                 return broken("AS-1", format!("{hotkey:?} neither holds {task} nor has handed it in"));
             }
         }
+        Ok(())
+    }
+
+    /// TK-1: while sweeps are made, nothing stays overdue.
+    pub(crate) fn check_not_overdue(&self, ledger: &MapLedger, now: UnixMs) -> Checked {
         let overdue = ledger.due(UnixMs(now.0.saturating_sub(2 * SWEEP_MS)), 1);
         match overdue.first() {
             Some(key) => broken("TK-1", format!("{key:?} is overdue, and no sweep has looked after it")),

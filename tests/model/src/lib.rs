@@ -16,7 +16,7 @@ mod season;
 mod setup;
 
 pub use judge::{Accuracy, ModelJudge};
-pub use laws::Broken;
+pub use laws::{Broken, Laws};
 pub use ledger::{Committed, ContractError, MapLedger};
 pub use random::Random;
 pub use rank::kendall_tau_b;

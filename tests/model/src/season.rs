@@ -370,7 +370,7 @@ impl Season {
             self.digest.touch(key);
         }
         let checked = self.laws.check_everybody(&self.ledger, self.now, &self.setup.policy);
-        self.lawful(checked)?;
+        self.lawful(checked.and_then(|()| self.laws.check_not_overdue(&self.ledger, self.now)))?;
         let state = self.digest.of(&self.ledger, self.now)?;
         self.decisions.close_hour(state);
         if self.setup.is_eventful {

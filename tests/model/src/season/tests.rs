@@ -276,7 +276,7 @@ fn tk_1_a_task_is_open_after_its_deadline() {
     season.ledger.commit(DecisionId(1), season.now, &[write]);
     let broken = season.laws.check_ended(&season.ledger, season.now, id).expect_err("it is open");
     assert_eq!(broken.law, "TK-1");
-    let broken = season.laws.check_everybody(&season.ledger, season.now, &season.setup.policy);
+    let broken = season.laws.check_not_overdue(&season.ledger, season.now);
     assert_eq!(broken.expect_err("it is overdue").law, "TK-1");
 }
 
