@@ -5,6 +5,7 @@
 mod aws;
 mod dist;
 mod edge;
+mod fuzz;
 mod hand_over;
 mod lint;
 mod markdown;
@@ -56,6 +57,14 @@ enum Command {
         #[arg(long)]
         full: bool,
         /// The measurements to make, by their names or what these begin with (`render`); all of them without a name.
+        names: Vec<String>,
+    },
+    /// Searches for inputs that break a parser, guided by coverage; keeps what it finds in target/fuzz.
+    Fuzz {
+        /// How long to search with each target, in seconds.
+        #[arg(long, default_value_t = 60)]
+        secs: u64,
+        /// Folders of tests/fuzz/corpus; all of them without a name.
         names: Vec<String>,
     },
     /// Plays seasons of the competition in virtual time: how well each policy ranks miners of known quality.
@@ -127,6 +136,7 @@ fn run(command: Command) -> anyhow::Result<bool> {
         Command::Lint => lint::lint(&workspace),
         Command::Ci => test::test(&workspace, Tier::Everything),
         Command::Bench { full, names } => hand_over::bench(&workspace, full, &names),
+        Command::Fuzz { secs, names } => fuzz::run(&workspace, secs, &names),
         Command::Season { full } => hand_over::season(&workspace, full),
         Command::Quality { arguments } => hand_over::quality(&workspace, &arguments),
         Command::Dist(args) => dist::run(&workspace, &args),

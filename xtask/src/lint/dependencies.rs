@@ -178,6 +178,8 @@ const RULES: &[Rule] = &[
     Rule { package: "sn17-gpu-workers", reach: Reach::Anything, banned: &["fjall", "sn17-http", "worker"] },
     Rule { package: "sn17-tests", reach: Reach::Anything, banned: ANYTHING },
     Rule { package: "sn17-bench", reach: Reach::Anything, banned: ANYTHING },
+    Rule { package: "sn17-faults", reach: Reach::Anything, banned: ANYTHING },
+    Rule { package: "sn17-fuzz", reach: Reach::Anything, banned: ANYTHING },
     Rule { package: "sn17-golden", reach: Reach::Anything, banned: ANYTHING },
     // It answers out of storage keys that it does not make itself.
     Rule { package: "sn17-chain-node", reach: Reach::Only(&["sn17-chain", "sn17-wire"]), banned: ANYTHING },

@@ -7,7 +7,7 @@ use sn17_chain::{neurons, subnet};
 use sn17_chain_node::{WireNeuron, scale};
 
 fn folder() -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/fuzz/corpus/neurons_decode")
+    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/fuzz/corpus/chain")
 }
 
 /// The seeds of the target: the two layouts, and each kind of trouble.

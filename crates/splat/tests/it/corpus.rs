@@ -30,27 +30,23 @@ fn seeds() -> Vec<(&'static str, &'static str, Vec<u8>)> {
         .replace("element vertex", "comment a\r\nelement camera 1\nproperty int id\nelement vertex");
     let body = |header: String, bytes: u8| [header.into_bytes(), (0..bytes).collect()].concat();
     vec![
-        ("spz_decode", "network_v1", version_1.network()),
-        ("spz_decode", "network_v2", version_2.network()),
-        ("spz_decode", "network_v2_unsized", unsized_zstd_frame(&version_2.bytes())),
-        ("spz_decode", "network_lying_count", lying.network()),
-        ("spz_decode", "network_bomb", unsized_zstd_frame(&bomb)),
-        ("spz_decode", "gzip_v1", version_1.gzip()),
-        ("spz_decode", "gzip_v2", version_2.gzip()),
-        ("spz_decode", "gzip_v3", version_3.gzip()),
-        ("spz_decode", "gzip_lying_count", lying.gzip()),
-        ("spz_decode", "streams_v4", version_4.streams(&[])),
-        ("spz_decode", "streams_v4_extended", extended.streams(&camera)),
-        ("ply_decode", "plain", ply_one()),
-        ("ply_decode", "harmonics", body(ply_header(1, &rest), 14 * 4 + 9 * 4)),
-        ("ply_decode", "mixed_types", body(ply_header(1, &mixed), 14 * 4 - 3 + 4)),
-        ("ply_decode", "elements", body(elements, 4 + 14 * 4)),
-        ("ply_decode", "lying_count", body(ply_header(9_999_999, &float_properties()), 56)),
-        (
-            "ply_decode",
-            "ascii",
-            ply_header(1, &float_properties()).replace("binary_little_endian", "ascii").into(),
-        ),
+        ("spz", "network_v1", version_1.network()),
+        ("spz", "network_v2", version_2.network()),
+        ("spz", "network_v2_unsized", unsized_zstd_frame(&version_2.bytes())),
+        ("spz", "network_lying_count", lying.network()),
+        ("spz", "network_bomb", unsized_zstd_frame(&bomb)),
+        ("spz", "gzip_v1", version_1.gzip()),
+        ("spz", "gzip_v2", version_2.gzip()),
+        ("spz", "gzip_v3", version_3.gzip()),
+        ("spz", "gzip_lying_count", lying.gzip()),
+        ("spz", "streams_v4", version_4.streams(&[])),
+        ("spz", "streams_v4_extended", extended.streams(&camera)),
+        ("ply", "plain", ply_one()),
+        ("ply", "harmonics", body(ply_header(1, &rest), 14 * 4 + 9 * 4)),
+        ("ply", "mixed_types", body(ply_header(1, &mixed), 14 * 4 - 3 + 4)),
+        ("ply", "elements", body(elements, 4 + 14 * 4)),
+        ("ply", "lying_count", body(ply_header(9_999_999, &float_properties()), 56)),
+        ("ply", "ascii", ply_header(1, &float_properties()).replace("binary_little_endian", "ascii").into()),
     ]
 }
 
@@ -67,7 +63,7 @@ fn write_the_seeds() {
 #[test]
 fn the_corpus_is_survived() {
     let limits = Limits { compressed_bytes_max: 1 << 20, splats_max: 100_000 };
-    for target in ["ply_decode", "spz_decode"] {
+    for target in ["ply", "spz"] {
         let mut files = 0;
         for entry in fs::read_dir(folder(target)).expect("the corpus is committed") {
             let path = entry.expect("the corpus can be listed").path();

@@ -1,0 +1,151 @@
+//! One run: starts the network, steps the store's writer, lets the plan's events happen, and waits until all is over.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use sn17_app::KeyLimits;
+use sn17_core::state::Neuron;
+use sn17_model::Broken;
+use sn17_store::stepped::{Crash, Disk};
+use sn17_store::{Clock, Options};
+
+use crate::link::PlannedCrash;
+use crate::plan::{BUSY_MS, Event, HOSTS, MINERS, Plan, QUOTA, What};
+use crate::world::{KEYS, World, pause};
+use crate::{clients, hosts, miners};
+
+/// Time after the last event in which everything must end: a region comes back, a duel closes, both are sent again.
+const CALM_MS: u64 = 1_000_000;
+/// The store's indexes are recomputed after every so many commits, and after each start.
+const VERIFY_EVERY: u64 = 64;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Rows {
+    Memory,
+    Folder,
+}
+
+pub(crate) struct Outcome {
+    /// The first invariant that did not hold.
+    pub(crate) broken: Option<Broken>,
+    /// Of all commits and their times.
+    pub(crate) digest: u64,
+    pub(crate) tally: BTreeMap<&'static str, u64>,
+}
+
+pub(crate) fn play(plan: &Plan, rows: Rows) -> Outcome {
+    let folder = (rows == Rows::Folder).then(|| tempfile::tempdir().unwrap());
+    let disk = Disk::new(folder.as_ref().map(|folder| folder.path().join("ledger")));
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_time().start_paused(true).build().unwrap();
+    runtime.block_on(async {
+        let world = World::new(plan);
+        world.spawn(keep_writing(Arc::clone(&world), disk));
+        for host in 0..HOSTS {
+            world.spawn(hosts::keep_running(Arc::clone(&world), host));
+        }
+        pause(1).await;
+        set_up(&world).await;
+        for event in &plan.events {
+            world.spawn(happen(Arc::clone(&world), event.clone()));
+        }
+        while world.elapsed_ms() < BUSY_MS + CALM_MS && !world.observer.lock().has_failed() {
+            pause(20_000).await;
+        }
+        // They hold the world, as it holds them.
+        *world.processes.lock() = Default::default();
+        world.store.lock().take();
+        world.observer.lock().close(world.now())
+    })
+}
+
+async fn set_up(world: &World) {
+    let app = &world.process(0).unwrap().app;
+    app.apply_roster(neurons(world)).await.unwrap();
+    for hourly in [None, Some(QUOTA)] {
+        let key = app.add_key("client", KeyLimits { hourly, daily: None }).await.unwrap().text;
+        let caller = app.authenticate(&key).await.unwrap().unwrap();
+        world.observer.lock().quotas.extend(hourly.map(|hourly| (caller.hash, hourly)));
+        world.api_keys.lock().push(key);
+    }
+}
+
+fn neurons(world: &World) -> Vec<Neuron> {
+    let neuron = |(uid, key): (u16, usize)| Neuron {
+        uid,
+        hotkey: KEYS[key].hotkey(),
+        coldkey: None,
+        stake: 0.0,
+        incentive: f64::from(uid + 1) / 10.0,
+    };
+    (0..).zip(*world.roster.lock()).map(neuron).collect()
+}
+
+async fn happen(world: Arc<World>, Event { at_ms, host, what }: Event) {
+    pause(at_ms.saturating_sub(world.elapsed_ms())).await;
+    match what {
+        What::Ask(wish) => {
+            let number = world.random.lock().next();
+            Box::pin(clients::ask(&world, host, wish, number)).await;
+        }
+        What::Mine { miner, work_ms, conduct } => miners::mine(&world, host, miner, work_ms, conduct).await,
+        What::Replace { uid, newcomer } => replace(&world, host, uid, newcomer).await,
+        What::Trouble { trouble, per_mille, secs } => {
+            world.troubles.lock()[host].push((trouble, per_mille, at_ms + secs * 1000));
+        }
+        What::HostCrash { calls, takes_effect, down_secs } => {
+            if let Some(process) = world.process(host) {
+                *process.link.crash.lock() = Some(PlannedCrash { calls, takes_effect, down_secs });
+            }
+        }
+        What::StoreCrash(crash) => *world.store_crash.lock() = Some(crash),
+    }
+}
+
+/// Applies the new metagraph until that succeeds. As in a deployment, one is applied at a time.
+async fn replace(world: &World, host: usize, uid: usize, newcomer: usize) {
+    let _turn = world.applying.lock().await;
+    world.roster.lock()[uid] = MINERS + 1 + newcomer;
+    for tried in 0.. {
+        if let Some(process) = world.process(host + tried)
+            && let Some(Ok(())) = process.run(process.app.apply_roster(neurons(world))).await
+        {
+            return world.observer.lock().applied(&neurons(world));
+        }
+        pause(5000).await;
+    }
+}
+
+/// The store's process: commits a few jobs at a time, and starts again after a crash.
+async fn keep_writing(world: Arc<World>, disk: Disk) {
+    let policy = &world.plan.policy;
+    let options = Options {
+        max_receives: policy.submissions.attempts_max,
+        judging_max_receives: policy.judge.attempts_max,
+        ..Options::default()
+    };
+    loop {
+        let of_clock = Arc::clone(&world);
+        let (store, mut writer) = disk.open(Clock::new(move || of_clock.now()), options).unwrap();
+        world.observer.lock().restarted(&store, world.now());
+        *world.store.lock() = Some(store.clone());
+        for step in 0.. {
+            if step % VERIFY_EVERY == 0 {
+                let verified = writer.verify();
+                world.observer.lock().expect("the store", verified.is_ok(), || format!("{verified:?}"));
+            }
+            writer.wait().await;
+            let (mut dice, crash) = (world.dice(15), *world.store_crash.lock());
+            pause(dice.between(0, 6)).await;
+            let has_crashed = writer.step(1 + dice.index(6), crash).is_err();
+            let is_written = !has_crashed || crash == Some(Crash::AfterWrite);
+            world.observer.lock().stepped(&world, is_written, Some(&store).filter(|_| !has_crashed));
+            if has_crashed {
+                break;
+            }
+        }
+        world.count("crashes of the store");
+        drop((world.store_crash.lock().take(), world.store.lock().take(), store, writer));
+        pause(world.dice(16).between(100, 5000)).await;
+    }
+}

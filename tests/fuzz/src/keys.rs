@@ -1,0 +1,45 @@
+//! Hotkey files, and the short texts that name things.
+
+use sn17_app::GatewayName;
+use sn17_chain::{Endpoint, Network, SpecVersions};
+use sn17_core::TaskId;
+use sn17_core::state::ShareName;
+use sn17_wire::prompt::{self, RefusedWords};
+use sn17_wire::{sr25519, ss58, text};
+
+use crate::in_folder;
+
+pub(crate) fn hotkey_file(input: &[u8]) -> bool {
+    // For an encrypted file the terminal would be asked. What it holds is read like one that is not.
+    if input.starts_with(b"$NACL") {
+        return false;
+    }
+    let Ok(key) = in_folder(&["hotkey"], input, |folder| sn17_wallet::hotkey(&folder.join("hotkey"))) else {
+        return false;
+    };
+    assert!(
+        sr25519::verify(&key.hotkey(), b"text", &key.sign(b"text", [1; 32])),
+        "a key that is read can sign"
+    );
+    true
+}
+
+/// Addresses, ids, endpoints, prompts and lists of refused words.
+pub(crate) fn names(input: &[u8]) -> bool {
+    let _ = (ShareName::parse(input), text::beginning(input));
+    let Ok(text) = text::decode(input) else { return false };
+    if let Ok(hotkey) = ss58::decode(&text) {
+        assert_eq!(ss58::decode(&ss58::encode(&hotkey)), Ok(hotkey));
+    }
+    if let Ok(id) = text.parse::<TaskId>() {
+        assert_eq!(id.to_string().parse::<TaskId>().ok(), Some(id));
+    }
+    let _ = (text.parse::<Endpoint>(), text.parse::<Network>(), text.parse::<SpecVersions>());
+    let _ = GatewayName::parse(&text);
+    if let Ok(words) = RefusedWords::read(&text) {
+        let _ = words.find(&text);
+    }
+    let Ok(normal) = prompt::normalise(&text) else { return false };
+    assert_eq!(prompt::normalise(&normal).ok(), Some(normal), "a normalised prompt stays as it is");
+    true
+}

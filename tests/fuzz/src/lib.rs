@@ -1,0 +1,49 @@
+//! What every parser of ours must do with any input: refuse it, or make something whole of it, and never panic (IN-1).
+//!
+//! Each target has a folder of the same name in `corpus`. The tests change its files at random, with a fixed seed.
+//! `cargo xtask fuzz` lets libFuzzer search on from them, guided by coverage. An input that shows a fault joins the corpus.
+
+mod chain;
+mod documents;
+mod keys;
+mod models;
+mod network;
+mod pictures;
+mod requests;
+mod splats;
+mod synapses;
+
+#[cfg(test)]
+mod tests;
+
+/// Gives an input to parsers, and panics if they do wrong. Returns whether one of them accepted it.
+pub type Check = fn(&[u8]) -> bool;
+
+/// The targets, by name.
+pub const TARGETS: [(&str, Check); 16] = [
+    ("chain", chain::answer),
+    ("hotkey_file", keys::hotkey_file),
+    ("manifest", models::manifest),
+    ("names", keys::names),
+    ("picture", pictures::picture),
+    ("ply", splats::network_file),
+    ("policy", requests::policy),
+    ("request", requests::request),
+    ("splat_file", splats::own_file),
+    ("spz", splats::spz),
+    ("standings", documents::standings),
+    ("submission", synapses::submission),
+    ("synapse", synapses::synapse),
+    ("vocabulary", models::vocabulary),
+    ("weights", chain::weights),
+    ("weights_file", models::weights_file),
+];
+
+/// Runs `read` on a folder that has `content` in files of these names.
+fn in_folder<T>(names: &[&str], content: &[u8], read: impl FnOnce(&std::path::Path) -> T) -> T {
+    let folder = tempfile::tempdir().expect("a temporary folder");
+    for name in names {
+        std::fs::write(folder.path().join(name), content).expect("a temporary file");
+    }
+    read(folder.path())
+}

@@ -1,0 +1,98 @@
+//! Every target on its corpus, as it is and changed at random.
+
+use std::path::{Path, PathBuf};
+
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::sample::{Index, select};
+use proptest::test_runner::{Config, TestRunner};
+
+use crate::TARGETS;
+
+/// Changed inputs for each target.
+const CASES: u32 = 1500;
+/// Numbers and signs at which parsers go wrong, as text and in binary.
+const EDGES: [&[u8]; 12] = [
+    b"0",
+    b"-1",
+    b"4294967296",
+    b"18446744073709551615",
+    b"1e999",
+    b"\"",
+    b"\\ud800",
+    b"\n",
+    &[0; 4],
+    &[0xff; 4],
+    &[0xff, 0xff, 0xff, 0x7f],
+    &[0, 0, 0x80, 0x7f],
+];
+
+#[derive(Clone, Debug)]
+enum Edit {
+    Set(Index, u8),
+    Overwrite(Index, &'static [u8]),
+    Insert(Index, &'static [u8]),
+    Remove(Index, usize),
+    Cut(Index),
+}
+
+impl Edit {
+    fn any() -> impl Strategy<Value = Self> {
+        let edge = || (any::<Index>(), select(&EDGES[..]));
+        prop_oneof![
+            4 => any::<(Index, u8)>().prop_map(|(at, byte)| Self::Set(at, byte)),
+            3 => edge().prop_map(|(at, edge)| Self::Overwrite(at, edge)),
+            3 => edge().prop_map(|(at, edge)| Self::Insert(at, edge)),
+            2 => (any::<Index>(), 1..32_usize).prop_map(|(at, length)| Self::Remove(at, length)),
+            1 => any::<Index>().prop_map(Self::Cut),
+        ]
+    }
+
+    fn apply(&self, input: &mut Vec<u8>) {
+        let (at, removed, inserted) = match self {
+            Self::Set(at, byte) => (at, 1, std::slice::from_ref(byte)),
+            Self::Overwrite(at, edge) => (at, edge.len(), *edge),
+            Self::Insert(at, edge) => (at, 0, *edge),
+            Self::Remove(at, length) => (at, *length, &[][..]),
+            Self::Cut(at) => (at, input.len(), &[][..]),
+        };
+        let at = at.index(input.len() + 1);
+        input.splice(at..input.len().min(at + removed), inserted.iter().copied());
+    }
+}
+
+fn entries(folder: &Path) -> Vec<PathBuf> {
+    let mut paths: Vec<_> = folder.read_dir().unwrap().map(|entry| entry.unwrap().path()).collect();
+    paths.sort();
+    paths
+}
+
+fn corpus() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus")
+}
+
+#[test]
+fn each_target_has_a_corpus_that_gets_past_its_parser() {
+    assert_eq!(entries(&corpus()), TARGETS.map(|(name, _)| corpus().join(name)));
+    for (name, check) in TARGETS {
+        let files = entries(&corpus().join(name));
+        let accepted = files.iter().filter(|file| check(&std::fs::read(file).unwrap())).count();
+        assert!(accepted > 0, "{name} refuses all of its corpus");
+    }
+}
+
+#[test]
+fn in_1_no_parser_fails_on_a_changed_input() {
+    for (name, check) in TARGETS {
+        let mut runner =
+            TestRunner::new(Config { cases: CASES, failure_persistence: None, ..Config::default() });
+        let changes = (select(entries(&corpus().join(name))), vec(Edit::any(), 1..4));
+        let outcome = runner.run(&changes, |(file, edits)| {
+            let mut input = std::fs::read(file).unwrap();
+            edits.iter().for_each(|edit| edit.apply(&mut input));
+            check(&input);
+            Ok(())
+        });
+        outcome.unwrap_or_else(|error| panic!("{name}: {error}"));
+    }
+}
