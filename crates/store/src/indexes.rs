@@ -3,15 +3,18 @@
 //! They live in memory because a queue in a log-structured store is slow to read at its head: every task that
 //! was taken leaves a tombstone there, which a scan must pass until it is compacted away.
 
+mod timeline;
+
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
-use sn17_core::UnixMs;
 use sn17_core::index::{OpenPosition, OpenQueue};
 use sn17_core::ledger::QueueName;
 use sn17_core::state::{DuelNonce, Key};
+use sn17_core::{TaskId, UnixMs};
 
 use crate::index_entries::IndexEntries;
+use timeline::{Line, Moment};
 
 /// Open tasks, the due calendar, judged duels and queue messages, each in the order in which callers read them.
 ///
@@ -19,47 +22,73 @@ use crate::index_entries::IndexEntries;
 /// check each entry against the rows.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Indexes {
-    anyone: BTreeSet<OpenPosition>,
-    strong_only: BTreeSet<OpenPosition>,
-    surplus: BTreeSet<OpenPosition>,
-    due: BTreeSet<(UnixMs, Key)>,
+    anyone: Line,
+    strong_only: Line,
+    surplus: Line,
+    due_tasks: BTreeSet<Moment>,
+    /// Submissions and duels, whose keys are three times as long.
+    due_others: BTreeSet<(UnixMs, Key)>,
     judged: BTreeSet<DuelNonce>,
     scoring: BTreeSet<(UnixMs, u64)>,
     timers: BTreeSet<(UnixMs, u64)>,
     judging: BTreeSet<(UnixMs, u64)>,
 }
 
+/// Index entries in any order. Sorting them at once is quicker than inserting one by one, and fills the trees' nodes.
+#[derive(Default)]
+pub(crate) struct Unsorted {
+    anyone: Vec<Moment>,
+    strong_only: Vec<Moment>,
+    surplus: Vec<Moment>,
+    due_tasks: Vec<Moment>,
+    due_others: Vec<(UnixMs, Key)>,
+    judged: Vec<DuelNonce>,
+    scoring: Vec<(UnixMs, u64)>,
+    timers: Vec<(UnixMs, u64)>,
+    judging: Vec<(UnixMs, u64)>,
+}
+
+impl Unsorted {
+    pub(crate) fn add_item(&mut self, key: Key, entries: &IndexEntries) {
+        match entries.open {
+            Some((OpenQueue::Anyone, position)) => self.anyone.push(position.into()),
+            Some((OpenQueue::StrongOnly, position)) => self.strong_only.push(position.into()),
+            Some((OpenQueue::Surplus, position)) => self.surplus.push(position.into()),
+            None => {}
+        }
+        match (entries.due, key) {
+            (Some(at), Key::Task(task)) => self.due_tasks.push(Moment::new(at, task)),
+            (Some(at), _) => self.due_others.push((at, key)),
+            (None, _) => {}
+        }
+        self.judged.extend(entries.judged);
+    }
+
+    pub(crate) fn add_message(&mut self, queue: QueueName, visible_at: UnixMs, number: u64) {
+        let messages = match queue {
+            QueueName::Scoring => &mut self.scoring,
+            QueueName::Timers => &mut self.timers,
+            QueueName::Judging => &mut self.judging,
+        };
+        messages.push((visible_at, number));
+    }
+
+    pub(crate) fn sorted(self) -> Indexes {
+        Indexes {
+            anyone: Line::of(self.anyone),
+            strong_only: Line::of(self.strong_only),
+            surplus: Line::of(self.surplus),
+            due_tasks: BTreeSet::from_iter(self.due_tasks),
+            due_others: BTreeSet::from_iter(self.due_others),
+            judged: BTreeSet::from_iter(self.judged),
+            scoring: BTreeSet::from_iter(self.scoring),
+            timers: BTreeSet::from_iter(self.timers),
+            judging: BTreeSet::from_iter(self.judging),
+        }
+    }
+}
+
 impl Indexes {
-    /// The indexes of items, without messages. Sorting everything at once is quicker than inserting one by one.
-    pub(crate) fn of_items(entries: &[(Key, IndexEntries)]) -> Self {
-        let in_queue = |wanted: OpenQueue| {
-            let places = entries.iter().filter_map(|(_, places)| places.open);
-            places.filter(|(queue, _)| *queue == wanted).map(|(_, position)| position).collect()
-        };
-        Self {
-            anyone: in_queue(OpenQueue::Anyone),
-            strong_only: in_queue(OpenQueue::StrongOnly),
-            surplus: in_queue(OpenQueue::Surplus),
-            due: entries.iter().filter_map(|(key, places)| Some((places.due?, *key))).collect(),
-            judged: entries.iter().filter_map(|(_, places)| places.judged).collect(),
-            ..Self::default()
-        }
-    }
-
-    /// The indexes of messages, without items.
-    pub(crate) fn of_messages(messages: &[(QueueName, UnixMs, u64)]) -> Self {
-        let of_queue = |wanted: QueueName| {
-            let entries = messages.iter().filter(|(queue, ..)| *queue == wanted);
-            entries.map(|&(_, visible_at, number)| (visible_at, number)).collect()
-        };
-        Self {
-            scoring: of_queue(QueueName::Scoring),
-            timers: of_queue(QueueName::Timers),
-            judging: of_queue(QueueName::Judging),
-            ..Self::default()
-        }
-    }
-
     /// Combines the item indexes of `items` with the message indexes of `messages`.
     pub(crate) fn join(items: Self, messages: Self) -> Self {
         let Self { scoring, timers, judging, .. } = messages;
@@ -70,27 +99,22 @@ impl Indexes {
     pub(crate) fn replace(&mut self, key: &Key, old: &IndexEntries, new: &IndexEntries) {
         if old.open != new.open {
             if let Some((queue, position)) = old.open {
-                self.open_mut(queue).remove(&position);
+                self.open_mut(queue).remove(position.into());
             }
             if let Some((queue, position)) = new.open {
-                self.open_mut(queue).insert(position);
+                self.open_mut(queue).insert(position.into());
             }
         }
         if old.due != new.due {
-            if let Some(at) = old.due {
-                self.due.remove(&(at, *key));
-            }
-            if let Some(at) = new.due {
-                self.due.insert((at, *key));
+            if let Key::Task(task) = *key {
+                let moment = |at| Moment::new(at, task);
+                exchange(&mut self.due_tasks, old.due.map(moment), new.due.map(moment));
+            } else {
+                exchange(&mut self.due_others, old.due.map(|at| (at, *key)), new.due.map(|at| (at, *key)));
             }
         }
         if old.judged != new.judged {
-            if let Some(nonce) = old.judged {
-                self.judged.remove(&nonce);
-            }
-            if let Some(nonce) = new.judged {
-                self.judged.insert(nonce);
-            }
+            exchange(&mut self.judged, old.judged, new.judged);
         }
     }
 
@@ -102,8 +126,8 @@ impl Indexes {
     /// How many open tasks miners get before the one at this position.
     pub(crate) fn ahead_of(&self, queue: OpenQueue, position: OpenPosition) -> usize {
         match queue {
-            OpenQueue::Anyone | OpenQueue::StrongOnly => self.anyone.range(..position).count(),
-            OpenQueue::Surplus => self.anyone.len() + self.surplus.range(..position).count(),
+            OpenQueue::Anyone | OpenQueue::StrongOnly => self.anyone.ahead_of(position.into()),
+            OpenQueue::Surplus => self.anyone.len() + self.surplus.ahead_of(position.into()),
         }
     }
 
@@ -119,8 +143,7 @@ impl Indexes {
             OpenQueue::StrongOnly => &self.strong_only,
             OpenQueue::Surplus => &self.surplus,
         };
-        let from = after.map_or(Bound::Unbounded, Bound::Excluded);
-        tasks.range((from, Bound::Unbounded)).take(max).copied().collect()
+        tasks.page(after, max)
     }
 
     /// The next `max` entries of the due calendar after the entry `after`, as far as they are due by `now`.
@@ -131,8 +154,18 @@ impl Indexes {
         max: usize,
     ) -> Vec<(UnixMs, Key)> {
         let from = after.map_or(Bound::Unbounded, Bound::Excluded);
-        let entries = self.due.range((from, Bound::Unbounded));
-        entries.take_while(|(at, _)| *at <= now).take(max).copied().collect()
+        let others = self.due_others.range((from, Bound::Unbounded)).copied();
+        // At the same time, tasks come before all else.
+        let from = after.map_or(Bound::Unbounded, |(at, key)| {
+            Bound::Excluded(Moment::new(at, if let Key::Task(task) = key { task } else { TaskId(u128::MAX) }))
+        });
+        let tasks = self.due_tasks.range((from, Bound::Unbounded)).map(|due| (due.at, Key::Task(due.task())));
+        let is_due = |(at, _): &(UnixMs, Key)| *at <= now;
+        let mut page: Vec<_> =
+            tasks.take_while(is_due).take(max).chain(others.take_while(is_due).take(max)).collect();
+        page.sort_unstable();
+        page.truncate(max);
+        page
     }
 
     /// The last `max` judged duels whose nonces are at least `since` and below `before`, latest first.
@@ -179,12 +212,7 @@ impl Indexes {
             QueueName::Timers => &mut self.timers,
             QueueName::Judging => &mut self.judging,
         };
-        if let Some(visible_at) = old {
-            messages.remove(&(visible_at, number));
-        }
-        if let Some(visible_at) = new {
-            messages.insert((visible_at, number));
-        }
+        exchange(messages, old.map(|at| (at, number)), new.map(|at| (at, number)));
     }
 
     const fn messages(&self, queue: QueueName) -> &BTreeSet<(UnixMs, u64)> {
@@ -195,11 +223,18 @@ impl Indexes {
         }
     }
 
-    const fn open_mut(&mut self, queue: OpenQueue) -> &mut BTreeSet<OpenPosition> {
+    const fn open_mut(&mut self, queue: OpenQueue) -> &mut Line {
         match queue {
             OpenQueue::Anyone => &mut self.anyone,
             OpenQueue::StrongOnly => &mut self.strong_only,
             OpenQueue::Surplus => &mut self.surplus,
         }
     }
+}
+
+fn exchange<T: Ord>(set: &mut BTreeSet<T>, old: Option<T>, new: Option<T>) {
+    if let Some(old) = old {
+        set.remove(&old);
+    }
+    set.extend(new);
 }

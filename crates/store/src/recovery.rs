@@ -3,13 +3,11 @@
 use std::sync::Arc;
 
 use sn17_app::ports::{PortError, PortErrorKind, PortResult};
-use sn17_core::state::Key;
 
 use crate::clock::Clock;
 use crate::codec::{Table, decode, item_key, message_name};
 use crate::embedded::Options;
-use crate::index_entries::IndexEntries;
-use crate::indexes::Indexes;
+use crate::indexes::{Indexes, Unsorted};
 use crate::messages::Message;
 use crate::rows::{Rows, try_scan};
 use crate::writer::{NEXT_NUMBER_ROW, Progress, Shared};
@@ -35,23 +33,23 @@ pub(crate) fn recover(
 }
 
 fn recover_index_entries(rows: &dyn Rows) -> PortResult<Indexes> {
-    let mut entries: Vec<(Key, IndexEntries)> = Vec::new();
+    let mut entries = Unsorted::default();
     let (from, to) = Table::IndexEntries.range();
     try_scan(&*rows.snapshot(), &from, &to, |row, value| {
-        entries.push((item_key(row)?, decode(value)?));
+        entries.add_item(item_key(row)?, &decode(value)?);
         Ok(true)
     })?;
-    Ok(Indexes::of_items(&entries))
+    Ok(entries.sorted())
 }
 
 fn recover_messages(rows: &dyn Rows) -> PortResult<Indexes> {
-    let mut messages = Vec::new();
+    let mut messages = Unsorted::default();
     let (from, to) = Table::Messages.range();
     try_scan(&*rows.snapshot(), &from, &to, |row, value| {
         let (queue, number) = message_name(row)?;
         let message: Message = decode(value)?;
-        messages.push((queue, message.visible_at, number));
+        messages.add_message(queue, message.visible_at, number);
         Ok(true)
     })?;
-    Ok(Indexes::of_messages(&messages))
+    Ok(messages.sorted())
 }

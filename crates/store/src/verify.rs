@@ -12,7 +12,7 @@ use crate::codec::{
 };
 use crate::counters::Counted;
 use crate::index_entries::IndexEntries;
-use crate::indexes::Indexes;
+use crate::indexes::Unsorted;
 use crate::messages::Message;
 use crate::rows::try_scan;
 use crate::writer::Batch;
@@ -34,8 +34,7 @@ pub(crate) fn verify(batch: &Batch<'_>) -> PortResult<()> {
     }
     let mut expected = BTreeMap::new();
     let mut found = BTreeMap::new();
-    let mut entries = Vec::new();
-    let mut messages = Vec::new();
+    let mut entries = Unsorted::default();
     for (row, value) in &rows {
         match row.first() {
             Some(&byte) if byte == Table::Items as u8 => {
@@ -45,7 +44,7 @@ pub(crate) fn verify(batch: &Batch<'_>) -> PortResult<()> {
                 expected.extend(stored.expires.map(|at| (expiry_row(at, row), IndexEntries::default())));
                 if places.is_some() {
                     expected.insert(item_row(Table::IndexEntries, &key), places);
-                    entries.push((key, places));
+                    entries.add_item(key, &places);
                 }
             }
             Some(&byte) if byte == Table::Nonces as u8 || byte == Table::Windows as u8 => {
@@ -76,7 +75,7 @@ pub(crate) fn verify(batch: &Batch<'_>) -> PortResult<()> {
                 if message.effect.queue() != queue {
                     return Err(corrupt(format!("message {number} is in the wrong queue")));
                 }
-                messages.push((queue, message.visible_at, number));
+                entries.add_message(queue, message.visible_at, number);
             }
             Some(_) | None => {}
         }
@@ -88,8 +87,7 @@ pub(crate) fn verify(batch: &Batch<'_>) -> PortResult<()> {
         let surplus = found.len() - expected.len();
         return Err(corrupt(format!("{surplus} derived rows belong to nothing")));
     }
-    let recomputed = Indexes::join(Indexes::of_items(&entries), Indexes::of_messages(&messages));
-    if *batch.shared.indexes() != recomputed {
+    if *batch.shared.indexes() != entries.sorted() {
         return Err(corrupt("the indexes in memory differ from the rows"));
     }
     Ok(())
