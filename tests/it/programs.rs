@@ -195,7 +195,7 @@ async fn serve_says_why_it_cannot_start() {
         write("twice.json", &format!(r#"{{ "neurons": [{}, {}] }}"#, neuron(1), neuron(2)))
     };
     let cases = [
-        (vec!["--data", &occupied], "does another process use it?"),
+        (vec!["--data", &occupied], "another process has the store open"),
         (vec!["--data", &data, "--listen", &used], "cannot listen on"),
         (
             vec!["--data", &data, "--policy", &throttle],

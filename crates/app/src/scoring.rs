@@ -153,8 +153,8 @@ impl App {
         self.transact(now, verdicts::load(settle::load(task, hotkey), hotkey), decide).await
     }
 
-    /// The job of scoring a submission. None if the submission is settled or gone. If its payload or prompt is lost,
-    /// this settles it as a failure of ours.
+    /// The job of scoring a submission. None if the submission is settled or gone. If its payload or prompt is lost
+    /// or damaged, this settles it as a failure of ours.
     async fn scoring_job(&self, task: TaskId, hotkey: Hotkey) -> PortResult<Option<ScoringJob>> {
         let load = LoadSpec::keys([Key::Submission(task, hotkey)]);
         let view = self.ports.ledger.read(self.now(), load).await?;
@@ -173,7 +173,9 @@ impl App {
                 let rules = self.policy.metrics;
                 Ok(Some(ScoringJob { task, hotkey, splat, prompt, rules, wants_pictures }))
             }
-            (Err(error), _) | (_, Err(error)) if error.kind == PortErrorKind::NotFound => {
+            (Err(error), _) | (_, Err(error))
+                if matches!(error.kind, PortErrorKind::NotFound | PortErrorKind::Corrupt) =>
+            {
                 self.settle(task, hotkey, Finding::Failed { reason: error.to_string() }).await?;
                 Ok(None)
             }

@@ -1,5 +1,6 @@
-//! Free disk space, and who may use a folder.
+//! What differs between systems: free disk space, who may use a folder, checksums of files, reading without waiting.
 
+use std::fs::File;
 use std::io;
 use std::path::Path;
 
@@ -44,4 +45,47 @@ pub(crate) fn check_open_to_files(folder: &Path) -> io::Result<()> {
 #[cfg(not(unix))]
 pub(crate) fn check_open_to_files(_: &Path) -> io::Result<()> {
     Ok(())
+}
+
+/// The extended attribute with a file's CRC-32. The file itself stays as every version reads it.
+#[cfg(any(target_os = "linux", target_os = "macos"))]
+const CHECKSUM: &str = "user.sn17.crc32";
+
+/// On a file system without extended attributes, files have no checksums.
+#[cfg(any(target_os = "linux", target_os = "macos"))]
+pub(crate) fn note_checksum(file: &File, checksum: u32) {
+    let _ = rustix::fs::fsetxattr(file, CHECKSUM, &checksum.to_be_bytes(), rustix::fs::XattrFlags::empty());
+}
+
+#[cfg(any(target_os = "linux", target_os = "macos"))]
+pub(crate) fn checksum(file: &File) -> Option<u32> {
+    let mut bytes = [0; 4];
+    let length = rustix::fs::fgetxattr(file, CHECKSUM, &mut bytes).ok()?;
+    (length == bytes.len()).then(|| u32::from_be_bytes(bytes))
+}
+
+#[cfg(not(any(target_os = "linux", target_os = "macos")))]
+pub(crate) fn note_checksum(_: &File, _: u32) {}
+
+#[cfg(not(any(target_os = "linux", target_os = "macos")))]
+pub(crate) fn checksum(_: &File) -> Option<u32> {
+    None
+}
+
+/// Reads at least one byte, if that needs no access to the disk.
+#[cfg(target_os = "linux")]
+pub(crate) fn read_cached(file: &File, buffer: &mut [u8]) -> Option<usize> {
+    // This offset stands for the file's own position.
+    let read = rustix::io::preadv2(
+        file,
+        &mut [io::IoSliceMut::new(buffer)],
+        u64::MAX,
+        rustix::io::ReadWriteFlags::NOWAIT,
+    );
+    read.ok().filter(|read| *read > 0)
+}
+
+#[cfg(not(target_os = "linux"))]
+pub(crate) fn read_cached(_: &File, _: &mut [u8]) -> Option<usize> {
+    None
 }

@@ -85,7 +85,7 @@ fn write(rows: &dyn Rows, send: impl Fn(Vec<u8>) -> bool) -> PortResult<()> {
 pub fn load_dump(mut dump: impl Read, folder: &Path) -> Result<(), OpenError> {
     let damaged =
         |error: io::Error| OpenError::Content(PortError::new(PortErrorKind::Corrupt, described(&error)));
-    let closed = |source| OpenError::Folder { path: folder.to_owned(), source };
+    let closed = |cause| OpenError::Folder { path: folder.to_owned(), cause };
     let format = read_head(&mut dump).map_err(damaged)?;
     std::fs::create_dir(folder)
         .and_then(|()| formats::name(folder, format))

@@ -20,8 +20,9 @@ use crate::codec::{API_KEYS, decode, item_key, owned_position, owned_row};
 use crate::counters::CountedUp;
 use crate::purge::NextPurge;
 use crate::recovery::recover;
+use crate::rows::damage::Damage;
 use crate::rows::memory::MemoryRows;
-use crate::rows::{Rows, try_scan};
+use crate::rows::{Rows, in_words, try_scan};
 use crate::sweep::SWEEP_MAX;
 use crate::transact::{look, look_at};
 use crate::writer::{Answer, Batch, Job, Shared};
@@ -54,8 +55,10 @@ impl Default for Options {
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     /// The folder cannot be opened as a database, or another process has it open.
-    #[error("{} is no database that can be opened (does another process use it?)", path.display())]
-    Folder { path: PathBuf, source: fjall::Error },
+    #[error("{}: {}", path.display(), in_words(cause))]
+    Folder { path: PathBuf, cause: fjall::Error },
+    #[error(transparent)]
+    Damaged(#[from] Damage),
     /// The store has a format that this program does not know, or could not be upgraded to the current format.
     #[error("nothing in {} was changed", path.display())]
     Format {

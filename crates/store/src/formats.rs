@@ -17,7 +17,7 @@ use crate::codec::{TASK, Table, corrupt, decode, item_key, owned_row};
 use crate::disk::free_bytes;
 use crate::embedded::OpenError;
 use crate::rows::durable::DurableRows;
-use crate::rows::{Change, Rows, try_scan};
+use crate::rows::{Change, Rows, damage, try_scan};
 
 /// Converts one row's value from one format to the next. Takes the row's key, and the value without its format byte.
 pub(crate) type Step = fn(row: &[u8], value: &[u8]) -> PortResult<Vec<u8>>;
@@ -72,7 +72,7 @@ const fn after(format: u8, steps: &[Step]) -> u8 {
 /// Opens the rows in `folder`, or creates them. Rows of an older format are first upgraded with `steps`.
 pub(crate) fn open(folder: &Path, cache_bytes: u64, steps: &[Step]) -> Result<DurableRows, OpenError> {
     let newest = after(FIRST, steps);
-    let closed = |source| OpenError::Folder { path: folder.to_owned(), source };
+    let closed = |cause| OpenError::Folder { path: folder.to_owned(), cause };
     let unchanged = |source| OpenError::Format { path: folder.to_owned(), source };
     let draft = beside(folder, "upgrade-in-progress");
     if !folder.join(FJALL_MADE).exists() {
@@ -82,19 +82,25 @@ pub(crate) fn open(folder: &Path, cache_bytes: u64, steps: &[Step]) -> Result<Du
         made.map_err(|error| closed(error.into()))?;
     }
     let format = format_of(folder, newest).map_err(unchanged)?;
-    if let Some(steps @ [_, ..]) = steps.get(usize::from(format - FIRST)..) {
-        let lock = lock(folder).map_err(closed)?;
-        upgrade(folder, &draft, format, steps).map_err(unchanged)?;
-        drop(lock);
+    let or_damage = |error| damage::after_failure(folder).map_or(error, OpenError::Damaged);
+    if folder.join(FJALL_MADE).exists() {
+        let _lock = lock(folder).map_err(closed)?;
+        damage::before_opening(folder).map_or(Ok(()), Err)?;
+        if let Some(steps @ [_, ..]) = steps.get(usize::from(format - FIRST)..) {
+            upgrade(folder, &draft, format, steps).map_err(unchanged).map_err(or_damage)?;
+        }
     }
-    DurableRows::open(folder, cache_bytes).map_err(closed)
+    DurableRows::open(folder, cache_bytes).map_err(|cause| {
+        // Another process would be writing the files.
+        if matches!(cause, fjall::Error::Locked) { closed(cause) } else { or_damage(closed(cause)) }
+    })
 }
 
 /// Reads the format of the store in `folder`. Formats before [`FIRST`] or after `newest` are an error.
 fn format_of(folder: &Path, newest: u8) -> Result<u8, Failure> {
     let name = match fs::read_to_string(folder.join(NAME_FILE)) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(FIRST),
-        name => name?,
+        name => name.map_err(|error| format!("cannot read its file `{NAME_FILE}`: {error}"))?,
     };
     let format = name.split(' ').next().and_then(|number| number.parse().ok());
     format.filter(|format| (FIRST..=newest).contains(format)).ok_or_else(|| {
@@ -225,7 +231,9 @@ fn listed(row: &[u8], value: &[u8]) -> PortResult<Option<Change>> {
 fn step(row: &[u8], value: &[u8], format: u8, steps: &[Step]) -> PortResult<Vec<u8>> {
     let Some((found, value)) = value.split_first() else { return Ok(Vec::new()) };
     if *found != format {
-        return Err(corrupt(format!("a value has format {found} in a store of format {format}")));
+        return Err(corrupt(format!(
+            "a value has format {found} in a store whose file `{NAME_FILE}` says {format}"
+        )));
     }
     let value = steps.iter().try_fold(value.to_vec(), |value, step| step(row, &value))?;
     Ok([&[after(format, steps)], value.as_slice()].concat())

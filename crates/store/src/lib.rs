@@ -38,3 +38,4 @@ pub use clock::Clock;
 pub use dump::load_dump;
 pub use embedded::{Embedded, OpenError, Options};
 pub use formats::is_in_use;
+pub use rows::damage::Damage;

@@ -112,9 +112,17 @@ impl DataFolder {
     pub(crate) fn key_secret(&self) -> anyhow::Result<KeySecret> {
         let text = self.secret("api-key-secret", || hex::encode(host::random_secret()))?;
         let bytes = hex::decode(&text).ok().and_then(|bytes| bytes.try_into().ok());
-        Ok(KeySecret(
-            bytes.with_context(|| format!("{}/api-key-secret is not 64 hex digits", self.root.display()))?,
-        ))
+        let root = self.root.display();
+        let secret: [u8; 32] =
+            bytes.with_context(|| format!("{root}/api-key-secret is not 64 hex digits"))?;
+        let hash = hex::encode(sn17_app::sha256(&secret));
+        if self.secret("api-key-secret-hash", || hash.clone())? != hash {
+            tracing::error!(
+                "{root}/api-key-secret has changed, so that no earlier API key works: take it from a backup, or delete \
+                 {root}/api-key-secret-hash if that was meant"
+            );
+        }
+        Ok(KeySecret(secret))
     }
 
     /// The secret of the admin routes, made at the first start.
@@ -182,10 +190,11 @@ impl DataFolder {
     }
 
     /// The files that the network cannot do without, which no other output may replace.
-    pub(crate) fn own_files(&self) -> [PathBuf; 7] {
+    pub(crate) fn own_files(&self) -> [PathBuf; 8] {
         [
             "metagraph.json",
             "api-key-secret",
+            "api-key-secret-hash",
             "admin-key",
             "validator-hotkey",
             "running.json",

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, BufWriter, Read, Write};
+use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -14,8 +14,9 @@ use futures_util::stream::{self, StreamExt};
 use parking_lot::{Mutex, MutexGuard};
 use sn17_app::ports::{BlobKey, BlobRead, Blobs, PortError, PortErrorKind, PortResult, UploadId};
 use sn17_core::UnixMs;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::Semaphore;
 
+use super::reading::Reading;
 use super::{no_blob, no_upload};
 use crate::disk::{self, free_bytes, make_private};
 
@@ -23,9 +24,6 @@ use crate::disk::{self, free_bytes, make_private};
 const UPLOADS: &str = ".uploads";
 /// Size of an upload's write buffer, in bytes.
 const BUFFER_BYTES: usize = 128 << 10;
-/// Size of the chunks that readers get, in bytes. It is a quarter of what the port allows, so that many slow readers
-/// at once need little memory.
-const CHUNK_BYTES: usize = 256 << 10;
 /// Maximum number of attempts to move a finished upload into its folder. An attempt fails if the sweeper has just
 /// removed that folder because it was empty.
 const MOVES_MAX: usize = 3;
@@ -80,6 +78,7 @@ pub struct FolderBlobs {
 #[derive(Debug)]
 struct Upload {
     file: BufWriter<File>,
+    hasher: crc32fast::Hasher,
     path: PathBuf,
     target: PathBuf,
 }
@@ -180,7 +179,8 @@ impl Blobs for FolderBlobs {
         let path = self.root.join(UPLOADS).join(&name);
         let upload = blocking(move || {
             let file = OpenOptions::new().write(true).create_new(true).open(&path).map_err(at(&path))?;
-            Ok(Upload { file: BufWriter::with_capacity(BUFFER_BYTES, file), path, target })
+            let (file, hasher) = (BufWriter::with_capacity(BUFFER_BYTES, file), crc32fast::Hasher::new());
+            Ok(Upload { file, hasher, path, target })
         })
         .await?;
         self.uploads().insert(name.clone(), Arc::new(Mutex::new(upload)));
@@ -194,7 +194,7 @@ impl Blobs for FolderBlobs {
         }
         blocking(move || {
             let mut upload = upload.lock();
-            upload.file.write_all(&bytes).map_err(at(&upload.path))
+            upload.append(&bytes).map_err(at(&upload.path))
         })
         .await
     }
@@ -229,13 +229,20 @@ impl Blobs for FolderBlobs {
         let permit =
             permit.map_err(|_| PortError::new(PortErrorKind::Throttled, "too many reads at once"))?;
         let missing = no_blob(key);
-        let opened = blocking(move || match File::open(&path) {
-            Ok(file) => Reading::start(file, permit),
+        let opened = blocking(move || match Reading::start(path.clone(), permit) {
             Err(error) if is_missing(&error) => Ok(None),
-            Err(error) => Err(at(&path)(error)),
+            Err(error) if error.kind() != io::ErrorKind::InvalidData => Err(at(&path)(error)),
+            started => started,
         });
-        let (bytes, first, reading) = opened.await?.ok_or(missing)?;
-        let rest = stream::try_unfold(reading, |reading| blocking(move || next_chunk(reading)));
+        let (bytes, first) = opened.await?.ok_or(missing)?;
+        let (first, reading) = first.unzip();
+        let rest = stream::try_unfold(reading.flatten(), async |reading| {
+            let Some(reading) = reading else { return Ok(None) };
+            match reading.cached() {
+                Some(chunk) => reading.after(chunk).map_err(port_error),
+                None => blocking(move || reading.next()).await,
+            }
+        });
         let first = stream::iter(first.map(Ok));
         Ok(BlobRead { bytes, stream: first.chain(rest).boxed() })
     }
@@ -261,12 +268,18 @@ impl Upload {
     /// Appends bytes to the buffer without writing to disk. Returns false if there is no room for them.
     fn gather(&mut self, bytes: &[u8]) -> bool {
         let has_room = self.file.buffer().len() + bytes.len() < self.file.capacity();
-        has_room && self.file.write_all(bytes).is_ok()
+        has_room && self.append(bytes).is_ok()
+    }
+
+    fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        self.hasher.update(bytes);
+        self.file.write_all(bytes)
     }
 
     /// Makes the file durable, then moves it into place, then makes the move durable.
     fn finish(&mut self, root: &Path) -> io::Result<()> {
         self.file.flush()?;
+        disk::note_checksum(self.file.get_ref(), self.hasher.clone().finalize());
         self.file.get_ref().sync_all()?;
         let folder = self.target.parent().unwrap_or(root);
         for _ in 1..MOVES_MAX {
@@ -319,40 +332,6 @@ fn sync_folders(folder: &Path, root: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// A file's size, its first chunk and the rest.
-type Started = (u64, Option<Bytes>, Option<Reading>);
-
-/// A blob's file while it is being read.
-struct Reading {
-    file: File,
-    left: u64,
-    _permit: OwnedSemaphorePermit,
-}
-
-impl Reading {
-    /// The file's size, its first chunk and the rest; none for a folder.
-    fn start(file: File, permit: OwnedSemaphorePermit) -> io::Result<Option<Started>> {
-        let metadata = file.metadata()?;
-        if !metadata.is_file() {
-            return Ok(None);
-        }
-        let reading = Self { file, left: metadata.len(), _permit: permit };
-        let (first, rest) = next_chunk(Some(reading))?.unzip();
-        Ok(Some((metadata.len(), first, rest.flatten())))
-    }
-}
-
-/// Reads the next chunk, if one is left, and returns it with the rest. The file is closed right after the last chunk.
-fn next_chunk(reading: Option<Reading>) -> io::Result<Option<(Bytes, Option<Reading>)>> {
-    let Some(mut reading) = reading.filter(|reading| reading.left > 0) else { return Ok(None) };
-    let wanted = usize::try_from(reading.left).map_or(CHUNK_BYTES, |left| left.min(CHUNK_BYTES));
-    let mut chunk = vec![0; wanted];
-    reading.file.read_exact(&mut chunk)?;
-    reading.left -= wanted as u64;
-    let rest = Some(reading).filter(|reading| reading.left > 0);
-    Ok(Some((chunk.into(), rest)))
-}
-
 /// Removes the files in `folder` last written before `before`, and folders that are empty then.
 fn remove_older(folder: &Path, before: SystemTime, removed: &mut Vec<PathBuf>) -> io::Result<()> {
     let entries = match fs::read_dir(folder) {
@@ -389,10 +368,19 @@ fn is_missing(error: &io::Error) -> bool {
 
 /// Runs file work on a thread that may block.
 async fn blocking<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send + 'static) -> PortResult<T> {
-    let unavailable = |message: String| PortError::new(PortErrorKind::Unavailable, message);
     match tokio::task::spawn_blocking(work).await {
-        Ok(Ok(value)) => Ok(value),
-        Ok(Err(error)) => Err(unavailable(format!("cannot access a blob at {error}"))),
-        Err(error) => Err(unavailable(format!("file work broke off: {error}"))),
+        Ok(done) => done.map_err(port_error),
+        Err(error) => {
+            Err(PortError::new(PortErrorKind::Unavailable, format!("file work broke off: {error}")))
+        }
     }
+}
+
+fn port_error(error: io::Error) -> PortError {
+    if error.kind() != io::ErrorKind::InvalidData {
+        return PortError::new(PortErrorKind::Unavailable, format!("cannot access a blob at {error}"));
+    }
+    // A download that has begun can only be broken off, and nobody would log why.
+    tracing::error!("{error}");
+    PortError::new(PortErrorKind::Corrupt, error.to_string())
 }

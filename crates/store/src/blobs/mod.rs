@@ -2,6 +2,7 @@
 
 pub(crate) mod folder;
 pub(crate) mod memory;
+mod reading;
 
 use sn17_app::ports::{BlobKey, PortError, PortErrorKind};
 

@@ -190,7 +190,7 @@ async fn a_store_in_use_is_not_brought_forward() {
     let (root, folder) = store().await;
     let store = open_now(&folder).unwrap();
     let refused = open(&folder, CACHE_BYTES, &and(&[add_a])).err().unwrap();
-    assert!(matches!(refused, OpenError::Folder { source: fjall::Error::Locked, .. }), "{refused:?}");
+    assert!(matches!(refused, OpenError::Folder { cause: fjall::Error::Locked, .. }), "{refused:?}");
     assert_eq!(names(&root), ["ledger"]);
     store.verify().await.unwrap();
 }

@@ -4,7 +4,8 @@
 //! (fjall issue 288). Commits are durable by `fdatasync` of the journal.
 
 use std::io::{self, ErrorKind};
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, PersistMode, Readable, UserValue};
 
@@ -12,7 +13,8 @@ use crate::codec::Table;
 use crate::disk::free_bytes;
 use crate::formats::FORMAT;
 
-use super::{Change, Rows, RowsError, Snapshot, Visit};
+use super::damage::{self, Damage};
+use super::{Change, Rows, RowsError, Snapshot, Visit, system_error};
 
 /// Threads that flush and compact: one is always free for flushing, so that writers do not wait for a compaction.
 const WORKER_THREADS: usize = 2;
@@ -28,6 +30,9 @@ const FILLER_ROW: [u8; 1] = [Table::Filler as u8];
 pub(crate) struct DurableRows {
     database: Database,
     keyspace: Keyspace,
+    folder: PathBuf,
+    /// What was found after the first error that may come from a damaged table.
+    damage: OnceLock<Option<Damage>>,
 }
 
 impl DurableRows {
@@ -36,18 +41,27 @@ impl DurableRows {
         let database =
             Database::builder(folder).cache_size(cache_bytes).worker_threads(WORKER_THREADS).open()?;
         let keyspace = database.keyspace("rows", KeyspaceCreateOptions::default)?;
-        Ok(Self { database, keyspace })
+        Ok(Self { database, keyspace, folder: folder.to_owned(), damage: OnceLock::new() })
+    }
+
+    /// Names the damaged file behind an error, if there is one.
+    fn explained(&self, error: fjall::Error) -> RowsError {
+        if system_error(&error).is_some_and(|error| error.raw_os_error().is_some()) {
+            return error.into();
+        }
+        let damage = self.damage.get_or_init(|| damage::in_tables(&self.folder));
+        damage.clone().map_or_else(|| error.into(), RowsError::Damaged)
     }
 }
 
 impl Rows for DurableRows {
     fn snapshot(&self) -> Box<dyn Snapshot + '_> {
-        Box::new(DurableSnapshot { snapshot: self.database.snapshot(), keyspace: &self.keyspace })
+        Box::new(DurableSnapshot { snapshot: self.database.snapshot(), rows: self })
     }
 
     fn get(&self, row: &[u8]) -> Result<Option<UserValue>, RowsError> {
         // fjall syncs the journal before it changes the table that is read here.
-        Ok(self.keyspace.get(row)?)
+        self.keyspace.get(row).map_err(|error| self.explained(error))
     }
 
     fn commit(&self, changes: Vec<Change>) -> Result<(), RowsError> {
@@ -58,7 +72,7 @@ impl Rows for DurableRows {
                 None => batch.remove(&self.keyspace, row),
             }
         }
-        Ok(batch.commit()?)
+        batch.commit().map_err(|error| self.explained(error))
     }
 
     /// The calls to rotate and to compact are hidden in fjall's documentation, but it has no others.
@@ -70,7 +84,7 @@ impl Rows for DurableRows {
         }
         self.fill_journal()?;
         self.keyspace.rotate_memtable_and_wait()?;
-        self.keyspace.major_compact()?;
+        self.keyspace.major_compact().map_err(|error| self.explained(error))?;
         // The next flush deletes the tables that were compacted, and the old journal if others have written meanwhile.
         self.keyspace.remove(FILLER_ROW)?;
         Ok(self.keyspace.rotate_memtable_and_wait()?)
@@ -91,17 +105,17 @@ impl DurableRows {
 
 struct DurableSnapshot<'a> {
     snapshot: fjall::Snapshot,
-    keyspace: &'a Keyspace,
+    rows: &'a DurableRows,
 }
 
 impl Snapshot for DurableSnapshot<'_> {
     fn get(&self, row: &[u8]) -> Result<Option<UserValue>, RowsError> {
-        Ok(self.snapshot.get(self.keyspace, row)?)
+        self.snapshot.get(&self.rows.keyspace, row).map_err(|error| self.rows.explained(error))
     }
 
     fn scan(&self, from: &[u8], to: &[u8], visit: Visit<'_>) -> Result<(), RowsError> {
-        for entry in self.snapshot.range(self.keyspace, from..to) {
-            let (row, value) = entry.into_inner()?;
+        for entry in self.snapshot.range(&self.rows.keyspace, from..to) {
+            let (row, value) = entry.into_inner().map_err(|error| self.rows.explained(error))?;
             if visit(&row, &value).is_break() {
                 break;
             }

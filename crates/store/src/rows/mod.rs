@@ -1,5 +1,6 @@
 //! Storage for rows, in memory or in a durable folder.
 
+pub(crate) mod damage;
 pub(crate) mod durable;
 pub(crate) mod memory;
 
@@ -40,8 +41,30 @@ pub(crate) trait Snapshot {
 
 /// The rows cannot be read or written.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot access the rows: {0}")]
-pub(crate) struct RowsError(#[from] fjall::Error);
+pub(crate) enum RowsError {
+    #[error("cannot access the rows: {}", in_words(.0))]
+    Engine(#[from] fjall::Error),
+    #[error(transparent)]
+    Damaged(damage::Damage),
+}
+
+/// The operating system's error, if that is what has failed.
+pub(crate) const fn system_error(error: &fjall::Error) -> Option<&std::io::Error> {
+    if let fjall::Error::Io(error) | fjall::Error::Storage(fjall::LsmError::Io(error)) = error {
+        Some(error)
+    } else {
+        None
+    }
+}
+
+pub(crate) fn in_words(error: &fjall::Error) -> String {
+    match (system_error(error), error) {
+        (Some(error), _) => error.to_string(),
+        (_, fjall::Error::Locked) => "another process has the store open".to_owned(),
+        (_, fjall::Error::Poisoned) => "a write has failed, as on a disk that is full".to_owned(),
+        _ => error.to_string(),
+    }
+}
 
 impl From<RowsError> for PortError {
     fn from(error: RowsError) -> Self {
