@@ -1,8 +1,9 @@
 //! The background loops of `serve`: timers, sweeps, duels, standings and batches of prompts.
 
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use futures_util::future::join_all;
 use sn17_app::App;
 use sn17_app::ports::{Delivery, PortError};
 use sn17_core::ledger::{Effect, QueueName};
@@ -15,11 +16,14 @@ const WAIT_SECS: u32 = 5;
 /// Visibility timeout of timers: one that could not be handled is delivered again after this.
 const TIMER_VISIBILITY_SECS: u32 = 30;
 /// Maximum number of timers received in one call.
-const TIMERS_AT_ONCE: usize = 64;
+const TIMERS_AT_ONCE: usize = 100;
 /// Overdue items are looked for this often.
 const SWEEP_EVERY: Duration = Duration::from_secs(1);
 /// Old files and expired rows are looked for this often.
 const CLEAN_EVERY: Duration = Duration::from_secs(5);
+/// The pause after a search for old files is so many times as long as the search, up to a limit.
+const FILES_PAUSE_FACTOR: u32 = 100;
+const FILES_PAUSE_MAX: Duration = Duration::from_secs(900);
 /// Duels are made this often, as many as the policy allows.
 const DUELS_EVERY: Duration = Duration::from_secs(5);
 /// The standings are computed this often.
@@ -37,14 +41,15 @@ pub(crate) async fn timers(app: Arc<App>) {
             queue.receive(QueueName::Timers, TIMERS_AT_ONCE, TIMER_VISIBILITY_SECS, WAIT_SECS).await;
         match received {
             Ok(deliveries) => {
-                for delivery in deliveries {
-                    if matches!(delivery.effect, Effect::Notify { .. }) {
-                        // A client's server may be slow, and no task waits for it.
-                        tokio::spawn(handle(Arc::clone(&app), delivery));
-                    } else {
-                        handle(Arc::clone(&app), delivery).await;
-                    }
+                let (webhooks, ends): (Vec<_>, Vec<_>) = deliveries
+                    .into_iter()
+                    .partition(|delivery| matches!(delivery.effect, Effect::Notify { .. }));
+                for delivery in webhooks {
+                    // A client's server may be slow, and no task waits for it.
+                    tokio::spawn(handle(Arc::clone(&app), delivery));
                 }
+                // Together, so that they share their commits.
+                join_all(ends.into_iter().map(|delivery| handle(Arc::clone(&app), delivery))).await;
             }
             Err(error) => pause("timer queue", &error).await,
         }
@@ -61,8 +66,8 @@ async fn handle(app: Arc<App>, delivery: Delivery) {
     }
 }
 
-/// Handles overdue tasks, submissions and duels, settles dead letters, and removes expired rows and old files.
-pub(crate) async fn sweeps(app: Arc<App>, store: Embedded, blobs: Arc<FolderBlobs>) {
+/// Handles overdue tasks, submissions and duels, settles dead letters, and removes expired rows.
+pub(crate) async fn sweeps(app: Arc<App>, store: Embedded) {
     let mut sweep = tokio::time::interval(SWEEP_EVERY);
     let mut clean = tokio::time::interval(CLEAN_EVERY);
     loop {
@@ -78,14 +83,23 @@ pub(crate) async fn sweeps(app: Arc<App>, store: Embedded, blobs: Arc<FolderBlob
                 }
             }
             _ = clean.tick() => {
-                // Files have times of the system's clock, even if a simulation has moved the network's clock.
-                for cleaned in [store.sweep(app.now()).await, blobs.sweep(SystemClock::default().now()).await] {
-                    if let Err(error) = cleaned {
-                        tracing::warn!(%error, "expired things could not be removed");
-                    }
+                if let Err(error) = store.sweep(app.now()).await {
+                    tracing::warn!(%error, "expired items could not be removed");
                 }
             }
         }
+    }
+}
+
+/// Removes old files. That takes a look at every file, so with many it is done less often.
+pub(crate) async fn old_files(blobs: Arc<FolderBlobs>) {
+    loop {
+        let begun = Instant::now();
+        // Files have times of the system's clock, even if a simulation has moved the network's clock.
+        if let Err(error) = blobs.sweep(SystemClock::default().now()).await {
+            tracing::warn!(%error, "expired files could not be removed");
+        }
+        tokio::time::sleep((FILES_PAUSE_FACTOR * begun.elapsed()).clamp(CLEAN_EVERY, FILES_PAUSE_MAX)).await;
     }
 }
 

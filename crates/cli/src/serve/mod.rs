@@ -196,7 +196,8 @@ impl Network {
             tokio::spawn(loops::timers(Arc::clone(&app))),
             tokio::spawn(loops::competition(Arc::clone(&app))),
             tokio::spawn(loops::prompts(Arc::clone(&app))),
-            tokio::spawn(loops::sweeps(Arc::clone(&app), store.clone(), blobs)),
+            tokio::spawn(loops::sweeps(Arc::clone(&app), store.clone())),
+            tokio::spawn(loops::old_files(blobs)),
             registered,
         ]);
         let has_own_certificate = given.is_none();
@@ -250,7 +251,10 @@ impl Network {
     pub(crate) async fn run_until_told(self) -> anyhow::Result<()> {
         tokio::select! {
             told = stop_signal() => told?,
-            reason = self.store.stopped() => anyhow::bail!("the store has stopped: {reason}"),
+            reason = self.store.stopped() => anyhow::bail!(
+                "the store in {} has stopped: {reason}; start again once that is mended",
+                self.folder.ledger().display()
+            ),
         }
         service_manager::tell_stopping();
         tracing::info!("stopping: open requests and the submission in hand may finish");
