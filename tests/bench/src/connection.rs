@@ -108,7 +108,9 @@ impl Connection {
             }
         };
         let head = &self.buffer[..head_bytes];
-        let body_bytes = content_length(head).context("an answer announces no length")?;
+        let has_none = head.starts_with(b"HTTP/1.1 204 ");
+        let body_bytes =
+            content_length(head).or(has_none.then_some(0)).context("an answer announces no length")?;
         let answer_bytes = head_bytes + body_bytes;
         if self.buffer.len() < answer_bytes {
             self.buffer.resize(answer_bytes, 0);
@@ -151,7 +153,7 @@ impl Stream {
 impl<'a> Answer<'a> {
     fn of(answer: &'a [u8], head_bytes: usize) -> anyhow::Result<Self> {
         let (head, body) = answer.split_at(head_bytes);
-        let is_good = head.starts_with(b"HTTP/1.1 200 ");
+        let is_good = head.starts_with(b"HTTP/1.1 2");
         anyhow::ensure!(is_good, "{}{}", String::from_utf8_lossy(head), String::from_utf8_lossy(body));
         Ok(Self { head, body })
     }

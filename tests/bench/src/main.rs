@@ -9,6 +9,7 @@ mod bare;
 mod benches;
 mod connection;
 mod contest;
+mod growth;
 mod inputs;
 mod load;
 mod machine;
@@ -77,14 +78,21 @@ fn main() -> anyhow::Result<ExitCode> {
         }
         return Ok(ExitCode::SUCCESS);
     }
+    let size = if arguments.full { Size::Full } else { Size::Quick };
+    if arguments.names == [growth::NAME] {
+        return growth::measure(size).map(|()| ExitCode::SUCCESS);
+    }
     for name in &arguments.names {
         if !BENCHMARKS.iter().any(|benchmark| benchmark.names().any(|known| is_meant(known, name))) {
             let known: Vec<&str> = BENCHMARKS.iter().flat_map(contest::Benchmark::names).collect();
-            anyhow::bail!("there is no measurement `{name}`, only {}", known.join(", "));
+            anyhow::bail!(
+                "there is no measurement `{name}`, only {}, and by itself {}",
+                known.join(", "),
+                growth::NAME
+            );
         }
     }
     let device = machine::describe();
-    let size = if arguments.full { Size::Full } else { Size::Quick };
     let mut measured: Vec<Measured> = Vec::new();
     for benchmark in &BENCHMARKS {
         let is_wanted =

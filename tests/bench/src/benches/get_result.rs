@@ -1,4 +1,4 @@
-//! `get_result` of a splat of 1.5 MB.
+//! `get_result` of a splat of 1.5 MB, and of 0.7 MB over TLS.
 
 use std::sync::Arc;
 
@@ -7,10 +7,10 @@ use serde_json::json;
 
 use crate::bare;
 use crate::connection::{Transport, request};
-use crate::contest::{Benchmark, Budget, Contest, Figure, Size};
+use crate::contest::{Benchmark, Budget, Contest, Figure};
 use crate::load::{self, Target};
 use crate::miner::Miner;
-use crate::network::{Network, Scoring};
+use crate::network::{Network, Scoring, Scratch};
 
 /// Size of the result in bytes.
 pub(super) const RESULT_BYTES: usize = 1_500_000;
@@ -22,28 +22,42 @@ pub(crate) const BENCHMARK: Benchmark = Benchmark {
         Figure { name: "http.get_result.1_5mb", unit: "requests/CPU s", budget: Some(Budget::RatioMin(0.9)) },
         Figure { name: "http.get_result.1_5mb.rate", unit: "requests/s", budget: None },
     ],
-    prepare,
+    prepare: |_| prepare(RESULT_BYTES, |_| Ok(Transport::Plain)),
 };
 
-fn prepare(_: Size) -> anyhow::Result<Contest> {
+pub(crate) const OVER_TLS: Benchmark = Benchmark {
+    figures: &[
+        Figure {
+            name: "http.get_result.0_7mb_tls",
+            unit: "requests/CPU s",
+            budget: Some(Budget::RatioMin(0.9)),
+        },
+        Figure { name: "http.get_result.0_7mb_tls.rate", unit: "requests/s", budget: None },
+    ],
+    prepare: |_| prepare(700_000, Transport::tls),
+};
+
+fn prepare(bytes: usize, transport: fn(&Scratch) -> anyhow::Result<Transport>) -> anyhow::Result<Contest> {
     // One result ends the task.
     let network =
         Network::start(Scoring::Scripted, &json!({ "tasks": { "copies": 1, "first_result_secs": 0 } }))?;
-    let result = crate::inputs::noise(RESULT_BYTES);
+    let result = crate::inputs::noise(bytes);
     bare::put_result(&network.scratch, &result)?;
     let bare = bare::start(&network.scratch)?;
     let runtime = load::runtime()?;
+    let transport = transport(&network.scratch)?;
+    let same_transport = transport.clone();
     let get = Arc::new(runtime.block_on(done(&network, &result))?);
     let requests: Arc<Vec<_>> = Arc::new((0..CONNECTIONS).map(|_| Arc::clone(&get)).collect());
     let bare_target = Target { address: bare.address, pid: bare.pid() };
     let (same_runtime, same_requests) = (Arc::clone(&runtime), Arc::clone(&requests));
     Ok(Contest {
         variant: Box::new(move || {
-            Ok(runtime.block_on(load::run(&Transport::Plain, network.target(), &requests))?.figures())
+            Ok(runtime.block_on(load::run(&transport, network.target(), &requests))?.figures())
         }),
         baseline: Box::new(move || {
             let _alive = &bare;
-            let run = load::run(&Transport::Plain, bare_target, &same_requests);
+            let run = load::run(&same_transport, bare_target, &same_requests);
             Ok(same_runtime.block_on(run)?.figures())
         }),
         note: format!(

@@ -20,7 +20,7 @@ mod submit;
 use crate::contest::Benchmark;
 
 /// Every measurement, in the order in which they are made.
-pub(crate) const BENCHMARKS: [Benchmark; 18] = [
+pub(crate) const BENCHMARKS: [Benchmark; 19] = [
     spz_decode::BENCHMARK,
     render_cpu::BENCHMARK,
     render_wgpu::BENCHMARK,
@@ -33,6 +33,7 @@ pub(crate) const BENCHMARKS: [Benchmark; 18] = [
     add_task::BENCHMARK,
     get_tasks::BENCHMARK,
     get_result::BENCHMARK,
+    get_result::OVER_TLS,
     day::BENCHMARK,
     day::ON_ONE,
     submit::BENCHMARK,
