@@ -13,8 +13,8 @@ use crate::miner::{Miner, Task};
 use crate::payload::Random;
 use crate::server::{Answer, Server};
 
-/// How often the process is killed.
-const KILLS: u64 = 200;
+/// How often the process is killed, and how often in the full size.
+const KILLS: [u64; 2] = [200, 1000];
 /// A process lives so long at most once it is ready, in milliseconds.
 const LIFE_MS_MAX: u64 = 300;
 /// Every fifth one is followed by one that is killed within so many milliseconds of its start, most of them unready.
@@ -35,7 +35,7 @@ struct Known {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn tk_1_sb_1_two_hundred_kills_lose_no_task_and_count_nothing_twice() {
+async fn tk_1_sb_1_hundreds_of_kills_lose_no_task_and_count_nothing_twice() {
     let seed = match std::env::var("SN17_SEED") {
         Ok(seed) => seed.parse().expect("SN17_SEED is a number"),
         Err(_) => u64::from(SystemTime::UNIX_EPOCH.elapsed().unwrap().subsec_nanos()),
@@ -52,7 +52,7 @@ async fn tk_1_sb_1_two_hundred_kills_lose_no_task_and_count_nothing_twice() {
     };
     let kills = async {
         let mut random = Random::new(seed);
-        for number in 0..KILLS {
+        for number in 0..KILLS[usize::from(std::env::var_os("SN17_FULL").is_some())] {
             // Scripts do not outlive their process: some verdicts come late, so that kills meet them under way.
             let server_now = server.read().await;
             for _ in 0..3 {

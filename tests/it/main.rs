@@ -22,6 +22,8 @@ mod curl;
 mod dead_letters;
 mod deployed;
 mod deployment;
+#[cfg(target_os = "linux")]
+mod disk;
 mod duelists;
 mod duels;
 mod edge;
@@ -51,6 +53,7 @@ mod spin_manifest;
 mod standings;
 mod template;
 mod turns;
+mod upgrade;
 mod v1;
 mod validators;
 mod worker;

@@ -42,6 +42,21 @@ impl Process {
         self.setup.arguments.extend_from_slice(arguments);
     }
 
+    pub(crate) fn use_program(&mut self, program: Option<PathBuf>) {
+        self.setup.program = program;
+    }
+
+    /// Waits until the process has failed by itself, and returns the last line of its log.
+    pub(crate) async fn last_words(&mut self) -> String {
+        let started = Instant::now();
+        while self.child.try_wait().unwrap().is_none() {
+            assert!(started.elapsed() < STOPPED_WITHIN, "it goes on");
+            tokio::time::sleep(POLL_EVERY).await;
+        }
+        assert_eq!(self.child.wait().unwrap().code(), Some(1));
+        self.log().lines().last().unwrap().to_owned()
+    }
+
     /// Starts the process again over the same folder.
     pub(crate) fn start_again(&mut self, listen: &str) {
         self.child = spawn(self.folder.path(), &self.setup, listen);
@@ -126,7 +141,7 @@ pub(crate) async fn ends_when_told(child: &mut Child) -> bool {
 
 fn spawn(folder: &Path, setup: &Setup, listen: &str) -> Child {
     let log = std::fs::OpenOptions::new().create(true).append(true).open(folder.join("log")).unwrap();
-    let mut command = std::process::Command::new(binary::path());
+    let mut command = std::process::Command::new(setup.program.as_deref().unwrap_or(binary::path()));
     command
         .args(["serve", "--listen", listen, "--data"])
         .arg(folder.join("data"))

@@ -28,6 +28,8 @@ pub(crate) struct Setup {
     /// What differs from the default policy.
     pub(crate) policy: Value,
     pub(crate) arguments: Vec<String>,
+    /// Another `sn17` than the one under test.
+    pub(crate) program: Option<PathBuf>,
     /// Who acts in it, which says what other tests may use a shared network meanwhile.
     pub(crate) actors: Actors,
 }
@@ -246,6 +248,23 @@ impl Server {
         process.start_again(&address);
         let url = process.ready(&http).await;
         assert_eq!(url, self.url, "it listens where it did");
+    }
+
+    /// Starts the killed process again, this time as `program`, and does not wait for it.
+    pub(crate) fn start_as(&mut self, program: Option<&std::path::Path>) {
+        let address = self.address().to_owned();
+        self.process_mut().use_program(program.map(Into::into));
+        self.process_mut().start_again(&address);
+    }
+
+    /// Waits until the process has failed by itself, and returns its last words.
+    pub(crate) async fn last_words(&mut self) -> String {
+        self.process_mut().last_words().await
+    }
+
+    pub(crate) async fn ready(&mut self) {
+        let http = self.http.clone();
+        self.process_mut().ready(&http).await;
     }
 
     /// Starts the killed process again and kills it `after` so long, ready or not.

@@ -1,0 +1,182 @@
+//! Data folders of released versions: upgraded while clients keep asking, killed in the middle, and upgraded again.
+//!
+//! If `SN17_RELEASED` names a folder with the released programs, called as their commits are, these serve before the upgrade
+//! and from the copy that it keeps.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use crate::payload::Random;
+use crate::server::{Answer, Server, Setup};
+
+/// Each kill comes up to so many milliseconds later than the one before, until an upgrade gets through.
+const LATER_MS_MAX: u64 = 25;
+/// Tasks that each version must accept.
+const TASKS: usize = 40;
+const WITHIN: Duration = Duration::from_secs(120);
+
+struct Release {
+    commit: &'static str,
+    format: u8,
+    api_key: &'static str,
+    /// A task with a result, and the SHA-256 of that.
+    finished: (&'static str, &'static str),
+}
+
+const RESULT: &str = "dde132835cf7b761634c3649bdf5e9ac1eb0f25004518b3a1c77ff6c959bca08";
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn tk_1_an_upgrade_from_format_2_survives_kills() {
+    let finished = ("01a2922e-3a40-736e-8218-9c2cab9cdfd9", RESULT);
+    upgrade(Release {
+        commit: "b20ec55",
+        format: 2,
+        api_key: "7c116504-ee21-4ae1-8b46-dc98a14af4be",
+        finished,
+    })
+    .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn tk_1_an_upgrade_from_format_4_survives_kills() {
+    let finished = ("01a29e01-ce93-7dfa-9e1b-11cc323290e5", RESULT);
+    upgrade(Release {
+        commit: "cd46578",
+        format: 4,
+        api_key: "608f954a-e599-4d90-a183-971645dbfd5d",
+        finished,
+    })
+    .await;
+}
+
+async fn upgrade(release: Release) {
+    let Some(fixtures) = std::env::var_os("SN17_FIXTURES") else {
+        return eprintln!("skipped: SN17_FIXTURES is not set");
+    };
+    let old = std::env::var_os("SN17_RELEASED").map(|folder| Path::new(&folder).join(release.commit));
+    let arguments = ["--no-worker", "--rate-limits", "none"].map(str::to_owned).to_vec();
+    let mut server =
+        Server::start(Setup { policy: serde_json::json!({}), arguments, ..Setup::default() }).await;
+    server.kill();
+    let data = server.data();
+    fs::remove_dir_all(&data).unwrap();
+    unpack(
+        &Path::new(&fixtures).join(format!("released/{}.tar.zst", release.commit)),
+        data.parent().unwrap(),
+    );
+    server.api_key = release.api_key.to_owned();
+    let clients = Clients::start(&server);
+    if old.is_some() {
+        server.start_as(old.as_deref());
+        until(|| clients.tasks().len() >= TASKS).await;
+        server.kill();
+    }
+
+    let (ledger, draft) = (data.join("ledger"), data.join("ledger-upgrade-in-progress"));
+    let (kept, before) = (data.join(format!("ledger-format-{}-backup", release.format)), files(&ledger));
+    let (mut random, mut after_ms, mut interrupted) = (Random::new(17), 0, 0);
+    let mut of_old = Vec::new();
+    while !kept.exists() {
+        of_old = clients.tasks();
+        // The draft that a kill has left is removed, and another is made.
+        fs::write(draft.join("left"), "").ok();
+        server.start_as(None);
+        until(|| kept.exists() || draft.exists() && !draft.join("left").exists()).await;
+        tokio::time::sleep(Duration::from_millis(after_ms)).await;
+        server.kill();
+        interrupted += usize::from(draft.exists());
+        after_ms += 1 + after_ms / 4 + random.below(LATER_MS_MAX);
+    }
+    server.restart().await;
+    until(|| clients.tasks().len() >= of_old.len() + TASKS).await;
+    clients.are_done.store(true, Ordering::SeqCst);
+    println!("{interrupted} upgrades interrupted, {} tasks of the old version", of_old.len());
+    assert!(interrupted > 0, "no kill came in the middle");
+    assert_is_whole(&server, &release, &clients.tasks()).await;
+    assert!(files(&kept) == before, "the copy that is kept has changed");
+
+    if old.is_some() {
+        assert!(server.stop().await);
+        fs::remove_dir_all(&ledger).unwrap();
+        fs::rename(&kept, &ledger).unwrap();
+        server.start_as(old.as_deref());
+        server.ready().await;
+        assert_is_whole(&server, &release, &of_old).await;
+    }
+}
+
+async fn assert_is_whole(server: &Server, release: &Release, tasks: &[String]) {
+    let (finished, hash) = release.finished;
+    let result = server.get(&format!("/get_result?id={finished}")).await;
+    assert_eq!(hex::encode(sn17_app::sha256(&result.body)), hash);
+    for task in tasks {
+        let answer = server.get(&format!("/get_result?id={task}")).await.text();
+        assert!(answer.starts_with("No results found"), "task {task} is not open: {answer}");
+    }
+}
+
+/// They ask for tasks whether anybody answers or not.
+#[derive(Default)]
+struct Clients {
+    acknowledged: Mutex<Vec<String>>,
+    are_done: AtomicBool,
+}
+
+impl Clients {
+    fn start(server: &Server) -> Arc<Self> {
+        let clients = Arc::new(Self::default());
+        for _ in 0..4 {
+            let (clients, request) =
+                (Arc::clone(&clients), server.add_task_request("a robot that moves house"));
+            tokio::spawn(async move {
+                while !clients.are_done.load(Ordering::SeqCst) {
+                    if let Ok(response) = request.try_clone().unwrap().send().await
+                        && let Ok(answer @ Answer { status: 200, .. }) = Answer::read(response).await
+                    {
+                        clients
+                            .acknowledged
+                            .lock()
+                            .unwrap()
+                            .push(answer.json()["id"].as_str().unwrap().to_owned());
+                    }
+                    tokio::time::sleep(Duration::from_millis(20)).await;
+                }
+            });
+        }
+        clients
+    }
+
+    fn tasks(&self) -> Vec<String> {
+        self.acknowledged.lock().unwrap().clone()
+    }
+}
+
+async fn until(is_so: impl Fn() -> bool) {
+    let started = Instant::now();
+    while !is_so() {
+        assert!(started.elapsed() < WITHIN, "it does not come to that");
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
+}
+
+/// Files get new times, since old blobs are swept.
+fn unpack(archive: &Path, folder: &Path) {
+    let mut tar = Command::new("tar").arg("-xmoC").arg(folder).stdin(Stdio::piped()).spawn().unwrap();
+    zstd::stream::copy_decode(fs::File::open(archive).unwrap(), tar.stdin.take().unwrap()).unwrap();
+    assert!(tar.wait().unwrap().success());
+}
+
+fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+    let files = walkdir::WalkDir::new(folder)
+        .into_iter()
+        .map(Result::unwrap)
+        .filter(|file| file.file_type().is_file());
+    files
+        .map(|file| (file.path().strip_prefix(folder).unwrap().to_owned(), fs::read(file.path()).unwrap()))
+        .collect()
+}
