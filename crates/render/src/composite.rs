@@ -1,4 +1,4 @@
-//! Front-to-back blending of one tile: gsplat 1.5.3's `rasterize_to_pixels`, as many pixels of a row at a time as the
+//! Front-to-back blending of one tile: gsplat 1.5.3's `rasterize_to_pixels`, as many pixels at a time as the
 //! machine's vector registers hold.
 #![expect(
     clippy::cast_possible_truncation,
@@ -9,7 +9,7 @@
 
 use std::ops::Range;
 
-use fearless_simd::{Level, dispatch, prelude::*};
+use fearless_simd::{Level, dispatch, f32x4, i32x4, prelude::*};
 
 use crate::project::{ALPHA_FLOOR, Projected, SLACK_PX, TILE_PX};
 
@@ -19,14 +19,27 @@ const ALPHA_CAP: f32 = 0.999;
 /// A splat that would leave no more light than this is not drawn, and the pixel is finished.
 const TRANSMITTANCE_STOP: f32 = 1e-4;
 
-/// A row of pixels of a tile.
-pub(crate) type Row = [f32; TILE_PX];
+/// Rows of pixels that a vector covers. Most splats are a few pixels wide, and would leave much of a single row unused.
+const BAND_PX: usize = 4;
+const BANDS: usize = TILE_PX / BAND_PX;
 
-/// Light collected by the pixels of one tile, row by row.
+/// Splats that are fetched, placed and blended together, each in a loop of its own. The processor then waits for the memory of
+/// all at once, and blends without branches that it cannot foresee.
+const GROUP: usize = 32;
+
+/// A number for each pixel of a tile, in the order of [`place`].
+pub(crate) type Plane = [f32; TILE_PX * TILE_PX];
+
+/// Where a pixel is in a [`Plane`]: band by band, and in each band column by column.
+pub(crate) const fn place(row: usize, column: usize) -> usize {
+    (row / BAND_PX * TILE_PX + column) * BAND_PX + row % BAND_PX
+}
+
+/// Light collected by the pixels of one tile.
 pub(crate) struct Tile {
-    color: [[Row; TILE_PX]; 3],
+    color: [Plane; 3],
     /// Share of the light from behind that still passes; **negative** once the pixel is finished.
-    transmittance: [Row; TILE_PX],
+    transmittance: Plane,
 }
 
 impl Tile {
@@ -37,18 +50,19 @@ impl Tile {
         order: &[u32],
         origin: [usize; 2],
     ) -> Self {
-        let mut tile =
-            Self { color: [[[0.0; TILE_PX]; TILE_PX]; 3], transmittance: [[1.0; TILE_PX]; TILE_PX] };
-        dispatch!(level, simd => tile.add_all(simd, projected, order, origin));
+        let mut tile = Self { color: [[0.0; _]; 3], transmittance: [1.0; _] };
+        if !order.is_empty() {
+            dispatch!(level, simd => tile.add_all(simd, projected, order, origin));
+        }
         tile
     }
 
     /// Writes row `row` over `background` as 8-bit RGB: clipped to 0..=1, then **truncated**, as in the original.
     pub(crate) fn write_row(&self, row: usize, background: [f32; 3], pixels: &mut [u8]) {
         for (column, pixel) in pixels.as_chunks_mut::<3>().0.iter_mut().enumerate() {
-            let behind = self.transmittance[row][column].abs();
+            let behind = self.transmittance[place(row, column)].abs();
             for channel in 0..3 {
-                let light = self.color[channel][row][column] + behind * background[channel];
+                let light = self.color[channel][place(row, column)] + behind * background[channel];
                 pixel[channel] = (light.clamp(0.0, 1.0) * 255.0) as u8;
             }
         }
@@ -56,39 +70,32 @@ impl Tile {
 
     /// Writes which share of the background's light the object blocks in row `row`, 0 to 1.
     pub(crate) fn write_coverage(&self, row: usize, covered: &mut [f32]) {
-        for (covered, light) in covered.iter_mut().zip(&self.transmittance[row]) {
-            *covered = 1.0 - light.abs();
+        for (column, covered) in covered.iter_mut().take(TILE_PX).enumerate() {
+            *covered = 1.0 - self.transmittance[place(row, column)].abs();
         }
     }
 
     #[inline(always)]
     fn add_all<S: Simd>(&mut self, simd: S, projected: &[Projected], order: &[u32], origin: [usize; 2]) {
-        let mut pixels = Pixels::new(simd, origin);
-        for &index in order {
-            let splat = &projected[index as usize];
-            let color = splat.color.map(|channel| S::f32s::splat(simd, channel));
-            pixels.reach(
-                splat,
-                #[inline(always)]
-                |row, columns, alpha, visible| {
-                    let light = S::f32s::from_slice(simd, &self.transmittance[row][columns.clone()]);
-                    let alpha = alpha.min(ALPHA_CAP);
-                    let behind = light * (S::f32s::splat(simd, 1.0) - alpha);
-                    let drawn = visible & behind.simd_gt(TRANSMITTANCE_STOP);
-                    let weight = drawn.select(alpha * light, S::f32s::splat(simd, 0.0));
-                    let light = drawn.select(behind, visible.select(-light.abs(), light));
-                    light.store_slice(&mut self.transmittance[row][columns.clone()]);
-                    for (collected, channel) in self.color.iter_mut().zip(color) {
-                        let collected = &mut collected[row][columns.clone()];
-                        (S::f32s::from_slice(simd, collected) + channel * weight).store_slice(collected);
-                    }
-                    light.simd_ge(0.0)
-                },
-            );
-            if pixels.open == 0 {
-                break;
-            }
-        }
+        Pixels::new(simd, origin).meet(
+            projected,
+            order,
+            #[inline(always)]
+            |splat, places, alpha, visible| {
+                let light = S::f32s::from_slice(simd, &self.transmittance[places.clone()]);
+                let alpha = alpha.min(ALPHA_CAP);
+                let behind = light * (S::f32s::splat(simd, 1.0) - alpha);
+                let drawn = visible & behind.simd_gt(TRANSMITTANCE_STOP);
+                let weight = drawn.select(alpha * light, S::f32s::splat(simd, 0.0));
+                let light = drawn.select(behind, visible.select(-light.abs(), light));
+                light.store_slice(&mut self.transmittance[places.clone()]);
+                for (collected, channel) in self.color.iter_mut().zip(splat.color) {
+                    let collected = &mut collected[places.clone()];
+                    (S::f32s::from_slice(simd, collected) + weight * channel).store_slice(collected);
+                }
+                light.simd_ge(0.0)
+            },
+        );
     }
 }
 
@@ -97,74 +104,103 @@ pub(crate) struct Pixels<S: Simd> {
     simd: S,
     /// Centre of the first pixel.
     origin: [f32; 2],
-    /// 0, 1, 2 and so on.
-    steps: S::f32s,
-    /// One bit per vector, row by row: set while the vector has unfinished pixels.
-    pub(crate) open: u64,
+    /// Centre of each pixel.
+    centres: [Plane; 2],
 }
 
 impl<S: Simd> Pixels<S> {
-    const PER_ROW: usize = TILE_PX / S::f32s::LEN;
+    const COLUMNS: usize = S::f32s::LEN / BAND_PX;
+    const PER_BAND: usize = TILE_PX / Self::COLUMNS;
+    const VECTORS: usize = Self::PER_BAND * BANDS;
 
     #[inline(always)]
     pub(crate) fn new(simd: S, origin: [usize; 2]) -> Self {
-        Self {
-            simd,
-            origin: origin.map(|edge| edge as f32 + 0.5),
-            steps: S::f32s::from_fn(simd, |number| number as f32),
-            open: u64::MAX >> (u64::BITS as usize - Self::PER_ROW * TILE_PX),
+        let origin = origin.map(|edge| edge as f32 + 0.5);
+        let mut centres = [[0.0; _]; 2];
+        for row in 0..TILE_PX {
+            for column in 0..TILE_PX {
+                centres[0][place(row, column)] = origin[0] + column as f32;
+                centres[1][place(row, column)] = origin[1] + row as f32;
+            }
         }
+        Self { simd, origin, centres }
     }
 
-    /// Calls `visit` for each unfinished vector of pixels that a splat can reach. The arguments are the row, the
-    /// columns, the splat's opacity in each pixel (not capped) and whether that is high enough to count. `visit`
-    /// returns which pixels are still unfinished.
+    /// Calls `visit` for each of the splats with the indices `order`, and each vector of pixels that it can reach. The other
+    /// arguments are their places in a [`Plane`], the splat's opacity in each pixel (not capped) and whether that is high enough
+    /// to count. `visit` returns which pixels are still unfinished. It may be called again for finished ones.
     #[inline(always)]
-    pub(crate) fn reach(
-        &mut self,
-        splat: &Projected,
-        mut visit: impl FnMut(usize, Range<usize>, S::f32s, S::mask32s) -> S::mask32s,
+    pub(crate) fn meet(
+        &self,
+        projected: &[Projected],
+        order: &[u32],
+        mut visit: impl FnMut(&Projected, Range<usize>, S::f32s, S::mask32s) -> S::mask32s,
     ) {
-        let simd = self.simd;
-        // Distances from the first pixel's centre to the splat's.
-        let [x, y] = [splat.center[0] - self.origin[0], splat.center[1] - self.origin[1]];
-        let reach = &splat.reach;
-        let [xx, xy, yy] = splat.conic;
-        let (first_row, last_row) = clamped_range(y - reach.height, y + reach.height, TILE_PX);
-        for row in first_row..last_row {
-            let (first, last) = if Self::PER_ROW == 1 {
-                (0, 1)
-            } else {
-                let dy = y - row as f32;
-                let middle = x - reach.slant * dy;
-                let half = (reach.width2 - reach.shrink * dy * dy).max(0.0).sqrt() + SLACK_PX;
-                let scale = 1.0 / S::f32s::LEN as f32;
-                clamped_range((middle - half) * scale, (middle + half) * scale, Self::PER_ROW)
-            };
-            let dy = splat.center[1] - (self.origin[1] + row as f32);
-            for vector in first..last {
-                let bit = 1 << (row * Self::PER_ROW + vector);
-                if self.open & bit == 0 {
-                    continue;
+        // One bit for each vector that has unfinished pixels.
+        let mut open = u64::MAX >> (u64::BITS as usize - Self::VECTORS);
+        let mut splats = [Projected::HIDDEN; GROUP];
+        let mut reached = [0; GROUP];
+        let mut pairs = [(0_u8, 0_u8); GROUP * u64::BITS as usize];
+        for group in order.chunks(GROUP) {
+            for (splat, index) in splats.iter_mut().zip(group) {
+                *splat = projected[*index as usize];
+            }
+            for (reached, splat) in reached.iter_mut().zip(&splats[..group.len()]) {
+                *reached = self.reached_by(splat) & open;
+            }
+            let mut count = 0;
+            for (splat, mut vectors) in reached.into_iter().enumerate().take(group.len()) {
+                while vectors != 0 {
+                    pairs[count] = (splat as u8, vectors.trailing_zeros() as u8);
+                    (count, vectors) = (count + 1, vectors & (vectors - 1));
                 }
-                let left = vector * S::f32s::LEN;
-                let dx =
-                    S::f32s::splat(simd, splat.center[0]) - (self.steps + (self.origin[0] + left as f32));
-                let sigma = (dx * xx * dx + yy * dy * dy) * 0.5 + dx * xy * dy;
-                let alpha = exp::<S>(simd, -sigma) * splat.opacity;
-                let visible = sigma.simd_ge(0.0) & alpha.simd_ge(ALPHA_FLOOR);
-                if !visit(row, left..left + S::f32s::LEN, alpha, visible).any_true() {
-                    self.open &= !bit;
-                }
+            }
+            for &(splat, vector) in &pairs[..count] {
+                let (splat, vector) =
+                    (&splats[usize::from(splat) % GROUP], usize::from(vector) % Self::VECTORS);
+                let places = vector * S::f32s::LEN..(vector + 1) * S::f32s::LEN;
+                let (alpha, visible) = self.opacity(splat, places.clone());
+                open &= !(u64::from(!visit(splat, places, alpha, visible).any_true()) << vector);
+            }
+            if open == 0 {
+                break;
             }
         }
     }
-}
 
-/// Whole numbers from `low` to `high`, cut to 0..count; the end is excluded.
-fn clamped_range(low: f32, high: f32, count: usize) -> (usize, usize) {
-    // Casts from floats saturate, so that infinite and negative bounds are cut too.
-    ((low as usize).min(count), ((high + 1.0) as usize).min(count))
+    /// One bit for each vector that the splat can reach. The four bands are looked at together.
+    #[inline(always)]
+    fn reached_by(&self, splat: &Projected) -> u64 {
+        const HALF_BAND: f32 = (BAND_PX - 1) as f32 / 2.0;
+        let (simd, reach) = (self.simd, &splat.reach);
+        let all = |value: f32| f32x4::splat(simd, value);
+        // Distances from the first pixel's centre to the splat's.
+        let [x, y] = [splat.center[0] - self.origin[0], splat.center[1] - self.origin[1]];
+        let dy = all(y) - f32x4::from_fn(simd, |band| (band * BAND_PX) as f32 + HALF_BAND);
+        // The ellipse's middle moves from row to row, and it is widest in the row nearest to its centre.
+        let (middle, nearest) = (all(x) - dy * reach.slant, (dy.abs() - HALF_BAND).max(0.0));
+        let widest = (all(reach.width2) - nearest * reach.shrink * nearest).max(0.0).sqrt();
+        let half = widest + (reach.slant.abs() * HALF_BAND + SLACK_PX);
+        let vector = |px: f32x4<S>| (px * (1.0 / Self::COLUMNS as f32)).max(0.0).min(Self::PER_BAND as f32);
+        let end =
+            nearest.simd_le(reach.height).select(vector(middle + half + Self::COLUMNS as f32), all(0.0));
+        let (first, end) = (vector(middle - half).to_int::<i32x4<S>>(), end.to_int::<i32x4<S>>());
+        (0..BANDS).fold(0, |bits, band| {
+            bits | (u64::MAX << first[band] & !(u64::MAX << end[band])) << (band * Self::PER_BAND)
+        })
+    }
+
+    #[inline(always)]
+    fn opacity(&self, splat: &Projected, places: Range<usize>) -> (S::f32s, S::mask32s) {
+        let simd = self.simd;
+        let dx = S::f32s::splat(simd, splat.center[0])
+            - S::f32s::from_slice(simd, &self.centres[0][places.clone()]);
+        let dy = S::f32s::splat(simd, splat.center[1]) - S::f32s::from_slice(simd, &self.centres[1][places]);
+        let [xx, xy, yy] = splat.conic;
+        let sigma = (dx * xx * dx + dy * yy * dy) * 0.5 + dx * xy * dy;
+        let alpha = exp::<S>(simd, -sigma) * splat.opacity;
+        (alpha, sigma.simd_ge(0.0) & alpha.simd_ge(ALPHA_FLOOR))
+    }
 }
 
 /// The exponential function for arguments up to 0, to about one unit in the last place.
@@ -230,7 +266,7 @@ mod tests {
         let bits = |level: Level, origin: [usize; 2]| -> Vec<u32> {
             let tile = Tile::composite(level, &projected, &order, origin);
             let surface = SurfaceTile::find(level, &projected, &order, origin);
-            let rows = tile.color.iter().flatten().chain(&tile.transmittance).chain(&surface.depths);
+            let rows = tile.color.iter().chain([&tile.transmittance, &surface.depths]);
             rows.flatten().map(|value| value.to_bits()).collect()
         };
         for origin in [[16, 16], [32, 16], [32, 48]] {
@@ -239,21 +275,6 @@ mod tests {
             for level in levels.into_iter().flatten() {
                 assert!(bits(level, origin) == expected, "{level:?} at {origin:?}");
             }
-        }
-    }
-
-    #[test]
-    fn ranges_are_cut_to_the_tile() {
-        let cases = [
-            ((-5.0, -2.0), (0, 0)),
-            ((-5.0, 0.5), (0, 1)),
-            ((2.7, 4.2), (2, 5)),
-            ((14.0, 90.0), (14, 16)),
-            ((20.0, 90.0), (16, 16)),
-            ((f32::NEG_INFINITY, f32::INFINITY), (0, 16)),
-        ];
-        for ((low, high), expected) in cases {
-            assert_eq!(clamped_range(low, high, 16), expected, "{low}..{high}");
         }
     }
 }

@@ -25,6 +25,7 @@ pub(crate) const SLACK_PX: f32 = 0.1;
 
 /// A Gaussian projected to the picture. Its 64 bytes are one cache line, which the compositor reads per splat and tile.
 #[derive(Clone, Copy, Debug)]
+#[repr(align(64))]
 pub(crate) struct Projected {
     /// Centre in pixels.
     pub(crate) center: [f32; 2],

@@ -7,7 +7,7 @@ use rayon::prelude::*;
 
 use crate::{
     camera::Camera,
-    composite::Tile,
+    composite::{Tile, place},
     frame::Frame,
     project::{Projected, TILE_PX, TileRect, project},
     scene::Scene,
@@ -21,7 +21,7 @@ pub const WHITE: [f32; 3] = [1.0; 3];
 /// allocated.
 ///
 /// Besides the scene and the finished pictures with their coverage, rendering holds at most
-/// `72 · splats_max + 4 · tile_pairs_max` bytes and 8 bytes per tile: 225 MB with the defaults, whatever the number of
+/// `80 · splats_max + 4 · tile_pairs_max` bytes and 8 bytes per tile: 240 MB with the defaults, whatever the number of
 /// views and threads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RenderBudget {
@@ -187,8 +187,10 @@ pub(crate) fn surface_depths(
             let origin = [tile_column * TILE_PX, tile_row * TILE_PX];
             let tile = SurfaceTile::find(level, &projected, bins.tile(tile_row, tile_column), origin);
             let (first, last) = (origin[0], (origin[0] + TILE_PX).min(size));
-            for (depths, found) in strip.chunks_mut(size).zip(&tile.depths) {
-                depths[first..last].copy_from_slice(&found[..last - first]);
+            for (row, depths) in strip.chunks_mut(size).enumerate() {
+                for (column, depth) in depths[first..last].iter_mut().enumerate() {
+                    *depth = tile.depths[place(row, column)];
+                }
             }
         }
     });
@@ -202,16 +204,25 @@ fn prepare(
     budget: &RenderBudget,
 ) -> Result<(Vec<Projected>, Bins), RenderError> {
     check_budget(scene, camera, budget)?;
-    let mut projected: Vec<Projected> = scene
+    let projected: Vec<Projected> = scene
         .gaussians
         .par_iter()
         .map(|gaussian| project(gaussian, camera).unwrap_or(Projected::HIDDEN))
         .collect();
-    projected.retain(|splat| splat.tiles.area() > 0);
-    let pairs = projected.iter().map(|splat| splat.tiles.area()).sum();
-    let footprint = projected.iter().map(|splat| u64::from(splat.footprint())).sum();
+    // One pass gathers all that sorting needs, in arrays that are small enough to stay in the cache.
+    let (mut keys, mut rects) = (Vec::with_capacity(projected.len()), Vec::with_capacity(projected.len()));
+    let (mut pairs, mut footprint) = (0, 0);
+    for (splat, number) in projected.iter().zip(0_u64..) {
+        rects.push(splat.tiles);
+        if splat.tiles.area() > 0 {
+            // Positive floats sort like their bits. The splat's index breaks ties by the order in the file.
+            keys.push(u64::from(splat.depth.to_bits()) << 32 | number);
+            pairs += splat.tiles.area();
+            footprint += u64::from(splat.footprint());
+        }
+    }
     budget.check_view(camera.size_px, pairs, footprint)?;
-    let bins = Bins::fill(&projected, camera.size_px as usize);
+    let bins = Bins::fill(keys, &rects, camera.size_px as usize);
     Ok((projected, bins))
 }
 
@@ -254,21 +265,12 @@ impl Bins {
         clippy::cast_possible_truncation,
         reason = "the low half of a key is the number of a splat; pictures are too small for 2^32 splats"
     )]
-    fn fill(projected: &[Projected], size_px: usize) -> Self {
-        // Positive floats sort like their bits. The splat's index in the lower half breaks ties by the order in the
-        // file.
-        let mut keys: Vec<u64> = projected
-            .iter()
-            .zip(0_u64..)
-            .map(|(splat, number)| (u64::from(splat.depth.to_bits()) << 32) | number)
-            .collect();
+    fn fill(mut keys: Vec<u64>, rects: &[TileRect], size_px: usize) -> Self {
         keys.par_sort_unstable();
 
         let tiles_per_row = size_px.div_ceil(TILE_PX);
-        // In an array of their own, the rectangles stay in the cache while they are read in order of depth.
-        let rects: Vec<TileRect> = projected.iter().map(|splat| splat.tiles).collect();
         let mut starts = vec![0_usize; tiles_per_row * tiles_per_row];
-        for &rect in &rects {
+        for &rect in rects {
             for_each_tile(rect, tiles_per_row, |tile| starts[tile] += 1);
         }
         let mut total = 0;

@@ -6,8 +6,8 @@ use rayon::prelude::*;
 
 use crate::{
     camera::Camera,
-    composite::{Pixels, Row},
-    project::{Projected, TILE_PX},
+    composite::{Pixels, Plane},
+    project::Projected,
     render::{RenderBudget, RenderError},
     renderer::Renderer,
     scene::Scene,
@@ -110,42 +110,36 @@ fn camera([azimuth_deg, elevation_deg]: [f32; 2]) -> Camera {
 
 /// The depths of the surface at the pixels of one tile.
 pub(crate) struct SurfaceTile {
-    /// Row by row; infinite where the surface is not seen.
-    pub(crate) depths: [Row; TILE_PX],
-    light: [Row; TILE_PX],
+    /// Infinite where the surface is not seen.
+    pub(crate) depths: Plane,
+    light: Plane,
 }
 
 impl SurfaceTile {
     /// Processes the splats with the indices `order`, nearest first, in the tile whose first pixel is `origin`.
     pub(crate) fn find(level: Level, projected: &[Projected], order: &[u32], origin: [usize; 2]) -> Self {
-        let mut tile = Self { depths: [[f32::INFINITY; TILE_PX]; TILE_PX], light: [[1.0; TILE_PX]; TILE_PX] };
+        let mut tile = Self { depths: [f32::INFINITY; _], light: [1.0; _] };
         dispatch!(level, simd => tile.add_all(simd, projected, order, origin));
         tile
     }
 
     #[inline(always)]
     fn add_all<S: Simd>(&mut self, simd: S, projected: &[Projected], order: &[u32], origin: [usize; 2]) {
-        let mut pixels = Pixels::new(simd, origin);
-        for &index in order {
-            let splat = &projected[index as usize];
-            pixels.reach(
-                splat,
-                #[inline(always)]
-                |row, columns, alpha, visible| {
-                    let light = S::f32s::from_slice(simd, &self.light[row][columns.clone()]);
-                    let passed = visible & light.simd_ge(LIGHT_BEHIND);
-                    let behind = passed.select(light * (S::f32s::splat(simd, 1.0) - alpha), light);
-                    behind.store_slice(&mut self.light[row][columns.clone()]);
-                    let depths = &mut self.depths[row][columns];
-                    let is_surface = passed & behind.simd_lt(LIGHT_BEHIND);
-                    let found = S::f32s::splat(simd, splat.depth);
-                    is_surface.select(found, S::f32s::from_slice(simd, depths)).store_slice(depths);
-                    behind.simd_ge(LIGHT_BEHIND)
-                },
-            );
-            if pixels.open == 0 {
-                break;
-            }
-        }
+        Pixels::new(simd, origin).meet(
+            projected,
+            order,
+            #[inline(always)]
+            |splat, places, alpha, visible| {
+                let light = S::f32s::from_slice(simd, &self.light[places.clone()]);
+                let passed = visible & light.simd_ge(LIGHT_BEHIND);
+                let behind = passed.select(light * (S::f32s::splat(simd, 1.0) - alpha), light);
+                behind.store_slice(&mut self.light[places.clone()]);
+                let depths = &mut self.depths[places];
+                let is_surface = passed & behind.simd_lt(LIGHT_BEHIND);
+                let found = S::f32s::splat(simd, splat.depth);
+                is_surface.select(found, S::f32s::from_slice(simd, depths)).store_slice(depths);
+                behind.simd_ge(LIGHT_BEHIND)
+            },
+        );
     }
 }

@@ -4,6 +4,7 @@ mod http3;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU8, Ordering};
 
 use anyhow::Context as _;
 use http3::Http3;
@@ -12,7 +13,7 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, ServerName};
 use serde_json::Value;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::TcpStream;
+use tokio::net::{TcpSocket, TcpStream};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
@@ -86,7 +87,11 @@ fn client_config(scratch: &Scratch) -> anyhow::Result<rustls::ClientConfig> {
 }
 
 async fn dial(address: SocketAddr) -> anyhow::Result<TcpStream> {
-    let stream = TcpStream::connect(address).await.with_context(|| format!("cannot reach {address}"))?;
+    static DIALLED: AtomicU8 = AtomicU8::new(0);
+    let socket = TcpSocket::new_v4()?;
+    // One address may not have all of a server's connections. Linux has the whole of 127.0.0.0/8, others need not.
+    let _ = socket.bind(([127, 0, 1, DIALLED.fetch_add(1, Ordering::Relaxed) % 250 + 1], 0).into());
+    let stream = socket.connect(address).await.with_context(|| format!("cannot reach {address}"))?;
     stream.set_nodelay(true)?;
     Ok(stream)
 }

@@ -20,9 +20,10 @@ mod submit;
 use crate::contest::Benchmark;
 
 /// Every measurement, in the order in which they are made.
-pub(crate) const BENCHMARKS: [Benchmark; 19] = [
+pub(crate) const BENCHMARKS: [Benchmark; 20] = [
     spz_decode::BENCHMARK,
     render_cpu::BENCHMARK,
+    render_cpu::AGAINST_LIMIT,
     render_wgpu::BENCHMARK,
     render_gsplat::BENCHMARK,
     score::BENCHMARK,
