@@ -20,7 +20,7 @@ struct Miner<'a> {
 }
 
 pub(crate) async fn mine(world: &World, host: usize, miner: usize, work_ms: u64, conduct: Conduct) {
-    let key = &KEYS[if miner == STRANGER { STRANGER } else { world.roster.lock()[miner] }];
+    let key = &KEYS[if miner == STRANGER { STRANGER } else { world.roster.lock()[miner].0 }];
     let miner = Miner { world, key };
     let request = synapse::pull_task(&axon(), &miner.signing());
     let replay = async {
@@ -89,7 +89,7 @@ impl Miner<'_> {
             Conduct::Honest(make) => self.insist(host, task, &file(make)).await,
             Conduct::Empty => self.insist(host, task, &[]).await,
             Conduct::WrongConsent => {
-                drop(self.submit(host, &self.submission(task, "another", &file(GOOD)), 0).await)
+                self.submit(host, &self.submission(task, "another", &file(GOOD)), 0).await;
             }
             Conduct::BrokenOff => {
                 let (mut request, sent) = signed(&file(GOOD));
@@ -160,7 +160,7 @@ impl Miner<'_> {
         let submitted = async { process.app.submit(caller.clone(), body, reserve).await?.answer().await };
         match process.run(Box::pin(submitted)).await?.map(|answer| answer.outcome) {
             Ok(SubmitOutcome::Taken(state)) => {
-                self.world.observer.lock().acknowledged_submission(sent, &state)
+                self.world.observer.lock().acknowledged_submission(sent, &state);
             }
             Err(SubmitError::Replayed) => self.world.count("refused replays"),
             Err(SubmitError::Port(_) | SubmitError::TooMany) => return None,

@@ -45,10 +45,11 @@ pub(crate) enum What {
         work_ms: u64,
         conduct: Conduct,
     },
-    /// A newcomer takes a miner's uid.
-    Replace {
+    /// In a new metagraph a miner has another incentive, in tenths, or a newcomer has its uid.
+    Metagraph {
         uid: usize,
-        newcomer: usize,
+        incentive: u8,
+        newcomer: Option<usize>,
     },
     /// For a while so many of a host's calls in a thousand go wrong.
     Trouble {
@@ -131,8 +132,11 @@ impl Plan {
         let skews_ms = [(); HOSTS].map(|()| if is_calm { 0 } else { skew(random) });
         let mut whats: Vec<What> = (0..random.between(2, 24)).map(|_| What::Ask(wish(random))).collect();
         whats.extend((0..random.between(50, 90)).map(|_| mine(random)));
-        let replaced = (0..random.index(NEWCOMERS + 1)).map(|newcomer| (newcomer, random.index(MINERS)));
-        whats.extend(replaced.map(|(newcomer, uid)| What::Replace { uid, newcomer }));
+        whats.extend((0..random.index(6)).map(|number| What::Metagraph {
+            uid: random.index(MINERS),
+            incentive: pick(random, &[0, 3, 9]),
+            newcomer: Some(number).filter(|number| *number < NEWCOMERS && random.per_mille(600)),
+        }));
         whats.extend((0..if is_calm { 0 } else { random.between(4, 30) }).map(|_| fault(random)));
         // Events come in bursts, so that they race.
         let bursts: Vec<u64> = (0..30).map(|_| random.between(1000, BUSY_MS - 3000)).collect();

@@ -71,12 +71,12 @@ async fn set_up(world: &World) {
 }
 
 fn neurons(world: &World) -> Vec<Neuron> {
-    let neuron = |(uid, key): (u16, usize)| Neuron {
+    let neuron = |(uid, (key, tenths)): (u16, (usize, u8))| Neuron {
         uid,
         hotkey: KEYS[key].hotkey(),
         coldkey: None,
         stake: 0.0,
-        incentive: f64::from(uid + 1) / 10.0,
+        incentive: f64::from(tenths) / 10.0,
     };
     (0..).zip(*world.roster.lock()).map(neuron).collect()
 }
@@ -89,7 +89,13 @@ async fn happen(world: Arc<World>, Event { at_ms, host, what }: Event) {
             Box::pin(clients::ask(&world, host, wish, number)).await;
         }
         What::Mine { miner, work_ms, conduct } => miners::mine(&world, host, miner, work_ms, conduct).await,
-        What::Replace { uid, newcomer } => replace(&world, host, uid, newcomer).await,
+        What::Metagraph { uid, incentive, newcomer } => {
+            // As in a deployment, one is applied at a time.
+            let _turn = world.applying.lock().await;
+            let key = newcomer.map_or_else(|| world.roster.lock()[uid].0, |newcomer| MINERS + 1 + newcomer);
+            world.roster.lock()[uid] = (key, incentive);
+            apply_metagraph(&world, host).await;
+        }
         What::Trouble { trouble, per_mille, secs } => {
             world.troubles.lock()[host].push((trouble, per_mille, at_ms + secs * 1000));
         }
@@ -102,10 +108,8 @@ async fn happen(world: Arc<World>, Event { at_ms, host, what }: Event) {
     }
 }
 
-/// Applies the new metagraph until that succeeds. As in a deployment, one is applied at a time.
-async fn replace(world: &World, host: usize, uid: usize, newcomer: usize) {
-    let _turn = world.applying.lock().await;
-    world.roster.lock()[uid] = MINERS + 1 + newcomer;
+/// Tries until it succeeds.
+async fn apply_metagraph(world: &World, host: usize) {
     for tried in 0.. {
         if let Some(process) = world.process(host + tried)
             && let Some(Ok(())) = process.run(process.app.apply_roster(neurons(world))).await

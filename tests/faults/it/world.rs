@@ -35,8 +35,8 @@ pub(crate) struct World {
     pub(crate) processes: Mutex<[Option<Arc<Process>>; HOSTS]>,
     /// By host: what goes wrong, how often, and until when.
     pub(crate) troubles: Mutex<[Vec<(Trouble, u64, u64)>; HOSTS]>,
-    /// Which of [`KEYS`] has each uid.
-    pub(crate) roster: Mutex<[usize; MINERS]>,
+    /// Which of [`KEYS`] has each uid, and its incentive in tenths.
+    pub(crate) roster: Mutex<[(usize, u8); MINERS]>,
     /// Held while a metagraph is applied.
     pub(crate) applying: tokio::sync::Mutex<()>,
     pub(crate) api_keys: Mutex<Vec<String>>,
@@ -55,7 +55,7 @@ impl World {
             blobs: MemoryBlobs::default(),
             processes: Mutex::default(),
             troubles: Mutex::default(),
-            roster: Mutex::new(std::array::from_fn(|uid| uid)),
+            roster: Mutex::new(std::array::from_fn(|uid| (uid, u8::try_from(uid).unwrap() + 1))),
             applying: tokio::sync::Mutex::default(),
             api_keys: Mutex::default(),
             random: Mutex::new(Random::new(!plan.seed)),

@@ -42,7 +42,7 @@ impl Observer {
                 }
                 (Key::Task(id), Change::Put(Item::Task(task), _)) => self.changed_task(commit, id, task),
                 (Key::Task(id), _) => {
-                    self.expect("TK-1", self.deleted.contains(&id), || format!("{id} is deleted"))
+                    self.expect("TK-1", self.deleted.contains(&id), || format!("{id} is deleted"));
                 }
                 (Key::Session(hotkey), Change::Put(Item::Session(session), _)) => {
                     self.expect("AU-1", hotkey != KEYS[STRANGER].hotkey(), || {
