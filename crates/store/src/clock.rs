@@ -66,6 +66,7 @@ impl Sleeper {
     pub(crate) async fn nap(&mut self, now: UnixMs, at: UnixMs) {
         let nap = Duration::from_millis(at.ms_since(now)).min(NAP_MAX);
         tokio::select! {
+            biased;
             () = tokio::time::sleep(nap) => {}
             // An error means that the clock was dropped. Then the owner of this sleeper is about to be dropped too.
             _ = self.moved.changed() => {}

@@ -311,6 +311,7 @@ impl Ledger for Embedded {
                 return Ok(None);
             }
             tokio::select! {
+                biased;
                 () = written => {}
                 () = sleeper.nap(now, until) => {}
                 () = shared.watchdog.stopped() => {}

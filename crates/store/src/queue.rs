@@ -46,6 +46,7 @@ impl Queue for Embedded {
             }
             let wake_at = shared.indexes().next_visible(queue).map_or(until, |next| next.min(until));
             tokio::select! {
+                biased;
                 () = arrived => {}
                 () = sleeper.nap(now, wake_at) => {}
                 () = shared.watchdog.stopped() => {}

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use sn17_app::ports::{PortError, PortErrorKind, PortResult};
-use tokio::sync::watch;
+use tokio::sync::Notify;
 
 /// A commit that takes longer counts as hanging. fjall can wait forever for a flush that never comes (its issue 257),
 /// and a restart cures that. The longest stall seen under load is 1.1 s.
@@ -20,7 +20,7 @@ pub(crate) struct Watchdog {
     /// When the running commit began, in milliseconds since `started` plus one; 0 when none runs.
     commit_since: AtomicU64,
     reason: OnceLock<String>,
-    stopped: watch::Sender<bool>,
+    stopped: Notify,
 }
 
 impl Watchdog {
@@ -29,7 +29,7 @@ impl Watchdog {
             started: Instant::now(),
             commit_since: AtomicU64::new(0),
             reason: OnceLock::new(),
-            stopped: watch::Sender::new(false),
+            stopped: Notify::new(),
         }
     }
 
@@ -37,7 +37,7 @@ impl Watchdog {
     pub(crate) fn stop(&self, reason: impl Into<String>) {
         if self.reason.set(reason.into()).is_ok() {
             tracing::error!(reason = self.reason.get(), "the store has stopped");
-            self.stopped.send_replace(true);
+            self.stopped.notify_waiters();
         }
     }
 
@@ -56,8 +56,11 @@ impl Watchdog {
 
     /// Waits until the store stops.
     pub(crate) async fn stopped(&self) {
-        // The sender lives as long as `self`, so waiting cannot fail.
-        let _ = self.stopped.subscribe().wait_for(|stopped| *stopped).await;
+        // It hears of every stop from here on.
+        let stopped = self.stopped.notified();
+        if self.reason.get().is_none() {
+            stopped.await;
+        }
     }
 
     /// Runs a commit, which the watchdog checks in the meantime.

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use sn17_app::{App, Host, KeySecret, Ports, PromptBook};
 use sn17_core::UnixMs;
-use tokio::sync::watch;
 
 use crate::link::Link;
 use crate::plan::HOSTS;
@@ -15,17 +14,14 @@ use crate::world::{VALIDATOR, World, pause};
 pub(crate) struct Process {
     pub(crate) app: Arc<App>,
     pub(crate) link: Arc<Link>,
-    /// For how many seconds it is down, once it has crashed.
-    down: watch::Receiver<Option<u64>>,
 }
 
 impl Process {
     /// None if the process crashes first.
     pub(crate) async fn run<T>(&self, work: impl Future<Output = T>) -> Option<T> {
-        let mut down = self.down.clone();
         tokio::select! {
             biased;
-            _ = down.wait_for(Option::is_some) => None,
+            _ = self.link.down_secs.wait() => None,
             done = work => Some(done),
         }
     }
@@ -47,14 +43,13 @@ pub(crate) async fn keep_running(world: Arc<World>, host: usize) {
         process.run(workers::work(&world, host, &process.app)).await;
         world.processes.lock()[host] = None;
         world.count("crashes of a host");
-        let down_secs = process.down.borrow().unwrap();
+        let down_secs = *process.link.down_secs.wait().await;
         pause(down_secs * 1000).await;
     }
 }
 
 fn start(world: &Arc<World>, host: usize) -> Process {
-    let (crashed, down) = watch::channel(None);
-    let link = Arc::new(Link::new(Arc::clone(world), host, crashed));
+    let link = Arc::new(Link::new(Arc::clone(world), host));
     let ports = Ports { ledger: link.clone(), blobs: link.clone(), queue: link.clone() };
     let (of_clock, of_random, skew_ms) = (Arc::clone(world), Arc::clone(world), world.plan.skews_ms[host]);
     let host = Host {
@@ -63,5 +58,5 @@ fn start(world: &Arc<World>, host: usize) -> Process {
     };
     let prompts = PromptBook::new(["a chair", "a table", "a lamp"].map(str::to_owned).to_vec(), Vec::new());
     let app = App::new(ports, host, world.plan.policy, VALIDATOR.hotkey(), KeySecret([7; 32]), prompts);
-    Process { app: Arc::new(app), link, down }
+    Process { app: Arc::new(app), link }
 }

@@ -14,7 +14,7 @@ use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{DecisionId, Effect, LoadSpec, QueueName, Step, Stored, View};
 use sn17_core::state::{DuelNonce, Key, KeyHash};
 use sn17_store::Embedded;
-use tokio::sync::watch;
+use tokio::sync::SetOnce;
 
 use crate::observer::Commit;
 use crate::plan::Trouble;
@@ -25,7 +25,8 @@ pub(crate) struct Link {
     world: Arc<World>,
     host: usize,
     pub(crate) crash: Mutex<Option<PlannedCrash>>,
-    crashed: watch::Sender<Option<u64>>,
+    /// Set when the host crashes. A `watch` channel would wake its tasks in a random order.
+    pub(crate) down_secs: SetOnce<u64>,
 }
 
 #[derive(Clone, Copy)]
@@ -44,8 +45,8 @@ enum Call {
 }
 
 impl Link {
-    pub(crate) fn new(world: Arc<World>, host: usize, crashed: watch::Sender<Option<u64>>) -> Self {
-        Self { world, host, crash: Mutex::default(), crashed }
+    pub(crate) fn new(world: Arc<World>, host: usize) -> Self {
+        Self { world, host, crash: Mutex::default(), down_secs: SetOnce::new() }
     }
 
     fn store(&self) -> PortResult<Embedded> {
@@ -62,7 +63,7 @@ impl Link {
             if crash.takes_effect {
                 drop(effect.await);
             }
-            self.crashed.send_replace(Some(crash.down_secs));
+            let _ = self.down_secs.set(crash.down_secs);
             return std::future::pending().await;
         }
         self.unless(Trouble::Throttled, PortErrorKind::Throttled, "throttled calls")?;
