@@ -7,7 +7,7 @@ use std::process::{Child, Command, Stdio};
 
 use serde_json::json;
 
-use crate::binary::failure;
+use crate::binary::{failure, run};
 use crate::payload;
 use crate::server::{Answer, Server};
 
@@ -119,16 +119,30 @@ fn turn_bit(file: &std::path::Path, at: usize) {
 }
 
 #[tokio::test]
-async fn tk_1_bl_1_a_damaged_result_is_not_handed_out_and_a_damaged_journal_is_named() {
+async fn tk_1_bl_1_a_damaged_result_is_not_handed_out_and_damaged_files_are_named() {
     let mut server = Server::simulating_with(1, json!({ "tasks": { "first_result_secs": 0 } })).await;
     let (miner, task, data) = (server.miner(1), server.add_task("a red robot").await, server.data());
     miner.submit(&server, &miner.task(&server).await, &payload::robot()).await;
     assert_eq!(server.ended(&task).await["status"], "Success");
     let blob = fs::read_dir(data.join("blobs/submissions")).unwrap().next().unwrap().unwrap().path();
+    if rustix::fs::listxattr(&blob, &mut [0_u8; 256]).unwrap_or(0) == 0 {
+        return eprintln!("skipped: the temporary folder has no extended attributes");
+    }
     turn_bit(&blob, 100);
     let download = server.ask(reqwest::Method::GET, &format!("/get_result?id={task}"));
     let downloaded = async { download.send().await?.error_for_status()?.bytes().await }.await;
     assert!(downloaded.is_err(), "a damaged result is handed out");
+    let folder = tempfile::tempdir().unwrap();
+    let backup =
+        run(&["backup", folder.path().join("backup").to_str().unwrap(), "--data", data.to_str().unwrap()]);
+    let said = String::from_utf8_lossy(&backup.stderr);
+    assert!(backup.status.success() && said.contains(&format!("{} is damaged", blob.display())), "{said}");
+
+    let secret = data.join("api-key-secret");
+    fs::write(&secret, "0".repeat(64)).unwrap();
+    server.restart().await;
+    let log = fs::read_to_string(data.with_file_name("log")).unwrap();
+    assert_eq!(log.matches(&format!("{} has changed", secret.display())).count(), 1, "{log}");
 
     server.kill();
     turn_bit(&data.join("ledger/0.jnl"), 0);

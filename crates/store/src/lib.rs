@@ -34,6 +34,7 @@ mod writer;
 
 pub use blobs::folder::{FolderBlobs, FolderOptions};
 pub use blobs::memory::MemoryBlobs;
+pub use blobs::reading::carry_checksum;
 pub use clock::Clock;
 pub use dump::load_dump;
 pub use embedded::{Embedded, OpenError, Options};

@@ -24,8 +24,16 @@ use sums::Sums;
 const DUMP: &str = "ledger.dump";
 const BLOBS: &str = "blobs";
 /// What is copied of a data folder besides the blobs, as far as it is there.
-const SMALL: [&str; 7] =
-    ["admin-key", "api-key-secret", "judged-by", "metagraph.json", "scored-by", "tls", "validator-hotkey"];
+const SMALL: [&str; 8] = [
+    "admin-key",
+    "api-key-secret",
+    "api-key-secret-hash",
+    "judged-by",
+    "metagraph.json",
+    "scored-by",
+    "tls",
+    "validator-hotkey",
+];
 
 #[derive(Args, Debug)]
 pub(crate) struct BackupArgs {
@@ -210,7 +218,13 @@ fn copy(from: &Path, to: &Path, path: &Path) -> anyhow::Result<Option<String>> {
         source => source.with_context(|| format!("cannot read {}", from.display()))?,
     };
     let (time, target) = (source.metadata()?.modified()?, create(&to)?);
-    let copied = sums::copy(source, &target).and_then(|sum| {
+    let copied = sums::copy(&source, &target).and_then(|sum| {
+        if !sn17_store::carry_checksum(&source, &target)? {
+            eprintln!(
+                "{} is damaged, and is copied as it is: see docs/runbooks/damaged-store.md",
+                from.display()
+            );
+        }
         target.set_modified(time)?;
         target.sync_all()?;
         Ok(Some(sum))

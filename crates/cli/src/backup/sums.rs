@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 use std::fs::{self, File};
-use std::io::{self, Read as _};
+use std::io;
 use std::path::{Component, Path, PathBuf};
 
 use anyhow::Context as _;
@@ -68,7 +68,7 @@ impl Sums {
 }
 
 /// Returns the checksum of what it has copied.
-pub(super) fn copy(mut from: File, mut to: impl io::Write) -> io::Result<String> {
+pub(super) fn copy(mut from: impl io::Read, mut to: impl io::Write) -> io::Result<String> {
     let (mut hash, mut buffer) = (Sha256::new(), vec![0; 256 << 10]);
     loop {
         let length = from.read(&mut buffer)?;

@@ -2,7 +2,7 @@
 
 pub(crate) mod folder;
 pub(crate) mod memory;
-mod reading;
+pub(crate) mod reading;
 
 use sn17_app::ports::{BlobKey, PortError, PortErrorKind};
 

@@ -1,7 +1,7 @@
 //! Reads a blob's file piece by piece, and checks it against the checksum that it was written with.
 
 use std::fs::File;
-use std::io::{self, Read as _};
+use std::io::{self, Read as _, Seek as _};
 use std::path::PathBuf;
 
 use bytes::Bytes;
@@ -72,5 +72,22 @@ impl Reading {
             ));
         }
         Ok((!chunk.is_empty()).then(|| (chunk.into(), None)))
+    }
+}
+
+/// Gives the copy of a blob's file the checksum that the original was written with. Returns false if the original is damaged.
+///
+/// # Errors
+/// If the original cannot be read.
+pub fn carry_checksum(mut original: &File, copy: &File) -> io::Result<bool> {
+    let Some(written) = disk::checksum(original) else { return Ok(true) };
+    disk::note_checksum(copy, written);
+    original.rewind()?;
+    let (mut hasher, mut piece) = (Hasher::new(), vec![0; 64 << 10]);
+    loop {
+        match original.read(&mut piece)? {
+            0 => return Ok(hasher.finalize() == written),
+            read => hasher.update(&piece[..read]),
+        }
     }
 }
