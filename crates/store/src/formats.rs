@@ -8,6 +8,7 @@ use std::error::Error;
 use std::fs::{self, File, Metadata, TryLockError};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use sn17_app::ports::PortResult;
 use sn17_core::index::owned_entry;
@@ -135,11 +136,16 @@ pub fn is_in_use(folder: &Path) -> bool {
 /// Locks the store against other processes, with the same lock that fjall holds while the store is open.
 fn lock(folder: &Path) -> Result<File, fjall::Error> {
     let file = File::options().read(true).write(true).open(folder.join(FJALL_LOCK))?;
-    match file.try_lock() {
-        Ok(()) => Ok(file),
-        Err(TryLockError::WouldBlock) => Err(fjall::Error::Locked),
-        Err(TryLockError::Error(error)) => Err(error.into()),
+    // As patient as fjall: a process that is just ending may still hold it.
+    for pause_ms in [0, 100, 100] {
+        std::thread::sleep(Duration::from_millis(pause_ms));
+        match file.try_lock() {
+            Ok(()) => return Ok(file),
+            Err(TryLockError::WouldBlock) => {}
+            Err(TryLockError::Error(error)) => return Err(error.into()),
+        }
     }
+    Err(fjall::Error::Locked)
 }
 
 /// Upgrades the store in `folder` with `steps`, and keeps the old version as a backup next to it. If this fails or is
