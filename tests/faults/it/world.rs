@@ -15,7 +15,6 @@ use crate::hosts::Process;
 use crate::observer::Observer;
 use crate::plan::{HOSTS, MINERS, NEWCOMERS, Plan, Trouble};
 
-/// The start of an hour, so that a run lies within one period of quotas.
 const START: UnixMs = UnixMs(1_800_000_000_000);
 
 pub(crate) static VALIDATOR: LazyLock<Keypair> = LazyLock::new(|| Keypair::from_mini_secret(&[200; 32]));

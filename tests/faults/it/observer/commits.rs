@@ -69,7 +69,13 @@ impl Observer {
         let is_first = twin.is_none_or(|twin| self.deleted.contains(&twin));
         self.expect("TK-1", is_first, || format!("one request made {twin:?} and {id}"));
         self.created.insert(id, (task.owner, task.prompt.clone()));
-        let made = self.created.values().filter(|(owner, _)| *owner == task.owner).count();
+        // An id begins with its time. By a clock that is behind, a run begins in the hour before.
+        let hour = |id: &TaskId| (id.0 >> 80) / 3_600_000;
+        let made = self
+            .created
+            .iter()
+            .filter(|(other, (owner, _))| *owner == task.owner && hour(other) == hour(&id))
+            .count();
         let is_within = self.quotas.get(&task.owner).is_none_or(|quota| made <= *quota as usize);
         self.expect("a quota", is_within, || format!("a key has made {made} tasks"));
         if let Prompt::Image { blob, sha256 } = &task.prompt {
