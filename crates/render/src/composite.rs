@@ -156,6 +156,7 @@ impl<S: Simd> Pixels<S> {
                 }
             }
             for &(splat, vector) in &pairs[..count] {
+                // The remainders change nothing. They let the compiler leave out its checks of bounds.
                 let (splat, vector) =
                     (&splats[usize::from(splat) % GROUP], usize::from(vector) % Self::VECTORS);
                 let places = vector * S::f32s::LEN..(vector + 1) * S::f32s::LEN;
