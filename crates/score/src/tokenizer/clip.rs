@@ -8,6 +8,7 @@
 use std::collections::HashMap;
 use std::io::Read;
 use std::path::Path;
+use std::sync::LazyLock;
 use std::{fs, io};
 
 use flate2::read::GzDecoder;
@@ -29,7 +30,10 @@ const BYTE_TOKENS: u32 = 512;
 /// tokens.
 const MERGES_MAX: usize = 49_152 - 256 - 2;
 /// The pattern by which `open_clip` splits text that was lower-cased before.
-const PIECES: &str = r"<start_of_text>|<end_of_text>|'s|'t|'re|'ve|'m|'ll|'d|\p{L}+|\p{N}|[^\s\p{L}\p{N}]+";
+static PIECES: LazyLock<Regex> = LazyLock::new(|| {
+    Regex::new(r"<start_of_text>|<end_of_text>|'s|'t|'re|'ve|'m|'ll|'d|\p{L}+|\p{N}|[^\s\p{L}\p{N}]+")
+        .expect("the pattern is a constant that the tests compile")
+});
 
 /// Converts text to the 77 token ids that CLIP's text tower reads.
 #[derive(Clone, Debug)]
@@ -38,7 +42,6 @@ pub struct ClipTokenizer {
     merges: HashMap<(u32, u32), u32>,
     /// The id of each byte inside a word; at the end of a word it is 256 higher.
     byte_ids: [u32; 256],
-    pieces: Regex,
 }
 
 impl ClipTokenizer {
@@ -48,8 +51,7 @@ impl ClipTokenizer {
         for (id, (byte, _)) in (0..).zip(byte_alphabet()) {
             byte_ids[usize::from(byte)] = id;
         }
-        let pieces = Regex::new(PIECES).expect("the pattern is a constant that the tests compile");
-        Self { merges: HashMap::new(), byte_ids, pieces }
+        Self { merges: HashMap::new(), byte_ids }
     }
 
     /// The tokenizer with the merges of a gzipped list such as `bpe_simple_vocab_16e6.txt.gz`.
@@ -97,7 +99,7 @@ impl ClipTokenizer {
     /// kept) and padded with zeros.
     pub fn encode(&self, text: &str) -> [i64; CONTEXT] {
         let mut ids = vec![START_OF_TEXT];
-        for piece in self.pieces.find_iter(&clean(text)) {
+        for piece in PIECES.find_iter(&clean(text)) {
             match piece.as_str() {
                 "<start_of_text>" => ids.push(START_OF_TEXT),
                 "<end_of_text>" => ids.push(END_OF_TEXT),
