@@ -85,7 +85,7 @@ pub(crate) fn open(folder: &Path, cache_bytes: u64, steps: &[Step]) -> Result<Du
     let format = format_of(folder, newest).map_err(unchanged)?;
     let or_damage = |error| damage::after_failure(folder).map_or(error, OpenError::Damaged);
     if folder.join(FJALL_MADE).exists() {
-        let _lock = lock(folder).map_err(closed)?;
+        let _lock = lock(folder, std::thread::sleep).map_err(closed)?;
         damage::before_opening(folder).map_or(Ok(()), Err)?;
         if let Some(steps @ [_, ..]) = steps.get(usize::from(format - FIRST)..) {
             upgrade(folder, &draft, format, steps).map_err(unchanged).map_err(or_damage)?;
@@ -134,11 +134,11 @@ pub fn is_in_use(folder: &Path) -> bool {
 }
 
 /// Locks the store against other processes, with the same lock that fjall holds while the store is open.
-fn lock(folder: &Path) -> Result<File, fjall::Error> {
+fn lock(folder: &Path, mut sleep: impl FnMut(Duration)) -> Result<File, fjall::Error> {
     let file = File::options().read(true).write(true).open(folder.join(FJALL_LOCK))?;
     // As patient as fjall: a process that is just ending may still hold it.
     for pause_ms in [0, 100, 100] {
-        std::thread::sleep(Duration::from_millis(pause_ms));
+        sleep(Duration::from_millis(pause_ms));
         match file.try_lock() {
             Ok(()) => return Ok(file),
             Err(TryLockError::WouldBlock) => {}

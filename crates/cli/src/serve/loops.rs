@@ -99,8 +99,12 @@ pub(crate) async fn old_files(blobs: Arc<FolderBlobs>) {
         if let Err(error) = blobs.sweep(SystemClock::default().now()).await {
             tracing::warn!(%error, "expired files could not be removed");
         }
-        tokio::time::sleep((FILES_PAUSE_FACTOR * begun.elapsed()).clamp(CLEAN_EVERY, FILES_PAUSE_MAX)).await;
+        tokio::time::sleep(pause_after(begun.elapsed())).await;
     }
+}
+
+fn pause_after(search: Duration) -> Duration {
+    (FILES_PAUSE_FACTOR * search).clamp(CLEAN_EVERY, FILES_PAUSE_MAX)
 }
 
 /// Makes duels and recomputes the standings, each at its own interval.
@@ -137,4 +141,18 @@ pub(crate) async fn prompts(app: Arc<App>) {
 async fn pause(what: &str, error: &PortError) {
     tracing::error!(%error, "the {what} does not answer");
     tokio::time::sleep(PAUSE).await;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_pause_after_a_search_for_files_is_from_5_to_900_seconds() {
+        let pause_ms = |search_ms| pause_after(Duration::from_millis(search_ms)).as_millis();
+        assert_eq!(
+            [0, 50, 51, 8999, 9000, 9001].map(pause_ms),
+            [5000, 5000, 5100, 899_900, 900_000, 900_000]
+        );
+    }
 }

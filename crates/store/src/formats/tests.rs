@@ -236,3 +236,21 @@ async fn an_upgrade_cut_off_between_its_last_steps_is_finished() {
         assert_eq!(names(&root), ["ledger", &format!("ledger-format-{FORMAT}-backup")]);
     }
 }
+
+#[test]
+fn a_process_that_is_ending_is_waited_for_200_ms() {
+    let folder = tempfile::tempdir().unwrap();
+    File::create(folder.path().join(FJALL_LOCK)).unwrap();
+    for (ends_after_ms, is_locked) in [(200, true), (201, false)] {
+        let (other, mut waited) = (lock(folder.path(), drop).unwrap(), Duration::ZERO);
+        let locked = lock(folder.path(), |pause| {
+            waited += pause;
+            if waited >= Duration::from_millis(ends_after_ms) {
+                other.unlock().unwrap();
+            }
+        });
+        assert_eq!(locked.is_ok(), is_locked, "{ends_after_ms} ms");
+        // Closing is not enough while another test starts a program, which holds a copy of the file for a moment.
+        locked.unwrap_or(other).unlock().unwrap();
+    }
+}
