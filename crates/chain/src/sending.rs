@@ -167,7 +167,10 @@ impl Sender {
 
 impl Validity {
     /// Decodes a `Result<ValidTransaction, TransactionValidityError>`.
-    fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
+    ///
+    /// # Errors
+    /// If the bytes are none.
+    pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let verdict = if reader.fixed::<bool>("result")? {
             let is_unknown = reader.fixed::<bool>("error")?;

@@ -1,5 +1,6 @@
 //! What nodes of the chain answer, and what is sent to them as weights.
 
+use sn17_chain::sending::Validity;
 use sn17_chain::weights::Weights;
 use sn17_chain::{neurons, subnet};
 use sn17_core::policy::{WeightRules, WeightScheme};
@@ -9,7 +10,8 @@ pub(crate) fn answer(input: &[u8]) -> bool {
     let neurons = neurons::decode(input, 17).inspect(|neurons| {
         assert!(neurons.iter().enumerate().all(|(slot, neuron)| usize::from(neuron.uid) == slot), "by uid");
     });
-    neurons.is_ok() | subnet::decode(input, 17).is_ok()
+    let validity = Validity::decode(input).map(|validity| validity.to_string());
+    neurons.is_ok() | subnet::decode(input, 17).is_ok() | validity.is_ok()
 }
 
 /// From a leaderboard to the chain's weights, under each scheme.

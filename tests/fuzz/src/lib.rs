@@ -6,29 +6,39 @@
 mod chain;
 mod documents;
 mod keys;
+mod language_models;
 mod models;
 mod network;
 mod pictures;
 mod requests;
+mod scenes;
 mod splats;
+mod stores;
 mod synapses;
 
 #[cfg(test)]
 mod tests;
 
+use tokio::runtime::{Builder, Runtime};
+
 /// Gives an input to parsers, and panics if they do wrong. Returns whether one of them accepted it.
 pub type Check = fn(&[u8]) -> bool;
 
 /// The targets, by name.
-pub const TARGETS: [(&str, Check); 16] = [
+pub const TARGETS: [(&str, Check); 21] = [
+    ("backup", stores::backup),
     ("chain", chain::answer),
+    ("completion", language_models::completion),
+    ("conversion", splats::conversion),
     ("hotkey_file", keys::hotkey_file),
+    ("journal", stores::journal),
     ("manifest", models::manifest),
     ("names", keys::names),
     ("picture", pictures::picture),
     ("ply", splats::network_file),
     ("policy", requests::policy),
     ("request", requests::request),
+    ("scene", scenes::scene),
     ("splat_file", splats::own_file),
     ("spz", splats::spz),
     ("standings", documents::standings),
@@ -38,6 +48,14 @@ pub const TARGETS: [(&str, Check); 16] = [
     ("weights", chain::weights),
     ("weights_file", models::weights_file),
 ];
+
+/// Runs `work` in a runtime that lasts as long as the thread.
+fn block_on<T>(work: impl Future<Output = T>) -> T {
+    thread_local! {
+        static RUNTIME: Runtime = Builder::new_current_thread().enable_all().build().expect("a runtime");
+    }
+    RUNTIME.with(|runtime| runtime.block_on(work))
+}
 
 /// Runs `read` on a folder that has `content` in files of these names.
 fn in_folder<T>(names: &[&str], content: &[u8], read: impl FnOnce(&std::path::Path) -> T) -> T {

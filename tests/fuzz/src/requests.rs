@@ -7,8 +7,8 @@ use axum::http::{HeaderName, HeaderValue, Request};
 use sn17_core::policy::Policy;
 use sn17_wire::validators::Proof;
 use sn17_wire::{ss58, synapse};
-use tokio::runtime::{Builder, Runtime};
 
+use crate::block_on;
 use crate::network::{ADMIN_KEY, Network};
 use crate::synapses::headers_and_body;
 
@@ -16,7 +16,6 @@ use crate::synapses::headers_and_body;
 const REQUESTS_MAX: usize = 200;
 
 thread_local! {
-    static RUNTIME: Runtime = Builder::new_current_thread().enable_time().build().expect("a runtime");
     static TARGET: RefCell<Option<Target>> = const { RefCell::new(None) };
 }
 
@@ -76,28 +75,24 @@ impl Target {
 
 /// The input is a line with a method and a path, then headers and a body.
 pub(crate) fn request(input: &[u8]) -> bool {
-    RUNTIME.with(|runtime| {
-        let used = TARGET.take().filter(|target| target.requests < REQUESTS_MAX);
-        let mut target = used.unwrap_or_else(|| runtime.block_on(Target::start()));
-        let status = target.request(input).map(|request| runtime.block_on(target.network.send(request)));
-        target.requests += usize::from(status.is_some());
-        TARGET.set(Some(target));
-        status.is_some_and(|status| status.is_success())
-    })
+    let used = TARGET.take().filter(|target| target.requests < REQUESTS_MAX);
+    let mut target = used.unwrap_or_else(|| block_on(Target::start()));
+    let status = target.request(input).map(|request| block_on(target.network.send(request)));
+    target.requests += usize::from(status.is_some());
+    TARGET.set(Some(target));
+    status.is_some_and(|status| status.is_success())
 }
 
 /// A network can run under every policy that passes the checks.
 pub(crate) fn policy(input: &[u8]) -> bool {
     let policy = str::from_utf8(input).ok().and_then(|text| sn17_wire::policy::from_json(text).ok());
     let Some(policy) = policy.filter(|policy| policy.validate().is_ok()) else { return false };
-    RUNTIME.with(|runtime| {
-        runtime.block_on(async {
-            let network = Network::start(policy).await;
-            network.add_task().await;
-            for secs in [1, 400, 86_400] {
-                network.play_round(secs).await;
-            }
-        });
+    block_on(async {
+        let network = Network::start(policy).await;
+        network.add_task().await;
+        for secs in [1, 400, 86_400] {
+            network.play_round(secs).await;
+        }
     });
     true
 }

@@ -4,7 +4,9 @@ use std::io::{Cursor, Write as _};
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use sn17_splat::{Export, Limits, SpzDialect, decode, encode_ply, encode_spz, inspect};
+use sn17_splat::{
+    Export, Limits, SpzDialect, decode, encode_ply, encode_spz, inspect, is_unpacked_by_browsers,
+};
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
 
@@ -24,11 +26,39 @@ pub(crate) fn network_file(input: &[u8]) -> bool {
     true
 }
 
-/// The input as a file and as the content of gzip, so that the fuzzer gets past the checksum.
-pub(crate) fn spz(input: &[u8]) -> bool {
+/// The input as it is and compressed, so that the fuzzer gets past checksums.
+fn in_containers(input: &[u8]) -> [Vec<u8>; 3] {
     let mut gzip = GzEncoder::new(Vec::new(), Compression::none());
     gzip.write_all(input).expect("it is memory");
-    network_file(input) | network_file(&gzip.finish().expect("it is memory"))
+    let zstd = zstd::bulk::compress(input, 1).expect("it is memory");
+    [input.to_vec(), gzip.finish().expect("it is memory"), zstd]
+}
+
+pub(crate) fn spz(input: &[u8]) -> bool {
+    let _ = is_unpacked_by_browsers(input);
+    in_containers(input).iter().filter(|file| network_file(file)).count() > 0
+}
+
+/// A miner's file in each format that a client can ask for. If none of its splats is broken, all can be read again.
+pub(crate) fn conversion(input: &[u8]) -> bool {
+    use Export::{Glb, Network, Ply, Records, Sog, SpzV2, SpzV3, SpzV4, Unpacked};
+    let count =
+        |file: &[u8]| sn17_splat_file::import(Cursor::new(file), &LIMITS).map(|file| file.splats.len());
+    let convert = |file: &Vec<u8>| {
+        // These have no mark by which they could be recognised for certain.
+        let _ = [Unpacked, Records].map(|format| format.convert(file.clone(), &LIMITS));
+        let Ok(splats) = decode(file, &LIMITS) else { return false };
+        let is_whole = count(file).is_ok_and(|count| count == splats.len());
+        for format in [Network, SpzV2, SpzV3, SpzV4, Glb, Sog, Ply] {
+            let converted = format.convert(file.clone(), &LIMITS);
+            if is_whole {
+                let again = count(&converted.unwrap_or_else(|error| panic!("to {format:?}: {error}")));
+                assert_eq!(again.map_err(|error| format!("{error:#}")), Ok(splats.len()), "{format:?}");
+            }
+        }
+        true
+    };
+    in_containers(input).iter().filter(|file| convert(file)).count() > 0
 }
 
 /// The input as a user's file, and as the description in an archive of SOG, whose checksums the fuzzer cannot guess.

@@ -11,6 +11,9 @@ use crate::TARGETS;
 
 /// Changed inputs for each target.
 const CASES: u32 = 1500;
+/// The same for the targets that write a store to the disk or draw pictures.
+const SLOW_CASES: u32 = 100;
+const SLOW: [&str; 3] = ["backup", "journal", "scene"];
 /// Numbers and signs at which parsers go wrong, as text and in binary.
 const EDGES: [&[u8]; 12] = [
     b"0",
@@ -84,8 +87,8 @@ fn each_target_has_a_corpus_that_gets_past_its_parser() {
 #[test]
 fn in_1_no_parser_fails_on_a_changed_input() {
     for (name, check) in TARGETS {
-        let mut runner =
-            TestRunner::new(Config { cases: CASES, failure_persistence: None, ..Config::default() });
+        let cases = if SLOW.contains(&name) { SLOW_CASES } else { CASES };
+        let mut runner = TestRunner::new(Config { cases, failure_persistence: None, ..Config::default() });
         let changes = (select(entries(&corpus().join(name))), vec(Edit::any(), 1..4));
         let outcome = runner.run(&changes, |(file, edits)| {
             let mut input = std::fs::read(file).unwrap();
