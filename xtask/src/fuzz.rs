@@ -17,8 +17,13 @@ use crate::workspace::Workspace;
 
 /// An input that takes longer, or makes the process larger, is a fault (IN-1).
 const LIMITS: [&str; 3] = ["-timeout=20", "-rss_limit_mb=1024", "-max_len=16384"];
-/// Few new edges are left after minutes. With the first, an input also counts as new if it comes closer to a compared number.
-const OPTIONS: [&str; 2] = ["-use_value_profile=1", "-print_final_stats=1"];
+const OPTIONS: [&str; 3] = [
+    // Few new edges are left after minutes. With this an input also counts as new if it comes closer to a compared number.
+    "-use_value_profile=1",
+    // Else a few slow inputs take most of the time.
+    "-entropic_scale_per_exec_time=1",
+    "-print_final_stats=1",
+];
 /// Runs its arguments, and then prints their CPU time, which libFuzzer does not tell.
 const TIMED: &str = r#""$@"; status=$?; times; exit $status"#;
 /// Time for reading the corpus, and for a machine that is busy.
