@@ -5,15 +5,17 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::Context as _;
+use futures_util::future::try_join_all;
 use serde_json::json;
 use sn17_core::UnixMs;
 use sn17_wire::validators::{GetTasks, Proof};
 use tokio::task::JoinSet;
 
-use crate::connection::{Transport, request};
+use crate::connection::{Connection, Transport, request};
 use crate::contest::Size;
+use crate::miner::Miner;
 use crate::network::{self, Network, Scoring};
-use crate::{load, machine};
+use crate::{inputs, load, machine};
 
 pub(crate) const NAME: &str = "growth";
 const CONNECTIONS: [usize; 2] = [256, 8000];
@@ -22,6 +24,11 @@ const READS: usize = 32_000;
 const WRITES: usize = 8000;
 /// Tasks that are asked for, spread over all: far more than the store keeps in memory.
 const SAMPLES: usize = 100_000;
+/// So small that a submission's cost is that of the store. The benchmark `submit` has a real size.
+const RESULT_BYTES: usize = 1000;
+/// Submissions at once. The network has memory for 128.
+const UPLOADS: usize = 120;
+const PROMPT: &str = "a red wooden robot with a hammer in one hand and a lamp in the other";
 const DAY_SECS: u64 = 86_400;
 const JSON: (&str, &str) = ("content-type", "application/json");
 
@@ -35,6 +42,8 @@ pub(crate) fn measure(size: Size) -> anyhow::Result<()> {
     let policy = json!({
         "tasks": { "organic_route": "both", "assignable_secs": DAY_SECS, "deadline_secs": DAY_SECS, "open_max": 20_000_000 },
         "lending": { "copies": 16, "proof_secs": DAY_SECS },
+        "miners": { "cooldown_secs": 0, "throttle_secs": 0 },
+        "submissions": { "wait_secs": 0 },
     });
     let runtime = load::runtime()?;
     println!("{}", machine::describe());
@@ -62,7 +71,9 @@ async fn grow(network: &Network, sizes: [usize; 3]) -> anyhow::Result<()> {
     };
     let takes = network::validators().map(take).collect::<anyhow::Result<Vec<_>>>()?;
     println!("µs of the server's CPU time for each call");
-    println!("     tasks  connections  get_status  /v1/tasks/ID  list of 20  get_tasks  add_task");
+    println!(
+        "     tasks  connections  get_status /v1/tasks/ID list of 20   get_tasks    add_task        pull      submit"
+    );
     let mut stored = 0;
     for size in sizes {
         eprintln!("adding tasks up to {size} …");
@@ -83,13 +94,44 @@ async fn grow(network: &Network, sizes: [usize; 3]) -> anyhow::Result<()> {
             for (row, connections) in rows.iter_mut().zip(CONNECTIONS) {
                 until_idle(network).await?;
                 let (spent, _) = ask(network, connections, Vec::clone(&requests), count).await?;
-                row.push_str(&format!("{:>12.0}", micros_each(&spent, count)));
+                row.push_str(&format!("{:>12.0}", micros_each(spent.cpu_secs, count)));
             }
+        }
+        for (row, connections) in rows.iter_mut().zip(CONNECTIONS) {
+            until_idle(network).await?;
+            row.extend(mine(network, connections).await?.map(|micros| format!("{micros:>12.0}")));
         }
         stored += CONNECTIONS.len() * WRITES;
         println!("{}", rows.join("\n"));
     }
     Ok(())
+}
+
+/// All miners pull a client's task and then submit, again and again. Returns the microseconds for each of the two.
+/// A subnet has fewer miners than there are connections, so the others are only open.
+async fn mine(network: &Network, connections: usize) -> anyhow::Result<[f64; 2]> {
+    let mut idle = connect(network, connections).await?;
+    let miners = network::miners().map(|keypair| Miner::with(keypair, network));
+    let mut miners: Vec<(Miner, Connection)> = miners.map_while(|miner| Some((miner, idle.pop()?))).collect();
+    let (result, cpu_secs) = (inputs::noise(RESULT_BYTES), || machine::cpu_secs(network.pid()));
+    let (mut spent, mut calls) = ([0.0; 2], 0);
+    while calls < WRITES {
+        let start = cpu_secs()?;
+        let tasks = try_join_all(miners.iter_mut().map(|(miner, connection)| miner.pull(connection))).await?;
+        anyhow::ensure!(tasks.iter().all(|task| task.prompt == PROMPT), "a miner got no client's task");
+        let pulled = cpu_secs()?;
+        let submit = async |((miner, connection), task): (&mut (Miner, Connection), _)| {
+            let answer = connection.exchange(&miner.submission(task, &result)).await?;
+            anyhow::ensure!(answer.says("verdict pending"), "{}", String::from_utf8_lossy(answer.head));
+            Ok(())
+        };
+        for (miners, tasks) in miners.chunks_mut(UPLOADS).zip(tasks.chunks(UPLOADS)) {
+            try_join_all(miners.iter_mut().zip(tasks).map(submit)).await?;
+        }
+        spent = [spent[0] + pulled - start, spent[1] + cpu_secs()? - pulled];
+        calls += miners.len();
+    }
+    Ok(spent.map(|cpu_secs| micros_each(cpu_secs, calls)))
 }
 
 /// Adds tasks, and moves the clock past their deadline.
@@ -110,20 +152,20 @@ async fn end_at_once(network: &Network, tasks: usize) -> anyhow::Result<()> {
         println!(
             "{tasks} tasks {what} in {:.0} s, {:.0} µs of CPU time each",
             spent.secs,
-            micros_each(&spent, tasks)
+            micros_each(spent.cpu_secs, tasks)
         );
     }
     Ok(())
 }
 
 fn add(network: &Network) -> Vec<u8> {
-    let body = br#"{"prompt":"a red wooden robot with a hammer in one hand and a lamp in the other"}"#;
-    request("POST", "/add_task", &[("x-api-key", &network.api_key), JSON], body)
+    let body = json!({ "prompt": PROMPT }).to_string();
+    request("POST", "/add_task", &[("x-api-key", &network.api_key), JSON], body.as_bytes())
 }
 
 #[expect(clippy::cast_precision_loss, reason = "millions are exact")]
-fn micros_each(spent: &Spent, count: usize) -> f64 {
-    spent.cpu_secs * 1e6 / count as f64
+fn micros_each(cpu_secs: f64, count: usize) -> f64 {
+    cpu_secs * 1e6 / count as f64
 }
 
 /// Waits until the network has done next to nothing for two seconds.
@@ -139,13 +181,7 @@ async fn until_idle(network: &Network) -> anyhow::Result<Spent> {
     }
 }
 
-/// Sends the requests in turn until `count` are answered. Returns a sample of the ids in the answers, in no order.
-async fn ask(
-    network: &Network,
-    connections: usize,
-    requests: Vec<Vec<u8>>,
-    count: usize,
-) -> anyhow::Result<(Spent, Vec<String>)> {
+async fn connect(network: &Network, connections: usize) -> anyhow::Result<Vec<Connection>> {
     let mut connected = Vec::new();
     for _ in 0..connections {
         let mut connection =
@@ -153,6 +189,17 @@ async fn ask(
         connection.exchange(&request("GET", "/healthz", &[], b"")).await?;
         connected.push(connection);
     }
+    Ok(connected)
+}
+
+/// Sends the requests in turn until `count` are answered. Returns a sample of the ids in the answers, in no order.
+async fn ask(
+    network: &Network,
+    connections: usize,
+    requests: Vec<Vec<u8>>,
+    count: usize,
+) -> anyhow::Result<(Spent, Vec<String>)> {
+    let connected = connect(network, connections).await?;
     let (requests, sent, mut clients) = (Arc::new(requests), Arc::new(AtomicUsize::new(0)), JoinSet::new());
     let (start, cpu_before) = (Instant::now(), machine::cpu_secs(network.pid())?);
     for mut connection in connected {

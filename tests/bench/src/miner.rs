@@ -1,4 +1,4 @@
-//! The registered miner of a network.
+//! A registered miner of a network.
 
 use std::time::SystemTime;
 
@@ -29,7 +29,11 @@ pub(crate) struct Task {
 
 impl Miner {
     pub(crate) fn new(network: &Network) -> Self {
-        Self { keypair: network::miner(), axon: axon(network.validator) }
+        Self::with(network::miner(0), network)
+    }
+
+    pub(crate) fn with(keypair: Keypair, network: &Network) -> Self {
+        Self { keypair, axon: axon(network.validator) }
     }
 
     /// Pulls; there must be a task.

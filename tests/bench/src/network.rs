@@ -45,7 +45,7 @@ pub(crate) enum Scoring {
     Scripted,
 }
 
-/// A running network with one registered miner.
+/// A running network whose subnet is full.
 #[derive(Debug)]
 pub(crate) struct Network {
     pub(crate) scratch: Scratch,
@@ -73,11 +73,12 @@ impl Network {
     ) -> anyhow::Result<Self> {
         let scratch = Scratch(tempfile::tempdir()?);
         std::fs::create_dir(scratch.data())?;
-        let neuron = json!({ "uid": 1, "hotkey": ss58::encode(&miner().hotkey()), "incentive": 0.5 });
-        let validators = (100..).zip(validators()).map(|(uid, validator): (u16, _)| {
-            json!({ "uid": uid, "hotkey": ss58::encode(&validator.hotkey()), "stake": 20_000.0 })
-        });
-        let neurons: Vec<Value> = std::iter::once(neuron).chain(validators).collect();
+        let stakes = miners().map(|miner| (miner, 0.0)).chain(validators().map(|key| (key, 20_000.0)));
+        let neuron = |(uid, (key, stake)): (u16, (Keypair, f64))| {
+            let incentive = if uid == 0 { 0.5 } else { 0.0 };
+            json!({ "uid": uid, "hotkey": ss58::encode(&key.hotkey()), "stake": stake, "incentive": incentive })
+        };
+        let neurons: Vec<Value> = (0..).zip(stakes).map(neuron).collect();
         std::fs::write(scratch.data().join("metagraph.json"), json!({ "neurons": neurons }).to_string())?;
         std::fs::write(scratch.path().join("policy.json"), policy.to_string())?;
         let mut child = spawn(&scratch, verdicts, peer)?;
@@ -119,9 +120,16 @@ impl Drop for Network {
     }
 }
 
-/// The key of the registered miner.
-pub(crate) fn miner() -> Keypair {
-    Keypair::from_mini_secret(&[7; 32])
+/// The keys of the registered miners, who fill the subnet together with the validators.
+pub(crate) fn miners() -> impl Iterator<Item = Keypair> {
+    (0..240).map(miner)
+}
+
+/// The key of a registered miner. Only the first has an incentive.
+pub(crate) fn miner(number: u8) -> Keypair {
+    let mut secret = [7; 32];
+    secret[0] = number;
+    Keypair::from_mini_secret(&secret)
 }
 
 /// The keys of registered validators with enough stake to take clients' tasks.
