@@ -169,7 +169,7 @@ impl Validity {
     /// Decodes a `Result<ValidTransaction, TransactionValidityError>`.
     ///
     /// # Errors
-    /// If the bytes are none.
+    /// If the bytes are cut off, or are of another type.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let verdict = if reader.fixed::<bool>("result")? {
