@@ -162,7 +162,7 @@ impl Tools {
         Ok(())
     }
 
-    /// Unoptimised: they run once, and are ready sooner.
+    /// Unoptimised: they run once, and are ready sooner. With their own lock files, since newer libraries may need a newer Rust.
     fn install_from_cargo(
         &self,
         workspace: &Workspace,
@@ -171,7 +171,8 @@ impl Tools {
         version: &str,
         program: &str,
     ) -> anyhow::Result<()> {
-        let mut cargo = workspace.cargo(&["install", "--quiet", "--debug", "--force", "--bin", program]);
+        let mut cargo =
+            workspace.cargo(&["install", "--quiet", "--debug", "--locked", "--force", "--bin", program]);
         cargo
             .arg(format!("{package}@{version}"))
             .arg("--root")
