@@ -6,14 +6,17 @@
   are told at once.
 - With AUTH it holds each call against the policies of whoever makes it, but asks for permissions that AWS does not know,
   and for encryption that this machine's own connections do without. It does not know the condition `dynamodb:LeadingKeys`.
+- It ignores `ExcludePunctuation` when it generates a secret. One that begins and ends with a quote loses both in an edge.
 """
 
 import json
+import string
 
 from ministack import app
 from ministack.core import iam_actions
 from ministack.core.lambda_runtime import ProvidedWorker
 from ministack.services import lambda_svc
+from ministack.services.cloudformation import provisioners
 
 WITHOUT_BODY = (204, 304)
 
@@ -102,6 +105,20 @@ def dynamodb_context(body: bytes) -> dict:
 
 
 iam_actions.dynamodb_service_context = dynamodb_context
+
+published_secret = provisioners._sm_secret_string
+
+
+def secret_string(properties: dict) -> str:
+    """The published value of a template's secret, without punctuation if the template says so."""
+    wanted = properties.get("GenerateSecretString") or {}
+    if str(wanted.get("ExcludePunctuation")).lower() == "true":
+        excluded = wanted.get("ExcludeCharacters", "") + string.punctuation
+        properties = properties | {"GenerateSecretString": wanted | {"ExcludeCharacters": excluded}}
+    return published_secret(properties)
+
+
+provisioners._sm_secret_string = secret_string
 
 if __name__ == "__main__":
     app.main()
