@@ -162,7 +162,7 @@ impl Tools {
         Ok(())
     }
 
-    /// Unoptimised: they run once, and are ready sooner. With their own lock files, since newer libraries may need a newer Rust.
+    /// Unoptimised: they run once, and are ready sooner.
     fn install_from_cargo(
         &self,
         workspace: &Workspace,
@@ -171,16 +171,15 @@ impl Tools {
         version: &str,
         program: &str,
     ) -> anyhow::Result<()> {
-        let mut cargo =
-            workspace.cargo(&["install", "--quiet", "--debug", "--locked", "--force", "--bin", program]);
-        cargo
-            .arg(format!("{package}@{version}"))
-            .arg("--root")
-            .arg(&self.folder)
-            .arg("--target-dir")
-            .arg(build);
-        cargo.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_INCREMENTAL", "0");
-        tools::step(&format!("cargo install {package}"), &mut cargo, BESIDE_LIMIT)?;
+        let install = |options: &[&str]| {
+            let mut cargo = workspace.cargo(&["install", "--quiet", "--debug", "--force", "--bin", program]);
+            cargo.args(options).arg(format!("{package}@{version}"));
+            cargo.arg("--root").arg(&self.folder).arg("--target-dir").arg(build);
+            cargo.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_INCREMENTAL", "0");
+            tools::step(&format!("cargo install {package}"), &mut cargo, BESIDE_LIMIT)
+        };
+        // The newest libraries may need a newer Rust, and those of the lock file may be missing in a mirror.
+        install(&["--locked"]).or_else(|_| install(&[]))?;
         Ok(())
     }
 
