@@ -91,10 +91,11 @@ impl Part {
 
 pub(crate) fn run(args: &ServeArgs) -> anyhow::Result<()> {
     runtime()?.block_on(async {
-        let network = Network::start(args, policy(args)?).await?;
+        // Whoever finds it ready can stop it in order. Before that a signal ends it at once, as in a long upgrade.
+        let (network, told) = Network::start_with(args, policy(args)?, stop_signal).await?;
         print!("{}", network.summary(args).await?);
         service_manager::tell_ready();
-        network.run_until_told().await
+        network.run_until(told).await
     })
 }
 
@@ -119,7 +120,16 @@ pub(crate) fn policy(args: &ServeArgs) -> anyhow::Result<Policy> {
 
 impl Network {
     /// Opens the data folder, starts scoring and listens.
-    pub(crate) async fn start(args: &ServeArgs, mut policy: Policy) -> anyhow::Result<Self> {
+    pub(crate) async fn start(args: &ServeArgs, policy: Policy) -> anyhow::Result<Self> {
+        Ok(Self::start_with(args, policy, || ()).await?.0)
+    }
+
+    /// Calls `before_listening` when the slow parts of the start are done, and returns its result too.
+    async fn start_with<T>(
+        args: &ServeArgs,
+        mut policy: Policy,
+        before_listening: impl FnOnce() -> T,
+    ) -> anyhow::Result<(Self, T)> {
         policy.validate()?;
         anyhow::ensure!(
             !args.simulate || args.listen.ip().is_loopback(),
@@ -175,6 +185,7 @@ impl Network {
 
         let given = args.tls_certificate.as_deref().zip(args.tls_key.as_deref());
         let certificate = tls::Certificate::open(given, &folder.tls())?;
+        let made = before_listening();
         let (listener, address) = listen_at(args.listen, &folder).await?;
         let quic = quic_at(address);
         let has_http3 = quic.is_some();
@@ -201,7 +212,7 @@ impl Network {
             registered,
         ]);
         let has_own_certificate = given.is_none();
-        Ok(Self {
+        let network = Self {
             app,
             address,
             has_http3,
@@ -213,7 +224,8 @@ impl Network {
             store,
             parts,
             background,
-        })
+        };
+        Ok((network, made))
     }
 
     /// What `serve` prints at its start.
@@ -249,8 +261,12 @@ impl Network {
     }
 
     pub(crate) async fn run_until_told(self) -> anyhow::Result<()> {
+        self.run_until(stop_signal()).await
+    }
+
+    async fn run_until(self, told: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
         tokio::select! {
-            told = stop_signal() => told?,
+            told = told => told?,
             reason = self.store.stopped() => anyhow::bail!(
                 "the store in {} has stopped: {reason}; start again once that is mended",
                 self.folder.ledger().display()
@@ -415,15 +431,19 @@ fn loopback_for(ip: IpAddr) -> IpAddr {
     }
 }
 
-/// Waits for Ctrl-C or, where there is one, SIGTERM.
+/// Waits for Ctrl-C or, where there is one, SIGTERM. They are caught from the call on, not only from the first poll.
 #[cfg(unix)]
-pub(crate) async fn stop_signal() -> anyhow::Result<()> {
+pub(crate) fn stop_signal() -> impl Future<Output = anyhow::Result<()>> {
     use tokio::signal::unix::{SignalKind, signal};
 
-    let mut terminate = signal(SignalKind::terminate()).context("cannot listen for signals")?;
-    tokio::select! {
-        interrupted = tokio::signal::ctrl_c() => interrupted.context("cannot listen for signals"),
-        _ = terminate.recv() => Ok(()),
+    let listen = |kind| signal(kind).context("cannot listen for signals");
+    let (interrupt, terminate) = (listen(SignalKind::interrupt()), listen(SignalKind::terminate()));
+    async {
+        let (mut interrupt, mut terminate) = (interrupt?, terminate?);
+        tokio::select! {
+            _ = interrupt.recv() => Ok(()),
+            _ = terminate.recv() => Ok(()),
+        }
     }
 }
 
