@@ -13,7 +13,7 @@ use sn17_core::{Hotkey, UnixMs};
 
 use crate::header::Header;
 use crate::neurons::{self, Neuron};
-use crate::node::{BlockHash, CallError, Hex, Node, RuntimeVersion};
+use crate::node::{BlockHash, CallError, Hex, Node, RuntimeVersion, shortened};
 use crate::questions::{Answers, Questions};
 use crate::reader::{DecodeError, Reader};
 use crate::settings::{SPEC_NAME, Settings, SpecVersions};
@@ -303,7 +303,7 @@ impl Metagraph {
 
     fn check_runtime(&self, runtime: &RuntimeVersion) -> Result<u32, FetchError> {
         if runtime.spec_name != SPEC_NAME {
-            return Err(FetchError::OtherChain(runtime.spec_name.chars().take(40).collect()));
+            return Err(FetchError::OtherChain(shortened(&runtime.spec_name)));
         }
         let known = self.settings.spec_versions;
         if known.is_older(runtime.spec_version) {

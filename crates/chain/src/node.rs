@@ -180,7 +180,7 @@ pub(crate) fn refused(error: &ErrorObject<'_>) -> CallReason {
 }
 
 /// Makes an untrusted text safe to log: short, and on one line.
-fn shortened(text: &str) -> String {
+pub(crate) fn shortened(text: &str) -> String {
     text.chars().filter(|character| !character.is_control()).take(REASON_CHARS_MAX).collect()
 }
 

@@ -9,7 +9,7 @@ use jsonrpsee::types::ErrorObjectOwned;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::node::{BlockHash, CallError, CallReason, Hex, refused};
+use crate::node::{BlockHash, CallError, CallReason, Hex, refused, shortened};
 
 /// Stands for the method in errors that concern the whole batch.
 pub(crate) const BATCH: &str = "a batch of questions";
@@ -53,7 +53,7 @@ impl Questions {
         let mut batch = BatchRequestBuilder::new();
         let mut methods = Vec::with_capacity(self.0.len());
         for (method, arguments) in self.0 {
-            let failed = |error: serde_json::Error| failed(method, error.to_string());
+            let failed = |error: serde_json::Error| failed(method, &error.to_string());
             batch.insert(method, arguments).map_err(failed)?;
             methods.push(method);
         }
@@ -67,13 +67,12 @@ impl Answers {
     }
 
     pub(crate) fn take<T: DeserializeOwned>(&mut self) -> Result<T, CallError> {
-        let (method, answer) =
-            self.0.next().ok_or_else(|| failed(BATCH, "an answer is missing".to_owned()))?;
+        let (method, answer) = self.0.next().ok_or_else(|| failed(BATCH, "an answer is missing"))?;
         let value = answer.map_err(|error| CallError { method, reason: refused(&error) })?;
-        serde_json::from_value(value).map_err(|error| failed(method, format!("Parse error: {error}")))
+        serde_json::from_value(value).map_err(|error| failed(method, &format!("Parse error: {error}")))
     }
 }
 
-const fn failed(method: &'static str, reason: String) -> CallError {
-    CallError { method, reason: CallReason::Failed(reason) }
+fn failed(method: &'static str, reason: &str) -> CallError {
+    CallError { method, reason: CallReason::Failed(shortened(reason)) }
 }

@@ -209,7 +209,7 @@ pub fn preflight(
     let last_update = setter.last_update;
     let next = last_update.saturating_add(subnet.weights_rate_limit);
     // The block that includes the call comes after the snapshot's block.
-    if last_update != 0 && snapshot.block + 1 < next {
+    if last_update != 0 && snapshot.block.saturating_add(1) < next {
         return Err(Obstacle::TooFast { last_update, next });
     }
     if !weights.is_of_self(uid) && !setter.validator_permit && !is_owner {
