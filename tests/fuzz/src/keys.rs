@@ -2,8 +2,9 @@
 
 use sn17_app::GatewayName;
 use sn17_chain::{Endpoint, Network, SpecVersions};
-use sn17_core::TaskId;
 use sn17_core::state::ShareName;
+use sn17_core::{TaskId, language};
+use sn17_page::shared::Object;
 use sn17_wire::prompt::{self, RefusedWords};
 use sn17_wire::{sr25519, ss58, text};
 
@@ -39,7 +40,16 @@ pub(crate) fn names(input: &[u8]) -> bool {
     if let Ok(words) = RefusedWords::read(&text) {
         let _ = words.find(&text);
     }
+    let _ = (language::is_english(&text), language::is_in_common_script(&text));
+    assert_eq!(markup_with(&text), markup_with("a"), "a prompt stays text in a page");
     let Ok(normal) = prompt::normalise(&text) else { return false };
     assert_eq!(prompt::normalise(&normal).ok(), Some(normal), "a normalised prompt stays as it is");
     true
+}
+
+/// The signs that give a shared page its structure.
+fn markup_with(prompt: &str) -> String {
+    let object =
+        Object { prompt: Some(prompt), maker: "a miner", origin: "https://example.org", path: "/s/a" };
+    (object.page() + &object.embedded()).matches(['<', '>', '"']).collect()
 }

@@ -13,11 +13,9 @@ use sn17_core::policy::JudgeRules;
 use sn17_core::prompts::Seen;
 use sn17_llm::generators::{Generator, Method, Settings};
 use sn17_llm::{Chat, Endpoint, Moderation, ModerationArgs, OpenAiJudge};
-use tokio::net::TcpListener;
 
-use crate::block_on;
-
-const GRID: &[u8] = include_bytes!("../corpus/picture/png");
+use crate::network::PICTURE;
+use crate::{block_on, serve};
 
 thread_local! {
     /// What the server answers. It runs on the thread of its clients.
@@ -30,11 +28,8 @@ fn host() -> Host {
 }
 
 /// Starts a server on this machine, and returns its clients.
-async fn serve() -> (Arc<Chat>, Moderation) {
-    let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
-    let url = format!("http://{}/v1", listener.local_addr().expect("it is bound"));
-    let router = Router::new().fallback(async |_: Bytes| REPLY.with_borrow(Clone::clone));
-    tokio::spawn(axum::serve(listener, router).into_future());
+async fn connect() -> (Arc<Chat>, Moderation) {
+    let url = serve(Router::new().fallback(async |_: Bytes| REPLY.with_borrow(Clone::clone))).await + "/v1";
     let chat = Chat::new(Endpoint { tries: 1, ..Endpoint::new(&url, "model") }, host());
     let options = ModerationArgs {
         moderation_url: Some(url),
@@ -49,7 +44,7 @@ pub(crate) fn completion(input: &[u8]) -> bool {
     let status = if input.starts_with(b" ") { StatusCode::BAD_REQUEST } else { StatusCode::OK };
     REPLY.set((status, Bytes::copy_from_slice(input)));
     CLIENTS.with(|clients| {
-        let (chat, moderation) = clients.get_or_init(|| block_on(serve()));
+        let (chat, moderation) = clients.get_or_init(|| block_on(connect()));
         block_on(async {
             let prompt = LoadedPrompt::Text("a red chair".to_owned());
             let is_taken = moderation.check(prompt.clone()).await.is_ok();
@@ -59,7 +54,7 @@ pub(crate) fn completion(input: &[u8]) -> bool {
 }
 
 async fn is_verdict(chat: &Arc<Chat>, prompt: LoadedPrompt) -> bool {
-    let question = Question { prompt, first: GRID.into(), second: GRID.into(), seed: 17 };
+    let question = Question { prompt, first: PICTURE, second: PICTURE, seed: 17 };
     let judge = || OpenAiJudge::new(Arc::clone(chat));
     let mut is_verdict = false;
     for judge in [judge(), judge().one_at_a_time(JudgeRules::default())] {

@@ -2,6 +2,9 @@
 //!
 //! Each target has a folder of the same name in `corpus`. The tests change its files at random, with a fixed seed.
 //! `cargo xtask fuzz` lets libFuzzer search on from them, guided by coverage. An input that shows a fault joins the corpus.
+//!
+//! A search seldom finds a route or a dialect of which the corpus has no example, so each has a file. The names of the files that
+//! must be refused begin with `bad_`.
 
 mod chain;
 mod documents;
@@ -9,6 +12,7 @@ mod keys;
 mod language_models;
 mod models;
 mod network;
+mod nodes;
 mod pictures;
 mod requests;
 mod scenes;
@@ -19,13 +23,15 @@ mod synapses;
 #[cfg(test)]
 mod tests;
 
+use axum::Router;
+use tokio::net::TcpListener;
 use tokio::runtime::{Builder, Runtime};
 
 /// Gives an input to parsers, and panics if they do wrong. Returns whether one of them accepted it.
 pub type Check = fn(&[u8]) -> bool;
 
 /// The targets, by name.
-pub const TARGETS: [(&str, Check); 21] = [
+pub const TARGETS: [(&str, Check); 22] = [
     ("backup", stores::backup),
     ("chain", chain::answer),
     ("completion", language_models::completion),
@@ -34,6 +40,7 @@ pub const TARGETS: [(&str, Check); 21] = [
     ("journal", stores::journal),
     ("manifest", models::manifest),
     ("names", keys::names),
+    ("node", nodes::node),
     ("picture", pictures::picture),
     ("ply", splats::network_file),
     ("policy", requests::policy),
@@ -55,6 +62,14 @@ fn block_on<T>(work: impl Future<Output = T>) -> T {
         static RUNTIME: Runtime = Builder::new_current_thread().enable_all().build().expect("a runtime");
     }
     RUNTIME.with(|runtime| runtime.block_on(work))
+}
+
+/// Starts a server on this machine, in the runtime of this thread, and returns its URL.
+async fn serve(router: Router) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").await.expect("a free port");
+    let url = format!("http://{}", listener.local_addr().expect("it is bound"));
+    tokio::spawn(axum::serve(listener, router).into_future());
+    url
 }
 
 /// Runs `read` on a folder that has `content` in files of these names.

@@ -7,7 +7,12 @@ use sn17_score::{ClipTokenizer, Manifest, UnigramTokenizer};
 use crate::in_folder;
 
 pub(crate) fn manifest(input: &[u8]) -> bool {
-    in_folder(&[FILE_NAME], input, |folder| Manifest::read(folder).is_ok())
+    in_folder(&[FILE_NAME], input, |folder| {
+        let Ok(manifest) = Manifest::read(folder).map_err(|error| error.to_string()) else { return false };
+        let _ = manifest.tokenizer(folder);
+        assert!(manifest.check_files(folder).is_err(), "the folder has no models");
+        true
+    })
 }
 
 /// The input is a list of merges or a `tokenizer.json`, and also the text that is encoded.

@@ -4,47 +4,88 @@ use std::cell::RefCell;
 
 use axum::body::Body;
 use axum::http::{HeaderName, HeaderValue, Request};
-use sn17_core::policy::Policy;
+use sn17_app::LoadedPrompt;
+use sn17_core::policy::{OrganicRoute, Policy};
+use sn17_wire::prompts::GetPrompts;
 use sn17_wire::validators::Proof;
 use sn17_wire::{ss58, synapse};
 
 use crate::block_on;
-use crate::network::{ADMIN_KEY, Network};
+use crate::network::{ADMIN_KEY, Network, PICTURE};
 use crate::synapses::headers_and_body;
 
-/// After so many requests a network is replaced, since they cancel its tasks and revoke its key.
-const REQUESTS_MAX: usize = 200;
+/// Rounds after which the first duel has been judged.
+const ROUNDS: usize = 4;
+/// Requests that show what a network holds.
+const READINGS: [&str; 7] = [
+    "GET /leaderboard\n",
+    "GET /duels\n",
+    "GET /v1/tasks\n",
+    "GET /v1/miners/$miner\n",
+    "GET /admin/standings\n",
+    "GET /admin/status\n",
+    "GET /metrics\n",
+];
 
 thread_local! {
+    /// Kept until a request has changed it, so that an input does the same whatever came before.
     static TARGET: RefCell<Option<Target>> = const { RefCell::new(None) };
 }
 
-/// A network with an ended task and an open one.
+/// A network with a judged duel, a task that has ended and is shared, and an open one that a miner and a validator hold.
 struct Target {
     network: Network,
     /// What a request cannot guess, by the word that stands for it.
     words: Vec<(&'static str, String)>,
-    requests: usize,
 }
 
 impl Target {
     async fn start() -> Self {
-        let network = Network::start(Policy::small()).await;
-        let ended = network.add_task().await.expect("the policy allows it");
-        network.play_round(3600).await;
-        let open = network.add_task().await.expect("the policy allows it");
-        let proof = Proof::sign(&network.miners[0], network.app.now(), [1; 32]);
+        let mut policy = Policy::small();
+        policy.tasks.organic_route = OrganicRoute::Both;
+        let network = Network::start(policy).await;
+        let (app, [miner, validator]) = (&network.app, &network.miners);
+        let text = || LoadedPrompt::Text("a blue table".to_owned());
+        let ended = network.add_task(LoadedPrompt::Image(PICTURE)).await.expect("the policy allows it");
+        for _ in 0..ROUNDS {
+            network.play_round(100).await;
+        }
+        let duel = app.duels(None, 1).await.expect("the store answers").pop().expect("a duel was judged");
+        assert!(app.share(ended, None).await.expect("the store answers"));
+        let caller = app.authenticate(&network.api_key).await.ok().flatten().expect("the key is valid");
+        let task = app.task_of(&caller, ended).await.ok().flatten().expect("it is the caller's");
+        let share = task.extras().shared.expect("it is shared").name;
+
+        let open = network.add_task(text()).await.expect("the policy allows it");
+        app.lend_tasks(validator.hotkey(), 1, |_| true).await.expect("the store answers");
+        let held = network.pull(miner).await.expect("its cooldown is over");
+        let submission: serde_json::Value =
+            serde_json::from_slice(&network.submission(miner, &held).body).expect("it is JSON");
+        let field = |name: &str| submission[name].to_string();
+        let proof = Proof::sign(validator, app.now(), [1; 32]);
+        let reader = GetPrompts::sign(validator, app.now().0, [1; 32]);
         let words = vec![
             ("$ended", ended.to_string()),
             ("$open", open.to_string()),
-            ("$miner", ss58::encode(&network.miners[0].hotkey())),
+            ("$duel", duel.timestamp_nonce.to_string()),
+            ("$share", share.to_string()),
+            ("$key", network.api_key.clone()),
+            ("$prefix", network.api_key[..8].to_owned()),
+            ("$assets", sn17_page::hash().to_owned()),
+            ("$miner", ss58::encode(&miner.hotkey())),
+            ("$held", field("task_id")),
+            ("$submit_time", field("submit_time")),
+            ("$consent", field("signature")),
+            ("$validator", ss58::encode(&validator.hotkey())),
             ("$time", proof.timestamp),
             ("$signature", proof.signature),
+            ("$nonce", reader.nonce.to_string()),
+            ("$reader", reader.signature),
         ];
-        Self { network, words, requests: 0 }
+        Self { network, words }
     }
 
-    /// The request of an input, with a client's, an operator's and a miner's credentials.
+    /// The request of an input, with a client's, an operator's and a miner's credentials. A header without a value is left out.
     fn request(&self, input: &[u8]) -> Option<Request<Body>> {
         let mut input = input.to_vec();
         for (word, text) in &self.words {
@@ -65,22 +106,38 @@ impl Target {
         let request = request.header("x-api-key", &self.network.api_key).header("x-admin-key", ADMIN_KEY);
         let mut request = request.header("host", "example.org").body(Body::from(body.to_vec())).ok()?;
         for (name, value) in headers {
-            request
-                .headers_mut()
-                .insert(HeaderName::from_bytes(name).ok()?, HeaderValue::from_bytes(value).ok()?);
+            let name = HeaderName::from_bytes(name).ok()?;
+            if value.is_empty() {
+                request.headers_mut().remove(name);
+            } else {
+                request.headers_mut().insert(name, HeaderValue::from_bytes(value).ok()?);
+            }
         }
         Some(request)
+    }
+
+    /// Whatever the network has accepted, it plays on and can be read.
+    async fn go_on(self) {
+        self.network.play_round(100).await;
+        for reading in READINGS {
+            self.network.send(self.request(reading.as_bytes()).expect("it is well formed")).await;
+        }
     }
 }
 
 /// The input is a line with a method and a path, then headers and a body.
 pub(crate) fn request(input: &[u8]) -> bool {
-    let used = TARGET.take().filter(|target| target.requests < REQUESTS_MAX);
-    let mut target = used.unwrap_or_else(|| block_on(Target::start()));
-    let status = target.request(input).map(|request| block_on(target.network.send(request)));
-    target.requests += usize::from(status.is_some());
-    TARGET.set(Some(target));
-    status.is_some_and(|status| status.is_success())
+    let target = TARGET.take().unwrap_or_else(|| block_on(Target::start()));
+    let (is_served, may_change) = target.request(input).map_or((false, false), |request| {
+        let may_change = !request.method().is_safe();
+        (block_on(target.network.send(request)).as_u16() < 400, may_change)
+    });
+    if is_served && may_change {
+        block_on(target.go_on());
+    } else {
+        TARGET.set(Some(target));
+    }
+    is_served
 }
 
 /// A network can run under every policy that passes the checks.
@@ -89,8 +146,8 @@ pub(crate) fn policy(input: &[u8]) -> bool {
     let Some(policy) = policy.filter(|policy| policy.validate().is_ok()) else { return false };
     block_on(async {
         let network = Network::start(policy).await;
-        network.add_task().await;
-        for secs in [1, 400, 86_400] {
+        network.add_task(LoadedPrompt::Text("a blue table".to_owned())).await;
+        for secs in [1, 100, 100, 400, 86_400] {
             network.play_round(secs).await;
         }
     });

@@ -5,7 +5,8 @@ use std::io::{Cursor, Write as _};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use sn17_splat::{
-    Export, Limits, SpzDialect, decode, encode_ply, encode_spz, inspect, is_unpacked_by_browsers,
+    Export, Limits, Normals, SpzDialect, decode, encode_ply, encode_spz, inspect, is_unpacked_by_browsers,
+    transcode_to_ply, write_ply,
 };
 use zip::write::SimpleFileOptions;
 use zip::{ZipArchive, ZipWriter};
@@ -15,7 +16,14 @@ const LIMITS: Limits = Limits { compressed_bytes_max: 1 << 20, splats_max: 10_00
 /// What decodes is whole, agrees with its inspection, and keeps every bit on its way through PLY.
 pub(crate) fn network_file(input: &[u8]) -> bool {
     let info = inspect(input);
-    let Ok(splats) = decode(input, &LIMITS) else { return false };
+    let mut streamed = Vec::new();
+    let transcoded = transcode_to_ply(input, &LIMITS, Normals::Zero, &mut streamed);
+    let decoded = decode(input, &LIMITS).map_err(|error| error.to_string());
+    assert_eq!(transcoded.is_ok(), decoded.is_ok(), "{transcoded:?}");
+    let Ok(splats) = decoded else { return false };
+    let mut whole = Vec::new();
+    write_ply(&splats, Normals::Zero, &mut whole).expect("it can be written");
+    assert!(streamed == whole, "both ways to PLY give the same file");
     splats.check().expect("what decodes is whole");
     assert_eq!(info.expect("what decodes can be inspected").splats, splats.len() as u64);
     let again = decode(&encode_ply(&splats).expect("it can be written"), &LIMITS).expect("it reads its own");
@@ -85,7 +93,9 @@ fn sog_described_by(meta: &[u8]) -> Vec<u8> {
 
 /// Whatever is read can be submitted.
 fn can_be_submitted(input: &[u8]) -> bool {
-    let Ok(file) = sn17_splat_file::import(Cursor::new(input), &LIMITS) else { return false };
+    let imported = sn17_splat_file::import(Cursor::new(input), &LIMITS);
+    let Ok(file) = imported.map_err(|error| format!("{error:#}")) else { return false };
+    let _ = (file.left_out.to_string(), file.remark.map(|remark| remark.to_string()));
     file.splats.check().expect("what is read is whole");
     let submitted = Export::Network.encode(&file.splats).expect("what is read can be written");
     assert_eq!(decode(&submitted, &LIMITS).expect("it reads its own").len(), file.splats.len());

@@ -33,6 +33,7 @@ pub(crate) fn synapse(input: &[u8]) -> bool {
         assert!(verified.is_err(), "nobody has signed for this validator (AU-1)");
         true
     });
+    let _ = parse_pull_task(401, lookup, body);
     is_request | parse_pull_task(200, lookup, body).is_ok() | parse_submit_results(200, lookup, body).is_ok()
 }
 

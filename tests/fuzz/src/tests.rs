@@ -74,14 +74,19 @@ fn corpus() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus")
 }
 
+/// A file that is refused by mistake would leave all code behind the refusal unsearched.
 #[test]
-fn each_target_has_a_corpus_that_gets_past_its_parser() {
+fn each_file_of_the_corpus_is_accepted_unless_it_is_named_bad() {
     assert_eq!(entries(&corpus()), TARGETS.map(|(name, _)| corpus().join(name)));
+    let mut misnamed = Vec::new();
     for (name, check) in TARGETS {
         let files = entries(&corpus().join(name));
-        let accepted = files.iter().filter(|file| check(&std::fs::read(file).unwrap())).count();
-        assert!(accepted > 0, "{name} refuses all of its corpus");
+        let is_bad = |file: &PathBuf| file.file_name().unwrap().as_encoded_bytes().starts_with(b"bad_");
+        assert!(!files.iter().all(is_bad), "{name} has nothing to accept");
+        misnamed
+            .extend(files.into_iter().filter(|file| check(&std::fs::read(file).unwrap()) == is_bad(file)));
     }
+    assert!(misnamed.is_empty(), "{misnamed:#?}");
 }
 
 #[test]

@@ -1,9 +1,8 @@
-//! The fuzzer's corpus, replayed: every file is refused or decodes.
+//! Writes seeds for the corpus of `tests/fuzz`.
 
 use std::fs;
 use std::path::PathBuf;
 
-use sn17_chain::{neurons, subnet};
 use sn17_chain_node::{WireNeuron, scale};
 
 fn folder() -> PathBuf {
@@ -18,11 +17,11 @@ fn seeds() -> Vec<(&'static str, Vec<u8>)> {
     vec![
         ("list", list.clone()),
         ("empty", vec![0]),
-        ("cut", list[..300].to_vec()),
-        ("surplus", [list.as_slice(), &[0]].concat()),
-        ("lying_count", [&[0x03, 255, 255, 255, 255], &list[1..]].concat()),
-        ("many_stakes", scale::neurons(&[many_stakes])),
-        ("twice", scale::neurons(&[WireNeuron::at(0), WireNeuron::at(0)])),
+        ("bad_cut", list[..300].to_vec()),
+        ("bad_surplus", [list.as_slice(), &[0]].concat()),
+        ("bad_lying_count", [&[0x03, 255, 255, 255, 255], &list[1..]].concat()),
+        ("bad_many_stakes", scale::neurons(&[many_stakes])),
+        ("bad_twice", scale::neurons(&[WireNeuron::at(0), WireNeuron::at(0)])),
         ("subnet", scale::subnet(17, true, &[1, 1 << 20, 1 << 40])),
         ("no_subnet", vec![0]),
     ]
@@ -36,20 +35,4 @@ fn write_the_seeds() {
     for (name, bytes) in seeds() {
         fs::write(folder().join(name), bytes).expect("the seed can be written");
     }
-}
-
-#[test]
-fn the_corpus_is_survived() {
-    let mut files = 0;
-    let mut decoded = 0;
-    for entry in fs::read_dir(folder()).expect("the corpus is committed") {
-        let bytes =
-            fs::read(entry.expect("the corpus can be listed").path()).expect("the corpus can be read");
-        files += 1;
-        decoded += usize::from(neurons::decode(&bytes, 17).is_ok());
-        decoded += usize::from(subnet::decode(&bytes, 17).is_ok());
-    }
-    assert!(files >= seeds().len(), "{files} of {} seeds are there", seeds().len());
-    // The list, the empty list (which stands there twice) and the subnet.
-    assert!(decoded >= 4, "{decoded}");
 }

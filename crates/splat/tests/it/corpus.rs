@@ -1,9 +1,7 @@
-//! The fuzzers' corpus, replayed: every file is refused or decodes, and what decodes survives the encoders.
+//! Writes seeds for the corpus of `tests/fuzz`.
 
 use std::fs;
 use std::path::PathBuf;
-
-use sn17_splat::{Limits, SpzDialect, decode, encode_ply, encode_spz, inspect};
 
 use crate::build::{Payload, float_properties, ply_header, ply_one, unsized_zstd_frame};
 
@@ -33,20 +31,24 @@ fn seeds() -> Vec<(&'static str, &'static str, Vec<u8>)> {
         ("spz", "network_v1", version_1.network()),
         ("spz", "network_v2", version_2.network()),
         ("spz", "network_v2_unsized", unsized_zstd_frame(&version_2.bytes())),
-        ("spz", "network_lying_count", lying.network()),
-        ("spz", "network_bomb", unsized_zstd_frame(&bomb)),
+        ("spz", "bad_network_lying_count", lying.network()),
+        ("spz", "bad_network_bomb", unsized_zstd_frame(&bomb)),
         ("spz", "gzip_v1", version_1.gzip()),
         ("spz", "gzip_v2", version_2.gzip()),
         ("spz", "gzip_v3", version_3.gzip()),
-        ("spz", "gzip_lying_count", lying.gzip()),
+        ("spz", "bad_gzip_lying_count", lying.gzip()),
         ("spz", "streams_v4", version_4.streams(&[])),
         ("spz", "streams_v4_extended", extended.streams(&camera)),
         ("ply", "plain", ply_one()),
         ("ply", "harmonics", body(ply_header(1, &rest), 14 * 4 + 9 * 4)),
         ("ply", "mixed_types", body(ply_header(1, &mixed), 14 * 4 - 3 + 4)),
         ("ply", "elements", body(elements, 4 + 14 * 4)),
-        ("ply", "lying_count", body(ply_header(9_999_999, &float_properties()), 56)),
-        ("ply", "ascii", ply_header(1, &float_properties()).replace("binary_little_endian", "ascii").into()),
+        ("ply", "bad_lying_count", body(ply_header(9_999_999, &float_properties()), 56)),
+        (
+            "ply",
+            "bad_ascii",
+            ply_header(1, &float_properties()).replace("binary_little_endian", "ascii").into(),
+        ),
     ]
 }
 
@@ -57,40 +59,5 @@ fn write_the_seeds() {
     for (target, name, bytes) in seeds() {
         fs::create_dir_all(folder(target)).expect("the folder can be made");
         fs::write(folder(target).join(name), bytes).expect("the seed can be written");
-    }
-}
-
-#[test]
-fn the_corpus_is_survived() {
-    let limits = Limits { compressed_bytes_max: 1 << 20, splats_max: 100_000 };
-    for target in ["ply", "spz"] {
-        let mut files = 0;
-        for entry in fs::read_dir(folder(target)).expect("the corpus is committed") {
-            let path = entry.expect("the corpus can be listed").path();
-            let bytes = fs::read(&path).expect("the corpus can be read");
-            let _ = inspect(&bytes);
-            files += 1;
-            let Ok(splats) = decode(&bytes, &limits) else {
-                continue;
-            };
-            splats.check().expect("what decodes is whole");
-            let ply = encode_ply(&splats).expect("what decodes can be written");
-            assert_eq!(
-                decode(&ply, &limits).expect("reads its own").len(),
-                splats.len(),
-                "{}",
-                path.display()
-            );
-            if let Ok(spz) = encode_spz(&splats, SpzDialect::NianticV3, 1) {
-                assert_eq!(
-                    decode(&spz, &limits).expect("reads its own").len(),
-                    splats.len(),
-                    "{}",
-                    path.display()
-                );
-            }
-        }
-        let expected = seeds().iter().filter(|(of, ..)| *of == target).count();
-        assert!(files >= expected, "{files} of {expected} seeds of {target} are there");
     }
 }
