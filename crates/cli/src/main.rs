@@ -34,6 +34,7 @@ mod share;
 mod signer;
 mod splat_file;
 mod spz;
+mod stop_signal;
 mod table;
 mod terminal;
 mod text_file;

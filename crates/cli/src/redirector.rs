@@ -20,7 +20,8 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use crate::listen;
-use crate::serve::{runtime, stop_signal};
+use crate::serve::runtime;
+use crate::stop_signal::stop_signal;
 use counters::{Counters, OPEN_METRICS};
 use edge::Edge;
 

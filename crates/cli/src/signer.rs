@@ -20,7 +20,8 @@ use tokio::task::JoinHandle;
 
 use crate::host::{self, SystemClock};
 use crate::miner::{address, wallet};
-use crate::serve::{runtime, stop_signal};
+use crate::serve::runtime;
+use crate::stop_signal::stop_signal;
 
 /// Time for one signature to be sent and read.
 const SIGNED_WITHIN: Duration = Duration::from_secs(5);

@@ -22,7 +22,8 @@ use sn17_llm::JudgeArgs;
 use sn17_models::Choice;
 
 use crate::generator::{GENERATED_WITHIN, Generator};
-use crate::serve::{runtime, scoring, stop_signal};
+use crate::serve::{runtime, scoring};
+use crate::stop_signal::stop_signal;
 use crate::terminal::{print, print_json};
 use crate::{judge, models, policy_file};
 use comparison::Comparison;

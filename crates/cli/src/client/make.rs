@@ -12,8 +12,9 @@ use sn17_wire::v1::{TaskBody, TaskResult};
 use super::api::{Api, describe, is_open, progress};
 use super::login::AccessArgs;
 use crate::apart::keep_apart;
-use crate::serve::{runtime, stop_signal};
+use crate::serve::runtime;
 use crate::spz::{Target, format_of};
+use crate::stop_signal::stop_signal;
 use crate::terminal::{print_json, printable};
 
 #[derive(Args, Debug)]

@@ -19,7 +19,8 @@ use sn17_render::Frame;
 use sn17_store::{Clock, Embedded, Options};
 
 use crate::host::{self, SystemClock};
-use crate::serve::{runtime, scoring, stop_signal};
+use crate::serve::{runtime, scoring};
+use crate::stop_signal::stop_signal;
 use crate::terminal::{print, print_json};
 use crate::{models, policy_file};
 use report::{Asked, Report};

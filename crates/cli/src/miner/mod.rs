@@ -33,7 +33,8 @@ use tokio::sync::{Semaphore, mpsc};
 
 use crate::generator::Generator;
 use crate::models;
-use crate::serve::{runtime, scoring, stop_signal};
+use crate::serve::{runtime, scoring};
+use crate::stop_signal::stop_signal;
 use attempts::Attempts;
 use crew::Crew;
 use link::Link;

@@ -14,7 +14,7 @@ use sn17_llm::{ApiKey, Chat, Endpoint};
 
 use crate::apart::keep_apart;
 use crate::host::{self, SystemClock};
-use crate::serve::stop_signal;
+use crate::stop_signal::stop_signal;
 use crate::table;
 use crate::text_file::{TextFile, WRITTEN_BYTES_MAX};
 use sink::Sink;

@@ -37,6 +37,7 @@ use tokio::task::JoinHandle;
 
 use crate::host::{self, SystemClock};
 use crate::policy_file;
+use crate::stop_signal::stop_signal;
 pub(crate) use arguments::{RateLimitsChoice, ServeArgs};
 use data::{DataFolder, Running};
 use judging::JudgeChoice;
@@ -429,27 +430,6 @@ fn loopback_for(ip: IpAddr) -> IpAddr {
         IpAddr::V6(ip) if ip.is_unspecified() => std::net::Ipv6Addr::LOCALHOST.into(),
         IpAddr::V4(_) | IpAddr::V6(_) => ip,
     }
-}
-
-/// Waits for Ctrl-C or, where there is one, SIGTERM. They are caught from the call on, not only from the first poll.
-#[cfg(unix)]
-pub(crate) fn stop_signal() -> impl Future<Output = anyhow::Result<()>> {
-    use tokio::signal::unix::{SignalKind, signal};
-
-    let listen = |kind| signal(kind).context("cannot listen for signals");
-    let (interrupt, terminate) = (listen(SignalKind::interrupt()), listen(SignalKind::terminate()));
-    async {
-        let (mut interrupt, mut terminate) = (interrupt?, terminate?);
-        tokio::select! {
-            _ = interrupt.recv() => Ok(()),
-            _ = terminate.recv() => Ok(()),
-        }
-    }
-}
-
-#[cfg(not(unix))]
-pub(crate) async fn stop_signal() -> anyhow::Result<()> {
-    tokio::signal::ctrl_c().await.context("cannot listen for signals")
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use sn17_llm::generators::{Calls, Harvest};
 use super::GenerateArgs;
 use crate::prompts::collector::Collector;
 use crate::prompts::figures;
-use crate::serve::stop_signal;
+use crate::stop_signal::stop_signal;
 use crate::terminal::{print, printable};
 
 /// Number of prompts after which they are handed in, the same as the original's generator's.
