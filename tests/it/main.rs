@@ -51,6 +51,8 @@ mod simulation;
 mod smoke;
 mod spin_manifest;
 mod standings;
+#[cfg(unix)]
+mod stopping;
 mod template;
 mod turns;
 mod upgrade;

@@ -127,8 +127,16 @@ impl Drop for Process {
 
 /// Asks a process to stop (SIGTERM) and tells whether it ended well.
 pub(crate) async fn ends_when_told(child: &mut Child) -> bool {
+    tell_to_stop(child);
+    ends_well(child).await
+}
+
+pub(crate) fn tell_to_stop(child: &Child) {
     let pid = child.id().to_string();
     assert!(std::process::Command::new("kill").arg(pid).status().unwrap().success());
+}
+
+pub(crate) async fn ends_well(child: &mut Child) -> bool {
     let started = Instant::now();
     loop {
         if let Some(status) = child.try_wait().unwrap() {

@@ -51,6 +51,7 @@ pub(crate) fn run(args: RedirectorArgs) -> anyhow::Result<()> {
 
 async fn redirect(args: RedirectorArgs) -> anyhow::Result<()> {
     let RedirectorArgs { listen, edge, metrics } = args;
+    let signal = stop_signal();
     let (listener, address) = listen_at(listen)?;
     let mut summary =
         format!("sn17 {}\n  http       http://{address}\n  edge       {edge}\n", env!("CARGO_PKG_VERSION"));
@@ -68,7 +69,7 @@ async fn redirect(args: RedirectorArgs) -> anyhow::Result<()> {
     fronts.push(tokio::spawn(front::serve(listener, answered, stopped)));
     print!("{summary}");
 
-    stop_signal().await?;
+    signal.await?;
     tracing::info!("stopping: open connections may finish");
     stop.send_replace(true);
     for front in fronts {

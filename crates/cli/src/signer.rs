@@ -43,11 +43,12 @@ pub(crate) struct SignerArgs {
 pub(crate) fn run(args: &SignerArgs) -> anyhow::Result<()> {
     let keypair = wallet::load(&args.hotkey)?;
     runtime()?.block_on(async {
+        let signal = stop_signal();
         let listener = listen(&args.socket).await?;
         println!("signing for {} at {}", address(&keypair), args.socket.display());
         let sign = || Proof::sign(&keypair, SystemClock::default().now(), host::random_secret());
         tokio::select! {
-            told = stop_signal() => told?,
+            told = signal => told?,
             () = serve(&listener, sign) => {}
         }
         std::fs::remove_file(&args.socket).with_context(|| format!("cannot remove {}", args.socket.display()))

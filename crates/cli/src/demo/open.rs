@@ -16,6 +16,7 @@ use crate::generator::Generator;
 use crate::host;
 use crate::serve::judging::{JudgeChoice, JudgingArgs};
 use crate::serve::{Network, ServeArgs};
+use crate::stop_signal::stop_signal;
 use craft::Craft;
 
 /// What the clients ask for before the browser opens, besides `--prompt`. Two cores score them in half a minute.
@@ -81,7 +82,7 @@ pub(super) async fn demonstrate(args: &DemoArgs) -> anyhow::Result<()> {
     if let Err(error) = ::open::that_detached(&page) {
         println!("No browser can be opened ({error}): open the address yourself.");
     }
-    network.run_until_told().await?;
+    network.run_until(stop_signal()).await?;
     working.shutdown().await;
     Ok(())
 }

@@ -15,7 +15,7 @@ use crate::serve::cluster::ClusterArgs;
 use crate::serve::judging::{JudgeChoice, JudgingArgs};
 use crate::serve::prompt_check::PromptCheckArgs;
 use crate::serve::proxies::ProxyArgs;
-use crate::serve::{Network, RateLimitsChoice, ServeArgs, policy};
+use crate::serve::{Network, RateLimitsChoice, ServeArgs};
 
 #[derive(Args, Debug)]
 pub(super) struct CollectorArgs {
@@ -52,14 +52,16 @@ pub(super) struct CollectorArgs {
 
 pub(super) async fn run(args: CollectorArgs) -> anyhow::Result<()> {
     let args = args.into_network();
-    let network = Network::start(&args, policy(&args)?).await?;
-    let (address, data) = (network.address, args.data.display());
-    println!("collector    http://{address}   also https; data in {data}");
-    println!("validator    {}", ss58::encode(&network.app.validator()));
-    println!("hand in      sn17 keys add --owner prompts --data {data}");
-    println!("             sn17 prompts generate --bundled --submit http://{address} --key KEY");
-    println!("fetch        sn17 prompts collect --url http://{address} --hotkey FILE");
-    network.run_until_told().await
+    Network::serve(&args, async |network| {
+        let (address, data) = (network.address, args.data.display());
+        println!("collector    http://{address}   also https; data in {data}");
+        println!("validator    {}", ss58::encode(&network.app.validator()));
+        println!("hand in      sn17 keys add --owner prompts --data {data}");
+        println!("             sn17 prompts generate --bundled --submit http://{address} --key KEY");
+        println!("fetch        sn17 prompts collect --url http://{address} --hotkey FILE");
+        Ok(())
+    })
+    .await
 }
 
 impl CollectorArgs {

@@ -91,13 +91,11 @@ impl Part {
 }
 
 pub(crate) fn run(args: &ServeArgs) -> anyhow::Result<()> {
-    runtime()?.block_on(async {
-        // Whoever finds it ready can stop it in order. Before that a signal ends it at once, as in a long upgrade.
-        let (network, told) = Network::start_with(args, policy(args)?, stop_signal).await?;
+    runtime()?.block_on(Network::serve(args, async |network| {
         print!("{}", network.summary(args).await?);
         service_manager::tell_ready();
-        network.run_until(told).await
-    })
+        Ok(())
+    }))
 }
 
 /// The async runtime that every networked command uses. Also installs the TLS library's crypto provider.
@@ -107,7 +105,7 @@ pub(crate) fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
     tokio::runtime::Builder::new_multi_thread().enable_all().build().context("cannot start the async runtime")
 }
 
-pub(crate) fn policy(args: &ServeArgs) -> anyhow::Result<Policy> {
+fn policy(args: &ServeArgs) -> anyhow::Result<Policy> {
     let mut policy = match &args.policy {
         None => Policy::default(),
         Some(file) => policy_file::read(file)?,
@@ -123,6 +121,17 @@ impl Network {
     /// Opens the data folder, starts scoring and listens.
     pub(crate) async fn start(args: &ServeArgs, policy: Policy) -> anyhow::Result<Self> {
         Ok(Self::start_with(args, policy, || ()).await?.0)
+    }
+
+    /// Starts a network, lets `announce` say so, and runs it until it is told to stop. Whoever can reach it can stop it in
+    /// order. Before that a signal ends it at once, as in a long upgrade.
+    pub(crate) async fn serve(
+        args: &ServeArgs,
+        announce: impl AsyncFnOnce(&Self) -> anyhow::Result<()>,
+    ) -> anyhow::Result<()> {
+        let (network, signal) = Self::start_with(args, policy(args)?, stop_signal).await?;
+        announce(&network).await?;
+        network.run_until(signal).await
     }
 
     /// Calls `before_listening` when the slow parts of the start are done, and returns its result too.
@@ -186,7 +195,7 @@ impl Network {
 
         let given = args.tls_certificate.as_deref().zip(args.tls_key.as_deref());
         let certificate = tls::Certificate::open(given, &folder.tls())?;
-        let made = before_listening();
+        let result = before_listening();
         let (listener, address) = listen_at(args.listen, &folder).await?;
         let quic = quic_at(address);
         let has_http3 = quic.is_some();
@@ -226,7 +235,7 @@ impl Network {
             parts,
             background,
         };
-        Ok((network, made))
+        Ok((network, result))
     }
 
     /// What `serve` prints at its start.
@@ -261,13 +270,13 @@ impl Network {
         ))
     }
 
-    pub(crate) async fn run_until_told(self) -> anyhow::Result<()> {
-        self.run_until(stop_signal()).await
-    }
-
-    async fn run_until(self, told: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
+    /// Stops in order when `signal` comes, and at once at a second one.
+    pub(crate) async fn run_until(
+        self,
+        signal: impl Future<Output = anyhow::Result<()>>,
+    ) -> anyhow::Result<()> {
         tokio::select! {
-            told = told => told?,
+            told = signal => told?,
             reason = self.store.stopped() => anyhow::bail!(
                 "the store in {} has stopped: {reason}; start again once that is mended",
                 self.folder.ledger().display()
