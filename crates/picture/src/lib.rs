@@ -7,6 +7,7 @@
 mod colour;
 mod content;
 mod metadata;
+mod png;
 
 use std::borrow::Cow;
 use std::io::Cursor;
@@ -122,7 +123,10 @@ impl<'a> Picture<'a> {
         if !matches!(error, ImageError::Limits(_)) {
             return error;
         }
-        let reason = "its header takes more than 4 MiB, so it is too wide or has too much metadata";
+        self.broken("its header takes more than 4 MiB, so it is too wide or has too much metadata")
+    }
+
+    fn broken(&self, reason: &'static str) -> ImageError {
         ImageError::Decoding(DecodingError::new(self.format.into(), reason))
     }
 
@@ -172,6 +176,9 @@ impl<'a> Picture<'a> {
     }
 
     fn pixels(&self, alloc_bytes_max: Option<u64>) -> Result<Pixels, PictureError> {
+        if self.format == ImageFormat::Png && png::has_cut_palette(self.bytes) {
+            return Err(self.broken("its palette ends within a colour").into());
+        }
         let mut decoder = self.reader(alloc_bytes_max).into_decoder()?;
         let mut limits = limits(alloc_bytes_max);
         limits.reserve(decoder.total_bytes())?;

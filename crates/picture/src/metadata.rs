@@ -5,6 +5,8 @@ use std::borrow::Cow;
 
 use image::ImageFormat;
 
+use crate::png;
+
 /// The file without its metadata: the same bytes if it has none. Colour profiles stay. None if the file is not put together
 /// as its format says, which decoders may forgive.
 #[expect(clippy::wildcard_enum_match_arm, reason = "no picture of another format is taken")]
@@ -61,24 +63,17 @@ fn pixel_bytes(bytes: &[u8]) -> Option<usize> {
 }
 
 fn of_png(bytes: &[u8]) -> Option<Vec<u8>> {
-    const SIGNATURE_BYTES: usize = 8;
-    /// Length, name and checksum.
-    const CHUNK_EXTRA_BYTES: usize = 12;
-    let (signature, mut rest) = bytes.split_at_checked(SIGNATURE_BYTES)?;
     let mut kept = Vec::with_capacity(bytes.len());
-    kept.extend_from_slice(signature);
-    loop {
-        let length = usize::try_from(u32::from_be_bytes(*rest.first_chunk()?)).ok()?;
-        let (chunk, after) = rest.split_at_checked(length.checked_add(CHUNK_EXTRA_BYTES)?)?;
-        let name = &chunk[4..8];
+    kept.extend_from_slice(bytes.get(..png::SIGNATURE_BYTES)?);
+    for (name, chunk) in png::chunks(bytes) {
         if !matches!(name, b"eXIf" | b"tEXt" | b"zTXt" | b"iTXt" | b"tIME" | b"caBX") {
             kept.extend_from_slice(chunk);
         }
         if name == b"IEND" {
             return Some(kept);
         }
-        rest = after;
     }
+    None
 }
 
 fn of_webp(bytes: &[u8]) -> Option<Vec<u8>> {
