@@ -56,10 +56,12 @@ pub(crate) fn conversion(input: &[u8]) -> bool {
         // These have no mark by which they could be recognised for certain.
         let _ = [Unpacked, Records].map(|format| format.convert(file.clone(), &LIMITS));
         let Ok(splats) = decode(file, &LIMITS) else { return false };
+        // SOG rounds positions, so one at the very end of SPZ's range may come to lie outside.
+        let is_inside = splats.positions.as_flattened().iter().all(|coordinate| coordinate.abs() < 2047.0);
         let is_whole = count(file).is_ok_and(|count| count == splats.len());
         for format in [Network, SpzV2, SpzV3, SpzV4, Glb, Sog, Ply] {
             let converted = format.convert(file.clone(), &LIMITS);
-            if is_whole {
+            if is_whole && (is_inside || format != Sog) {
                 let again = count(&converted.unwrap_or_else(|error| panic!("to {format:?}: {error}")));
                 assert_eq!(again.map_err(|error| format!("{error:#}")), Ok(splats.len()), "{format:?}");
             }
