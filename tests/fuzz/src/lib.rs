@@ -2,9 +2,7 @@
 //!
 //! Each target has a folder of the same name in `corpus`. The tests change its files at random, with a fixed seed.
 //! `cargo xtask fuzz` lets libFuzzer search on from them, guided by coverage. An input that shows a fault joins the corpus.
-//!
-//! A search seldom finds a route or a dialect of which the corpus has no example, so each has a file. The names of the files that
-//! must be refused begin with `bad_`.
+//! The names of the files that must be refused begin with `bad_`.
 
 mod chain;
 mod documents;
