@@ -74,6 +74,7 @@ impl Network {
             incentive: 0.5,
         };
         app.apply_roster((0..).zip(&miners).map(neuron).collect()).await.expect("miners can be registered");
+        // The owner's name makes it a generator's key too.
         let api_key = app.add_key("prompts", KeyLimits::default()).await.expect("a key can be made").text;
         let options = HttpOptions {
             admin_key: AdminKey::new(ADMIN_KEY),

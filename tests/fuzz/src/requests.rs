@@ -15,7 +15,7 @@ use crate::network::{ADMIN_KEY, Network, PICTURE};
 use crate::synapses::headers_and_body;
 
 /// Rounds after which the first duel has been judged.
-const ROUNDS: usize = 4;
+const ROUNDS_TO_A_DUEL: usize = 4;
 /// Requests that show what a network holds.
 const READINGS: [&str; 7] = [
     "GET /leaderboard\n",
@@ -28,7 +28,7 @@ const READINGS: [&str; 7] = [
 ];
 
 thread_local! {
-    /// Kept until a request has changed it, so that an input does the same whatever came before.
+    /// Replaced after each served request that may have changed it, so that the next input finds its tasks as they were.
     static TARGET: RefCell<Option<Target>> = const { RefCell::new(None) };
 }
 
@@ -45,9 +45,8 @@ impl Target {
         policy.tasks.organic_route = OrganicRoute::Both;
         let network = Network::start(policy).await;
         let (app, [miner, validator]) = (&network.app, &network.miners);
-        let text = || LoadedPrompt::Text("a blue table".to_owned());
         let ended = network.add_task(LoadedPrompt::Image(PICTURE)).await.expect("the policy allows it");
-        for _ in 0..ROUNDS {
+        for _ in 0..ROUNDS_TO_A_DUEL {
             network.play_round(100).await;
         }
         let duel = app.duels(None, 1).await.expect("the store answers").pop().expect("a duel was judged");
@@ -56,12 +55,13 @@ impl Target {
         let task = app.task_of(&caller, ended).await.ok().flatten().expect("it is the caller's");
         let share = task.extras().shared.expect("it is shared").name;
 
-        let open = network.add_task(text()).await.expect("the policy allows it");
+        let text = LoadedPrompt::Text("a blue table".to_owned());
+        let open = network.add_task(text).await.expect("the policy allows it");
         app.lend_tasks(validator.hotkey(), 1, |_| true).await.expect("the store answers");
         let held = network.pull(miner).await.expect("its cooldown is over");
         let submission: serde_json::Value =
             serde_json::from_slice(&network.submission(miner, &held).body).expect("it is JSON");
-        let field = |name: &str| submission[name].to_string();
+        let json_of = |name: &str| submission[name].to_string();
         let proof = Proof::sign(validator, app.now(), [1; 32]);
         let reader = GetPrompts::sign(validator, app.now().0, [1; 32]);
         let words = vec![
@@ -73,9 +73,9 @@ impl Target {
             ("$prefix", network.api_key[..8].to_owned()),
             ("$assets", sn17_page::hash().to_owned()),
             ("$miner", ss58::encode(&miner.hotkey())),
-            ("$held", field("task_id")),
-            ("$submit_time", field("submit_time")),
-            ("$consent", field("signature")),
+            ("$held", json_of("task_id")),
+            ("$submit_time", json_of("submit_time")),
+            ("$consent", json_of("signature")),
             ("$validator", ss58::encode(&validator.hotkey())),
             ("$time", proof.timestamp),
             ("$signature", proof.signature),
