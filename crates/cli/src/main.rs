@@ -10,7 +10,6 @@ mod admin;
 mod apart;
 mod backup;
 mod bench;
-mod bounded;
 mod client;
 mod demo;
 mod generator;
@@ -35,9 +34,7 @@ mod signer;
 mod splat_file;
 mod spz;
 mod stop_signal;
-mod table;
 mod terminal;
-mod text_file;
 
 use std::io::{IsTerminal as _, Write as _};
 use std::process::ExitCode;

@@ -6,8 +6,7 @@ use std::path::Path;
 use anyhow::Context as _;
 use serde_json::Value;
 use sn17_core::policy::Policy;
-
-use crate::text_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
 
 /// Maximum number of names that an error proposes.
 const PROPOSED_MAX: usize = 3;

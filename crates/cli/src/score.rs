@@ -6,13 +6,13 @@ use clap::Args;
 use sn17_app::LoadedPrompt;
 use sn17_core::scoring::{MetricRules, Metrics, score};
 use sn17_core::settle::Finding;
+use sn17_input_file::read_within;
 use sn17_jobs::{DeviceArgs, JobError, measure};
 use sn17_models::Choice;
 use sn17_render::RenderError;
 use sn17_score::Scorer;
 use sn17_splat::{Limits, Normals, inspect, transcode_to_ply};
 
-use crate::bounded::read_within;
 use crate::picture_file::PICTURE_BYTES_MAX;
 use crate::serve::runtime;
 use crate::{models, splat_file};

@@ -2,9 +2,8 @@
 
 use std::path::Path;
 
+use sn17_input_file::read_within;
 use sn17_splat::{Imported, Limits, SplatError, Splats, SpzDialect, decode, encode_spz};
-
-use crate::bounded::read_within;
 
 pub(crate) use sn17_splat_file::{import, own_limits};
 

@@ -10,6 +10,7 @@ use sn17_app::{RestoreMode, STANDINGS_PAGE_MAX};
 use sn17_core::Hotkey;
 use sn17_core::standings::{MinerStanding, Snapshot};
 use sn17_core::state::Neuron;
+use sn17_input_file::TextFile;
 use sn17_wire::metagraph::{Metagraph, NEURONS_MAX};
 use sn17_wire::ss58;
 use sn17_wire::standings::original::{self, OriginalError, SkippedSlot};
@@ -21,7 +22,6 @@ use crate::apart::keep_apart;
 use crate::host::SystemClock;
 use crate::serve::data::{DataFolder, write_whole};
 use crate::terminal::{print_json, printable};
-use crate::text_file::TextFile;
 
 /// The network: the data folder on this machine, or a deployed network if a URL is given.
 #[derive(Args, Debug)]

@@ -8,12 +8,11 @@ use std::{fmt, io};
 use anyhow::Context as _;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use sn17_input_file::{LIST_BYTES_MAX, TextFile, read_within};
 
 use super::page;
 use super::report::{Report, Settings};
-use crate::bounded::read_within;
 use crate::picture_file::PICTURE_BYTES_MAX;
-use crate::text_file::{LIST_BYTES_MAX, TextFile};
 
 /// Holds the numbered folders of runs without `--out`.
 const RUNS: &str = "sn17-bench";

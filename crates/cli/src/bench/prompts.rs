@@ -9,13 +9,13 @@ use base64::prelude::BASE64_STANDARD;
 use sn17_app::LoadedPrompt;
 use sn17_core::policy::TaskRules;
 use sn17_core::prompts::grammar;
+use sn17_input_file::read_within;
 use sn17_splat::procedural;
 use sn17_wire::prompt::RefusedWords;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use super::folder::{Folder, Part};
 use super::report::Report;
-use crate::bounded::read_within;
 use crate::picture_file::PICTURE_BYTES_MAX;
 use crate::prompts::pictures::picture;
 use crate::serve::prompt_images::{files_in, fitted};

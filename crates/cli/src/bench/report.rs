@@ -5,6 +5,7 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 use sn17_core::glicko::Outcome;
 use sn17_core::policy::Policy;
+use sn17_input_file::TextFile;
 use sn17_jobs::Ready;
 
 use super::comparison::Duel;
@@ -12,7 +13,6 @@ use super::prompts::{Prompt, short_hash};
 use super::row::Row;
 use super::summary::{Mean, Summary};
 use crate::terminal::printable;
-use crate::text_file::TextFile;
 
 /// Raised only for a change that earlier versions would misread; they ignore members that they do not know.
 const FORMAT: u64 = 1;

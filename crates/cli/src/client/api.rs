@@ -11,11 +11,11 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use sn17_core::TaskId;
 use sn17_core::policy::TaskRules;
+use sn17_input_file::read_within;
 use sn17_picture::{Frame, Picture};
 use sn17_splat::Export;
 use sn17_wire::v1::{Problem, ShareBody, Status, TaskBody, TaskResult};
 
-use crate::bounded::read_within;
 use crate::miner::proxy::{self, Proxy};
 use crate::picture_file::PICTURE_BYTES_MAX;
 use crate::{host, splat_file};

@@ -6,12 +6,12 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use clap::Args;
 use serde::{Deserialize, Serialize};
+use sn17_input_file::TextFile;
 
 use super::api::Api;
 use crate::serve::data::write_secret;
 use crate::serve::runtime;
 use crate::terminal::printable;
-use crate::text_file::TextFile;
 
 /// Where `sn17 serve` listens by default.
 const HERE: &str = "http://127.0.0.1:4443";

@@ -11,12 +11,12 @@ use anyhow::Context as _;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use rustix::process::{Pid, Signal, kill_process_group};
+use sn17_input_file::read_within;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
 use super::answer::ANSWER_BYTES_MAX;
 use super::{OtherKindOnly, ending_of, random_seed};
-use crate::bounded::read_within;
 
 const PROMPT: &str = "{prompt}";
 const IMAGE: &str = "{image}";

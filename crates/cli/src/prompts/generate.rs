@@ -15,9 +15,8 @@ use sn17_llm::{ApiKey, Chat, Endpoint};
 use crate::apart::keep_apart;
 use crate::host::{self, SystemClock};
 use crate::stop_signal::stop_signal;
-use crate::table;
-use crate::text_file::{TextFile, WRITTEN_BYTES_MAX};
 use sink::Sink;
+use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX, table};
 
 /// The models that the original generator's documentation names.
 const DEFAULT_MODELS: [&str; 3] =

@@ -12,12 +12,12 @@ use serde::{Deserialize, Serialize};
 use sn17_app::KeySecret;
 use sn17_core::Hotkey;
 use sn17_http::AdminKey;
+use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_models::Choice;
 use sn17_wire::{sr25519, ss58};
 
 use super::judging::JudgeChoice;
 use crate::host;
-use crate::text_file::{TextFile, WRITTEN_BYTES_MAX};
 pub(crate) use owner::Leftovers;
 
 /// The data folder and the paths in it.

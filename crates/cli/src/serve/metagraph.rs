@@ -7,9 +7,8 @@ use std::time::{Duration, SystemTime};
 use anyhow::Context as _;
 use sn17_app::App;
 use sn17_core::state::Neuron;
+use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_wire::metagraph::MetagraphError;
-
-use crate::text_file::{TextFile, WRITTEN_BYTES_MAX};
 
 /// How often to check whether the file has changed.
 const LOOK_EVERY: Duration = Duration::from_secs(1);

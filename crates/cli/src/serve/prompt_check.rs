@@ -6,11 +6,9 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use clap::Args;
 use sn17_app::PromptCheck;
+use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX, table};
 use sn17_llm::ModerationArgs;
 use sn17_wire::prompt::RefusedWords;
-
-use crate::table;
-use crate::text_file::{TextFile, WRITTEN_BYTES_MAX};
 
 /// Names of a table's column with refused words.
 const WORD_COLUMNS: [&str; 4] = ["word", "words", "phrase", "term"];

@@ -10,10 +10,8 @@ use sn17_app::ports::{BlobKey, Blobs};
 use sn17_core::policy::TaskRules;
 use sn17_picture::{Frame, Picture};
 
-use crate::bounded::read_within;
 use crate::picture_file::PICTURE_BYTES_MAX;
-use crate::table;
-use crate::text_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX, read_within, table};
 use sn17_outbound::Outbound;
 
 /// Maximum memory for the pixels of a picture in bytes.

@@ -7,11 +7,9 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use serde_json::Value;
 use sn17_core::policy::TaskRules;
+use sn17_input_file::{LIST_BYTES_MAX, TextFile, table};
 use sn17_wire::client::{ClientError, read_prompt};
 use sn17_wire::prompt::RefusedWords;
-
-use crate::table;
-use crate::text_file::{LIST_BYTES_MAX, TextFile};
 
 /// Names of columns, and of members of JSON objects, that hold prompts. `prompts` is a collector's, the others are those of
 /// data sets.

@@ -8,9 +8,7 @@ use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::{self, PemObject as _};
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
-
-use crate::bounded::read_within;
-use crate::text_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX, read_within};
 
 /// What a file is wanted for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

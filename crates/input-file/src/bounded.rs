@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::Context as _;
 
 /// Reads a file of at most `bytes_max` bytes, or as many from a pipe. The size of a larger file is noticed before it is read.
-pub(crate) fn read_within(file: &Path, bytes_max: u64) -> anyhow::Result<Vec<u8>> {
+pub fn read_within(file: &Path, bytes_max: u64) -> anyhow::Result<Vec<u8>> {
     let cannot_read = || format!("cannot read {}", file.display());
     let too_large = || format!("{} has more than {bytes_max} bytes", file.display());
     let opened = std::fs::File::open(file).with_context(cannot_read)?;

@@ -12,7 +12,7 @@ const LINES_ABOVE_MAX: usize = 10;
 const NAME_WORDS_MAX: usize = 3;
 
 /// An entry and the number of the line that it begins in.
-pub(crate) type Entry = (usize, String);
+pub type Entry = (usize, String);
 
 /// The first line of a table, with the names of its columns.
 #[derive(Debug)]
@@ -29,7 +29,7 @@ struct Header<'a> {
 ///
 /// # Errors
 /// If the text is a table without such a column, or if a row has another number of columns than the names.
-pub(crate) fn entries(text: &str, wanted: &[&str]) -> anyhow::Result<Vec<Entry>> {
+pub fn entries(text: &str, wanted: &[&str]) -> anyhow::Result<Vec<Entry>> {
     if let Some(cells) = column(text, wanted)? {
         return Ok(cells);
     }
@@ -46,7 +46,7 @@ pub(crate) fn entries(text: &str, wanted: &[&str]) -> anyhow::Result<Vec<Entry>>
 ///
 /// # Errors
 /// As those of [`entries`].
-pub(crate) fn column_alone<'a>(text: &'a str, wanted: &[&str]) -> anyhow::Result<Cow<'a, str>> {
+pub fn column_alone<'a>(text: &'a str, wanted: &[&str]) -> anyhow::Result<Cow<'a, str>> {
     if header(text, wanted).is_none_or(|header| header.names.len() == 1) {
         return Ok(Cow::Borrowed(text));
     }

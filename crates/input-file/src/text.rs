@@ -10,9 +10,9 @@ use serde::de::DeserializeOwned;
 use crate::bounded::read_within;
 
 /// Size limit for files that a person writes, such as a policy or a key, in bytes.
-pub(crate) const WRITTEN_BYTES_MAX: u64 = 16 << 20;
+pub const WRITTEN_BYTES_MAX: u64 = 16 << 20;
 /// Size limit for lists of prompts in bytes; a collector's batch may have as many.
-pub(crate) const LIST_BYTES_MAX: u64 = 64 << 20;
+pub const LIST_BYTES_MAX: u64 = 64 << 20;
 /// Number of characters that an error quotes before and after the place that it is about.
 const QUOTED_CHARS: usize = 40;
 
@@ -28,7 +28,7 @@ const FOREIGN: [(&[u8], &str); 6] = [
 
 /// A text file's content, with `\n` as its only line end.
 #[derive(Debug)]
-pub(crate) struct TextFile {
+pub struct TextFile {
     file: PathBuf,
     text: String,
     is_utf8: bool,
@@ -36,14 +36,14 @@ pub(crate) struct TextFile {
 
 impl TextFile {
     /// Reads a file of at most `bytes_max` bytes. The size of a larger one is noticed before it is read.
-    pub(crate) fn read(file: &Path, bytes_max: u64) -> anyhow::Result<Self> {
+    pub fn read(file: &Path, bytes_max: u64) -> anyhow::Result<Self> {
         let bytes = read_within(file, bytes_max)?;
         let (text, is_utf8) = decode(bytes).with_context(|| format!("cannot read {}", file.display()))?;
         Ok(Self { file: file.to_owned(), text, is_utf8 })
     }
 
     /// Reads a file that holds a secret, of which errors quote nothing.
-    pub(crate) fn read_secret(file: &Path) -> anyhow::Result<Self> {
+    pub fn read_secret(file: &Path) -> anyhow::Result<Self> {
         let bytes = read_within(file, WRITTEN_BYTES_MAX)?;
         let Ok((text, is_utf8)) = decode(bytes) else {
             anyhow::bail!("cannot read {}: it is no text in UTF-8", file.display());
@@ -51,33 +51,33 @@ impl TextFile {
         Ok(Self { file: file.to_owned(), text, is_utf8 })
     }
 
-    pub(crate) fn as_str(&self) -> &str {
+    pub fn as_str(&self) -> &str {
         &self.text
     }
 
-    pub(crate) const fn as_bytes(&self) -> &[u8] {
+    pub const fn as_bytes(&self) -> &[u8] {
         self.text.as_bytes()
     }
 
     /// Fails if the file has another encoding than UTF-8, so that nothing can be appended to it.
-    pub(crate) fn ensure_utf8(&self) -> anyhow::Result<()> {
+    pub fn ensure_utf8(&self) -> anyhow::Result<()> {
         anyhow::ensure!(self.is_utf8, "{} is UTF-16: save it as UTF-8 first", self.file.display());
         Ok(())
     }
 
-    pub(crate) fn json<T: DeserializeOwned>(&self) -> anyhow::Result<T> {
+    pub fn json<T: DeserializeOwned>(&self) -> anyhow::Result<T> {
         serde_json::from_str(&self.text).map_err(|error| self.malformed(&error))
     }
 
     /// An error of the JSON in this file, with its place and the text there.
-    pub(crate) fn malformed(&self, error: &serde_json::Error) -> anyhow::Error {
+    pub fn malformed(&self, error: &serde_json::Error) -> anyhow::Error {
         let words = error.to_string();
         let reason = words.rsplit_once(" at line ").map_or(words.as_str(), |(reason, _)| reason);
         self.fault(error, reason)
     }
 
     /// As [`malformed`](Self::malformed), in other words.
-    pub(crate) fn fault(&self, error: &serde_json::Error, reason: &str) -> anyhow::Error {
+    pub fn fault(&self, error: &serde_json::Error, reason: &str) -> anyhow::Error {
         if self.text.trim().is_empty() {
             return anyhow::anyhow!("it is empty");
         }

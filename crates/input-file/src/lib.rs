@@ -1,0 +1,8 @@
+//! Reads the files that people give to the program: within a limit, as text in any usual encoding, and as a list or table.
+
+mod bounded;
+pub mod table;
+mod text;
+
+pub use bounded::read_within;
+pub use text::{LIST_BYTES_MAX, TextFile, WRITTEN_BYTES_MAX};
