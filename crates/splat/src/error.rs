@@ -132,6 +132,12 @@ pub enum SplatError {
         /// The version in the header.
         version: u32,
     },
+    /// The content of an SPZ of version 1 to 3 has no compression around it.
+    #[error("this is an SPZ of version {version} without its compression: compress it with gzip")]
+    Uncompressed {
+        /// The version in the header.
+        version: u32,
+    },
     /// The format does not support this spherical-harmonics degree.
     #[error("spherical-harmonics degree {degree} is above {max}")]
     Degree {

@@ -56,13 +56,10 @@ impl Header {
         if found != MAGIC {
             return Err(SplatError::PayloadMagic { found });
         }
-        let known = match container {
-            Container::Network => (1..=2).contains(&version),
-            Container::Gzip => (1..=3).contains(&version),
-            Container::Streams => version == 4,
-        };
-        if !known {
-            return Err(SplatError::Version { version });
+        match (container, version) {
+            (Container::Network, 1..=2) | (Container::Gzip, 1..=3) | (Container::Streams, 4) => {}
+            (Container::Streams, 1..=3) => return Err(SplatError::Uncompressed { version }),
+            _ => return Err(SplatError::Version { version }),
         }
         let max = container.degree_max();
         if sh_degree > max {

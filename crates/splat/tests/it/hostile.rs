@@ -1,6 +1,6 @@
 //! Files that lie, end early, go on too long or blow up.
 
-use sn17_splat::{Field, Limits, Part, SplatError, Splats, decode, inspect, read};
+use sn17_splat::{Field, Limits, Part, SplatError, Splats, decode, inspect, read, unpack_spz};
 
 use crate::build::{Payload, gzip_member, unsized_zstd_frame, zstd_frame};
 
@@ -128,6 +128,8 @@ fn lying_headers_are_refused_before_their_arrays() {
     // The containers differ in what they know.
     let version_3 = Payload::pattern(3, 1, 0);
     assert!(matches!(refused(&version_3.network()), SplatError::Version { version: 3 }), "network");
+    let content = unpack_spz(&version_3.gzip(), &Limits::default()).expect("it can be read");
+    assert!(matches!(refused(&content), SplatError::Uncompressed { version: 3 }), "neither");
     let degree_4 = Payload::pattern(2, 1, 4);
     assert!(matches!(refused(&degree_4.network()), SplatError::Degree { degree: 4, max: 3 }), "network");
     assert!(decode(&degree_4.gzip(), &Limits::default()).is_ok(), "Niantic's readers go up to degree 4");
