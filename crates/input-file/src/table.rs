@@ -77,13 +77,13 @@ fn column(text: &str, wanted: &[&str]) -> anyhow::Result<Option<Vec<Entry>>> {
         return Ok(None);
     };
     let rows: String = text.split_inclusive('\n').skip(header.line).collect();
+    let rows = rows.trim_start_matches('\u{feff}');
     // One column may have any punctuation.
     let delimiter = if header.names.len() == 1 { '\x1f' } else { header.delimiter };
     let mut cells = Vec::new();
     for row in reader(delimiter).from_reader(rows.as_bytes()).records() {
         let row = row.context("its rows cannot be read")?;
-        let line =
-            header.line + row.position().map_or(0, |at| usize::try_from(at.line()).unwrap_or(usize::MAX));
+        let line = header.line + row.position().map_or(0, |at| first_line(rows, at));
         let filled = (0..row.len()).rfind(|column| !row[*column].is_empty()).map_or(0, |last| last + 1);
         if filled == 0 {
             continue;
@@ -101,6 +101,12 @@ fn column(text: &str, wanted: &[&str]) -> anyhow::Result<Option<Vec<Entry>>> {
         }
     }
     Ok(Some(cells))
+}
+
+/// The line in which a row begins. The reader's position is the end of the row before, and blank lines may follow that.
+fn first_line(rows: &str, at: &csv::Position) -> usize {
+    let [line, byte] = [at.line(), at.byte()].map(|number| usize::try_from(number).unwrap_or(usize::MAX));
+    line + rows.get(byte..).unwrap_or_default().bytes().take_while(|byte| *byte == b'\n').count()
 }
 
 fn reader(delimiter: char) -> csv::ReaderBuilder {
@@ -178,6 +184,15 @@ mod tests {
         }
         let titled = "Our prompts;;\n\nid;prompt;kind\n1;\"a\npot\";x\n2;a boat;y\n";
         assert_eq!(cells(titled), Some(vec![(4, "a\npot".to_owned()), (6, "a boat".to_owned())]));
+    }
+
+    #[test]
+    fn blank_lines_between_rows_are_counted() {
+        let table = "id,prompt\n\u{feff}\n1,a pot\n\n\n2,a boat\n";
+        assert_eq!(cells(table), Some(vec![(3, "a pot".to_owned()), (6, "a boat".to_owned())]));
+        assert_eq!(column_alone(table, &NAMES).unwrap(), "\n\na pot\n\n\na boat");
+        let error = column("id,prompt\n\n1,a boat, red\n", &NAMES).unwrap_err().to_string();
+        assert!(error.starts_with("line 3 has 3 columns"), "{error}");
     }
 
     #[test]
