@@ -8,6 +8,7 @@ mod chain;
 mod documents;
 mod keys;
 mod language_models;
+mod lists;
 mod models;
 mod network;
 mod nodes;
@@ -29,13 +30,14 @@ use tokio::runtime::{Builder, Runtime};
 pub type Check = fn(&[u8]) -> bool;
 
 /// The targets, by name.
-pub const TARGETS: [(&str, Check); 22] = [
+pub const TARGETS: [(&str, Check); 23] = [
     ("backup", stores::backup),
     ("chain", chain::answer),
     ("completion", language_models::completion),
     ("conversion", splats::conversion),
     ("hotkey_file", keys::hotkey_file),
     ("journal", stores::journal),
+    ("list", lists::list),
     ("manifest", models::manifest),
     ("names", keys::names),
     ("node", nodes::node),
