@@ -42,7 +42,8 @@ impl Proxies {
         }
         let mut sender = peer;
         let named = headers.get_all(FORWARDED_FOR).iter().rev();
-        let mut named = named.flat_map(|value| value.to_str().unwrap_or_default().rsplit(','));
+        // Split as bytes: the client may have begun the header with some that are no text.
+        let mut named = named.flat_map(|value| value.as_bytes().rsplit(|byte| *byte == b','));
         while self.trusts(sender) {
             let Some(before) = named.next().and_then(read_address) else { break };
             sender = before;
@@ -61,14 +62,17 @@ impl Proxies {
 }
 
 /// Parses an address. Some proxies add a port to it.
-fn read_address(text: &str) -> Option<IpAddr> {
-    let text = text.trim();
+fn read_address(bytes: &[u8]) -> Option<IpAddr> {
+    let text = str::from_utf8(bytes.trim_ascii()).ok()?;
     let with_port = || text.parse::<SocketAddr>().map(|address| address.ip());
     text.parse().or_else(|_| with_port()).ok()
 }
 
 #[cfg(test)]
 mod tests {
+    use proptest::collection::vec;
+    use proptest::prelude::*;
+
     use super::*;
 
     fn ip(text: &str) -> IpAddr {
@@ -98,6 +102,18 @@ mod tests {
         }
         let forwarded = headers(&[(FORWARDED_FOR, "198.51.100.1")]);
         assert_eq!(Proxies::default().sender(ip("127.0.0.1"), &forwarded), ip("127.0.0.1"));
+    }
+
+    proptest! {
+        /// As nginx does, the proxy appends to the header that the client has sent.
+        #[test]
+        fn nothing_that_a_client_writes_hides_its_address(written in vec(0x20..=0xff_u8, 0..40)) {
+            let header = HeaderValue::from_bytes(&[&written[..], b", 198.51.100.1"].concat());
+            prop_assume!(header.is_ok());
+            let headers = HeaderMap::from_iter([(FORWARDED_FOR, header?)]);
+            let proxies = Proxies::new(vec!["127.0.0.1/32".parse()?]);
+            prop_assert_eq!(proxies.sender(ip("127.0.0.1"), &headers), ip("198.51.100.1"));
+        }
     }
 
     #[test]
