@@ -106,8 +106,15 @@ async fn a_refresh_that_died_is_made_again() {
     let ids = world.add(0, 3).await;
     world.clock.advance(1);
     world.script.next("Query", 1, &Fault::Delay(Duration::from_secs(600)));
-    let died = tokio::time::timeout(Duration::from_millis(300), world.there.open_tasks()).await;
-    assert!(died.is_err(), "the refresh waits for its query");
+    let queried = async {
+        while world.script.left() > 0 {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    tokio::select! {
+        count = world.there.open_tasks() => panic!("the refresh waits for its query, but: {count:?}"),
+        () = queried => {}
+    }
     world.clock.advance(1);
     assert_eq!(world.there.open_tasks().await.expect("a count"), 3);
     assert_eq!(page(&world.there, world.clock.now()).await, ids);

@@ -1,7 +1,7 @@
 //! Metagraphs from nodes that answer truthfully, falsely, late, too much or not at all.
 
 use std::convert::Infallible;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use axum::body::{Body, Bytes};
 use axum::response::{IntoResponse as _, Response};
@@ -262,9 +262,21 @@ async fn an_answer_without_end_is_cut_off() {
 
 #[tokio::test]
 async fn an_answer_that_does_not_come_is_given_up() {
-    let node = FakeNode::start(Chain::of(&neurons(3)), |_, _, _| Some(never())).await;
-    let impatient = Settings { answer_within: Duration::from_millis(50), ..settings(&[&node.endpoint]) };
-    let error = Metagraph::new(impatient).unwrap().fetch(NOW, None).await.unwrap_err();
+    const WITHIN: Duration = Duration::from_secs(8);
+    // The time is up once the node has the question: on a busy machine that can take longer than a short timeout.
+    let silent = |_: &str, _: usize, _: &str| {
+        tokio::spawn(async {
+            tokio::time::pause();
+            tokio::time::advance(WITHIN).await;
+            tokio::time::resume();
+        });
+        Some(never())
+    };
+    let node = FakeNode::start(Chain::of(&neurons(3)), silent).await;
+    let impatient = Settings { answer_within: WITHIN, ..settings(&[&node.endpoint]) };
+    let metagraph = Metagraph::new(impatient).unwrap();
+    let fetched = tokio::time::timeout(WITHIN * 3, metagraph.fetch(NOW, None)).await;
+    let error = fetched.expect("it waits no longer than it was told").unwrap_err();
     assert!(error.to_string().ends_with("chain_getFinalizedHead: no answer in time"), "{error}");
     assert_eq!(node.asked(), 2, "once, and once again");
 }
@@ -291,15 +303,17 @@ async fn a_node_is_asked_in_three_requests_with_a_pause_before_each() {
     let node = FakeNode::truthful(Chain::of(&neurons(256))).await;
     let pause = Duration::from_millis(50);
     let paced = Settings { ask_every: Some(pause), ..settings(&[&node.endpoint]) };
+    let started = Instant::now();
     let metagraph = Metagraph::new(paced).unwrap();
     for _ in 0..2 {
         metagraph.fetch(NOW, None).await.unwrap();
     }
     let requested_at = node.requested_at();
     assert_eq!(requested_at.len(), 2 * 3);
-    // What a request takes on its way may be less for the later one of two.
-    let least = pause * 4 / 5;
-    assert!(requested_at.windows(2).all(|pair| pair[1] - pair[0] >= least), "{requested_at:?}");
+    // Counted from the start, since a request that is delayed on its way arrives closer to the next one.
+    for (pauses, at) in (1..).zip(requested_at) {
+        assert!(at - started >= pause * pauses, "request {pauses} came after {:?}", at - started);
+    }
 }
 
 #[tokio::test]

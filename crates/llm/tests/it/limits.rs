@@ -121,7 +121,15 @@ async fn a_call_that_is_dropped_gives_its_turn_back_and_counts_as_spent() {
     let server = parrot().await;
     let chat = chat(Endpoint { max_in_flight: 1, ..endpoint(&server) });
     server.then([Fault::Silence]);
-    assert!(tokio::time::timeout(Duration::from_millis(300), ask(&chat)).await.is_err());
+    let arrived = async {
+        while server.received().is_empty() {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    tokio::select! {
+        outcome = ask(&chat) => panic!("the server is silent, but: {outcome:?}"),
+        () = arrived => {}
+    }
     assert_eq!(chat.tokens_today(), RESERVED);
     assert!(ask(&chat).await.is_ok());
     assert_eq!(chat.tokens_today(), RESERVED + COST);
