@@ -77,6 +77,7 @@ fn column(text: &str, wanted: &[&str]) -> anyhow::Result<Option<Vec<Entry>>> {
         return Ok(None);
     };
     let rows: String = text.split_inclusive('\n').skip(header.line).collect();
+    // The reader would skip a byte-order mark here, and `first_line` would then miss the blank lines behind it.
     let rows = rows.trim_start_matches('\u{feff}');
     // One column may have any punctuation.
     let delimiter = if header.names.len() == 1 { '\x1f' } else { header.delimiter };
