@@ -173,7 +173,8 @@ impl Tools {
     ) -> anyhow::Result<()> {
         let install = |options: &[&str]| {
             let mut cargo = workspace.cargo(&["install", "--quiet", "--debug", "--force", "--bin", program]);
-            cargo.args(options).arg(format!("{package}@{version}"));
+            // wasm-bindgen's default is TLS for its runner of tests, with a large library in C.
+            cargo.arg("--no-default-features").args(options).arg(format!("{package}@{version}"));
             cargo.arg("--root").arg(&self.folder).arg("--target-dir").arg(build);
             cargo.env("CARGO_PROFILE_DEV_DEBUG", "false").env("CARGO_INCREMENTAL", "0");
             tools::step(&format!("cargo install {package}"), &mut cargo, BESIDE_LIMIT)
