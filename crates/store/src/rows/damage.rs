@@ -18,6 +18,8 @@ const END: u8 = 3;
 const TRAILER: &[u8] = b"FJL\x03";
 /// The tag, the checksum and the trailer.
 const END_BYTES: usize = 1 + 8 + TRAILER.len();
+/// No store counts its commits this far. fjall panics when it gives out a number from 2⁶³ on.
+const NUMBER_LIMIT: u64 = 7 << 60;
 /// What a disk writes wholly or not at all.
 const SECTOR: [u8; 512] = [0; 512];
 
@@ -125,7 +127,9 @@ fn in_journals(store: &Path, forgives_gaps: bool) -> Option<Damage> {
         let (whole_bytes, flaw) = loop {
             let (before, at) = (rest, written_bytes - rest.len());
             match take_commit(&mut rest) {
-                Ok(number) if Some(number) > last_number => last_number = Some(number),
+                Ok(number) if Some(number) > last_number && number < NUMBER_LIMIT => {
+                    last_number = Some(number);
+                }
                 Ok(_) => return Some(Damage { file, whole_bytes: Some(at) }),
                 Err(flaw) => {
                     rest = before;

@@ -121,6 +121,32 @@ async fn a_last_commit_that_is_unfinished_is_no_damage_and_a_damaged_journal_can
     assert_eq!(rows(folder.path()).await, before);
 }
 
+/// No checksum covers it, and no later commit shows that it is too high.
+#[tokio::test]
+async fn a_last_commit_whose_number_leaves_none_for_the_next_is_damage() {
+    const NUMBER_MAX: u64 = (7 << 60) - 1;
+    let folder = tempfile::tempdir().unwrap();
+    let journal = folder.path().join("0.jnl");
+    add_sessions(folder.path(), 0..4).await;
+    rows(folder.path()).await.unwrap();
+    let whole_bytes = fs::read(&journal).unwrap().len();
+    add_sessions(folder.path(), 4..5).await;
+    let (whole, mut content) = (rows(folder.path()).await, fs::read(&journal).unwrap());
+    let mut write_number = |number: u64| {
+        // It follows a tag and the count of rows.
+        content[whole_bytes + 5..][..8].copy_from_slice(&number.to_le_bytes());
+        fs::write(&journal, &content).unwrap();
+    };
+
+    for number in [1 << 63, u64::MAX, NUMBER_MAX + 1] {
+        write_number(number);
+        let said = rows(folder.path()).await.unwrap_err();
+        assert!(said.contains(&format!("0.jnl is damaged after its first {whole_bytes} bytes")), "{said}");
+    }
+    write_number(NUMBER_MAX);
+    assert_eq!(rows(folder.path()).await, whole);
+}
+
 #[tokio::test]
 async fn bl_1_a_damaged_blob_is_never_read_to_its_end() {
     let folder = tempfile::tempdir().unwrap();
