@@ -18,7 +18,7 @@ const END: u8 = 3;
 const TRAILER: &[u8] = b"FJL\x03";
 /// The tag, the checksum and the trailer.
 const END_BYTES: usize = 1 + 8 + TRAILER.len();
-/// No store counts its commits this far. fjall panics when it gives out a number from 2⁶³ on.
+/// A commit with this sequence number or a higher one is damaged. fjall panics at 2⁶³; the rest is room for later commits.
 const NUMBER_LIMIT: u64 = 7 << 60;
 /// What a disk writes wholly or not at all.
 const SECTOR: [u8; 512] = [0; 512];

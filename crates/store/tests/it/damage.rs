@@ -121,13 +121,14 @@ async fn a_last_commit_that_is_unfinished_is_no_damage_and_a_damaged_journal_can
     assert_eq!(rows(folder.path()).await, before);
 }
 
-/// No checksum covers it, and no later commit shows that it is too high.
+/// No checksum covers its sequence number, and no later commit shows that the number is too high.
 #[tokio::test]
 async fn a_last_commit_whose_number_leaves_none_for_the_next_is_damage() {
     const NUMBER_MAX: u64 = (7 << 60) - 1;
     let folder = tempfile::tempdir().unwrap();
     let journal = folder.path().join("0.jnl");
     add_sessions(folder.path(), 0..4).await;
+    // Opening cuts the zeros off the journal's end.
     rows(folder.path()).await.unwrap();
     let whole_bytes = fs::read(&journal).unwrap().len();
     add_sessions(folder.path(), 4..5).await;
