@@ -13,7 +13,7 @@ use sn17_score::runtime::{RuntimeError, user_cache};
 
 use crate::download::{DownloadError, Progress, Stored, download, stored};
 use crate::files::WriteError;
-use crate::open::{self, OpenError, PUBLISHED};
+use crate::open::{self, Edition, OpenError, PUBLISHED};
 use crate::place::{self, PlaceError};
 use crate::synthetic;
 
@@ -155,7 +155,7 @@ pub enum State {
 /// If the environment does not name a cache folder.
 pub fn folder(set: ModelSet) -> Result<PathBuf, RuntimeError> {
     let name = match set {
-        ModelSet::Open => open::VERSION,
+        ModelSet::Open => Edition::One.name(),
         ModelSet::Synthetic => synthetic::VERSION,
         ModelSet::Original | ModelSet::Other => set.name(),
     };
@@ -199,7 +199,7 @@ pub async fn get_open(folder: &Path, progress: &(dyn Fn(Progress) + Send + Sync)
     place::check(ModelSet::Open, folder)?;
     if whole(folder).is_err() {
         download(&PUBLISHED, folder, progress).await?;
-        open::write(folder)?;
+        open::write(Edition::One, folder, folder)?;
     }
     Ok(())
 }

@@ -129,7 +129,9 @@ async fn a_submission_waits_until_the_models_are_whole_and_then_they_stay_loaded
 
 #[tokio::test]
 async fn synthetic_models_do_not_take_the_place_of_the_open_set() {
-    let Some(lambda) = Lambda::new(sn17_models::open::VERSION, Path::new(PROGRAM)).await else { return };
+    let Some(lambda) = Lambda::new(sn17_models::open::Edition::One.name(), Path::new(PROGRAM)).await else {
+        return;
+    };
     lambda.upload().await;
     lambda.is_put_off().await;
 }
@@ -210,7 +212,10 @@ fn the_bootstrap_starts_the_function_or_says_how_to_build_it() {
 fn the_template_knows_the_models_and_the_line_that_says_that_they_are_missing() {
     let template = fs::read_to_string(Path::new(FOLDER).join("../../template.yaml")).unwrap();
     assert!(template.contains(&format!("{{ $.message = \"{NO_MODELS}\" }}")));
-    assert!(template.contains(&format!("SN17_MODELS_PREFIX: models/{}\n", sn17_models::open::VERSION)));
+    assert!(
+        template
+            .contains(&format!("SN17_MODELS_PREFIX: models/{}\n", sn17_models::open::Edition::One.name()))
+    );
     let disk = template.split("EphemeralStorage: { Size: ").nth(1).unwrap();
     let disk_mb: u64 = disk.split(' ').next().unwrap().parse().unwrap();
     assert!(disk_mb << 20 > sn17_models::sets::published_bytes() * 5 / 4, "{disk_mb} MB");

@@ -5,6 +5,7 @@
 //! nothing is converted or copied.
 
 mod dinov2;
+mod edition;
 mod head;
 mod layers;
 mod siglip;
@@ -22,13 +23,11 @@ use sn17_score::manifest::{
 };
 
 use crate::download::Remote;
-use crate::files::{WriteError, replace};
+use crate::files::{WriteError, link_or_copy, replace};
+pub use edition::Edition;
 use head::Head;
 use weights::Weights;
 pub use weights::WeightsError;
-
-/// This set's version in the manifest; it changes whenever its scores do.
-pub const VERSION: &str = "open-1";
 
 /// The licence of all its networks, as their publishers state it.
 pub const LICENCE: &str = "Apache-2.0";
@@ -89,13 +88,17 @@ pub enum OpenError {
     Manifest(#[from] ManifestError),
 }
 
-/// Writes the graphs and the manifest to the folder that has the [`PUBLISHED`] files. The manifest is written last.
+/// Writes an edition to `folder`, which must exist, from the [`PUBLISHED`] files in `published`, which are only read. The two may
+/// be one folder. The manifest is written last.
 ///
 /// # Errors
 /// If a published file is missing or not whole, or the folder cannot be written.
-pub fn write(folder: &Path) -> Result<Manifest, OpenError> {
-    let siglip = Weights::open(&folder.join(&*SIGLIP.name))?;
-    let dinov2 = Weights::open(&folder.join(&*DINOV2.name))?;
+pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manifest, OpenError> {
+    let siglip = Weights::open(&published.join(&*SIGLIP.name))?;
+    let dinov2 = Weights::open(&published.join(&*DINOV2.name))?;
+    if published != folder {
+        PUBLISHED.iter().try_for_each(|file| link_or_copy(published, folder, &file.name))?;
+    }
     let frames = contract_of(Role::ClipImage, siglip::WIDTH);
     let tokens = {
         let (mut inputs, outputs) = contract_of(Role::ClipText, siglip::WIDTH);
@@ -138,7 +141,7 @@ pub fn write(folder: &Path) -> Result<Manifest, OpenError> {
             preprocessing,
         };
     let manifest = Manifest {
-        version: VERSION.to_owned(),
+        version: edition.name().to_owned(),
         synthetic: false,
         set: Some(ModelSet::Open),
         tokenizer: Vocabulary::Unigram(file(&TOKENIZER)),

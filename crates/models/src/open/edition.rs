@@ -1,0 +1,53 @@
+//! The versions of the open set.
+
+use sn17_core::state::ModelSet;
+use sn17_score::manifest::{FILE_NAME, Manifest};
+
+use super::{GRAPHS, PUBLISHED};
+
+/// A version of the open set. All are made of the same published files, and their scores cannot be compared.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Edition {
+    /// The first one, for the networks that have paid by it.
+    One,
+    Two,
+}
+
+impl Edition {
+    pub const ALL: [Self; 2] = [Self::One, Self::Two];
+    /// What `open` means where no network has paid by another one.
+    pub const NEWEST: Self = Self::Two;
+
+    /// Its `version` in the manifest, its folder in the cache, and its name in options.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::One => "open-1",
+            Self::Two => "open-2",
+        }
+    }
+
+    pub fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|edition| edition.name() == name)
+    }
+
+    /// The edition that a manifest describes, if it is one.
+    pub fn of(manifest: &Manifest) -> Option<Self> {
+        Self::named(&manifest.version).filter(|_| manifest.set() == ModelSet::Open)
+    }
+
+    /// The names of all files of its folder, the manifest last.
+    pub fn file_names(self) -> Vec<String> {
+        let published = PUBLISHED.map(|file| file.name.into_owned());
+        let written = GRAPHS.into_iter().chain([FILE_NAME]).map(str::to_owned);
+        match self {
+            Self::One | Self::Two => published.into_iter().chain(written).collect(),
+        }
+    }
+
+    /// The size of its folder in bytes, to within a few megabytes.
+    pub fn bytes(self) -> u64 {
+        match self {
+            Self::One | Self::Two => PUBLISHED.iter().map(|file| file.bytes).sum(),
+        }
+    }
+}
