@@ -10,6 +10,7 @@
 //! The crate `models` makes such folders.
 
 pub mod advice;
+pub mod language;
 pub mod manifest;
 mod provider;
 pub mod runtime;

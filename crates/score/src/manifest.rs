@@ -13,11 +13,11 @@ use std::{fs, io};
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use sn17_core::language::{is_english, is_in_common_script};
 use sn17_core::scoring::{Calibration, PromptKind};
 use sn17_core::state::ModelSet;
 
 use crate::advice;
+pub use crate::language::Languages;
 use crate::scorer::{VIEW_COUNT, VIEW_SIZE_PX};
 use crate::tokenizer::{ClipTokenizer, Tokenizer, TokenizerError, UnigramTokenizer};
 
@@ -117,27 +117,6 @@ pub struct Manifest {
     pub calibration: Calibrations,
     /// The models, one per role.
     pub models: Models,
-}
-
-/// The languages that a text tower reads.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Languages {
-    /// English alone. For other prompts the quality alone decides.
-    #[default]
-    English,
-    /// Those of Europe, Arabic, Chinese, Japanese and Korean.
-    Many,
-}
-
-impl Languages {
-    /// Whether the text tower reads this text.
-    pub fn has(self, text: &str) -> bool {
-        match self {
-            Self::English => is_english(text),
-            Self::Many => is_in_common_script(text),
-        }
-    }
 }
 
 /// The calibration of a set of models for each kind of prompt. Without one the cosines are used as the original's
