@@ -13,6 +13,8 @@ use sn17_score::manifest::{Dimension, Dtype, Role, Tensor};
 const OPSET: i64 = 18;
 /// Version of ONNX's intermediate representation in the release that introduced operator set 18.
 const IR_VERSION: i64 = 8;
+/// The domain of ONNX Runtime's own operators.
+const RUNTIME_DOMAIN: &str = "com.microsoft";
 
 /// The name of a tensor in a graph: an input, a constant or a node's output. The default value stands for an optional
 /// input that is omitted.
@@ -24,6 +26,7 @@ pub(crate) struct Value(String);
 pub(crate) struct GraphBuilder {
     nodes: Vec<Node>,
     constants: Vec<TensorData>,
+    shared: Vec<(&'static str, Value)>,
 }
 
 impl GraphBuilder {
@@ -39,6 +42,21 @@ impl GraphBuilder {
     /// A constant of one float, for arithmetic with a tensor of any shape.
     pub(crate) fn float(&mut self, value: f32) -> Value {
         self.floats(&[], &[value])
+    }
+
+    /// A constant of one byte.
+    pub(crate) fn byte(&mut self, value: u8) -> Value {
+        self.constant(&[], ElementKind::Uint8, vec![value])
+    }
+
+    /// The value of this name, which is made when it is first asked for.
+    pub(crate) fn shared(&mut self, name: &'static str, make: impl FnOnce(&mut Self) -> Value) -> Value {
+        if let Some((_, value)) = self.shared.iter().find(|(known, _)| *known == name) {
+            return value.clone();
+        }
+        let value = make(self);
+        self.shared.push((name, value.clone()));
+        value
     }
 
     /// A constant list of integers.
@@ -65,15 +83,22 @@ impl GraphBuilder {
         Value(name)
     }
 
-    /// A constant of floats that lie in `file`, in the folder of the graph, from the byte `offset` on.
-    pub(crate) fn stored_floats(&mut self, file: &str, offset: u64, dims: &[i64]) -> Value {
-        let length = 4 * dims.iter().product::<i64>();
+    /// A constant that lies in `file`, in the folder of the graph, from the byte `offset` on.
+    pub(crate) fn stored(&mut self, file: &str, offset: u64, kind: ElementKind, dims: &[i64]) -> Value {
+        let element_bytes = match kind {
+            ElementKind::Undefined => 0,
+            ElementKind::Uint8 => 1,
+            ElementKind::Int16 => 2,
+            ElementKind::Float => 4,
+            ElementKind::Int64 => 8,
+        };
+        let length = element_bytes * dims.iter().product::<i64>();
         let place =
             [("location", file.to_owned()), ("offset", offset.to_string()), ("length", length.to_string())];
         let name = format!("c{}", self.constants.len());
         self.constants.push(TensorData {
             dims: dims.to_vec(),
-            data_type: ElementKind::Float.into(),
+            data_type: kind.into(),
             name: name.clone(),
             raw_data: Vec::new(),
             external_data: place.map(|(key, value)| Entry { key: key.to_owned(), value }).to_vec(),
@@ -89,6 +114,15 @@ impl GraphBuilder {
 
     /// Adds a node with attributes.
     pub(crate) fn op_with(&mut self, op_type: &str, inputs: &[&Value], attribute: Vec<Attribute>) -> Value {
+        self.node("", op_type, inputs, attribute)
+    }
+
+    /// Adds a node of an operator that ONNX Runtime has beyond the standard.
+    pub(crate) fn runtime_op(&mut self, op_type: &str, inputs: &[&Value]) -> Value {
+        self.node(RUNTIME_DOMAIN, op_type, inputs, vec![])
+    }
+
+    fn node(&mut self, domain: &str, op_type: &str, inputs: &[&Value], attribute: Vec<Attribute>) -> Value {
         let name = format!("n{}", self.nodes.len());
         self.nodes.push(Node {
             input: inputs.iter().map(|value| value.0.clone()).collect(),
@@ -96,8 +130,13 @@ impl GraphBuilder {
             name: name.clone(),
             op_type: op_type.to_owned(),
             attribute,
+            domain: domain.to_owned(),
         });
         Value(name)
+    }
+
+    pub(crate) fn cast(&mut self, value: &Value, kind: ElementKind) -> Value {
+        self.op_with("Cast", &[value], vec![int("to", kind as i64)])
     }
 
     /// The sum of a tensor and a number.
@@ -146,7 +185,7 @@ impl GraphBuilder {
     /// Converts pixels [n, height, width, 3] to floats in 0..=1 [n, 3, height, width].
     pub(crate) fn pixels(&mut self, frames: &Value) -> Value {
         let planes = self.op_with("Transpose", &[frames], vec![ints("perm", &[0, 3, 1, 2])]);
-        let floats = self.op_with("Cast", &[&planes], vec![int("to", ElementKind::Float as i64)]);
+        let floats = self.cast(&planes, ElementKind::Float);
         self.times(&floats, 1.0 / 255.0)
     }
 
@@ -177,7 +216,12 @@ impl GraphBuilder {
                 name: tensor.name.clone(),
                 op_type: "Identity".to_owned(),
                 attribute: vec![],
+                domain: String::new(),
             });
+        }
+        let mut opset_import = vec![OperatorSet { domain: String::new(), version: OPSET }];
+        if self.nodes.iter().any(|node| node.domain == RUNTIME_DOMAIN) {
+            opset_import.push(OperatorSet { domain: RUNTIME_DOMAIN.to_owned(), version: 1 });
         }
         let graph = Graph {
             node: self.nodes,
@@ -190,7 +234,7 @@ impl GraphBuilder {
             ir_version: IR_VERSION,
             producer_name: "sn17".to_owned(),
             graph: Some(graph),
-            opset_import: vec![OperatorSet { domain: String::new(), version: OPSET }],
+            opset_import,
         };
         model.encode_to_vec()
     }

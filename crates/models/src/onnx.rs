@@ -48,6 +48,9 @@ pub(crate) struct Node {
     pub(crate) op_type: String,
     #[prost(message, repeated, tag = "5")]
     pub(crate) attribute: Vec<Attribute>,
+    /// Empty for the standard's operators.
+    #[prost(string, tag = "7")]
+    pub(crate) domain: String,
 }
 
 /// An attribute of a node: a constant parameter.
@@ -119,6 +122,7 @@ pub(crate) enum ElementKind {
     Undefined = 0,
     Float = 1,
     Uint8 = 2,
+    Int16 = 5,
     Int64 = 7,
 }
 

@@ -13,6 +13,7 @@ pub mod advice;
 pub mod language;
 pub mod manifest;
 mod provider;
+pub mod quantise;
 pub mod runtime;
 pub mod scorer;
 mod session;

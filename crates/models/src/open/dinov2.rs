@@ -3,9 +3,10 @@
 
 use sn17_score::manifest::Tensor;
 
+use super::OpenError;
 use super::head::Head;
-use super::layers::{Blocks, Gelu, Network, unit_rows};
-use super::weights::{Weights, WeightsError};
+use super::layers::{Blocks, Gelu, unit_rows};
+use super::network::{Finished, Network};
 use crate::graph::{GraphBuilder, Value, int, ints};
 
 /// Figures of each token's vector, and of the embeddings.
@@ -54,12 +55,11 @@ pub(super) struct Outputs<'a> {
 
 /// The graph with all three outputs.
 pub(super) fn graph(
-    weights: &Weights,
+    mut network: Network<'_>,
     head: &Head,
     input: &[Tensor],
     outputs: &Outputs<'_>,
-) -> Result<Vec<u8>, WeightsError> {
-    let mut network = Network::new(weights);
+) -> Result<Finished, OpenError> {
     let pixels = network.pixels(&GraphBuilder::input(&input[0].name), SIDE_PX, MEAN, DEVIATION);
     let mut rows = tokens(&mut network, &pixels);
     let mut seen = Vec::new();
@@ -85,7 +85,7 @@ pub(super) fn graph(
     let quality = graph.reshape(&quality, &[-1]);
     let outputs =
         [(outputs.embeddings, &embeddings), (outputs.quality, &quality), (outputs.features, &features)];
-    Ok(network.into_graph()?.finish_with("dinov2", input, &outputs))
+    network.finish("dinov2", input, &outputs)
 }
 
 /// The patches of each picture with their positions, after the token that stands for the whole picture.

@@ -3,7 +3,7 @@
 use sn17_core::state::ModelSet;
 use sn17_score::manifest::{FILE_NAME, Manifest};
 
-use super::{GRAPHS, PUBLISHED};
+use super::{CONVERTED, CONVERTED_BYTES, GRAPHS, PUBLISHED, TOKENIZER};
 
 /// A version of the open set. All are made of the same published files, and their scores cannot be compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,14 +40,19 @@ impl Edition {
         let published = PUBLISHED.map(|file| file.name.into_owned());
         let written = GRAPHS.into_iter().chain([FILE_NAME]).map(str::to_owned);
         match self {
-            Self::One | Self::Two => published.into_iter().chain(written).collect(),
+            Self::One => published.into_iter().chain(written).collect(),
+            Self::Two => {
+                let converted = CONVERTED.map(str::to_owned);
+                [TOKENIZER.name.into_owned()].into_iter().chain(converted).chain(written).collect()
+            }
         }
     }
 
     /// The size of its folder in bytes, to within a few megabytes.
     pub fn bytes(self) -> u64 {
         match self {
-            Self::One | Self::Two => PUBLISHED.iter().map(|file| file.bytes).sum(),
+            Self::One => PUBLISHED.iter().map(|file| file.bytes).sum(),
+            Self::Two => TOKENIZER.bytes + CONVERTED_BYTES,
         }
     }
 }

@@ -5,7 +5,7 @@
 
 use serde::Deserialize;
 
-const TRAINED: &str = include_str!("quality-head.json");
+use super::Edition;
 
 #[derive(Clone, Debug, Deserialize)]
 pub(super) struct Head {
@@ -14,8 +14,12 @@ pub(super) struct Head {
 }
 
 impl Head {
-    /// The one that comes with the program.
-    pub(super) fn trained() -> Self {
-        serde_json::from_str(TRAINED).expect("the file is a part of the program, and a test reads it")
+    /// An edition's, which comes with the program.
+    pub(super) fn trained(edition: Edition) -> Self {
+        let json = match edition {
+            Edition::One => include_str!("quality-head.json"),
+            Edition::Two => include_str!("quality-head-2.json"),
+        };
+        serde_json::from_str(json).expect("the file is a part of the program, and a test reads it")
     }
 }

@@ -1,17 +1,7 @@
 //! The layers that the open networks are made of.
 
-use super::weights::{Weights, WeightsError};
+use super::network::{Linear, Network};
 use crate::graph::{GraphBuilder, Value, float, int, ints, text};
-
-/// A graph under construction whose weights lie in a published file.
-///
-/// Between the layers, the vectors of all tokens of all pictures or texts are the rows of one matrix.
-pub(super) struct Network<'a> {
-    pub(super) graph: GraphBuilder,
-    weights: &'a Weights,
-    /// The first weights that the file does not have.
-    missing: Option<WeightsError>,
-}
 
 /// The function between the two layers of a block's perceptron.
 #[derive(Clone, Copy)]
@@ -38,46 +28,18 @@ pub(super) struct Blocks {
     pub(super) tokens: i64,
 }
 
+impl Blocks {
+    fn name(&self, number: usize, part: &str) -> String {
+        format!("{}{number}.{part}", self.prefix)
+    }
+}
+
 /// The figures of each head.
 const HEAD_WIDTH: i64 = 64;
 /// Keeps layer normalisation from dividing by 0, the same in all these networks.
 const EPSILON: f32 = 1e-6;
 
-impl<'a> Network<'a> {
-    pub(super) fn new(weights: &'a Weights) -> Self {
-        Self { graph: GraphBuilder::default(), weights, missing: None }
-    }
-
-    /// Gives the graph, or the first weights that were missing.
-    pub(super) fn into_graph(self) -> Result<GraphBuilder, WeightsError> {
-        self.missing.map_or(Ok(self.graph), Err)
-    }
-
-    /// All floats of these weights.
-    pub(super) fn weights(&mut self, name: &str, shape: &[i64]) -> Value {
-        self.stored(self.weights.place(name, shape), shape)
-    }
-
-    /// Some rows of these weights.
-    pub(super) fn rows(&mut self, name: &str, first: i64, shape: &[i64]) -> Value {
-        self.stored(self.weights.place_of_rows(name, first, shape), shape)
-    }
-
-    fn stored(&mut self, place: Result<u64, WeightsError>, shape: &[i64]) -> Value {
-        let offset = place.unwrap_or_else(|error| {
-            self.missing.get_or_insert(error);
-            0
-        });
-        self.graph.stored_floats(&self.weights.file_name(), offset, shape)
-    }
-
-    /// A linear layer from `width` to `out` figures.
-    pub(super) fn linear(&mut self, rows: &Value, name: &str, [width, out]: [i64; 2]) -> Value {
-        let weight = self.weights(&format!("{name}.weight"), &[out, width]);
-        let bias = self.weights(&format!("{name}.bias"), &[out]);
-        self.graph.op_with("Gemm", &[rows, &weight, &bias], vec![int("transB", 1)])
-    }
-
+impl Network<'_> {
     pub(super) fn norm(&mut self, rows: &Value, name: &str, width: i64) -> Value {
         let weight = self.weights(&format!("{name}.weight"), &[width]);
         let bias = self.weights(&format!("{name}.bias"), &[width]);
@@ -93,6 +55,14 @@ impl<'a> Network<'a> {
     }
 
     fn gelu(&mut self, value: &Value, gelu: Gelu) -> Value {
+        if self.is_converted() {
+            // One pass over the tensor, in place of five or eight.
+            let operator = match gelu {
+                Gelu::Exact => "Gelu",
+                Gelu::Tanh => "FastGelu",
+            };
+            return self.graph.runtime_op(operator, &[value]);
+        }
         let graph = &mut self.graph;
         let share = match gelu {
             Gelu::Exact => {
@@ -135,18 +105,47 @@ impl<'a> Network<'a> {
 
     /// One block of a transformer: attention and a perceptron, each added to what came in.
     pub(super) fn block(&mut self, rows: &Value, blocks: &Blocks, number: usize) -> Value {
-        let Blocks { prefix, norms, attention, perceptron, factors, gelu, heads, width, tokens } = blocks;
-        let name = |part: &str| format!("{prefix}{number}.{part}");
-        let (square, split) = ([*width, *width], [*tokens, *heads]);
+        let normal = self.norm(rows, &blocks.name(number, blocks.norms[0]), blocks.width);
+        let layers = [0, 1, 2].map(|part| Linear::named(&blocks.name(number, blocks.attention[part])));
+        let projected = self.linears(&normal, layers, [blocks.width; 2]);
+        self.rest_of_block(rows, &projected, blocks.tokens, blocks, number)
+    }
 
-        let normal = self.norm(rows, &name(norms[0]), *width);
-        let [queries, keys, values] =
-            [0, 1, 2].map(|part| self.linear(&normal, &name(attention[part]), square));
-        let queries = self.split(&queries, split, &[0, 2, 1, 3]);
-        let keys = self.split(&keys, split, &[0, 2, 3, 1]);
-        let values = self.split(&values, split, &[0, 2, 1, 3]);
+    /// What [`Network::block`] gives for the last token of each text, at a sixth of the cost.
+    pub(super) fn block_for_last_tokens(&mut self, rows: &Value, blocks: &Blocks, number: usize) -> Value {
+        let name = |part: usize| blocks.name(number, blocks.attention[part]);
+        let normal = self.norm(rows, &blocks.name(number, blocks.norms[0]), blocks.width);
+        let [keys, values] =
+            self.linears(&normal, [1, 2].map(|part| Linear::named(&name(part))), [blocks.width; 2]);
+        let [last, normal] = [rows, &normal].map(|rows| self.last_tokens(rows, blocks));
+        let queries = self.linear(&normal, &name(0), [blocks.width; 2]);
+        self.rest_of_block(&last, &[queries, keys, values], 1, blocks, number)
+    }
+
+    /// The row of each text's last token.
+    pub(super) fn last_tokens(&mut self, rows: &Value, Blocks { tokens, width, .. }: &Blocks) -> Value {
+        let texts = self.graph.reshape(rows, &[-1, tokens * width]);
+        let [start, end, axis] =
+            [(tokens - 1) * width, tokens * width, 1].map(|number| self.graph.ints(&[number]));
+        self.graph.op("Slice", &[&texts, &start, &end, &axis])
+    }
+
+    /// A block from its queries, keys and values on. `rows` and the queries are `asking` tokens of each picture or text.
+    fn rest_of_block(
+        &mut self,
+        rows: &Value,
+        [queries, keys, values]: &[Value; 3],
+        asking: i64,
+        blocks: &Blocks,
+        number: usize,
+    ) -> Value {
+        let Blocks { norms, attention, perceptron, factors, gelu, heads, width, tokens, .. } = blocks;
+        let name = |part: &str| blocks.name(number, part);
+        let queries = self.split(queries, [asking, *heads], &[0, 2, 1, 3]);
+        let keys = self.split(keys, [*tokens, *heads], &[0, 2, 3, 1]);
+        let values = self.split(values, [*tokens, *heads], &[0, 2, 1, 3]);
         let found = self.attend([&queries, &keys, &values], *width);
-        let found = self.linear(&found, &name(attention[3]), square);
+        let found = self.linear(&found, &name(attention[3]), [*width; 2]);
         let rows = self.add(rows, &found, factors.map(|factors| name(factors[0])), *width);
 
         let normal = self.norm(&rows, &name(norms[1]), *width);

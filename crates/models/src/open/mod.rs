@@ -1,13 +1,16 @@
 //! The open set: networks under open licences that anybody may download and use.
 //!
 //! `SigLIP` compares views with a text, `DINOv2` with a picture and rates their quality, and structural similarity takes the
-//! place of LPIPS. The graphs are written here, node by node. They refer to the published files for their weights, so
-//! nothing is converted or copied.
+//! place of LPIPS. The graphs are written here, node by node. Those of the first edition refer to the published files
+//! for their weights; those of the second one have files of their own, with the matrices in 8 or 16 bits.
 
+mod converted;
 mod dinov2;
 mod edition;
 mod head;
+mod integers;
 mod layers;
+mod network;
 mod siglip;
 mod similarity;
 mod weights;
@@ -24,8 +27,10 @@ use sn17_score::manifest::{
 
 use crate::download::Remote;
 use crate::files::{WriteError, link_or_copy, replace};
+use converted::Converted;
 pub use edition::Edition;
 use head::Head;
+use network::{Bits, Finished, Network};
 use weights::Weights;
 pub use weights::WeightsError;
 
@@ -65,6 +70,11 @@ pub const PUBLISHED: [Remote; 3] = [TOKENIZER, DINOV2, SIGLIP];
 pub(crate) const GRAPHS: [&str; 4] =
     ["siglip_image.onnx", "siglip_text.onnx", "dinov2.onnx", "similarity.onnx"];
 
+/// The second edition's weights, of the first three graphs.
+const CONVERTED: [&str; 3] = ["siglip_image.weights", "siglip_text.weights", "dinov2.weights"];
+/// Their size together.
+const CONVERTED_BYTES: u64 = 254_000_000;
+
 /// The views that the networks look at: one from the front and one from the side. More of them make no better scores.
 const VIEWS: [usize; 2] = [1, 5];
 /// By 65 objects with their own prompts and those of others: a usual right prompt has an alignment of 0.85, and the least
@@ -97,7 +107,9 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
     let siglip = Weights::open(&published.join(&*SIGLIP.name))?;
     let dinov2 = Weights::open(&published.join(&*DINOV2.name))?;
     if published != folder {
-        PUBLISHED.iter().try_for_each(|file| link_or_copy(published, folder, &file.name))?;
+        let names = edition.file_names();
+        let mut kept = PUBLISHED.iter().filter(|file| names.iter().any(|name| *name == file.name));
+        kept.try_for_each(|file| link_or_copy(published, folder, &file.name))?;
     }
     let frames = contract_of(Role::ClipImage, siglip::WIDTH);
     let tokens = {
@@ -118,11 +130,27 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
         replace(folder, name, &bytes)?;
         Ok(File { name: name.to_owned(), sha256: sha256_hex(&bytes) })
     };
-    let [image, text, both, distance] = GRAPHS;
-    let image = graph(image, siglip::image(&siglip, &frames.0, &frames.1[0])?)?;
-    let text = graph(text, siglip::text(&siglip, &tokens.0, &tokens.1[0])?)?;
-    let both = graph(both, dinov2::graph(&dinov2, &Head::trained(), &pictures, &outputs)?)?;
-    let distance = graph(distance, similarity::graph())?;
+    let network = |weights, name, bits| -> Result<Network<'_>, OpenError> {
+        let converted = match edition {
+            Edition::One => None,
+            Edition::Two => Some((Converted::create(folder, name)?, bits)),
+        };
+        Ok(Network::new(weights, converted))
+    };
+    let [image, text, both] = CONVERTED;
+    let image = siglip::image(network(&siglip, image, Bits::Eight)?, &frames.0, &frames.1[0])?;
+    let text = siglip::text(network(&siglip, text, Bits::Eight)?, &tokens.0, &tokens.1[0])?;
+    // The head multiplies small changes of the features: weights in 8 bits move a quality by 0.05.
+    let both = network(&dinov2, both, Bits::Sixteen)?;
+    let both = dinov2::graph(both, &Head::trained(edition), &pictures, &outputs)?;
+
+    let files = |name, finished: Finished, published: &Remote| -> Result<(File, Vec<File>), OpenError> {
+        Ok((graph(name, finished.graph)?, vec![finished.weights.unwrap_or_else(|| file(published))]))
+    };
+    let image = files(GRAPHS[0], image, &SIGLIP)?;
+    let text = files(GRAPHS[1], text, &SIGLIP)?;
+    let both = files(GRAPHS[2], both, &DINOV2)?;
+    let distance = (graph(GRAPHS[3], similarity::graph())?, Vec::new());
 
     let seen = |size_px: i64, mean, std| {
         let size_px = u32::try_from(size_px).expect("it is a constant of a few hundred");
@@ -132,9 +160,9 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
     let siglip_sees = seen(siglip::SIDE_PX, siglip::HALF.map(f64::from), siglip::HALF.map(f64::from));
     let (distance_inputs, distance_outputs) = Role::Lpips.contract();
     let model =
-        |file: &File, published: &[Remote], (inputs, outputs), views: &[usize], preprocessing| Model {
+        |(file, weights): &(File, Vec<File>), (inputs, outputs), views: &[usize], preprocessing| Model {
             file: file.clone(),
-            weights: published.iter().map(self::file).collect(),
+            weights: weights.clone(),
             inputs,
             outputs,
             views: views.to_vec(),
@@ -148,13 +176,12 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
         languages: Languages::Many,
         calibration: CALIBRATION,
         models: Models {
-            clip_image: model(&image, &[SIGLIP], frames, &VIEWS, siglip_sees),
-            clip_text: model(&text, &[SIGLIP], tokens, &[], None),
-            image_image: model(&both, &[DINOV2], (pictures.clone(), embeddings), &VIEWS, dinov2_sees.clone()),
-            iqa: model(&both, &[DINOV2], (pictures, quality), &VIEWS, dinov2_sees),
+            clip_image: model(&image, frames, &VIEWS, siglip_sees),
+            clip_text: model(&text, tokens, &[], None),
+            image_image: model(&both, (pictures.clone(), embeddings), &VIEWS, dinov2_sees.clone()),
+            iqa: model(&both, (pictures, quality), &VIEWS, dinov2_sees),
             lpips: model(
                 &distance,
-                &[],
                 (distance_inputs, distance_outputs),
                 &[],
                 seen(similarity::SIDE_PX, [0.0; 3], [1.0; 3]),
@@ -190,6 +217,8 @@ mod tests {
 
     #[test]
     fn the_head_that_comes_with_the_program_fits_the_network() {
-        assert_eq!(Head::trained().weights.len(), usize::try_from(dinov2::FEATURES).unwrap());
+        for edition in Edition::ALL {
+            assert_eq!(Head::trained(edition).weights.len(), usize::try_from(dinov2::FEATURES).unwrap());
+        }
     }
 }

@@ -2,9 +2,10 @@
 
 use sn17_score::manifest::Tensor;
 
-use super::layers::{Blocks, Gelu, Network, unit_rows};
-use super::weights::{Weights, WeightsError};
-use crate::graph::{GraphBuilder, int};
+use super::OpenError;
+use super::layers::{Blocks, Gelu, unit_rows};
+use super::network::{Finished, Linear, Network};
+use crate::graph::GraphBuilder;
 
 /// Figures of each token's vector, and of the embeddings.
 pub(super) const WIDTH: i64 = 768;
@@ -36,8 +37,11 @@ const fn blocks(prefix: &'static str, tokens: i64) -> Blocks {
 }
 
 /// The graph that embeds views.
-pub(super) fn image(weights: &Weights, input: &[Tensor], output: &Tensor) -> Result<Vec<u8>, WeightsError> {
-    let mut network = Network::new(weights);
+pub(super) fn image(
+    mut network: Network<'_>,
+    input: &[Tensor],
+    output: &Tensor,
+) -> Result<Finished, OpenError> {
     let pixels = network.pixels(&GraphBuilder::input(&input[0].name), SIDE_PX, HALF, HALF);
     let patches = network.patches(&pixels, "vision_model.embeddings.patch_embedding", [PATCH_PX, WIDTH]);
     let positions = network.weights("vision_model.embeddings.position_embedding.weight", &[PATCHES, WIDTH]);
@@ -51,11 +55,13 @@ pub(super) fn image(weights: &Weights, input: &[Tensor], output: &Tensor) -> Res
     // One learned question asks all patches what the picture shows. Queries, keys and values are parts of one matrix.
     let attention = "vision_model.head.attention";
     let probe = network.weights("vision_model.head.probe", &[1, WIDTH]);
-    let [query, keys, values] = [(0, &probe), (1, &rows), (2, &rows)].map(|(part, rows)| {
-        let weight = network.rows(&format!("{attention}.in_proj_weight"), part * WIDTH, &[WIDTH, WIDTH]);
-        let bias = network.rows(&format!("{attention}.in_proj_bias"), part * WIDTH, &[WIDTH]);
-        network.graph.op_with("Gemm", &[rows, &weight, &bias], vec![int("transB", 1)])
-    });
+    let part = |part: i64| Linear {
+        weight: format!("{attention}.in_proj_weight"),
+        bias: format!("{attention}.in_proj_bias"),
+        first: Some(part * WIDTH),
+    };
+    let [query] = network.linears(&probe, [part(0)], [WIDTH, WIDTH]);
+    let [keys, values] = network.linears(&rows, [part(1), part(2)], [WIDTH, WIDTH]);
     let query = network.split(&query, [1, HEADS], &[0, 2, 1, 3]);
     let keys = network.split(&keys, [PATCHES, HEADS], &[0, 2, 3, 1]);
     let values = network.split(&values, [PATCHES, HEADS], &[0, 2, 1, 3]);
@@ -66,27 +72,33 @@ pub(super) fn image(weights: &Weights, input: &[Tensor], output: &Tensor) -> Res
     let made = network.perceptron(&normal, names, WIDTH, Gelu::Tanh);
     let whole = network.graph.op("Add", &[&found, &made]);
     let embeddings = unit_rows(&mut network.graph, &whole);
-    Ok(network.into_graph()?.finish_with("siglip_image", input, &[(output, &embeddings)]))
+    network.finish("siglip_image", input, &[(output, &embeddings)])
 }
 
 /// The graph that embeds texts.
-pub(super) fn text(weights: &Weights, input: &[Tensor], output: &Tensor) -> Result<Vec<u8>, WeightsError> {
-    let mut network = Network::new(weights);
-    let table = network.weights("text_model.embeddings.token_embedding.weight", &[VOCABULARY, WIDTH]);
-    let words = network.graph.op("Gather", &[&table, &GraphBuilder::input(&input[0].name)]);
+pub(super) fn text(
+    mut network: Network<'_>,
+    input: &[Tensor],
+    output: &Tensor,
+) -> Result<Finished, OpenError> {
+    let tokens = GraphBuilder::input(&input[0].name);
+    let words = network.look_up("text_model.embeddings.token_embedding.weight", [VOCABULARY, WIDTH], &tokens);
     let positions = network.weights("text_model.embeddings.position_embedding.weight", &[CONTEXT, WIDTH]);
     let placed = network.graph.op("Add", &[&words, &positions]);
     let mut rows = network.graph.reshape(&placed, &[-1, WIDTH]);
-    for number in 0..BLOCKS {
-        rows = network.block(&rows, &blocks("text_model.encoder.layers.", CONTEXT), number);
+    let blocks = blocks("text_model.encoder.layers.", CONTEXT);
+    for number in 0..BLOCKS - 1 {
+        rows = network.block(&rows, &blocks, number);
     }
     // The vector of the last token stands for the text.
-    let tokens = network.graph.reshape(&rows, &[-1, CONTEXT * WIDTH]);
-    let [start, end, axis] =
-        [(CONTEXT - 1) * WIDTH, CONTEXT * WIDTH, 1].map(|number| network.graph.ints(&[number]));
-    let last = network.graph.op("Slice", &[&tokens, &start, &end, &axis]);
+    let last = if network.is_converted() {
+        network.block_for_last_tokens(&rows, &blocks, BLOCKS - 1)
+    } else {
+        let rows = network.block(&rows, &blocks, BLOCKS - 1);
+        network.last_tokens(&rows, &blocks)
+    };
     let last = network.norm(&last, "text_model.final_layer_norm", WIDTH);
     let whole = network.linear(&last, "text_model.head", [WIDTH, WIDTH]);
     let embeddings = unit_rows(&mut network.graph, &whole);
-    Ok(network.into_graph()?.finish_with("siglip_text", input, &[(output, &embeddings)]))
+    network.finish("siglip_text", input, &[(output, &embeddings)])
 }

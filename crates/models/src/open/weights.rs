@@ -1,7 +1,7 @@
 //! Finds the weights of a network in the file that its publisher offers (safetensors).
 
 use std::fs::File;
-use std::io::{self, Read as _};
+use std::io::{self, Read as _, Seek as _, SeekFrom};
 use std::path::{Path, PathBuf};
 
 use safetensors::Dtype;
@@ -85,6 +85,17 @@ impl Weights {
             return Err(self.missing(name, shape));
         }
         Ok(place + 4 * (first * row_floats).unsigned_abs())
+    }
+
+    /// The bytes of so many floats, from a place on.
+    pub(super) fn read(&self, place: u64, floats: usize) -> Result<Vec<u8>, WeightsError> {
+        let read = || {
+            let (mut file, mut bytes) = (File::open(&self.path)?, vec![0; 4 * floats]);
+            file.seek(SeekFrom::Start(place))?;
+            file.read_exact(&mut bytes)?;
+            Ok(bytes)
+        };
+        read().map_err(|source| WeightsError::Read { path: self.path.clone(), source })
     }
 
     /// Where weights begin, and how many floats they are.

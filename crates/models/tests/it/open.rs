@@ -1,5 +1,7 @@
 //! The open set with its published weights. They are downloaded once, if Hugging Face can be reached.
 
+mod converted;
+
 use std::path::PathBuf;
 
 use sn17_core::scoring::{MetricRules, Metrics, PromptKind, score};
