@@ -28,7 +28,10 @@ async fn a_miners_verdicts_stay(host: Host) {
     let verdicts = page["verdicts"].as_array().unwrap();
     assert_eq!(verdicts.iter().map(|past| &past["verdict"]).collect::<Vec<_>>(), ["rejected", "empty"]);
     assert_eq!(verdicts[0]["prompt"], task.prompt);
-    assert_eq!(verdicts[0]["reason"], "the score 0.250 is below the threshold 0.6");
+    assert_eq!(
+        verdicts[0]["reason"],
+        "the score 0.250 is below the threshold 0.6; low quality: 0.00, at least 0.47 is needed"
+    );
     assert_eq!(verdicts[0]["rules"], server.get("/v1/rules").await.json()["version"]);
     assert_eq!(server.get(&format!("{path}/verdicts.csv")).await.text().lines().count(), 3);
     let feed = server.get(&format!("{path}/feed")).await;

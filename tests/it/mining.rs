@@ -125,7 +125,8 @@ async fn sb_4_refusals_and_failures_of_ours_say_what_they_are(host: Host) {
     let server = host.mining(4).await;
     let rules = server.policy.miners;
     let penalised_secs = rules.cooldown_secs + rules.penalty_secs;
-    let below = "Rejected: the score 0.420 is below the threshold 0.6";
+    let below =
+        "Rejected: the score 0.420 is below the threshold 0.6; low quality: 0.22, at least 0.47 is needed";
     let ours = "Not scored: a failure of ours, without penalty";
     let fail = json!({ "fail": true });
     let cases = [

@@ -249,7 +249,9 @@ fn a_splat_is_scored_on_the_spot() {
         let result = stdout(&["score", &file, "--prompt", "a red wooden robot", "--json"]);
         let result: Value = serde_json::from_str(&result).unwrap();
         assert_eq!(result["synthetic"], true, "made-up weights are labelled");
-        result["score"].as_f64().unwrap()
+        let (score, reason) = (result["score"].as_f64().unwrap(), result["reason"].as_str());
+        assert_eq!(reason.is_some_and(|reason| reason.contains("threshold 0.6; ")), score < 0.6, "{result}");
+        score
     };
     let (intact, noisy) = (score(Quality::Intact), score(Quality::Noisy));
     assert!(intact >= 0.6 && noisy < 0.6, "{intact} {noisy}");

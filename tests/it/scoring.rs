@@ -56,7 +56,13 @@ async fn a_good_splat_is_accepted_and_what_is_none_is_refused_with_its_reason(ho
     let answer = verdict(&server, &miner, &task, &noise).await;
     let rejected = answer.json()["feedback"]["task_fidelity_score"].as_f64().unwrap();
     assert!(rejected < 0.6, "{rejected}");
-    assert_eq!(answer.message(), format!("Rejected: the score {rejected:.3} is below the threshold 0.6"));
+    let below = format!("Rejected: the score {rejected:.3} is below the threshold 0.6; ");
+    let fault = answer.message().strip_prefix(&below).map(str::to_owned);
+    assert!(
+        fault.is_some_and(|fault| fault.contains("quality") || fault.contains("prompt")),
+        "{}",
+        answer.message()
+    );
     assert_eq!(answer.json()["feedback"]["validation_failed"], true);
 
     let status = server.ended(&id).await;

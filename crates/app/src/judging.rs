@@ -152,7 +152,7 @@ impl App {
             (DuelState::Awaiting { .. }, Some((outcome, why))) => {
                 let is_copy = outcome == Outcome::Draw && duel.sides().iter().all(|side| is_in(&side.entry));
                 let ground = if is_copy { Ground::Same } else { Ground::Missing };
-                Decision { outcome, ground, explanation: why.to_owned() }
+                Decision { outcome, ground, explanation: duel.explained(why) }
             }
             (DuelState::Awaiting { .. }, None) => match self.compare_sides(nonce, duel, judge).await? {
                 Ok(decision) => decision,

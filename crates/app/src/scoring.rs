@@ -6,7 +6,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::scoring::MetricRules;
-use sn17_core::settle::{self, Finding};
+use sn17_core::settle::{self, Finding, Remarks};
 use sn17_core::state::{Key, Prompt, SubmissionState, TaskKind};
 use sn17_core::{Hotkey, TaskId, UnixMs, verdicts};
 
@@ -43,6 +43,7 @@ pub struct ScoringJob {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Scored {
     pub finding: Finding,
+    pub remarks: Remarks,
     /// Pictures of the splat, if it was measured and the job asks for them.
     pub previews: Option<Previews>,
     /// A small WebP picture for the miner's history, if the splat was measured.
@@ -52,7 +53,7 @@ pub struct Scored {
 impl From<Finding> for Scored {
     /// A finding without pictures.
     fn from(finding: Finding) -> Self {
-        Self { finding, previews: None, thumbnail: None }
+        Self { finding, remarks: Remarks::default(), previews: None, thumbnail: None }
     }
 }
 
@@ -129,8 +130,8 @@ impl App {
     /// # Errors
     /// Those of the ledger.
     pub async fn conclude(&self, conclusion: &Conclusion) -> PortResult<Disposition> {
-        let Conclusion { task, hotkey, began, scored: Scored { finding, previews, thumbnail }, disposition } =
-            conclusion;
+        let Conclusion { task, hotkey, began, scored, disposition } = conclusion;
+        let Scored { finding, remarks, previews, thumbnail } = scored;
         // The verdict is committed even if its pictures cannot be stored.
         if let Some(previews) = previews
             && let Err(error) = self.keep_previews(*task, *hotkey, previews).await
@@ -138,7 +139,8 @@ impl App {
             tracing::warn!(task.id = %task, %error, "the pictures of a submission are lost");
         }
         let work = Work::Scoring { began: *began };
-        self.settle_after(work, *task, *hotkey, finding.clone(), thumbnail.as_deref()).await?;
+        self.settle_after(work, *task, *hotkey, finding.clone(), remarks.clone(), thumbnail.as_deref())
+            .await?;
         Ok(*disposition)
     }
 
@@ -161,7 +163,7 @@ impl App {
         finding: Finding,
         thumbnail: Option<&[u8]>,
     ) -> PortResult<bool> {
-        self.settle_after(Work::Other, task, hotkey, finding, thumbnail).await
+        self.settle_after(Work::Other, task, hotkey, finding, Remarks::default(), thumbnail).await
     }
 
     async fn settle_after(
@@ -170,11 +172,12 @@ impl App {
         task: TaskId,
         hotkey: Hotkey,
         finding: Finding,
+        remarks: Remarks,
         thumbnail: Option<&[u8]>,
     ) -> PortResult<bool> {
         let (now, policy, note) = (self.now(), self.policy, self.note(thumbnail));
         let decide = move |view: &_| {
-            let step = settle::decide(view, task, hotkey, &finding, now, &policy);
+            let step = settle::decide_with(view, task, hotkey, &finding, &remarks, now, &policy);
             verdicts::keeping(view, step, &note, now, &policy)
         };
         self.transact_after(work, now, verdicts::load(settle::load(task, hotkey), hotkey), decide).await

@@ -3,8 +3,10 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use sn17_app::LoadedPrompt;
-use sn17_core::scoring::{MetricRules, Metrics, score};
+use sn17_app::{LoadedPrompt, Scored};
+use sn17_core::acceptance::Assessment;
+use sn17_core::policy::SubmissionRules;
+use sn17_core::scoring::{MetricRules, Metrics};
 use sn17_core::settle::Finding;
 use sn17_input_file::read_within;
 use sn17_jobs::{DeviceArgs, JobError, measure};
@@ -68,7 +70,7 @@ pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     }
     let budget = args.devices.render_budget(SPLATS_MAX.max(splats));
     let mut renderer = args.devices.renderer()?;
-    let finding =
+    let Scored { finding, remarks, .. } =
         measure(&splat, &prompt, &rules, budget, &mut *renderer, &mut scorer).map_err(with_advice)?;
     let (metrics, synthetic) = match finding {
         Finding::Measured { metrics, synthetic, .. } => (metrics, synthetic),
@@ -76,11 +78,14 @@ pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
             anyhow::bail!("`{}` cannot be scored: {reason}", args.file.display())
         }
     };
-    let score = score(&metrics, &rules);
+    let threshold = SubmissionRules::default().threshold;
+    let assessment = Assessment::new(&metrics, remarks.refusal.as_deref(), &rules, threshold);
+    let (score, reason) = (assessment.score, assessment.reason());
     let Metrics { alignment, iqa, lpips, ssim } = metrics;
     if args.json {
         let result = serde_json::json!({
             "score": score,
+            "reason": reason,
             "alignment": alignment,
             "iqa": iqa,
             "lpips": lpips,
@@ -99,6 +104,9 @@ pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     let set = scorer.manifest().set().name();
     let label = if synthetic { ", which says nothing about quality" } else { "" };
     println!("score      {score:.4}  by the set `{set}`{label}");
+    if let Some(reason) = reason {
+        println!("refused    {reason}");
+    }
     Ok(())
 }
 

@@ -123,6 +123,19 @@ impl Duel {
             }
         }
     }
+
+    /// The reason of [`Duel::plain_outcome`], followed by why each side without a result has none.
+    pub fn explained(&self, plain: &str) -> String {
+        let why = |side: &Side| match &side.entry {
+            Entry::Missing { reason } if !reason.is_empty() => Some(crate::verdicts::short(reason)),
+            Entry::Missing { .. } | Entry::Awaited | Entry::Delivered { .. } => None,
+        };
+        match (why(&self.left), why(&self.right)) {
+            (Some(left), Some(right)) => format!("{plain} (left: {left}) (right: {right})"),
+            (Some(one), None) | (None, Some(one)) => format!("{plain} ({one})"),
+            (None, None) => plain.to_string(),
+        }
+    }
 }
 
 /// Assigns the duel's task to one of its miners; the caller has checked [`Duel::is_open_to`].

@@ -11,6 +11,7 @@
 
 extern crate alloc;
 
+pub mod acceptance;
 pub mod alerts;
 pub mod borrowing;
 pub mod cluster;

@@ -6,12 +6,13 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
+use crate::acceptance::Assessment;
 use crate::cooldown::cooldown_until;
 use crate::duel;
 use crate::judging::Likeness;
 use crate::ledger::{Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::Policy;
-use crate::scoring::{self, Metrics};
+use crate::scoring::Metrics;
 use crate::state::{
     Entry, Item, Key, ModelSet, Record, Session, Submission, SubmissionState, TaskKind, TaskRank, TaskResult,
     Verdict,
@@ -47,6 +48,24 @@ pub enum Finding {
     },
 }
 
+/// What scoring says of a measured splat besides its [`Finding`].
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Remarks {
+    /// The rule against tricks that the object breaks, in words for the miner. They are public, so they never quote the
+    /// prompt.
+    pub refusal: Option<String>,
+}
+
+impl Remarks {
+    /// These remarks with another [`Remarks::refusal`].
+    #[must_use]
+    pub fn with_refusal(mut self, refusal: Option<String>) -> Self {
+        self.refusal = refusal;
+        self
+    }
+}
+
 /// What to load first to settle a submission.
 pub fn load(task: TaskId, hotkey: Hotkey) -> LoadSpec {
     LoadSpec::keys([Key::Submission(task, hotkey), Key::Session(hotkey), Key::Record(hotkey)])
@@ -64,6 +83,19 @@ pub fn decide(
     task: TaskId,
     hotkey: Hotkey,
     finding: &Finding,
+    now: UnixMs,
+    policy: &Policy,
+) -> Step<bool> {
+    decide_with(view, task, hotkey, finding, &Remarks::default(), now, policy)
+}
+
+/// Like [`decide`], with what else scoring has said: a trick is refused, and the reason names it.
+pub fn decide_with(
+    view: &View,
+    task: TaskId,
+    hotkey: Hotkey,
+    finding: &Finding,
+    remarks: &Remarks,
     now: UnixMs,
     policy: &Policy,
 ) -> Step<bool> {
@@ -87,7 +119,7 @@ pub fn decide(
     if !view.has_loaded(&Key::Record(maker)) {
         return Step::Load(LoadSpec::keys([Key::Session(maker), Key::Record(maker)]));
     }
-    let state = state_after(finding, submission.threshold, policy);
+    let state = state_after(finding, remarks, submission.threshold, policy);
     let mut writes = Vec::new();
     // A miner that has left the subnet since has neither session nor record: only its result still counts.
     let record = view.record(&maker);
@@ -161,16 +193,16 @@ pub fn resend(view: &View, task: TaskId, hotkey: Hotkey, now: UnixMs, policy: &P
     Step::Commit { writes: vec![write.causing(Effect::Score { task, hotkey })], reply: true }
 }
 
-fn state_after(finding: &Finding, threshold: f64, policy: &Policy) -> SubmissionState {
+fn state_after(finding: &Finding, remarks: &Remarks, threshold: f64, policy: &Policy) -> SubmissionState {
     match finding {
         Finding::Measured { metrics, synthetic, models, .. } => {
-            let score = scoring::score(metrics, &policy.metrics);
+            let assessment = Assessment::new(metrics, remarks.refusal.as_deref(), &policy.metrics, threshold);
+            let score = assessment.score;
             let verdict = Verdict { score, metrics: *metrics, synthetic: *synthetic, models: *models };
-            if score >= threshold {
-                return SubmissionState::Accepted(verdict);
+            match assessment.reason() {
+                None => SubmissionState::Accepted(verdict),
+                Some(reason) => SubmissionState::Rejected { reason, verdict: Some(verdict) },
             }
-            let reason = alloc::format!("the score {score:.3} is below the threshold {threshold}");
-            SubmissionState::Rejected { reason, verdict: Some(verdict) }
         }
         Finding::Invalid { reason } => SubmissionState::Rejected { reason: reason.clone(), verdict: None },
         Finding::Failed { reason } => SubmissionState::Failed { reason: reason.clone() },

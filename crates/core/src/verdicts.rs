@@ -154,10 +154,15 @@ fn settled_by(
     Some((hotkey, PastVerdict { at: now, kind: *kind, prompt, state, cooldown_secs, rules, thumbnail: None }))
 }
 
+/// As much of a text as is kept.
+pub(crate) fn short(text: &str) -> String {
+    beginning(text, TEXT_BYTES_MAX)
+}
+
 /// The beginning of a text, on one line and without the characters that XML forbids.
-fn short(text: &str) -> String {
+pub(crate) fn beginning(text: &str, bytes_max: usize) -> String {
     let is_barred = |letter: char| letter.is_control() || matches!(letter, '\u{fffe}' | '\u{ffff}');
-    let fitting = text.char_indices().take_while(|(at, letter)| at + letter.len_utf8() <= TEXT_BYTES_MAX);
+    let fitting = text.char_indices().take_while(|(at, letter)| at + letter.len_utf8() <= bytes_max);
     fitting.map(|(_, letter)| if is_barred(letter) { ' ' } else { letter }).collect()
 }
 

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use sn17_app::{LoadedPrompt, Scored};
 use sn17_core::language::by_quality;
 use sn17_core::scoring::{Calibration, MetricRules, Metrics, RawViews};
-use sn17_core::settle::Finding;
+use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::ModelSet;
 use sn17_picture::Picture;
 use sn17_render::{
@@ -34,14 +34,14 @@ pub fn measure(
     budget: RenderBudget,
     renderer: &mut dyn Renderer,
     scorer: &mut Scorer,
-) -> Result<Finding, JobError> {
+) -> Result<Scored, JobError> {
     let unpacked = match Unpacked::new(splat, budget, None) {
         Ok(unpacked) => unpacked,
-        Err(reason) => return Ok(Finding::Invalid { reason }),
+        Err(reason) => return Ok(Finding::Invalid { reason }.into()),
     };
     match unpacked.draw(renderer)? {
-        Ok(drawn) => Ok(drawn.measure(prompt, rules, scorer)?.finish()?.finding),
-        Err(reason) => Ok(Finding::Invalid { reason }),
+        Ok(drawn) => drawn.measure(prompt, rules, scorer)?.finish(),
+        Err(reason) => Ok(Finding::Invalid { reason }.into()),
     }
 }
 
@@ -67,6 +67,8 @@ pub(crate) enum Drawn {
 #[derive(Debug)]
 pub(crate) struct Measured {
     metrics: Metrics,
+    /// The rule against tricks that the object breaks: at most 200 bytes of ASCII, which never quote the prompt.
+    refusal: Option<String>,
     /// The models that the metrics come from.
     models: ModelSet,
     /// The view for the thumbnail; a grid has none.
@@ -156,7 +158,7 @@ impl Drawn {
             Self::Submission { views, exhibit } => (Some(views.frame(FRONT_VIEW)), exhibit),
             Self::Grid(_) => (None, None),
         };
-        Ok(Measured { metrics, models: manifest.set(), front, exhibit })
+        Ok(Measured { metrics, refusal: None, models: manifest.set(), front, exhibit })
     }
 }
 
@@ -166,13 +168,14 @@ impl Measured {
     /// # Errors
     /// When a picture cannot be encoded.
     pub(crate) fn finish(self) -> Result<Scored, JobError> {
-        let Self { metrics, models, front, exhibit } = self;
+        let Self { metrics, refusal, models, front, exhibit } = self;
         let thumbnail = front.as_ref().and_then(thumbnail).map(Bytes::from);
         let made = exhibit.map(|exhibit| exhibit.recv().map_err(|_dropped| JobError::Stage)?).transpose()?;
         let (previews, likeness) = made.map(|Exhibit { previews, likeness }| (previews, likeness)).unzip();
         let synthetic = models == ModelSet::Synthetic;
         Ok(Scored {
             finding: Finding::Measured { metrics, synthetic, models, likeness },
+            remarks: Remarks::default().with_refusal(refusal),
             previews,
             thumbnail,
         })

@@ -7,7 +7,7 @@ use std::io::{self, BufRead, Read, Write};
 use serde::{Deserialize, Serialize};
 use sn17_app::{Previews, Scored};
 use sn17_core::scoring::MetricRules;
-use sn17_core::settle::Finding;
+use sn17_core::settle::{Finding, Remarks};
 
 use crate::error::JobError;
 
@@ -46,6 +46,7 @@ pub(crate) struct AnswerHeader {
     /// The id of the job that it answers.
     pub(crate) id: u64,
     pub(crate) finding: Finding,
+    pub(crate) remarks: Remarks,
     /// The lengths of the pictures that follow, if any do: front view, duel's grid, neutral grid, turntable.
     pub(crate) pictures: Option<[u64; 4]>,
     /// The thumbnail, which is small enough for a header.
@@ -54,13 +55,13 @@ pub(crate) struct AnswerHeader {
 
 /// Writes the answer to a job, followed by its pictures.
 pub(crate) fn write_answer(output: &mut impl Write, id: u64, scored: Scored) -> Result<(), JobError> {
-    let Scored { finding, previews, thumbnail } = scored;
+    let Scored { finding, remarks, previews, thumbnail } = scored;
     let pictures =
         previews.map(|Previews { front, grid, neutral, turntable }| [front, grid, neutral, turntable]);
     let lengths = pictures.as_ref().map(|pictures| pictures.each_ref().map(|picture| picture.len() as u64));
     write_line(
         output,
-        &AnswerHeader { id, finding, pictures: lengths, thumbnail: thumbnail.map(Vec::from) },
+        &AnswerHeader { id, finding, remarks, pictures: lengths, thumbnail: thumbnail.map(Vec::from) },
     )?;
     for picture in pictures.iter().flatten() {
         output.write_all(picture)?;
@@ -111,11 +112,13 @@ mod tests {
             let lengths = previews.as_ref().map(|_| [1, 2, 3, 4]);
             let mut output = Vec::new();
             let thumbnail = Some(picture(5));
-            write_answer(&mut output, 7, Scored { finding: finding.clone(), previews, thumbnail }).unwrap();
+            let remarks = Remarks::default().with_refusal(Some("flat".to_owned()));
+            let scored = Scored { finding: finding.clone(), remarks: remarks.clone(), previews, thumbnail };
+            write_answer(&mut output, 7, scored).unwrap();
             let mut input = output.as_slice();
             let header = read_line::<AnswerHeader>(&mut input).unwrap().unwrap();
             assert_eq!((header.id, &header.finding, header.pictures), (7, &finding, lengths));
-            assert_eq!(header.thumbnail, Some(vec![5; 5]));
+            assert_eq!((header.thumbnail, header.remarks), (Some(vec![5; 5]), remarks));
             for length in lengths.into_iter().flatten() {
                 let found = read_exactly(&mut input, length).unwrap();
                 assert!(found.iter().all(|byte| u64::from(*byte) == length));

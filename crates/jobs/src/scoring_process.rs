@@ -275,7 +275,7 @@ impl Answers {
     }
 
     async fn answer(&mut self) -> Result<(u64, Scored), JobError> {
-        let AnswerHeader { id, finding, pictures, thumbnail } = self.line().await?;
+        let AnswerHeader { id, finding, remarks, pictures, thumbnail } = self.line().await?;
         let previews = match pictures {
             None => None,
             Some([front, grid, neutral, turntable]) => Some(Previews {
@@ -285,7 +285,7 @@ impl Answers {
                 turntable: self.payload(turntable).await?,
             }),
         };
-        Ok((id, Scored { finding, previews, thumbnail: thumbnail.map(Bytes::from) }))
+        Ok((id, Scored { finding, remarks, previews, thumbnail: thumbnail.map(Bytes::from) }))
     }
 
     async fn line<T: for<'de> serde::Deserialize<'de>>(&mut self) -> Result<T, JobError> {

@@ -9,7 +9,7 @@ use sn17_app::{App, Judge, JudgeError, JudgeKind, Previews, Question, Scored, Sc
 use sn17_core::judging::{Answer, Worst};
 use sn17_core::ledger::QueueName;
 use sn17_core::scoring::Metrics;
-use sn17_core::settle::Finding;
+use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::ModelSet;
 use sn17_jobs::{Work, work_off};
 use tokio::sync::watch;
@@ -79,6 +79,7 @@ impl Scorer for Models {
                 models: ModelSet::Synthetic,
                 likeness: None,
             },
+            remarks: Remarks::default(),
             previews: job.wants_pictures.then_some(previews),
             thumbnail: Some(Bytes::from_static(b"small")),
         }

@@ -18,7 +18,7 @@ use sn17_core::ledger::QueueName;
 use sn17_core::likeness::{Likeness, Sketch};
 use sn17_core::policy::Policy;
 use sn17_core::scoring::Metrics;
-use sn17_core::settle::Finding;
+use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{ModelSet, Neuron, Origin};
 use sn17_core::{TaskId, UnixMs};
 use sn17_http::{AdminKey, Fetch, Following, HttpOptions, RateLimits, RemoteIp, RosterSource};
@@ -182,6 +182,7 @@ impl Scorer for ByHotkey {
         });
         Scored {
             finding: Finding::Measured { metrics, synthetic: true, models: ModelSet::Synthetic, likeness },
+            remarks: Remarks::default(),
             previews: Some(Previews { front: PICTURE, grid: PICTURE, neutral: PICTURE, turntable: PICTURE }),
             thumbnail: Some(PICTURE),
         }

@@ -15,7 +15,7 @@ use sn17_core::TaskId;
 use sn17_core::index::OpenQueue;
 use sn17_core::ledger::{Effect, LoadSpec, OpenPage};
 use sn17_core::scoring::Metrics;
-use sn17_core::settle::Finding;
+use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{ModelSet, Origin, SubmissionState};
 use sn17_scaling::costs::{Operation, VERDICT_MS};
 use sn17_store::conformance::work;
@@ -38,6 +38,7 @@ impl Scorer for Good {
                 models: ModelSet::Original,
                 likeness: None,
             },
+            remarks: Remarks::default(),
             previews,
             thumbnail: Some(Bytes::from_static(&[0; 1500])),
         }

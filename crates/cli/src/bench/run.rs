@@ -8,8 +8,8 @@ use std::cell::RefCell;
 use anyhow::Context as _;
 use futures_util::future::try_join_all;
 use sn17_app::{LoadedPrompt, Scored, Scorer};
+use sn17_core::acceptance::Assessment;
 use sn17_core::policy::Policy;
-use sn17_core::scoring::score;
 use sn17_core::settle::Finding;
 use sn17_outbound::address;
 use sn17_render::Frame;
@@ -208,16 +208,18 @@ impl Run<'_> {
         }
         folder.write(row.number, Part::Object, &spz)?;
         let job = precheck::job(&spz, prompt.content.clone(), metric_rules, true);
-        let Scored { finding, previews, .. } = self.scorer.score(job).await;
+        let Scored { finding, remarks, previews, .. } = self.scorer.score(job).await;
         row.reason = match finding {
             Finding::Measured { metrics, likeness, .. } => {
                 let (likeness, previews) =
                     likeness.zip(previews).context("the scoring process has made no pictures")?;
                 folder.write(row.number, Part::Views, &previews.grid)?;
                 folder.write(row.number, Part::SmallViews, &small(&previews.grid, SMALL_PX)?)?;
-                row.measured = Some(Measured { score: score(&metrics, &metric_rules), metrics, likeness });
+                let assessment =
+                    Assessment::new(&metrics, remarks.refusal.as_deref(), &metric_rules, rules.threshold);
+                row.measured = Some(Measured { score: assessment.score, metrics, likeness });
                 row.remarks.extend(precheck::too_flat(likeness.sides));
-                precheck::too_low(&metrics, &metric_rules, rules.threshold)
+                assessment.reason()
             }
             Finding::Invalid { reason } => Some(reason),
             Finding::Failed { reason } => anyhow::bail!(

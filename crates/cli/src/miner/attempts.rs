@@ -260,6 +260,23 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_trick_is_named_and_not_submitted() {
+        struct Flat;
+        #[async_trait::async_trait]
+        impl Scorer for Flat {
+            async fn score(&self, job: ScoringJob) -> Scored {
+                let mut scored = Scores(Mutex::new(vec![Some(0.9)].into_iter())).score(job).await;
+                scored.remarks.refusal = Some("flat: it is a card".to_owned());
+                scored
+            }
+        }
+        let attempts = Attempts { scorer: Some(Arc::new(Flat)), ..Attempts::default() };
+        let (made, _, said) = ending(attempts, None, (1..=3).map(lamp).map(sent).collect()).await;
+        assert!(said.contains("; flat: it is a card"), "{said}");
+        assert!(matches!(made, Ending::Refused(reason) if reason.ends_with("; flat: it is a card")));
+    }
+
+    #[tokio::test]
     async fn a_score_decides_what_is_submitted() {
         for (scores, expected) in [
             (vec![Some(0.5), Some(0.61)], Some(2)),

@@ -10,8 +10,8 @@ use base64::prelude::BASE64_STANDARD;
 use clap::Args;
 use sn17_app::LoadedPrompt;
 use sn17_core::Hotkey;
+use sn17_core::acceptance::Assessment;
 use sn17_core::policy::Policy;
-use sn17_core::scoring::score;
 use sn17_core::settle::Finding;
 use sn17_jobs::measure;
 use sn17_models::Choice;
@@ -335,13 +335,18 @@ async fn local_score(file: &Path, prompt: &str, models: Option<&Choice>) -> anyh
     let mut scorer = Scorer::load(&folder, &ScorerOptions::default())?;
     let prompt = LoadedPrompt::Text(prompt.to_owned());
     let budget = RenderBudget { splats_max: policy.submissions.splats_max, ..RenderBudget::default() };
-    match measure(&bytes, &prompt, &policy.metrics, budget, &mut CpuRenderer, &mut scorer)? {
+    let scored = measure(&bytes, &prompt, &policy.metrics, budget, &mut CpuRenderer, &mut scorer)?;
+    match scored.finding {
         Finding::Invalid { reason } | Finding::Failed { reason } => anyhow::bail!("{reason}"),
         Finding::Measured { metrics, synthetic, .. } => {
-            let score = score(&metrics, &policy.metrics);
+            let (refusal, threshold) = (scored.remarks.refusal.as_deref(), policy.submissions.threshold);
+            let Assessment { score, fault, .. } =
+                Assessment::new(&metrics, refusal, &policy.metrics, threshold);
             let label = if synthetic { " (SYNTHETIC weights, it means nothing)" } else { "" };
-            let words = format!("score {score:.3}, {} is asked for{label}", policy.submissions.threshold);
-            anyhow::ensure!(score >= policy.submissions.threshold, "{words}");
+            let words = format!("score {score:.3}, {threshold} is asked for{label}");
+            if let Some(fault) = fault {
+                anyhow::bail!("{words}; {fault}");
+            }
             Ok(words)
         }
     }

@@ -3,9 +3,10 @@
 use anyhow::Context as _;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use sn17_app::{LoadedPrompt, Scorer, ScoringJob};
+use sn17_app::{LoadedPrompt, Scored, Scorer, ScoringJob};
+use sn17_core::acceptance::Assessment;
 use sn17_core::policy::SubmissionRules;
-use sn17_core::scoring::{MetricRules, Metrics, score};
+use sn17_core::scoring::MetricRules;
 use sn17_core::settle::Finding;
 use sn17_core::{Hotkey, TaskId};
 use sn17_render::{
@@ -42,29 +43,34 @@ pub(super) async fn examine(
     let depth = check(spz, &rules.submissions).await;
     let depth = depth.map_err(|error| Flaw { reason: format!("{error:#}"), worth: None })?;
     let threshold = rules.submissions.threshold;
-    let metrics = match scorer {
-        Some(scorer) => measure(spz, task, rules.metrics, scorer).await,
+    let assessed = match scorer {
+        Some(scorer) => assess(spz, task, rules, scorer).await,
         None => None,
     };
-    let scored = metrics.map_or(threshold, |metrics| score(&metrics, &rules.metrics));
-    let reason =
-        metrics.and_then(|metrics| too_low(&metrics, &rules.metrics, threshold)).or_else(|| too_flat(depth));
-    let worth = (scored >= threshold - SCORE_MARGIN).then_some(scored);
+    let (score, is_trick) =
+        assessed.as_ref().map_or((threshold, false), |(found, trick)| (found.score, *trick));
+    let reason = assessed.and_then(|(found, _)| found.reason()).or_else(|| too_flat(depth));
+    let worth = (!is_trick && score >= threshold - SCORE_MARGIN).then_some(score);
     reason.map_or(Ok(()), |reason| Err(Flaw { reason, worth }))
 }
 
-async fn measure(
+/// What the network would say, and whether the object breaks a rule against tricks.
+async fn assess(
     spz: &[u8],
     task: &ProtocolTask,
-    rules: MetricRules,
+    rules: &Rules,
     scorer: &dyn Scorer,
-) -> Option<Metrics> {
+) -> Option<(Assessment, bool)> {
     let prompt = match task.kind {
         PromptKind::Text => LoadedPrompt::Text(task.prompt.clone()),
         PromptKind::Image => LoadedPrompt::Image(BASE64_STANDARD.decode(&task.prompt).ok()?.into()),
     };
-    match scorer.score(job(spz, prompt, rules, false)).await.finding {
-        Finding::Measured { metrics, .. } => Some(metrics),
+    let Scored { finding, remarks, .. } = scorer.score(job(spz, prompt, rules.metrics, false)).await;
+    match finding {
+        Finding::Measured { metrics, .. } => {
+            let (refusal, threshold) = (remarks.refusal.as_deref(), rules.submissions.threshold);
+            Some((Assessment::new(&metrics, refusal, &rules.metrics, threshold), refusal.is_some()))
+        }
         Finding::Invalid { reason } | Finding::Failed { reason } => {
             tracing::warn!("an object is submitted without a score from this machine: {reason}");
             None
@@ -82,19 +88,6 @@ pub(crate) fn job(spz: &[u8], prompt: LoadedPrompt, rules: MetricRules, wants_pi
         rules,
         wants_pictures,
     }
-}
-
-/// Why an object with these metrics is refused, if it is.
-pub(crate) fn too_low(metrics: &Metrics, rules: &MetricRules, threshold: f64) -> Option<String> {
-    let score = score(metrics, rules);
-    (score < threshold).then(|| {
-        if metrics.alignment < rules.alignment_min {
-            let (found, least) = (metrics.alignment, rules.alignment_min);
-            format!("the object does not show the prompt: its alignment {found:.2} is below {least}")
-        } else {
-            format!("the score {score:.3} is below the threshold {threshold}")
-        }
-    })
 }
 
 /// What is wrong with an object of this depth, if anything.

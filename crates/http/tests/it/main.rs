@@ -30,6 +30,7 @@ mod rules;
 mod socket;
 mod standings;
 mod status;
+mod tricks;
 mod v1;
 mod validators;
 mod world;

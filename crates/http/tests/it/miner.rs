@@ -187,7 +187,9 @@ async fn sb_4_a_refusal_shows_itself_and_a_failure_of_ours_does_not() {
     let (bad, score) = measured(0.4, false);
     let invalid = || Finding::Invalid { reason: "no splats".into() };
     let failed = || Finding::Failed { reason: "gpu-7 at 10.0.0.3 is on fire".into() };
-    let below = format!("Rejected: the score {score:.3} is below the threshold 0.6");
+    let below = format!(
+        "Rejected: the score {score:.3} is below the threshold 0.6; low quality: 0.40, at least 0.70 is needed"
+    );
     let ours = "Not scored: a failure of ours, without penalty";
     let cases = [
         (false, bad.clone(), below.as_str(), true, score, 900),
