@@ -200,6 +200,8 @@ const RULES: &[Rule] = &[
     Rule { package: "sn17-quality", reach: Reach::Anything, banned: ANYTHING },
     Rule { package: "sn17-scaling", reach: Reach::Anything, banned: ANYTHING },
     Rule { package: "sn17-season", reach: Reach::Anything, banned: ANYTHING },
+    // The tests of the scoring use it, so it knows nothing of the scoring.
+    Rule { package: "sn17-specimens", reach: Reach::Only(&["sn17-render", "sn17-splat"]), banned: ANYTHING },
     // Whatever has a command line hands it over in its tests, so it knows none of them.
     Rule { package: "sn17-surface", reach: Reach::Only(&[]), banned: ANYTHING },
     Rule { package: "sn17-wasm-vectors", reach: Reach::Anything, banned: ANYTHING },
