@@ -1,115 +1,23 @@
-//! Five miners of known quality in a network with the default policy, real scores and the built-in judge. Only the clock is
-//! simulated.
-
-use std::sync::{Arc, Mutex};
+//! An hour of duels between five miners of known quality.
 
 use anyhow::Context as _;
-use fastrand::Rng;
-use sn17_app::ports::BlobKey;
-use sn17_app::{App, Host, KeySecret, Ports, PromptBook, PullAnswer, sha256};
-use sn17_core::ledger::QueueName;
-use sn17_core::policy::Policy;
-use sn17_core::state::Neuron;
-use sn17_core::submit::{self, Payload, Submit};
-use sn17_jobs::{BuiltInJudge, ChildArgs, ChildProgram, DeviceArgs, ScoringProcess};
+use sn17_app::App;
 use sn17_models::Choice;
+use sn17_splat::Damage;
 use sn17_splat::procedural::{self, Quality};
-use sn17_splat::{Damage, SpzDialect};
-use sn17_store::conformance::samples::transact;
-use sn17_store::conformance::{ManualClock, samples, work};
-use sn17_store::{Embedded, MemoryBlobs, Options};
+use sn17_store::conformance::samples;
+
+use crate::season::{self, Season};
 
 /// The noise in each miner's objects, by uid: little enough that most are accepted, so that the judge decides.
 const NOISE: [f32; 5] = [0.14, 0.28, 0.0, 0.21, 0.07];
-const STEP_SECS: u64 = 5;
 
 pub(crate) async fn run(models: &Choice, seed: u64) -> anyhow::Result<()> {
-    let clock = ManualClock::default();
-    let app = network(&clock, seed).await?;
-    let program = ChildProgram { program: std::env::current_exe()?, subcommand: "worker" };
-    let (models, splats_max) = (crate::objects::models(models)?, app.policy().submissions.splats_max);
-    let scorer = Arc::new(ScoringProcess::new(
-        program,
-        ChildArgs { models, splats_max, devices: DeviceArgs::default() },
-    ));
-    println!("models: {}", scorer.start().await?.model_version);
-    let (judge, queue) = (BuiltInJudge::new(Arc::clone(&scorer), *app.policy()), &app.ports().queue);
-    let mut free_at = [0, 10, 20, 30, 40].map(|secs| app.now().secs() + secs);
-    for step in 0..3600 / STEP_SECS {
-        for (uid, free_at) in (0..).zip(&mut free_at).filter(|(_, free_at)| **free_at <= app.now().secs()) {
-            *free_at = mine(&app, uid).await?;
-        }
-        for delivery in queue.receive(QueueName::Scoring, 10, 60, 0).await? {
-            work::score(&app, &delivery, &*scorer).await?;
-            queue.ack(&delivery.receipt).await?;
-        }
-        for delivery in queue.receive(QueueName::Judging, 10, 60, 0).await? {
-            work::judge(&app, &delivery, &judge).await?;
-            queue.ack(&delivery.receipt).await?;
-            eprintln!("minute {}: a duel has ended", step * STEP_SECS / 60);
-        }
-        app.make_duels().await?;
-        clock.advance(STEP_SECS);
-    }
-    report(&app).await
-}
-
-async fn network(clock: &ManualClock, seed: u64) -> anyhow::Result<App> {
-    let store = Arc::new(Embedded::memory(clock.clock(), Options::default())?);
-    let ports = Ports { ledger: store.clone(), blobs: Arc::new(MemoryBlobs::default()), queue: store };
-    let (clock, random) = (clock.clone(), Mutex::new(Rng::with_seed(seed)));
-    let host = Host {
-        now: Arc::new(move || clock.now()),
-        random: Arc::new(move || random.lock().expect("drawing does not panic").u128(..)),
+    let season = Season { models, seed, minutes: 60, miners: 5, prompts: procedural::prompts() };
+    let make = |uid: u8, prompt: &str, seed| {
+        Damage::Noise.of(&procedural::object(prompt, Quality::Intact, seed), NOISE[usize::from(uid)], seed)
     };
-    let mut policy = Policy::default();
-    policy.judge.enabled = true;
-    let prompts = PromptBook::new(procedural::prompts(), Vec::new());
-    let app = App::new(ports, host, policy, samples::VALIDATOR, KeySecret([7; 32]), prompts);
-    let neuron = |uid: u8| Neuron {
-        uid: uid.into(),
-        hotkey: samples::hotkey(uid),
-        coldkey: None,
-        stake: 0.0,
-        incentive: 0.0,
-    };
-    app.apply_roster((0..5).map(neuron).collect()).await?;
-    Ok(app)
-}
-
-/// Pulls a task and hands in its result. Returns when to pull again, in Unix seconds.
-async fn mine(app: &App, uid: u8) -> anyhow::Result<u64> {
-    let (hotkey, now, policy) = (samples::hotkey(uid), app.now(), *app.policy());
-    let task = match app.pull(hotkey).await? {
-        PullAnswer::Wait { cooldown_until, .. } => return Ok(cooldown_until),
-        PullAnswer::Task(task) => task,
-    };
-    let seed = u64::try_from(app.random() >> 64)?;
-    let made = Damage::Noise.of(
-        &procedural::object(&task.prompt, Quality::Intact, seed),
-        NOISE[usize::from(uid)],
-        seed,
-    );
-    let spz = sn17_splat::encode_spz(&made, SpzDialect::Network, 1)?;
-    let payload =
-        Payload { blob: format!("submissions/{seed}"), bytes: spz.len() as u64, sha256: sha256(&spz) };
-    let Ports { ledger, blobs, .. } = app.ports();
-    let upload = blobs.begin(&BlobKey(payload.blob.clone())).await?;
-    blobs.part(&upload, spz.into()).await?;
-    blobs.finish(&upload).await?;
-    let result = Submit {
-        hotkey,
-        task: task.id,
-        signature_is_valid: true,
-        signature: String::new(),
-        submit_time: i64::try_from(now.0 * 1_000_000)?,
-        prompt_sha256: sha256(task.prompt.as_bytes()),
-        payload: Some(payload),
-        refusal: None,
-    };
-    let decide = move |view: &_| submit::decide(view, &result, now, &policy);
-    transact(&**ledger, samples::decision_id(), now, submit::load(hotkey, task.id), decide).await?;
-    Ok(now.secs() + policy.miners.cooldown_secs)
+    report(&season::play(season, make).await?).await
 }
 
 async fn report(app: &App) -> anyhow::Result<()> {

@@ -10,6 +10,7 @@ mod duels;
 mod fit;
 mod measure;
 mod objects;
+mod season;
 mod statistics;
 mod train;
 
