@@ -13,6 +13,7 @@ mod objects;
 mod season;
 mod statistics;
 mod train;
+mod trick_miners;
 
 use std::path::PathBuf;
 
@@ -36,7 +37,9 @@ enum What {
         #[arg(long, default_value_t = 1)]
         seed: u64,
     },
-    /// The scoring process of `duels`.
+    /// Lets a miner of each trick compete with honest ones in simulated time, and fails if a trick pays.
+    Tricks(trick_miners::Arguments),
+    /// The scoring process of `duels` and `tricks`.
     #[command(hide = true)]
     Worker(sn17_jobs::ChildArgs),
     /// Prints what share of results the network would accept: for the right prompt, for others, and with each kind of damage.
@@ -67,6 +70,7 @@ fn main() -> anyhow::Result<()> {
     match Arguments::parse().what {
         What::Measure { splats, prompts, models, full } => measure::run(&splats, &prompts, &models, full),
         What::Duels { models, seed } => tokio::runtime::Runtime::new()?.block_on(duels::run(&models, seed)),
+        What::Tricks(arguments) => tokio::runtime::Runtime::new()?.block_on(trick_miners::run(arguments)),
         What::Worker(args) => Ok(sn17_jobs::run_child(&args)?),
         What::Train { splats, out } => train::run(&splats, &out),
     }
