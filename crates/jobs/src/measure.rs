@@ -14,7 +14,7 @@ use sn17_render::{
     BBOX_DEFAULT, FRONT_VIEW, Frame, RenderBudget, RenderError, Renderer, SCORING_SIZE_PX, Scene, Surface,
     ValidityRules, Views, WHITE, scoring_views,
 };
-use sn17_score::manifest::Languages;
+use sn17_score::language::Reading;
 use sn17_score::{PromptRef, Scorer};
 use sn17_splat::Limits;
 
@@ -151,9 +151,13 @@ impl Drawn {
         if !raw.is_finite() {
             tracing::error!("the models gave figures that are no finite numbers, so the score is 0");
         }
+        let reading = match prompt {
+            LoadedPrompt::Text(text) => Some(scorer.reading(text)?),
+            LoadedPrompt::Image(_) => None,
+        };
         let manifest = scorer.manifest();
         let calibration = manifest.calibration.of(prompt.kind());
-        let metrics = aggregate(&raw.to_views(), prompt, rules, calibration, manifest.languages);
+        let metrics = aggregate(&raw.to_views(), prompt, rules, calibration, reading);
         let (front, exhibit) = match self {
             Self::Submission { views, exhibit } => (Some(views.frame(FRONT_VIEW)), exhibit),
             Self::Grid(_) => (None, None),
@@ -188,17 +192,15 @@ fn aggregate(
     prompt: &LoadedPrompt,
     rules: &MetricRules,
     calibration: Option<Calibration>,
-    languages: Languages,
+    reading: Option<Reading>,
 ) -> Metrics {
     let kind = prompt.kind();
+    let calibration = calibration.map(|of_set| reading.map_or(of_set, |reading| reading.calibration(of_set)));
     let metrics = match calibration {
         Some(calibration) => Metrics::calibrated(views, kind, calibration, rules),
         None => Metrics::from_views(views, kind, rules),
     };
-    match prompt {
-        LoadedPrompt::Text(text) if !languages.has(text) => by_quality(metrics, rules),
-        LoadedPrompt::Text(_) | LoadedPrompt::Image(_) => metrics,
-    }
+    if reading.is_none_or(Reading::is_read) { metrics } else { by_quality(metrics, rules) }
 }
 
 #[cfg(test)]
@@ -225,18 +227,17 @@ mod tests {
             ssim: vec![0.9; 16],
         };
         let rules = MetricRules::default();
-        let score_by = |languages, text: &str| {
-            let prompt = LoadedPrompt::Text(text.to_owned());
-            score(&aggregate(&views, &prompt, &rules, None, languages), &rules)
+        let score_by = |calibration, reading| {
+            let prompt = LoadedPrompt::Text("a robot".to_owned());
+            score(&aggregate(&views, &prompt, &rules, calibration, Some(reading)), &rules)
         };
-        let score_for = |text: &str| score_by(Languages::English, text);
-        assert!(score_for("a red wooden robot") < f64::EPSILON, "it shows something else");
-        assert!(score_by(Languages::Many, "ein roter Roboter") < f64::EPSILON, "they can read it");
-        for text in
-            ["ein roter Roboter aus Holz", "красный деревянный робот", "红色木制机器人", "روبوت خشبي أحمر"]
-        {
-            assert!(score_for(text) > 0.8, "{text}");
-        }
+        let other = |allowance| Reading::Other { language: None, allowance };
+        assert!(score_by(None, Reading::English) < f64::EPSILON, "it shows something else");
+        assert!(score_by(None, other(0.0)) < f64::EPSILON, "they can read it");
+        assert!(score_by(None, Reading::Unread { language: None }) > 0.8);
+        let calibration = Some(Calibration { offset: 0.03, scale: 0.1 });
+        assert!(score_by(calibration, Reading::English) < f64::EPSILON, "its alignment is 0.2");
+        assert!(score_by(calibration, other(0.2)) > 0.6);
     }
 
     #[test]

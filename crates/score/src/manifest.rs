@@ -93,6 +93,9 @@ pub enum ManifestError {
         offset: f64,
         scale: f64,
     },
+    /// The list of languages cannot be used.
+    #[error("`languages` in the manifest is wrong: {0}")]
+    Languages(String),
     /// The vocabulary cannot be used.
     #[error(transparent)]
     Tokenizer(#[from] TokenizerError),
@@ -359,6 +362,9 @@ impl Manifest {
             check_views(role, &model.views)?;
         }
         manifest.check_vectors()?;
+        if let Languages::Listed(listed) = &manifest.languages {
+            listed.check(manifest.models.clip_text.answer_length()).map_err(ManifestError::Languages)?;
+        }
         check_calibration("texts", manifest.calibration.text)?;
         check_calibration("pictures", manifest.calibration.image)?;
         Ok(manifest)

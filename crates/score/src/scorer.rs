@@ -161,7 +161,7 @@ impl Default for ScorerOptions {
 pub struct Scorer {
     folder: PathBuf,
     manifest: Manifest,
-    tokenizer: Tokenizer,
+    pub(crate) tokenizer: Tokenizer,
     provider: Provider,
     intra_threads: usize,
     loaded: Vec<LoadedModel>,
@@ -344,7 +344,7 @@ impl Scorer {
     }
 
     /// Returns a prompt's embedding, from the cache if possible.
-    fn embedding(&mut self, prompt: PromptRef<'_>) -> Result<Vec<f32>, ScoreError> {
+    pub(crate) fn embedding(&mut self, prompt: PromptRef<'_>) -> Result<Vec<f32>, ScoreError> {
         let digest = prompt.digest();
         if let Some(known) = self.prompts.get(&digest) {
             return Ok(known.clone());

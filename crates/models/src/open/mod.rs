@@ -9,6 +9,7 @@ mod dinov2;
 mod edition;
 mod head;
 mod integers;
+mod languages;
 mod layers;
 mod network;
 mod siglip;
@@ -21,8 +22,8 @@ use std::path::Path;
 use sn17_core::scoring::Calibration;
 use sn17_core::state::ModelSet;
 use sn17_score::manifest::{
-    Calibrations, Dimension, Dtype, FILE_NAME, File, Languages, Manifest, ManifestError, Model, Models,
-    Preprocessing, Role, Tensor, Vocabulary, sha256_hex,
+    Calibrations, Dimension, Dtype, FILE_NAME, File, Manifest, ManifestError, Model, Models, Preprocessing,
+    Role, Tensor, Vocabulary, sha256_hex,
 };
 
 use crate::download::Remote;
@@ -173,7 +174,7 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
         synthetic: false,
         set: Some(ModelSet::Open),
         tokenizer: Vocabulary::Unigram(file(&TOKENIZER)),
-        languages: Languages::Many,
+        languages: languages::of(edition),
         calibration: CALIBRATION,
         models: Models {
             clip_image: model(&image, frames, &VIEWS, siglip_sees),

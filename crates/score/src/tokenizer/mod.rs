@@ -54,4 +54,9 @@ impl Tokenizer {
         tokens.resize(context, 0);
         tokens
     }
+
+    /// Whether a word in lower case is a single token. Only a vocabulary of pieces tells.
+    pub(crate) fn has_word(&self, word: &str) -> bool {
+        matches!(self, Self::Unigram(tokenizer) if tokenizer.has_word(word))
+    }
 }

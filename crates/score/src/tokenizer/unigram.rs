@@ -95,6 +95,10 @@ impl UnigramTokenizer {
         ids
     }
 
+    pub(super) fn has_word(&self, word: &str) -> bool {
+        self.pieces.contains_key(&format!("{WORD_START}{word}"))
+    }
+
     /// Adds the most probable pieces of a word.
     fn cut(&self, word: &str, ids: &mut Vec<i64>) {
         // For each end of a character: the probability of the best way there, and where its last piece begins.

@@ -7,6 +7,7 @@
 )]
 
 mod contracts;
+mod languages;
 mod packages;
 mod perceptual;
 mod reference;

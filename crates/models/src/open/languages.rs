@@ -1,0 +1,22 @@
+//! The languages that `SigLIP` reads. docs/models.md has the measurements.
+
+use sn17_score::language::{Languages, Listed};
+
+use super::Edition;
+
+/// Those in which nine of ten honest objects or more agree with their prompt, given the allowance.
+const CODES: [&str; 12] = ["ar", "de", "es", "fr", "it", "ja", "ko", "nl", "pl", "pt", "ru", "zh"];
+/// An object's alignment in these is lower by about this than in English.
+const ALLOWANCE: f64 = 0.2;
+
+pub(super) fn of(edition: Edition) -> Languages {
+    match edition {
+        Edition::One => Languages::Many,
+        Edition::Two => Languages::Listed(Listed {
+            codes: CODES.map(str::to_owned).into(),
+            allowance: ALLOWANCE,
+            unknown: serde_json::from_str(include_str!("unknown-texts.json"))
+                .expect("the file is a part of the program, and a test reads it"),
+        }),
+    }
+}
