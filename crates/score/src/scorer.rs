@@ -290,13 +290,10 @@ impl Scorer {
 
     /// Loads the graphs of these roles, unless they are loaded.
     fn need(&mut self, roles: &[Role]) -> Result<(), ScoreError> {
-        for &role in roles {
-            if !self.loaded.iter().any(|model| model.serves(role)) {
-                let Self { folder, manifest, provider, intra_threads, checked, .. } = self;
-                let model = LoadedModel::open(folder, manifest, role, *provider, *intra_threads, checked)?;
-                self.loaded.push(model.run_once()?);
-            }
-        }
+        let Self { folder, manifest, provider, intra_threads, checked, loaded, .. } = self;
+        let is_missing = |role: &Role| !loaded.iter().any(|model| model.serves(*role));
+        let missing: Vec<Role> = roles.iter().copied().filter(is_missing).collect();
+        loaded.extend(LoadedModel::load_all(folder, manifest, &missing, *provider, *intra_threads, checked)?);
         Ok(())
     }
 

@@ -1,6 +1,8 @@
 //! Runs one graph of a folder as an ONNX Runtime session.
 
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
+use std::thread;
 
 use ort::ep::CUDA;
 use ort::session::builder::GraphOptimizationLevel;
@@ -43,8 +45,43 @@ impl LoadedModel {
         Self::open(folder, manifest, role, provider, intra_threads, &mut Vec::new())?.run_once()
     }
 
+    /// Loads the graphs of several roles, each one once. ONNX Runtime creates a session on one core, so each graph gets a
+    /// thread as soon as its checksums are right. `checked` is that of [`Manifest::model_path`].
+    pub(crate) fn load_all(
+        folder: &Path,
+        manifest: &Manifest,
+        roles: &[Role],
+        provider: Provider,
+        intra_threads: usize,
+        checked: &mut Vec<File>,
+    ) -> Result<Vec<Self>, ScoreError> {
+        thread::scope(|scope| {
+            let (mut loaded, mut loading) = (Vec::new(), Vec::new());
+            for (index, &role) in roles.iter().enumerate() {
+                let model = manifest.models.get(role);
+                if roles[..index].iter().any(|&earlier| manifest.models.get(earlier).file == model.file) {
+                    continue;
+                }
+                manifest.model_path(folder, role, checked)?;
+                let mut checked = checked.clone();
+                let mut load = move || {
+                    Self::open(folder, manifest, role, provider, intra_threads, &mut checked)?.run_once()
+                };
+                // A graph that holds its weights itself takes twice their memory while it is loaded.
+                if model.weights.is_empty() {
+                    loaded.push(load());
+                } else {
+                    loading.push(scope.spawn(load));
+                }
+            }
+            let joined =
+                loading.into_iter().map(|thread| thread.join().unwrap_or_else(|panic| resume_unwind(panic)));
+            loaded.into_iter().chain(joined).collect()
+        })
+    }
+
     /// The second half of [`LoadedModel::load`].
-    pub(crate) fn run_once(mut self) -> Result<Self, ScoreError> {
+    fn run_once(mut self) -> Result<Self, ScoreError> {
         self.first_answer = self.answer_sample()?;
         Ok(self)
     }
@@ -63,7 +100,11 @@ impl LoadedModel {
         let commit = || -> Result<Session, ort::Error> {
             let mut builder = Session::builder(&environment)?
                 .with_optimization_level(GraphOptimizationLevel::All)?
-                .with_intra_threads(intra_threads)?;
+                .with_intra_threads(intra_threads)?
+                // Each session has threads of its own. While they spin, they take cores from the renderer and the other sessions.
+                .with_intra_op_spinning(false)?
+                // With patterns, the second run takes the memory of the first once more, and is no quicker.
+                .with_memory_pattern(false)?;
             if provider == Provider::Cuda {
                 builder = builder.with_execution_providers([CUDA::default().build().error_on_failure()])?;
             }
