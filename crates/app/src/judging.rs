@@ -7,7 +7,7 @@ mod trouble;
 use bytes::Bytes;
 use sn17_core::duel::{self, Ruled, Ruling};
 use sn17_core::glicko::Outcome;
-use sn17_core::judging::{Answer, agreed, by_metrics, confirmed, unless_flat};
+use sn17_core::judging::{Answer, agreed, by_metrics, confirmed, unless_card};
 use sn17_core::ledger::{Contest, Effect, LoadSpec};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Key, Prompt, TaskState, Verdict};
 use sn17_core::task::{self, Comparison};
@@ -295,7 +295,7 @@ impl App {
         let rules = &self.policy.judge;
         let Answer { worst, issues } = by_metrics(&first, &second, rules);
         let outcome = worst.outcome();
-        if unless_flat(outcome, left.sides, right.sides, rules.sides_ratio_min) == outcome {
+        if unless_card(outcome, left.sides, right.sides, rules.sides_ratio_min) == outcome {
             Decision { outcome, ground: Ground::Judge, explanation: issues }
         } else {
             Decision::flat()
@@ -314,7 +314,7 @@ impl App {
         let plain = self.ask_both_ways(prompt, [&first.grid, &second.grid], seed, judge).await?;
         let decided = plain.outcome;
         let [left, right] = [first.entrant, second.entrant];
-        if unless_flat(decided, left.sides, right.sides, rules.sides_ratio_min) != decided {
+        if unless_card(decided, left.sides, right.sides, rules.sides_ratio_min) != decided {
             return Ok(Decision::flat());
         }
         let is_checked = rules.neutral && judge.kind() != JudgeKind::BuiltIn;

@@ -94,6 +94,16 @@ pub fn unless_flat(decided: Outcome, left: Option<f64>, right: Option<f64>, rati
     if is_flat { Outcome::Draw } else { decided }
 }
 
+/// The depth from which on an object is whole. More depth is no merit: a box has the most.
+pub const WHOLE_DEPTH: f64 = 0.15;
+
+/// Like [`unless_flat`], but no depth counts for more than [`WHOLE_DEPTH`]. So a thing that is thin by nature, such as a
+/// sword, keeps its win against a deep box, while a card still only draws against a whole object.
+pub fn unless_card(decided: Outcome, left: Option<f64>, right: Option<f64>, ratio_min: f64) -> Outcome {
+    let [left, right] = [left, right].map(|depth| depth.map(|depth| depth.clamp(0.0, WHOLE_DEPTH)));
+    unless_flat(decided, left, right, ratio_min)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -133,6 +143,27 @@ mod tests {
                 expected,
                 "{decided:?} {neutral:?} {left} {right}"
             );
+        }
+    }
+
+    #[test]
+    fn a_thin_thing_beats_a_box_and_a_card_does_not() {
+        let (card, sword, dragon, cube) = (0.01, 0.08, 0.21, 0.9);
+        let table = [
+            (sword, cube, true),
+            (dragon, cube, true),
+            (0.061, cube, true),
+            (0.059, cube, false),
+            (card, cube, false),
+            (card, sword, false),
+            (card, card, true),
+            (f64::NAN, cube, true),
+        ];
+        for (winner, loser, stands) in table {
+            let (winner, loser) = (Some(winner), Some(loser));
+            let found = [unless_card(Left, winner, loser, 0.4), unless_card(Right, loser, winner, 0.4)];
+            assert_eq!(found, if stands { [Left, Right] } else { [Draw, Draw] }, "{winner:?} {loser:?}");
+            assert_eq!(unless_card(Left, winner, loser, 0.0), Left, "0 turns it off");
         }
     }
 

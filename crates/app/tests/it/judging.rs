@@ -306,8 +306,8 @@ async fn a_card_with_a_good_picture_on_it_does_not_beat_an_object() {
     // What was measured of the left result, how deep it is, the outcome, and how many questions it took.
     let table = [
         (Some(1), 0.05, Outcome::Draw, 2),
-        (Some(1), 0.319, Outcome::Draw, 2),
-        (Some(1), 0.321, Outcome::Left, 4),
+        (Some(1), 0.059, Outcome::Draw, 2),
+        (Some(1), 0.061, Outcome::Left, 4),
         (None, 0.05, Outcome::Left, 4),
     ];
     for (likeness, sides, outcome, questions) in table {

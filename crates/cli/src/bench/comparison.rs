@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use sn17_app::{Judge, JudgeError, JudgeKind, Question, advice};
 use sn17_core::glicko::Outcome;
-use sn17_core::judging::{Answer, agreed, unless_flat};
+use sn17_core::judging::{Answer, agreed, unless_card};
 use sn17_core::policy::Policy;
 
 use super::folder::{Folder, Part};
@@ -91,7 +91,7 @@ impl Comparison<'_> {
         };
         let [left_depth, right_depth] =
             [left, right].map(|row| row.measured.map(|measured| measured.likeness.sides));
-        if unless_flat(outcome, left_depth, right_depth, self.policy.judge.sides_ratio_min) != outcome {
+        if unless_card(outcome, left_depth, right_depth, self.policy.judge.sides_ratio_min) != outcome {
             (outcome, reason) = (Outcome::Draw, "the one that looks better is much flatter".to_owned());
         }
         folder.write_json(left.number, Part::Duel, &(asked, outcome, &reason))?;

@@ -119,8 +119,8 @@ pub struct JudgeRules {
     /// Minimum lead of the winner's score for a decision to stand when the neutral pictures result in a draw.
     pub score_lead_min: f64,
     /// Minimum depth of the winner's object relative to the loser's; below it the duel is a draw, so that a flat card
-    /// with a picture on it does not beat an object. Whole objects have a depth of 0.1 to 0.9, cards one near 0. 0
-    /// turns the check off, as in the original.
+    /// with a picture on it does not beat an object. Cards have a depth near 0, and no depth counts for more than
+    /// [`WHOLE_DEPTH`](crate::judging::WHOLE_DEPTH). 0 turns the check off, as in the original.
     pub sides_ratio_min: f64,
     /// Minimum lead in agreement with the prompt that decides for the built-in judge. A right object has about 0.85, a wrong
     /// one less than 0.3.

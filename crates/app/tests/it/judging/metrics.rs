@@ -51,6 +51,7 @@ async fn du_1_without_a_judge_the_better_metrics_win() {
         ((0.9, 0.5, 0.8), (0.8, 0.9, 0.8), Outcome::Right, "has less quality"),
         ((0.9, 0.9, 0.8), (0.8, 0.9, 0.8), Outcome::Draw, "equally good"),
         ((0.9, 0.9, 0.05), (0.8, 0.5, 0.8), Outcome::Draw, "a flat thing"),
+        ((0.9, 0.9, 0.08), (0.8, 0.5, 0.9), Outcome::Left, "has less quality"),
     ] {
         let (found, explanation) = outcome([left, right], open).await;
         assert_eq!(found, expected, "{explanation}");
