@@ -23,6 +23,7 @@ pub mod ports;
 mod prompt_check;
 mod prompts;
 mod public_url;
+mod repeats;
 mod roster;
 mod scoring;
 mod sharing;

@@ -13,6 +13,7 @@ use sn17_core::{Hotkey, TaskId, UnixMs, verdicts};
 use crate::blobs::fetch;
 use crate::pictures::Previews;
 use crate::ports::{BlobKey, Delivery, Disposition, PortErrorKind, PortResult};
+use crate::repeats::Received;
 use crate::transact::Work;
 use crate::{App, LoadedPrompt};
 
@@ -86,6 +87,7 @@ pub struct Conclusion {
     hotkey: Hotkey,
     /// When a worker took the submission up.
     began: UnixMs,
+    received: Option<Received>,
     scored: Scored,
     disposition: Disposition,
 }
@@ -101,7 +103,7 @@ impl App {
             return Ok(Examined::Over(Disposition::Done));
         };
         let began = self.now();
-        let Some(job) = self.scoring_job(task, hotkey).await? else {
+        let Some((job, received)) = self.scoring_job(task, hotkey).await? else {
             return Ok(Examined::Over(Disposition::Done));
         };
         if let Err(secs) = scorer.get_ready().await {
@@ -122,7 +124,7 @@ impl App {
                 Disposition::GivenUp
             }
         };
-        Ok(Examined::Concluded(Box::new(Conclusion { task, hotkey, began, scored, disposition })))
+        Ok(Examined::Concluded(Box::new(Conclusion { task, hotkey, began, received, scored, disposition })))
     }
 
     /// Commits what scoring found. Safe to repeat: a settled submission does not change (SB-1).
@@ -130,7 +132,7 @@ impl App {
     /// # Errors
     /// Those of the ledger.
     pub async fn conclude(&self, conclusion: &Conclusion) -> PortResult<Disposition> {
-        let Conclusion { task, hotkey, began, scored, disposition } = conclusion;
+        let Conclusion { task, hotkey, began, received, scored, disposition } = conclusion;
         let Scored { finding, remarks, previews, thumbnail } = scored;
         // The verdict is committed even if its pictures cannot be stored.
         if let Some(previews) = previews
@@ -138,9 +140,12 @@ impl App {
         {
             tracing::warn!(task.id = %task, %error, "the pictures of a submission are lost");
         }
+        let mut remarks = remarks.clone();
+        if let Some(received) = received {
+            remarks.repeated_secs = self.note_profile(*task, *hotkey, received, scored).await;
+        }
         let work = Work::Scoring { began: *began };
-        self.settle_after(work, *task, *hotkey, finding.clone(), remarks.clone(), thumbnail.as_deref())
-            .await?;
+        self.settle_after(work, *task, *hotkey, finding.clone(), remarks, thumbnail.as_deref()).await?;
         Ok(*disposition)
     }
 
@@ -185,7 +190,11 @@ impl App {
 
     /// The job of scoring a submission. None if the submission is settled or gone. If its payload or prompt is lost
     /// or damaged, this settles it as a failure of ours.
-    async fn scoring_job(&self, task: TaskId, hotkey: Hotkey) -> PortResult<Option<ScoringJob>> {
+    async fn scoring_job(
+        &self,
+        task: TaskId,
+        hotkey: Hotkey,
+    ) -> PortResult<Option<(ScoringJob, Option<Received>)>> {
         let load = LoadSpec::keys([Key::Submission(task, hotkey)]);
         let view = self.ports.ledger.read(self.now(), load).await?;
         let Some((_, submission)) = view.submission(task, &hotkey) else {
@@ -201,7 +210,8 @@ impl App {
         match (splat, prompt) {
             (Ok(splat), Ok(prompt)) => {
                 let rules = self.policy.metrics;
-                Ok(Some(ScoringJob { task, hotkey, splat, prompt, rules, wants_pictures }))
+                let job = ScoringJob { task, hotkey, splat, prompt, rules, wants_pictures };
+                Ok(Some((job, Received::of(submission))))
             }
             (Err(error), _) | (_, Err(error))
                 if matches!(error.kind, PortErrorKind::NotFound | PortErrorKind::Corrupt) =>

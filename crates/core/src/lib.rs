@@ -35,6 +35,7 @@ pub mod policy;
 pub mod prompts;
 pub mod pull;
 pub mod random;
+pub mod repeats;
 pub mod request;
 pub mod scoring;
 pub mod settle;

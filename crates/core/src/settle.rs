@@ -12,6 +12,7 @@ use crate::duel;
 use crate::judging::Likeness;
 use crate::ledger::{Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::Policy;
+use crate::repeats::{self, Profile};
 use crate::scoring::Metrics;
 use crate::state::{
     Entry, Item, Key, ModelSet, Record, Session, Submission, SubmissionState, TaskKind, TaskRank, TaskResult,
@@ -55,6 +56,10 @@ pub struct Remarks {
     /// The rule against tricks that the object breaks, in words for the miner. They are public, so they never quote the
     /// prompt.
     pub refusal: Option<String>,
+    /// By what the object is recognised if it is handed in again. Only models with rules against tricks make one.
+    pub profile: Option<Profile>,
+    /// When the miner's results were received that this one repeats, as [`repeats::Recent::add`] says.
+    pub repeated_secs: Vec<u64>,
 }
 
 impl Remarks {
@@ -62,6 +67,13 @@ impl Remarks {
     #[must_use]
     pub fn with_refusal(mut self, refusal: Option<String>) -> Self {
         self.refusal = refusal;
+        self
+    }
+
+    /// These remarks with another [`Remarks::profile`].
+    #[must_use]
+    pub const fn with_profile(mut self, profile: Option<Profile>) -> Self {
+        self.profile = profile;
         self
     }
 }
@@ -89,7 +101,8 @@ pub fn decide(
     decide_with(view, task, hotkey, finding, &Remarks::default(), now, policy)
 }
 
-/// Like [`decide`], with what else scoring has said: a trick is refused, and the reason names it.
+/// Like [`decide`], with what else scoring has said: a trick is refused, and the reason names it. A repeat of a
+/// result that counts in the miner's window is refused too, but without a penalty (RW-1).
 pub fn decide_with(
     view: &View,
     task: TaskId,
@@ -119,13 +132,20 @@ pub fn decide_with(
     if !view.has_loaded(&Key::Record(maker)) {
         return Step::Load(LoadSpec::keys([Key::Session(maker), Key::Record(maker)]));
     }
-    let state = state_after(finding, remarks, submission.threshold, policy);
     let mut writes = Vec::new();
     // A miner that has left the subnet since has neither session nor record: only its result still counts.
     let record = view.record(&maker);
     let session = view.session(&maker);
+    let counted =
+        record.filter(|_| loan.is_none()).map_or(&[][..], |(_, record)| record.accepted.accepted_secs());
+    let mut state = state_after(finding, remarks, submission.threshold, policy);
+    if let SubmissionState::Accepted(verdict) = state
+        && remarks.repeated_secs.iter().any(|secs| counted.contains(secs))
+    {
+        state = SubmissionState::Rejected { reason: repeats::REASON.to_string(), verdict: Some(verdict) };
+    }
     match &state {
-        _ if loan.is_some() => {}
+        _ if loan.is_some() || state.is_repeat() => {}
         SubmissionState::Accepted(verdict) => {
             writes.extend(
                 record.map(|(row, record)| credit(row, record, hotkey, submission, verdict, now, policy)),

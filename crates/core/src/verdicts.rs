@@ -135,6 +135,7 @@ fn settled_by(
     let (state, penalty_secs) = match state {
         SubmissionState::Submitted { .. } => return None,
         SubmissionState::Accepted(_) | SubmissionState::Empty => (state.clone(), 0),
+        SubmissionState::Rejected { .. } if state.is_repeat() => (state.clone(), 0),
         SubmissionState::Rejected { reason, verdict } => (
             SubmissionState::Rejected { reason: short(reason), verdict: *verdict },
             policy.miners.penalty_secs,

@@ -6,6 +6,7 @@ use std::sync::mpsc::{Receiver, sync_channel};
 use bytes::Bytes;
 use sn17_app::{LoadedPrompt, Scored};
 use sn17_core::language::by_quality;
+use sn17_core::repeats::Profile;
 use sn17_core::scoring::{Calibration, MetricRules, Metrics, RawViews};
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::ModelSet;
@@ -69,6 +70,9 @@ pub(crate) struct Measured {
     metrics: Metrics,
     /// The rule against tricks that the object breaks: at most 200 bytes of ASCII, which never quote the prompt.
     refusal: Option<String>,
+    /// [`sn17_render::profile`] of the surface and the 16 views, for every kind of task. Only with rules against tricks:
+    /// without a profile no repeat is looked for.
+    profile: Option<Profile>,
     /// The models that the metrics come from.
     models: ModelSet,
     /// The view for the thumbnail; a grid has none.
@@ -162,7 +166,7 @@ impl Drawn {
             Self::Submission { views, exhibit } => (Some(views.frame(FRONT_VIEW)), exhibit),
             Self::Grid(_) => (None, None),
         };
-        Ok(Measured { metrics, refusal: None, models: manifest.set(), front, exhibit })
+        Ok(Measured { metrics, refusal: None, profile: None, models: manifest.set(), front, exhibit })
     }
 }
 
@@ -172,14 +176,14 @@ impl Measured {
     /// # Errors
     /// When a picture cannot be encoded.
     pub(crate) fn finish(self) -> Result<Scored, JobError> {
-        let Self { metrics, refusal, models, front, exhibit } = self;
+        let Self { metrics, refusal, profile, models, front, exhibit } = self;
         let thumbnail = front.as_ref().and_then(thumbnail).map(Bytes::from);
         let made = exhibit.map(|exhibit| exhibit.recv().map_err(|_dropped| JobError::Stage)?).transpose()?;
         let (previews, likeness) = made.map(|Exhibit { previews, likeness }| (previews, likeness)).unzip();
         let synthetic = models == ModelSet::Synthetic;
         Ok(Scored {
             finding: Finding::Measured { metrics, synthetic, models, likeness },
-            remarks: Remarks::default().with_refusal(refusal),
+            remarks: Remarks::default().with_refusal(refusal).with_profile(profile),
             previews,
             thumbnail,
         })

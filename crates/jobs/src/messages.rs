@@ -99,6 +99,7 @@ pub(crate) fn read_exactly(input: &mut impl Read, bytes: u64) -> Result<Vec<u8>,
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use sn17_core::repeats::Profile;
 
     use super::*;
 
@@ -112,7 +113,9 @@ mod tests {
             let lengths = previews.as_ref().map(|_| [1, 2, 3, 4]);
             let mut output = Vec::new();
             let thumbnail = Some(picture(5));
-            let remarks = Remarks::default().with_refusal(Some("flat".to_owned()));
+            let profile = Profile::new(&[[0.1; _]; _], &[[0.2; _]; _], 0.3, &[[0.4; _]; _], &[0.5; _]);
+            let remarks =
+                Remarks::default().with_refusal(Some("flat".to_owned())).with_profile(Some(profile));
             let scored = Scored { finding: finding.clone(), remarks: remarks.clone(), previews, thumbnail };
             write_answer(&mut output, 7, scored).unwrap();
             let mut input = output.as_slice();

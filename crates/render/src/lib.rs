@@ -31,7 +31,7 @@ pub use camera::{Camera, FRONT_VIEW, SCORING_SIZE_PX, scoring_views};
 #[expect(deprecated, reason = "programs may still use the former names")]
 pub use camera::{JUDGE_SIZE_PX, judge_views};
 pub use frame::{Frame, PngError};
-pub use likeness::{SKETCH_VALUES, geometry_fingerprint, geometry_sketch, picture_hash};
+pub use likeness::{SKETCH_VALUES, geometry_fingerprint, geometry_sketch, picture_hash, profile};
 pub use neutral::{COLOR_BLUR, GAP, MID_GRAY, OUTLINE_BLUR, neutral_grid, neutral_view};
 pub use render::{RenderBudget, RenderError, View, WHITE, render, render_view, render_views};
 pub use renderer::{CpuRenderer, Renderer, Views};

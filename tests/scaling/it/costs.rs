@@ -14,6 +14,7 @@ use sn17_app::{
 use sn17_core::TaskId;
 use sn17_core::index::OpenQueue;
 use sn17_core::ledger::{Effect, LoadSpec, OpenPage};
+use sn17_core::repeats::Profile;
 use sn17_core::scoring::Metrics;
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{ModelSet, Origin, SubmissionState};
@@ -22,8 +23,8 @@ use sn17_store::conformance::work;
 
 use crate::network::Network;
 
-/// Scores everything well, with the pictures that are wanted.
-struct Good;
+/// Scores everything well, with the pictures that are wanted and this profile.
+struct Good(Option<Profile>);
 
 #[async_trait]
 impl Scorer for Good {
@@ -38,7 +39,7 @@ impl Scorer for Good {
                 models: ModelSet::Original,
                 likeness: None,
             },
-            remarks: Remarks::default(),
+            remarks: Remarks::default().with_profile(self.0),
             previews,
             thumbnail: Some(Bytes::from_static(&[0; 1500])),
         }
@@ -86,9 +87,25 @@ pub(crate) async fn submit<'a>(
 }
 
 pub(crate) async fn settle(app: &sn17_app::App, task: TaskId, hotkey: sn17_core::Hotkey) {
+    settle_by(app, task, hotkey, &Good(None)).await;
+}
+
+async fn settle_by(app: &sn17_app::App, task: TaskId, hotkey: sn17_core::Hotkey, scorer: &Good) {
     let effect = Effect::Score { task, hotkey };
     let delivery = Delivery { receipt: Receipt(String::new()), effect, receive_count: 1 };
-    assert_eq!(work::score(app, &delivery, &Good).await.expect("it is settled"), Disposition::Done);
+    assert_eq!(work::score(app, &delivery, scorer).await.expect("it is settled"), Disposition::Done);
+}
+
+/// What scoring costs with models that look for repeats.
+async fn with_a_profile() -> Operation {
+    let mut network = Network::start(|_| {}).await;
+    let app = Arc::clone(&network.app);
+    let task = pull(&network, 4).await;
+    drop(submit(&app, &network, 4, &task).await);
+    network.measure("").await;
+    let profile = Profile::new(&[[0.1; _]; _], &[[0.1; _]; _], 0.5, &[[0.5; _]; _], &[0.1; _]);
+    settle_by(&app, task.id, network.hotkey(4), &Good(Some(profile))).await;
+    network.measure("score and settle, synthetic, with the search for repeats").await
 }
 
 /// Every operation, in the order of a task's life.
@@ -160,6 +177,7 @@ pub(crate) async fn measure() -> Vec<Operation> {
     network.time.pass(600_000);
     app.timer(Effect::Timer { task: open, at: network.time.now() }).await.expect("it ends");
     operations.push(network.measure("end a task by its timer").await);
+    operations.push(with_a_profile().await);
     operations.extend(crate::duels::measure().await);
     operations
 }

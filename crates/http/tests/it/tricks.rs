@@ -1,16 +1,17 @@
-//! What a miner is told of a trick.
+//! What a miner is told of a trick, and of a repeat.
 
 use axum::body::Body;
 use axum::http::Request;
-use sn17_app::ports::Queue as _;
-use sn17_app::{Scored, Scorer, ScoringJob};
+use sn17_app::ports::{BlobKey, Queue as _};
+use sn17_app::{Examined, Scored, Scorer, ScoringJob};
 use sn17_core::ledger::QueueName;
 use sn17_core::policy::Policy;
+use sn17_core::repeats::{Profile, REASON};
 use sn17_core::settle::Remarks;
 use sn17_store::conformance::work;
 use sn17_wire::ss58;
 
-use crate::world::{Answer, World, measured, miner, options, world_with};
+use crate::world::{Answer, World, measured, miner, options, world, world_with};
 
 /// Finds good metrics, and makes these remarks.
 struct Remarking(Remarks);
@@ -56,5 +57,77 @@ async fn sb_4_a_trick_is_named_in_the_answer_and_in_the_history() {
         assert_eq!(feedback["generations_within_the_window"], 0);
         assert_eq!(history(&world, "").await.json()["verdicts"][0]["reason"], reason);
         assert!(history(&world, "/verdicts.csv").await.text().contains(&reason));
+    }
+}
+
+/// The remarks on an object of this shade of grey.
+fn object(grey: f64) -> Remarks {
+    let profile = Profile::new(&[[0.1; _]; _], &[[0.1; _]; _], 0.5, &[[grey; _]; _], &[0.1; _]);
+    Remarks::default().with_profile(Some(profile))
+}
+
+/// After its cooldown a miner answers a client's prompt. Returns what it is told, and how many of its results count.
+async fn answer(world: &World, number: u8, prompt: &str, remarks: Remarks) -> (String, u64) {
+    world.advance(900);
+    world.task(prompt).await;
+    let answer = deliver(world, number, remarks).await;
+    let count = answer.json()["feedback"]["generations_within_the_window"].as_u64().unwrap();
+    (answer.header("bt_header_axon_status_message").to_owned(), count)
+}
+
+fn counted(count: u64) -> (String, u64) {
+    ("Success".to_owned(), count)
+}
+
+fn repeat(count: u64) -> (String, u64) {
+    (format!("Rejected: {REASON}"), count)
+}
+
+#[tokio::test]
+async fn rw_1_an_object_for_unrelated_prompts_counts_once_in_its_window() {
+    let world = world().await;
+    assert_eq!(answer(&world, 1, "a red car", object(0.2)).await, counted(1));
+    assert_eq!(answer(&world, 1, "a blue car", object(0.2)).await, counted(2));
+    assert_eq!(answer(&world, 1, "a red lamp", object(0.8)).await, counted(3));
+    assert_eq!(answer(&world, 1, "a red chair", object(0.21)).await, repeat(3));
+    let past = &history(&world, "").await.json()["verdicts"][0];
+    assert!(past["reason"] == REASON && past["cooldown_secs"] == 300 && past["score"] != 0.0, "{past}");
+    let figures = world.app.figures(miner(1).hotkey()).await.unwrap().unwrap();
+    assert_eq!(figures.cooldown_until, world.app.now().secs() + 300, "no penalty");
+    assert_eq!(answer(&world, 2, "a red chair", object(0.2)).await, counted(1), "another miner");
+    assert_eq!(answer(&world, 1, "a red chair", Remarks::default()).await, counted(4), "without a profile");
+
+    // The cars have left the window, and the refused chair does not keep the object from counting again.
+    world.advance(4 * 3600 - 5 * 900);
+    assert_eq!(answer(&world, 1, "a boat", object(0.2)).await, counted(3));
+    assert_eq!(answer(&world, 1, "a red car", object(0.2)).await, repeat(2));
+}
+
+#[tokio::test]
+async fn rw_1_a_refused_object_may_count_for_another_prompt() {
+    let world = world().await;
+    answer(&world, 1, "a red car", object(0.2).with_refusal(Some("wrong colour".to_owned()))).await;
+    assert_eq!(answer(&world, 1, "a grey chair", object(0.2)).await, counted(1));
+}
+
+#[tokio::test]
+async fn sb_1_a_result_that_is_settled_twice_is_no_repeat_of_itself() {
+    let mut policy = Policy::default();
+    policy.submissions.wait_secs = 0;
+    let world = world_with(policy, options()).await;
+    let (task, prompt) = world.pull(&miner(1)).await;
+    world.send_synapse(world.submit_request(&miner(1), &task, &prompt, b"a splat")).await;
+    let delivery = world.store.receive(QueueName::Scoring, 1, 60, 10).await.unwrap().remove(0);
+    let examined = world.app.examine(&delivery, &Remarking(object(0.2))).await.unwrap();
+    let Examined::Concluded(conclusion) = examined else { panic!("{examined:?}") };
+    let blob = BlobKey(format!("previews/{}/recent.profiles", ss58::encode(&miner(1).hotkey())));
+    let blobs = &world.app.ports().blobs;
+    let upload = blobs.begin(&blob).await.unwrap();
+    blobs.part(&upload, "of another format".into()).await.unwrap();
+    blobs.finish(&upload).await.unwrap();
+    for _ in 0..2 {
+        world.app.conclude(&conclusion).await.unwrap();
+        assert_eq!(blobs.get(&blob).await.unwrap().bytes, 198, "one entry");
+        assert_eq!(world.app.figures(miner(1).hotkey()).await.unwrap().unwrap().accepted, 1);
     }
 }

@@ -2,8 +2,10 @@
 
 mod fingerprint;
 mod picture;
+mod profile;
 mod sketch;
 
 pub use fingerprint::geometry_fingerprint;
 pub use picture::picture_hash;
+pub use profile::profile;
 pub use sketch::{SKETCH_VALUES, geometry_sketch};

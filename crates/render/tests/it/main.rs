@@ -17,6 +17,7 @@ mod likeness;
 mod limits;
 mod neutral;
 mod normalisation;
+mod profile;
 mod reference;
 mod sheets;
 mod sides;

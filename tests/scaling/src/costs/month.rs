@@ -124,6 +124,7 @@ pub(super) fn lines(operations: &[Operation], stack: &Stack, traffic: Traffic) -
         ("clients' tasks, [as below](#a-million-tasks), and their comparisons".to_owned(), tasks),
         ("synthetic tasks".to_owned(), synthetic),
         ("duels".to_owned(), duels),
+        ("the search for [repeats](competition.md#repeats)".to_owned(), repeats(operations, traffic)),
         ("scoring and judging".to_owned(), scoring(stack, traffic) + machines(stack, traffic)),
     ]
 }
@@ -215,6 +216,11 @@ fn requests(operations: &[Operation], stack: &Stack, traffic: Traffic) -> [f64; 
         + a_pair;
     [traffic.tasks * a_task, traffic.synthetic() * (synthetic + a_result), traffic.duels * a_duel]
         .map(|dollars| dollars / 1e6)
+}
+
+fn repeats(operations: &[Operation], traffic: Traffic) -> f64 {
+    let with = per_million(operations, "score and settle, synthetic, with the search for repeats");
+    traffic.results * (with - per_million(operations, "score and settle, synthetic")) / 1e6
 }
 
 fn scoring(stack: &Stack, traffic: Traffic) -> f64 {
