@@ -68,8 +68,13 @@ pub fn scoring_views() -> [Camera; 16] {
     let mut azimuth_deg = -STEP_DEG;
     [(); 16].map(|()| {
         azimuth_deg += STEP_DEG;
-        Camera::orbit(azimuth_deg, ELEVATION_DEG, RADIUS, SCORING_SIZE_PX)
+        around(azimuth_deg, SCORING_SIZE_PX)
     })
+}
+
+/// A camera on the circle of the scored views.
+pub(crate) fn around(azimuth_deg: f32, size_px: u32) -> Camera {
+    Camera::orbit(azimuth_deg, ELEVATION_DEG, RADIUS, size_px)
 }
 
 /// The former name of [`scoring_views`].

@@ -4,7 +4,8 @@
 //! and constants of gsplat 1.5.3's rasteriser, on the CPU and in f32. The usual path is [`check`] → [`normalise`] →
 //! [`render_view`] over [`scoring_views`] → models, with [`duel_grid`] and [`neutral_grid`] for the judge of duels.
 //! [`geometry_fingerprint`], [`geometry_sketch`] of the [`Surface`] and [`picture_hash`] recognise results that are
-//! submitted again; [`depth_of_sides`] recognises objects that are only a facade.
+//! submitted again; [`depth_of_sides`] recognises objects that are only a facade. Sets of models with rules
+//! against tricks take [`Framed`] in place of [`normalise`], and measure its [`Shape`] and its [`Look`].
 //!
 //! The result is the same bit for bit whatever the number of threads: every pixel belongs to one tile, every tile is
 //! composited by one thread, and splats at equal depth keep their order in the file.
@@ -14,13 +15,16 @@
 mod camera;
 mod composite;
 mod frame;
+mod framing;
 mod likeness;
+mod look;
 mod neutral;
 mod plane;
 mod project;
 mod render;
 mod renderer;
 mod scene;
+mod shape;
 mod sheet;
 mod sides;
 mod surface;
@@ -31,11 +35,14 @@ pub use camera::{Camera, FRONT_VIEW, SCORING_SIZE_PX, scoring_views};
 #[expect(deprecated, reason = "programs may still use the former names")]
 pub use camera::{JUDGE_SIZE_PX, judge_views};
 pub use frame::{Frame, PngError};
+pub use framing::{Framed, OWN_VIEWS};
 pub use likeness::{SKETCH_VALUES, geometry_fingerprint, geometry_sketch, picture_hash, profile};
+pub use look::{Colour, Colours, Look};
 pub use neutral::{COLOR_BLUR, GAP, MID_GRAY, OUTLINE_BLUR, neutral_grid, neutral_view};
 pub use render::{RenderBudget, RenderError, View, WHITE, render, render_view, render_views};
 pub use renderer::{CpuRenderer, Renderer, Views};
 pub use scene::{BBOX_DEFAULT, Gaussian, NormaliseError, Scene, normalise};
+pub use shape::Shape;
 pub use sheet::{DUEL_VIEWS, contact_sheet, duel_grid, duel_grid_views};
 pub use sides::depth_of_sides;
 pub use surface::Surface;

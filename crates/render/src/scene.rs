@@ -75,26 +75,35 @@ pub enum NormaliseError {
 /// [`NormaliseError`] if there are no splats, if a value is not finite (scales and opacities may be infinite: the codecs
 /// use that for exactly 0 and 1), or if the extent is zero or cannot be scaled.
 pub fn normalise(splats: &Splats, bbox: f32) -> Result<Scene, NormaliseError> {
-    check_shape(splats)?;
-    check_values(splats)?;
+    check_splats(splats)?;
     let extent = largest_extent(&splats.positions);
     let factor = bbox / extent;
     if !(factor > 0.0 && factor.is_finite()) {
         return Err(NormaliseError::Extent { extent, bbox });
     }
     let offset = mean_coordinate(&splats.positions);
+    Ok(placed(splats, [offset; 3], factor, |opacity| (opacity / factor).clamp(0.0, 1.0)))
+}
+
+/// The scene of checked splats, with `centre` at its origin and its lengths multiplied by `factor`.
+pub(crate) fn placed(splats: &Splats, centre: [f32; 3], factor: f32, opacity: impl Fn(f32) -> f32) -> Scene {
     let gaussians = (0..splats.len())
         .map(|index| {
             Gaussian::new(
-                splats.positions[index].map(|coordinate| (coordinate - offset) * factor),
+                [0, 1, 2].map(|axis| (splats.positions[index][axis] - centre[axis]) * factor),
                 splats.scales[index].map(|log_scale| log_scale.exp() * factor),
                 splats.rotations[index],
-                (sigmoid(splats.opacities[index]) / factor).clamp(0.0, 1.0),
+                opacity(sigmoid(splats.opacities[index])),
                 splats.colors[index].map(|coefficient| 0.5 + SH_C0 * coefficient),
             )
         })
         .collect();
-    Ok(Scene { gaussians })
+    Scene { gaussians }
+}
+
+pub(crate) fn check_splats(splats: &Splats) -> Result<(), NormaliseError> {
+    check_shape(splats)?;
+    check_values(splats)
 }
 
 /// The logistic function.

@@ -7,6 +7,7 @@ use rayon::prelude::*;
 use crate::{
     camera::Camera,
     composite::{Pixels, Plane},
+    framing::Framed,
     project::Projected,
     render::{RenderBudget, RenderError},
     renderer::Renderer,
@@ -45,6 +46,9 @@ pub(crate) struct Side {
     pub(crate) points: Vec<[f32; 3]>,
     /// Unit vector towards the viewer.
     pub(crate) toward: [f32; 3],
+    /// The depth of each pixel, row by row; infinite beside the object.
+    pub(crate) depths: Vec<f32>,
+    camera: Camera,
 }
 
 impl Surface {
@@ -57,8 +61,31 @@ impl Surface {
         renderer: &mut dyn Renderer,
         budget: &RenderBudget,
     ) -> Result<Self, RenderError> {
+        Self::from_azimuth(0.0, scene, renderer, budget)
+    }
+
+    /// Like [`Surface::of`], from the object's own sides: it is the same however the file is turned about the vertical.
+    ///
+    /// # Errors
+    /// [`RenderError`] if the budget does not allow one of the views.
+    pub fn of_framed(
+        framed: &Framed,
+        renderer: &mut dyn Renderer,
+        budget: &RenderBudget,
+    ) -> Result<Self, RenderError> {
+        Self::from_azimuth(framed.azimuth_deg, &framed.scene, renderer, budget)
+    }
+
+    /// The surface of the scene, turned so that what faced `azimuth_deg` faces 0.
+    fn from_azimuth(
+        azimuth_deg: f32,
+        scene: &Scene,
+        renderer: &mut dyn Renderer,
+        budget: &RenderBudget,
+    ) -> Result<Self, RenderError> {
+        let turned = SIDES.map(|[azimuth, elevation]| camera([azimuth + azimuth_deg, elevation]));
+        let depths = renderer.depths(scene, &turned, budget)?;
         let cameras = SIDES.map(camera);
-        let depths = renderer.depths(scene, &cameras, budget)?;
         let mut of_each = depths.chunks_exact(usize::from(SIZE_PX) * usize::from(SIZE_PX));
         let sides = cameras.map(|camera| Side::new(&camera, of_each.next().unwrap_or_default()));
         Ok(Self { sides })
@@ -67,6 +94,11 @@ impl Surface {
     /// The points that are visible from any side.
     pub(crate) fn points(&self) -> impl Iterator<Item = [f32; 3]> + Clone {
         self.sides.iter().flat_map(|side| side.points.iter().copied())
+    }
+
+    /// All sides but the one from below, from which many honest objects are open and hollow.
+    pub(crate) fn without_bottom(&self) -> &[Side] {
+        &self.sides[..5]
     }
 
     /// The horizontal sides, in pairs of opposite ones.
@@ -83,6 +115,30 @@ impl Side {
         self.points.len() as f64 * pixel * pixel
     }
 
+    /// Width and height of its picture in pixels.
+    pub(crate) const fn size_px(&self) -> usize {
+        self.camera.size_px as usize
+    }
+
+    /// Whether the ray through a place meets the surface more than `by` behind it, or not at all.
+    #[expect(
+        clippy::cast_possible_truncation,
+        clippy::cast_sign_loss,
+        reason = "a pixel, once it is checked"
+    )]
+    pub(crate) fn sees_past(&self, place: [f32; 3], by: f32) -> bool {
+        let Camera { world_to_camera, focal_px, principal_px, .. } = self.camera;
+        let [x, y, depth] =
+            world_to_camera.map(|row| row[0] * place[0] + row[1] * place[1] + row[2] * place[2] + row[3]);
+        let [column, row] = [x, y].map(|at| at * focal_px / depth + principal_px);
+        if ![column, row].iter().all(|at| (0.0..f32::from(SIZE_PX)).contains(at)) {
+            return false;
+        }
+        self.depths
+            .get(row as usize * self.size_px() + column as usize)
+            .is_some_and(|&seen| seen > depth + by)
+    }
+
     /// The side that a camera sees, from the depths of its pixels, row by row.
     fn new(camera: &Camera, depths: &[f32]) -> Self {
         let [right, down, forward] = camera.world_to_camera;
@@ -97,7 +153,8 @@ impl Side {
                 [0, 1, 2].map(|axis| right[axis] * x + down[axis] * y + forward[axis] * (depth - RADIUS))
             })
             .collect();
-        Self { points, toward: [0, 1, 2].map(|axis| -forward[axis]) }
+        let toward = [0, 1, 2].map(|axis| -forward[axis]);
+        Self { points, toward, depths: depths.to_vec(), camera: camera.clone() }
     }
 }
 

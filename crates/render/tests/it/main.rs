@@ -19,6 +19,7 @@ mod neutral;
 mod normalisation;
 mod profile;
 mod reference;
+mod shape;
 mod sheets;
 mod sides;
 mod text;
