@@ -14,8 +14,11 @@ use std::{env, fs};
 use serde::{Deserialize, Serialize};
 use sn17_app::LoadedPrompt;
 use sn17_core::scoring::{MetricRules, PromptKind};
-use sn17_render::{BBOX_DEFAULT, CpuRenderer, RenderBudget, Renderer as _, WHITE, scoring_views};
+use sn17_render::{
+    BBOX_DEFAULT, CpuRenderer, Framed, RenderBudget, Renderer as _, Surface, WHITE, scoring_views,
+};
 use sn17_score::manifest::Role;
+use sn17_score::tricks::Sight;
 use sn17_score::{
     Frames, LoadedModel, Manifest, Provider, Scorer, ScorerOptions, VIEW_COUNT, VIEW_SIZE_PX, VIEWS_BYTES,
     ssim,
@@ -112,6 +115,16 @@ fn parts(stages: &mut Stages, folder: &Path, spz: &[u8]) -> Outcome<()> {
         Ok(CpuRenderer.views(&scene, &scoring_views(), WHITE, &budget)?)
     })?;
     stages.time("SSIM", RUNS, || Ok(ssim::cyclic_pairs(&views.pixels, VIEW_SIZE_PX, VIEW_SIZE_PX)))?;
+
+    if manifest.tricks.is_some() {
+        let framed = Framed::new(&splats)?;
+        let surface = stages.time("depths of the surface", RUNS, || {
+            Ok(Surface::of_framed(&framed, &mut CpuRenderer, &budget)?)
+        })?;
+        stages.time("4 own views, shape and look", RUNS, || {
+            Ok(Sight::new(CpuRenderer.views(&framed.scene, &framed.own_views(), WHITE, &budget)?, &surface))
+        })?;
+    }
 
     let threads = ScorerOptions::default().intra_threads.get();
     let load = |role| LoadedModel::load(folder, &manifest, role, Provider::Cpu, threads);

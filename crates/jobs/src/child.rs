@@ -85,6 +85,7 @@ pub fn run(args: &ChildArgs) -> Result<(), JobError> {
     answers.write(|output| write_line(output, &ready))?;
 
     let utilisation = Utilisation::default();
+    let has_trick_rules = scorer.manifest().tricks.is_some();
     thread::scope(|scope| {
         // Capacity 0: a stage hands a job over only when the next stage is ready for it, so that jobs do not pile up in
         // memory.
@@ -99,6 +100,7 @@ pub fn run(args: &ChildArgs) -> Result<(), JobError> {
                     to_unpack,
                     draw,
                     args.devices.render_budget(args.splats_max),
+                    has_trick_rules,
                     &utilisation,
                     &answers,
                 )
@@ -161,13 +163,14 @@ fn unpack_all(
     jobs: Receiver<Job>,
     next: SyncSender<Step<Unpacked>>,
     budget: RenderBudget,
+    has_trick_rules: bool,
     utilisation: &Utilisation,
     answers: &Answers,
 ) -> Result<(), JobError> {
     let _guard = EndsTheProcess;
     for Job { id, splat, prompt, rules, sketch_salt } in jobs {
         let unpacked = utilisation.during(Stage::Unpack, || {
-            check_container(&splat).and_then(|()| Unpacked::new(&splat, budget, sketch_salt))
+            check_container(&splat).and_then(|()| Unpacked::new(&splat, budget, sketch_salt, has_trick_rules))
         });
         match unpacked {
             Ok(made) => {

@@ -12,10 +12,11 @@ use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::ModelSet;
 use sn17_picture::Picture;
 use sn17_render::{
-    BBOX_DEFAULT, FRONT_VIEW, Frame, RenderBudget, RenderError, Renderer, SCORING_SIZE_PX, Scene, Surface,
-    ValidityRules, Views, WHITE, scoring_views,
+    BBOX_DEFAULT, FRONT_VIEW, Frame, Framed, RenderBudget, RenderError, Renderer, SCORING_SIZE_PX, Scene,
+    Surface, ValidityRules, Views, WHITE, scoring_views,
 };
 use sn17_score::language::Reading;
+use sn17_score::tricks::{Examined, Sight};
 use sn17_score::{PromptRef, Scorer};
 use sn17_splat::Limits;
 
@@ -36,7 +37,7 @@ pub fn measure(
     renderer: &mut dyn Renderer,
     scorer: &mut Scorer,
 ) -> Result<Scored, JobError> {
-    let unpacked = match Unpacked::new(splat, budget, None) {
+    let unpacked = match Unpacked::new(splat, budget, None, scorer.manifest().tricks.is_some()) {
         Ok(unpacked) => unpacked,
         Err(reason) => return Ok(Finding::Invalid { reason }.into()),
     };
@@ -49,17 +50,30 @@ pub fn measure(
 /// A submission that was decoded, checked and normalised.
 #[derive(Debug)]
 pub(crate) struct Unpacked {
-    scene: Scene,
+    object: Object,
     budget: RenderBudget,
     /// `None` if no exhibit is wanted.
     traits: Option<Traits>,
+}
+
+#[derive(Debug)]
+enum Object {
+    /// As the original validator places it.
+    Normalised(Scene),
+    /// For a set with rules against tricks.
+    Framed(Framed),
 }
 
 /// Views for the models.
 #[derive(Debug)]
 pub(crate) enum Drawn {
     /// The 16 of a submission. Its exhibit is being made in the background, on idle cores.
-    Submission { views: Arc<Views>, exhibit: Option<Receiver<Result<Exhibit, JobError>>> },
+    Submission {
+        views: Arc<Views>,
+        /// With rules against tricks only.
+        sight: Option<Box<(Sight, Profile)>>,
+        exhibit: Option<Receiver<Result<Exhibit, JobError>>>,
+    },
     /// The pixels of the four that a judge sees.
     Grid(Vec<u8>),
 }
@@ -86,14 +100,24 @@ impl Unpacked {
     ///
     /// # Errors
     /// Says what is wrong with the submission, in words for the miner.
-    pub(crate) fn new(splat: &[u8], budget: RenderBudget, sketch_salt: Option<u64>) -> Result<Self, String> {
+    pub(crate) fn new(
+        splat: &[u8],
+        budget: RenderBudget,
+        sketch_salt: Option<u64>,
+        has_trick_rules: bool,
+    ) -> Result<Self, String> {
         let limits = Limits::default().with_splats_max(u32::try_from(budget.splats_max).unwrap_or(u32::MAX));
         let splats = sn17_splat::decode(splat, &limits).map_err(|error| error.to_string())?;
         sn17_render::check(&splats, &ValidityRules::default()).map_err(|error| error.to_string())?;
-        let scene = sn17_render::normalise(&splats, BBOX_DEFAULT).map_err(|error| error.to_string())?;
+        let object = if has_trick_rules {
+            Framed::new(&splats).map(Object::Framed)
+        } else {
+            sn17_render::normalise(&splats, BBOX_DEFAULT).map(Object::Normalised)
+        };
+        let object = object.map_err(|error| error.to_string())?;
         let traits =
             sketch_salt.map(|salt| Traits { geometry: sn17_render::geometry_fingerprint(&splats), salt });
-        Ok(Self { scene, budget, traits })
+        Ok(Self { object, budget, traits })
     }
 
     /// Renders the views and starts making the exhibit. The inner error says that the splat is too costly to render, in
@@ -109,16 +133,30 @@ impl Unpacked {
     }
 
     fn drawn(self, renderer: &mut dyn Renderer) -> Result<Drawn, RenderError> {
-        let views = Arc::new(renderer.views(&self.scene, &scoring_views(), WHITE, &self.budget)?);
-        let Some(traits) = self.traits else { return Ok(Drawn::Submission { views, exhibit: None }) };
-        let surface = Surface::of(&self.scene, renderer, &self.budget)?;
+        let (Object::Normalised(scene) | Object::Framed(Framed { scene, .. })) = &self.object;
+        let views = Arc::new(renderer.views(scene, &scoring_views(), WHITE, &self.budget)?);
+        let (surface, sight) = match &self.object {
+            Object::Framed(framed) => {
+                let surface = Surface::of_framed(framed, renderer, &self.budget)?;
+                let sight =
+                    Sight::new(renderer.views(scene, &framed.own_views(), WHITE, &self.budget)?, &surface);
+                let profile = sn17_render::profile(&surface, &views);
+                (Some(surface), Some(Box::new((sight, profile))))
+            }
+            Object::Normalised(_) => {
+                (self.traits.map(|_| Surface::of(scene, renderer, &self.budget)).transpose()?, None)
+            }
+        };
+        let Some((traits, surface)) = self.traits.zip(surface) else {
+            return Ok(Drawn::Submission { views, sight, exhibit: None });
+        };
         let (tell, exhibit) = sync_channel(1);
         let seen = Arc::clone(&views);
         rayon::spawn(move || {
             // The receiver is gone if the models have failed.
             let _ = tell.send(Exhibit::new(&seen, &surface, &traits));
         });
-        Ok(Drawn::Submission { views, exhibit: Some(exhibit) })
+        Ok(Drawn::Submission { views, sight, exhibit: Some(exhibit) })
     }
 }
 
@@ -141,10 +179,13 @@ impl Drawn {
         scorer: &mut Scorer,
     ) -> Result<Measured, JobError> {
         let mut run = |prompt: PromptRef<'_>| match &self {
-            Self::Submission { views, .. } => scorer.metrics(&views.pixels, prompt),
-            Self::Grid(views) => scorer.metrics_of_some(views, prompt),
+            Self::Submission { views, sight: Some(sight), .. } => {
+                scorer.examine(&views.pixels, &sight.0, prompt)
+            }
+            Self::Submission { views, .. } => scorer.metrics(&views.pixels, prompt).map(Examined::from),
+            Self::Grid(views) => scorer.metrics_of_some(views, prompt).map(Examined::from),
         };
-        let raw = match prompt {
+        let Examined { raw, refusal } = match prompt {
             LoadedPrompt::Text(text) => run(PromptRef::Text(text))?,
             LoadedPrompt::Image(bytes) => {
                 let picture = Picture::new(bytes)?.decode()?.to_rgba8();
@@ -162,11 +203,16 @@ impl Drawn {
         let manifest = scorer.manifest();
         let calibration = manifest.calibration.of(prompt.kind());
         let metrics = aggregate(&raw.to_views(), prompt, rules, calibration, reading);
-        let (front, exhibit) = match self {
-            Self::Submission { views, exhibit } => (Some(views.frame(FRONT_VIEW)), exhibit),
-            Self::Grid(_) => (None, None),
+        // Whatever the prompt's language.
+        let metrics = if refusal.is_some() { Metrics { alignment: 0.0, ..metrics } } else { metrics };
+        let refusal = refusal.as_ref().map(ToString::to_string);
+        let (front, profile, exhibit) = match self {
+            Self::Submission { views, sight, exhibit } => {
+                (Some(views.frame(FRONT_VIEW)), sight.map(|sight| sight.1), exhibit)
+            }
+            Self::Grid(_) => (None, None, None),
         };
-        Ok(Measured { metrics, refusal: None, profile: None, models: manifest.set(), front, exhibit })
+        Ok(Measured { metrics, refusal, profile, models: manifest.set(), front, exhibit })
     }
 }
 
@@ -219,7 +265,7 @@ mod tests {
     fn unpacked() -> Unpacked {
         let splats = object("a red robot", Quality::Intact, 1);
         let spz = sn17_splat::encode_spz(&splats, SpzDialect::Network, 1).unwrap();
-        Unpacked::new(&spz, RenderBudget::default(), Some(1)).unwrap()
+        Unpacked::new(&spz, RenderBudget::default(), Some(1), false).unwrap()
     }
 
     #[test]

@@ -252,6 +252,7 @@ fn manifest_of(report: &Report, out: &Path, options: &ExportOptions) -> Result<M
         set: None,
         tokenizer,
         languages: Languages::English,
+        tricks: None,
         calibration: Calibrations::default(),
         models,
     })

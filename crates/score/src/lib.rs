@@ -7,6 +7,8 @@
 //! and normalisation run inside the session, with all views in one batch. The outlier filter, the means and the score
 //! formula are in `sn17_core::scoring`.
 //!
+//! A set with rules against [`tricks`] is run by [`Scorer::examine`].
+//!
 //! The crate `models` makes such folders.
 
 pub mod advice;
@@ -19,6 +21,7 @@ pub mod scorer;
 mod session;
 pub mod ssim;
 pub mod tokenizer;
+pub mod tricks;
 mod verify;
 
 pub use manifest::{Manifest, ManifestError};

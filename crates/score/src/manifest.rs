@@ -20,6 +20,7 @@ use crate::advice;
 pub use crate::language::Languages;
 use crate::scorer::{VIEW_COUNT, VIEW_SIZE_PX};
 use crate::tokenizer::{ClipTokenizer, Tokenizer, TokenizerError, UnigramTokenizer};
+use crate::tricks::Rules;
 
 /// The manifest's file name inside a models folder.
 pub const FILE_NAME: &str = "models.json";
@@ -118,6 +119,9 @@ pub struct Manifest {
     /// How cosines become an alignment with the prompt.
     #[serde(default)]
     pub calibration: Calibrations,
+    /// The rules against tricks, if the set has any. With them the networks look at an object's own views.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tricks: Option<Rules>,
     /// The models, one per role.
     pub models: Models,
 }

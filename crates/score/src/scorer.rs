@@ -1,5 +1,6 @@
 //! Runs the five models on the views of a splat.
 
+use std::collections::BTreeMap;
 use std::num::NonZero;
 use std::path::{Path, PathBuf};
 use std::thread;
@@ -169,6 +170,8 @@ pub struct Scorer {
     checked: Vec<File>,
     /// Embeddings of the most recently used prompts, by [`PromptRef::digest`].
     prompts: LruCache<[u8; 32], Vec<f32>>,
+    /// Embeddings of the manifest's own texts, as far as they have been needed.
+    fixed: BTreeMap<String, Vec<f32>>,
 }
 
 impl Scorer {
@@ -197,6 +200,7 @@ impl Scorer {
             loaded: Vec::new(),
             checked: Vec::new(),
             prompts: LruCache::new(PROMPTS_KEPT),
+            fixed: BTreeMap::new(),
         };
         scorer.need(&[Role::Iqa, Role::Lpips])?;
         Ok(scorer)
@@ -298,14 +302,14 @@ impl Scorer {
     }
 
     /// The loaded model of a role.
-    fn model(&mut self, role: Role) -> Result<&mut LoadedModel, ScoreError> {
+    pub(crate) fn model(&mut self, role: Role) -> Result<&mut LoadedModel, ScoreError> {
         self.need(&[role])?;
         Ok(self.loaded.iter_mut().find(|model| model.serves(role)).expect("it was loaded just now"))
     }
 
     /// Runs the models of these roles, each on those of the sixteen views that it looks at, or on all of fewer.
     /// A graph that serves two of them runs once.
-    fn of_views<const N: usize>(
+    pub(crate) fn of_views<const N: usize>(
         &mut self,
         views: &[u8],
         roles: [Role; N],
@@ -340,6 +344,15 @@ impl Scorer {
         Ok(answers.map(|answer| answer.expect("every role was run")))
     }
 
+    /// Returns the embedding of one of the manifest's texts, which is computed once.
+    pub(crate) fn fixed_embedding(&mut self, text: &str) -> Result<&[f32], ScoreError> {
+        if !self.fixed.contains_key(text) {
+            let embedding = self.embedding(PromptRef::Text(text))?;
+            self.fixed.insert(text.to_owned(), embedding);
+        }
+        Ok(&self.fixed[text])
+    }
+
     /// Returns a prompt's embedding, from the cache if possible.
     pub(crate) fn embedding(&mut self, prompt: PromptRef<'_>) -> Result<Vec<f32>, ScoreError> {
         let digest = prompt.digest();
@@ -364,12 +377,12 @@ impl Scorer {
 }
 
 /// The pixels of one view.
-fn view_of(views: &[u8], view: usize) -> &[u8] {
+pub(crate) fn view_of(views: &[u8], view: usize) -> &[u8] {
     &views[view * VIEW_BYTES..(view + 1) * VIEW_BYTES]
 }
 
 /// Blends a picture with a white background and returns RGB.
-fn on_white(rgba: &[u8], width: usize, height: usize) -> Result<Vec<u8>, ScoreError> {
+pub(crate) fn on_white(rgba: &[u8], width: usize, height: usize) -> Result<Vec<u8>, ScoreError> {
     let is_size_allowed = |side: usize| (1..=PROMPT_SIZE_PX_MAX).contains(&side);
     if !is_size_allowed(width) || !is_size_allowed(height) || rgba.len() != 4 * width * height {
         return Err(ScoreError::PromptSize { width, height, bytes: rgba.len() });
@@ -387,7 +400,7 @@ fn on_white(rgba: &[u8], width: usize, height: usize) -> Result<Vec<u8>, ScoreEr
 
 /// The cosine of each row with a vector. The models return vectors of length 1 except for rounding in half precision;
 /// dividing by both lengths removes that error.
-fn cosines(rows: &[f32], vector: &[f32]) -> Vec<f32> {
+pub(crate) fn cosines(rows: &[f32], vector: &[f32]) -> Vec<f32> {
     let dot = |a: &[f32], b: &[f32]| -> f32 { a.iter().zip(b).map(|(a, b)| a * b).sum() };
     let length = dot(vector, vector).sqrt();
     let cosine = |row: &[f32]| dot(row, vector) / (length * dot(row, row).sqrt());

@@ -138,7 +138,19 @@ impl LoadedModel {
     /// # Errors
     /// If the model fails, or does not serve one of the roles.
     pub fn of_frames(&mut self, roles: &[Role], frames: &Frames<'_>) -> Result<Vec<Vec<f32>>, ScoreError> {
-        self.run(roles, frames.input(), frames.count())
+        self.run(roles, frames.input(), frames.count(), None)
+    }
+
+    /// Like [`LoadedModel::of_frames`], with the values of one more output of the graph, which belongs to no role.
+    pub(crate) fn of_frames_with(
+        &mut self,
+        roles: &[Role],
+        frames: &Frames<'_>,
+        output: &str,
+    ) -> Result<(Vec<Vec<f32>>, Vec<f32>), ScoreError> {
+        let mut answers = self.run(roles, frames.input(), frames.count(), Some(output))?;
+        let last = answers.pop().unwrap_or_default();
+        Ok((answers, last))
     }
 
     /// Runs the text tower on a tokenized text.
@@ -149,7 +161,7 @@ impl LoadedModel {
         let role = Role::ClipText;
         let tensor = TensorRef::from_array_view(([1, tokens.len()], tokens))
             .map_err(|error| run_error(role, &error))?;
-        Ok(self.run(&[role], tensor.into(), 1)?.concat())
+        Ok(self.run(&[role], tensor.into(), 1, None)?.concat())
     }
 
     /// Runs the model on the sample again and compares the result with the first answer. After a failure, a GPU may
@@ -172,6 +184,7 @@ impl LoadedModel {
         roles: &[Role],
         input: SessionInputValue<'_>,
         count: i64,
+        other_output: Option<&str>,
     ) -> Result<Vec<Vec<f32>>, ScoreError> {
         let served = |role: &Role| self.models.iter().find(|(served, _)| served == role);
         let wanted: Option<Vec<&(Role, Model)>> = roles.iter().map(served).collect();
@@ -183,7 +196,12 @@ impl LoadedModel {
         };
         let inputs = vec![(only(&model.inputs), input)];
         let outputs = self.session.run(inputs).map_err(|error| run_error(*first, &error))?;
-        wanted.into_iter().map(|(role, model)| extract(*role, model, &outputs, count)).collect()
+        let other = other_output.map(|name| {
+            let missing = || ScoreError::Run { role: *first, message: format!("it has no output `{name}`") };
+            let values = outputs.get(name).ok_or_else(missing)?.try_extract_tensor::<f32>();
+            Ok(values.map_err(|error| run_error(*first, &error))?.1.to_vec())
+        });
+        wanted.into_iter().map(|(role, model)| extract(*role, model, &outputs, count)).chain(other).collect()
     }
 
     /// Runs the model on its sample input: frames of coloured stripes, or a text that repeats one token.

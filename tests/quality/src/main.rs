@@ -7,15 +7,12 @@
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
 
 mod duels;
-mod fit;
 mod measure;
 mod objects;
 mod season;
 mod statistics;
 mod train;
 mod trick_miners;
-
-use std::path::PathBuf;
 
 use clap::{Parser, Subcommand};
 
@@ -42,36 +39,19 @@ enum What {
     /// The scoring process of `duels` and `tricks`.
     #[command(hide = true)]
     Worker(sn17_jobs::ChildArgs),
-    /// Prints what share of results the network would accept: for the right prompt, for others, and with each kind of damage.
-    Measure {
-        /// A folder of splats.
-        splats: PathBuf,
-        /// Their prompts, near misses and translations, a JSON file.
-        #[arg(long)]
-        prompts: PathBuf,
-        /// The models: `open`, `original`, `synthetic`, or a folder.
-        #[arg(long, default_value = "open")]
-        models: sn17_models::Choice,
-        /// Damage every object, and not each seventh one; takes seven times as long.
-        #[arg(long)]
-        full: bool,
-    },
-    /// Trains the head that rates the quality of pictures, and prints how good it is on objects that it has not seen.
-    Train {
-        /// A folder of splats; the more different and the more real they are, the better.
-        splats: PathBuf,
-        /// Where to write the head.
-        #[arg(long, default_value = "crates/models/src/open/quality-head.json")]
-        out: PathBuf,
-    },
+    /// Prints what share of results the network would accept: for the right prompt, for others, damaged, and as tricks.
+    Measure(measure::Arguments),
+    /// Trains the heads that rate the quality of views and tell tricks, and prints how good they are on objects that they have
+    /// not seen.
+    Train(train::Arguments),
 }
 
 fn main() -> anyhow::Result<()> {
     match Arguments::parse().what {
-        What::Measure { splats, prompts, models, full } => measure::run(&splats, &prompts, &models, full),
+        What::Measure(arguments) => tokio::runtime::Runtime::new()?.block_on(measure::run(arguments)),
         What::Duels { models, seed } => tokio::runtime::Runtime::new()?.block_on(duels::run(&models, seed)),
         What::Tricks(arguments) => tokio::runtime::Runtime::new()?.block_on(trick_miners::run(arguments)),
         What::Worker(args) => Ok(sn17_jobs::run_child(&args)?),
-        What::Train { splats, out } => train::run(&splats, &out),
+        What::Train(arguments) => train::run(&arguments),
     }
 }

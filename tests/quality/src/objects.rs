@@ -1,11 +1,11 @@
-//! The splats of a folder, and their views.
+//! The objects of a folder, and the models that look at them.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use sn17_models::Choice;
-use sn17_render::{BBOX_DEFAULT, CpuRenderer, RenderBudget, Renderer as _, WHITE, scoring_views};
+use sn17_specimens::{Picture, inflated};
 use sn17_splat::{Limits, Splats};
 
 /// An object with the name of its file.
@@ -16,27 +16,36 @@ pub(crate) struct Object {
 
 /// Reads all splats of a folder, by name.
 pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<Object>> {
+    let objects = each(folder, &["spz", "ply"], |bytes| Ok(sn17_splat::decode(bytes, &Limits::default())?))?;
+    ensure!(!objects.is_empty(), "{} holds no .spz or .ply files", folder.display());
+    Ok(objects)
+}
+
+/// Makes a rounded body of each cut-out photograph of a folder.
+pub(crate) fn photos(folder: &Path) -> anyhow::Result<Vec<Object>> {
+    each(folder, &["png"], |bytes| {
+        let rgba = sn17_picture::Picture::new(bytes)?.decode()?.into_rgba8();
+        let picture =
+            Picture::from_rgba(rgba.width(), rgba.height(), &rgba).context("it is all transparent")?;
+        Ok(inflated(&picture, bytes.len() as u64))
+    })
+}
+
+fn each(
+    folder: &Path,
+    endings: &[&str],
+    make: impl Fn(&[u8]) -> anyhow::Result<Splats>,
+) -> anyhow::Result<Vec<Object>> {
     let entries = fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
     let mut files: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();
-    files.retain(|file| file.extension().is_some_and(|ending| ending == "spz" || ending == "ply"));
+    files.retain(|file| file.extension().is_some_and(|ending| endings.iter().any(|known| ending == *known)));
     files.sort();
-    ensure!(!files.is_empty(), "{} holds no .spz or .ply files", folder.display());
     let object = |file: PathBuf| {
         let name = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let bytes = fs::read(&file)?;
-        let splats = sn17_splat::decode(&bytes, &Limits::default());
+        let splats = fs::read(&file).map_err(anyhow::Error::from).and_then(|bytes| make(&bytes));
         Ok(Object { name, splats: splats.with_context(|| format!("cannot read {}", file.display()))? })
     };
     files.into_iter().map(object).collect()
-}
-
-/// The views with these numbers, as the network renders them, one after the other. None if the splats cannot be rendered.
-pub(crate) fn views(splats: &Splats, numbers: &[usize]) -> Option<Vec<u8>> {
-    sn17_render::check(splats, &sn17_render::ValidityRules::default()).ok()?;
-    let scene = sn17_render::normalise(splats, BBOX_DEFAULT).ok()?;
-    let all = scoring_views();
-    let cameras: Vec<_> = numbers.iter().map(|&number| all[number].clone()).collect();
-    Some(CpuRenderer.views(&scene, &cameras, WHITE, &RenderBudget::default()).ok()?.pixels)
 }
 
 /// The folder of these models, which must be on this machine.

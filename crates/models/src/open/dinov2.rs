@@ -51,9 +51,11 @@ pub(super) struct Outputs<'a> {
     pub(super) quality: &'a Tensor,
     /// What the head looks at, for those who train another one.
     pub(super) features: &'a Tensor,
+    /// The logits of the heads for tricks, with those heads.
+    pub(super) tricks: Option<(&'a Tensor, [Head; 2])>,
 }
 
-/// The graph with all three outputs.
+/// The graph with all outputs.
 pub(super) fn graph(
     mut network: Network<'_>,
     head: &Head,
@@ -83,9 +85,15 @@ pub(super) fn graph(
     let logit = graph.op("Gemm", &[&features, &weight, &bias]);
     let quality = graph.op("Sigmoid", &[&logit]);
     let quality = graph.reshape(&quality, &[-1]);
-    let outputs =
-        [(outputs.embeddings, &embeddings), (outputs.quality, &quality), (outputs.features, &features)];
-    network.finish("dinov2", input, &outputs)
+    let tricks = outputs.tricks.as_ref().map(|(output, [pictures, pile])| {
+        let weight = graph.floats(&[2, FEATURES], &[&*pictures.weights, &pile.weights].concat());
+        let bias = graph.floats(&[2], &[pictures.bias, pile.bias]);
+        (*output, graph.op_with("Gemm", &[&features, &weight, &bias], vec![int("transB", 1)]))
+    });
+    let mut all =
+        vec![(outputs.embeddings, &embeddings), (outputs.quality, &quality), (outputs.features, &features)];
+    all.extend(tricks.as_ref().map(|(output, logits)| (*output, logits)));
+    network.finish("dinov2", input, &all)
 }
 
 /// The patches of each picture with their positions, after the token that stands for the whole picture.

@@ -22,4 +22,13 @@ impl Head {
         };
         serde_json::from_str(json).expect("the file is a part of the program, and a test reads it")
     }
+
+    /// Those that tell pictures of a thing, and piles, if the edition has rules against tricks.
+    pub(super) fn of_tricks(edition: Edition) -> Option<[Self; 2]> {
+        let json = match edition {
+            Edition::One => return None,
+            Edition::Two => include_str!("trick-heads-2.json"),
+        };
+        Some(serde_json::from_str(json).expect("the file is a part of the program, and a test reads it"))
+    }
 }

@@ -14,6 +14,7 @@ mod layers;
 mod network;
 mod siglip;
 mod similarity;
+mod tricks;
 mod weights;
 
 use std::borrow::Cow;
@@ -25,6 +26,7 @@ use sn17_score::manifest::{
     Calibrations, Dimension, Dtype, FILE_NAME, File, Manifest, ManifestError, Model, Models, Preprocessing,
     Role, Tensor, Vocabulary, sha256_hex,
 };
+use sn17_score::tricks::HEADS;
 
 use crate::download::Remote;
 use crate::files::{WriteError, link_or_copy, replace};
@@ -85,6 +87,9 @@ const CALIBRATION: Calibrations = Calibrations {
     image: Some(Calibration { offset: 0.35, scale: 0.6 }),
 };
 
+/// The same for the view that fits a text best, whose cosine is higher than the mean.
+const BEST_VIEW: Calibration = Calibration { offset: 0.031, scale: 0.087 };
+
 /// Why the set cannot be made of its published files.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
@@ -120,12 +125,17 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
     };
     let (pictures, embeddings) = contract_of(Role::ImageImage, dinov2::WIDTH);
     let (_, quality) = Role::Iqa.contract();
-    let features = Tensor {
-        name: "features".to_owned(),
+    let [features, logits] = [("features", dinov2::FEATURES), (HEADS, 2)].map(|(name, length)| Tensor {
+        name: name.to_owned(),
         dtype: Dtype::F32,
-        shape: vec![Dimension::Free("n".to_owned()), Dimension::Fixed(dinov2::FEATURES)],
+        shape: vec![Dimension::Free("n".to_owned()), Dimension::Fixed(length)],
+    });
+    let outputs = dinov2::Outputs {
+        embeddings: &embeddings[0],
+        quality: &quality[0],
+        features: &features,
+        tricks: Head::of_tricks(edition).map(|heads| (&logits, heads)),
     };
-    let outputs = dinov2::Outputs { embeddings: &embeddings[0], quality: &quality[0], features: &features };
 
     let graph = |name: &str, bytes: Vec<u8>| -> Result<File, OpenError> {
         replace(folder, name, &bytes)?;
@@ -169,13 +179,18 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
             views: views.to_vec(),
             preprocessing,
         };
+    let (calibration, tricks) = match edition {
+        Edition::One => (CALIBRATION, None),
+        Edition::Two => (Calibrations { text: Some(BEST_VIEW), ..CALIBRATION }, Some(tricks::rules())),
+    };
     let manifest = Manifest {
         version: edition.name().to_owned(),
         synthetic: false,
         set: Some(ModelSet::Open),
         tokenizer: Vocabulary::Unigram(file(&TOKENIZER)),
         languages: languages::of(edition),
-        calibration: CALIBRATION,
+        calibration,
+        tricks,
         models: Models {
             clip_image: model(&image, frames, &VIEWS, siglip_sees),
             clip_text: model(&text, tokens, &[], None),

@@ -50,6 +50,7 @@ pub fn write(folder: &Path) -> Result<Manifest, WriteError> {
         set: None,
         tokenizer: Vocabulary::Bytes,
         languages: Languages::English,
+        tricks: None,
         calibration: Calibrations::default(),
         models: Models {
             clip_image: model(Role::ClipImage)?,

@@ -2,13 +2,21 @@
 
 use std::iter::zip;
 
-/// Steps of the descent; afterwards the error changes in the fifth digit only.
-const STEPS: usize = 3_000;
+/// Steps of the descent; afterwards the error hardly changes.
+const STEPS: usize = 800;
 /// The size of a step, and how much of the last one each step keeps.
 const PACE: f32 = 0.02;
 const MOMENTUM: f32 = 0.95;
 /// Keeps weights small, since there are more of them than pictures of each kind.
-const PENALTY: f32 = 3e-3;
+const PENALTY: f32 = 2e-2;
+
+pub(crate) struct Row<'a> {
+    pub(crate) features: &'a [f32],
+    /// The value that it should get, 0 to 1.
+    pub(crate) label: f32,
+    /// How much it counts.
+    pub(crate) weight: f32,
+}
 
 #[derive(Clone, Debug, serde::Serialize)]
 pub(crate) struct Head {
@@ -18,22 +26,21 @@ pub(crate) struct Head {
 
 impl Head {
     /// The layer that comes closest to the labels of these rows.
-    pub(crate) fn fit(rows: &[Vec<f32>], labels: &[f32]) -> Self {
-        let width = rows.first().map_or(0, Vec::len);
+    pub(crate) fn fit(rows: &[Row<'_>]) -> Self {
+        let width = rows.first().map_or(0, |row| row.features.len());
         let (mean, deviation) = scale(rows, width);
         let normal: Vec<Vec<f32>> = rows
             .iter()
-            .map(|row| (0..width).map(|at| (row[at] - mean[at]) / deviation[at]).collect())
+            .map(|row| (0..width).map(|at| (row.features[at] - mean[at]) / deviation[at]).collect())
             .collect();
         let (mut weights, mut bias) = (vec![0.0; width], 0.0);
         let (mut pace, mut bias_pace) = (vec![0.0; width], 0.0);
-        #[expect(clippy::cast_precision_loss, reason = "there are thousands of pictures")]
-        let share = 1.0 / rows.len() as f32;
+        let share = 1.0 / rows.iter().map(|row| row.weight).sum::<f32>();
         for _ in 0..STEPS {
             let mut slope = weights.iter().map(|weight| PENALTY * weight).collect::<Vec<f32>>();
             let mut bias_slope = 0.0;
-            for (row, label) in zip(&normal, labels) {
-                let error = (sigmoid(dot(row, &weights) + bias) - label) * share;
+            for (row, Row { label, weight, .. }) in zip(&normal, rows) {
+                let error = (sigmoid(dot(row, &weights) + bias) - label) * weight * share;
                 bias_slope += error;
                 zip(&mut slope, row).for_each(|(slope, value)| *slope += error * value);
             }
@@ -57,10 +64,10 @@ impl Head {
 }
 
 /// Mean and standard deviation of each column.
-fn scale(rows: &[Vec<f32>], width: usize) -> (Vec<f32>, Vec<f32>) {
+fn scale(rows: &[Row<'_>], width: usize) -> (Vec<f32>, Vec<f32>) {
     #[expect(clippy::cast_precision_loss, reason = "there are thousands of pictures")]
     let count = rows.len().max(1) as f32;
-    let column = |at: usize| rows.iter().map(move |row| row[at]);
+    let column = |at: usize| rows.iter().map(move |row| row.features[at]);
     let mean: Vec<f32> = (0..width).map(|at| column(at).sum::<f32>() / count).collect();
     let deviation = (0..width).map(|at| {
         let squares = column(at).map(|value| (value - mean[at]) * (value - mean[at]));
@@ -86,8 +93,9 @@ mod tests {
     fn a_layer_finds_the_column_that_matters() {
         let rows: Vec<Vec<f32>> =
             (0..200_u16).map(|at| vec![f32::from(at % 7), f32::from(at % 2), 3.0]).collect();
-        let labels: Vec<f32> = rows.iter().map(|row| row[1]).collect();
-        let head = Head::fit(&rows, &labels);
+        let rows: Vec<Row<'_>> =
+            rows.iter().map(|features| Row { features, label: features[1], weight: 1.0 }).collect();
+        let head = Head::fit(&rows);
         assert!(head.rate(&[3.0, 1.0, 3.0]) > 0.9 && head.rate(&[3.0, 0.0, 3.0]) < 0.1, "{head:?}");
     }
 }

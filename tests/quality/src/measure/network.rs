@@ -1,0 +1,101 @@
+//! The scoring process and the built-in judge, as a network with the default policy uses them.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use anyhow::bail;
+use sn17_app::{Judge as _, LoadedPrompt, Previews, Question, Scored, Scorer as _, ScoringJob};
+use sn17_core::UnixMs;
+use sn17_core::acceptance::Assessment;
+use sn17_core::glicko::Outcome;
+use sn17_core::policy::Policy;
+use sn17_core::settle::Finding;
+use sn17_jobs::{BuiltInJudge, ChildArgs, ChildProgram, DeviceArgs, ScoringProcess};
+use sn17_render::{BBOX_DEFAULT, Camera, Framed, RenderBudget, SCORING_SIZE_PX, WHITE};
+use sn17_splat::{Splats, SpzDialect};
+use sn17_store::conformance::samples;
+
+/// The threshold of the default policy.
+pub(super) const THRESHOLD: f64 = 0.6;
+
+pub(super) struct Network {
+    process: Arc<ScoringProcess>,
+    policy: Policy,
+    /// The version of the models.
+    pub(super) version: String,
+}
+
+/// What the network makes of a result.
+pub(super) struct Judged {
+    pub(super) score: f64,
+    pub(super) quality: f64,
+    /// Why it is refused, if it is.
+    pub(super) fault: Option<String>,
+    previews: Option<Previews>,
+}
+
+impl Network {
+    pub(super) async fn start(models: PathBuf) -> anyhow::Result<Self> {
+        let (program, policy) =
+            (ChildProgram { program: std::env::current_exe()?, subcommand: "worker" }, Policy::default());
+        let arguments =
+            ChildArgs { models, splats_max: policy.submissions.splats_max, devices: DeviceArgs::default() };
+        let process = Arc::new(ScoringProcess::new(program, arguments));
+        let version = process.start().await?.model_version;
+        Ok(Self { process, policy, version })
+    }
+
+    /// Scores a result. Only one with pictures can be in a [`Network::duel`].
+    pub(super) async fn score(
+        &self,
+        splats: &Splats,
+        prompt: &LoadedPrompt,
+        wants_pictures: bool,
+    ) -> anyhow::Result<Judged> {
+        let job = ScoringJob {
+            task: samples::task_id(UnixMs(0), 0),
+            hotkey: samples::hotkey(0),
+            splat: sn17_splat::encode_spz(splats, SpzDialect::Network, 1)?.into(),
+            prompt: prompt.clone(),
+            rules: self.policy.metrics,
+            wants_pictures,
+        };
+        let Scored { finding, remarks, previews, .. } = self.process.score(job).await;
+        match finding {
+            Finding::Measured { metrics, .. } => {
+                let found =
+                    Assessment::new(&metrics, remarks.refusal.as_deref(), &self.policy.metrics, THRESHOLD);
+                Ok(Judged { score: found.score, quality: metrics.iqa, fault: found.fault, previews })
+            }
+            Finding::Invalid { reason } => {
+                Ok(Judged { score: 0.0, quality: 0.0, fault: Some(format!("invalid: {reason}")), previews })
+            }
+            Finding::Failed { reason } => bail!("scoring failed: {reason}"),
+        }
+    }
+
+    /// What the judge says of two results; a refused one loses. The rule on flatness is left out.
+    pub(super) async fn duel(&self, prompt: &LoadedPrompt, sides: [&Judged; 2]) -> anyhow::Result<Outcome> {
+        let grids = sides
+            .map(|side| side.previews.as_ref().filter(|_| side.fault.is_none()).map(|it| it.grid.clone()));
+        let (first, second) = match grids {
+            [Some(first), Some(second)] => (first, second),
+            [Some(_), None] => return Ok(Outcome::Left),
+            [None, Some(_)] => return Ok(Outcome::Right),
+            [None, None] => return Ok(Outcome::Draw),
+        };
+        let judge = BuiltInJudge::new(Arc::clone(&self.process), self.policy);
+        Ok(judge.ask(&Question { prompt: prompt.clone(), first, second, seed: 0 }).await?.worst.outcome())
+    }
+}
+
+pub(super) fn text(prompt: &str) -> LoadedPrompt {
+    LoadedPrompt::Text(prompt.to_owned())
+}
+
+/// A picture of an object as a client might send it, from where none of the scored views is taken.
+pub(super) fn picture(splats: &Splats) -> anyhow::Result<LoadedPrompt> {
+    let camera = Camera::orbit(32.0, -22.0, 1.8 * BBOX_DEFAULT, SCORING_SIZE_PX);
+    let frame = sn17_render::render(&Framed::new(splats)?.scene, &camera, WHITE, &RenderBudget::default())?;
+    Ok(LoadedPrompt::Image(frame.to_png()?.into()))
+}

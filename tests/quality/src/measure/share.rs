@@ -1,0 +1,58 @@
+//! Counts accepted results, and the reasons for the others.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use super::network::Judged;
+use crate::statistics::count;
+
+#[derive(Clone, Default)]
+pub(super) struct Share {
+    accepted: usize,
+    all: usize,
+    /// How often each kind of reason was given.
+    reasons: BTreeMap<String, usize>,
+}
+
+impl Share {
+    /// Counts a result, and logs it under this name.
+    pub(super) fn add(&mut self, name: &str, judged: &Judged) {
+        let Judged { score, quality, fault, .. } = judged;
+        eprintln!("{name}: {score:.2}, quality {quality:.2}; {}", fault.as_deref().unwrap_or("accepted"));
+        self.all += 1;
+        match fault {
+            None => self.accepted += 1,
+            Some(fault) => {
+                *self.reasons.entry(fault.split(':').next().unwrap_or(fault).to_owned()).or_default() += 1;
+            }
+        }
+    }
+
+    /// Prints a row of a table, if there is anything to say.
+    pub(super) fn row(&self, what: &str) {
+        if self.all > 0 {
+            println!("| {what} | {self} | {} |", self.reasons());
+        }
+    }
+
+    pub(super) fn reasons(&self) -> String {
+        let each: Vec<String> =
+            self.reasons.iter().map(|(reason, count)| format!("{reason} {count}")).collect();
+        each.join(", ")
+    }
+}
+
+impl fmt::Display for Share {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.all == 0 {
+            return Ok(());
+        }
+        write!(
+            formatter,
+            "{} of {} ({:.0} %)",
+            self.accepted,
+            self.all,
+            100.0 * count(self.accepted) / count(self.all)
+        )
+    }
+}
