@@ -68,7 +68,7 @@ pub use prompts::{PromptBook, PromptImage, sha256};
 pub use public_url::PublicUrl;
 pub use roster::{RefreshError, Refreshed};
 pub use scoring::{Conclusion, Examined, Scored, Scorer, ScoringJob};
-pub use standings::{RestoreMode, STANDINGS_PAGE_MAX};
+pub use standings::{RestoreMode, STANDINGS_PAGE_MAX, is_really_scored};
 pub use status::StatusScope;
 pub use submissions::{SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission, WAITING_MINERS_KEY};
 pub use tasks::TaskDetails;

@@ -23,6 +23,16 @@ pub enum RestoreMode {
     DryRun,
 }
 
+/// Whether the last result that a miner was rewarded for was scored by real models.
+pub fn is_really_scored(record: &Record) -> bool {
+    record
+        .accepted
+        .accepted_secs()
+        .last()
+        .zip(record.last_synthetic)
+        .is_some_and(|(last, synthetic)| *last > synthetic)
+}
+
 impl App {
     /// The standings of registered miners with a uid above `after`, by uid: at most [`STANDINGS_PAGE_MAX`] of them.
     /// The items of each miner are read together, and may be slightly behind a concurrent commit.
@@ -69,10 +79,22 @@ impl App {
     /// Those of the ledger.
     pub async fn has_standings(&self) -> PortResult<bool> {
         let fresh = Record::fresh(&self.policy);
+        self.has_record(|record| *record != fresh).await
+    }
+
+    /// Whether real models have scored the last result that any registered miner was rewarded for.
+    ///
+    /// # Errors
+    /// Those of the ledger.
+    pub async fn has_real_scores(&self) -> PortResult<bool> {
+        self.has_record(is_really_scored).await
+    }
+
+    async fn has_record(&self, is_wanted: impl Fn(&Record) -> bool) -> PortResult<bool> {
         let mut after = None;
         loop {
             let page = self.export_standings(after).await?;
-            if page.miners.iter().any(|miner| miner.record != fresh) {
+            if page.miners.iter().any(|miner| is_wanted(&miner.record)) {
                 return Ok(true);
             }
             after = page.next;
