@@ -1,6 +1,6 @@
 //! The router of the function that serves clients and operators.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use axum::Router;
 use sn17_app::{GatewayName, PromptCheck};
@@ -33,6 +33,7 @@ pub async fn gateway(started: &Started, moderation: Option<ModerationSettings>) 
         app = app.with_prompt_check(check);
     }
     let clock = host.clone();
+    let models_version = std::env::var("SN17_MODELS_VERSION").ok().filter(|version| !version.is_empty());
     let options = HttpOptions {
         admin_key: AdminKey::new(admin_key),
         routes: Routes::Clients,
@@ -48,6 +49,7 @@ pub async fn gateway(started: &Started, moderation: Option<ModerationSettings>) 
         // Validators return results that may be too large for a function.
         gateway: settings.edge_url.as_deref().and_then(GatewayName::of_url),
         public_url: settings.public_url.clone(),
+        models_version: Arc::new(models_version.map_or_else(OnceLock::new, OnceLock::from)),
         observer: Some(embedded_metrics(settings.stage.clone(), move || (clock.now)().0)),
         following: Following::SHORT,
         // An instance serves one request at a time, so rate limits in its memory would count next to nothing. A web ACL

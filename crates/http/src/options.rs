@@ -1,6 +1,6 @@
 //! The settings of the HTTP API, which the host chooses.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
@@ -59,6 +59,8 @@ pub struct HttpOptions {
     pub gateway: Option<GatewayName>,
     /// What links to this network begin with. None for the address that each client has used.
     pub public_url: Option<PublicUrl>,
+    /// The version of the models that score, such as `open-2`, from when the host knows it.
+    pub models_version: Arc<OnceLock<String>>,
     /// Called for every request. If it is set, the host counts the requests, and `/metrics` does not.
     pub observer: Option<Observer>,
     /// Where the list of registered miners comes from.
@@ -186,6 +188,7 @@ impl Default for HttpOptions {
             sends_zstd: true,
             gateway: None,
             public_url: None,
+            models_version: Arc::default(),
             observer: None,
             roster_from: RosterSource::File,
             fetch: None,

@@ -15,3 +15,17 @@ async fn the_rules_in_force_need_no_key() {
     assert_eq!((rules.miners.cooldown_secs, rules.version.len()), (60, 16));
     assert_eq!(rules, RulesReply::of(world.app.policy()));
 }
+
+#[tokio::test]
+async fn the_version_of_the_models_is_told_once_it_is_known() {
+    let options = options();
+    let version = std::sync::Arc::clone(&options.models_version);
+    let world = world_with(Policy::default(), options).await;
+    let told = async || {
+        let answer = world.send(Request::get("/v1/rules").body(Body::empty()).unwrap()).await;
+        answer.headers.get("x-sn17-models-version").cloned()
+    };
+    assert_eq!(told().await, None);
+    version.set("open-2".to_owned()).unwrap();
+    assert_eq!(told().await.unwrap(), "open-2");
+}

@@ -3,17 +3,26 @@
 use std::sync::Arc;
 
 use axum::extract::State;
+use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
 use sn17_wire::rules::RulesReply;
 
 use crate::Server;
 use crate::reply::json;
 
+const MODELS_VERSION: HeaderName = HeaderName::from_static("x-sn17-models-version");
+
 /// Look at the rules for miners
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::RULES, tag = "miners", operation_id = "rules", security(()),
-    responses((status = 200, description = "The rules in force", body = RulesReply))
+    responses((status = 200, description = "The rules in force", body = RulesReply,
+        headers(("x-sn17-models-version" = String, description = "The version of the models that score, such as `open-2`, if this host knows it"))))
 ))]
 pub(super) async fn rules(State(server): State<Arc<Server>>) -> Response {
-    json(&RulesReply::of(server.app.policy()))
+    let mut response = json(&RulesReply::of(server.app.policy()));
+    let version = server.options.models_version.get();
+    if let Some(version) = version.and_then(|version| HeaderValue::from_str(version).ok()) {
+        response.headers_mut().insert(MODELS_VERSION, version);
+    }
+    response
 }
