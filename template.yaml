@@ -92,6 +92,13 @@ Parameters:
     Description: >-
       What scores submissions - a Lambda function, containers on EC2 with a GPU, containers on Fargate without one, or nothing
       in this stack. auto is CPU if WorkerImage is set, else Lambda.
+  Models:
+    Type: String
+    Default: open
+    AllowedValues: [open, open-1, open-2]
+    Description: >-
+      The version of the open models that scores. With open, a network that has paid by open-1 keeps it, and any other gets
+      open-2. open-1 accepts cards, boxes with pictures, painted words and other tricks.
   ScorerConcurrency:
     Type: Number
     Default: 2
@@ -295,6 +302,9 @@ Conditions:
   # Containers.
   HasWorker: !Not [!Or [!Condition HasScorer, !Equals [!Ref Worker, none]]]
   IsGpu: !Equals [!Ref Worker, GPU]
+  NamesModels: !Not [!Equals [!Ref Models, open]]
+  # An image of containers may have other models.
+  KnowsModels: !And [!Condition HasScorer, !Condition NamesModels]
   HasJudgeModel: !And [!Equals [!Ref Judge, auto], !Not [!Equals [!Ref JudgeUrl, ""]]]
   HasBuiltInJudge: !Or
     - !Equals [!Ref Judge, built-in]
@@ -592,6 +602,7 @@ Resources:
           SN17_API_KEY_SECRET_ID: !GetAtt ApiKeySecret.Id
           SN17_ADMIN_KEY_SECRET_ID: !GetAtt AdminKeySecret.Id
           SN17_PUBLIC_URL: !Ref PublicUrl
+          SN17_MODELS_VERSION: !If [KnowsModels, !Ref Models, !Ref "AWS::NoValue"]
           SN17_EDGE_URL: !If [HasEdge, !Ref EdgeUrl, !Ref "AWS::NoValue"]
           SN17_FRONT_SECRET: !If [IsBehindFront, !Sub "{{resolve:secretsmanager:${FrontSecret}}}", !Ref "AWS::NoValue"]
       FunctionUrlConfig:
@@ -1035,7 +1046,7 @@ Resources:
       # The most that a new account allows. It holds the models and the largest submission, and comes with 1.7 processors.
       # No canary: two versions would score the two sides of a duel.
       MemorySize: 3008
-      # For the models, which have 904 MB.
+      # For the models, of which open-1 has 904 MB.
       EphemeralStorage: { Size: 1536 }
       # A job may take three times SN17_RENDER_SECS, after the models are loaded.
       Timeout: 180
@@ -1051,7 +1062,7 @@ Resources:
           SN17_SHARDS: !Ref Shards
           SN17_POLICY: !Ref Policy
           SN17_VALIDATOR_HOTKEY: !Ref ValidatorHotkey
-          SN17_MODELS_PREFIX: models/open-1
+          SN17_MODELS_PREFIX: !Sub "models/${Models}"
           SN17_RENDERER: cpu
           SN17_PROVIDER: cpu
           SN17_RENDER_SECS: "40"
@@ -1133,6 +1144,11 @@ Resources:
                   - !Sub "${Bucket.Arn}/submissions/*"
               # Without it S3 answers 403 for a blob that is not there.
               - { Sid: MissingBlobs, Effect: Allow, Action: s3:ListBucket, Resource: !GetAtt Bucket.Arn }
+              # The version of the models that has scored so far.
+              - Sid: ScoredBy
+                Effect: Allow
+                Action: [s3:AbortMultipartUpload, s3:PutObject]
+                Resource: !Sub "${Bucket.Arn}/models/scored-by"
               - Sid: PreviewsAndRecords
                 Effect: Allow
                 Action: [s3:AbortMultipartUpload, s3:PutObject]
@@ -1667,6 +1683,7 @@ Resources:
         Worker: !If [IsGpu, GPU, CPU]
         WorkerImage: !Ref WorkerImage
         WorkerMin: !Ref WorkerMin
+        Models: !Ref Models
         LogRetentionDays: !Ref LogRetentionDays
         AlarmTopic: !Ref Alarms
         Table: !Ref Table
@@ -1734,8 +1751,8 @@ Outputs:
     Description: The bucket of blobs.
     Value: !Ref Bucket
   ModelsUri:
-    Description: Where the scoring function expects the files that `sn17 models get --to DIR` writes.
-    Value: !Sub "s3://${Bucket}/models/open-1/"
+    Description: Where the scoring function expects the files that `sn17 models get VERSION --to DIR` writes; VERSION is its last part.
+    Value: !If [NamesModels, !Sub "s3://${Bucket}/models/${Models}/", !Sub "s3://${Bucket}/models/open-2/"]
   Scoring:
     Description: What scores - Lambda, CPU, GPU or none.
     Value: !If [HasScorer, Lambda, !If [IsGpu, GPU, !If [HasWorker, CPU, none]]]

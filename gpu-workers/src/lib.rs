@@ -5,6 +5,7 @@
 //! `sn17-aws`.
 
 pub mod duelist;
+pub mod edition;
 mod fleet;
 pub mod function;
 pub mod heartbeat;

@@ -4,14 +4,18 @@
 use std::sync::Arc;
 
 use anyhow::Context as _;
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Args, Parser, Subcommand};
+use sn17_app::App;
 use sn17_aws::settings::{JudgeChoice, Role};
-use sn17_core::policy::Policy;
 use sn17_core::state::ModelSet;
 use sn17_jobs::{BuiltInJudge, ChildArgs, ChildProgram, DeviceArgs, ScoringProcess, Work};
+use sn17_models::Choice;
 use sn17_models::download::logged;
-use sn17_models::{Choice, sets};
+use sn17_models::open::Edition;
+use sn17_models::sets::editions;
 
+use crate::edition;
 use crate::fleet::PROCESSES_MAX;
 use crate::function::{self, FunctionArgs};
 use crate::program::{self, Healthy, ProgramArgs};
@@ -35,7 +39,11 @@ enum Command {
     #[command(flatten)]
     Healthy(Healthy),
     /// Download the open set of models, so that an image has it and no worker waits for it.
-    GetModels,
+    GetModels {
+        /// Its version. The newest is made of the files of `open-1`, so it brings that one too.
+        #[arg(value_parser = version_parser(), default_value = "open")]
+        set: Version,
+    },
     /// Score and judge as a Lambda function that both queues invoke, with the models of the bucket.
     Function(Box<FunctionArgs>),
     /// Score splats for the process that started this one, over standard input and output.
@@ -52,16 +60,26 @@ impl Cli {
         match &self.command {
             None => run(&self.args),
             Some(Command::Healthy(healthy)) => healthy.run(),
-            Some(Command::GetModels) => get_models(),
+            Some(Command::GetModels { set }) => get_models(*set),
             Some(Command::Function(args)) => function::run(args),
             Some(Command::Worker(args)) => sn17_jobs::run_child(args).map_err(Into::into),
         }
     }
 }
 
-fn get_models() -> anyhow::Result<()> {
+/// An edition of the open set; none for `open`.
+#[derive(Clone, Copy, Debug)]
+struct Version(Option<Edition>);
+
+fn version_parser() -> impl TypedValueParser<Value = Version> {
+    let names = [ModelSet::Open.name()].into_iter().chain(Edition::ALL.map(Edition::name));
+    PossibleValuesParser::new(names).map(|name| Version(Edition::named(&name)))
+}
+
+fn get_models(version: Version) -> anyhow::Result<()> {
+    let edition = version.0.unwrap_or(Edition::NEWEST);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    runtime.block_on(sets::get_open(&sets::folder(ModelSet::Open)?, &logged()))?;
+    runtime.block_on(editions::get(edition, &editions::folder(edition)?, &logged()))?;
     Ok(())
 }
 
@@ -81,10 +99,14 @@ pub struct ScorerArgs {
         value_parser = clap::value_parser!(u16).range(1..=i64::from(IN_FLIGHT_MAX)),
     )]
     in_flight: u16,
-    /// The models: `open` (the default), `original`, `synthetic`, or a folder. The open set is downloaded unless the image
-    /// has it.
+    /// The models: `open` (the default), `open-1`, `open-2`, `original`, `synthetic`, or a folder. The open set is downloaded
+    /// unless the image has it.
     #[arg(long, env = "SN17_MODELS", value_name = "SET|DIR")]
     models: Option<Choice>,
+    /// The version that `open` stands for. If that is `open` too, a network that has paid by `open-1` keeps it, and any other
+    /// gets `open-2`.
+    #[arg(long, env = "SN17_OPEN_VERSION", value_name = "SET", value_parser = version_parser(), default_value = "open")]
+    open_version: Version,
     #[command(flatten)]
     devices: DeviceArgs,
     #[command(flatten)]
@@ -96,16 +118,19 @@ pub struct ScorerArgs {
 /// # Errors
 /// Fails if a setting in the environment is missing or invalid, or if scoring cannot start or fails.
 pub fn run(args: &ScorerArgs) -> anyhow::Result<()> {
-    program::run(
-        &args.program,
-        Role::Scorer,
-        |app, judge| async move { scorers(args, app.policy(), judge).await },
-    )
+    program::run(&args.program, Role::Scorer, |app, judge| async move { scorers(args, &app, judge).await })
 }
 
 /// Starts the scoring processes one after the other, so that the first one downloads the files that all of them need.
-async fn scorers(args: &ScorerArgs, policy: &Policy, judge: JudgeChoice) -> anyhow::Result<Vec<Work>> {
-    let chosen = args.models.as_ref().unwrap_or(&Choice::Set(ModelSet::Open));
+async fn scorers(args: &ScorerArgs, app: &App, judge: JudgeChoice) -> anyhow::Result<Vec<Work>> {
+    let policy = app.policy();
+    let chosen = match &args.models {
+        None | Some(Choice::Set(ModelSet::Open)) => {
+            Choice::Open(edition::choose(app, args.open_version.0).await?)
+        }
+        Some(Choice::Open(named)) => Choice::Open(edition::choose(app, Some(*named)).await?),
+        Some(other) => other.clone(),
+    };
     let models = chosen.ready(&logged()).await.context("scoring has no models")?;
     let (program, splats_max) = (child_program()?, policy.submissions.splats_max);
     let mut loops = Vec::new();

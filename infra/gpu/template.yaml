@@ -19,6 +19,11 @@ Parameters:
     Type: Number
     AllowedValues: [0, 1]
     Description: Workers that run while nothing waits.
+  Models:
+    Type: String
+    Default: open
+    AllowedValues: [open, open-1, open-2]
+    Description: The version of the open models that scores; with open the one that the network has paid by, or else the newest.
   WorkerMax:
     Type: Number
     Default: 10
@@ -194,6 +199,8 @@ Resources:
             - { Name: SN17_SCORING_QUEUE_URL, Value: !Ref ScoringQueueUrl }
             - { Name: SN17_SHARDS, Value: !Ref Shards }
             - { Name: SN17_POLICY, Value: !Ref Policy }
+            # Not SN17_MODELS, which an image may set itself, and which earlier ones would take for a folder.
+            - { Name: SN17_OPEN_VERSION, Value: !Ref Models }
             - { Name: SN17_JUDGE, Value: !Ref Judge }
             - { Name: SN17_JUDGING_QUEUE_URL, Value: !Ref JudgingQueueUrl }
             # Empty where there is no vision model, which counts as unset. The scorer asks none, but its verdicts lead to one.
@@ -295,6 +302,11 @@ Resources:
                   - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/library/*"
               # Without it S3 answers 403 for a blob that is not there.
               - { Sid: MissingBlobs, Effect: Allow, Action: s3:ListBucket, Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}" }
+              # The version of the models that has scored so far.
+              - Sid: ScoredBy
+                Effect: Allow
+                Action: [s3:AbortMultipartUpload, s3:GetObject, s3:PutObject]
+                Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/models/scored-by"
               - Sid: Previews
                 Effect: Allow
                 Action: [s3:AbortMultipartUpload, s3:PutObject]

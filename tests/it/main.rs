@@ -32,6 +32,7 @@ mod disk;
 mod duelists;
 mod duels;
 mod edge;
+mod editions;
 mod first_try;
 mod folder;
 mod formats;

@@ -41,7 +41,8 @@ const FUNCTIONS: [(&str, Role); 6] = [
     ("Chain", Role::Chain),
 ];
 /// What the gateway reads besides.
-const GATEWAY_VARIABLES: [&str; 6] = [
+const GATEWAY_VARIABLES: [&str; 7] = [
+    "SN17_MODELS_VERSION",
     "SN17_MODERATION_URL",
     "SN17_MODERATION_KEY_SECRET_ID",
     "SN17_MODERATION_MODEL",
@@ -146,7 +147,15 @@ fn environments_are_what_the_settings_read() {
         };
         assert_eq!(given, expected(role, &[own, &["RUST_LOG", "SN17_STAGE"]].concat()), "{function}");
     }
-    let own = ["AWS_REGION", "RUST_LOG", "SN17_DRAIN_SECS", "SN17_HEARTBEAT", "SN17_PROVIDER", "SN17_STAGE"];
+    let own = [
+        "AWS_REGION",
+        "RUST_LOG",
+        "SN17_DRAIN_SECS",
+        "SN17_HEARTBEAT",
+        "SN17_OPEN_VERSION",
+        "SN17_PROVIDER",
+        "SN17_STAGE",
+    ];
     assert_eq!(variables_of(&container(WORKERS)), expected(Role::Scorer, &own), "scorer");
     let own = [
         "AWS_REGION",

@@ -23,7 +23,7 @@ pub(crate) async fn used() -> Server {
 }
 
 /// The same as if the open models had scored it.
-async fn real() -> Server {
+pub(crate) async fn real() -> Server {
     let server = used().await;
     let (data, file) = (server.data(), server.data().with_file_name("standings.json"));
     let export = stdout(&["admin", "export", "--data", text(&data)]);

@@ -9,6 +9,7 @@ mod deploy;
 mod deployment;
 mod dev_build;
 mod edges;
+mod edition;
 mod engine;
 mod front;
 mod functions;

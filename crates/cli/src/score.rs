@@ -37,7 +37,7 @@ pub(crate) struct ScoreArgs {
     /// The picture that the splats were made from: PNG, JPEG or WebP.
     #[arg(long, value_name = "FILE")]
     image: Option<PathBuf>,
-    /// The models: `open` (the default), `original`, `synthetic`, or a folder.
+    /// The models: `open` (the default; it is `open-2`), `open-1`, `original`, `synthetic`, or a folder.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]

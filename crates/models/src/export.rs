@@ -123,7 +123,7 @@ pub fn export(
     if folder.join(FILE_NAME).exists() {
         return Err(ExportError::Occupied(folder.to_owned()));
     }
-    place::check(ModelSet::Original, folder)?;
+    place::check(ModelSet::Original, None, folder)?;
     let file_error = |path: &Path| {
         let path = path.to_owned();
         move |cause| ExportError::File { path, cause }

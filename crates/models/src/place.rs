@@ -7,11 +7,15 @@ use sn17_core::state::ModelSet;
 use sn17_score::advice::BrokenLink;
 use sn17_score::manifest::{FILE_NAME, Manifest, Role};
 
-use crate::open::{self, PUBLISHED};
-use crate::{sets, synthetic};
+use crate::open::{Edition, PUBLISHED};
+use crate::sets::{self, editions};
+use crate::synthetic;
 
 /// Of these, each data folder of a network and each backup has one.
 const NETWORK_FILES: [&str; 3] = ["api-key-secret", "api-key-secret-hash", "ledger.dump"];
+
+/// A program locks this file while it converts the published files into the folder. It stays there.
+pub(crate) const CONVERSION_LOCK: &str = ".conversion.lock";
 
 /// Why a folder is not that of a set.
 #[derive(Debug, thiserror::Error)]
@@ -24,30 +28,62 @@ pub enum PlaceError {
     Taken { folder: PathBuf, what: String },
 }
 
-/// Fails unless the folder is new, has this set or a part of it, or has only files that the set leaves alone.
-pub(crate) fn check(set: ModelSet, folder: &Path) -> Result<(), PlaceError> {
+/// Fails unless the folder is new, has this set or a part of it, or has only files that the set leaves alone. `edition` is that of the open
+/// set.
+pub(crate) fn check(set: ModelSet, edition: Option<Edition>, folder: &Path) -> Result<(), PlaceError> {
     if let Some(link) = BrokenLink::above(folder) {
         return Err(PlaceError::Link(link));
     }
-    other_content(set, folder)
+    other_content(set, edition, folder)
         .map_or(Ok(()), |what| Err(PlaceError::Taken { folder: folder.to_owned(), what }))
 }
 
-fn other_content(set: ModelSet, folder: &Path) -> Option<String> {
+/// The edition of the open set that a folder has, also if its manifest is not there yet or is damaged.
+pub(crate) fn edition_in(folder: &Path) -> Option<Edition> {
+    if let Ok(manifest) = Manifest::read(folder) {
+        // Somebody who has trained the first edition's head anew has given it a version of their own.
+        return (manifest.set() == ModelSet::Open).then(|| Edition::of(&manifest).unwrap_or(Edition::One));
+    }
+    let has = |name: &str| folder.join(name).symlink_metadata().is_ok();
+    let names = || PUBLISHED.iter().map(|file| &*file.name);
+    let is_of_first =
+        |name: &str| (name.ends_with(".safetensors") && has(name)) || has(&format!("{name}.part"));
+    if has(CONVERSION_LOCK) {
+        Some(Edition::Two)
+    } else if names().any(is_of_first) {
+        Some(Edition::One)
+    } else {
+        // Both have the published tokenizer.
+        names().any(has).then_some(Edition::Two)
+    }
+}
+
+fn other_content(set: ModelSet, edition: Option<Edition>, folder: &Path) -> Option<String> {
+    let found = edition_in(folder);
     let has = |name: &str| folder.join(name).symlink_metadata().is_ok();
     if let Ok(manifest) = Manifest::read(folder) {
-        return (!is_set(&manifest, set)).then(|| format!("another set, {}", manifest.version));
+        let is_own = is_set(&manifest, set) && found == edition;
+        return (!is_own).then(|| format!("another set, {}", manifest.version));
     }
     if NETWORK_FILES.into_iter().any(has) {
         return Some("a network's data or its backup".to_owned());
     }
-    let has_open = PUBLISHED.iter().any(|file| has(&file.name) || has(&format!("{}.part", file.name)));
-    if has_open && set != ModelSet::Open {
+    if found.is_some() && set != ModelSet::Open {
         return Some("a part of the open set".to_owned());
     }
     // In the set's own folder of the cache, all else is what damage has left of it.
-    if sets::folder(set).is_ok_and(|own| own == folder && !own.is_symlink()) {
+    let own = edition.map_or_else(|| sets::folder(set), editions::folder);
+    if own.is_ok_and(|own| own == folder && !own.is_symlink()) {
         return None;
+    }
+    // The first edition may begin with any of the published files.
+    let is_other = match edition {
+        Some(Edition::One) => has(CONVERSION_LOCK),
+        Some(Edition::Two) => found == Some(Edition::One),
+        None => false,
+    };
+    if let Some(found) = found.filter(|_| is_other) {
+        return Some(format!("a part of another set, {}", found.name()));
     }
     let is_graph_own = |role: Role| {
         let (file, bytes) = (folder.join(synthetic::file_name(role)), synthetic::bytes(role));
@@ -55,7 +91,7 @@ fn other_content(set: ModelSet, folder: &Path) -> Option<String> {
             && fs::read(file).is_ok_and(|found| found == bytes)
     };
     let (is_begun, replaced): (_, Vec<String>) = match set {
-        ModelSet::Open => (has_open, open::GRAPHS.map(str::to_owned).into()),
+        ModelSet::Open => (found.is_some(), edition.map(Edition::file_names).unwrap_or_default()),
         ModelSet::Synthetic => {
             (Role::ALL.into_iter().any(is_graph_own), Role::ALL.map(synthetic::file_name).into())
         }

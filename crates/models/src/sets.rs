@@ -1,5 +1,7 @@
 //! The sets of models in the user's cache, and the choice between them and a folder of one's own.
 
+pub mod editions;
+
 use std::ffi::OsString;
 use std::fmt::{self, Display};
 use std::fs;
@@ -11,9 +13,9 @@ use sn17_score::advice::{BrokenLink, for_unwritable};
 use sn17_score::manifest::{FILE_NAME, Manifest, ManifestError};
 use sn17_score::runtime::{RuntimeError, user_cache};
 
-use crate::download::{DownloadError, Progress, Stored, download, stored};
+use crate::download::{DownloadError, Progress};
 use crate::files::WriteError;
-use crate::open::{self, Edition, OpenError, PUBLISHED};
+use crate::open::{Edition, OpenError, PUBLISHED};
 use crate::place::{self, PlaceError};
 use crate::synthetic;
 
@@ -23,16 +25,18 @@ pub const SETS: [ModelSet; 3] = [ModelSet::Open, ModelSet::Original, ModelSet::S
 /// The models that a user asks for: the name of a set, or a folder.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Choice {
+    /// The open set is its newest edition here, unless a network has paid by another one.
     Set(ModelSet),
+    Open(Edition),
     Folder(PathBuf),
 }
 
 impl From<OsString> for Choice {
     /// Reads the name of a set, or else a path. A folder of models that is called like a set is that folder.
     fn from(text: OsString) -> Self {
-        let named = SETS.into_iter().find(|set| *set.name() == *text);
+        let named = text.to_str().and_then(Self::named);
         let is_folder = Path::new(&text).join(FILE_NAME).exists();
-        named.filter(|_| !is_folder).map_or_else(|| Self::Folder(text.into()), Self::Set)
+        named.filter(|_| !is_folder).unwrap_or_else(|| Self::Folder(text.into()))
     }
 }
 
@@ -40,12 +44,24 @@ impl Display for Choice {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Set(set) => formatter.write_str(set.name()),
+            Self::Open(edition) => formatter.write_str(edition.name()),
             Self::Folder(folder) => folder.display().fmt(formatter),
         }
     }
 }
 
 impl Choice {
+    /// The names of all sets and editions.
+    pub fn names() -> impl Iterator<Item = &'static str> {
+        SETS.map(ModelSet::name).into_iter().chain(Edition::ALL.map(Edition::name))
+    }
+
+    /// The set or edition of this name.
+    pub fn named(name: &str) -> Option<Self> {
+        let set = SETS.into_iter().find(|set| set.name() == name);
+        set.map(Self::Set).or_else(|| Edition::named(name).map(Self::Open))
+    }
+
     /// Returns the folder of these models. Downloads the open set if need be, and writes the synthetic one.
     ///
     /// # Errors
@@ -54,13 +70,8 @@ impl Choice {
         match self {
             Self::Folder(folder) => Ok(folder.clone()),
             Self::Set(ModelSet::Synthetic) => synthetic_folder(),
-            Self::Set(set @ ModelSet::Open) => {
-                let folder = folder(*set)?;
-                if state(*set, &folder) != State::Ready {
-                    get_open(&folder, progress).await?;
-                }
-                Ok(folder)
-            }
+            Self::Set(ModelSet::Open) => Ok(editions::newest(progress).await?.1),
+            Self::Open(edition) => editions::ready(*edition, progress).await,
             Self::Set(set @ (ModelSet::Original | ModelSet::Other)) => {
                 let folder = folder(*set)?;
                 if state(*set, &folder) == State::Ready {
@@ -74,8 +85,11 @@ impl Choice {
 
     /// Whether the models are on this machine, so that [`Choice::ready`] downloads nothing.
     pub fn is_here(&self) -> bool {
-        let Self::Set(set @ ModelSet::Open) = self else { return true };
-        folder(*set).is_ok_and(|folder| state(*set, &folder) == State::Ready)
+        match self {
+            Self::Set(ModelSet::Open) => editions::is_here(Edition::NEWEST),
+            Self::Open(edition) => editions::is_here(*edition),
+            Self::Set(_) | Self::Folder(_) => true,
+        }
     }
 }
 
@@ -94,9 +108,9 @@ pub enum SetError {
     /// The set could not be made of its files.
     #[error(transparent)]
     Open(#[from] OpenError),
-    /// The synthetic models could not be written.
+    /// A folder or a file could not be written.
     #[error(transparent)]
-    Synthetic(#[from] WriteError),
+    Write(#[from] WriteError),
     /// Nobody has exported the original's models on this machine.
     #[error("the original's models are not on this machine; `sn17 models get original` makes them")]
     NotExported,
@@ -112,6 +126,7 @@ pub enum SetError {
 /// Models that are on this machine.
 #[derive(Debug)]
 pub struct Ready {
+    /// Of the open set, the edition.
     pub models: Choice,
     pub folder: PathBuf,
     /// Why they are synthetic ones in place of the open set, if they are.
@@ -128,13 +143,18 @@ pub async fn ready(
     progress: &(dyn Fn(Progress) + Send + Sync),
 ) -> Result<Ready, SetError> {
     let models = named.cloned().unwrap_or(Choice::Set(ModelSet::Open));
-    match models.ready(progress).await {
+    let made = if models == Choice::Set(ModelSet::Open) {
+        editions::newest(progress).await.map(|(edition, folder)| (Choice::Open(edition), folder))
+    } else {
+        models.ready(progress).await.map(|folder| (models, folder))
+    };
+    match made {
         Err(SetError::Download(error)) if named.is_none() && error.is_without_network() => Ok(Ready {
             models: Choice::Set(ModelSet::Synthetic),
             folder: synthetic_folder()?,
             unreachable: Some(error),
         }),
-        folder => Ok(Ready { models, folder: folder?, unreachable: None }),
+        made => made.map(|(models, folder)| Ready { models, folder, unreachable: None }),
     }
 }
 
@@ -149,13 +169,13 @@ pub enum State {
     Absent,
 }
 
-/// The folder of a set in the user's cache; it need not exist.
+/// The folder of a set in the user's cache, of the open one that of its newest edition; it need not exist.
 ///
 /// # Errors
 /// If the environment does not name a cache folder.
 pub fn folder(set: ModelSet) -> Result<PathBuf, RuntimeError> {
     let name = match set {
-        ModelSet::Open => Edition::One.name(),
+        ModelSet::Open => Edition::NEWEST.name(),
         ModelSet::Synthetic => synthetic::VERSION,
         ModelSet::Original | ModelSet::Other => set.name(),
     };
@@ -164,15 +184,13 @@ pub fn folder(set: ModelSet) -> Result<PathBuf, RuntimeError> {
 
 /// Finds out whether a set is in its folder. It looks at the files' lengths; a scorer checks what is in them.
 pub fn state(set: ModelSet, folder: &Path) -> State {
+    if set == ModelSet::Open {
+        return editions::state(Edition::NEWEST, folder);
+    }
     let is_described = Manifest::read(folder).is_ok_and(|manifest| {
         manifest.set() == set && manifest.files().iter().all(|file| folder.join(&file.name).is_file())
     });
-    let published = if set == ModelSet::Open { stored(&PUBLISHED, folder) } else { Stored::Complete };
-    match published {
-        Stored::Complete if is_described => State::Ready,
-        Stored::Partial(bytes) if bytes > 0 => State::Partial(bytes),
-        Stored::Complete | Stored::Partial(_) => State::Absent,
-    }
+    if is_described { State::Ready } else { State::Absent }
 }
 
 /// Reads all files of a folder, and returns its manifest if they are as that says.
@@ -190,20 +208,6 @@ pub fn published_bytes() -> u64 {
     PUBLISHED.iter().map(|file| file.bytes).sum()
 }
 
-/// Makes the open set ready in its folder: reads all that is there, downloads what is missing or damaged, and writes the
-/// graphs. A folder with the whole set is not written to.
-///
-/// # Errors
-/// If the folder holds something else, and those of [`download`] and of [`open::write`].
-pub async fn get_open(folder: &Path, progress: &(dyn Fn(Progress) + Send + Sync)) -> Result<(), SetError> {
-    place::check(ModelSet::Open, folder)?;
-    if whole(folder).is_err() {
-        download(&PUBLISHED, folder, progress).await?;
-        open::write(Edition::One, folder, folder)?;
-    }
-    Ok(())
-}
-
 /// Returns the folder of the synthetic models, and writes them if need be.
 ///
 /// # Errors
@@ -219,7 +223,7 @@ pub fn synthetic_folder() -> Result<PathBuf, SetError> {
 /// # Errors
 /// If the folder holds something else, or cannot be written.
 pub fn get_synthetic(folder: &Path) -> Result<(), SetError> {
-    place::check(ModelSet::Synthetic, folder)?;
+    place::check(ModelSet::Synthetic, None, folder)?;
     if !whole(folder).is_ok_and(|manifest| manifest.version == synthetic::VERSION) {
         synthetic::write(folder)?;
     }
@@ -235,15 +239,19 @@ pub enum Removed {
     Link(PathBuf),
 }
 
-/// Deletes a set's folder.
+/// Deletes a set's folder. That of the open set is deleted by [`editions::remove`].
 ///
 /// # Errors
 /// If the folder holds something else, or cannot be deleted.
 pub fn remove(set: ModelSet, folder: &Path) -> Result<Removed, SetError> {
-    let target = folder.read_link().ok();
-    if target.is_none() {
-        place::check(set, folder)?;
+    if !folder.is_symlink() {
+        place::check(set, None, folder)?;
     }
+    delete(folder)
+}
+
+fn delete(folder: &Path) -> Result<Removed, SetError> {
+    let target = folder.read_link().ok();
     match fs::remove_dir_all(folder) {
         Ok(()) => Ok(target.map_or(Removed::Folder, Removed::Link)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(Removed::Nothing),
@@ -259,6 +267,8 @@ mod tests {
     fn a_word_is_a_set_unless_there_is_such_a_folder() {
         let choice = |text: &str| Choice::from(OsString::from(text));
         assert_eq!(choice("open"), Choice::Set(ModelSet::Open));
+        assert_eq!(choice("open-1"), Choice::Open(Edition::One));
+        assert!(Choice::names().all(|name| Choice::named(name).unwrap().to_string() == name));
         assert_eq!(choice("./open"), Choice::Folder("./open".into()));
         assert_eq!(choice("other"), Choice::Folder("other".into()));
         let folder = tempfile::tempdir().unwrap();
@@ -279,17 +289,5 @@ mod tests {
         assert_eq!(fs::read(&graph).unwrap(), whole);
         assert_eq!(state(ModelSet::Synthetic, folder.path()), State::Ready);
         assert_eq!(state(ModelSet::Original, folder.path()), State::Absent);
-    }
-
-    #[test]
-    fn a_set_is_deleted_with_what_a_broken_download_left() {
-        let folder = tempfile::tempdir().unwrap();
-        let set = folder.path().join("open-1");
-        assert_eq!(remove(ModelSet::Open, &set).unwrap(), Removed::Nothing);
-        fs::create_dir(&set).unwrap();
-        fs::write(set.join(format!("{}.part", PUBLISHED[0].name)), "half").unwrap();
-        assert_eq!(state(ModelSet::Open, &set), State::Partial(4));
-        assert_eq!(remove(ModelSet::Open, &set).unwrap(), Removed::Folder);
-        assert_eq!(state(ModelSet::Open, &set), State::Absent);
     }
 }

@@ -67,6 +67,10 @@ pub(crate) fn for_no_models(folder: &Path) -> String {
 pub fn for_damage(manifest: &Manifest, folder: &Path) -> String {
     let to = if is_in_cache(folder) { String::new() } else { format!(" --to {}", folder.display()) };
     match manifest.set() {
+        // In the cache `open` is the newest edition; elsewhere it is the one that the folder has.
+        ModelSet::Open if to.is_empty() && manifest.version == "open-1" => {
+            "`sn17 models get open-1` fetches what is damaged".to_owned()
+        }
         ModelSet::Open => format!("`sn17 models get open{to}` fetches what is damaged"),
         // An export with random weights is synthetic too, and has a vocabulary.
         ModelSet::Synthetic if manifest.tokenizer.file().is_none() => {

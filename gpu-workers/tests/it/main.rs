@@ -5,6 +5,7 @@
 mod aws;
 mod containerfile;
 mod drain;
+mod edition;
 mod function;
 mod hostile;
 mod judging;

@@ -19,7 +19,7 @@ use super::sam::{self, Change};
 use super::sdk::Refusal;
 use super::sn17::{Access, Sn17};
 use super::stack::Stack;
-use super::{dev_build, edges, front, hotkey, models, quotas};
+use super::{dev_build, edges, edition, front, hotkey, models, quotas};
 use crate::edge::Edge;
 use crate::workspace::Workspace;
 
@@ -172,7 +172,8 @@ pub(super) fn upload_models(workspace: &Workspace, target: &Target) -> anyhow::R
     let account = target.open(workspace)?;
     let uri = Stack::get(&account, &target.stack)?.output("ModelsUri")?;
     let build = if account.emulator.is_some() { Build::Dev } else { Build::Done };
-    models::upload(&account, &build.sn17(workspace)?.open_models()?, &uri, Progress::shown()).map(drop)
+    let folder = build.sn17(workspace)?.open_models(edition::of_uri(&uri))?;
+    models::upload(&account, &folder, &uri, Progress::shown()).map(drop)
 }
 
 /// `aws env`. The template allows none of these values a character that a shell reads.
@@ -227,8 +228,12 @@ impl<'a> Plan<'a> {
             "stack",
             &format!("{stack} will be {}", if present.is_some() { "updated" } else { "created" }),
         );
-        let parameters =
+        let mut parameters =
             Parameters::new(&template, present.map(|stack| stack.parameters).unwrap_or_default(), named)?;
+        edition::choose(&mut parameters, || edition::noted(account, stack))?;
+        if let Some(warning) = edition::warning(&parameters) {
+            progress.say("models", &warning);
+        }
         Ok(Self { workspace, account, stack, build, progress, template, parameters })
     }
 
@@ -282,7 +287,8 @@ impl<'a> Plan<'a> {
         }
         let secrets = revision::changed_secrets(account, stack, &self.parameters)?;
         let worker = self.parameters.worker();
-        let models = (worker == Worker::Lambda).then(|| sn17.open_models()).transpose()?;
+        let version = edition::needed(&self.parameters);
+        let models = (worker == Worker::Lambda).then(|| sn17.open_models(&version)).transpose()?;
         let template = &self.provide_code(temporary.path())?;
         if matches!(worker, Worker::Cpu | Worker::Gpu) {
             self.provide_role_of_ecs();

@@ -49,7 +49,8 @@ def answer(service: str, operation: str, given: dict[str, Any]) -> object:
         return read_template(**given) if operation == "template" else shared_session().region_name
     if operation == "upload_file":
         return client(service).upload_file(**given, Callback=lambda count: say(sent=count))
-    if client(service).can_paginate(operation):
+    # boto3 adds `download_file` to the operations of S3, and `can_paginate` does not know it.
+    if operation != "download_file" and client(service).can_paginate(operation):
         return client(service).get_paginator(operation).paginate(**given).build_full_result()
     return getattr(client(service), operation)(**given)
 

@@ -29,11 +29,12 @@ pub(super) struct Hub {
 
 impl Hub {
     pub(super) fn start(workspace: &Workspace) -> anyhow::Result<Self> {
+        // The first version's folder has the published files.
         let sn17 = || Command::new(workspace.program("sn17"));
-        tools::step("the open models cannot be had", sn17().args(["models", "get", "open"]), BESIDE_LIMIT)?;
+        tools::step("the open models cannot be had", sn17().args(["models", "get", "open-1"]), BESIDE_LIMIT)?;
         let listed: Value =
             serde_json::from_str(&process::succeed(sn17().args(["models", "--json"]), BESIDE_LIMIT)?)?;
-        let open = listed["sets"].as_array().into_iter().flatten().find(|set| set["set"] == "open");
+        let open = listed["sets"].as_array().into_iter().flatten().find(|set| set["set"] == "open-1");
         let folder = open.and_then(|set| set["folder"].as_str()).context("the open set has no folder")?;
         Self::over(folder.into())
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sn17_app::Scorer;
+use sn17_models::open::Edition;
 use sn17_wire::synapse::ProtocolTask;
 use tokio::time::Instant;
 
@@ -27,11 +28,13 @@ pub(super) struct Attempts {
     pub(super) within: Duration,
     /// Scores objects before they are submitted.
     pub(super) scorer: Option<Arc<dyn Scorer>>,
+    /// Takes its place for a validator that says that it scores by `open-1`.
+    pub(super) scorer_of_first: Option<Arc<dyn Scorer>>,
 }
 
 impl Default for Attempts {
     fn default() -> Self {
-        Self { objects_max: OBJECTS, within: GENERATED_WITHIN, scorer: None }
+        Self { objects_max: OBJECTS, within: GENERATED_WITHIN, scorer: None, scorer_of_first: None }
     }
 }
 
@@ -79,7 +82,7 @@ impl Attempts {
                 report(Event::Failed("the generator makes the same object of another seed".to_owned()));
                 break Ending::Failed;
             }
-            let Err(flaw) = precheck::examine(&spz, &task, rules, self.scorer.as_deref()).await else {
+            let Err(flaw) = precheck::examine(&spz, &task, rules, self.scorer_for(rules)).await else {
                 return Ending::Object(spz);
             };
             let goes_on = generator.may_differ()
@@ -102,6 +105,11 @@ impl Attempts {
         }
         report(Event::Failed(format!("passing on the task with an empty result: {why}")));
         refused.unwrap_or(without_object)
+    }
+
+    fn scorer_for(&self, rules: &Rules) -> Option<&dyn Scorer> {
+        let first = self.scorer_of_first.as_deref().filter(|_| rules.edition == Some(Edition::One));
+        first.or(self.scorer.as_deref())
     }
 
     /// Asks for one object, and again after each failure until the deadline.
@@ -168,6 +176,21 @@ mod tests {
 
     fn submitted(splats: Splats) -> Ending {
         Ending::Object(network_splat(&encode_ply(&splats).unwrap()).unwrap())
+    }
+
+    #[test]
+    fn objects_are_scored_by_the_edition_that_their_validator_names() {
+        let scorer = || Some(Arc::new(Scores(Mutex::new(Vec::new().into_iter()))) as Arc<dyn Scorer>);
+        let attempts = Attempts { scorer: scorer(), scorer_of_first: scorer(), ..Attempts::default() };
+        for (edition, expected) in [
+            (None, &attempts.scorer),
+            (Some(Edition::Two), &attempts.scorer),
+            (Some(Edition::One), &attempts.scorer_of_first),
+        ] {
+            let mut rules = Rules::default();
+            rules.edition = edition;
+            assert!(std::ptr::addr_eq(attempts.scorer_for(&rules).unwrap(), expected.as_deref().unwrap()));
+        }
     }
 
     /// What a generator with these answers comes to, the last of them again and again; the seeds that it got, and what was

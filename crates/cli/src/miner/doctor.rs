@@ -76,8 +76,14 @@ pub(super) async fn run(args: &DoctorArgs) -> anyhow::Result<()> {
     };
     // These can be checked alone.
     let is_alone = miner.has_source() || miner.notify.is_some() || args.splat.is_some();
+    let mut models = miner.models.clone();
     match miner.identity.open() {
-        Ok(opened) => check_validators(&opened, &mut line).await?,
+        Ok(opened) => {
+            check_validators(&opened, &mut line).await?;
+            if args.splat.is_some() && miner.follows_editions() {
+                models = told_edition(&opened).await.or(models);
+            }
+        }
         Err(error) if !is_alone => return Err(error),
         Err(_) if !miner.identity.is_given() => {
             eprintln!("     validator      not checked: no hotkey, and no --validator or --network given");
@@ -91,10 +97,16 @@ pub(super) async fn run(args: &DoctorArgs) -> anyhow::Result<()> {
         line("notify", async { Webhook::new(url)?.test().await }.await);
     }
     if let (Some(file), Some(prompt)) = (&args.splat, &args.prompt) {
-        line("splat", local_score(file, prompt, miner.models.as_ref()).await);
+        line("splat", local_score(file, prompt, models.as_ref()).await);
     }
     anyhow::ensure!(troubles == 0, "{troubles} of these must be put right before mining");
     Ok(())
+}
+
+/// The edition of the open set that the first of the named validators says that it scores by.
+async fn told_edition(opened: &Opened) -> Option<Choice> {
+    let link = Link::new(opened.validators.first()?.clone(), Arc::clone(&opened.keypair)).ok()?;
+    link.rules().await.ok()??.edition.map(Choice::Open)
 }
 
 /// Asks each source of splats for one object, and loads the models that are named for scoring them.

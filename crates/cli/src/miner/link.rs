@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use reqwest::{Client, Response};
+use sn17_models::open::Edition;
 use sn17_wire::dendrite::proof_to_query;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::{
@@ -14,6 +15,7 @@ use sn17_wire::synapse::{
 };
 
 use super::proxy::{self, Proxy};
+use super::rules::Published;
 use crate::asked_pause::AskedPause;
 use crate::host::{self, SystemClock};
 use sn17_outbound::{self, OutboundError};
@@ -149,11 +151,15 @@ impl Link {
     }
 
     /// The answer to `GET /v1/rules`; none if the validator has no such route.
-    pub(super) async fn rules(&self) -> Result<Option<serde_json::Value>, LinkError> {
+    pub(super) async fn rules(&self) -> Result<Option<Published>, LinkError> {
         let url = format!("http://{}:{}/v1/rules", self.axon.ip, self.axon.port);
         let response = self.client.get(url).timeout(TIME_WITHIN).send().await;
-        let (status, _, body) = self.received(&mut response.map_err(|error| self.failure(error))?).await?;
-        Ok(serde_json::from_slice(&body).ok().filter(|_| status == 200))
+        let mut response = response.map_err(|error| self.failure(error))?;
+        let version = response.headers().get("x-sn17-models-version");
+        let edition = version.and_then(|version| Edition::named(version.to_str().ok()?));
+        let (status, _, body) = self.received(&mut response).await?;
+        let rules = serde_json::from_slice(&body).ok().filter(|_| status == 200);
+        Ok(rules.map(|rules| Published { rules, edition }))
     }
 
     /// Whether a proxy in front of the validator drops the headers with the signature. Known after the first request.

@@ -27,6 +27,7 @@ use sn17_core::policy::Policy;
 use sn17_core::state::ModelSet;
 use sn17_jobs::DeviceArgs;
 use sn17_models::Choice;
+use sn17_models::open::Edition;
 use sn17_wire::synapse::Axon;
 use sn17_wire::{sr25519, ss58};
 use tokio::sync::{Semaphore, mpsc};
@@ -160,8 +161,8 @@ struct RunArgs {
     /// Make at most this number of objects for a task, each with another seed, until one passes the network's checks.
     #[arg(long, value_name = "N", default_value_t = attempts::OBJECTS)]
     attempts: NonZeroUsize,
-    /// The models that score objects before they are submitted: `open`, `original` or a folder [default: `open`, if it is on
-    /// this machine].
+    /// The models that score objects before they are submitted: `open`, `open-1`, `open-2`, `original` or a folder. `open` is
+    /// `open-2`, unless a validator says that it scores by `open-1` [default: `open`, if it is on this machine].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     /// Submit objects without scoring them here.
@@ -177,6 +178,11 @@ struct RunArgs {
 impl RunArgs {
     fn has_source(&self) -> bool {
         !self.generator.is_empty() || self.splats.is_some() || self.procedural
+    }
+
+    /// Whether it is left to each validator which edition of the open set scores for it.
+    fn follows_editions(&self) -> bool {
+        matches!(self.models, None | Some(Choice::Set(ModelSet::Open)))
     }
 
     fn built_in(&self, miner: Hotkey) -> Generator {
@@ -209,7 +215,8 @@ async fn mine(args: &RunArgs) -> anyhow::Result<()> {
     let opened = args.identity.open()?;
     let generator = given.unwrap_or_else(|| args.built_in(opened.keypair.hotkey()));
     let scorer = if args.no_score || generator.is_built_in() { None } else { scorer(args).await? };
-    let attempts = Attempts { objects_max: args.attempts, scorer, ..Attempts::default() };
+    let scorer_of_first = if scorer.is_some() { scorer_of_first(args).await? } else { None };
+    let attempts = Attempts { objects_max: args.attempts, scorer, scorer_of_first, ..Attempts::default() };
     let (notifier, sending) = Notifier::start(opened.keypair.hotkey(), webhook);
     tokio::select! {
         mined = mine_for_all(opened, Arc::new(generator), attempts, notifier, args) => mined?,
@@ -247,6 +254,17 @@ async fn scorer(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
         ),
     }
     Ok(scorer)
+}
+
+/// The scoring process for validators that keep `open-1`, if that is on this machine. It starts with its first object.
+async fn scorer_of_first(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
+    let first = Choice::Open(Edition::One);
+    if !args.follows_editions() || !first.is_here() {
+        return Ok(None);
+    }
+    let folder = models::for_scoring(Some(&first)).await.inspect_err(|error| tracing::warn!("{error:#}"));
+    let Ok(folder) = folder else { return Ok(None) };
+    Ok(Some(Arc::new(scoring::process(folder, &Policy::default(), args.devices)?.quiet())))
 }
 
 /// Fails if anything is missing, and names all of it at once.

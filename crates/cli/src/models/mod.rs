@@ -1,5 +1,6 @@
 //! `sn17 models`: the sets of models that score, on this machine.
 
+mod list;
 mod progress;
 
 use std::collections::BTreeSet;
@@ -12,8 +13,9 @@ use sn17_core::scoring::PromptKind;
 use sn17_core::state::ModelSet;
 use sn17_models::download::DownloadError;
 use sn17_models::export::{ExportOptions, Weights, export};
-use sn17_models::sets::{self, Ready, Removed, SETS, State};
-use sn17_models::{Choice, open, synthetic};
+use sn17_models::open::Edition;
+use sn17_models::sets::{self, Ready, Removed, editions};
+use sn17_models::{Choice, synthetic};
 use sn17_score::advice::{BrokenLink, for_damage};
 use sn17_score::manifest::{Manifest, ManifestError};
 use sn17_score::{Checked, ScoreError, Scorer, ScorerOptions, verify};
@@ -32,26 +34,29 @@ pub(crate) struct ModelsArgs {
     json: bool,
 }
 
-/// Reads the name of a set.
-fn set_parser() -> impl TypedValueParser<Value = ModelSet> {
-    let named = |name: String| SETS.into_iter().find(|set| set.name() == name).unwrap_or_default();
-    PossibleValuesParser::new(SETS.map(ModelSet::name)).map(named)
+/// A set by its name. An argument of the type [`Choice`] would be read as a path, too.
+#[derive(Clone, Debug)]
+struct Named(Choice);
+
+fn set_parser() -> impl TypedValueParser<Value = Named> {
+    let named = |name: String| Choice::named(&name).map(Named).ok_or("it is no set");
+    PossibleValuesParser::new(Choice::names()).try_map(named)
 }
 
 #[derive(Debug, Subcommand)]
 enum ModelsCommand {
     /// Get a set for all networks of this user: downloads the open one or what is damaged of it, exports the original's.
     Get {
-        /// The set.
+        /// The set. Without a version the open one is the newest, or the one that the folder of --to has already.
         #[arg(value_parser = set_parser(), default_value = "open")]
-        set: ModelSet,
+        set: Named,
         /// Folder to put it in, instead of the user's cache.
         #[arg(long, value_name = "DIR")]
         to: Option<PathBuf>,
     },
     /// Check the checksums and graphs of a set or a folder, and run each model once.
     Check {
-        /// `open`, `original`, `synthetic`, or a folder with a `models.json`.
+        /// `open`, `open-1`, `open-2`, `original`, `synthetic`, or a folder with a `models.json`.
         #[arg(value_name = "SET|DIR", default_value = "open")]
         models: PathBuf,
         /// Print one JSON object.
@@ -60,9 +65,9 @@ enum ModelsCommand {
     },
     /// Delete a set from the user's cache.
     Remove {
-        /// The set.
+        /// The set. Without a version, all of the open one are deleted.
         #[arg(value_parser = set_parser())]
-        set: ModelSet,
+        set: Named,
     },
     /// Write small made-up models, whose scores say nothing about real quality.
     Synthetic {
@@ -91,7 +96,7 @@ enum ModelsCommand {
     },
     /// The same as `check`.
     Verify {
-        /// A folder with a `models.json`, or `open`, `original` or `synthetic`.
+        /// A folder with a `models.json`, or `open`, `open-1`, `open-2`, `original` or `synthetic`.
         #[arg(value_name = "DIR|SET")]
         models: Choice,
         /// Print one JSON object.
@@ -105,28 +110,15 @@ enum ModelsCommand {
 /// # Errors
 /// Fails if the folder cannot be written, or is not as its manifest says.
 pub(crate) fn run(args: &ModelsArgs) -> anyhow::Result<()> {
-    let Some(command) = &args.command else { return list_sets(args.json) };
+    let Some(command) = &args.command else { return list::print(args.json) };
     match command {
-        ModelsCommand::Get { set, to } => get(*set, to.as_deref())?,
+        ModelsCommand::Get { set, to } => get(&set.0, to.as_deref())?,
         ModelsCommand::Check { models, json } => {
             // Here a set goes before a folder of its name, in `verify` the folder.
-            let set = SETS.into_iter().find(|set| models.as_os_str() == set.name());
-            checked(&folder_of(&set.map_or_else(|| Choice::Folder(models.clone()), Choice::Set))?, *json)?;
+            let set = models.to_str().and_then(Choice::named);
+            checked(&folder_of(&set.unwrap_or_else(|| Choice::Folder(models.clone())))?, *json)?;
         }
-        ModelsCommand::Remove { set } => {
-            let folder = sets::folder(*set)?;
-            let shown = folder.display();
-            match sets::remove(*set, &folder)? {
-                Removed::Nothing => println!("there was nothing in {shown}"),
-                Removed::Folder => println!("deleted {shown}"),
-                Removed::Link(target) => {
-                    println!(
-                        "{shown} was a link to {}: the link is deleted, and what is there stays",
-                        target.display()
-                    );
-                }
-            }
-        }
+        ModelsCommand::Remove { set } => remove(&set.0)?,
         ModelsCommand::Synthetic { folder } => {
             sets::get_synthetic(folder)?;
             println!("wrote {} (synthetic) to {}", synthetic::VERSION, folder.display());
@@ -167,85 +159,99 @@ pub(crate) fn without_network(error: &DownloadError) -> String {
     format!("{error}. Until then scores are SYNTHETIC and say nothing about quality")
 }
 
-/// What is known of a set before anybody has it: its licence and its size in bytes.
-fn about(set: ModelSet) -> (&'static str, Option<u64>) {
-    match set {
-        ModelSet::Open => (open::LICENCE, Some(sets::published_bytes())),
-        ModelSet::Original => ("MIT, Apache-2.0, and others", None),
-        ModelSet::Synthetic | ModelSet::Other => ("as sn17", None),
-    }
-}
-
-fn list_sets(json: bool) -> anyhow::Result<()> {
-    let mut rows = Vec::new();
-    for set in SETS {
-        let folder = sets::folder(set)?;
-        let (licence, bytes) = about(set);
-        let state = match sets::state(set, &folder) {
-            State::Ready if sets::whole(&folder).is_ok() => "ready".to_owned(),
-            State::Ready => "damaged".to_owned(),
-            State::Absent if BrokenLink::above(&folder).is_some() => "behind a broken link".to_owned(),
-            State::Partial(there) => format!("{} MB are there", there / 1_000_000),
-            State::Absent if set == ModelSet::Synthetic => "written when needed".to_owned(),
-            State::Absent => "not here".to_owned(),
-        };
-        rows.push((set.name(), licence, bytes.or_else(|| size_of(&folder)), state, folder));
-    }
-    if json {
-        let sets = rows.iter().map(|(set, licence, bytes, state, folder)| {
-            json!({ "set": set, "licence": licence, "bytes": bytes, "ready": state == "ready", "folder": folder })
-        });
-        return print_json(&json!({ "sets": sets.collect::<Vec<_>>() }));
-    }
-    println!("{:<10} {:<28} {:>7}  {:<20} FOLDER", "SET", "LICENCE", "MB", "STATE");
-    for (set, licence, bytes, state, folder) in rows {
-        let size = bytes.map_or_else(|| "-".to_owned(), |bytes| bytes.div_ceil(1_000_000).to_string());
-        println!("{set:<10} {licence:<28} {size:>7}  {state:<20} {}", folder.display());
-    }
-    Ok(())
-}
-
-/// The size of a finished folder.
-fn size_of(folder: &Path) -> Option<u64> {
-    let manifest = Manifest::read(folder).ok()?;
-    manifest.files().iter().map(|file| folder.join(&file.name).metadata().map(|found| found.len()).ok()).sum()
-}
-
-fn get(set: ModelSet, to: Option<&Path>) -> anyhow::Result<()> {
-    let folder = to.map_or_else(|| sets::folder(set), |folder| Ok(folder.to_owned()))?;
-    match set {
-        ModelSet::Open => {
-            let line = ProgressLine::new();
-            runtime()?.block_on(sets::get_open(&folder, &|progress| line.show(progress)))?;
+fn get(models: &Choice, to: Option<&Path>) -> anyhow::Result<()> {
+    // A network may score with that folder, so its edition stays.
+    let edition = edition_of(models, || to.and_then(editions::in_folder));
+    let mut folder = to.map_or_else(|| place_of(models, edition), |folder| Ok(folder.to_owned()))?;
+    if let Some(edition) = edition {
+        let line = ProgressLine::new();
+        let is_named = *models == Choice::Open(edition);
+        match runtime()?.block_on(editions::get(edition, &folder, &|progress| line.show(progress))) {
+            Err(error) if !is_named && to.is_none() => {
+                folder = editions::first_instead(error)?;
+                sets::whole(&folder)?;
+            }
+            got => got?,
         }
-        ModelSet::Synthetic => {
-            sets::get_synthetic(&folder)?;
+        if edition == Edition::One && !is_named {
+            eprintln!("the folder keeps its set; `sn17 models get --to` puts open-2 into a new one");
         }
-        ModelSet::Original | ModelSet::Other if sets::state(set, &folder) == State::Ready => {
-            sets::whole(&folder)?;
-        }
-        ModelSet::Original | ModelSet::Other => {
-            let options = ExportOptions { weights: Weights::Hub, half: false, python: None };
-            export(&folder, &options, &mut |step| println!("{step}"))?;
-        }
+    } else if *models == Choice::Set(ModelSet::Synthetic) {
+        sets::get_synthetic(&folder)?;
+    } else if sets::state(ModelSet::Original, &folder) == sets::State::Ready {
+        sets::whole(&folder)?;
+    } else {
+        let options = ExportOptions { weights: Weights::Hub, half: false, python: None };
+        export(&folder, &options, &mut |step| println!("{step}"))?;
     }
     let manifest = Manifest::read(&folder)?;
     println!("{} is in {}", manifest.version, folder.display());
     Ok(())
 }
 
-/// The folder of models that are on this machine.
+/// The edition that is meant, if it is the open set: the one that is named, else the one that is `there`, else the newest.
+fn edition_of(models: &Choice, there: impl FnOnce() -> Option<Edition>) -> Option<Edition> {
+    match models {
+        Choice::Open(edition) => Some(*edition),
+        Choice::Set(ModelSet::Open) => Some(there().unwrap_or(Edition::NEWEST)),
+        Choice::Set(_) | Choice::Folder(_) => None,
+    }
+}
+
+/// Where these models are or will be.
+fn place_of(models: &Choice, edition: Option<Edition>) -> anyhow::Result<PathBuf> {
+    Ok(match (models, edition) {
+        (Choice::Folder(folder), _) => folder.clone(),
+        (Choice::Open(edition), _) => editions::folder(*edition)?,
+        (Choice::Set(_), Some(edition)) => editions::folder(edition)?,
+        (Choice::Set(set), None) => sets::folder(*set)?,
+    })
+}
+
+fn remove(models: &Choice) -> anyhow::Result<()> {
+    let named = if *models == Choice::Set(ModelSet::Open) {
+        Edition::ALL.map(Choice::Open).into()
+    } else {
+        vec![models.clone()]
+    };
+    for models in named {
+        let folder = place_of(&models, None)?;
+        let removed = match models {
+            Choice::Open(edition) => editions::remove(edition, &folder)?,
+            Choice::Set(set) => sets::remove(set, &folder)?,
+            Choice::Folder(_) => anyhow::bail!("`{models}` is no set"),
+        };
+        let shown = folder.display();
+        match removed {
+            Removed::Nothing => println!("there was nothing in {shown}"),
+            Removed::Folder => println!("deleted {shown}"),
+            Removed::Link(target) => {
+                let target = target.display();
+                println!("{shown} was a link to {target}: the link is deleted, and what is there stays");
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The folder of models that are on this machine. Of the open set it is the newest edition that is.
 fn folder_of(models: &Choice) -> anyhow::Result<PathBuf> {
+    let is_there = |edition: &Edition| {
+        editions::folder(*edition).is_ok_and(|folder| folder.is_symlink() || Manifest::read(&folder).is_ok())
+    };
+    let edition = edition_of(models, || Edition::ALL.into_iter().rfind(is_there));
+    let folder = place_of(models, edition)?;
     let set = match models {
-        Choice::Folder(folder) => return Ok(folder.clone()),
+        Choice::Folder(_) => return Ok(folder),
+        Choice::Open(_) => ModelSet::Open,
         Choice::Set(set) => *set,
     };
-    let folder = sets::folder(set)?;
     if let Some(link) = BrokenLink::above(&folder) {
         anyhow::bail!("{link}");
     }
     anyhow::ensure!(
-        Manifest::read(&folder).is_ok_and(|manifest| manifest.set() == set),
+        Manifest::read(&folder).is_ok_and(|manifest| manifest.set() == set)
+            && editions::in_folder(&folder) == edition,
         "the set `{models}` is not on this machine; `sn17 models get {models}` gets it"
     );
     Ok(folder)

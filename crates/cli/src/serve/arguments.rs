@@ -38,8 +38,9 @@ pub(crate) struct ServeArgs {
     /// default.
     #[arg(long, env = "SN17_POLICY")]
     pub(crate) policy: Option<PathBuf>,
-    /// The models that score: `open`, `original`, `synthetic`, or a folder. Without it, a network keeps those that it began
-    /// with, and a new one takes the open set, which is downloaded once.
+    /// The models that score: `open`, `open-1`, `open-2`, `original`, `synthetic`, or a folder. Without it, a network keeps those
+    /// that it began with, and a new one takes the open set, which is downloaded once. `open` is `open-2`, unless the network
+    /// has paid by `open-1`.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     pub(crate) models: Option<Choice>,
     #[command(flatten)]

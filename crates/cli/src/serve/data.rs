@@ -15,16 +15,18 @@ use clap::ValueEnum as _;
 use serde::{Deserialize, Serialize};
 use sn17_app::KeySecret;
 use sn17_core::Hotkey;
+use sn17_core::state::ModelSet;
 use sn17_http::AdminKey;
 use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_models::Choice;
+use sn17_models::open::Edition;
 use sn17_store::Found;
 use sn17_wire::{sr25519, ss58};
 
 use super::judging::JudgeChoice;
 use crate::host;
 pub(crate) use finding::Finding;
-pub(crate) use inventory::{Inventory, is_really_scored};
+pub(crate) use inventory::Inventory;
 use kind::{BEGIN_ANEW, Kind};
 pub(crate) use kind::{DUMP, RESTORING, inside};
 pub(crate) use owner::Leftovers;
@@ -227,11 +229,15 @@ impl DataFolder {
         let text = self.read(SCORED_BY)?;
         let is_name = !text.is_empty() && !text.contains(char::is_control);
         anyhow::ensure!(is_name, "{} is damaged, and names no models", self.models_file().display());
-        Ok(Some(OsString::from(text).into()))
+        let is_first = text == ModelSet::Open.name();
+        Ok(Some(if is_first { Choice::Open(Edition::One) } else { OsString::from(text).into() }))
     }
 
     /// Notes the models that score from now on.
     pub(crate) fn note_models(&self, models: &Choice) -> anyhow::Result<()> {
+        // Earlier releases know the first edition as `open`, and no other one.
+        let is_first = *models == Choice::Open(Edition::One);
+        let models = if is_first { &Choice::Set(ModelSet::Open) } else { models };
         write_whole(&self.models_file(), format!("{models}\n").as_bytes())
     }
 

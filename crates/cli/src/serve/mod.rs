@@ -183,7 +183,9 @@ impl Network {
         let app = Arc::new(app);
         let registered = registered(args, &folder, &app).await?;
 
-        let router = sn17_http::router(Arc::clone(&app), http_options(args, &folder)?);
+        let options = http_options(args, &folder)?;
+        let models_version = Arc::clone(&options.models_version);
+        let router = sn17_http::router(Arc::clone(&app), options);
         let mut awaited = None;
         let (router, work, scoring) = if args.simulate {
             if matches!(folder.models(), Ok(None)) {
@@ -197,7 +199,7 @@ impl Network {
         } else if args.no_worker {
             (router, Vec::new(), Scoring::Off)
         } else {
-            let start = Start::new(args, &folder, &app, judge).await?;
+            let start = Start::new(args, &folder, &app, judge, models_version).await?;
             if start.is_ready() {
                 let (work, scoring) = start.start().await?;
                 (router, work, scoring)

@@ -2,7 +2,7 @@
 
 use std::fmt;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -13,11 +13,13 @@ use sn17_core::state::ModelSet;
 use sn17_jobs::{BuiltInJudge, ChildArgs, ChildProgram, DeviceArgs, ScoringProcess, Work};
 use sn17_models::Choice;
 use sn17_models::download::logged;
+use sn17_models::open::Edition;
+use sn17_models::sets::editions::{self, FIRST_ACCEPTS};
 use sn17_models::sets::{self, Ready};
 use tokio::sync::watch;
 
 use super::ServeArgs;
-use super::data::{DataFolder, is_really_scored};
+use super::data::DataFolder;
 use super::judging::JudgeChoice;
 use crate::apart::real_path;
 use crate::models::without_network;
@@ -66,15 +68,22 @@ impl fmt::Display for Scoring {
 /// [`sets::ready`], for a network whose miners have earned nothing yet.
 pub(crate) fn choose(named: Option<Choice>, noted: Option<Choice>, has_standings: bool) -> Option<Choice> {
     // Before there was a note, a network that named no models had synthetic ones.
-    let kept = || has_standings.then(|| noted.unwrap_or(Choice::Set(ModelSet::Synthetic)));
-    named.or_else(kept)
+    let kept = has_standings.then(|| noted.unwrap_or(Choice::Set(ModelSet::Synthetic)));
+    let edition = match &kept {
+        Some(Choice::Open(edition)) => Some(*edition),
+        Some(Choice::Folder(folder)) => editions::in_folder(folder),
+        Some(Choice::Set(_)) | None => None,
+    };
+    // `open` names no edition, so it changes none.
+    let is_open = named == Some(Choice::Set(ModelSet::Open));
+    edition.filter(|_| is_open).map(Choice::Open).or(named).or(kept)
 }
 
 /// The same models, wherever the next start has its working folder.
 fn with_whole_path(models: Choice) -> Choice {
     match models {
         Choice::Folder(folder) => Choice::Folder(std::path::absolute(&folder).unwrap_or(folder)),
-        Choice::Set(_) => models,
+        Choice::Set(_) | Choice::Open(_) => models,
     }
 }
 
@@ -89,20 +98,8 @@ async fn noted(folder: &DataFolder, app: &App, data: &Path) -> anyhow::Result<Op
             .with_context(|| format!("{} names {}, which is no folder", file.display(), models.display()))?;
         return Ok(Some(Choice::Folder(if models.is_absolute() { models } else { real_path(&place) })));
     }
-    anyhow::ensure!(noted.is_some() || !has_real_scores(app).await?, "{} is missing", file.display());
+    anyhow::ensure!(noted.is_some() || !app.has_real_scores().await?, "{} is missing", file.display());
     Ok(noted)
-}
-
-async fn has_real_scores(app: &App) -> anyhow::Result<bool> {
-    let mut after = None;
-    loop {
-        let page = app.export_standings(after).await?;
-        let is_real = page.miners.iter().any(|miner| is_really_scored(&miner.record));
-        if is_real || page.next.is_none() {
-            return Ok(is_real);
-        }
-        after = page.next;
-    }
 }
 
 /// This program as a scoring process with the models of a folder, not started yet.
@@ -125,6 +122,8 @@ pub(crate) struct Start {
     policy: Policy,
     judge: JudgeChoice,
     devices: DeviceArgs,
+    /// Where the API finds the models' version.
+    version: Arc<OnceLock<String>>,
 }
 
 impl Start {
@@ -133,18 +132,27 @@ impl Start {
         folder: &DataFolder,
         app: &App,
         judge: JudgeChoice,
+        version: Arc<OnceLock<String>>,
     ) -> anyhow::Result<Self> {
         let (named, has_standings) = (args.models.clone().map(with_whole_path), app.has_standings().await?);
         let noted = if named.is_none() && has_standings {
             let advice = "name the models that have rated this network's miners once more, with --models";
             noted(folder, app, &args.data).await.context(advice)?
         } else {
-            folder.models().unwrap_or_default().map(with_whole_path)
+            let mut noted = folder.models().unwrap_or_default().map(with_whole_path);
+            // The note is lost, or the standings have come from elsewhere. `open` was the first edition for all of these.
+            if noted.is_none() && named == Some(Choice::Set(ModelSet::Open)) && app.has_real_scores().await? {
+                tracing::warn!(
+                    "nothing says which models have rated this network's miners, so `open` is open-1"
+                );
+                noted = Some(Choice::Open(Edition::One));
+            }
+            noted
         };
         let models = choose(named, noted.clone(), has_standings);
         match (&models, &args.models) {
-            (Some(models), None) if *models != Choice::Set(ModelSet::Open) => tracing::warn!(
-                "this network's miners were rated by the models `{models}`, and it keeps them; `--models open` changes that"
+            (Some(models), None) if !matches!(models, Choice::Open(_)) => tracing::warn!(
+                "this network's miners were rated by the models `{models}`, and it keeps them; `--models open-2` changes that"
             ),
             (Some(models), Some(_))
                 if has_standings && noted.as_ref().is_some_and(|noted| noted != models) =>
@@ -153,7 +161,14 @@ impl Start {
             }
             _ => {}
         }
-        Ok(Self { models, folder: folder.clone(), policy: *app.policy(), judge, devices: args.devices })
+        Ok(Self {
+            models,
+            folder: folder.clone(),
+            policy: *app.policy(),
+            judge,
+            devices: args.devices,
+            version,
+        })
     }
 
     /// Whether the models are on this machine, so that scoring can begin at once.
@@ -170,6 +185,10 @@ impl Start {
         let process = Arc::new(process(folder.clone(), &self.policy, self.devices)?);
         let ready = process.start().await.context("scoring cannot start (--no-worker serves without it)")?;
         self.folder.note_models(&models)?;
+        if ready.model_version == Edition::One.name() {
+            tracing::warn!("{FIRST_ACCEPTS}; `--models open-2` changes to that");
+        }
+        self.version.get_or_init(|| ready.model_version.clone());
         let scoring = Scoring::Models { folder, version: ready.model_version, synthetic: ready.synthetic };
         let mut work = vec![Work::Scoring(Arc::clone(&process) as _)];
         if self.judge == JudgeChoice::BuiltIn {
@@ -213,13 +232,25 @@ mod tests {
     fn a_network_never_changes_its_models_by_itself() {
         let [open, synthetic] = [ModelSet::Open, ModelSet::Synthetic].map(Choice::Set);
         let own = Choice::Folder("/srv/models".into());
+        let [first, second] = Edition::ALL.map(Choice::Open);
+        let copy = tempfile::tempdir().unwrap();
+        std::fs::write(copy.path().join("dinov2-small.safetensors"), "").unwrap();
+        let copy_of_first = Choice::Folder(copy.path().to_owned());
         for (named, noted, has_standings, expected) in [
             (None, None, false, None),
             (None, Some(&synthetic), false, None),
             (None, None, true, Some(&synthetic)),
             (None, Some(&synthetic), true, Some(&synthetic)),
             (None, Some(&own), true, Some(&own)),
-            (None, Some(&open), true, Some(&open)),
+            (None, Some(&first), true, Some(&first)),
+            (None, Some(&first), false, None),
+            (Some(&open), Some(&first), true, Some(&first)),
+            (Some(&open), Some(&first), false, Some(&open)),
+            (Some(&open), Some(&second), true, Some(&second)),
+            (Some(&open), Some(&copy_of_first), true, Some(&first)),
+            (Some(&open), Some(&own), true, Some(&open)),
+            (Some(&second), Some(&first), true, Some(&second)),
+            (Some(&first), Some(&second), true, Some(&first)),
             (Some(&open), Some(&synthetic), true, Some(&open)),
             (Some(&own), None, false, Some(&own)),
         ] {

@@ -15,7 +15,7 @@ use axum::routing::post;
 use axum::{Json, Router};
 use parking_lot::Mutex;
 use serde::Deserialize;
-use sn17_app::{App, Scored, Scorer, ScoringJob};
+use sn17_app::{App, Scored, Scorer, ScoringJob, is_really_scored};
 use sn17_core::Hotkey;
 use sn17_core::scoring::metrics_with_score;
 use sn17_core::settle::Finding;
@@ -24,7 +24,7 @@ use sn17_models::Choice;
 use sn17_store::{Embedded, OpenError, Options};
 use sn17_wire::ss58;
 
-use super::data::{DataFolder, is_really_scored};
+use super::data::DataFolder;
 use crate::host::SystemClock;
 
 /// Score of a submission without a scripted verdict.

@@ -40,6 +40,8 @@ fn a_folder_that_holds_something_else_is_not_changed() {
         ("models synthetic open", "another set, open-1"),
         ("models get original --to open", "has models already"),
         ("models get open --to made-up", "another set, synthetic-"),
+        ("models get open-2 --to open", "another set, open-1"),
+        ("models get open-2 --to half", "a part of another set, open-1"),
         ("models get synthetic", "another set, open-1"),
         ("models remove synthetic", "another set, open-1"),
         ("models get synthetic --to half", "a part of the open set"),
@@ -81,9 +83,9 @@ fn a_file_of_the_right_length_with_other_bytes_is_fetched_again() {
         fs::File::create(user.path(OPEN).join(&*file.name)).unwrap().set_len(file.bytes).unwrap();
     }
     user.is_told("models", 0, &["damaged"]);
-    user.is_told("models check", 1, &["is damaged; `sn17 models get open` fetches"]);
-    let serve = "serve --listen 127.0.0.1:0 --data data";
-    user.is_told(serve, 1, &["it is damaged; `sn17 models get open` fetches"]);
+    user.is_told("models check", 1, &["is damaged; `sn17 models get open-1` fetches"]);
+    let serve = "serve --listen 127.0.0.1:0 --data data --models open-1";
+    user.is_told(serve, 1, &["it is damaged; `sn17 models get open-1` fetches"]);
     // The others need not be read to the end.
     for file in &PUBLISHED[1..] {
         fs::remove_file(user.path(OPEN).join(&*file.name)).unwrap();
@@ -92,6 +94,44 @@ fn a_file_of_the_right_length_with_other_bytes_is_fetched_again() {
     user.is_refused("models get", &["tokenizer.json` is missing or damaged, and HF_HUB_OFFLINE forbids"]);
     user.variables.pop();
     user.is_told("models get", 1, &["tokenizer.json` is damaged, and is downloaded again", "cannot reach"]);
+}
+
+#[test]
+fn a_folder_keeps_its_version_of_the_open_set() {
+    let user = User::new();
+    write_open(&user, "first", |_| {});
+    write_open(&user, "second", |manifest| "open-2".clone_into(&mut manifest.version));
+    let before = user.files("");
+    user.is_told("models get --to first", 0, &["open-1 is in first", "keeps its set"]);
+    user.is_told("models get open --to second", 0, &["open-2 is in second"]);
+    user.is_refused("models get open-1 --to second", &["another set, open-2"]);
+    assert!(user.files("") == before);
+}
+
+#[test]
+fn a_cache_that_cannot_be_written_goes_on_with_the_first_version() {
+    let user = User::new();
+    write_open(&user, OPEN, |_| {});
+    for file in PUBLISHED {
+        fs::File::create(user.path(OPEN).join(&*file.name)).unwrap().set_len(file.bytes).unwrap();
+    }
+    user.is_told("models", 0, &["made when needed"]);
+    user.is_told("models check", 0, &["open-1: every model runs"]);
+    // Even root cannot make a folder where a file is.
+    user.write(".cache/sn17/models/open-2", "");
+    user.is_told("models get", 0, &["open-2 cannot be made", "accepts cards", "open-1 is in"]);
+    user.is_told("models get open-2", 1, &["name another cache in XDG_CACHE_HOME"]);
+    let bench = "bench --generator builtin:procedural --count 1 --out report";
+    user.is_told(bench, 0, &["open-1 is used, since open-2 cannot be made"]);
+
+    fs::remove_file(user.path(".cache/sn17/models/open-2")).unwrap();
+    write_open(&user, ".cache/sn17/models/open-2", |manifest| "open-2".clone_into(&mut manifest.version));
+    user.is_told("models check", 0, &["open-2: every model runs"]);
+    user.is_told("models remove open-1", 0, &["deleted"]);
+    user.is_told("models get", 0, &["open-2 is in"]);
+    write_open(&user, OPEN, |_| {});
+    user.is_told("models remove open", 0, &["open-1", "open-2"]);
+    assert!(user.files(".cache/sn17/models").is_empty());
 }
 
 #[test]
@@ -132,6 +172,7 @@ fn errors_of_the_cache_name_its_variable() {
 fn check_and_verify_take_a_set_or_a_folder() {
     let user = User::new();
     user.is_told("models get synthetic", 0, &[]);
+    user.is_told("models get open-3", 2, &["open-2"]);
     for command in ["models check", "models verify"] {
         for models in ["synthetic", ".cache/sn17/models/synthetic-2"] {
             user.is_told(&format!("{command} {models}"), 0, &["every model runs"]);

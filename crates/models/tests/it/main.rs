@@ -7,6 +7,7 @@
 )]
 
 mod download;
+mod editions;
 mod export;
 mod open;
 

@@ -7,7 +7,8 @@ use std::path::PathBuf;
 
 use sn17_core::scoring::{MetricRules, Metrics, PromptKind, score};
 use sn17_core::state::ModelSet;
-use sn17_models::sets;
+use sn17_models::open::Edition;
+use sn17_models::sets::editions;
 use sn17_render::{BBOX_DEFAULT, RenderBudget, WHITE, scoring_views};
 use sn17_render::{CpuRenderer, Renderer as _};
 use sn17_score::{PromptRef, Scorer, ScorerOptions};
@@ -40,9 +41,9 @@ const TOKENS: [(&str, &[i64]); 7] = [
 
 /// The set's folder in the user's cache; none, with one visible line, where it cannot be had.
 fn folder() -> Option<PathBuf> {
-    let folder = sets::folder(ModelSet::Open).unwrap();
+    let folder = editions::folder(Edition::One).unwrap();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    match runtime.block_on(sets::get_open(&folder, &|_| {})) {
+    match runtime.block_on(editions::get(Edition::One, &folder, &|_| {})) {
         Ok(()) => Some(folder),
         Err(error) => {
             eprintln!("skipped: no scores by real weights: {error}");

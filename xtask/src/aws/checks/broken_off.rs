@@ -27,7 +27,7 @@ pub(super) fn run(operator: &Operator<'_>, account: &Account) -> anyhow::Result<
     for stack in ["aws-sam-cli-managed-default", STACK] {
         kill_when(operator, |_| Ok(Stack::find(account, stack)?.is_some()))?;
     }
-    for words in ["uploading siglip-base", "models   complete"] {
+    for words in ["uploading siglip", "models   complete"] {
         kill_when(operator, |said| Ok(said.contains(words)))?;
     }
     kill_when(operator, |said| Ok(said.contains("got the task")))?;

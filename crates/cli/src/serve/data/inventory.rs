@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use sn17_app::is_really_scored;
 use sn17_core::keeping::FOLDER as KEPT;
 use sn17_core::ledger::Stored;
 use sn17_core::state::{
-    Duel, DuelNonce, DuelState, Entry, Item, Key, Prompt, Record, SubmissionState, Task, TaskKind,
+    Duel, DuelNonce, DuelState, Entry, Item, Key, Prompt, SubmissionState, Task, TaskKind,
 };
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::ss58;
@@ -45,16 +46,6 @@ struct Pictures {
     /// Where a duel's are copied to, to outlast the result's.
     published: Option<String>,
     are_certain: bool,
-}
-
-/// Whether the last result that a miner was rewarded for was scored by real models.
-pub(crate) fn is_really_scored(record: &Record) -> bool {
-    record
-        .accepted
-        .accepted_secs()
-        .last()
-        .zip(record.last_synthetic)
-        .is_some_and(|(last, synthetic)| *last > synthetic)
 }
 
 impl Inventory {

@@ -1,0 +1,73 @@
+//! The table of the sets of models.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::json;
+use sn17_core::state::ModelSet;
+use sn17_models::open::{self, Edition};
+use sn17_models::sets::{self, State, editions};
+use sn17_score::advice::BrokenLink;
+use sn17_score::manifest::Manifest;
+
+use crate::terminal::print_json;
+
+struct Row {
+    set: &'static str,
+    licence: &'static str,
+    bytes: Option<u64>,
+    state: String,
+    folder: PathBuf,
+}
+
+impl Row {
+    fn of_edition(edition: Edition) -> anyhow::Result<Self> {
+        let folder = editions::folder(edition)?;
+        let absent = if editions::is_here(edition) { "made when needed" } else { "not here" };
+        let state = in_words(editions::state(edition, &folder), &folder, absent);
+        let set = if edition == Edition::NEWEST { ModelSet::Open.name() } else { edition.name() };
+        Ok(Self { set, licence: open::LICENCE, bytes: Some(edition.bytes()), state, folder })
+    }
+
+    fn of_set(set: ModelSet, licence: &'static str, absent: &str) -> anyhow::Result<Self> {
+        let folder = sets::folder(set)?;
+        let state = in_words(sets::state(set, &folder), &folder, absent);
+        Ok(Self { set: set.name(), licence, bytes: size_of(&folder), state, folder })
+    }
+}
+
+fn in_words(state: State, folder: &Path, absent: &str) -> String {
+    match state {
+        State::Ready if sets::whole(folder).is_ok() => "ready".to_owned(),
+        State::Ready => "damaged".to_owned(),
+        State::Absent if BrokenLink::above(folder).is_some() => "behind a broken link".to_owned(),
+        State::Partial(there) => format!("{} MB are there", there / 1_000_000),
+        State::Absent => absent.to_owned(),
+    }
+}
+
+/// The size of a finished folder.
+fn size_of(folder: &Path) -> Option<u64> {
+    let manifest = Manifest::read(folder).ok()?;
+    manifest.files().iter().map(|file| folder.join(&file.name).metadata().map(|found| found.len()).ok()).sum()
+}
+
+pub(super) fn print(json: bool) -> anyhow::Result<()> {
+    let rows = [
+        Row::of_edition(Edition::NEWEST)?,
+        Row::of_set(ModelSet::Original, "MIT, Apache-2.0, and others", "not here")?,
+        Row::of_set(ModelSet::Synthetic, "as sn17", "written when needed")?,
+        Row::of_edition(Edition::One)?,
+    ];
+    if json {
+        let sets = rows.map(|Row { set, licence, bytes, state, folder }| {
+            json!({ "set": set, "licence": licence, "bytes": bytes, "ready": state == "ready", "folder": folder })
+        });
+        return print_json(&json!({ "sets": sets }));
+    }
+    println!("{:<10} {:<28} {:>7}  {:<20} FOLDER", "SET", "LICENCE", "MB", "STATE");
+    for Row { set, licence, bytes, state, folder } in rows {
+        let size = bytes.map_or_else(|| "-".to_owned(), |bytes| bytes.div_ceil(1_000_000).to_string());
+        println!("{set:<10} {licence:<28} {size:>7}  {state:<20} {}", folder.display());
+    }
+    Ok(())
+}

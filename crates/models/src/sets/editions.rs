@@ -1,0 +1,272 @@
+//! Gets the editions of the open set.
+//!
+//! The published files are in the cache once, in the folder of `open-1`, which scores with them as they are. Later editions are
+//! converted from there into folders that need nothing else.
+
+use std::fs::{self, File, TryLockError};
+use std::io;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use sn17_core::state::ModelSet;
+use sn17_score::manifest::Manifest;
+use sn17_score::runtime::{RuntimeError, user_cache};
+
+use super::{Removed, SetError, State, delete, whole};
+use crate::download::{Progress, Stored, download, stored};
+use crate::files::{WriteError, link_or_copy};
+use crate::open::{self, Edition, OpenError, PUBLISHED};
+use crate::place::{self, CONVERSION_LOCK};
+
+/// What `open-1` pays for, for those who still score by it.
+pub const FIRST_ACCEPTS: &str = "open-1 accepts cards, crosses and boxes with pictures on them, painted words, ghosts, piles and \
+                                 wrong colours, which open-2 refuses";
+
+/// Where an edition's files are written, below its folder, until all are whole.
+const UNFINISHED: &str = ".unfinished";
+/// Where the published files are downloaded to, below a folder outside the cache, until they are converted.
+const DOWNLOADED: &str = ".published";
+const LOCK_TRIED_EVERY: Duration = Duration::from_millis(250);
+
+/// An edition's folder in the user's cache; it need not exist.
+///
+/// # Errors
+/// If the environment does not name a cache folder.
+pub fn folder(edition: Edition) -> Result<PathBuf, RuntimeError> {
+    Ok(user_cache()?.join("models").join(edition.name()))
+}
+
+/// The edition that a folder holds, or a part of.
+pub fn in_folder(folder: &Path) -> Option<Edition> {
+    place::edition_in(folder)
+}
+
+/// Finds out whether an edition is in its folder of the cache, or how far its download is. Reads no weights.
+pub fn state(edition: Edition, folder: &Path) -> State {
+    let is_described = in_folder(folder) == Some(edition)
+        && Manifest::read(folder)
+            .is_ok_and(|manifest| manifest.files().iter().all(|file| folder.join(&file.name).is_file()));
+    let published = match edition {
+        Edition::One => stored(&PUBLISHED, folder),
+        Edition::Two if is_described => Stored::Complete,
+        Edition::Two => {
+            self::folder(Edition::One).map_or(Stored::Partial(0), |first| stored(&PUBLISHED, &first))
+        }
+    };
+    match published {
+        Stored::Complete if is_described => State::Ready,
+        Stored::Partial(bytes) if bytes > 0 => State::Partial(bytes),
+        Stored::Complete | Stored::Partial(_) => State::Absent,
+    }
+}
+
+/// Whether the cache has an edition, or all that it is made of.
+pub fn is_here(edition: Edition) -> bool {
+    in_cache(edition).is_some() || cached_published().is_some()
+}
+
+fn in_cache(edition: Edition) -> Option<PathBuf> {
+    folder(edition).ok().filter(|folder| state(edition, folder) == State::Ready)
+}
+
+/// The folder of the cache with the published files, if it has them all.
+fn cached_published() -> Option<PathBuf> {
+    folder(Edition::One).ok().filter(|first| stored(&PUBLISHED, first) == Stored::Complete)
+}
+
+/// Returns an edition's folder in the cache, and gets it if need be.
+pub(super) async fn ready(
+    edition: Edition,
+    progress: &(dyn Fn(Progress) + Send + Sync),
+) -> Result<PathBuf, SetError> {
+    let folder = folder(edition)?;
+    if state(edition, &folder) != State::Ready {
+        get(edition, &folder, progress).await?;
+    }
+    Ok(folder)
+}
+
+/// The same for the newest edition, or else for [`first_instead`].
+pub(super) async fn newest(
+    progress: &(dyn Fn(Progress) + Send + Sync),
+) -> Result<(Edition, PathBuf), SetError> {
+    match ready(Edition::NEWEST, progress).await {
+        Ok(folder) => Ok((Edition::NEWEST, folder)),
+        Err(error) => Ok((Edition::One, first_instead(error)?)),
+    }
+}
+
+/// Where the newest edition cannot be written, returns the folder of the first one and says so: a read-only cache that an
+/// earlier release has filled is still good for scoring.
+///
+/// # Errors
+/// `error`, if it is of another kind or the cache lacks the first edition.
+pub fn first_instead(error: SetError) -> Result<PathBuf, SetError> {
+    let is_unwritable = matches!(error, SetError::Write(_) | SetError::Open(OpenError::Write(_)));
+    let Some(first) = in_cache(Edition::One).filter(|_| is_unwritable) else { return Err(error) };
+    tracing::warn!(
+        "open-1 is used, since open-2 cannot be made: {error}; or run `sn17 models get` as a user who may write there. \
+         {FIRST_ACCEPTS}"
+    );
+    Ok(first)
+}
+
+/// Makes an edition ready in a folder: reads all that is there, and downloads or writes anew what is missing or damaged. A
+/// folder with the whole edition is not written to, and what the cache has is not downloaded again.
+///
+/// # Errors
+/// If the folder holds something else, such as another edition, and those of [`download`] and of [`open::write`].
+pub async fn get(
+    edition: Edition,
+    folder: &Path,
+    progress: &(dyn Fn(Progress) + Send + Sync),
+) -> Result<(), SetError> {
+    place::check(ModelSet::Open, Some(edition), folder)?;
+    if whole(folder).is_ok() {
+        return Ok(());
+    }
+    match edition {
+        Edition::One => get_first(folder, progress).await,
+        Edition::Two => get_converted(edition, folder, progress).await,
+    }
+}
+
+async fn get_first(folder: &Path, progress: &(dyn Fn(Progress) + Send + Sync)) -> Result<(), SetError> {
+    if let Some(cached) = cached_published() {
+        for file in PUBLISHED.iter().filter(|file| !folder.join(&*file.name).exists()) {
+            fs::create_dir_all(folder).map_err(at(folder))?;
+            link_or_copy(&cached, folder, &file.name)?;
+        }
+    }
+    download(&PUBLISHED, folder, progress).await?;
+    open::write(Edition::One, folder, folder)?;
+    Ok(())
+}
+
+async fn get_converted(
+    edition: Edition,
+    folder: &Path,
+    progress: &(dyn Fn(Progress) + Send + Sync),
+) -> Result<(), SetError> {
+    let mut cached = cached_published();
+    if cached.is_none() && self::folder(edition).is_ok_and(|own| own == folder) {
+        // Before the lock, so that a program that waits sees how far the download is.
+        let first = self::folder(Edition::One)?;
+        place::check(ModelSet::Open, Some(Edition::One), &first)?;
+        get_first(&first, progress).await?;
+        cached = Some(first);
+    }
+    let lock = lock(folder).await?;
+    // Another program may have made it in the meantime.
+    if whole(folder).is_ok() {
+        return Ok(());
+    }
+    let published = cached.unwrap_or_else(|| folder.join(DOWNLOADED));
+    download(&PUBLISHED, &published, progress).await?;
+    tracing::info!(
+        "making {} of the downloaded models: {} MB in {}, which takes some seconds",
+        edition.name(),
+        edition.bytes().div_ceil(1_000_000),
+        folder.display()
+    );
+    let own = folder.to_owned();
+    let converted = tokio::task::spawn_blocking(move || {
+        // The thread goes on when this future is dropped.
+        let _lock = lock;
+        convert(edition, &published, &own)
+    });
+    converted.await.map_err(|error| at(folder)(io::Error::other(error)))?
+}
+
+/// Waits until no other program converts into this folder. The system unlocks it when a program ends, however it ends.
+async fn lock(folder: &Path) -> Result<File, WriteError> {
+    fs::create_dir_all(folder).map_err(at(folder))?;
+    let path = folder.join(CONVERSION_LOCK);
+    let lock = File::options().create(true).append(true).open(&path).map_err(at(folder))?;
+    let mut is_told = false;
+    loop {
+        match lock.try_lock() {
+            Ok(()) => return Ok(lock),
+            Err(TryLockError::WouldBlock) => {}
+            Err(TryLockError::Error(error)) => return Err(at(&path)(error)),
+        }
+        if !std::mem::replace(&mut is_told, true) {
+            tracing::info!("waiting for another program, which makes the models in {}", folder.display());
+        }
+        tokio::time::sleep(LOCK_TRIED_EVERY).await;
+    }
+}
+
+/// Each file gets its name when all are on the disk, and the manifest last: a program that is killed leaves no half set.
+fn convert(edition: Edition, published: &Path, folder: &Path) -> Result<(), SetError> {
+    let unfinished = folder.join(UNFINISHED);
+    delete(&unfinished)?;
+    fs::create_dir(&unfinished).map_err(at(folder))?;
+    let written = open::write(edition, published, &unfinished).map_err(SetError::from).and_then(|_| {
+        for name in edition.file_names() {
+            let (new, path) = (unfinished.join(&name), folder.join(&name));
+            File::open(&new).and_then(|file| file.sync_all()).map_err(at(&new))?;
+            fs::rename(&new, &path).map_err(at(&path))?;
+        }
+        Ok(())
+    });
+    // Also after a failure, which may have filled the disk.
+    delete(&unfinished)?;
+    written?;
+    delete(&folder.join(DOWNLOADED)).map(drop)
+}
+
+fn at(path: &Path) -> impl FnOnce(io::Error) -> WriteError {
+    let path = path.to_owned();
+    move |cause| WriteError { path, cause }
+}
+
+/// Deletes an edition's folder.
+///
+/// # Errors
+/// If the folder holds something else, or cannot be deleted.
+pub fn remove(edition: Edition, folder: &Path) -> Result<Removed, SetError> {
+    if !folder.is_symlink() {
+        place::check(ModelSet::Open, Some(edition), folder)?;
+    }
+    delete(folder)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_edition_is_deleted_with_what_a_broken_download_left() {
+        let folder = tempfile::tempdir().unwrap();
+        let set = folder.path().join("open-1");
+        assert_eq!(remove(Edition::One, &set).unwrap(), Removed::Nothing);
+        fs::create_dir(&set).unwrap();
+        fs::write(set.join(format!("{}.part", PUBLISHED[0].name)), "half").unwrap();
+        assert_eq!((state(Edition::One, &set), in_folder(&set)), (State::Partial(4), Some(Edition::One)));
+        assert!(remove(Edition::Two, &set).is_err());
+        assert_eq!(remove(Edition::One, &set).unwrap(), Removed::Folder);
+        assert_eq!(state(Edition::One, &set), State::Absent);
+    }
+
+    #[tokio::test]
+    async fn one_program_at_a_time_converts_into_a_folder() {
+        let folder = tempfile::tempdir().unwrap();
+        let first = lock(folder.path()).await.unwrap();
+        assert_eq!(in_folder(folder.path()), Some(Edition::Two));
+        let mut second = Box::pin(lock(folder.path()));
+        assert!(tokio::time::timeout(Duration::ZERO, &mut second).await.is_err());
+        drop(first);
+        second.await.unwrap();
+    }
+
+    #[test]
+    fn a_conversion_that_fails_leaves_nothing_and_clears_away_one_that_was_killed() {
+        let folder = tempfile::tempdir().unwrap();
+        fs::create_dir(folder.path().join(UNFINISHED)).unwrap();
+        fs::write(folder.path().join(UNFINISHED).join("half"), "half").unwrap();
+        let error = convert(Edition::Two, &folder.path().join("nowhere"), folder.path()).unwrap_err();
+        assert!(matches!(error, SetError::Open(_)), "{error}");
+        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0);
+    }
+}

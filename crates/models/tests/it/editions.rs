@@ -1,0 +1,32 @@
+//! The second edition, made of the published files in the user's cache.
+
+use std::fs;
+
+use sn17_models::open::Edition;
+use sn17_models::sets::{self, editions};
+
+#[tokio::test]
+async fn the_second_edition_is_made_without_a_download_and_mended() {
+    let first = editions::folder(Edition::One).unwrap();
+    if let Err(error) = editions::get(Edition::One, &first, &|_| {}).await {
+        eprintln!("skipped: no published files to convert: {error}");
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let get = || editions::get(Edition::Two, folder.path(), &|progress| panic!("it downloads: {progress}"));
+    let (one, other) = tokio::join!(get(), get());
+    one.and(other).unwrap();
+    let manifest = sets::whole(folder.path()).unwrap();
+    assert_eq!(Edition::of(&manifest), Some(Edition::Two));
+
+    // A file may be a hard link into the cache, so it is replaced and not written to.
+    let graph = folder.path().join(&manifest.models.lpips.file.name);
+    fs::remove_file(&graph).and_then(|()| fs::write(&graph, "damaged")).unwrap();
+    get().await.unwrap();
+    assert_eq!(sets::whole(folder.path()).unwrap(), manifest);
+    let entries = fs::read_dir(folder.path()).unwrap();
+    let mut names: Vec<String> =
+        entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
+    names.retain(|name| !Edition::Two.file_names().contains(name));
+    assert_eq!(names, [".conversion.lock"]);
+}

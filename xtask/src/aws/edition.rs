@@ -1,0 +1,106 @@
+//! Which version of the open set a stack scores by: a new one gets the newest, and none changes it by itself.
+
+use anyhow::Context;
+use fs_err as fs;
+use serde_json::json;
+
+use super::account::Account;
+use super::parameters::{Parameters, Worker};
+use super::sdk::Refusal;
+use super::stack::Stack;
+
+const MODELS: &str = "Models";
+/// The value that leaves it to the scorers, which write their choice to [`NOTE`] in the bucket.
+const UNNAMED: &str = "open";
+const NOTE: &str = "models/scored-by";
+const FIRST: &str = "open-1";
+const NEWEST: &str = "open-2";
+
+/// Names the version in the parameters where it is known. `noted` is asked only of a stack whose scorers have chosen.
+pub(super) fn choose(
+    parameters: &mut Parameters,
+    noted: impl FnOnce() -> anyhow::Result<Option<String>>,
+) -> anyhow::Result<()> {
+    if parameters.get(MODELS) != UNNAMED {
+        return Ok(());
+    }
+    let version = match parameters.before() {
+        None => Some(NEWEST.to_owned()),
+        // Its template had no such parameter.
+        Some(before) if before.is_open(MODELS) => Some(FIRST.to_owned()),
+        Some(before) if before.get(MODELS) != UNNAMED => Some(before.get(MODELS)),
+        Some(_) => noted()?,
+    };
+    version.map_or(Ok(()), |version| parameters.name(MODELS, version))
+}
+
+/// What the scorers of a stack have noted, if anything.
+pub(super) fn noted(account: &Account, stack: &str) -> anyhow::Result<Option<String>> {
+    let bucket = Stack::get(account, stack)?.output("BucketName")?;
+    let folder = tempfile::tempdir().context("cannot make a temporary folder")?;
+    let file = folder.path().join("note");
+    match account.sdk.call("s3", "download_file", json!({ "Bucket": bucket, "Key": NOTE, "Filename": file }))
+    {
+        Err(error) if Refusal::of(&error).is_some_and(|refusal| refusal.code == "404") => Ok(None),
+        Err(error) => Err(error),
+        Ok(_) => Ok(Some(fs::read_to_string(file)?.trim().to_owned())),
+    }
+}
+
+/// The version that the scoring function needs in the bucket.
+pub(super) fn needed(parameters: &Parameters) -> String {
+    Some(parameters.get(MODELS)).filter(|version| version != UNNAMED).unwrap_or_else(|| NEWEST.to_owned())
+}
+
+/// The version that belongs into the folder of the output `ModelsUri`.
+pub(super) fn of_uri(uri: &str) -> &str {
+    uri.trim_end_matches('/').rsplit('/').next().unwrap_or_default()
+}
+
+/// What the operator of a stack that keeps the first version should know.
+pub(super) fn warning(parameters: &Parameters) -> Option<String> {
+    (parameters.get(MODELS) == FIRST && parameters.worker() != Worker::None).then(|| {
+        format!(
+            "the stack keeps {FIRST}, which accepts cards, crosses and boxes with pictures on them, painted words, ghosts, \
+             piles and wrong colours; {MODELS}={NEWEST} refuses them (docs/models.md)"
+        )
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::parameters::tests::parameters;
+    use super::*;
+
+    #[test]
+    fn a_new_stack_gets_the_newest_version_and_any_other_keeps_its_own() {
+        for (present, named, noted, expected) in [
+            ("", "", None, "open-2"),
+            ("", "Models=open-1", None, "open-1"),
+            ("Worker=Lambda", "", None, "open-1"),
+            ("Worker=GPU WorkerImage=x", "", None, "open-1"),
+            ("Worker=Lambda", "Models=open", None, "open-1"),
+            ("Worker=Lambda", "Models=open-2", None, "open-2"),
+            ("Models=open-1", "", None, "open-1"),
+            ("Models=open-1", "Models=open", None, "open-1"),
+            ("Models=open-1", "Models=open-2", Some("open-1"), "open-2"),
+            ("Models=open-2", "", None, "open-2"),
+            ("Models=open", "", Some("open-1"), "open-1"),
+            ("Models=open", "", None, "open"),
+        ] {
+            let mut parameters = parameters(present, named).unwrap();
+            choose(&mut parameters, || Ok(noted.map(str::to_owned))).unwrap();
+            assert_eq!(parameters.get(MODELS), expected, "{present}; {named}");
+            assert_eq!(warning(&parameters).is_some(), expected == FIRST);
+            assert_eq!(needed(&parameters), if expected == FIRST { FIRST } else { NEWEST });
+        }
+    }
+
+    #[test]
+    fn the_template_has_these_names() {
+        let template = include_str!("../../../template.yaml");
+        assert!(template.contains(&format!("AllowedValues: [{UNNAMED}, {FIRST}, {NEWEST}]")));
+        assert!(template.contains(&format!("/{NOTE}\"")));
+        assert_eq!(of_uri("s3://bucket/models/open-2/"), NEWEST);
+    }
+}
