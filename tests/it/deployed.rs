@@ -239,6 +239,8 @@ async fn sb_1_a_function_killed_while_a_miner_waits_loses_nothing(host: Host) {
 }
 
 /// Kills the processes of a function outright (SIGKILL), those of this engine alone, and tells how many there were.
+///
+/// Returns once they have ended, or the engine could hand the next request to one of them.
 pub(crate) fn kill_functions(endpoint: &str, part_of_name: &str) -> usize {
     let mut killed = 0;
     for entry in std::fs::read_dir("/proc").unwrap() {
@@ -252,7 +254,18 @@ pub(crate) fn kill_functions(endpoint: &str, part_of_name: &str) -> usize {
         if is_function {
             let status = std::process::Command::new("kill").args(["-9", &pid]).status().unwrap();
             killed += usize::from(status.success());
+            let started = Instant::now();
+            while !has_ended(&pid) {
+                assert!(started.elapsed().as_secs() < 60, "process {pid} has not ended");
+                std::thread::sleep(Duration::from_millis(5));
+            }
         }
     }
     killed
+}
+
+/// Whether a process is gone, or only waits for its parent to notice. That takes until its last thread has ended.
+fn has_ended(pid: &str) -> bool {
+    let status = std::fs::read_to_string(format!("/proc/{pid}/status")).unwrap_or_default();
+    status.is_empty() || (status.contains("State:\tZ") && status.contains("Threads:\t1\n"))
 }
