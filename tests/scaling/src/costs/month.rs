@@ -31,7 +31,7 @@ const COLD_SECS: f64 = 20.0;
 /// Cold starts of each execution in an hour.
 const COLD_STARTS: f64 = 0.5;
 /// Seconds for which a container on Fargate is busy with a submission, and the share of its time that it can be busy.
-const FARGATE_SECS: f64 = 1.3;
+const FARGATE_SECS: f64 = 1.6;
 const BUSY_SHARE: f64 = 0.7;
 /// Seconds of a sweep, and of a question to the chain.
 const SWEEP_SECS: f64 = 0.3;
