@@ -19,12 +19,13 @@ use clap::{Args, Subcommand};
 use futures_util::StreamExt as _;
 use serde::{Deserialize, Serialize};
 use sn17_app::{App, KeyLimits, KeyRow};
+use sn17_program::runtime;
+use sn17_program::terminal::{print_json, printable};
 use sn17_store::OpenError;
 use sn17_wire::ss58;
 
+use crate::serve;
 use crate::serve::data::{DataFolder, Leftovers};
-use crate::serve::{self, runtime};
-use crate::terminal::{print_json, printable};
 pub(crate) use network::Network;
 use server::Server;
 

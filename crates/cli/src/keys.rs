@@ -7,10 +7,10 @@ use anyhow::Context as _;
 use clap::builder::Resettable;
 use clap::{Args, Subcommand};
 use sn17_app::KeyLimits;
+use sn17_program::runtime;
+use sn17_program::terminal::{print_json, printable};
 
 use crate::admin::{Admin, ListedKey, Network};
-use crate::serve::runtime;
-use crate::terminal::{print_json, printable};
 
 /// Minimum number of characters that identify a key to revoke.
 const PREFIX_CHARS: usize = 8;

@@ -7,8 +7,6 @@
 )]
 
 mod admin;
-mod apart;
-mod asked_pause;
 mod backup;
 mod bench;
 mod client;
@@ -22,8 +20,6 @@ mod miner;
 #[cfg(test)]
 mod mock;
 mod models;
-mod network_url;
-mod output;
 mod picture_file;
 mod policy;
 mod policy_file;
@@ -36,16 +32,13 @@ mod share;
 mod signer;
 mod splat_file;
 mod spz;
-mod stop_signal;
-mod terminal;
-mod trust;
 
 use std::io::{IsTerminal as _, Write as _};
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
+use sn17_program::terminal;
 use sn17_score::runtime;
-use sn17_store::host;
 use tracing_subscriber::EnvFilter;
 
 /// The 404-GEN network (Bittensor subnet 17): prompts in, Gaussian splats out.
@@ -211,5 +204,63 @@ mod tests {
     #[test]
     fn the_options_page_says_what_is_taken() {
         sn17_surface::check_page(Cli::command());
+    }
+
+    /// Commands whose output is no list for people: nothing, one line, a log, a script, or JSON in any case.
+    const WITHOUT_A_LIST: [&str; 25] = [
+        "sn17 admin export",
+        "sn17 admin metagraph get",
+        "sn17 admin metagraph put",
+        "sn17 admin redrive",
+        "sn17 completions",
+        "sn17 keys add",
+        "sn17 keys revoke",
+        "sn17 login",
+        "sn17 manual",
+        "sn17 mcp",
+        "sn17 miner new-key",
+        "sn17 models get",
+        "sn17 models remove",
+        "sn17 models synthetic",
+        "sn17 prompts pictures",
+        "sn17 prompts serve",
+        "sn17 redirector",
+        "sn17 render",
+        "sn17 serve",
+        "sn17 signer",
+        "sn17 spz compress",
+        "sn17 spz convert",
+        "sn17 spz decompress",
+        // It prints JSON anyway.
+        "sn17 policy",
+        // A show for people.
+        "sn17 demo",
+    ];
+
+    /// Adds the commands that have none below them.
+    fn collect(command: &clap::Command, called: &str, found: &mut Vec<(String, bool)>) {
+        let below: Vec<&clap::Command> =
+            command.get_subcommands().filter(|below| !below.is_hide_set()).collect();
+        if below.is_empty() {
+            let mut shown = command.get_arguments().filter(|argument| !argument.is_hide_set());
+            let has_json = shown.any(|argument| argument.get_long() == Some("json"));
+            found.push((called.to_owned(), has_json));
+        }
+        for below in below {
+            collect(below, &format!("{called} {}", below.get_name()), found);
+        }
+    }
+
+    #[test]
+    fn every_list_can_be_had_as_json() {
+        let mut found = Vec::new();
+        collect(&Cli::command(), "sn17", &mut found);
+        for (command, has_json) in &found {
+            assert!(
+                *has_json != WITHOUT_A_LIST.contains(&command.as_str()),
+                "`{command}` needs --json if it prints a list, and else a line in WITHOUT_A_LIST"
+            );
+        }
+        assert!(WITHOUT_A_LIST.iter().all(|name| found.iter().any(|(command, _)| command == name)));
     }
 }

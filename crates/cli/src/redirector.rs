@@ -16,12 +16,11 @@ use anyhow::Context as _;
 use axum::body::Body;
 use axum::http::{HeaderMap, Request, Response, StatusCode, header};
 use clap::Args;
+use sn17_program::{runtime, stop_signal};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use crate::listen;
-use crate::serve::runtime;
-use crate::stop_signal::stop_signal;
 use counters::{Counters, OPEN_METRICS};
 use edge::Edge;
 

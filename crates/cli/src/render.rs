@@ -5,13 +5,13 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::{Args, ValueEnum, ValueHint};
+use sn17_program::output::Output;
 use sn17_render::{
     Adapters, BBOX_DEFAULT, Camera, CpuRenderer, DUEL_VIEWS, Frame, RenderBudget, Renderer, SCORING_SIZE_PX,
     Scene, WHITE, WgpuRenderer, contact_sheet, duel_grid, normalise, scoring_views,
 };
 use sn17_splat::Splats;
 
-use crate::output::Output;
 use crate::picture_file::PictureFormat;
 use crate::splat_file::{self, own_limits};
 

@@ -12,16 +12,15 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Args;
+use sn17_program::host::{self, SystemClock};
+use sn17_program::{runtime, stop_signal};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::validators::Proof;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::task::JoinHandle;
 
-use crate::host::{self, SystemClock};
 use crate::miner::{address, wallet};
-use crate::serve::runtime;
-use crate::stop_signal::stop_signal;
 
 /// Time for one signature to be sent and read.
 const SIGNED_WITHIN: Duration = Duration::from_secs(5);

@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use clap::ValueHint;
+use sn17_program::output::Output;
+use sn17_program::terminal::print;
 use sn17_splat::{
     Container, Export, Format, Imported, Info, Normals, SplatError, Splats, SpzDialect, encode_spz, inspect,
     write_ply,
 };
 
-use crate::output::Output;
 use crate::splat_file;
-use crate::terminal::print;
 
 /// Bytes of a file that are enough for its header, whatever its format.
 const HEADER_BYTES: u64 = 256 << 10;

@@ -2,12 +2,10 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use sn17_core::UnixMs;
 use tokio::sync::watch;
-
-use crate::host::SystemClock;
 
 /// Maximum sleep before the clock is read again. A change of the host's clock is noticed within this time.
 const NAP_MAX: Duration = Duration::from_secs(60);
@@ -36,8 +34,8 @@ impl Clock {
 
     /// The operating system's clock; an instant before 1970 counts as 1970.
     pub fn system() -> Self {
-        let clock = SystemClock::default();
-        Self::new(move || clock.now())
+        let since_epoch = || SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+        Self::new(move || UnixMs(u64::try_from(since_epoch().as_millis()).unwrap_or(u64::MAX)))
     }
 
     pub fn now(&self) -> UnixMs {

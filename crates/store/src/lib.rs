@@ -14,7 +14,6 @@ mod disk;
 mod dump;
 mod embedded;
 mod formats;
-pub mod host;
 mod index_entries;
 mod indexes;
 mod messages;

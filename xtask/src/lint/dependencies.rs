@@ -161,6 +161,17 @@ const RULES: &[Rule] = &[
     // The command line and the variables of every program, before anything else runs.
     Rule { package: "sn17-cleanup", reach: Reach::Only(&[]), banned: RUNTIMES },
     Rule { package: "sn17-environment", reach: Reach::Only(&["sn17-core"]), banned: RUNTIMES },
+    Rule {
+        package: "sn17-program",
+        reach: Reach::Only(&[
+            "sn17-app",
+            "sn17-core",
+            "sn17-environment",
+            "sn17-input-file",
+            "sn17-outbound",
+        ]),
+        banned: &["axum", "aws-*", "openssl"],
+    },
     // A file and a terminal are all that it touches.
     Rule { package: "sn17-wallet", reach: Reach::Only(&["sn17-core", "sn17-wire"]), banned: RUNTIMES },
     // It holds a key, so there is little else in it.

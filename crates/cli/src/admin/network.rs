@@ -4,12 +4,12 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use clap::Args;
+use sn17_program::network_url::network_url;
+use sn17_program::trust::TrustArgs;
 
 use super::Admin;
 use super::server::Server;
-use crate::network_url::network_url;
 use crate::serve::data::DataFolder;
-use crate::trust::TrustArgs;
 
 /// The network: the data folder on this machine, or a deployed network if a URL is given.
 #[derive(Args, Debug)]

@@ -10,12 +10,12 @@ use serde::de::DeserializeOwned;
 use sn17_app::{KeyLimits, RestoreMode};
 use sn17_core::standings::Snapshot;
 use sn17_outbound::address;
+use sn17_program::trust::{Trust, with_advice};
 use sn17_wire::metagraph::{Metagraph, NeuronEntry};
 use sn17_wire::standings::{RestoreReply, RestoreRow, Standings};
 use sn17_wire::status::Status;
 
 use super::{DeadLetter, ListedKey};
-use crate::trust::{Trust, with_advice};
 
 /// Timeout of an admin request. Registering the miners of a whole subnet takes seconds if the store is remote.
 const ANSWER_WITHIN: Duration = Duration::from_secs(60);

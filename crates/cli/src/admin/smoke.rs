@@ -20,6 +20,9 @@ use reqwest::header::LOCATION;
 use serde::Deserialize;
 use sn17_app::KeyLimits;
 use sn17_outbound::address;
+use sn17_program::network_url::network_url;
+use sn17_program::stop_signal;
+use sn17_program::trust::{TrustArgs, with_advice};
 use sn17_splat::Limits;
 use sn17_splat::procedural::Quality;
 use sn17_wire::metagraph::{Metagraph, NeuronEntry};
@@ -31,9 +34,6 @@ use super::server::{Roster, Server};
 use crate::generator::Generator;
 use crate::miner::link::{Link, MinerFeedback};
 use crate::miner::{address, precheck};
-use crate::network_url::network_url;
-use crate::stop_signal::stop_signal;
-use crate::trust::{TrustArgs, with_advice};
 use step::{Lines, Step};
 
 /// The task's prompt, one that the procedural generator can draw.

@@ -11,6 +11,10 @@ use sn17_core::Hotkey;
 use sn17_core::standings::{MinerStanding, Snapshot};
 use sn17_core::state::Neuron;
 use sn17_input_file::TextFile;
+use sn17_program::apart::keep_apart;
+use sn17_program::host::SystemClock;
+use sn17_program::terminal::{print_json, printable};
+use sn17_program::whole_file::write_whole;
 use sn17_wire::metagraph::{Metagraph, NEURONS_MAX};
 use sn17_wire::ss58;
 use sn17_wire::standings::original::{self, OriginalError, SkippedSlot};
@@ -19,10 +23,7 @@ use sn17_wire::standings::{self, RestoreOutcome, RestoreReply, RestoreRow, Stand
 use super::Admin;
 use super::network::Network;
 use super::server::Roster;
-use crate::apart::keep_apart;
-use crate::host::SystemClock;
-use crate::serve::data::{DataFolder, write_whole};
-use crate::terminal::{print_json, printable};
+use crate::serve::data::DataFolder;
 
 #[derive(Args, Debug)]
 pub(super) struct ExportArgs {

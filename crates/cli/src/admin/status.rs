@@ -5,11 +5,11 @@ use std::path::Path;
 
 use clap::Args;
 use sn17_app::StatusScope;
+use sn17_program::host::SystemClock;
+use sn17_program::terminal::{print_json, printable};
 use sn17_wire::status::{SettledSubmission, Status};
 
 use super::{Admin, Network};
-use crate::host::SystemClock;
-use crate::terminal::{print_json, printable};
 
 #[derive(Args, Debug)]
 pub(super) struct StatusArgs {

@@ -15,12 +15,12 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Args;
 use sn17_cleanup::Scratch;
+use sn17_program::apart::real_path;
+use sn17_program::runtime;
 use tokio::runtime::Runtime;
 
 use crate::admin::Admin;
-use crate::apart::real_path;
 use crate::serve::data::{BLOBS, COPIED, DUMP, DataFolder, Finding, LEDGER, inside};
-use crate::serve::runtime;
 use check::Contents;
 use files::Listing;
 pub(crate) use restore::{RestoreArgs, restore};

@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
+use sn17_program::runtime;
 
 use super::check::{self, Contents};
 use super::files::{self, Listing};
 use super::stop::Stop;
 use super::sums::{self, Sums};
 use crate::serve::data::{BLOBS, COPIED, DUMP, DataFolder, Finding, LEDGER, Leftovers, RESTORING};
-use crate::serve::runtime;
 
 #[derive(Args, Debug)]
 pub(crate) struct RestoreArgs {

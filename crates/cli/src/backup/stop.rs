@@ -2,10 +2,9 @@
 
 use std::io::{self, Read};
 
+use sn17_program::stop_signal;
 use tokio::runtime::Runtime;
 use tokio::sync::watch;
-
-use crate::stop_signal::stop_signal;
 
 const STOPPED: &str = "stopped by a signal";
 

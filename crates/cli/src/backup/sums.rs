@@ -8,9 +8,9 @@ use std::path::{Component, Path, PathBuf};
 
 use anyhow::Context as _;
 use sha2::{Digest as _, Sha256};
+use sn17_program::whole_file::write_secret;
 
 use super::stop::Stop;
-use crate::serve::data::write_secret;
 
 /// It is written last, so a backup that has it is whole.
 pub(super) const FILE: &str = "SHA256SUMS";

@@ -5,13 +5,13 @@ use sn17_app::{Judge, JudgeError, JudgeKind, Question, advice};
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::{Answer, agreed, unless_card};
 use sn17_core::policy::Policy;
+use sn17_program::terminal::printable;
 
 use super::folder::{Folder, Part};
 use super::prompts::{Prompt, short_hash};
 use super::report::Report;
 use super::row::{Row, Verdict};
 use crate::judge::ask;
-use crate::terminal::printable;
 
 /// How one prompt's objects compare. The report's own generator is on the left.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

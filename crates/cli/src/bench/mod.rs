@@ -23,11 +23,11 @@ use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_llm::JudgeArgs;
 use sn17_models::Choice;
 use sn17_outbound::address;
+use sn17_program::terminal::{print, print_json};
+use sn17_program::{runtime, stop_signal};
 
 use crate::generator::{GENERATED_WITHIN, Generator};
-use crate::serve::{runtime, scoring};
-use crate::stop_signal::stop_signal;
-use crate::terminal::{print, print_json};
+use crate::serve::scoring;
 use crate::{judge, models, policy_file};
 use comparison::Comparison;
 use folder::Folder;

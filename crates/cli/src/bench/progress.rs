@@ -3,9 +3,10 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Instant;
 
+use sn17_program::terminal::printable;
+
 use super::folder::{Folder, Part};
 use super::row::Row;
-use crate::terminal::printable;
 
 pub(super) struct Progress {
     /// The rows that count.

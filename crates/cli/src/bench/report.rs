@@ -7,13 +7,13 @@ use sn17_core::glicko::Outcome;
 use sn17_core::policy::Policy;
 use sn17_input_file::TextFile;
 use sn17_jobs::Ready;
+use sn17_program::terminal::printable;
 
 use super::comparison::Duel;
 use super::name;
 use super::prompts::{Prompt, short_hash};
 use super::row::Row;
 use super::summary::{Mean, Summary};
-use crate::terminal::printable;
 
 /// Raised only for a change that earlier versions would misread; they ignore members that they do not know.
 const FORMAT: u64 = 1;

@@ -12,6 +12,7 @@ use sn17_core::acceptance::Assessment;
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
 use sn17_outbound::address;
+use sn17_program::terminal::printable;
 use sn17_render::Frame;
 
 use super::folder::{Folder, Part};
@@ -21,7 +22,6 @@ use super::row::{Measured, Row, Size, Verdict, note_repeats};
 use crate::generator::{Generator, Made, OtherKindOnly};
 use crate::miner::precheck;
 use crate::picture_file::PictureFormat;
-use crate::terminal::printable;
 
 /// Width of the page's pictures: half of the judge's.
 const SMALL_PX: u32 = 520;

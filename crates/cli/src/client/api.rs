@@ -7,13 +7,14 @@ use reqwest::{Client, Method, RequestBuilder, Url, redirect};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use sn17_core::TaskId;
+use sn17_program::host;
+use sn17_program::proxy::{self, Proxy};
+use sn17_program::trust::{self, Trust};
 use sn17_splat::Export;
 use sn17_wire::v1::{Problem, ShareBody, Status, TaskBody, TaskResult};
 
 use super::picture::Source;
-use crate::miner::proxy::{self, Proxy};
-use crate::trust::{self, Trust};
-use crate::{host, splat_file};
+use crate::splat_file;
 
 /// Maximum size of an answer: eight times the largest result by the default policy.
 const ANSWER_BYTES_MAX: usize = 256 << 20;

@@ -11,13 +11,13 @@ use sn17_core::typed::bare;
 use sn17_environment::{trimmed, unseen_within};
 use sn17_input_file::TextFile;
 use sn17_outbound::address;
+use sn17_program::network_url::network_url;
+use sn17_program::runtime;
+use sn17_program::terminal::printable;
+use sn17_program::trust::{Trust, TrustArgs};
+use sn17_program::whole_file::write_secret;
 
 use super::api::Api;
-use crate::network_url::network_url;
-use crate::serve::data::write_secret;
-use crate::serve::runtime;
-use crate::terminal::printable;
-use crate::trust::{Trust, TrustArgs};
 
 /// Where `sn17 serve` listens by default.
 const HERE: &str = "http://127.0.0.1:4443";

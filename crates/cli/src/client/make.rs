@@ -7,6 +7,9 @@ use std::time::Instant;
 use anyhow::Context as _;
 use clap::{ArgGroup, Args, ValueHint};
 use serde_json::{Value, json};
+use sn17_program::output::{Output, check_file, check_folder};
+use sn17_program::terminal::{print_json, printable};
+use sn17_program::{runtime, stop_signal};
 use sn17_splat::Export;
 use sn17_wire::v1::{TaskBody, TaskResult};
 
@@ -14,11 +17,7 @@ use super::api::{Api, describe, is_open, progress};
 use super::login::AccessArgs;
 use super::numbers;
 use super::picture::{self, Source};
-use crate::output::{Output, check_file, check_folder};
-use crate::serve::runtime;
 use crate::spz::{Target, format_of};
-use crate::stop_signal::stop_signal;
-use crate::terminal::{print_json, printable};
 
 #[derive(Args, Debug)]
 #[command(group = ArgGroup::new("wish").required(true))]

@@ -21,13 +21,13 @@ use rmcp::{ErrorData, RoleServer, ServerHandler, ServiceExt as _};
 use serde::Deserialize;
 use serde_json::json;
 use sn17_picture::{Frame, Picture};
+use sn17_program::output::check_file;
+use sn17_program::runtime;
 use sn17_wire::v1::{TaskBody, TaskResult};
 
 use super::api::{Api, describe, is_open, progress};
 use super::login::AccessArgs;
 use super::picture::{self, DECODED_BYTES_MAX, Source};
-use crate::output::check_file;
-use crate::serve::runtime;
 use crate::spz::format_of;
 use folder::Folder;
 

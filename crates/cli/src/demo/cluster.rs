@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use sn17_core::gateways::Gateway;
 use sn17_core::policy::{LendingRules, MinerRules, OrganicRoute, Policy, TaskRules};
+use sn17_program::host;
 use sn17_splat::procedural::Quality;
 use sn17_wire::metagraph::NeuronEntry;
 use sn17_wire::sr25519::Keypair;
@@ -17,7 +18,6 @@ use tokio::task::{JoinHandle, JoinSet};
 
 use super::{Client, DemoArgs, fresh_data, serve_args, write_neurons};
 use crate::generator::Generator;
-use crate::host;
 use crate::miner::address;
 use crate::miner::link::Link;
 use crate::miner::work::{self, Event};

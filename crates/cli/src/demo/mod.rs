@@ -18,6 +18,7 @@ use sn17_core::policy::{MinerRules, Policy, TaskRules};
 use sn17_http::Routes;
 use sn17_jobs::DeviceArgs;
 use sn17_models::Choice;
+use sn17_program::{host, runtime};
 use sn17_splat::procedural::{self, Quality};
 use sn17_wire::metagraph::{Metagraph, NeuronEntry};
 use sn17_wire::sr25519::Keypair;
@@ -26,7 +27,6 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 use crate::generator::Generator;
-use crate::host;
 use crate::miner::address;
 use crate::miner::link::Link;
 use crate::miner::work::{self, Event};
@@ -36,7 +36,7 @@ use crate::serve::data::DataFolder;
 use crate::serve::judging::{JudgeChoice, JudgingArgs};
 use crate::serve::prompt_check::PromptCheckArgs;
 use crate::serve::proxies::ProxyArgs;
-use crate::serve::{Network, RateLimitsChoice, Scoring, ServeArgs, runtime};
+use crate::serve::{Network, RateLimitsChoice, Scoring, ServeArgs};
 use pictures::{draw_sheet, write_picture};
 use report::{Happening, Report};
 
@@ -97,9 +97,9 @@ pub(crate) fn run(args: &DemoArgs) -> anyhow::Result<()> {
 /// Fails if the results could not be written, before models are fetched and tasks are made.
 fn check_out(out: &Path) -> anyhow::Result<()> {
     DataFolder::keep_out_of(out)?;
-    crate::output::check_folder(out)?;
+    sn17_program::output::check_folder(out)?;
     let files = [TEXT_RESULT, IMAGE_RESULT, SHEET].map(|name| out.join(name));
-    files.iter().filter(|file| file.exists()).try_for_each(|file| crate::output::check_file(file))
+    files.iter().filter(|file| file.exists()).try_for_each(|file| sn17_program::output::check_file(file))
 }
 
 /// The original's rules with shorter times, so that the demo ends within a minute. The threshold is unchanged.

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use sn17_app::DUELS_PAGE_MAX;
 use sn17_core::policy::{MinerRules, Policy, TaskRules};
+use sn17_program::{host, stop_signal};
 use sn17_wire::sr25519::Keypair;
 use tokio::sync::mpsc;
 
@@ -15,10 +16,8 @@ use super::{
     Client, DemoArgs, check_prompt, fresh_data, models, serve_args, show_page, start_miner, write_metagraph,
 };
 use crate::generator::Generator;
-use crate::host;
 use crate::serve::judging::{JudgeChoice, JudgingArgs};
 use crate::serve::{Network, ServeArgs};
-use crate::stop_signal::stop_signal;
 use craft::Craft;
 
 /// What the clients ask for before the browser opens, besides `--prompt`. Two cores score them in half a minute.

@@ -12,13 +12,13 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use reqwest::{Client, StatusCode, Url};
 use sn17_outbound::address;
+use sn17_program::asked_pause::AskedPause;
+use sn17_program::proxy::Proxy;
+use sn17_program::{host, proxy};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use super::answer::{ANSWER_BYTES_MAX, shown};
 use super::{OtherKindOnly, ending_of, random_seed};
-use crate::asked_pause::AskedPause;
-use crate::host;
-use crate::miner::proxy::{self, Proxy};
 
 /// Longest pause after which a busy server is asked once more.
 const ASKED_PAUSE_MAX: Duration = Duration::from_secs(30);

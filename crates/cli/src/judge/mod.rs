@@ -15,14 +15,14 @@ use sn17_core::policy::Policy;
 use sn17_jobs::{BuiltInJudge, DeviceArgs};
 use sn17_llm::JudgeArgs;
 use sn17_models::Choice;
+use sn17_program::host::{self, SystemClock};
+use sn17_program::output::check_folder;
+use sn17_program::terminal::{print, print_json};
+use sn17_program::{runtime, stop_signal};
 use sn17_render::Frame;
 use sn17_store::{Clock, Embedded, Options};
 
-use crate::host::{self, SystemClock};
-use crate::output::check_folder;
-use crate::serve::{runtime, scoring};
-use crate::stop_signal::stop_signal;
-use crate::terminal::{print, print_json};
+use crate::serve::scoring;
 use crate::{models, policy_file};
 use report::{Asked, Report};
 

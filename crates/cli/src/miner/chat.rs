@@ -6,10 +6,10 @@ use anyhow::Context as _;
 use reqwest::header::LOCATION;
 use reqwest::{Client, Response, StatusCode, Url};
 use serde_json::{Value, json};
+use sn17_program::asked_pause::AskedPause;
+use sn17_program::proxy::{self, Proxy};
 
 use super::link::{now_secs, words_of};
-use super::proxy::{self, Proxy};
-use crate::asked_pause::AskedPause;
 
 const ANSWERED_WITHIN: Duration = Duration::from_secs(10);
 /// Longest pause that a busy chat gets.

@@ -15,6 +15,7 @@ use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
 use sn17_jobs::measure;
 use sn17_models::Choice;
+use sn17_program::terminal::printable;
 use sn17_render::{CpuRenderer, RenderBudget};
 use sn17_score::{Scorer, ScorerOptions};
 use sn17_wire::sr25519::Keypair;
@@ -29,7 +30,6 @@ use super::{Opened, RunArgs, address, precheck, scorer};
 use crate::generator::{GENERATED_WITHIN, Generator, Made, OtherKindOnly};
 use crate::models;
 use crate::splat_file;
-use crate::terminal::printable;
 
 /// Maximum difference between the clocks of miner and validator, in seconds. Validators refuse requests beyond it.
 const SKEW_SECS_MAX: u64 = 4;

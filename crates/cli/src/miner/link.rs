@@ -8,16 +8,16 @@ use std::time::Duration;
 use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use reqwest::{Client, Response};
 use sn17_models::open::Edition;
+use sn17_program::asked_pause::AskedPause;
+use sn17_program::host::{self, SystemClock};
+use sn17_program::proxy::{self, Proxy};
 use sn17_wire::dendrite::proof_to_query;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::{
     self, AnswerError, Axon, DendriteRequest, Feedback, PullTaskReply, Signing, Submission,
 };
 
-use super::proxy::{self, Proxy};
 use super::rules::Published;
-use crate::asked_pause::AskedPause;
-use crate::host::{self, SystemClock};
 use sn17_outbound::{self, OutboundError};
 
 /// Longest wait for a verdict, the same as the subnet's own miner's.

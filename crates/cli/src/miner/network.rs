@@ -12,13 +12,13 @@ use sn17_core::Hotkey;
 use sn17_core::alerts::Alert;
 use sn17_core::state::Block;
 use sn17_core::validators::{Candidate, Unsuited, address_for_pulls};
+use sn17_program::host::SystemClock;
 use sn17_wire::ss58;
 use sn17_wire::synapse::Axon;
 use tokio::sync::mpsc;
 
 use super::troubles::{Outage, Trouble, Unregistered};
 use super::wallet;
-use crate::host::SystemClock;
 use sn17_outbound::is_public;
 
 /// Time between two looks at the chain, the same as the original's.

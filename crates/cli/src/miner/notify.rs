@@ -7,6 +7,7 @@ use std::time::Duration;
 use serde_json::Value;
 use sn17_core::Hotkey;
 use sn17_core::alerts::Alert;
+use sn17_program::terminal::printable;
 use sn17_wire::ss58;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
@@ -15,7 +16,6 @@ use tokio::time::Instant;
 use super::chat::{self, NoWebhook, Webhook};
 use super::link::now_secs;
 use super::troubles::Trouble;
-use crate::terminal::printable;
 
 /// A trouble that lasts is told again after this time.
 const AGAIN_AFTER: Duration = Duration::from_secs(3600);

@@ -4,11 +4,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
+use sn17_program::host;
+use sn17_program::whole_file::write_secret;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
-
-use crate::host;
-use crate::serve::data::write_secret;
 
 /// The usual folder of wallets.
 const WALLETS: &str = "~/.bittensor/wallets";

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use sn17_core::alerts::{Alert, IN_A_ROW, Watch};
+use sn17_program::terminal::printable;
 use sn17_wire::ss58;
 use sn17_wire::synapse::{AnswerError, PromptKind, ProtocolTask, PullTaskReply};
 use tokio::sync::{Semaphore, SemaphorePermit, watch};
@@ -16,7 +17,6 @@ use super::link::{Link, LinkError, MinerFeedback, now_secs};
 use super::rules::Rules;
 use super::troubles::{self, Outage, Trouble, Unregistered};
 use crate::generator::Generator;
-use crate::terminal::printable;
 
 /// Pause after a final refusal, or after an answer without a cooldown. The subnet's own miner waits as long.
 const BACK_OFF: Duration = Duration::from_secs(300);

@@ -6,10 +6,9 @@ use serde_json::json;
 use sn17_core::state::ModelSet;
 use sn17_models::open::{self, Edition};
 use sn17_models::sets::{self, State, editions};
+use sn17_program::terminal::print_json;
 use sn17_score::advice::BrokenLink;
 use sn17_score::manifest::Manifest;
-
-use crate::terminal::print_json;
 
 struct Row {
     set: &'static str,

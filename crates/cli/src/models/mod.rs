@@ -16,12 +16,12 @@ use sn17_models::export::{ExportOptions, Weights, export};
 use sn17_models::open::Edition;
 use sn17_models::sets::{self, Ready, Removed, editions};
 use sn17_models::{Choice, synthetic};
+use sn17_program::runtime;
+use sn17_program::terminal::print_json;
 use sn17_score::advice::{BrokenLink, for_damage};
 use sn17_score::manifest::{Manifest, ManifestError};
 use sn17_score::{Checked, ScoreError, Scorer, ScorerOptions, verify};
 
-use crate::serve::runtime;
-use crate::terminal::print_json;
 pub(crate) use progress::ProgressLine;
 
 /// Lists the sets of models: size, licence, and whether they are on this machine. Its subcommands get, check and delete them.

@@ -6,12 +6,12 @@ use clap::Args;
 use serde_json::json;
 use sn17_core::policy::Policy;
 use sn17_core::prompts::clean_sentence;
+use sn17_program::apart::keep_apart;
+use sn17_program::terminal::print;
+use sn17_program::whole_file::write_whole;
 
 use super::collector::Collector;
-use crate::apart::keep_apart;
 use crate::miner::wallet;
-use crate::serve::data::write_whole;
-use crate::terminal::print;
 
 #[derive(Args, Debug)]
 pub(super) struct CollectArgs {
@@ -32,7 +32,7 @@ pub(super) struct CollectArgs {
 pub(super) async fn run(args: &CollectArgs) -> anyhow::Result<()> {
     if let Some(out) = &args.out {
         keep_apart(out, [args.hotkey.as_path()])?;
-        crate::output::check_folder(out.parent().unwrap_or(out))?;
+        sn17_program::output::check_folder(out.parent().unwrap_or(out))?;
     }
     let keypair = wallet::load(&args.hotkey)?;
     let prompts = Collector::new(&args.url).fetch(&keypair).await?;

@@ -7,10 +7,9 @@ use reqwest::{Client, Response, StatusCode, redirect};
 use serde::Deserialize;
 use sn17_core::prompts::collector::Receipt;
 use sn17_outbound::address;
+use sn17_program::host;
 use sn17_wire::prompts::{GetPrompts, SubmitPrompts};
 use sn17_wire::sr25519::Keypair;
-
-use crate::host;
 
 /// Maximum number of prompts in one request, the same as the original's generator sends.
 const SUBMITTED_AT_ONCE: usize = 1_000;
@@ -46,7 +45,7 @@ struct Explanation {
 
 impl Collector {
     pub(super) fn new(url: &str) -> Self {
-        Self { base: crate::network_url::network_url(url) }
+        Self { base: sn17_program::network_url::network_url(url) }
     }
 
     /// Hands prompts in, a thousand at a time; returns how many were taken, refused, repeated and ignored.

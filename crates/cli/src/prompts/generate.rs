@@ -11,11 +11,11 @@ use clap::{Args, ValueEnum};
 use sn17_core::prompts::{Batch, Origin, PromptRules, Seen, Style, grammar};
 use sn17_llm::generators::{Generator, Harvest, Method, Settings};
 use sn17_llm::{ApiKey, Chat, Endpoint};
+use sn17_program::apart::keep_apart;
+use sn17_program::host::{self, SystemClock};
+use sn17_program::output::check_file;
+use sn17_program::stop_signal;
 
-use crate::apart::keep_apart;
-use crate::host::{self, SystemClock};
-use crate::output::check_file;
-use crate::stop_signal::stop_signal;
 use sink::Sink;
 use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX, table};
 

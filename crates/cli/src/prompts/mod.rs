@@ -9,8 +9,7 @@ pub(crate) mod pictures;
 mod serve;
 
 use clap::{Args, Subcommand};
-
-use crate::serve::runtime;
+use sn17_program::runtime;
 
 #[derive(Args, Debug)]
 pub(crate) struct PromptsArgs {

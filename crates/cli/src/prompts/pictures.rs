@@ -6,10 +6,10 @@ use anyhow::Context as _;
 use clap::Args;
 use sn17_core::policy::Policy;
 use sn17_core::prompts::grammar;
+use sn17_program::runtime;
 use sn17_render::{BBOX_DEFAULT, Camera, RenderBudget, WHITE};
 use sn17_splat::procedural::{self, Quality};
 
-use crate::serve::runtime;
 use sn17_outbound::Outbound;
 
 /// Elevations of the camera in degrees; a negative one looks down from above.
@@ -40,7 +40,7 @@ pub(super) struct PicturesArgs {
 
 pub(super) fn run(args: &PicturesArgs) -> anyhow::Result<()> {
     std::fs::create_dir_all(&args.out).with_context(|| format!("cannot create {}", args.out.display()))?;
-    crate::output::check_folder(&args.out)?;
+    sn17_program::output::check_folder(&args.out)?;
     let made = match &args.urls {
         Some(list) => runtime()?.block_on(fetch(list, &args.out))?,
         None => draw(args)?,

@@ -15,12 +15,13 @@ use sn17_core::policy::TaskRules;
 use sn17_core::state::BorrowedTask;
 use sn17_core::{TaskId, UnixMs};
 use sn17_library::pictures::fitted;
+use sn17_program::host;
 use sn17_wire::validators::{LentTask, Proof, TasksReply};
 use tokio::task::JoinSet;
 use tokio::time::MissedTickBehavior;
 
 use super::gateway_link::{GatewayLink, Returned};
-use crate::{host, signer};
+use crate::signer;
 
 /// Gateways are asked for tasks this often, as by the original's validators.
 const ASK_EVERY: Duration = Duration::from_secs(1);

@@ -122,7 +122,7 @@ async fn follow(app: Arc<App>, peer: GatewayLink) {
 fn read_url(text: &str) -> Result<Url, String> {
     let url = Url::parse(sn17_environment::trimmed(text)).ok();
     let url = url.filter(|url| matches!(url.scheme(), "http" | "https") && url.has_host());
-    let url = url.and_then(|url| crate::network_url::network_url(url.as_str()).parse().ok());
+    let url = url.and_then(|url| sn17_program::network_url::network_url(url.as_str()).parse().ok());
     url.ok_or_else(|| "not a URL like https://gateway.example:4443".to_owned())
 }
 

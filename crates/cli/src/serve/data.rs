@@ -7,7 +7,7 @@ mod owner;
 mod small_files;
 
 use std::ffi::OsString;
-use std::io::{ErrorKind, Write as _};
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -20,11 +20,12 @@ use sn17_http::AdminKey;
 use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_models::Choice;
 use sn17_models::open::Edition;
+use sn17_program::host;
+use sn17_program::whole_file::{write_secret, write_whole};
 use sn17_store::Found;
 use sn17_wire::{sr25519, ss58};
 
 use super::judging::JudgeChoice;
-use crate::host;
 pub(crate) use finding::Finding;
 pub(crate) use inventory::Inventory;
 use kind::{BEGIN_ANEW, Kind};
@@ -292,39 +293,6 @@ impl DataFolder {
         }
         Ok(made)
     }
-}
-
-/// Writes a file that only its owner may read. After a crash the file has either the old or the new content.
-pub(crate) fn write_secret(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
-    let mut options = std::fs::OpenOptions::new();
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::OpenOptionsExt as _;
-        options.mode(0o600);
-    }
-    replace(file, &mut options, bytes)
-}
-
-/// Writes a file that anyone may read. After a crash the file has either the old or the new content.
-pub(crate) fn write_whole(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
-    replace(file, &mut std::fs::OpenOptions::new(), bytes)
-}
-
-fn replace(file: &Path, options: &mut std::fs::OpenOptions, bytes: &[u8]) -> anyhow::Result<()> {
-    let draft = file.with_extension("new");
-    let mut open = options
-        .create(true)
-        .truncate(true)
-        .write(true)
-        .open(&draft)
-        .with_context(|| format!("cannot write {}", draft.display()))?;
-    open.write_all(bytes)?;
-    open.sync_all()?;
-    std::fs::rename(&draft, file).with_context(|| format!("cannot write {}", file.display()))?;
-    // The new name must outlast a loss of power, as what is committed after it does. Not every folder can be opened for that.
-    let _ = std::fs::File::open(Path::new(".").join(file).with_file_name("."))
-        .and_then(|folder| folder.sync_all());
-    Ok(())
 }
 
 /// Makes a folder that only its owner may enter; one that exists stays as it is.

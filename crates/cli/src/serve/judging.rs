@@ -8,11 +8,11 @@ use clap::{Args, ValueEnum};
 use sn17_app::{AWAY_SECS, App, Judge, JudgeError};
 use sn17_jobs::Work;
 use sn17_llm::JudgeArgs;
+use sn17_program::host::{self, SystemClock};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 use super::data::DataFolder;
-use crate::host::{self, SystemClock};
 use crate::judge::pairs;
 
 /// The judge of `serve`.

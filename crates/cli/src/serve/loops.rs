@@ -7,9 +7,8 @@ use futures_util::future::join_all;
 use sn17_app::App;
 use sn17_app::ports::{Delivery, PortError};
 use sn17_core::ledger::{Effect, QueueName};
+use sn17_program::host::SystemClock;
 use sn17_store::{Embedded, FolderBlobs};
-
-use crate::host::SystemClock;
 
 /// How long one call of the timer loop waits for messages.
 const WAIT_SECS: u32 = 5;

@@ -30,15 +30,15 @@ use sn17_http::{AdminKey, Blocking, Fetch, HttpOptions, RosterSource, Routes};
 use sn17_jobs::Work;
 use sn17_library::{PromptList, pictures};
 use sn17_models::{Choice, sets};
+use sn17_program::host::{self, SystemClock};
+use sn17_program::{runtime, stop_signal};
 use sn17_store::{Embedded, FolderBlobs, FolderOptions, Options};
 use sn17_wire::ss58;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-use crate::host::{self, SystemClock};
 use crate::policy_file;
-use crate::stop_signal::stop_signal;
 pub(crate) use arguments::{RateLimitsChoice, ServeArgs};
 use data::{DataFolder, Running};
 use judging::JudgeChoice;
@@ -96,13 +96,6 @@ pub(crate) fn run(args: &ServeArgs) -> anyhow::Result<()> {
         service_manager::tell_ready();
         Ok(())
     }))
-}
-
-/// The async runtime that every networked command uses. Also installs the TLS library's crypto provider.
-pub(crate) fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
-    // An error means that a provider is already installed, which is fine.
-    let _ = rustls::crypto::ring::default_provider().install_default();
-    tokio::runtime::Builder::new_multi_thread().enable_all().build().context("cannot start the async runtime")
 }
 
 fn policy(args: &ServeArgs) -> anyhow::Result<Policy> {

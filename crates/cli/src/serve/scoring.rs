@@ -16,12 +16,12 @@ use sn17_models::download::logged;
 use sn17_models::open::Edition;
 use sn17_models::sets::editions::{self, FIRST_ACCEPTS};
 use sn17_models::sets::{self, Ready};
+use sn17_program::apart::real_path;
 use tokio::sync::watch;
 
 use super::ServeArgs;
 use super::data::DataFolder;
 use super::judging::JudgeChoice;
-use crate::apart::real_path;
 use crate::models::without_network;
 
 /// Pause after the models could not be made ready.

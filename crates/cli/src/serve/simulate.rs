@@ -21,11 +21,11 @@ use sn17_core::scoring::metrics_with_score;
 use sn17_core::settle::Finding;
 use sn17_core::state::{Item, ModelSet, Prompt};
 use sn17_models::Choice;
+use sn17_program::host::SystemClock;
 use sn17_store::{Embedded, OpenError, Options};
 use sn17_wire::ss58;
 
 use super::data::DataFolder;
-use crate::host::SystemClock;
 
 /// Score of a submission without a scripted verdict.
 const DEFAULT_SCORE: f64 = 0.8;

@@ -11,6 +11,7 @@ use files::read;
 use parking_lot::RwLock;
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
+use sn17_program::whole_file::{write_secret, write_whole};
 
 /// How often to check whether the certificate has been renewed.
 const CHECK_EVERY: Duration = Duration::from_secs(10);
@@ -93,8 +94,8 @@ fn self_signed(folder: &Path) -> anyhow::Result<(PathBuf, PathBuf)> {
         std::fs::create_dir_all(folder).with_context(|| format!("cannot create {}", folder.display()))?;
         let names = vec!["localhost".to_owned(), "127.0.0.1".to_owned()];
         let made = rcgen::generate_simple_self_signed(names).context("cannot make a certificate")?;
-        super::data::write_secret(&key, made.signing_key.serialize_pem().as_bytes())?;
-        super::data::write_whole(&chain, made.cert.pem().as_bytes())?;
+        write_secret(&key, made.signing_key.serialize_pem().as_bytes())?;
+        write_whole(&chain, made.cert.pem().as_bytes())?;
     }
     Ok((chain, key))
 }

@@ -3,8 +3,7 @@
 use std::time::Instant;
 
 use serde_json::json;
-
-use crate::terminal::{printable, printable_json};
+use sn17_program::terminal::{printable, printable_json};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {

@@ -12,11 +12,10 @@ use sn17_core::scoring::Metrics;
 use sn17_core::settle::Finding;
 use sn17_core::state::ModelSet;
 use sn17_http::{AdminKey, HttpOptions, RosterSource};
+use sn17_program::{host, runtime};
 use sn17_store::{Clock, Embedded, MemoryBlobs, Options};
 
 use super::*;
-use crate::host;
-use crate::serve::runtime;
 
 /// No data folder is looked at if there is a URL.
 const NO_DATA: &str = "none";

@@ -3,8 +3,7 @@
 use std::path::{Component, Path, PathBuf};
 
 use anyhow::Context as _;
-
-use crate::output::check_folder;
+use sn17_program::output::check_folder;
 
 /// The folder in the home folder for a server that is started where it would reach too much.
 const OWN: &str = "sn17-objects";

@@ -10,12 +10,12 @@ use anyhow::Context as _;
 use sn17_core::prompts::Statistics;
 use sn17_llm::ChatError;
 use sn17_llm::generators::{Calls, Harvest};
+use sn17_program::stop_signal;
+use sn17_program::terminal::{print, printable};
 
 use super::GenerateArgs;
 use crate::prompts::collector::Collector;
 use crate::prompts::figures;
-use crate::stop_signal::stop_signal;
-use crate::terminal::{print, printable};
 
 /// Number of prompts after which they are handed in, the same as the original's generator's.
 const SUBMITTED_AT_ONCE: usize = 1_000;

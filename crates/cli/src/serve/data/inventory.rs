@@ -11,10 +11,10 @@ use sn17_core::state::{
     Duel, DuelNonce, DuelState, Entry, Item, Key, Prompt, SubmissionState, Task, TaskKind,
 };
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_program::host::SystemClock;
 use sn17_wire::ss58;
 
 use super::{BLOBS, Finding};
-use crate::host::SystemClock;
 
 /// It takes the items in the order of the store, which has duels first, then submissions, then tasks.
 #[derive(Debug)]

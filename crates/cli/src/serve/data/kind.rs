@@ -6,12 +6,12 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use sn17_program::apart::real_path;
 use sn17_store::Found;
 
 use super::{
     ADMIN_KEY, BLOBS, HOTKEY, JUDGED_BY, LEDGER, RUNBOOK, RUNNING, SCORED_BY, SECRET, SECRET_HASH, TLS,
 };
-use crate::apart::real_path;
 
 /// The store's dump, which only a backup has.
 pub(crate) const DUMP: &str = "ledger.dump";

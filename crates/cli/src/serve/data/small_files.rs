@@ -6,10 +6,10 @@ use std::path::Path;
 
 use anyhow::Context as _;
 use sn17_models::Choice;
+use sn17_program::whole_file::write_whole;
 
 use super::{
     ADMIN_KEY, DataFolder, Finding, HOTKEY, JUDGED_BY, METAGRAPH, RUNBOOK, SCORED_BY, SECRET, SECRET_HASH,
-    write_whole,
 };
 use crate::serve::{metagraph, tls};
 

@@ -4,7 +4,7 @@ use anyhow::Context as _;
 
 /// Waits for Ctrl-C or, where there are such, SIGTERM or SIGHUP. They are caught from the call on, not only from the first poll.
 #[cfg(unix)]
-pub(crate) fn stop_signal() -> impl Future<Output = anyhow::Result<()>> {
+pub fn stop_signal() -> impl Future<Output = anyhow::Result<()>> {
     use std::sync::atomic::{AtomicBool, Ordering};
 
     use tokio::signal::unix::{SignalKind, signal};
@@ -42,6 +42,6 @@ fn is_hangup_ignored() -> bool {
 }
 
 #[cfg(not(unix))]
-pub(crate) async fn stop_signal() -> anyhow::Result<()> {
+pub async fn stop_signal() -> anyhow::Result<()> {
     tokio::signal::ctrl_c().await.context("cannot listen for signals")
 }

@@ -13,20 +13,20 @@ use crate::apart::keep_apart;
 
 /// A file, or `-` for standard output.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Output {
+pub enum Output {
     Standard,
     File(PathBuf),
 }
 
 impl Output {
-    pub(crate) fn parser() -> impl TypedValueParser<Value = Self> {
+    pub fn parser() -> impl TypedValueParser<Value = Self> {
         PathBufValueParser::new().try_map(|path| match path.to_str() {
             Some("-" | "/dev/stdout") => Ok(Self::Standard),
             _ => sn17_environment::from_home(&path).map(Self::File),
         })
     }
 
-    pub(crate) fn file(&self) -> Option<&Path> {
+    pub fn file(&self) -> Option<&Path> {
         match self {
             Self::Standard => None,
             Self::File(file) => Some(file),
@@ -34,7 +34,7 @@ impl Output {
     }
 
     /// Fails if it cannot be written, or is the file that the command reads.
-    pub(crate) fn check(&self, input: Option<&Path>) -> anyhow::Result<()> {
+    pub fn check(&self, input: Option<&Path>) -> anyhow::Result<()> {
         let Some(file) = self.file() else {
             anyhow::ensure!(
                 !io::stdout().is_terminal(),
@@ -46,7 +46,7 @@ impl Output {
         check_file(file)
     }
 
-    pub(crate) fn create(&self) -> anyhow::Result<File> {
+    pub fn create(&self) -> anyhow::Result<File> {
         let created = match self {
             Self::Standard => io::stdout().as_fd().try_clone_to_owned().map(File::from),
             Self::File(file) => File::create(file),
@@ -54,12 +54,12 @@ impl Output {
         created.with_context(|| format!("cannot write {self}"))
     }
 
-    pub(crate) fn write(&self, bytes: &[u8]) -> anyhow::Result<()> {
+    pub fn write(&self, bytes: &[u8]) -> anyhow::Result<()> {
         self.create()?.write_all(bytes).map_err(|error| self.failure(error.into()))
     }
 
     /// The error of a write. The program ends quietly instead if nobody reads its output any more.
-    pub(crate) fn failure(&self, error: anyhow::Error) -> anyhow::Error {
+    pub fn failure(&self, error: anyhow::Error) -> anyhow::Error {
         let mut causes = error.chain().filter_map(|cause| cause.downcast_ref::<io::Error>());
         if *self == Self::Standard && causes.any(|cause| cause.kind() == ErrorKind::BrokenPipe) {
             std::process::exit(0);
@@ -68,7 +68,7 @@ impl Output {
     }
 
     /// Prints a line for people, where it does not get into the result.
-    pub(crate) fn say(&self, line: &str) -> anyhow::Result<()> {
+    pub fn say(&self, line: &str) -> anyhow::Result<()> {
         if self.file().is_some() {
             return crate::terminal::print(&format!("{line}\n"));
         }
@@ -87,12 +87,12 @@ impl fmt::Display for Output {
 }
 
 /// Fails if the file cannot be written. One that exists stays as it is, and no new one is left.
-pub(crate) fn check_file(file: &Path) -> anyhow::Result<()> {
+pub fn check_file(file: &Path) -> anyhow::Result<()> {
     try_file(file).map_err(|error| cannot_write(file, &error))
 }
 
 /// Fails if no file can be made in the folder, or if the folder is missing and cannot be made. Nothing is left.
-pub(crate) fn check_folder(folder: &Path) -> anyhow::Result<()> {
+pub fn check_folder(folder: &Path) -> anyhow::Result<()> {
     try_folder(folder).map_err(|error| cannot_write(folder, &error))
 }
 

@@ -4,10 +4,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Component, Path, PathBuf};
 
 /// Fails if `output` is one of `inputs`, whatever the names and links that lead to it.
-pub(crate) fn keep_apart<'a>(
-    output: &Path,
-    inputs: impl IntoIterator<Item = &'a Path>,
-) -> anyhow::Result<()> {
+pub fn keep_apart<'a>(output: &Path, inputs: impl IntoIterator<Item = &'a Path>) -> anyhow::Result<()> {
     for input in inputs {
         anyhow::ensure!(
             !is_same(input, output),
@@ -19,7 +16,7 @@ pub(crate) fn keep_apart<'a>(
 }
 
 /// The path from the root, without links and `..`. It need not exist.
-pub(crate) fn real_path(path: &Path) -> PathBuf {
+pub fn real_path(path: &Path) -> PathBuf {
     let mut real = PathBuf::new();
     for part in std::path::absolute(path).as_deref().unwrap_or(path).components() {
         if part == Component::ParentDir {

@@ -16,7 +16,7 @@ const ADVICE: &str = "the network's certificate is not trusted. If it is self-si
      tls/certificate.pem of the data folder, and name that file with --trust-certificate";
 
 #[derive(Args, Debug, Default)]
-pub(crate) struct TrustArgs {
+pub struct TrustArgs {
     /// Also trust this certificate, in PEM: `tls/certificate.pem` of the network's data folder, or a private authority's.
     #[arg(long, value_name = "FILE", env = "SN17_TRUST_CERTIFICATE")]
     trust_certificate: Option<PathBuf>,
@@ -24,10 +24,10 @@ pub(crate) struct TrustArgs {
 
 /// Certificates that are trusted besides the system's, in PEM.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Trust(pub(crate) Option<String>);
+pub struct Trust(pub Option<String>);
 
 impl TrustArgs {
-    pub(crate) fn read(&self) -> anyhow::Result<Trust> {
+    pub fn read(&self) -> anyhow::Result<Trust> {
         let Some(file) = &self.trust_certificate else { return Ok(Trust(None)) };
         let text = TextFile::read(file, WRITTEN_BYTES_MAX).context("--trust-certificate")?;
         // A private key in the same file is not kept.
@@ -45,7 +45,7 @@ impl TrustArgs {
 }
 
 impl Trust {
-    pub(crate) fn add_to(&self, builder: ClientBuilder) -> anyhow::Result<ClientBuilder> {
+    pub fn add_to(&self, builder: ClientBuilder) -> anyhow::Result<ClientBuilder> {
         let Some(pem) = &self.0 else { return Ok(builder) };
         let config = ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
             .with_safe_default_protocol_versions()?
@@ -56,14 +56,14 @@ impl Trust {
 }
 
 /// Whether a request has failed at the server's certificate.
-pub(crate) fn is_untrusted(error: &reqwest::Error) -> bool {
+pub fn is_untrusted(error: &reqwest::Error) -> bool {
     // The error of rustls is wrapped in errors of input and output, which show its words but do not give it as their source.
     let mut causes = anyhow::Chain::new(error);
     causes.any(|cause| cause.to_string().contains("invalid peer certificate"))
 }
 
 /// The error, with what to do if it is about the certificate.
-pub(crate) fn with_advice(error: reqwest::Error) -> anyhow::Error {
+pub fn with_advice(error: reqwest::Error) -> anyhow::Error {
     if is_untrusted(&error) { anyhow::Error::new(error).context(ADVICE) } else { error.into() }
 }
 

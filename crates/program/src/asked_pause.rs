@@ -8,19 +8,19 @@ use tokio::time::Instant;
 
 /// Keeps the requests to one server from coming earlier than it has asked.
 #[derive(Debug)]
-pub(crate) struct AskedPause {
+pub struct AskedPause {
     /// A longer pause is cut to this: a wrong clock or a proxy's default must not stop the work for hours.
     longest: Duration,
     until: Mutex<Instant>,
 }
 
 impl AskedPause {
-    pub(crate) fn at_most(longest: Duration) -> Self {
+    pub fn at_most(longest: Duration) -> Self {
         Self { longest, until: Mutex::new(Instant::now()) }
     }
 
     /// Returns whether the answer asks for a pause.
-    pub(crate) fn note(&self, answer: &Response) -> bool {
+    pub fn note(&self, answer: &Response) -> bool {
         let is_busy =
             matches!(answer.status(), StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE);
         let pause =
@@ -30,7 +30,7 @@ impl AskedPause {
         !pause.is_zero()
     }
 
-    pub(crate) async fn wait(&self) {
+    pub async fn wait(&self) {
         let until = *self.until.lock();
         if until > Instant::now() {
             tokio::time::sleep_until(until).await;

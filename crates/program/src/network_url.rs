@@ -35,7 +35,7 @@ const USUAL_NAMES: [&str; 3] = ["admin", "id", "v1"];
 const SHARE_CHARS: usize = 16;
 
 /// The address with a scheme, and without fragment, query and route. A path at which a proxy has put the network stays.
-pub(crate) fn network_url(copied: &str) -> String {
+pub fn network_url(copied: &str) -> String {
     let url = trimmed(bare(trimmed(copied))).split(['#', '?']).next().unwrap_or_default();
     let (scheme, rest) = url.split_once("://").map_or((None, url), |(scheme, rest)| (Some(scheme), rest));
     let parts: Vec<&str> = rest.split('/').filter(|part| !part.is_empty()).collect();

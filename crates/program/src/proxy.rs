@@ -15,7 +15,7 @@ const VARIABLES: [(&str, [&str; 4]); 2] = [
 
 /// A proxy, as errors name it: they may be its own and not the server's.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Proxy {
+pub struct Proxy {
     /// Its URL, without a user's name and password.
     url: String,
     /// Its own name or address.
@@ -28,12 +28,12 @@ pub(crate) struct Proxy {
 
 impl Proxy {
     /// The proxy that requests to this URL go through, if any.
-    pub(crate) fn of(url: &str) -> Option<Self> {
+    pub fn of(url: &str) -> Option<Self> {
         Self::by(&Matcher::from_system(), url, |name| std::env::var(name).ok())
     }
 
     fn by(matcher: &Matcher, url: &str, variable: impl Fn(&str) -> Option<String>) -> Option<Self> {
-        let url: axum::http::Uri = url.parse().ok()?;
+        let url: http::Uri = url.parse().ok()?;
         let host = url.host()?;
         if is_here(host) {
             return None;
@@ -60,13 +60,13 @@ impl fmt::Display for Proxy {
 }
 
 /// The same in brackets after a space, and nothing without a proxy.
-pub(crate) fn note(proxy: Option<&Proxy>) -> String {
+pub fn note(proxy: Option<&Proxy>) -> String {
     proxy.map(|proxy| format!(" ({proxy})")).unwrap_or_default()
 }
 
 /// Options for a client of this host, which is asked through this proxy, if any. A host on this machine is asked directly: a
 /// proxy on another machine would look for it there.
-pub(crate) fn client_for(host: &str, proxy: Option<&Proxy>) -> ClientBuilder {
+pub fn client_for(host: &str, proxy: Option<&Proxy>) -> ClientBuilder {
     let builder = Client::builder();
     if is_here(host) {
         return builder.no_proxy();
