@@ -14,7 +14,6 @@ mod demo;
 mod generator;
 mod judge;
 mod keys;
-mod listen;
 mod manual;
 mod miner;
 #[cfg(test)]

@@ -20,7 +20,6 @@ use sn17_program::{runtime, stop_signal};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
-use crate::listen;
 use counters::{Counters, OPEN_METRICS};
 use edge::Edge;
 
@@ -30,13 +29,13 @@ const HEADER_BYTES_MAX: usize = 16 << 10;
 #[derive(Args, Clone, Debug)]
 pub(crate) struct RedirectorArgs {
     /// Address for plain HTTP: the one that the validator's axon is published with.
-    #[arg(long, default_value = "0.0.0.0:4443", env = "SN17_LISTEN", value_parser = listen::redirector)]
+    #[arg(long, default_value = "0.0.0.0:4443", env = "SN17_LISTEN", value_parser = sn17_listen::address::redirector)]
     listen: SocketAddr,
     /// URL of the edge; if it has a path, that goes before the paths of requests.
     #[arg(long, env = "SN17_EDGE_URL")]
     edge: Edge,
     /// Address for `GET /metrics` (Prometheus); without it, metrics are not served.
-    #[arg(long, env = "SN17_METRICS_LISTEN", value_parser = listen::metrics)]
+    #[arg(long, env = "SN17_METRICS_LISTEN", value_parser = sn17_listen::address::metrics)]
     metrics: Option<SocketAddr>,
 }
 

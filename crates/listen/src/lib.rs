@@ -4,6 +4,7 @@
 //! This is a crate of its own so that it can be optimised in full: every request runs through this code, but through
 //! little else of the program.
 
+pub mod address;
 mod http3;
 mod kept_timer;
 mod leaving;

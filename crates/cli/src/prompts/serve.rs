@@ -9,7 +9,6 @@ use sn17_http::Routes;
 use sn17_jobs::DeviceArgs;
 use sn17_wire::ss58;
 
-use crate::listen;
 use crate::serve::chain::ChainArgs;
 use crate::serve::cluster::ClusterArgs;
 use crate::serve::judging::{JudgeChoice, JudgingArgs};
@@ -20,7 +19,7 @@ use crate::serve::{Network, RateLimitsChoice, ServeArgs};
 #[derive(Args, Debug)]
 pub(super) struct CollectorArgs {
     /// Address for plain HTTP and TLS, on one port: `ADDRESS:PORT`, `NAME:PORT`, or only a port.
-    #[arg(long, default_value = "127.0.0.1:4444", env = "SN17_LISTEN", value_parser = listen::collector)]
+    #[arg(long, default_value = "127.0.0.1:4444", env = "SN17_LISTEN", value_parser = sn17_listen::address::collector)]
     listen: SocketAddr,
     /// Folder for everything that is kept.
     #[arg(long, default_value = "prompts", env = "SN17_DATA")]

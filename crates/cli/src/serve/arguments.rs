@@ -16,12 +16,11 @@ use super::cluster::ClusterArgs;
 use super::judging::JudgingArgs;
 use super::prompt_check::PromptCheckArgs;
 use super::proxies::ProxyArgs;
-use crate::listen;
 
 #[derive(Args, Clone, Debug)]
 pub(crate) struct ServeArgs {
     /// Address for plain HTTP and TLS, on one port: `ADDRESS:PORT`, `NAME:PORT`, or only a port.
-    #[arg(long, default_value = "127.0.0.1:4443", env = "SN17_LISTEN", value_parser = listen::serve)]
+    #[arg(long, default_value = "127.0.0.1:4443", env = "SN17_LISTEN", value_parser = sn17_listen::address::serve)]
     pub(crate) listen: SocketAddr,
     /// Folder for everything that is kept.
     #[arg(long, default_value = "data", env = "SN17_DATA")]

@@ -13,22 +13,22 @@ const REDIRECTOR: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED)
 const METRICS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 9090);
 
 /// Reads the address of `serve`.
-pub(crate) fn serve(text: &str) -> Result<SocketAddr, String> {
+pub fn serve(text: &str) -> Result<SocketAddr, String> {
     read(text, SERVE)
 }
 
 /// Reads the address of a collector alone.
-pub(crate) fn collector(text: &str) -> Result<SocketAddr, String> {
+pub fn collector(text: &str) -> Result<SocketAddr, String> {
     read(text, COLLECTOR)
 }
 
 /// Reads the address of a redirector.
-pub(crate) fn redirector(text: &str) -> Result<SocketAddr, String> {
+pub fn redirector(text: &str) -> Result<SocketAddr, String> {
     read(text, REDIRECTOR)
 }
 
 /// Reads the address of a redirector's metrics, which are for this machine unless it says otherwise.
-pub(crate) fn metrics(text: &str) -> Result<SocketAddr, String> {
+pub fn metrics(text: &str) -> Result<SocketAddr, String> {
     read(text, METRICS)
 }
 
