@@ -14,13 +14,12 @@ use anyhow::Context as _;
 use clap::Args;
 use sn17_program::host::{self, SystemClock};
 use sn17_program::{runtime, stop_signal};
+use sn17_wallet::address;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::validators::Proof;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::task::JoinHandle;
-
-use crate::miner::{address, wallet};
 
 /// Time for one signature to be sent and read.
 const SIGNED_WITHIN: Duration = Duration::from_secs(5);
@@ -40,7 +39,7 @@ pub(crate) struct SignerArgs {
 }
 
 pub(crate) fn run(args: &SignerArgs) -> anyhow::Result<()> {
-    let keypair = wallet::load(&args.hotkey)?;
+    let keypair = sn17_wallet::hotkey(&args.hotkey)?;
     runtime()?.block_on(async {
         let signal = stop_signal();
         let listener = listen(&args.socket).await?;
@@ -121,14 +120,14 @@ mod tests {
     async fn a_signer_signs_the_time_for_whoever_may_connect() {
         let folder = tempfile::tempdir().unwrap();
         let (file, socket) = (folder.path().join("hotkey"), folder.path().join("signer"));
-        wallet::create(&file).unwrap();
-        let keypair = wallet::load(&file).unwrap();
+        crate::miner::wallet::create(&file).unwrap();
+        let keypair = sn17_wallet::hotkey(&file).unwrap();
         let asked = proof(&socket).await.unwrap_err();
         assert!(asked.to_string().contains("sn17 signer --hotkey"), "{asked}");
 
         let refused = listen(&file).await.unwrap_err();
         assert!(refused.to_string().ends_with("is no socket: name a path that is free"), "{refused}");
-        assert_eq!(wallet::load(&file).unwrap().hotkey(), keypair.hotkey(), "the key is still there");
+        assert_eq!(sn17_wallet::hotkey(&file).unwrap().hotkey(), keypair.hotkey(), "the key is still there");
         // A socket stays behind when its process ends.
         drop(UnixListener::bind(&socket).unwrap());
         let listener = listen(&socket).await.unwrap();

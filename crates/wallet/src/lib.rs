@@ -8,6 +8,7 @@ use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 
 use sn17_wire::sr25519::Keypair;
+use sn17_wire::ss58;
 
 pub use keyfile::KeyfileError;
 
@@ -90,6 +91,11 @@ fn ask_and_decrypt(file: &Path, content: &[u8]) -> Result<Vec<u8>, KeyfileError>
 
 fn ask(question: &str) -> Result<String, KeyfileError> {
     rpassword::prompt_password(question).map_err(KeyfileError::NoTerminal)
+}
+
+/// A hotkey's ss58 address.
+pub fn address(keypair: &Keypair) -> String {
+    ss58::encode(&keypair.hotkey())
 }
 
 #[cfg(test)]

@@ -25,6 +25,7 @@ use sn17_program::stop_signal;
 use sn17_program::trust::{TrustArgs, with_advice};
 use sn17_splat::Limits;
 use sn17_splat::procedural::Quality;
+use sn17_wallet::address;
 use sn17_wire::metagraph::{Metagraph, NeuronEntry};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
@@ -33,7 +34,7 @@ use sn17_wire::synapse::{Axon, ProtocolTask, SUCCESS};
 use super::server::{Roster, Server};
 use crate::generator::Generator;
 use crate::miner::link::{Link, MinerFeedback};
-use crate::miner::{address, precheck};
+use crate::miner::precheck;
 use step::{Lines, Step};
 
 /// The task's prompt, one that the procedural generator can draw.

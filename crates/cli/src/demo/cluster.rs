@@ -11,6 +11,7 @@ use sn17_core::gateways::Gateway;
 use sn17_core::policy::{LendingRules, MinerRules, OrganicRoute, Policy, TaskRules};
 use sn17_program::host;
 use sn17_splat::procedural::Quality;
+use sn17_wallet::address;
 use sn17_wire::metagraph::NeuronEntry;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::validators::TasksReply;
@@ -18,7 +19,6 @@ use tokio::task::{JoinHandle, JoinSet};
 
 use super::{Client, DemoArgs, fresh_data, serve_args, write_neurons};
 use crate::generator::Generator;
-use crate::miner::address;
 use crate::miner::link::Link;
 use crate::miner::work::{self, Event};
 use crate::serve::cluster::ClusterArgs;

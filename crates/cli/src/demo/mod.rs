@@ -20,6 +20,7 @@ use sn17_jobs::DeviceArgs;
 use sn17_models::Choice;
 use sn17_program::{host, runtime};
 use sn17_splat::procedural::{self, Quality};
+use sn17_wallet::address;
 use sn17_wire::metagraph::{Metagraph, NeuronEntry};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::Axon;
@@ -27,7 +28,6 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
 use crate::generator::Generator;
-use crate::miner::address;
 use crate::miner::link::Link;
 use crate::miner::work::{self, Event};
 use crate::serve::chain::ChainArgs;

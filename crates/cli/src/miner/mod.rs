@@ -28,6 +28,7 @@ use sn17_jobs::DeviceArgs;
 use sn17_models::Choice;
 use sn17_models::open::Edition;
 use sn17_program::{runtime, stop_signal};
+use sn17_wallet::address;
 use sn17_wire::synapse::Axon;
 use sn17_wire::{sr25519, ss58};
 use tokio::sync::{Semaphore, mpsc};
@@ -116,7 +117,7 @@ impl Identity {
         // Before the password of the hotkey is asked for.
         let validators =
             self.validators.iter().map(|text| parse_axon(text)).collect::<anyhow::Result<Vec<_>>>()?;
-        let keypair = Arc::new(wallet::load(&file)?);
+        let keypair = Arc::new(sn17_wallet::hotkey(&file)?);
         let subnet = self.network.subnet(keypair.hotkey(), &file)?;
         Ok(Opened { keypair, validators, subnet })
     }
@@ -337,11 +338,6 @@ fn parse_axon(text: &str) -> anyhow::Result<Axon> {
         port: port.parse().with_context(|| format!("{port} is not a port"))?,
         hotkey: ss58::decode(hotkey).with_context(|| format!("{hotkey} is not an ss58 address"))?,
     })
-}
-
-/// The miner's ss58 address.
-pub(crate) fn address(keypair: &sr25519::Keypair) -> String {
-    ss58::encode(&keypair.hotkey())
 }
 
 #[cfg(test)]

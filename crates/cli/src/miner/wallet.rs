@@ -112,11 +112,6 @@ pub(super) fn btcli(command: &str, file: &Path) -> String {
     })
 }
 
-/// Reads a hotkey file; see [`sn17_wallet::hotkey`].
-pub(crate) fn load(file: &Path) -> anyhow::Result<Keypair> {
-    Ok(sn17_wallet::hotkey(file)?)
-}
-
 /// Makes a new hotkey file that only its owner may read; returns the hotkey's ss58 address.
 pub(crate) fn create(file: &Path) -> anyhow::Result<String> {
     anyhow::ensure!(!file.exists(), "{} exists already", file.display());
@@ -142,14 +137,17 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("hotkey");
         let address = create(&file).unwrap();
-        assert_eq!(ss58::encode(&load(&file).unwrap().hotkey()), address);
+        assert_eq!(ss58::encode(&sn17_wallet::hotkey(&file).unwrap().hotkey()), address);
         assert!(create(&file).is_err(), "an existing key is never overwritten");
 
         let other = folder.path().join("other");
         let foreign = create(&other).unwrap();
         let text = std::fs::read_to_string(&file).unwrap().replace(&address, &foreign);
         std::fs::write(&file, text).unwrap();
-        assert!(format!("{:#}", load(&file).unwrap_err()).contains("does not belong"));
+        assert!(
+            format!("{:#}", anyhow::Error::from(sn17_wallet::hotkey(&file).unwrap_err()))
+                .contains("does not belong")
+        );
     }
 
     #[test]

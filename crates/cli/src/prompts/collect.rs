@@ -11,7 +11,6 @@ use sn17_program::terminal::print;
 use sn17_program::whole_file::write_whole;
 
 use super::collector::Collector;
-use crate::miner::wallet;
 
 #[derive(Args, Debug)]
 pub(super) struct CollectArgs {
@@ -34,7 +33,7 @@ pub(super) async fn run(args: &CollectArgs) -> anyhow::Result<()> {
         keep_apart(out, [args.hotkey.as_path()])?;
         sn17_program::output::check_folder(out.parent().unwrap_or(out))?;
     }
-    let keypair = wallet::load(&args.hotkey)?;
+    let keypair = sn17_wallet::hotkey(&args.hotkey)?;
     let prompts = Collector::new(&args.url).fetch(&keypair).await?;
     let rules = Policy::default();
     let received = prompts.len();
