@@ -116,8 +116,8 @@ async fn start(args: &FunctionArgs, settings: &Settings) -> anyhow::Result<Funct
     let (clients, host) = (Clients::load().await, native::host());
     let app = Arc::new(native::app(settings, &clients, &host, None)?);
     let folder = std::env::temp_dir().join("sn17-models");
-    let process = crate::scorer::child_program()?;
-    let models = Arc::new(Models::new(Arc::clone(&app), &args.models_prefix, folder, process, args.devices));
+    let program = std::env::current_exe().context("cannot find this program's own file")?;
+    let models = Arc::new(Models::new(Arc::clone(&app), &args.models_prefix, folder, program, args.devices));
     let judge: Option<Arc<dyn Judge>> = match settings.network()?.judge {
         JudgeChoice::BuiltIn => Some(Arc::clone(&models) as _),
         JudgeChoice::Model => {

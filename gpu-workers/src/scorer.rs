@@ -9,7 +9,7 @@ use clap::{Args, Parser, Subcommand};
 use sn17_app::App;
 use sn17_aws::settings::{JudgeChoice, Role};
 use sn17_core::state::ModelSet;
-use sn17_jobs::{BuiltInJudge, ChildArgs, ChildProgram, DeviceArgs, ScoringProcess, Work};
+use sn17_jobs::{BuiltInJudge, ChildArgs, DeviceArgs, ScoringProcess, Work};
 use sn17_models::Choice;
 use sn17_models::download::logged;
 use sn17_models::open::Edition;
@@ -132,11 +132,9 @@ async fn scorers(args: &ScorerArgs, app: &App, judge: JudgeChoice) -> anyhow::Re
         Some(other) => other.clone(),
     };
     let models = chosen.ready(&logged()).await.context("scoring has no models")?;
-    let (program, splats_max) = (child_program()?, policy.submissions.splats_max);
     let mut loops = Vec::new();
     for _ in 0..args.processes {
-        let child = ChildArgs { models: models.clone(), splats_max, devices: args.devices };
-        let process = Arc::new(ScoringProcess::new(program.clone(), child));
+        let process = Arc::new(ScoringProcess::new(models.clone(), policy, args.devices)?);
         let ready = process.start().await.context("scoring cannot start")?;
         tracing::info!(
             models.version = ready.model_version,
@@ -150,12 +148,6 @@ async fn scorers(args: &ScorerArgs, app: &App, judge: JudgeChoice) -> anyhow::Re
         loops.extend(std::iter::repeat_n(work, usize::from(args.in_flight)));
     }
     Ok(loops)
-}
-
-/// This program as a scoring process.
-pub(crate) fn child_program() -> anyhow::Result<ChildProgram> {
-    let program = std::env::current_exe().context("cannot find this program's own file")?;
-    Ok(ChildProgram { program, subcommand: "worker" })
 }
 
 #[cfg(test)]

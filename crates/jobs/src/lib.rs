@@ -33,5 +33,5 @@ pub use lease::Message;
 pub use lease_loop::{Remote, work_off, work_off_remotely};
 pub use measure::measure;
 pub use messages::Ready;
-pub use scoring_process::{ChildProgram, ScoringProcess};
+pub use scoring_process::ScoringProcess;
 pub use work::Work;

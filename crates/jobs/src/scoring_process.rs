@@ -13,6 +13,7 @@ use bytes::Bytes;
 use parking_lot::Mutex as BlockingMutex;
 use sn17_app::{LoadedPrompt, Previews, Scored, Scorer, ScoringJob};
 use sn17_core::TaskId;
+use sn17_core::policy::Policy;
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::Finding;
 use sn17_score::runtime;
@@ -21,6 +22,7 @@ use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::sync::{Mutex, oneshot};
 
 use crate::child::ChildArgs;
+use crate::devices::DeviceArgs;
 use crate::environment::is_inherited;
 use crate::error::{JobError, in_one_line};
 use crate::messages::{AnswerHeader, HEADER_BYTES_MAX, JobHeader, Ready};
@@ -33,14 +35,8 @@ const JOB_RENDERINGS: u32 = 3;
 /// Maximum size of a preview picture, in bytes.
 const PREVIEW_BYTES_MAX: u64 = 16 << 20;
 
-/// How to start the child: a program and the subcommand that calls [`run_child`](crate::run_child) with the
-/// [`ChildArgs`] that follow.
-#[derive(Clone, Debug)]
-pub struct ChildProgram {
-    pub program: PathBuf,
-    /// The name of the subcommand.
-    pub subcommand: &'static str,
-}
+/// The subcommand by which a program calls [`run_child`](crate::run_child) with the [`ChildArgs`] that follow.
+const SUBCOMMAND: &str = "worker";
 
 /// A [`Scorer`] that runs in a child process and restarts it whenever it has ended.
 ///
@@ -48,7 +44,7 @@ pub struct ChildProgram {
 /// are in flight. If the process ends, all of them fail, and each counts as one attempt.
 #[derive(Debug)]
 pub struct ScoringProcess {
-    program: ChildProgram,
+    program: PathBuf,
     args: ChildArgs,
     running: Mutex<Option<Running>>,
     next_id: AtomicU64,
@@ -79,8 +75,18 @@ struct Waiting(BlockingMutex<Option<Listeners>>);
 type Listeners = HashMap<u64, oneshot::Sender<Scored>>;
 
 impl ScoringProcess {
-    /// Prepares a process without starting it; [`ScoringProcess::start`] or the first job does that.
-    pub fn new(program: ChildProgram, args: ChildArgs) -> Self {
+    /// Prepares this program's subcommand `worker` with the models of a folder. [`ScoringProcess::start`] or the first job
+    /// starts it.
+    ///
+    /// # Errors
+    /// Fails if this program's own file cannot be found.
+    pub fn new(models: PathBuf, policy: &Policy, devices: DeviceArgs) -> Result<Self, JobError> {
+        let args = ChildArgs { models, splats_max: policy.submissions.splats_max, devices };
+        Ok(Self::of_program(std::env::current_exe().map_err(JobError::Start)?, args))
+    }
+
+    /// The same with another program.
+    pub fn of_program(program: PathBuf, args: ChildArgs) -> Self {
         Self { program, args, running: Mutex::new(None), next_id: AtomicU64::new(0), is_quiet: false }
     }
 
@@ -102,9 +108,9 @@ impl ScoringProcess {
 
     async fn spawn(&self) -> Result<(Running, Ready), JobError> {
         let ChildArgs { models, splats_max, devices } = &self.args;
-        let mut command = Command::new(&self.program.program);
+        let mut command = Command::new(&self.program);
         command
-            .arg(self.program.subcommand)
+            .arg(SUBCOMMAND)
             .arg("--models")
             .arg(models)
             .arg("--splats-max")

@@ -11,7 +11,7 @@ use sn17_core::UnixMs;
 use sn17_core::judging::Answer;
 use sn17_core::settle::Finding;
 use sn17_core::state::ModelSet;
-use sn17_jobs::{BuiltInJudge, ChildArgs, ChildProgram, DeviceArgs, ScoringProcess};
+use sn17_jobs::{BuiltInJudge, ChildArgs, DeviceArgs, ScoringProcess};
 use sn17_models::open::Edition;
 use tokio::sync::Mutex;
 
@@ -30,7 +30,7 @@ const ADVICE: &str =
 pub struct Models {
     app: Arc<App>,
     prefix: String,
-    program: ChildProgram,
+    program: PathBuf,
     child: ChildArgs,
     state: Mutex<State>,
 }
@@ -44,13 +44,7 @@ enum State {
 
 impl Models {
     /// The models at `prefix` of the app's blobs, which are copied to `folder` when they are first needed.
-    pub fn new(
-        app: Arc<App>,
-        prefix: &str,
-        folder: PathBuf,
-        program: ChildProgram,
-        devices: DeviceArgs,
-    ) -> Self {
+    pub fn new(app: Arc<App>, prefix: &str, folder: PathBuf, program: PathBuf, devices: DeviceArgs) -> Self {
         let child = ChildArgs { models: folder, splats_max: app.policy().submissions.splats_max, devices };
         let prefix = prefix.trim_matches('/').to_owned();
         Self { app, prefix, program, child, state: Mutex::new(State::Absent(UnixMs(0))) }
@@ -93,7 +87,7 @@ impl Models {
         let folder = &self.child.models;
         bucket::fetch(&*self.app.ports().blobs, &self.whole_prefix().await?, folder).await?;
         let fetched = begun.elapsed();
-        let process = ScoringProcess::new(self.program.clone(), self.child.clone());
+        let process = ScoringProcess::of_program(self.program.clone(), self.child.clone());
         let started = process.start().await;
         if started.is_err() {
             // The files that were kept may be those of an earlier upload.

@@ -12,7 +12,7 @@ use sn17_core::ledger::QueueName;
 use sn17_core::state::SubmissionState;
 use sn17_gpu_workers::edition;
 use sn17_gpu_workers::function::{AGAIN_SECS, Function, Models, NO_MODELS};
-use sn17_jobs::{ChildProgram, DeviceArgs, Message, RendererChoice};
+use sn17_jobs::{DeviceArgs, Message, RendererChoice};
 use sn17_models::open::Edition;
 use sn17_models::synthetic;
 use sn17_score::manifest::{FILE_NAME, Manifest};
@@ -46,10 +46,14 @@ impl Lambda {
             (World::new(), tempfile::tempdir().unwrap(), format!("models/{version}"));
         synthetic::write(&folder.path().join("set")).unwrap();
         world.submit_splat(1, spz(Quality::Intact).into()).await;
-        let program = ChildProgram { program: program.to_owned(), subcommand: "worker" };
         let devices = DeviceArgs { renderer: RendererChoice::Cpu, render_secs: 900, ..DeviceArgs::default() };
-        let models =
-            Models::new(Arc::clone(&world.app), &prefix, folder.path().join("tmp"), program, devices);
+        let models = Models::new(
+            Arc::clone(&world.app),
+            &prefix,
+            folder.path().join("tmp"),
+            program.to_owned(),
+            devices,
+        );
         let function = Function::new(Arc::clone(&world.app), Arc::new(models), None);
         Some(Self { world, function, prefix, folder })
     }

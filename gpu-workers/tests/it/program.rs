@@ -1,7 +1,6 @@
 //! The program as cargo builds it.
 
 use std::fs::File;
-use std::path::Path;
 use std::process::{Child, Command, Output};
 use std::time::{Duration, Instant};
 
@@ -10,7 +9,7 @@ use sn17_app::{LoadedPrompt, Scorer as _, ScoringJob};
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::Finding;
 use sn17_core::{Hotkey, TaskId};
-use sn17_jobs::{ChildArgs, ChildProgram, DeviceArgs, RendererChoice, ScoringProcess};
+use sn17_jobs::{ChildArgs, DeviceArgs, RendererChoice, ScoringProcess};
 use sn17_models::synthetic;
 use sn17_score::runtime;
 use sn17_splat::SpzDialect;
@@ -81,11 +80,10 @@ pub(crate) fn scoring_process(splats_max: usize) -> Option<(ScoringProcess, temp
     }
     let models = tempfile::tempdir().unwrap();
     synthetic::write(models.path()).unwrap();
-    let program = ChildProgram { program: Path::new(PROGRAM).to_owned(), subcommand: "worker" };
     // The largest submissions take a busy test machine longer than a scorer has by default.
     let devices = DeviceArgs { renderer: RendererChoice::Cpu, render_secs: 900, ..DeviceArgs::default() };
     let child = ChildArgs { models: models.path().to_owned(), splats_max, devices };
-    Some((ScoringProcess::new(program, child), models))
+    Some((ScoringProcess::of_program(PROGRAM.into(), child), models))
 }
 
 /// A submission of a client's task.

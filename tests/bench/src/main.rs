@@ -62,7 +62,7 @@ enum Part {
     #[command(hide = true)]
     NativeEdge,
     /// Score splats over standard input and output.
-    #[command(hide = true, name = benches::score::SUBCOMMAND)]
+    #[command(hide = true, name = "worker")]
     Worker(ChildArgs),
 }
 

@@ -9,7 +9,7 @@ use sn17_core::ledger::QueueName;
 use sn17_core::policy::Policy;
 use sn17_core::state::Neuron;
 use sn17_core::submit::{self, Payload, Submit};
-use sn17_jobs::{BuiltInJudge, ChildArgs, ChildProgram, DeviceArgs, ScoringProcess};
+use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_models::Choice;
 use sn17_splat::{Splats, SpzDialect};
 use sn17_store::conformance::samples::transact;
@@ -32,12 +32,8 @@ pub(crate) async fn play(season: Season<'_>, make: impl Fn(u8, &str, u64) -> Spl
     let Season { models, seed, minutes, miners, prompts } = season;
     let clock = ManualClock::default();
     let app = network(&clock, seed, miners, prompts).await?;
-    let program = ChildProgram { program: std::env::current_exe()?, subcommand: "worker" };
-    let (models, splats_max) = (crate::objects::models(models)?, app.policy().submissions.splats_max);
-    let scorer = Arc::new(ScoringProcess::new(
-        program,
-        ChildArgs { models, splats_max, devices: DeviceArgs::default() },
-    ));
+    let models = crate::objects::models(models)?;
+    let scorer = Arc::new(ScoringProcess::new(models, app.policy(), DeviceArgs::default())?);
     println!("models: {}", scorer.start().await?.model_version);
     let (judge, queue) = (BuiltInJudge::new(Arc::clone(&scorer), *app.policy()), &app.ports().queue);
     let mut free_at: Vec<u64> = (0..miners).map(|uid| app.now().secs() + 10 * u64::from(uid)).collect();

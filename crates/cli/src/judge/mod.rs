@@ -12,7 +12,7 @@ use clap::{Args, Subcommand};
 use sn17_app::{Judge, JudgeError, JudgeKind, Question};
 use sn17_core::judging::{Answer, Worst};
 use sn17_core::policy::Policy;
-use sn17_jobs::{BuiltInJudge, DeviceArgs};
+use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_llm::JudgeArgs;
 use sn17_models::Choice;
 use sn17_program::host::{self, SystemClock};
@@ -22,7 +22,6 @@ use sn17_program::{runtime, stop_signal};
 use sn17_render::Frame;
 use sn17_store::{Clock, Embedded, Options};
 
-use crate::serve::scoring;
 use crate::{models, policy_file};
 use report::{Asked, Report};
 
@@ -88,7 +87,8 @@ async fn open(args: &TryArgs) -> anyhow::Result<(Box<dyn Judge>, String)> {
             if judge.kind() == JudgeKind::Pair { "both results at once" } else { "one result at a time" };
         return Ok((judge, format!("{}, {sees}", args.model.judge_model)));
     }
-    let process = scoring::process(models::for_scoring(args.models.as_ref()).await?, &policy, args.devices)?;
+    let process =
+        ScoringProcess::new(models::for_scoring(args.models.as_ref()).await?, &policy, args.devices)?;
     let ready = process.start().await?;
     let label = if ready.synthetic { " (SYNTHETIC weights, its verdicts mean nothing)" } else { "" };
     Ok((

@@ -24,7 +24,7 @@ use sn17_app::Scorer;
 use sn17_core::Hotkey;
 use sn17_core::policy::Policy;
 use sn17_core::state::ModelSet;
-use sn17_jobs::DeviceArgs;
+use sn17_jobs::{DeviceArgs, ScoringProcess};
 use sn17_models::Choice;
 use sn17_models::open::Edition;
 use sn17_program::{runtime, stop_signal};
@@ -35,7 +35,6 @@ use tokio::sync::{Semaphore, mpsc};
 
 use crate::generator::Generator;
 use crate::models;
-use crate::serve::scoring;
 use attempts::Attempts;
 use chat::Webhook;
 use crew::Crew;
@@ -234,7 +233,7 @@ async fn mine(args: &RunArgs) -> anyhow::Result<()> {
 async fn scorer(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
     let start = async |models: &Choice| {
         let folder = models::for_scoring(Some(models)).await?;
-        let process = scoring::process(folder, &Policy::default(), args.devices)?.quiet();
+        let process = ScoringProcess::new(folder, &Policy::default(), args.devices)?.quiet();
         let ready = process.start().await.context("scoring cannot start (--no-score mines without it)")?;
         anyhow::Ok((!ready.synthetic).then(|| Arc::new(process) as Arc<dyn Scorer>))
     };
@@ -264,7 +263,7 @@ async fn scorer_of_first(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer
     }
     let folder = models::for_scoring(Some(&first)).await.inspect_err(|error| tracing::warn!("{error:#}"));
     let Ok(folder) = folder else { return Ok(None) };
-    Ok(Some(Arc::new(scoring::process(folder, &Policy::default(), args.devices)?.quiet())))
+    Ok(Some(Arc::new(ScoringProcess::new(folder, &Policy::default(), args.devices)?.quiet())))
 }
 
 /// Fails if anything is missing, and names all of it at once.

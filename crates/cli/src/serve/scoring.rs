@@ -10,7 +10,7 @@ use futures_util::future::join_all;
 use sn17_app::App;
 use sn17_core::policy::Policy;
 use sn17_core::state::ModelSet;
-use sn17_jobs::{BuiltInJudge, ChildArgs, ChildProgram, DeviceArgs, ScoringProcess, Work};
+use sn17_jobs::{BuiltInJudge, ChildArgs, DeviceArgs, ScoringProcess, Work};
 use sn17_models::Choice;
 use sn17_models::download::logged;
 use sn17_models::open::Edition;
@@ -102,17 +102,6 @@ async fn noted(folder: &DataFolder, app: &App, data: &Path) -> anyhow::Result<Op
     Ok(noted)
 }
 
-/// This program as a scoring process with the models of a folder, not started yet.
-pub(crate) fn process(
-    models: PathBuf,
-    policy: &Policy,
-    devices: DeviceArgs,
-) -> anyhow::Result<ScoringProcess> {
-    let program = std::env::current_exe().context("cannot find this program's own file")?;
-    let child = ChildArgs { models, splats_max: policy.submissions.splats_max, devices };
-    Ok(ScoringProcess::new(ChildProgram { program, subcommand: "worker" }, child))
-}
-
 /// What it takes to start the scoring process.
 #[derive(Debug)]
 pub(crate) struct Start {
@@ -182,7 +171,7 @@ impl Start {
         if let Some(error) = unreachable {
             tracing::warn!("{}", without_network(&error));
         }
-        let process = Arc::new(process(folder.clone(), &self.policy, self.devices)?);
+        let process = Arc::new(ScoringProcess::new(folder.clone(), &self.policy, self.devices)?);
         let ready = process.start().await.context("scoring cannot start (--no-worker serves without it)")?;
         self.folder.note_models(&models)?;
         if ready.model_version == Edition::One.name() {

@@ -14,7 +14,7 @@ use sn17_core::scoring::MetricRules;
 use sn17_core::settle::Finding;
 use sn17_core::state::ModelSet;
 use sn17_core::{Hotkey, TaskId};
-use sn17_jobs::{ChildArgs, ChildProgram, DeviceArgs, ScoringProcess};
+use sn17_jobs::{ChildArgs, DeviceArgs, ScoringProcess};
 use sn17_models::Choice;
 use sn17_render::{BBOX_DEFAULT, RenderBudget, Renderer, WHITE, scoring_views};
 use sn17_score::manifest::{Manifest, Role};
@@ -33,8 +33,6 @@ pub(crate) const BENCHMARK: Benchmark = Benchmark {
     prepare,
 };
 
-/// How the program is told to be the scoring process.
-pub(crate) const SUBCOMMAND: &str = "worker";
 /// Submissions that the process has in hand, as a worker has unless told otherwise.
 const IN_FLIGHT: usize = 4;
 /// Submissions of a run, all for one task.
@@ -54,9 +52,8 @@ fn prepare(_: Size) -> anyhow::Result<Contest> {
         original.description
     );
 
-    let program = ChildProgram { program: env::current_exe()?, subcommand: SUBCOMMAND };
     let child = ChildArgs { models: folder, splats_max: SPLATS_MAX, devices };
-    let process = Arc::new(ScoringProcess::new(program, child));
+    let process = Arc::new(ScoringProcess::of_program(env::current_exe()?, child));
     let tokio = load::runtime()?;
     let same_splat = splat.clone();
     let mut runs = 0..;

@@ -10,7 +10,7 @@ use sn17_core::acceptance::Assessment;
 use sn17_core::glicko::Outcome;
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
-use sn17_jobs::{BuiltInJudge, ChildArgs, ChildProgram, DeviceArgs, ScoringProcess};
+use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_render::{BBOX_DEFAULT, Camera, Framed, RenderBudget, SCORING_SIZE_PX, WHITE};
 use sn17_splat::{Splats, SpzDialect};
 use sn17_store::conformance::samples;
@@ -36,11 +36,8 @@ pub(super) struct Judged {
 
 impl Network {
     pub(super) async fn start(models: PathBuf) -> anyhow::Result<Self> {
-        let (program, policy) =
-            (ChildProgram { program: std::env::current_exe()?, subcommand: "worker" }, Policy::default());
-        let arguments =
-            ChildArgs { models, splats_max: policy.submissions.splats_max, devices: DeviceArgs::default() };
-        let process = Arc::new(ScoringProcess::new(program, arguments));
+        let policy = Policy::default();
+        let process = Arc::new(ScoringProcess::new(models, &policy, DeviceArgs::default())?);
         let version = process.start().await?.model_version;
         Ok(Self { process, policy, version })
     }
