@@ -17,7 +17,7 @@ use sn17_score::Scorer;
 use sn17_splat::{Limits, Normals, inspect, transcode_to_ply};
 
 use crate::picture_file::PICTURE_BYTES_MAX;
-use crate::{models, splat_file};
+use crate::splat_file;
 
 /// Maximum number of splats that the network accepts, by its default policy.
 const SPLATS_MAX: usize = 2_000_000;
@@ -58,7 +58,7 @@ pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
         (None, Some(path)) => LoadedPrompt::Image(read_within(path, PICTURE_BYTES_MAX)?.into()),
         (None, None) => anyhow::bail!("give --prompt or --image"),
     };
-    let folder = runtime()?.block_on(models::for_scoring(args.models.as_ref()))?;
+    let folder = runtime()?.block_on(sn17_models::for_scoring(args.models.as_ref()))?;
     let mut scorer = Scorer::load(&folder, &args.devices.scorer_options())?;
     let rules = MetricRules::default();
     let splats = inspect(&splat).map_or(0, |info| usize::try_from(info.splats).unwrap_or(usize::MAX));

@@ -13,9 +13,11 @@ mod graph;
 mod onnx;
 pub mod open;
 mod place;
+mod progress_line;
 pub mod sets;
 pub mod synthetic;
 
 pub use files::WriteError;
 pub use place::PlaceError;
+pub use progress_line::{ProgressLine, for_scoring, without_network};
 pub use sets::{Choice, SetError};

@@ -27,7 +27,7 @@ use sn17_program::terminal::{print, print_json};
 use sn17_program::{runtime, stop_signal};
 
 use crate::generator::{GENERATED_WITHIN, Generator};
-use crate::{judge, models, policy_file};
+use crate::{judge, policy_file};
 use comparison::Comparison;
 use folder::Folder;
 use prompts::Prompt;
@@ -111,7 +111,8 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
     check_generators(args, &generators, rival.as_ref()).await?;
 
     let process =
-        ScoringProcess::new(models::for_scoring(args.models.as_ref()).await?, &policy, args.devices)?.quiet();
+        ScoringProcess::new(sn17_models::for_scoring(args.models.as_ref()).await?, &policy, args.devices)?
+            .quiet();
     let ready = process.start().await?;
     let settings = |names: &[String]| Settings::new(names, &ready, seed, args.timeout, &policy, &prompts);
     let folder = Folder::choose(args.out.as_deref(), &settings(&args.generator))?;

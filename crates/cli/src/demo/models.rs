@@ -4,12 +4,10 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use sn17_core::state::ModelSet;
-use sn17_models::Choice;
 use sn17_models::download::Progress;
 use sn17_models::sets::{self, Ready};
+use sn17_models::{Choice, ProgressLine, without_network};
 use tokio::sync::watch;
-
-use crate::models::{ProgressLine, without_network};
 
 /// The longest time that a demo waits for models.
 const THERE_WITHIN: Duration = Duration::from_secs(120);
@@ -20,7 +18,7 @@ const LOOKED_AT_EVERY: Duration = Duration::from_millis(250);
 /// Returns the models that the user names, or else the open set once it is here. If that takes too long, the demo shows itself
 /// with synthetic scores, and the download goes on beside it; the next demo continues with what has come.
 pub(super) async fn choose(named: Option<&Choice>) -> anyhow::Result<Choice> {
-    let line = Arc::new(ProgressLine::new());
+    let line = Arc::new(ProgressLine::default());
     let (tell, seen) = watch::channel(None);
     let mut download = {
         let (named, line) = (named.cloned(), Arc::clone(&line));

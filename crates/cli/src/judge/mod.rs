@@ -22,7 +22,7 @@ use sn17_program::{runtime, stop_signal};
 use sn17_render::Frame;
 use sn17_store::{Clock, Embedded, Options};
 
-use crate::{models, policy_file};
+use crate::policy_file;
 use report::{Asked, Report};
 
 /// The longest pause that a rate limit gets, in seconds. Such limits are usually per minute.
@@ -88,7 +88,7 @@ async fn open(args: &TryArgs) -> anyhow::Result<(Box<dyn Judge>, String)> {
         return Ok((judge, format!("{}, {sees}", args.model.judge_model)));
     }
     let process =
-        ScoringProcess::new(models::for_scoring(args.models.as_ref()).await?, &policy, args.devices)?;
+        ScoringProcess::new(sn17_models::for_scoring(args.models.as_ref()).await?, &policy, args.devices)?;
     let ready = process.start().await?;
     let label = if ready.synthetic { " (SYNTHETIC weights, its verdicts mean nothing)" } else { "" };
     Ok((

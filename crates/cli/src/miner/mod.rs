@@ -28,13 +28,11 @@ use sn17_jobs::{DeviceArgs, ScoringProcess};
 use sn17_models::Choice;
 use sn17_models::open::Edition;
 use sn17_program::{runtime, stop_signal};
-use sn17_wallet::address;
 use sn17_wire::synapse::Axon;
 use sn17_wire::{sr25519, ss58};
 use tokio::sync::{Semaphore, mpsc};
 
 use crate::generator::Generator;
-use crate::models;
 use attempts::Attempts;
 use chat::Webhook;
 use crew::Crew;
@@ -232,7 +230,7 @@ async fn mine(args: &RunArgs) -> anyhow::Result<()> {
 /// their failure is an error.
 async fn scorer(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
     let start = async |models: &Choice| {
-        let folder = models::for_scoring(Some(models)).await?;
+        let folder = sn17_models::for_scoring(Some(models)).await?;
         let process = ScoringProcess::new(folder, &Policy::default(), args.devices)?.quiet();
         let ready = process.start().await.context("scoring cannot start (--no-score mines without it)")?;
         anyhow::Ok((!ready.synthetic).then(|| Arc::new(process) as Arc<dyn Scorer>))
@@ -261,7 +259,8 @@ async fn scorer_of_first(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer
     if !args.follows_editions() || !first.is_here() {
         return Ok(None);
     }
-    let folder = models::for_scoring(Some(&first)).await.inspect_err(|error| tracing::warn!("{error:#}"));
+    let folder =
+        sn17_models::for_scoring(Some(&first)).await.inspect_err(|error| tracing::warn!("{error:#}"));
     let Ok(folder) = folder else { return Ok(None) };
     Ok(Some(Arc::new(ScoringProcess::new(folder, &Policy::default(), args.devices)?.quiet())))
 }

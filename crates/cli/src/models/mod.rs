@@ -1,7 +1,6 @@
 //! `sn17 models`: the sets of models that score, on this machine.
 
 mod list;
-mod progress;
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -11,18 +10,15 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use sn17_core::scoring::PromptKind;
 use sn17_core::state::ModelSet;
-use sn17_models::download::DownloadError;
 use sn17_models::export::{ExportOptions, Weights, export};
 use sn17_models::open::Edition;
-use sn17_models::sets::{self, Ready, Removed, editions};
-use sn17_models::{Choice, synthetic};
+use sn17_models::sets::{self, Removed, editions};
+use sn17_models::{Choice, ProgressLine, synthetic};
 use sn17_program::runtime;
 use sn17_program::terminal::print_json;
 use sn17_score::advice::{BrokenLink, for_damage};
 use sn17_score::manifest::{Manifest, ManifestError};
 use sn17_score::{Checked, ScoreError, Scorer, ScorerOptions, verify};
-
-pub(crate) use progress::ProgressLine;
 
 /// Lists the sets of models: size, licence, and whether they are on this machine. Its subcommands get, check and delete them.
 #[derive(Args, Debug)]
@@ -140,31 +136,12 @@ pub(crate) fn run(args: &ModelsArgs) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Returns the folder of the models that a command scores with: those that the user names, or else the open set. Without a
-/// network this says so, and takes the synthetic ones.
-///
-/// # Errors
-/// If the models cannot be made ready.
-pub(crate) async fn for_scoring(named: Option<&Choice>) -> anyhow::Result<PathBuf> {
-    let line = ProgressLine::new();
-    let Ready { folder, unreachable, .. } = sets::ready(named, &|progress| line.show(progress)).await?;
-    if let Some(error) = unreachable {
-        eprintln!("{}", without_network(&error));
-    }
-    Ok(folder)
-}
-
-/// Says why scores are synthetic.
-pub(crate) fn without_network(error: &DownloadError) -> String {
-    format!("{error}. Until then scores are SYNTHETIC and say nothing about quality")
-}
-
 fn get(models: &Choice, to: Option<&Path>) -> anyhow::Result<()> {
     // A network may score with that folder, so its edition stays.
     let edition = edition_of(models, || to.and_then(editions::in_folder));
     let mut folder = to.map_or_else(|| place_of(models, edition), |folder| Ok(folder.to_owned()))?;
     if let Some(edition) = edition {
-        let line = ProgressLine::new();
+        let line = ProgressLine::default();
         let is_named = *models == Choice::Open(edition);
         match runtime()?.block_on(editions::get(edition, &folder, &|progress| line.show(progress))) {
             Err(error) if !is_named && to.is_none() => {

@@ -10,19 +10,18 @@ use futures_util::future::join_all;
 use sn17_app::App;
 use sn17_core::policy::Policy;
 use sn17_core::state::ModelSet;
-use sn17_jobs::{BuiltInJudge, ChildArgs, DeviceArgs, ScoringProcess, Work};
-use sn17_models::Choice;
+use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess, Work};
 use sn17_models::download::logged;
 use sn17_models::open::Edition;
 use sn17_models::sets::editions::{self, FIRST_ACCEPTS};
 use sn17_models::sets::{self, Ready};
+use sn17_models::{Choice, without_network};
 use sn17_program::apart::real_path;
 use tokio::sync::watch;
 
 use super::ServeArgs;
 use super::data::DataFolder;
 use super::judging::JudgeChoice;
-use crate::models::without_network;
 
 /// Pause after the models could not be made ready.
 const AGAIN_AFTER: Duration = Duration::from_secs(60);

@@ -1,17 +1,22 @@
-//! Shows how far a download of models is.
+//! Shows how far a download of models is, on a command's terminal.
+#![expect(clippy::print_stderr, reason = "that is its job")]
 
 use std::io::{IsTerminal as _, Write as _, stderr};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use sn17_models::download::Progress;
+
+use crate::download::{DownloadError, Progress};
+use crate::sets;
+use crate::sets::{Choice, Ready, SetError};
 
 /// How often a line is printed where it cannot be replaced, as in a log.
 const EVERY: Duration = Duration::from_secs(10);
 
 /// Prints the progress to standard error: one line that changes in place on a terminal, else a line now and then.
 #[derive(Debug)]
-pub(crate) struct ProgressLine {
+pub struct ProgressLine {
     is_terminal: bool,
     state: Mutex<State>,
 }
@@ -23,13 +28,15 @@ struct State {
     is_muted: bool,
 }
 
-impl ProgressLine {
-    pub(crate) fn new() -> Self {
+impl Default for ProgressLine {
+    fn default() -> Self {
         Self { is_terminal: stderr().is_terminal(), state: Mutex::default() }
     }
+}
 
+impl ProgressLine {
     /// Shows the progress. The first call says how much there is to download, and why.
-    pub(crate) fn show(&self, progress: Progress) {
+    pub fn show(&self, progress: Progress) {
         let mut state = self.state.lock();
         if state.is_muted {
             return;
@@ -54,7 +61,7 @@ impl ProgressLine {
     }
 
     /// Shows nothing from now on.
-    pub(crate) fn mute(&self) {
+    pub fn mute(&self) {
         let mut state = self.state.lock();
         state.is_muted = true;
         if self.is_terminal && state.printed.is_some() {
@@ -72,6 +79,25 @@ fn announcement(progress: Progress) -> String {
 
 fn megabytes(bytes: u64) -> u64 {
     bytes.div_ceil(1_000_000)
+}
+
+/// Returns the folder of the models that a command scores with: those that the user names, or else the open set. Without a
+/// network this says so, and takes the synthetic ones.
+///
+/// # Errors
+/// If the models cannot be made ready.
+pub async fn for_scoring(named: Option<&Choice>) -> Result<PathBuf, SetError> {
+    let line = ProgressLine::default();
+    let Ready { folder, unreachable, .. } = sets::ready(named, &|progress| line.show(progress)).await?;
+    if let Some(error) = unreachable {
+        eprintln!("{}", without_network(&error));
+    }
+    Ok(folder)
+}
+
+/// Says why scores are synthetic.
+pub fn without_network(error: &DownloadError) -> String {
+    format!("{error}. Until then scores are SYNTHETIC and say nothing about quality")
 }
 
 #[cfg(test)]
