@@ -21,7 +21,6 @@ mod mock;
 mod models;
 mod picture_file;
 mod policy;
-mod policy_file;
 mod prompts;
 mod redirector;
 mod render;

@@ -1,4 +1,4 @@
-//! Picture files: how large they may be, and the formats that they are written in.
+//! The formats that pictures are written in.
 
 use std::path::Path;
 
@@ -7,8 +7,6 @@ use image::ExtendedColorType;
 use image::codecs::jpeg::JpegEncoder;
 use image::codecs::webp::WebPEncoder;
 use sn17_render::Frame;
-
-pub(crate) use sn17_library::pictures::FILE_BYTES_MAX as PICTURE_BYTES_MAX;
 
 /// Quality of JPEG files, 1 to 100.
 const JPEG_QUALITY: u8 = 92;

@@ -5,8 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use serde_json::Value;
 use sn17_core::policy::Policy;
-
-use crate::policy_file;
+use sn17_input_file::policy_file;
 
 #[derive(Args, Debug)]
 pub(crate) struct PolicyArgs {

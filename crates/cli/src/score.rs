@@ -8,7 +8,7 @@ use sn17_core::acceptance::Assessment;
 use sn17_core::policy::SubmissionRules;
 use sn17_core::scoring::{MetricRules, Metrics};
 use sn17_core::settle::Finding;
-use sn17_input_file::read_within;
+use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_jobs::{DeviceArgs, JobError, measure};
 use sn17_models::Choice;
 use sn17_program::runtime;
@@ -16,7 +16,6 @@ use sn17_render::RenderError;
 use sn17_score::Scorer;
 use sn17_splat::{Limits, Normals, inspect, transcode_to_ply};
 
-use crate::picture_file::PICTURE_BYTES_MAX;
 use crate::splat_file;
 
 /// Maximum number of splats that the network accepts, by its default policy.

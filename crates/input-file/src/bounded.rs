@@ -5,6 +5,9 @@ use std::path::Path;
 
 use anyhow::Context as _;
 
+/// Maximum size of a picture file that is read, in bytes: several times that of a camera's largest.
+pub const PICTURE_BYTES_MAX: u64 = 64 << 20;
+
 /// Reads a file of at most `bytes_max` bytes, or as many from a pipe. The size of a larger file is noticed before it is read.
 pub fn read_within(file: &Path, bytes_max: u64) -> anyhow::Result<Vec<u8>> {
     let cannot_read = || format!("cannot read {}", file.display());

@@ -1,8 +1,9 @@
 //! Reads the files that people give to the program: within a limit, as text in any usual encoding, and as a list or table.
 
 mod bounded;
+pub mod policy_file;
 pub mod table;
 mod text;
 
-pub use bounded::read_within;
+pub use bounded::{PICTURE_BYTES_MAX, read_within};
 pub use text::{LIST_BYTES_MAX, TextFile, WRITTEN_BYTES_MAX};

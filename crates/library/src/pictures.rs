@@ -12,11 +12,9 @@ use sn17_app::ports::{BlobKey, Blobs, PortResult};
 use sn17_core::policy::TaskRules;
 use sn17_picture::{Frame, Picture};
 
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX, read_within, table};
+use sn17_input_file::{PICTURE_BYTES_MAX, TextFile, WRITTEN_BYTES_MAX, read_within, table};
 use sn17_outbound::Outbound;
 
-/// Maximum size of a picture file that is read, in bytes: several times that of a camera's largest.
-pub const FILE_BYTES_MAX: u64 = 64 << 20;
 /// Maximum memory for the pixels of a picture in bytes.
 const DECODED_BYTES_MAX: u64 = 512 << 20;
 /// Maximum number of URLs in a list, the same as the original's validators take in a batch of pictures.
@@ -41,7 +39,7 @@ pub async fn load(folder: &Path, rules: &TaskRules, blobs: &dyn Blobs) -> anyhow
     let files = files_in(folder)?;
     let mut images = Vec::with_capacity(files.len());
     for file in files {
-        let bytes = read_within(&file, FILE_BYTES_MAX)?;
+        let bytes = read_within(&file, PICTURE_BYTES_MAX)?;
         let upright =
             checked(&bytes, rules).with_context(|| format!("{} cannot be a prompt", file.display()))?;
         images.push(keep(upright, blobs).await?);

@@ -72,7 +72,7 @@ const RULES: &[Rule] = &[
         banned: RUNTIMES,
     },
     Rule { package: "sn17-wire", reach: Reach::Only(&["sn17-core"]), banned: RUNTIMES },
-    Rule { package: "sn17-input-file", reach: Reach::Only(&["sn17-wire"]), banned: RUNTIMES },
+    Rule { package: "sn17-input-file", reach: Reach::Only(&["sn17-core", "sn17-wire"]), banned: RUNTIMES },
     Rule {
         package: "sn17-app",
         reach: Reach::Only(&["sn17-core", "sn17-splat", "sn17-wire"]),

@@ -8,12 +8,11 @@ use std::{fmt, io};
 use anyhow::Context as _;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sn17_input_file::{LIST_BYTES_MAX, TextFile, read_within};
+use sn17_input_file::{LIST_BYTES_MAX, PICTURE_BYTES_MAX, TextFile, read_within};
 
 use super::report::{Report, Settings};
 use super::row::Row;
 use super::{name, page};
-use crate::picture_file::PICTURE_BYTES_MAX;
 
 /// Holds the numbered folders of runs without `--out`.
 const RUNS: &str = "sn17-bench";

@@ -19,6 +19,7 @@ use clap::Args;
 use futures_util::future::select_ok;
 use sn17_app::Judge;
 use sn17_core::policy::Policy;
+use sn17_input_file::policy_file;
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_llm::JudgeArgs;
 use sn17_models::Choice;
@@ -27,7 +28,7 @@ use sn17_program::terminal::{print, print_json};
 use sn17_program::{runtime, stop_signal};
 
 use crate::generator::{GENERATED_WITHIN, Generator};
-use crate::{judge, policy_file};
+use crate::judge;
 use comparison::Comparison;
 use folder::Folder;
 use prompts::Prompt;

@@ -9,7 +9,7 @@ use base64::prelude::BASE64_STANDARD;
 use sn17_app::LoadedPrompt;
 use sn17_core::policy::TaskRules;
 use sn17_core::prompts::grammar;
-use sn17_input_file::read_within;
+use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_library::PromptList;
 use sn17_library::pictures::{files_in, fitted};
 use sn17_splat::procedural;
@@ -18,7 +18,6 @@ use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use super::folder::{Folder, Part};
 use super::report::Report;
-use crate::picture_file::PICTURE_BYTES_MAX;
 use crate::prompts::pictures::picture;
 
 pub(super) const NETWORK: &str = "network";

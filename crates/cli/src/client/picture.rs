@@ -11,11 +11,9 @@ use serde_json::json;
 use sn17_core::policy::TaskRules;
 use sn17_core::typed::bare;
 use sn17_environment::{from_home, trimmed};
-use sn17_input_file::read_within;
+use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_picture::{Frame, Picture, PictureError};
 use sn17_wire::v1::{CreateTask, FieldError, ImageSource};
-
-use crate::picture_file::PICTURE_BYTES_MAX;
 
 /// Endings of the pictures that the network takes.
 const TAKEN: [&str; 4] = ["png", "jpg", "jpeg", "webp"];

@@ -12,6 +12,7 @@ use clap::{Args, Subcommand};
 use sn17_app::{Judge, JudgeError, JudgeKind, Question};
 use sn17_core::judging::{Answer, Worst};
 use sn17_core::policy::Policy;
+use sn17_input_file::policy_file;
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_llm::JudgeArgs;
 use sn17_models::Choice;
@@ -22,7 +23,6 @@ use sn17_program::{runtime, stop_signal};
 use sn17_render::Frame;
 use sn17_store::{Clock, Embedded, Options};
 
-use crate::policy_file;
 use report::{Asked, Report};
 
 /// The longest pause that a rate limit gets, in seconds. Such limits are usually per minute.

@@ -27,6 +27,7 @@ use sn17_app::{App, KeySecret, Ports, PromptBook};
 use sn17_core::policy::{Policy, TaskRules};
 use sn17_core::state::ModelSet;
 use sn17_http::{AdminKey, Blocking, Fetch, HttpOptions, RosterSource, Routes};
+use sn17_input_file::policy_file;
 use sn17_jobs::Work;
 use sn17_library::{PromptList, pictures};
 use sn17_models::{Choice, sets};
@@ -38,7 +39,6 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-use crate::policy_file;
 pub(crate) use arguments::{RateLimitsChoice, ServeArgs};
 use data::{DataFolder, Running};
 use judging::JudgeChoice;

@@ -6,14 +6,16 @@ use std::path::Path;
 use anyhow::Context as _;
 use serde_json::Value;
 use sn17_core::policy::Policy;
-use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
+
+use crate::TextFile;
+use crate::WRITTEN_BYTES_MAX;
 
 /// Maximum number of names that an error proposes.
 const PROPOSED_MAX: usize = 3;
 
 /// Reads a policy: a file or, if there is none of that name, `default` or `small`. Whether its values fit together is not
 /// checked.
-pub(crate) fn read(name: &Path) -> anyhow::Result<Policy> {
+pub fn read(name: &Path) -> anyhow::Result<Policy> {
     match name.to_str() {
         _ if name.exists() => read_file(name),
         Some("default") => Ok(Policy::default()),
