@@ -28,7 +28,6 @@ mod score;
 mod serve;
 mod share;
 mod signer;
-mod splat_file;
 mod spz;
 
 use std::io::{IsTerminal as _, Write as _};

@@ -11,9 +11,9 @@ use sn17_render::{
     Scene, WHITE, WgpuRenderer, contact_sheet, duel_grid, normalise, scoring_views,
 };
 use sn17_splat::Splats;
+use sn17_splat_file::own_limits;
 
 use crate::picture_file::PictureFormat;
-use crate::splat_file::{self, own_limits};
 
 /// If more than one in so many splats lies outside of the picture, the user is told.
 const OUTSIDE_SHARE: usize = 50;
@@ -80,7 +80,7 @@ enum Backend {
 pub(crate) fn run(args: &RenderArgs) -> anyhow::Result<()> {
     let format = args.output.file().map_or(Ok(PictureFormat::Png), PictureFormat::of)?;
     args.output.check(Some(&args.file))?;
-    let mut splats = splat_file::read(&args.file)?.splats;
+    let mut splats = sn17_splat_file::read_and_tell(&args.file)?.splats;
     // They are not drawn, and take most of the memory.
     (splats.sh, splats.sh_degree) = (Vec::new(), 0);
     if args.upside_down {

@@ -16,8 +16,6 @@ use sn17_render::RenderError;
 use sn17_score::Scorer;
 use sn17_splat::{Limits, Normals, inspect, transcode_to_ply};
 
-use crate::splat_file;
-
 /// Maximum number of splats that the network accepts, by its default policy.
 const SPLATS_MAX: usize = 2_000_000;
 
@@ -119,18 +117,18 @@ fn with_advice(error: JobError) -> anyhow::Error {
 /// The file as a miner would submit it.
 fn submission(file: &Path, is_upside_down: bool) -> anyhow::Result<Vec<u8>> {
     let splat = if is_upside_down {
-        let mut splats = splat_file::read(file)?.splats;
+        let mut splats = sn17_splat_file::read_and_tell(file)?.splats;
         splats.turn_upside_down();
-        splat_file::encode_for_network(&splats)?
+        sn17_splat_file::encode_for_network(&splats)?
     } else {
-        splat_file::read_for_network(file)?
+        sn17_splat_file::read_for_network(file)?
     };
     if splat.len() as u64 <= Limits::default().compressed_bytes_max {
         return Ok(splat);
     }
     // Nobody could submit it, but the same splats in PLY can be measured, whatever their size.
     let mut ply = Vec::new();
-    transcode_to_ply(&splat[..], &splat_file::own_limits(), Normals::Omit, &mut ply)?;
+    transcode_to_ply(&splat[..], &sn17_splat_file::own_limits(), Normals::Omit, &mut ply)?;
     Ok(ply)
 }
 

@@ -13,8 +13,6 @@ use sn17_splat::{
     write_ply,
 };
 
-use crate::splat_file;
-
 /// Bytes of a file that are enough for its header, whatever its format.
 const HEADER_BYTES: u64 = 256 << 10;
 
@@ -128,11 +126,11 @@ pub(crate) fn run(args: &SpzArgs) -> anyhow::Result<()> {
     match &args.command {
         SpzCommand::Info { file, json } => info(file, *json),
         SpzCommand::Compress { input, output, level } => {
-            let splats = splat_file::read(input)?.splats;
+            let splats = sn17_splat_file::read_and_tell(input)?.splats;
             write(&splats, encode_spz(&splats, SpzDialect::Network, *level), output)
         }
         SpzCommand::Decompress { input, output } => {
-            write_as(&splat_file::read(input)?.splats, Export::Ply, output)
+            write_as(&sn17_splat_file::read_and_tell(input)?.splats, Export::Ply, output)
         }
         SpzCommand::Convert { input, output, to, upside_down } => {
             anyhow::ensure!(
@@ -140,7 +138,7 @@ pub(crate) fn run(args: &SpzArgs) -> anyhow::Result<()> {
                 "name the format for standard output with --to"
             );
             let format = format_of(*to, output.file().unwrap_or(Path::new("")))?;
-            let mut splats = splat_file::read(input)?.splats;
+            let mut splats = sn17_splat_file::read_and_tell(input)?.splats;
             if *upside_down {
                 splats.turn_upside_down();
             }
@@ -216,7 +214,7 @@ fn describe(format: Format) -> &'static str {
 
 /// Describes a file whose header says too little, or is one of another tool: it is read whole.
 fn dialect(path: &Path, json: bool) -> anyhow::Result<()> {
-    let Imported { splats, dialect, left_out, .. } = splat_file::read(path)?;
+    let Imported { splats, dialect, left_out, .. } = sn17_splat_file::read_and_tell(path)?;
     let text = if json {
         serde_json::json!({
             "format": dialect.to_string(),
@@ -286,7 +284,7 @@ mod tests {
             let format = format_of(Some(*target), Path::new("")).unwrap();
             let file = folder.path().join("robot").with_extension(format.ending());
             std::fs::write(&file, format.encode(&made).unwrap()).unwrap();
-            let read = splat_file::read(&file).unwrap().splats;
+            let read = sn17_splat_file::read_and_tell(&file).unwrap().splats;
             let close = |read: &[f32], made: &[f32], within: f32| {
                 // A `.splat` file has an order of its own.
                 let [read, made] = [read, made].map(|values| {

@@ -2,6 +2,7 @@
 //! files beside them.
 
 mod beside;
+mod given;
 mod gltf;
 mod memory;
 mod sog;
@@ -15,6 +16,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use sn17_splat::{Dialect, ImportError, Imported, Limits, SplatError};
 
+pub use given::{encode_for_network, read_and_tell, read_for_network};
 pub use memory::limits as own_limits;
 
 /// Reads a file of any kind, or a folder with an unpacked `.sog`. It is the user's own, so there are no limits but this

@@ -68,7 +68,7 @@ const RULES: &[Rule] = &[
     Rule { package: "sn17-picture", reach: Reach::Only(&[]), banned: IMPURE },
     Rule {
         package: "sn17-splat-file",
-        reach: Reach::Only(&["sn17-picture", "sn17-splat"]),
+        reach: Reach::Only(&["sn17-input-file", "sn17-picture", "sn17-splat"]),
         banned: RUNTIMES,
     },
     Rule { package: "sn17-wire", reach: Reach::Only(&["sn17-core"]), banned: RUNTIMES },

@@ -14,7 +14,6 @@ use sn17_splat::Export;
 use sn17_wire::v1::{Problem, ShareBody, Status, TaskBody, TaskResult};
 
 use super::picture::Source;
-use crate::splat_file;
 
 /// Maximum size of an answer: eight times the largest result by the default policy.
 const ANSWER_BYTES_MAX: usize = 256 << 20;
@@ -117,7 +116,7 @@ impl Api {
     /// A result's splats. They are converted here: the download is smaller, and every version of the network has it.
     pub(super) async fn splats(&self, result: &TaskResult, format: Export) -> anyhow::Result<Vec<u8>> {
         let splats = result.splats.as_ref().context("the task has not ended yet")?;
-        Ok(format.convert(self.file(&splats.spz).await?, &splat_file::own_limits())?)
+        Ok(format.convert(self.file(&splats.spz).await?, &sn17_splat_file::own_limits())?)
     }
 
     fn about(&self, method: Method, id: &str, rest: &str) -> anyhow::Result<RequestBuilder> {

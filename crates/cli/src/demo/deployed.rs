@@ -22,6 +22,7 @@ use sn17_core::policy::Policy;
 use sn17_program::stop_signal;
 use sn17_program::terminal::print_json;
 use sn17_splat::procedural::{self, Quality};
+use sn17_splat_file::encode_for_network;
 use sn17_wire::duels::DuelRecord;
 use sn17_wire::history::{MinerReply, MinerVerdict};
 use sn17_wire::leaderboard::DuelsReply;
@@ -35,7 +36,6 @@ use super::{
 use crate::admin::server::Server;
 use crate::client::api::Api;
 use crate::miner::link::now_secs;
-use crate::splat_file::encode_for_network;
 use commands::{Make, Miner};
 use trace::Logs;
 use webhook::Receiver;

@@ -3,8 +3,7 @@
 use std::io::Cursor;
 
 use sn17_splat::{Container, Format, Imported, Limits};
-
-use crate::splat_file::{self, encode_for_network};
+use sn17_splat_file::encode_for_network;
 
 /// Maximum size of an answer: 2 million splats with all their harmonics have half as much as PLY.
 pub(super) const ANSWER_BYTES_MAX: usize = 1 << 30;
@@ -21,7 +20,7 @@ pub(crate) fn network_splat(bytes: &[u8]) -> anyhow::Result<Vec<u8>> {
     if sn17_splat::inspect(bytes).is_ok_and(|info| info.format == Format::Spz(Container::Network)) {
         return Ok(bytes.to_vec());
     }
-    let imported = splat_file::import(Cursor::new(bytes), &Limits::default());
+    let imported = sn17_splat_file::import(Cursor::new(bytes), &Limits::default());
     let is_mesh = imported.is_err() && has_faces(bytes);
     anyhow::ensure!(!is_mesh, "this is a mesh in PLY, not a splat: let the generator write its Gaussians");
     let Imported { splats, left_out, remark, .. } = imported?;

@@ -18,9 +18,9 @@ use sn17_core::Hotkey;
 use sn17_program::host;
 use sn17_splat::procedural::Quality;
 use sn17_splat::{Damage, Splats};
+use sn17_splat_file::encode_for_network;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
-use crate::splat_file::encode_for_network;
 pub(crate) use answer::network_splat;
 pub(crate) use built_in::BUILT_IN;
 use built_in::Composer;

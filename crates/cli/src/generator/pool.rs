@@ -116,7 +116,7 @@ mod tests {
 
     use super::*;
     use crate::mock::{Mock, answer, nowhere};
-    use crate::splat_file::encode_for_network;
+    use sn17_splat_file::encode_for_network;
 
     fn task() -> ProtocolTask {
         ProtocolTask { seed: None, kind: PromptKind::Text, id: "1".to_owned(), prompt: "a lamp".to_owned() }

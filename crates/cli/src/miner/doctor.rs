@@ -29,7 +29,6 @@ use super::network::{Found, Subnet, Validator};
 use super::troubles::Unregistered;
 use super::{Opened, RunArgs, precheck, scorer};
 use crate::generator::{GENERATED_WITHIN, Generator, Made, OtherKindOnly};
-use crate::splat_file;
 
 /// Maximum difference between the clocks of miner and validator, in seconds. Validators refuse requests beyond it.
 const SKEW_SECS_MAX: u64 = 4;
@@ -342,7 +341,7 @@ fn red_ball() -> anyhow::Result<Vec<u8>> {
 
 async fn local_score(file: &Path, prompt: &str, models: Option<&Choice>) -> anyhow::Result<String> {
     let folder = sn17_models::for_scoring(models).await?;
-    let bytes = splat_file::read_for_network(file)?;
+    let bytes = sn17_splat_file::read_for_network(file)?;
     let policy = Policy::default();
     let mut scorer = Scorer::load(&folder, &ScorerOptions::default())?;
     let prompt = LoadedPrompt::Text(prompt.to_owned());

@@ -1,18 +1,17 @@
-//! Reads the splat files that people give to commands.
+//! The files that people give to commands: what they are told of them, and what a network gets of them.
+#![expect(clippy::print_stderr, reason = "a command speaks on its terminal")]
 
 use std::path::Path;
 
 use sn17_input_file::read_within;
 use sn17_splat::{Imported, Limits, SplatError, Splats, SpzDialect, decode, encode_spz};
 
-pub(crate) use sn17_splat_file::{import, own_limits};
-
 /// Compression level of a file that is made for the network, the same as the published miner's.
 const COMPRESSION_LEVEL: i32 = 1;
 
 /// Reads a file of any kind, and says what the user should know about it.
-pub(crate) fn read(path: &Path) -> anyhow::Result<Imported> {
-    let imported = sn17_splat_file::read(path)?;
+pub fn read_and_tell(path: &Path) -> anyhow::Result<Imported> {
+    let imported = crate::read(path)?;
     if let Some(remark) = imported.remark {
         eprintln!("{}: {remark}", path.display());
     }
@@ -23,7 +22,7 @@ pub(crate) fn read(path: &Path) -> anyhow::Result<Imported> {
 }
 
 /// What a miner would submit: the file itself if the network can read it, else one made from its splats.
-pub(crate) fn read_for_network(path: &Path) -> anyhow::Result<Vec<u8>> {
+pub fn read_for_network(path: &Path) -> anyhow::Result<Vec<u8>> {
     let limits = Limits::default();
     // A larger file is none that can be submitted as it is.
     if let Ok(bytes) = read_within(path, limits.compressed_bytes_max)
@@ -33,10 +32,10 @@ pub(crate) fn read_for_network(path: &Path) -> anyhow::Result<Vec<u8>> {
     {
         return Ok(bytes);
     }
-    Ok(encode_for_network(&read(path)?.splats)?)
+    Ok(encode_for_network(&read_and_tell(path)?.splats)?)
 }
 
 /// A file of the network's format.
-pub(crate) fn encode_for_network(splats: &Splats) -> Result<Vec<u8>, SplatError> {
+pub fn encode_for_network(splats: &Splats) -> Result<Vec<u8>, SplatError> {
     encode_spz(splats, SpzDialect::Network, COMPRESSION_LEVEL)
 }
