@@ -16,8 +16,6 @@ mod judge;
 mod keys;
 mod manual;
 mod miner;
-#[cfg(test)]
-mod mock;
 mod models;
 mod picture_file;
 mod policy;

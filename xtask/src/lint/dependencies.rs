@@ -206,6 +206,7 @@ const RULES: &[Rule] = &[
     Rule { package: "sn17-chain-node", reach: Reach::Only(&["sn17-chain", "sn17-wire"]), banned: ANYTHING },
     // A server of another's API, which knows nothing of ours.
     Rule { package: "sn17-judge-server", reach: Reach::Only(&[]), banned: ANYTHING },
+    Rule { package: "sn17-mock-server", reach: Reach::Only(&[]), banned: ANYTHING },
     // Simulations run on every host that the rules run on.
     Rule { package: "sn17-model", reach: Reach::Only(&["sn17-core"]), banned: IMPURE },
     Rule { package: "sn17-quality", reach: Reach::Anything, banned: ANYTHING },

@@ -213,7 +213,7 @@ mod tests {
     use std::sync::OnceLock;
 
     use super::*;
-    use crate::mock::{Mock, answer};
+    use sn17_mock_server::{Mock, answer};
 
     #[tokio::test]
     async fn a_pause_until_a_date_is_kept_unless_it_is_long() {

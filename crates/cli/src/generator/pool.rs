@@ -115,7 +115,7 @@ mod tests {
     use sn17_wire::synapse::PromptKind;
 
     use super::*;
-    use crate::mock::{Mock, answer, nowhere};
+    use sn17_mock_server::{Mock, answer, nowhere};
     use sn17_splat_file::encode_for_network;
 
     fn task() -> ProtocolTask {

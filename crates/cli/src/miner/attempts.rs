@@ -153,7 +153,7 @@ mod tests {
 
     use super::*;
     use crate::generator::network_splat;
-    use crate::mock::{Mock, answer};
+    use sn17_mock_server::{Mock, answer};
 
     fn lamp(seed: u64) -> Splats {
         object("a lamp", Quality::Intact, seed)

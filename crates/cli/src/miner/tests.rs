@@ -1,10 +1,10 @@
 use clap::FromArgMatches as _;
 use sn17_chain_node::{Chain, FakeNode};
+use sn17_mock_server::Mock;
 use sn17_splat::procedural::Quality;
 
 use super::network::tests::{keypair, miner, subnet, validator};
 use super::*;
-use crate::mock::Mock;
 
 fn args(line: &[&str]) -> RunArgs {
     let command = RunArgs::augment_args(clap::Command::new("miner").no_binary_name(true));

@@ -1,8 +1,8 @@
+use sn17_mock_server::{Asked, Mock, answer, nowhere};
 use sn17_splat::procedural::{Quality, object};
 
 use super::*;
 use crate::generator::Generator;
-use crate::mock::{Asked, Mock, answer, nowhere};
 
 /// A picture as far as these tests look at it.
 const PICTURE: &[u8] = b"\x89PNG a picture";
@@ -218,7 +218,7 @@ async fn an_answer_may_be_streamed_but_not_for_ever() {
 
 #[tokio::test]
 async fn a_busy_server_is_asked_again_at_the_date_that_it_names() {
-    let server = Mock::start(crate::mock::busy_for_a_moment(splat())).await;
+    let server = Mock::start(sn17_mock_server::busy_for_a_moment(splat())).await;
     assert!(at(&server.url()).make(&text()).await.unwrap().is_some());
     assert_eq!(server.asked().len(), 2);
 }

@@ -1,10 +1,10 @@
 use std::time::{Duration, SystemTime};
 
 use sn17_chain_node::{Chain, FakeNode, WireNeuron};
+use sn17_mock_server::{Mock, answer, nowhere};
 
 use super::*;
 use crate::miner::network::tests as chain;
-use crate::mock::{Mock, answer, nowhere};
 
 fn link(address: std::net::SocketAddr) -> Link {
     let hotkey = Keypair::from_mini_secret(&[1; 32]).hotkey();

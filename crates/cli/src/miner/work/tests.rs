@@ -1,9 +1,9 @@
+use sn17_mock_server::{Mock, answer, nowhere};
 use sn17_splat::procedural;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::Axon;
 
 use super::*;
-use crate::mock::{Mock, answer, nowhere};
 
 #[test]
 fn only_what_may_pass_is_asked_again() {

@@ -1,4 +1,5 @@
 //! A server for tests: it answers each request as the test says, and remembers them.
+#![expect(clippy::unwrap_used, reason = "only tests use it, and a failure here is theirs")]
 
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -9,35 +10,36 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
 #[derive(Clone, Debug)]
-pub(crate) struct Asked {
+pub struct Asked {
     /// Method and path, such as `POST /generate/`.
-    pub(crate) line: String,
+    pub line: String,
     /// Its headers in lower case.
-    pub(crate) headers: String,
-    pub(crate) body: Vec<u8>,
+    pub headers: String,
+    pub body: Vec<u8>,
 }
 
 impl Asked {
     /// Whether the body is a multipart form.
-    pub(crate) fn is_multipart(&self) -> bool {
+    pub fn is_multipart(&self) -> bool {
         self.headers.contains("content-type: multipart/form-data; boundary=")
     }
 
     /// Whether the body contains this text.
-    pub(crate) fn has(&self, text: &str) -> bool {
+    pub fn has(&self, text: &str) -> bool {
         self.body.windows(text.len()).any(|window| window == text.as_bytes())
     }
 }
 
 /// A running server, which ends with the test.
-pub(crate) struct Mock {
-    pub(crate) address: SocketAddr,
+#[derive(Debug)]
+pub struct Mock {
+    pub address: SocketAddr,
     asked: Arc<Mutex<Vec<Asked>>>,
 }
 
 impl Mock {
     /// Starts a server that answers by `answer`, whose results come from [`answer`].
-    pub(crate) async fn start(answer: impl Fn(&Asked) -> Vec<u8> + Send + Sync + 'static) -> Self {
+    pub async fn start(answer: impl Fn(&Asked) -> Vec<u8> + Send + Sync + 'static) -> Self {
         // An error means that a provider is installed already, which is as good.
         let _ = rustls::crypto::ring::default_provider().install_default();
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -57,7 +59,7 @@ impl Mock {
     }
 
     /// Starts a validator that has a task for whoever pulls, and accepts every result of it. The cooldown lasts for years.
-    pub(crate) async fn validator() -> Self {
+    pub async fn validator() -> Self {
         Self::start(|asked| {
             let no_task = asked.has("00000000-0000-0000-0000-000000000000");
             let (status, body) = match asked.line.as_str() {
@@ -75,24 +77,24 @@ impl Mock {
         .await
     }
 
-    pub(crate) fn url(&self) -> String {
+    pub fn url(&self) -> String {
         format!("http://{}", self.address)
     }
 
     /// The requests since the last call.
-    pub(crate) fn asked(&self) -> Vec<Asked> {
+    pub fn asked(&self) -> Vec<Asked> {
         std::mem::take(&mut *self.asked.lock().unwrap())
     }
 }
 
 /// An address at which nothing listens.
-pub(crate) async fn nowhere() -> SocketAddr {
+pub async fn nowhere() -> SocketAddr {
     let _ = rustls::crypto::ring::default_provider().install_default();
     TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap()
 }
 
 /// An answer; each of the headers ends with a line break.
-pub(crate) fn answer(status: u16, headers: &str, body: &[u8]) -> Vec<u8> {
+pub fn answer(status: u16, headers: &str, body: &[u8]) -> Vec<u8> {
     let head = format!(
         "HTTP/1.1 {status} Status\r\n{headers}content-length: {}\r\nconnection: close\r\n\r\n",
         body.len()
@@ -101,7 +103,7 @@ pub(crate) fn answer(status: u16, headers: &str, body: &[u8]) -> Vec<u8> {
 }
 
 /// Answers 503 with a date in `Retry-After` from the first request until that date, and `then` afterwards.
-pub(crate) fn busy_for_a_moment(then: Vec<u8>) -> impl Fn(&Asked) -> Vec<u8> + Send + Sync {
+pub fn busy_for_a_moment(then: Vec<u8>) -> impl Fn(&Asked) -> Vec<u8> + Send + Sync {
     let date = OnceLock::new();
     move |_| {
         let date = date.get_or_init(|| httpdate::fmt_http_date(SystemTime::now() + Duration::from_secs(3)));
