@@ -21,11 +21,10 @@ use serde::{Deserialize, Serialize};
 use sn17_app::{App, KeyLimits, KeyRow};
 use sn17_program::runtime;
 use sn17_program::terminal::{print_json, printable};
+use sn17_serve::data::{DataFolder, Leftovers};
 use sn17_store::OpenError;
 use sn17_wire::ss58;
 
-use crate::serve;
-use crate::serve::data::{DataFolder, Leftovers};
 pub(crate) use network::Network;
 use server::Server;
 
@@ -158,7 +157,7 @@ impl Admin {
     /// over from a crash, and a process of any user may listen at that URL by now.
     pub(crate) fn open(folder: &DataFolder) -> anyhow::Result<Self> {
         let leftovers = folder.leftovers()?;
-        match serve::app_over(folder) {
+        match sn17_serve::app_over(folder) {
             Ok(app) => {
                 folder.forget_running();
                 // The command may end before the store is closed, as when nobody reads its output.
@@ -265,7 +264,7 @@ impl From<KeyRow> for ListedKey {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::serve::data::Running;
+    use sn17_serve::data::Running;
 
     #[test]
     fn a_note_is_believed_only_while_the_store_is_in_use() {

@@ -104,7 +104,7 @@ fn print(keys: &[ListedKey]) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::serve::data::DataFolder;
+    use sn17_serve::data::DataFolder;
 
     #[tokio::test]
     async fn a_key_that_cannot_be_shown_is_taken_back() {

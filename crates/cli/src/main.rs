@@ -23,9 +23,7 @@ mod prompts;
 mod redirector;
 mod render;
 mod score;
-mod serve;
 mod share;
-mod signer;
 mod spz;
 
 use std::io::{IsTerminal as _, Write as _};
@@ -34,6 +32,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, Parser, Subcommand};
 use sn17_program::terminal;
 use sn17_score::runtime;
+use sn17_serve::signer;
 use tracing_subscriber::EnvFilter;
 
 /// The 404-GEN network (Bittensor subnet 17): prompts in, Gaussian splats out.
@@ -49,7 +48,7 @@ enum Command {
     /// Show the whole network at work: two miners, two prompts, scored splats, a contact sheet.
     Demo(demo::DemoArgs),
     /// Run the network on this machine: HTTP surface, store and scoring.
-    Serve(Box<serve::ServeArgs>),
+    Serve(Box<sn17_serve::ServeArgs>),
     /// Ask a network for an object, and save it.
     Make(client::make::MakeArgs),
     /// Save the address of a network and your API key, for `make` and `mcp`.
@@ -123,7 +122,7 @@ fn main() -> ExitCode {
     }
     let result = match command {
         Command::Demo(args) => demo::run(&args),
-        Command::Serve(args) => serve::run(&args),
+        Command::Serve(args) => sn17_serve::run(&args),
         Command::Make(args) => client::make::run(&args),
         Command::Login(args) => client::login::run(&args),
         Command::Mcp(args) => client::mcp::run(args),

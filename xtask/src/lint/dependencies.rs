@@ -180,6 +180,32 @@ const RULES: &[Rule] = &[
         reach: Reach::Only(&["sn17-chain", "sn17-core", "sn17-environment", "sn17-wallet", "sn17-wire"]),
         banned: &["axum", "aws-*", "openssl"],
     },
+    // The server, the miner and the client know nothing of each other; the console may use them.
+    Rule {
+        package: "sn17-serve",
+        reach: Reach::Only(&[
+            "sn17-app",
+            "sn17-chain",
+            "sn17-cleanup",
+            "sn17-core",
+            "sn17-environment",
+            "sn17-http",
+            "sn17-input-file",
+            "sn17-jobs",
+            "sn17-library",
+            "sn17-listen",
+            "sn17-llm",
+            "sn17-models",
+            "sn17-outbound",
+            "sn17-program",
+            "sn17-render",
+            "sn17-splat",
+            "sn17-store",
+            "sn17-wallet",
+            "sn17-wire",
+        ]),
+        banned: &["aws-*"],
+    },
     // The heavy trees of the other hosts stay out of the default binary. So do two that newer versions of `half` and
     // `idna_adapter` bring for nothing that is used here, and that the first build would wait for: `cargo update -p half
     // --precise 2.6.0` and `-p idna_adapter --precise 1.1.0` leave them out.

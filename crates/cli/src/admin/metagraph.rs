@@ -3,13 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
+use sn17_serve::data::DataFolder;
+use sn17_serve::metagraph;
 use sn17_wire::metagraph::Metagraph;
 use sn17_wire::ss58;
 
 use super::Admin;
 use super::Network;
-use crate::serve::data::DataFolder;
-use crate::serve::metagraph;
 
 #[derive(Args, Debug)]
 pub(super) struct MetagraphArgs {

@@ -6,10 +6,10 @@ use anyhow::Context as _;
 use clap::Args;
 use sn17_program::network_url::network_url;
 use sn17_program::trust::TrustArgs;
+use sn17_serve::data::DataFolder;
 
 use super::Admin;
 use super::server::Server;
-use crate::serve::data::DataFolder;
 
 /// The network: the data folder on this machine, or a deployed network if a URL is given.
 #[derive(Args, Debug)]

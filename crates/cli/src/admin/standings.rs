@@ -15,6 +15,7 @@ use sn17_program::apart::keep_apart;
 use sn17_program::host::SystemClock;
 use sn17_program::terminal::{print_json, printable};
 use sn17_program::whole_file::write_whole;
+use sn17_serve::data::DataFolder;
 use sn17_wire::metagraph::{Metagraph, NEURONS_MAX};
 use sn17_wire::ss58;
 use sn17_wire::standings::original::{self, OriginalError, SkippedSlot};
@@ -23,7 +24,6 @@ use sn17_wire::standings::{self, RestoreOutcome, RestoreReply, RestoreRow, Stand
 use super::Admin;
 use super::network::Network;
 use super::server::Roster;
-use crate::serve::data::DataFolder;
 
 #[derive(Args, Debug)]
 pub(super) struct ExportArgs {

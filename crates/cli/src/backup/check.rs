@@ -7,10 +7,10 @@ use std::path::Path;
 use anyhow::Context as _;
 use serde::Serialize;
 use sn17_program::terminal::{print, print_json, printable};
+use sn17_serve::data::{Finding, Inventory};
 use sn17_store::{Clock, Embedded, Options};
 
 use super::stop::Stop;
-use crate::serve::data::{Finding, Inventory};
 
 /// What a check has found in a backup.
 #[derive(Debug, Serialize)]

@@ -7,10 +7,10 @@ use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as 
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use sn17_serve::data::{COPIED, Finding};
 
 use super::stop::Stop;
 use super::sums::{self, Sums};
-use crate::serve::data::{COPIED, Finding};
 
 /// The files that a backup has of a folder, as `serve` reads them: through links.
 #[derive(Debug, Default)]

@@ -17,10 +17,10 @@ use clap::Args;
 use sn17_cleanup::Scratch;
 use sn17_program::apart::real_path;
 use sn17_program::runtime;
+use sn17_serve::data::{BLOBS, COPIED, DUMP, DataFolder, Finding, LEDGER, inside};
 use tokio::runtime::Runtime;
 
 use crate::admin::Admin;
-use crate::serve::data::{BLOBS, COPIED, DUMP, DataFolder, Finding, LEDGER, inside};
 use check::Contents;
 use files::Listing;
 pub(crate) use restore::{RestoreArgs, restore};

@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::Args;
 use sn17_program::runtime;
+use sn17_serve::data::{BLOBS, COPIED, DUMP, DataFolder, Finding, LEDGER, Leftovers, RESTORING};
 
 use super::check::{self, Contents};
 use super::files::{self, Listing};
 use super::stop::Stop;
 use super::sums::{self, Sums};
-use crate::serve::data::{BLOBS, COPIED, DUMP, DataFolder, Finding, LEDGER, Leftovers, RESTORING};
 
 #[derive(Args, Debug)]
 pub(crate) struct RestoreArgs {
@@ -107,7 +107,7 @@ fn fill(data: &Path, backup: &Path, sums: &Sums, stop: &Stop) -> anyhow::Result<
     // While this is there, `serve` knows that the folder is not complete.
     let draft = files::draft(data, RESTORING)?;
     // Another restore may have begun meanwhile, whose files must not be removed.
-    let is_alone = crate::serve::data::inside(data).count() == 1;
+    let is_alone = sn17_serve::data::inside(data).count() == 1;
     anyhow::ensure!(is_alone, "{} is not empty any more: something else writes there", data.display());
     let filled = File::open(data).and_then(|data| data.sync_all()).map_err(Into::into);
     let filled = filled.and_then(|()| copy_all(data, backup, sums, draft.path(), stop));

@@ -10,6 +10,8 @@ use anyhow::Context as _;
 use sn17_core::gateways::Gateway;
 use sn17_core::policy::{LendingRules, MinerRules, OrganicRoute, Policy, TaskRules};
 use sn17_program::host;
+use sn17_serve::cluster::ClusterArgs;
+use sn17_serve::{Network, ServeArgs, signer};
 use sn17_splat::procedural::Quality;
 use sn17_wallet::address;
 use sn17_wire::metagraph::NeuronEntry;
@@ -21,9 +23,6 @@ use super::{Client, DemoArgs, fresh_data, serve_args, write_neurons};
 use crate::generator::Generator;
 use crate::miner::link::Link;
 use crate::miner::work::{self, Event};
-use crate::serve::cluster::ClusterArgs;
-use crate::serve::{Network, ServeArgs};
-use crate::signer;
 
 const GATEWAYS: [&str; 3] = ["gateway-1", "gateway-2", "gateway-3"];
 const VALIDATORS: [&str; 2] = ["validator-1", "validator-2"];

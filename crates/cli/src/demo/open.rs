@@ -9,6 +9,8 @@ use anyhow::Context as _;
 use sn17_app::DUELS_PAGE_MAX;
 use sn17_core::policy::{MinerRules, Policy, TaskRules};
 use sn17_program::{host, stop_signal};
+use sn17_serve::judging::{JudgeChoice, JudgingArgs};
+use sn17_serve::{Network, ServeArgs};
 use sn17_wire::sr25519::Keypair;
 use tokio::sync::mpsc;
 
@@ -16,8 +18,6 @@ use super::{
     Client, DemoArgs, check_prompt, fresh_data, models, serve_args, show_page, start_miner, write_metagraph,
 };
 use crate::generator::Generator;
-use crate::serve::judging::{JudgeChoice, JudgingArgs};
-use crate::serve::{Network, ServeArgs};
 use craft::Craft;
 
 /// What the clients ask for before the browser opens, besides `--prompt`. Two cores score them in half a minute.

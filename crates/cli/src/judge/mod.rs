@@ -1,6 +1,5 @@
 //! `sn17 judge try`: measures a judge on pairs with a known answer.
 
-pub(crate) mod pairs;
 mod report;
 
 use std::path::{Path, PathBuf};
@@ -21,6 +20,7 @@ use sn17_program::output::check_folder;
 use sn17_program::terminal::{print, print_json};
 use sn17_program::{runtime, stop_signal};
 use sn17_render::Frame;
+use sn17_serve::pairs;
 use sn17_store::{Clock, Embedded, Options};
 
 use report::{Asked, Report};

@@ -7,14 +7,13 @@ use clap::Args;
 use sn17_core::Hotkey;
 use sn17_http::Routes;
 use sn17_jobs::DeviceArgs;
+use sn17_serve::chain::ChainArgs;
+use sn17_serve::cluster::ClusterArgs;
+use sn17_serve::judging::{JudgeChoice, JudgingArgs};
+use sn17_serve::prompt_check::PromptCheckArgs;
+use sn17_serve::proxies::ProxyArgs;
+use sn17_serve::{Network, RateLimitsChoice, ServeArgs};
 use sn17_wire::ss58;
-
-use crate::serve::chain::ChainArgs;
-use crate::serve::cluster::ClusterArgs;
-use crate::serve::judging::{JudgeChoice, JudgingArgs};
-use crate::serve::prompt_check::PromptCheckArgs;
-use crate::serve::proxies::ProxyArgs;
-use crate::serve::{Network, RateLimitsChoice, ServeArgs};
 
 #[derive(Args, Debug)]
 pub(super) struct CollectorArgs {

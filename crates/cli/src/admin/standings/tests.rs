@@ -4,10 +4,10 @@ use serde_json::{Value, json};
 use sn17_core::state::{DuelNonce, RatingPoint};
 use sn17_core::{Hotkey, UnixMs};
 use sn17_program::runtime;
+use sn17_serve::app_over;
 use tempfile::TempDir;
 
 use super::*;
-use crate::serve::app_over;
 
 /// A data folder in which miners 1 to `count` are registered. A miner's number is also its uid.
 async fn folder_of(count: u8) -> TempDir {

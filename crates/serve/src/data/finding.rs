@@ -9,27 +9,27 @@ use super::RUNBOOK;
 const TOLD_MAX: usize = 20;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Finding {
+pub struct Finding {
     /// Its path within the folder.
-    pub(crate) file: PathBuf,
+    pub file: PathBuf,
     /// A sentence that names it.
-    pub(crate) text: String,
+    pub text: String,
     /// Whether a check fails for it. It does not for pictures, nor for a damaged blob, which nothing but an older backup mends.
-    pub(crate) is_loss: bool,
+    pub is_loss: bool,
 }
 
 impl Finding {
-    pub(crate) fn of(root: &Path, file: impl Into<PathBuf>, what: &str, is_loss: bool) -> Self {
+    pub fn of(root: &Path, file: impl Into<PathBuf>, what: &str, is_loss: bool) -> Self {
         let file = file.into();
         Self { text: format!("{} {what}", root.join(&file).display()), file, is_loss }
     }
 
-    pub(crate) fn damaged(root: &Path, blob: impl Into<PathBuf>) -> Self {
+    pub fn damaged(root: &Path, blob: impl Into<PathBuf>) -> Self {
         Self::of(root, blob, "is damaged", false)
     }
 
     /// One finding for each file, losses first.
-    pub(crate) fn distinct(mut findings: Vec<Self>) -> Vec<Self> {
+    pub fn distinct(mut findings: Vec<Self>) -> Vec<Self> {
         findings.sort_by_key(|finding| !finding.is_loss);
         let mut seen = BTreeSet::new();
         findings.retain(|finding| seen.insert(finding.file.clone()));
@@ -37,7 +37,7 @@ impl Finding {
     }
 
     /// The lines that tell an operator of them.
-    pub(crate) fn lines(findings: &[Self]) -> Vec<String> {
+    pub fn lines(findings: &[Self]) -> Vec<String> {
         let told = findings.iter().take(TOLD_MAX).map(|finding| finding.text.clone());
         let more = findings.len().saturating_sub(TOLD_MAX);
         let more = (more > 0).then(|| format!("and {more} more files"));

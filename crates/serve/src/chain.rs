@@ -17,7 +17,7 @@ const NETUID: u16 = 17;
 
 /// How the registered miners are fetched from the chain.
 #[derive(Args, Clone, Debug)]
-pub(crate) struct ChainArgs {
+pub struct ChainArgs {
     /// Nodes of the subtensor chain that say who is registered, the preferred one first, instead of a metagraph file.
     #[arg(
         long,
@@ -48,7 +48,7 @@ pub(crate) struct ChainArgs {
 
 impl ChainArgs {
     /// No chain: a metagraph file says who is registered.
-    pub(crate) const fn none() -> Self {
+    pub const fn none() -> Self {
         Self {
             subtensor: Vec::new(),
             subtensor_every: REFRESH_EVERY_SECS,

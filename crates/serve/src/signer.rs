@@ -29,7 +29,7 @@ const ANSWER_BYTES_MAX: u64 = 1024;
 const MODE: u32 = 0o660;
 
 #[derive(Args, Debug)]
-pub(crate) struct SignerArgs {
+pub struct SignerArgs {
     /// Hotkey file of a bittensor wallet, that of the validator. The password of an encrypted one is asked for, or read from
     /// `SN17_WALLET_PASSWORD`.
     #[arg(long, value_name = "FILE", env = "SN17_HOTKEY_FILE")]
@@ -38,7 +38,7 @@ pub(crate) struct SignerArgs {
     socket: PathBuf,
 }
 
-pub(crate) fn run(args: &SignerArgs) -> anyhow::Result<()> {
+pub fn run(args: &SignerArgs) -> anyhow::Result<()> {
     let keypair = sn17_wallet::hotkey(&args.hotkey)?;
     runtime()?.block_on(async {
         let signal = stop_signal();
@@ -54,7 +54,7 @@ pub(crate) fn run(args: &SignerArgs) -> anyhow::Result<()> {
 }
 
 /// Signs at a socket in this process, for the demo.
-pub(crate) async fn start(keypair: Arc<Keypair>, socket: &Path) -> anyhow::Result<JoinHandle<()>> {
+pub async fn start(keypair: Arc<Keypair>, socket: &Path) -> anyhow::Result<JoinHandle<()>> {
     let listener = listen(socket).await?;
     Ok(tokio::spawn(async move {
         serve(&listener, || Proof::sign(&keypair, SystemClock::default().now(), host::random_secret())).await;
@@ -120,7 +120,7 @@ mod tests {
     async fn a_signer_signs_the_time_for_whoever_may_connect() {
         let folder = tempfile::tempdir().unwrap();
         let (file, socket) = (folder.path().join("hotkey"), folder.path().join("signer"));
-        crate::miner::wallet::create(&file).unwrap();
+        std::fs::write(&file, format!(r#"{{"secretSeed": "0x{}"}}"#, "17".repeat(32))).unwrap();
         let keypair = sn17_wallet::hotkey(&file).unwrap();
         let asked = proof(&socket).await.unwrap_err();
         assert!(asked.to_string().contains("sn17 signer --hotkey"), "{asked}");

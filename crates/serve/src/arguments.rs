@@ -18,85 +18,85 @@ use super::prompt_check::PromptCheckArgs;
 use super::proxies::ProxyArgs;
 
 #[derive(Args, Clone, Debug)]
-pub(crate) struct ServeArgs {
+pub struct ServeArgs {
     /// Address for plain HTTP and TLS, on one port: `ADDRESS:PORT`, `NAME:PORT`, or only a port.
     #[arg(long, default_value = "127.0.0.1:4443", env = "SN17_LISTEN", value_parser = sn17_listen::address::serve)]
-    pub(crate) listen: SocketAddr,
+    pub listen: SocketAddr,
     /// Folder for everything that is kept.
     #[arg(long, default_value = "data", env = "SN17_DATA")]
-    pub(crate) data: PathBuf,
+    pub data: PathBuf,
     /// The validator hotkey that miners address and sign for (ss58). Without it, one is made for the data folder.
     #[arg(long, env = "SN17_VALIDATOR_HOTKEY", value_parser = ss58::decode)]
-    pub(crate) validator_hotkey: Option<Hotkey>,
+    pub validator_hotkey: Option<Hotkey>,
     /// The registered miners, a JSON file that is read again whenever it changes [default: DATA/metagraph.json].
     #[arg(long, env = "SN17_METAGRAPH")]
-    pub(crate) metagraph: Option<PathBuf>,
+    pub metagraph: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) chain: ChainArgs,
+    pub chain: ChainArgs,
     /// The numbers of the network's rules: `small`, for two to ten miners, or a JSON file; whatever it leaves out keeps its
     /// default.
     #[arg(long, env = "SN17_POLICY")]
-    pub(crate) policy: Option<PathBuf>,
+    pub policy: Option<PathBuf>,
     /// The models that score: `open`, `open-1`, `open-2`, `original`, `synthetic`, or a folder. Without it, a network keeps those
     /// that it began with, and a new one takes the open set, which is downloaded once. `open` is `open-2`, unless the network
     /// has paid by `open-1`.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
-    pub(crate) models: Option<Choice>,
+    pub models: Option<Choice>,
     #[command(flatten)]
-    pub(crate) devices: DeviceArgs,
+    pub devices: DeviceArgs,
     /// Pictures for synthetic image tasks, a folder of PNG, JPEG and WebP files.
     #[arg(long, env = "SN17_PROMPT_IMAGES", value_name = "DIR")]
-    pub(crate) prompt_images: Option<PathBuf>,
+    pub prompt_images: Option<PathBuf>,
     /// Pictures for synthetic image tasks, a text file with one https URL a line; they are fetched at the start, and from
     /// the public internet only.
     #[arg(long, env = "SN17_PROMPT_IMAGE_URLS", value_name = "FILE")]
-    pub(crate) prompt_image_urls: Option<PathBuf>,
+    pub prompt_image_urls: Option<PathBuf>,
     /// Prompts for synthetic tasks: a text file with one a line, or JSON such as a collector's batch; without it, a list
     /// of our own.
     #[arg(long, env = "SN17_PROMPTS")]
-    pub(crate) prompts: Option<PathBuf>,
+    pub prompts: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) prompt_check: PromptCheckArgs,
+    pub prompt_check: PromptCheckArgs,
     /// TLS certificate chain (PEM); without it, one is made for localhost.
     #[arg(long, requires = "tls_key", env = "SN17_TLS_CERTIFICATE")]
-    pub(crate) tls_certificate: Option<PathBuf>,
+    pub tls_certificate: Option<PathBuf>,
     /// TLS private key (PEM).
     #[arg(long, requires = "tls_certificate", env = "SN17_TLS_KEY")]
-    pub(crate) tls_key: Option<PathBuf>,
+    pub tls_key: Option<PathBuf>,
     /// Rate limits for each client address.
     #[arg(long, value_enum, default_value_t, env = "SN17_RATE_LIMITS")]
-    pub(crate) rate_limits: RateLimitsChoice,
+    pub rate_limits: RateLimitsChoice,
     #[command(flatten)]
-    pub(crate) proxies: ProxyArgs,
+    pub proxies: ProxyArgs,
     /// The address with which links to this network begin, such as `https://network.example`. Without it, each client gets the
     /// one that it has used.
     #[arg(long, env = "SN17_PUBLIC_URL", value_name = "URL")]
-    pub(crate) public_url: Option<PublicUrl>,
+    pub public_url: Option<PublicUrl>,
     #[command(flatten)]
-    pub(crate) cluster: ClusterArgs,
+    pub cluster: ClusterArgs,
     #[command(flatten)]
-    pub(crate) judge: JudgingArgs,
+    pub judge: JudgingArgs,
     /// Send clients' webhooks to private addresses too, fetch pictures from this machine too, and both without
     /// encryption: for trying them out on one machine.
     #[arg(long, env = "SN17_PRIVATE_WEBHOOKS")]
-    pub(crate) private_webhooks: bool,
+    pub private_webhooks: bool,
     /// Take submissions but do not score them here.
     #[arg(long, conflicts_with = "simulate", env = "SN17_NO_WORKER")]
-    pub(crate) no_worker: bool,
+    pub no_worker: bool,
     /// For those who develop clients and miners: scripted verdicts, controlled under /simulate. Loopback only.
     #[arg(long, env = "SN17_SIMULATE")]
-    pub(crate) simulate: bool,
+    pub simulate: bool,
     /// Which routes are served. This is not an argument: the command sets it.
     #[arg(skip)]
-    pub(crate) routes: Routes,
+    pub routes: Routes,
     /// Prompts for synthetic tasks that the command brings itself; none for the bundled ones.
     #[arg(skip)]
-    pub(crate) own_prompts: Vec<String>,
+    pub own_prompts: Vec<String>,
 }
 
 /// The choice of rate limits for each client address.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub(crate) enum RateLimitsChoice {
+pub enum RateLimitsChoice {
     /// The original gateway's.
     #[default]
     Original,
@@ -122,7 +122,7 @@ mod tests {
     use super::*;
 
     /// The settings that are installed with the systemd unit.
-    const SETTINGS: &str = include_str!("../../../../infra/host/serve.env");
+    const SETTINGS: &str = include_str!("../../../infra/host/serve.env");
 
     #[test]
     fn every_option_can_be_set_by_a_variable() {

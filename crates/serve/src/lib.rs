@@ -1,19 +1,23 @@
 //! `sn17 serve`: runs the whole network in one process, with a child process for scoring.
 
+#![expect(clippy::print_stdout, reason = "a command speaks on its terminal")]
+
 mod arguments;
 mod borrowing;
-pub(crate) mod chain;
-pub(crate) mod cluster;
-pub(crate) mod data;
+pub mod chain;
+pub mod cluster;
+pub mod data;
 mod gateway_link;
-pub(crate) mod judging;
+pub mod judging;
 mod loops;
 mod lost_blobs;
-pub(crate) mod metagraph;
-pub(crate) mod prompt_check;
-pub(crate) mod proxies;
+pub mod metagraph;
+pub mod pairs;
+pub mod prompt_check;
+pub mod proxies;
 pub(crate) mod scoring;
 mod service_manager;
+pub mod signer;
 mod simulate;
 mod tls;
 
@@ -39,20 +43,20 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-pub(crate) use arguments::{RateLimitsChoice, ServeArgs};
+pub use arguments::{RateLimitsChoice, ServeArgs};
 use data::{DataFolder, Running};
 use judging::JudgeChoice;
 use metagraph::Metagraph;
-pub(crate) use scoring::Scoring;
+pub use scoring::Scoring;
 use scoring::Start;
 use sn17_outbound::{Outbound, WebhookSender};
 
 #[derive(Debug)]
-pub(crate) struct Network {
-    pub(crate) app: Arc<App>,
-    pub(crate) address: SocketAddr,
+pub struct Network {
+    pub app: Arc<App>,
+    pub address: SocketAddr,
     has_http3: bool,
-    pub(crate) scoring: Scoring,
+    pub scoring: Scoring,
     judge: JudgeChoice,
     has_own_certificate: bool,
     /// The operator's own prompts, as `serve` prints them at its start.
@@ -90,7 +94,7 @@ impl Part {
     }
 }
 
-pub(crate) fn run(args: &ServeArgs) -> anyhow::Result<()> {
+pub fn run(args: &ServeArgs) -> anyhow::Result<()> {
     runtime()?.block_on(Network::serve(args, async |network| {
         print!("{}", network.summary(args).await?);
         service_manager::tell_ready();
@@ -112,13 +116,13 @@ fn policy(args: &ServeArgs) -> anyhow::Result<Policy> {
 
 impl Network {
     /// Opens the data folder, starts scoring and listens.
-    pub(crate) async fn start(args: &ServeArgs, policy: Policy) -> anyhow::Result<Self> {
+    pub async fn start(args: &ServeArgs, policy: Policy) -> anyhow::Result<Self> {
         Ok(Self::start_with(args, policy, || ()).await?.0)
     }
 
     /// Starts a network, lets `announce` say so, and runs it until it is told to stop. Whoever can reach it can stop it in
     /// order. Before that a signal ends it at once, as in a long upgrade.
-    pub(crate) async fn serve(
+    pub async fn serve(
         args: &ServeArgs,
         announce: impl AsyncFnOnce(&Self) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
@@ -282,10 +286,7 @@ impl Network {
     }
 
     /// Stops in order when `signal` comes, and at once at a second one.
-    pub(crate) async fn run_until(
-        self,
-        signal: impl Future<Output = anyhow::Result<()>>,
-    ) -> anyhow::Result<()> {
+    pub async fn run_until(self, signal: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
         tokio::select! {
             told = signal => told?,
             reason = self.store.stopped() => anyhow::bail!(
@@ -302,7 +303,7 @@ impl Network {
     }
 
     /// Lets open requests finish, then the submission that is being scored, then stops.
-    pub(crate) async fn stop(self) {
+    pub async fn stop(self) {
         self.folder.forget_running();
         self.app.leave();
         for part in self.parts {
@@ -356,7 +357,7 @@ async fn app(
 }
 
 /// The use cases over a data folder that no server has open.
-pub(crate) fn app_over(folder: &DataFolder) -> anyhow::Result<App> {
+pub fn app_over(folder: &DataFolder) -> anyhow::Result<App> {
     let clock = SystemClock::default();
     let Opened { ports, secret, .. } =
         open_ports(folder, sn17_store::Clock::system(), Options::default(), &Policy::default())?;

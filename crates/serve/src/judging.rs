@@ -13,11 +13,11 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
 use super::data::DataFolder;
-use crate::judge::pairs;
+use crate::pairs;
 
 /// The judge of `serve`.
 #[derive(Args, Clone, Debug)]
-pub(crate) struct JudgingArgs {
+pub struct JudgingArgs {
     /// Who compares miners' results [default: `model` with --judge-url, else as last time; `built-in` for a new network].
     #[arg(long = "judge", value_name = "JUDGE", value_enum, env = "SN17_JUDGE")]
     named: Option<JudgeChoice>,
@@ -30,7 +30,7 @@ pub(crate) struct JudgingArgs {
 
 /// Who compares results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum JudgeChoice {
+pub enum JudgeChoice {
     /// The networks that score: agreement with the prompt first, then quality.
     BuiltIn,
     /// The vision model at --judge-url.
@@ -41,7 +41,7 @@ pub(crate) enum JudgeChoice {
 
 impl JudgingArgs {
     /// As if nothing but `--judge` was given.
-    pub(crate) fn of(choice: JudgeChoice) -> Self {
+    pub fn of(choice: JudgeChoice) -> Self {
         Self { named: Some(choice), judge_at_once: 1, model: JudgeArgs::default() }
     }
 

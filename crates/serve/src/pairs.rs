@@ -14,15 +14,16 @@ const CLEAR: f32 = 0.7;
 const STRIDE: usize = 89;
 
 /// A question whose second result is the worse one.
-pub(super) struct Pair {
-    pub(super) prompt: String,
+#[derive(Debug)]
+pub struct Pair {
+    pub prompt: String,
     /// What is wrong with the second result; none if it is another object.
-    pub(super) damage: Option<Damage>,
-    pub(super) question: Question,
+    pub damage: Option<Damage>,
+    pub question: Question,
 }
 
 /// The pair of this number, the same on every machine. Wrong objects and the kinds of damage take turns.
-pub(super) fn nth(number: usize) -> anyhow::Result<Pair> {
+pub fn nth(number: usize) -> anyhow::Result<Pair> {
     let (prompts, seed) = (procedural::prompts(), number as u64);
     let [prompt, other] =
         [0, prompts.len() / 2].map(|offset| &prompts[(number * STRIDE + offset) % prompts.len()]);

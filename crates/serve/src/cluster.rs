@@ -18,7 +18,7 @@ const ASK_EVERY: Duration = Duration::from_secs(1);
 const SILENT_AFTER: Duration = Duration::from_secs(10);
 
 #[derive(Args, Clone, Debug, Default)]
-pub(crate) struct ClusterArgs {
+pub struct ClusterArgs {
     /// The other gateways of this cluster, as URLs separated by commas. Validators learn of them with every answer.
     #[arg(
         long,
@@ -47,12 +47,12 @@ pub(crate) struct ClusterArgs {
 
 impl ClusterArgs {
     /// A cluster with these other gateways.
-    pub(crate) fn peers<'a>(urls: impl Iterator<Item = &'a String>) -> anyhow::Result<Self> {
+    pub fn peers<'a>(urls: impl Iterator<Item = &'a String>) -> anyhow::Result<Self> {
         Ok(Self { peers: urls.map(|url| url.parse()).collect::<Result<_, _>>()?, ..Self::default() })
     }
 
     /// Work for these gateways of others.
-    pub(crate) fn borrowing(urls: &[String], signer: PathBuf) -> anyhow::Result<Self> {
+    pub fn borrowing(urls: &[String], signer: PathBuf) -> anyhow::Result<Self> {
         let gateways = urls.iter().map(|url| url.parse()).collect::<Result<_, _>>()?;
         Ok(Self { gateways, signer: Some(signer), ..Self::default() })
     }
@@ -78,7 +78,7 @@ impl ClusterArgs {
     }
 
     /// Starts to follow the cluster, and to take tasks from other gateways.
-    pub(crate) fn start(&self, app: &Arc<App>) -> anyhow::Result<Vec<JoinHandle<()>>> {
+    pub fn start(&self, app: &Arc<App>) -> anyhow::Result<Vec<JoinHandle<()>>> {
         let peers: Vec<GatewayLink> =
             self.peers.iter().map(GatewayLink::named).collect::<anyhow::Result<_>>()?;
         let mut tasks: Vec<JoinHandle<()>> =

@@ -26,15 +26,15 @@ use sn17_store::Found;
 use sn17_wire::{sr25519, ss58};
 
 use super::judging::JudgeChoice;
-pub(crate) use finding::Finding;
-pub(crate) use inventory::Inventory;
+pub use finding::Finding;
+pub use inventory::Inventory;
 use kind::{BEGIN_ANEW, Kind};
-pub(crate) use kind::{DUMP, RESTORING, inside};
-pub(crate) use owner::Leftovers;
+pub use kind::{DUMP, RESTORING, inside};
+pub use owner::Leftovers;
 use small_files::STARTED_WITH;
 
-pub(crate) const LEDGER: &str = "ledger";
-pub(crate) const BLOBS: &str = "blobs";
+pub const LEDGER: &str = "ledger";
+pub const BLOBS: &str = "blobs";
 const ADMIN_KEY: &str = "admin-key";
 const HOTKEY: &str = "validator-hotkey";
 const JUDGED_BY: &str = "judged-by";
@@ -45,13 +45,13 @@ const SECRET: &str = "api-key-secret";
 const SECRET_HASH: &str = "api-key-secret-hash";
 const TLS: &str = "tls";
 /// What a backup has of a data folder besides the store, as far as it is there.
-pub(crate) const COPIED: [&str; 10] =
+pub const COPIED: [&str; 10] =
     [ADMIN_KEY, SECRET, SECRET_HASH, JUDGED_BY, METAGRAPH, SCORED_BY, STARTED_WITH, TLS, HOTKEY, BLOBS];
 const RUNBOOK: &str = "docs/runbooks/damaged-store.md";
 
 /// The data folder and the paths in it.
 #[derive(Clone, Debug)]
-pub(crate) struct DataFolder {
+pub struct DataFolder {
     root: PathBuf,
     /// Whether a secret or a hotkey that is missing is written.
     makes_secrets: bool,
@@ -59,25 +59,25 @@ pub(crate) struct DataFolder {
 
 /// Where a running `serve` can be reached, for the other commands on this machine.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Running {
+pub struct Running {
     /// Base URL on the loopback interface.
-    pub(crate) url: String,
-    pub(crate) pid: u32,
+    pub url: String,
+    pub pid: u32,
 }
 
 impl DataFolder {
     /// The paths in a folder, whatever it holds.
-    pub(crate) fn at(root: &Path) -> Self {
+    pub fn at(root: &Path) -> Self {
         Self { root: root.to_owned(), makes_secrets: true }
     }
 
     /// The same folder, in which what is missing stays so.
-    pub(crate) fn making_nothing(self) -> Self {
+    pub fn making_nothing(self) -> Self {
         Self { makes_secrets: false, ..self }
     }
 
     /// Opens the folder of a network that has been started before. Creates nothing.
-    pub(crate) fn open(root: &Path) -> anyhow::Result<Self> {
+    pub fn open(root: &Path) -> anyhow::Result<Self> {
         let (kind, shown) = (Kind::of(root)?, root.display());
         match kind {
             Kind::Network => Ok(Self::at(root)),
@@ -94,7 +94,7 @@ impl DataFolder {
     }
 
     /// Fails if a folder that other files are to be written to is a network's or a backup.
-    pub(crate) fn keep_out_of(root: &Path) -> anyhow::Result<()> {
+    pub fn keep_out_of(root: &Path) -> anyhow::Result<()> {
         let what = match Kind::of(root)? {
             Kind::Free | Kind::Other(_) => return Ok(()),
             Kind::File => "a file",
@@ -112,7 +112,7 @@ impl DataFolder {
 
     /// Opens the folder for a network to start in. If it does not exist, it is created and only its owner may enter it. One that
     /// is something else is refused as it is.
-    pub(crate) fn create(root: &Path) -> anyhow::Result<Self> {
+    pub fn create(root: &Path) -> anyhow::Result<Self> {
         let (folder, kind) = (Self::at(root), Kind::of(root)?);
         let is_meant = matches!(kind, Kind::WithoutStore(_) | Kind::Other(_)) && folder.has(BEGIN_ANEW);
         if let Some(refusal) = kind.refusal(root).filter(|_| !is_meant) {
@@ -138,7 +138,7 @@ impl DataFolder {
     }
 
     /// What root would leave in this folder if it opened the store. None if that is in use, or belongs to this user.
-    pub(crate) fn leftovers(&self) -> anyhow::Result<Option<Leftovers>> {
+    pub fn leftovers(&self) -> anyhow::Result<Option<Leftovers>> {
         let store = self.ledger();
         if !store.exists() || sn17_store::is_in_use(&store) {
             return Ok(None);
@@ -147,7 +147,7 @@ impl DataFolder {
     }
 
     /// The store's folder, which holds all state but the blobs.
-    pub(crate) fn ledger(&self) -> PathBuf {
+    pub fn ledger(&self) -> PathBuf {
         self.root.join(LEDGER)
     }
 
@@ -162,7 +162,7 @@ impl DataFolder {
     }
 
     /// The default file of the registered miners.
-    pub(crate) fn metagraph(&self) -> PathBuf {
+    pub fn metagraph(&self) -> PathBuf {
         self.root.join(METAGRAPH)
     }
 
@@ -180,13 +180,13 @@ impl DataFolder {
     }
 
     /// The secret of the admin routes, for a start.
-    pub(crate) fn admin_key_or_new(&self) -> anyhow::Result<String> {
+    pub fn admin_key_or_new(&self) -> anyhow::Result<String> {
         self.secret(ADMIN_KEY, || hex::encode(host::random_secret()))?;
         self.admin_key()
     }
 
     /// The secret of the admin routes. A network that runs would not know a new one.
-    pub(crate) fn admin_key(&self) -> anyhow::Result<String> {
+    pub fn admin_key(&self) -> anyhow::Result<String> {
         let key = self.read(ADMIN_KEY)?;
         let is_long_enough = AdminKey::new(key.as_str()).is_some();
         anyhow::ensure!(is_long_enough, "{}/{ADMIN_KEY} is too short", self.root.display());
@@ -202,19 +202,19 @@ impl DataFolder {
     }
 
     /// Writes a note of where this process listens.
-    pub(crate) fn note_running(&self, running: &Running) -> anyhow::Result<()> {
+    pub fn note_running(&self, running: &Running) -> anyhow::Result<()> {
         let text = serde_json::to_string_pretty(running)?;
         write_secret(&self.running_file(), text.as_bytes())
     }
 
     /// The note of where the process that uses this folder listens. After a crash the note is out of date, and an
     /// unrelated process may answer at that URL: trust it only while the store is in use.
-    pub(crate) fn running(&self) -> Option<Running> {
+    pub fn running(&self) -> Option<Running> {
         TextFile::read(&self.running_file(), WRITTEN_BYTES_MAX).ok()?.json().ok()
     }
 
     /// Removes the note. Only the process that has the store open may call this.
-    pub(crate) fn forget_running(&self) {
+    pub fn forget_running(&self) {
         if let Err(error) = std::fs::remove_file(self.running_file())
             && error.kind() != ErrorKind::NotFound
         {
@@ -265,7 +265,7 @@ impl DataFolder {
     }
 
     /// The files that the network cannot do without, which no other output may replace.
-    pub(crate) fn own_files(&self) -> Vec<PathBuf> {
+    pub fn own_files(&self) -> Vec<PathBuf> {
         let small = COPIED.into_iter().chain([RUNNING]).map(|name| self.root.join(name));
         small.chain(inside(&self.tls())).chain(inside(&self.ledger())).collect()
     }

@@ -27,7 +27,7 @@ use super::judging::JudgeChoice;
 const AGAIN_AFTER: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Debug)]
-pub(crate) enum Scoring {
+pub enum Scoring {
     /// Models, in a child process.
     Models {
         folder: PathBuf,

@@ -11,7 +11,8 @@ use sn17_program::whole_file::write_whole;
 use super::{
     ADMIN_KEY, DataFolder, Finding, HOTKEY, JUDGED_BY, METAGRAPH, RUNBOOK, SCORED_BY, SECRET, SECRET_HASH,
 };
-use crate::serve::{metagraph, tls};
+use crate::metagraph;
+use crate::tls;
 
 /// The checksums of the files that the network was last started with, by which one is missed.
 pub(crate) const STARTED_WITH: &str = "started-with";
@@ -21,7 +22,7 @@ const NOTED: [&str; 7] = [ADMIN_KEY, JUDGED_BY, METAGRAPH, SCORED_BY, TLS[0], TL
 
 impl DataFolder {
     /// Fails unless the API keys' secret is there and is the one that its hash was made of.
-    pub(crate) fn check_key_secret(&self) -> anyhow::Result<()> {
+    pub fn check_key_secret(&self) -> anyhow::Result<()> {
         let hash = hex::encode(sn17_app::sha256(&self.read_key_secret()?));
         // Early releases have written none.
         let is_changed = self.has(SECRET_HASH) && self.read(SECRET_HASH)? != hash;
@@ -39,7 +40,7 @@ impl DataFolder {
     }
 
     /// The files that are gone or have changed since the last start. Of a folder without that note it is not known which it had.
-    pub(crate) fn changes(&self) -> Vec<Finding> {
+    pub fn changes(&self) -> Vec<Finding> {
         let note = fs::read_to_string(self.root.join(STARTED_WITH)).ok();
         let lines = note.iter().flat_map(|note| note.lines());
         let noted: BTreeMap<&str, &str> =
@@ -63,7 +64,7 @@ impl DataFolder {
     }
 
     /// The files that are there, but that `serve` would refuse, and the notes that it would miss.
-    pub(crate) fn faults(&self, has_real_scores: bool) -> Vec<Finding> {
+    pub fn faults(&self, has_real_scores: bool) -> Vec<Finding> {
         let [chain, key] = TLS.map(|name| self.root.join(name));
         let check = |name: &str| match name {
             ADMIN_KEY => self.admin_key().map(drop),

@@ -74,7 +74,7 @@ fn is_writable(path: &Path, is_folder: bool) -> bool {
 /// What root makes in another user's data folder while it uses the stopped network. It is given to the folder's owner, when
 /// root says so and again when this is dropped. Drop the store before.
 #[derive(Debug)]
-pub(crate) struct Leftovers {
+pub struct Leftovers {
     root: PathBuf,
     owner: Uid,
     group: Gid,
@@ -92,7 +92,7 @@ impl Leftovers {
     }
 
     /// Gives all that root has written into another user's folder to that user.
-    pub(crate) fn hand_over_all(root: &Path) -> anyhow::Result<()> {
+    pub fn hand_over_all(root: &Path) -> anyhow::Result<()> {
         let (root, folder) = (root.canonicalize()?, fs::metadata(root)?);
         let (owner, group) = (Uid::from_raw(folder.uid()), Gid::from_raw(folder.gid()));
         if owner == Uid::ROOT || rustix::process::geteuid() != Uid::ROOT {
@@ -105,7 +105,7 @@ impl Leftovers {
     }
 
     /// Gives the owner what is there by now.
-    pub(crate) fn hand_over(&self) {
+    pub fn hand_over(&self) {
         // Blobs that were there before are many, and root does not touch them.
         for (below, is_deep) in [("", false), ("ledger", true), ("blobs", false), ("blobs/.uploads", false)] {
             let folder = self.root.join(below);

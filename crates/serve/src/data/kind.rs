@@ -14,9 +14,9 @@ use super::{
 };
 
 /// The store's dump, which only a backup has.
-pub(crate) const DUMP: &str = "ledger.dump";
+pub const DUMP: &str = "ledger.dump";
 /// How the folder's name begins that `restore` makes first and removes last.
-pub(crate) const RESTORING: &str = ".restoring-";
+pub const RESTORING: &str = ".restoring-";
 /// The file by which an operator says that a new network is to begin in this folder. Unlike an option it holds for one start.
 pub(super) const BEGIN_ANEW: &str = "begin-anew";
 /// An upgrade that was interrupted may have moved the store here, and is finished when that is opened.
@@ -161,7 +161,7 @@ fn foreign(root: &Path) -> Option<PathBuf> {
 }
 
 /// What is in a folder, but for what every disk has. Nothing if it cannot be read.
-pub(crate) fn inside(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
+pub fn inside(folder: &Path) -> impl Iterator<Item = PathBuf> + use<> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     entries.filter(|entry| entry.file_name() != "lost+found").map(|entry| entry.path())
 }

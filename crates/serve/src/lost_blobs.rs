@@ -26,7 +26,7 @@ pub(super) async fn name(store: Embedded, data: PathBuf) {
 
 fn find(store: &Embedded, data: &Path, is_wanted: impl Fn() -> bool) -> PortResult<Vec<Finding>> {
     let look = || -> PortResult<Vec<Finding>> {
-        let mut inventory = Inventory::new();
+        let mut inventory = Inventory::default();
         store.read_items(|key, stored| {
             inventory.add(key, &stored);
             is_wanted()

@@ -14,7 +14,7 @@ use sn17_wire::metagraph::MetagraphError;
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 /// Reads and checks a metagraph file.
-pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<Neuron>> {
+pub fn read(file: &Path) -> anyhow::Result<Vec<Neuron>> {
     let text = TextFile::read(file, WRITTEN_BYTES_MAX)?;
     let neurons = sn17_wire::metagraph::Metagraph::read(text.as_bytes()).map_err(|error| {
         if let MetagraphError::Malformed(json) = &error { text.malformed(json) } else { error.into() }
@@ -88,7 +88,8 @@ fn version(file: &Path) -> anyhow::Result<Option<Version>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::serve::{app_over, data::DataFolder};
+    use crate::app_over;
+    use crate::data::DataFolder;
 
     const ALICE: &str = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
 

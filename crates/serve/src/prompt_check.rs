@@ -15,7 +15,7 @@ const WORD_COLUMNS: [&str; 4] = ["word", "words", "phrase", "term"];
 
 /// By default there are no such rules.
 #[derive(Args, Clone, Debug, Default)]
-pub(crate) struct PromptCheckArgs {
+pub struct PromptCheckArgs {
     /// Words and phrases that no prompt may have, a text file with one a line.
     #[arg(long, env = "SN17_REFUSED_WORDS", value_name = "FILE")]
     pub(crate) refused_words: Option<PathBuf>,

@@ -18,11 +18,11 @@ use super::{BLOBS, Finding};
 
 /// It takes the items in the order of the store, which has duels first, then submissions, then tasks.
 #[derive(Debug)]
-pub(crate) struct Inventory {
+pub struct Inventory {
     now: UnixMs,
     pub(crate) items: u64,
     /// Whether any miner has earned something by real models.
-    pub(crate) has_real_scores: bool,
+    pub has_real_scores: bool,
     /// Splats and prompts, by their names as blobs.
     files: BTreeMap<String, Content>,
     /// The splats of accepted submissions, and whether pictures were made of them.
@@ -48,8 +48,8 @@ struct Pictures {
     are_certain: bool,
 }
 
-impl Inventory {
-    pub(crate) fn new() -> Self {
+impl Default for Inventory {
+    fn default() -> Self {
         Self {
             now: SystemClock::default().now(),
             items: 0,
@@ -60,8 +60,10 @@ impl Inventory {
             kept: Vec::new(),
         }
     }
+}
 
-    pub(crate) fn add(&mut self, key: Key, stored: &Stored) {
+impl Inventory {
+    pub fn add(&mut self, key: Key, stored: &Stored) {
         self.items += 1;
         if stored.is_expired(self.now) {
             return;
@@ -117,7 +119,7 @@ impl Inventory {
 
     /// The blobs that a data folder or a backup lacks, or has with another length or checksum. `checksum` gives a file's SHA-256
     /// in hexadecimal, if that is known. The findings speak of the folder `shown`.
-    pub(crate) fn compare<'a>(
+    pub fn compare<'a>(
         &self,
         root: &Path,
         shown: &Path,

@@ -7,7 +7,7 @@ use ipnet::IpNet;
 use sn17_listen::Proxies;
 
 #[derive(Args, Clone, Debug, Default)]
-pub(crate) struct ProxyArgs {
+pub struct ProxyArgs {
     /// Trusted proxies in front of this server, as addresses or networks (10.0.0.0/8), separated by commas. For their
     /// requests, `x-forwarded-for` gives the client's address, and `x-forwarded-host`, `-proto`, `-port` and `forwarded` the one
     /// that it has used.
