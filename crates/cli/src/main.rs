@@ -11,11 +11,9 @@ mod backup;
 mod bench;
 mod client;
 mod demo;
-mod generator;
 mod judge;
 mod keys;
 mod manual;
-mod miner;
 mod models;
 mod picture_file;
 mod policy;
@@ -56,7 +54,7 @@ enum Command {
     /// Let an assistant ask for objects, look at them and save them: an MCP server on standard input and output.
     Mcp(client::mcp::McpArgs),
     /// Mine: pull tasks, generate, sign, submit.
-    Miner(miner::MinerArgs),
+    Miner(sn17_miner::MinerArgs),
     /// Ask a generator for objects, and report what a network would say of them; or compare two generators.
     Bench(Box<bench::BenchArgs>),
     /// Manage the API keys of a network.
@@ -126,7 +124,7 @@ fn main() -> ExitCode {
         Command::Make(args) => client::make::run(&args),
         Command::Login(args) => client::login::run(&args),
         Command::Mcp(args) => client::mcp::run(args),
-        Command::Miner(args) => miner::run(&args),
+        Command::Miner(args) => sn17_miner::run(&args),
         Command::Bench(args) => bench::run(&args),
         Command::Keys(args) => keys::run(args),
         Command::Status(args) => admin::run(args.into()),

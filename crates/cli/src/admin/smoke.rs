@@ -19,6 +19,9 @@ use reqwest::Url;
 use reqwest::header::LOCATION;
 use serde::Deserialize;
 use sn17_app::KeyLimits;
+use sn17_miner::generator::Generator;
+use sn17_miner::link::{Link, MinerFeedback};
+use sn17_miner::precheck;
 use sn17_outbound::address;
 use sn17_program::network_url::network_url;
 use sn17_program::stop_signal;
@@ -32,9 +35,6 @@ use sn17_wire::ss58;
 use sn17_wire::synapse::{Axon, ProtocolTask, SUCCESS};
 
 use super::server::{Roster, Server};
-use crate::generator::Generator;
-use crate::miner::link::{Link, MinerFeedback};
-use crate::miner::precheck;
 use step::{Lines, Step};
 
 /// The task's prompt, one that the procedural generator can draw.

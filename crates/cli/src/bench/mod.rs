@@ -22,12 +22,12 @@ use sn17_core::policy::Policy;
 use sn17_input_file::policy_file;
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_llm::JudgeArgs;
+use sn17_miner::generator::{GENERATED_WITHIN, Generator};
 use sn17_models::Choice;
 use sn17_outbound::address;
 use sn17_program::terminal::{print, print_json};
 use sn17_program::{runtime, stop_signal};
 
-use crate::generator::{GENERATED_WITHIN, Generator};
 use crate::judge;
 use comparison::Comparison;
 use folder::Folder;

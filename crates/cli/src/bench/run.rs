@@ -11,6 +11,8 @@ use sn17_app::{LoadedPrompt, Scored, Scorer};
 use sn17_core::acceptance::Assessment;
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
+use sn17_miner::generator::{Generator, Made, OtherKindOnly};
+use sn17_miner::precheck;
 use sn17_outbound::address;
 use sn17_program::terminal::printable;
 use sn17_render::Frame;
@@ -19,8 +21,6 @@ use super::folder::{Folder, Part};
 use super::progress::Progress;
 use super::prompts::Prompt;
 use super::row::{Measured, Row, Size, Verdict, note_repeats};
-use crate::generator::{Generator, Made, OtherKindOnly};
-use crate::miner::precheck;
 use crate::picture_file::PictureFormat;
 
 /// Width of the page's pictures: half of the judge's.

@@ -9,6 +9,9 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use sn17_core::gateways::Gateway;
 use sn17_core::policy::{LendingRules, MinerRules, OrganicRoute, Policy, TaskRules};
+use sn17_miner::generator::Generator;
+use sn17_miner::link::Link;
+use sn17_miner::work::{self, Event};
 use sn17_program::host;
 use sn17_serve::cluster::ClusterArgs;
 use sn17_serve::{Network, ServeArgs, signer};
@@ -20,9 +23,6 @@ use sn17_wire::validators::TasksReply;
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::{Client, DemoArgs, fresh_data, serve_args, write_neurons};
-use crate::generator::Generator;
-use crate::miner::link::Link;
-use crate::miner::work::{self, Event};
 
 const GATEWAYS: [&str; 3] = ["gateway-1", "gateway-2", "gateway-3"];
 const VALIDATORS: [&str; 2] = ["validator-1", "validator-2"];
@@ -226,7 +226,7 @@ async fn watch(places: &mut [Place], validators: &[Network]) -> anyhow::Result<(
 }
 
 fn table(places: &[Place], listed: &[Gateway], validators: &[Network], passed: Duration) -> String {
-    let now = crate::miner::link::now_secs();
+    let now = sn17_miner::link::now_secs();
     let mut table = format!(
         "{:>4} s  {:<10} {:>5}  {:>8}  {:>12}",
         passed.as_secs(),

@@ -19,6 +19,7 @@ use serde_json::json;
 use sn17_app::KeyLimits;
 use sn17_core::UnixMs;
 use sn17_core::policy::Policy;
+use sn17_miner::link::now_secs;
 use sn17_program::stop_signal;
 use sn17_program::terminal::print_json;
 use sn17_splat::procedural::{self, Quality};
@@ -35,7 +36,6 @@ use super::{
 };
 use crate::admin::server::Server;
 use crate::client::api::Api;
-use crate::miner::link::now_secs;
 use commands::{Make, Miner};
 use trace::Logs;
 use webhook::Receiver;

@@ -17,6 +17,9 @@ use sn17_core::Hotkey;
 use sn17_core::policy::{MinerRules, Policy, TaskRules};
 use sn17_http::Routes;
 use sn17_jobs::DeviceArgs;
+use sn17_miner::generator::Generator;
+use sn17_miner::link::Link;
+use sn17_miner::work::{self, Event};
 use sn17_models::Choice;
 use sn17_program::{host, runtime};
 use sn17_serve::chain::ChainArgs;
@@ -34,9 +37,6 @@ use sn17_wire::synapse::Axon;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 
-use crate::generator::Generator;
-use crate::miner::link::Link;
-use crate::miner::work::{self, Event};
 use pictures::{draw_sheet, write_picture};
 use report::{Happening, Report};
 

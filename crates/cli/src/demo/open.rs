@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use sn17_app::DUELS_PAGE_MAX;
 use sn17_core::policy::{MinerRules, Policy, TaskRules};
+use sn17_miner::generator::Generator;
 use sn17_program::{host, stop_signal};
 use sn17_serve::judging::{JudgeChoice, JudgingArgs};
 use sn17_serve::{Network, ServeArgs};
@@ -17,7 +18,6 @@ use tokio::sync::mpsc;
 use super::{
     Client, DemoArgs, check_prompt, fresh_data, models, serve_args, show_page, start_miner, write_metagraph,
 };
-use crate::generator::Generator;
 use craft::Craft;
 
 /// What the clients ask for before the browser opens, besides `--prompt`. Two cores score them in half a minute.

@@ -2,11 +2,11 @@
 
 use std::time::Instant;
 
+use sn17_miner::link::now_secs;
+use sn17_miner::work::Event;
 use sn17_wire::synapse::PromptKind;
 
 use super::Status;
-use crate::miner::link::now_secs;
-use crate::miner::work::Event;
 
 /// Something that happened to a miner.
 #[derive(Debug)]

@@ -5,12 +5,12 @@ use std::process::Stdio;
 
 use anyhow::Context as _;
 use serde::Deserialize;
+use sn17_miner::wallet;
 use sn17_wire::v1::{ShareBody, TaskBody};
 use tempfile::{NamedTempFile, TempDir};
 use tokio::process::{Child, Command};
 
 use super::{until, within};
-use crate::miner::wallet;
 
 pub(super) struct Miner {
     pub(super) name: &'static str,

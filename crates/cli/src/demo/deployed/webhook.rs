@@ -51,7 +51,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::miner::link::now_secs;
+    use sn17_miner::link::now_secs;
 
     const SECRET: &str = "whsec_c24xNy1leGFtcGxlLXNlY3JldC0yNGJ5dGVzIQ==";
 

@@ -1,17 +1,20 @@
 //! `sn17 miner`: the miner's side of the protocol. The demo and the smoke test use it too.
 
+#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command speaks on its terminal")]
+
 mod attempts;
 mod chat;
 mod crew;
 mod doctor;
-pub(crate) mod link;
+pub mod generator;
+pub mod link;
 mod network;
 mod notify;
-pub(crate) mod precheck;
+pub mod precheck;
 mod rules;
 mod troubles;
-pub(crate) mod wallet;
-pub(crate) mod work;
+pub mod wallet;
+pub mod work;
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
@@ -46,7 +49,7 @@ const LAST_ALERTS_WITHIN: Duration = Duration::from_secs(15);
 
 #[derive(Args, Debug)]
 #[command(args_conflicts_with_subcommands = true)]
-pub(crate) struct MinerArgs {
+pub struct MinerArgs {
     #[command(subcommand)]
     action: Option<Action>,
     #[command(flatten)]
@@ -187,7 +190,7 @@ impl RunArgs {
     }
 }
 
-pub(crate) fn run(args: &MinerArgs) -> anyhow::Result<()> {
+pub fn run(args: &MinerArgs) -> anyhow::Result<()> {
     match &args.action {
         Some(Action::NewKey { file }) => {
             let address = wallet::create(file)?;

@@ -43,7 +43,7 @@ enum Layout {
 }
 
 #[derive(Debug)]
-pub(crate) struct Endpoint {
+pub struct Endpoint {
     /// The possible URLs of its route.
     routes: [Url; 2],
     client: Client,

@@ -8,7 +8,7 @@ use sn17_wire::synapse::ProtocolTask;
 use super::{Generator, Made, OtherKindOnly};
 
 #[derive(Debug)]
-pub(crate) struct Pool(Vec<Member>);
+pub struct Pool(Vec<Member>);
 
 #[derive(Debug)]
 struct Member {

@@ -79,7 +79,7 @@ async fn assess(
 }
 
 /// The job of scoring an object outside a network.
-pub(crate) fn job(spz: &[u8], prompt: LoadedPrompt, rules: MetricRules, wants_pictures: bool) -> ScoringJob {
+pub fn job(spz: &[u8], prompt: LoadedPrompt, rules: MetricRules, wants_pictures: bool) -> ScoringJob {
     ScoringJob {
         task: TaskId(0),
         hotkey: Hotkey([0; 32]),
@@ -91,20 +91,20 @@ pub(crate) fn job(spz: &[u8], prompt: LoadedPrompt, rules: MetricRules, wants_pi
 }
 
 /// What is wrong with an object of this depth, if anything.
-pub(crate) fn too_flat(depth: f64) -> Option<String> {
+pub fn too_flat(depth: f64) -> Option<String> {
     (depth < DEPTH_MIN)
         .then(|| format!("the object is flat (depth {depth:.2}), and wins no duel against a deep one"))
 }
 
 /// Fails if a file is too large to be submitted.
-pub(crate) fn check_size(spz: &[u8], rules: &SubmissionRules) -> anyhow::Result<()> {
+pub fn check_size(spz: &[u8], rules: &SubmissionRules) -> anyhow::Result<()> {
     let (bytes, most) = (spz.len() as u64, rules.splat_bytes_max);
     anyhow::ensure!(bytes <= most, "it has {bytes} bytes when compressed, at most {most} are accepted");
     Ok(())
 }
 
 /// Fails if the network would refuse this object whatever it was asked for. Returns its depth.
-pub(crate) async fn check(spz: &[u8], rules: &SubmissionRules) -> anyhow::Result<f64> {
+pub async fn check(spz: &[u8], rules: &SubmissionRules) -> anyhow::Result<f64> {
     let (spz, rules) = (spz.to_vec(), *rules);
     tokio::task::spawn_blocking(move || draw(&spz, &rules))
         .await?

@@ -39,15 +39,16 @@ pub(crate) type Observer = Arc<dyn Fn(&Link, Event<'_>) + Send + Sync>;
 
 /// Options of a miner's loop.
 #[derive(Clone)]
-pub(crate) struct Options {
+#[expect(missing_debug_implementations, reason = "it holds a closure")]
+pub struct Options {
     /// Stop after this number of submissions; never if `None`.
-    pub(crate) submissions_max: Option<usize>,
-    pub(crate) report: Observer,
+    pub submissions_max: Option<usize>,
+    pub report: Observer,
 }
 
 /// An event of a miner's loop.
 #[derive(Debug)]
-pub(crate) enum Event<'a> {
+pub enum Event<'a> {
     /// The validator assigned a task.
     Pulled(&'a ProtocolTask),
     /// The validator answered a submission.
@@ -112,7 +113,7 @@ impl Place {
 /// Mines for one validator: until it has answered `submissions_max` submissions, or forever.
 ///
 /// Nothing is kept between runs: after a restart the validator hands out the same task again.
-pub(crate) async fn mine(link: Link, generator: Arc<Generator>, options: Options) {
+pub async fn mine(link: Link, generator: Arc<Generator>, options: Options) {
     let (_stays, left) = watch::channel(());
     let turns = Arc::new(Semaphore::new(1));
     mine_at(&Place { attempts: Attempts::default(), turns, left }, &link, &generator, &options).await;

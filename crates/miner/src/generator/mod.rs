@@ -29,10 +29,10 @@ use endpoint::Endpoint;
 use pool::Pool;
 
 /// Longest time for one task, with all attempts at it.
-pub(crate) const GENERATED_WITHIN: Duration = Duration::from_secs(280);
+pub const GENERATED_WITHIN: Duration = Duration::from_secs(280);
 
 #[derive(Debug)]
-pub(crate) enum Generator {
+pub enum Generator {
     /// A server that makes a splat of a prompt, as the base miners do.
     Endpoint(Box<Endpoint>),
     Command(Command),
@@ -46,16 +46,16 @@ pub(crate) enum Generator {
 
 /// What a generator has made.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Made {
+pub struct Made {
     /// In the network's format.
-    pub(crate) spz: Vec<u8>,
+    pub spz: Vec<u8>,
     /// From the request to the answer's last byte.
-    pub(crate) took: Duration,
+    pub took: Duration,
 }
 
 /// The generator takes no prompts of this kind.
 #[derive(Debug, thiserror::Error)]
-pub(crate) struct OtherKindOnly(PromptKind);
+pub struct OtherKindOnly(PromptKind);
 
 impl fmt::Display for OtherKindOnly {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -68,7 +68,7 @@ impl fmt::Display for OtherKindOnly {
 
 impl Generator {
     /// The generator that `--generator` names: a URL, a command or a built-in one. An object takes `within` at most.
-    pub(crate) fn named(name: &str, within: Duration) -> anyhow::Result<Self> {
+    pub fn named(name: &str, within: Duration) -> anyhow::Result<Self> {
         Ok(match name.strip_prefix(BUILT_IN) {
             Some(name) => Self::Procedural(Composer::named(name)?),
             None if Command::is_meant(name) => Self::Command(Command::new(name, within)?),
@@ -85,7 +85,7 @@ impl Generator {
 
     /// Composes objects from simple shapes for a miner of a demo or a test. It passes on other things, and on pictures unless
     /// `picture_of` says what all of them show.
-    pub(crate) fn procedural(quality: Quality, miner: Hotkey, picture_of: Option<&'static str>) -> Self {
+    pub fn procedural(quality: Quality, miner: Hotkey, picture_of: Option<&'static str>) -> Self {
         Self::Procedural(Composer {
             quality,
             seed: seed_of(miner),
@@ -102,7 +102,7 @@ impl Generator {
         Self::Procedural(Composer { quality: Quality::Intact, seed, picture_of: None, damage, is_known_only })
     }
 
-    pub(crate) fn folder(folder: &Path) -> anyhow::Result<Self> {
+    pub fn folder(folder: &Path) -> anyhow::Result<Self> {
         folder::splats_in(folder).map(Self::Folder)
     }
 
@@ -112,7 +112,7 @@ impl Generator {
     }
 
     /// Whether it is a part of this program. Such a generator is for trying a network out, with bad objects too.
-    pub(crate) const fn is_built_in(&self) -> bool {
+    pub const fn is_built_in(&self) -> bool {
         matches!(self, Self::Procedural(_) | Self::Own(..))
     }
 
@@ -133,7 +133,7 @@ impl Generator {
     }
 
     /// Fails if this source cannot make anything now. Asks for nothing.
-    pub(crate) async fn check(&self) -> anyhow::Result<()> {
+    pub async fn check(&self) -> anyhow::Result<()> {
         match self {
             Self::Endpoint(endpoint) => endpoint.check().await,
             Self::Command(command) => command.check(),
@@ -143,7 +143,7 @@ impl Generator {
     }
 
     /// Makes an object for a task. `None` if it has nothing to offer.
-    pub(crate) async fn make(&self, task: &ProtocolTask) -> anyhow::Result<Option<Made>> {
+    pub async fn make(&self, task: &ProtocolTask) -> anyhow::Result<Option<Made>> {
         let started = Instant::now();
         let answer = match self {
             Self::Endpoint(endpoint) => endpoint.generate(task).await?,

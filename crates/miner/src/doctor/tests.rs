@@ -4,7 +4,7 @@ use sn17_chain_node::{Chain, FakeNode, WireNeuron};
 use sn17_mock_server::{Mock, answer, nowhere};
 
 use super::*;
-use crate::miner::network::tests as chain;
+use crate::network::tests as chain;
 
 fn link(address: std::net::SocketAddr) -> Link {
     let hotkey = Keypair::from_mini_secret(&[1; 32]).hotkey();
@@ -116,7 +116,7 @@ fn the_doctor_takes_every_option_and_variable_of_the_miner() {
         };
         command.get_arguments().map(described).collect()
     };
-    let miner = crate::miner::MinerArgs::augment_args(clap::Command::new("miner"));
+    let miner = crate::MinerArgs::augment_args(clap::Command::new("miner"));
     let doctor = options(miner.find_subcommand("doctor").unwrap().clone());
     for option in options(miner) {
         assert!(doctor.contains(&option), "{option}");

@@ -40,7 +40,7 @@ const SHOWN_MAX: usize = 120;
 const OF_A_PROXY: [u16; 4] = [407, 502, 503, 504];
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum LinkError {
+pub enum LinkError {
     /// The validator did not answer.
     #[error("the validator cannot be reached: {}{}", causes(.0), proxy::note(.1.as_ref()))]
     Unreachable(reqwest::Error, Option<Proxy>),
@@ -66,17 +66,17 @@ pub(crate) enum LinkError {
 
 /// The answer to a submission.
 #[derive(Clone, Debug)]
-pub(crate) struct MinerFeedback {
-    pub(crate) feedback: Option<Feedback>,
+pub struct MinerFeedback {
+    pub feedback: Option<Feedback>,
     /// When the next pull is allowed, in Unix seconds.
-    pub(crate) cooldown_until: u64,
-    pub(crate) message: String,
+    pub cooldown_until: u64,
+    pub message: String,
 }
 
 /// A miner's connection to one validator. Like a dendrite of bittensor's SDK, it keeps the same uuid and sends
 /// increasing nonces.
 #[derive(Debug)]
-pub(crate) struct Link {
+pub struct Link {
     pub(crate) axon: Axon,
     pub(crate) keypair: Arc<Keypair>,
     client: Client,
@@ -93,7 +93,7 @@ pub(crate) struct Link {
 type Answer = (u16, HeaderMap, Vec<u8>);
 
 impl Link {
-    pub(crate) fn new(axon: Axon, keypair: Arc<Keypair>) -> anyhow::Result<Self> {
+    pub fn new(axon: Axon, keypair: Arc<Keypair>) -> anyhow::Result<Self> {
         let proxy = Proxy::of(&format!("http://{}:{}", axon.ip, axon.port));
         let client = proxy::client_for(&axon.ip, proxy.as_ref());
         let client = client.timeout(ANSWER_WITHIN).connect_timeout(CONNECT_WITHIN);
@@ -104,7 +104,7 @@ impl Link {
         Ok(Self { axon, keypair, client, uuid, nonce, proxy, is_signed_in_url, asked_pause })
     }
 
-    pub(crate) async fn pull(&self) -> Result<PullTaskReply, LinkError> {
+    pub async fn pull(&self) -> Result<PullTaskReply, LinkError> {
         let build = |signing: &Signing<'_>| synapse::pull_task(&self.axon, signing);
         let (status, headers, body) = self.ask(build, PULLED_WITHIN).await?;
         let lookup = |name: &str| headers.get(name).map(HeaderValue::as_bytes);
@@ -112,7 +112,7 @@ impl Link {
     }
 
     /// Submits a result. An empty one means that the miner passes on the task.
-    pub(crate) async fn submit(
+    pub async fn submit(
         &self,
         task_id: &str,
         prompt: &str,
@@ -276,7 +276,7 @@ fn nanoseconds() -> u64 {
     u64::try_from(since_epoch.as_nanos()).unwrap_or(u64::MAX)
 }
 
-pub(crate) fn now_secs() -> u64 {
+pub fn now_secs() -> u64 {
     SystemClock::default().now().secs()
 }
 

@@ -18,7 +18,7 @@ const AMOUNT: f32 = 0.5;
 
 /// Composes objects from simple shapes.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Composer {
+pub struct Composer {
     pub(super) quality: Quality,
     /// Two miners must not hand in the same bytes for one prompt.
     pub(super) seed: u64,

@@ -34,7 +34,7 @@ const OUTPUT_ENDS_WITHIN: Duration = Duration::from_secs(2);
 const KILLED_WITHIN: Duration = Duration::from_secs(2);
 
 #[derive(Debug)]
-pub(crate) struct Command {
+pub struct Command {
     /// With its placeholders.
     line: Line,
     within: Duration,

@@ -113,7 +113,7 @@ pub(super) fn btcli(command: &str, file: &Path) -> String {
 }
 
 /// Makes a new hotkey file that only its owner may read; returns the hotkey's ss58 address.
-pub(crate) fn create(file: &Path) -> anyhow::Result<String> {
+pub fn create(file: &Path) -> anyhow::Result<String> {
     anyhow::ensure!(!file.exists(), "{} exists already", file.display());
     let seed = host::random_secret();
     let keypair = Keypair::from_mini_secret(&seed);

@@ -14,7 +14,7 @@ const AWAY_AFTER: Duration = Duration::from_secs(60);
 
 /// What a miner's owner is told.
 #[derive(Clone, Debug)]
-pub(crate) enum Trouble {
+pub enum Trouble {
     /// What the feed of the miner's history can tell too.
     Alert(Alert),
     /// No pull or submission gets through, for this reason.
@@ -30,7 +30,7 @@ impl Trouble {
         }
     }
 
-    pub(crate) fn words(&self) -> String {
+    pub fn words(&self) -> String {
         match self {
             Self::Alert(alert) => alert.words(),
             Self::ValidatorAway(reason) => {
