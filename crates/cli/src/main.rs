@@ -9,7 +9,6 @@
 mod admin;
 mod backup;
 mod bench;
-mod client;
 mod demo;
 mod judge;
 mod keys;
@@ -22,12 +21,12 @@ mod redirector;
 mod render;
 mod score;
 mod share;
-mod spz;
 
 use std::io::{IsTerminal as _, Write as _};
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
+use sn17_client::{login, make, mcp, spz};
 use sn17_program::terminal;
 use sn17_score::runtime;
 use sn17_serve::signer;
@@ -48,11 +47,11 @@ enum Command {
     /// Run the network on this machine: HTTP surface, store and scoring.
     Serve(Box<sn17_serve::ServeArgs>),
     /// Ask a network for an object, and save it.
-    Make(client::make::MakeArgs),
+    Make(make::MakeArgs),
     /// Save the address of a network and your API key, for `make` and `mcp`.
-    Login(client::login::AccessArgs),
+    Login(login::AccessArgs),
     /// Let an assistant ask for objects, look at them and save them: an MCP server on standard input and output.
-    Mcp(client::mcp::McpArgs),
+    Mcp(mcp::McpArgs),
     /// Mine: pull tasks, generate, sign, submit.
     Miner(sn17_miner::MinerArgs),
     /// Ask a generator for objects, and report what a network would say of them; or compare two generators.
@@ -121,9 +120,9 @@ fn main() -> ExitCode {
     let result = match command {
         Command::Demo(args) => demo::run(&args),
         Command::Serve(args) => sn17_serve::run(&args),
-        Command::Make(args) => client::make::run(&args),
-        Command::Login(args) => client::login::run(&args),
-        Command::Mcp(args) => client::mcp::run(args),
+        Command::Make(args) => make::run(&args),
+        Command::Login(args) => login::run(&args),
+        Command::Mcp(args) => mcp::run(args),
         Command::Miner(args) => sn17_miner::run(&args),
         Command::Bench(args) => bench::run(&args),
         Command::Keys(args) => keys::run(args),

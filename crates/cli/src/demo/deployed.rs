@@ -17,6 +17,7 @@ use clap::Args;
 use serde::de::DeserializeOwned;
 use serde_json::json;
 use sn17_app::KeyLimits;
+use sn17_client::api::Api;
 use sn17_core::UnixMs;
 use sn17_core::policy::Policy;
 use sn17_miner::link::now_secs;
@@ -35,7 +36,6 @@ use super::{
     show_results, write_picture,
 };
 use crate::admin::server::Server;
-use crate::client::api::Api;
 use commands::{Make, Miner};
 use trace::Logs;
 use webhook::Receiver;

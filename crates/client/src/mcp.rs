@@ -41,7 +41,7 @@ const PICTURE: Frame = Frame { side_max: 2048, bytes_max: 600_000 };
 const TEXT_CHARS_MAX: usize = 10_000;
 
 #[derive(Args, Debug)]
-pub(crate) struct McpArgs {
+pub struct McpArgs {
     /// The only folder that the assistant reads pictures from and saves objects in; it is made if need be [default: the
     /// current one, but `~/sn17-objects` in place of `/` or the home folder].
     #[arg(long, value_name = "DIR")]
@@ -70,7 +70,7 @@ struct Tools {
     folder: Option<PathBuf>,
 }
 
-pub(crate) fn run(args: McpArgs) -> anyhow::Result<()> {
+pub fn run(args: McpArgs) -> anyhow::Result<()> {
     let home = std::env::home_dir().map(|home| home.canonicalize().unwrap_or(home));
     let folder =
         folder::choose(args.folder.as_deref(), std::env::current_dir().ok().as_deref(), home.as_deref());

@@ -28,7 +28,7 @@ const WAIT_SECS: u64 = 2;
 
 /// A network, and a key for it.
 #[derive(Debug)]
-pub(crate) struct Api {
+pub struct Api {
     url: String,
     /// The address for messages.
     shown: String,
@@ -43,7 +43,7 @@ struct Failure {
 }
 
 impl Api {
-    pub(crate) fn new(url: &str, key: &str, trust: &Trust) -> anyhow::Result<Self> {
+    pub fn new(url: &str, key: &str, trust: &Trust) -> anyhow::Result<Self> {
         sn17_outbound::check_secrecy(url)?;
         let host = Url::parse(url)?.host_str().unwrap_or_default().trim_matches(['[', ']']).to_owned();
         // Without redirects the key goes to this host alone.
@@ -57,7 +57,7 @@ impl Api {
     }
 
     /// Asks what the key may do. It tries again only if the server says when, so a wrong address is told at once.
-    pub(crate) async fn usage(&self) -> anyhow::Result<sn17_wire::v1::Usage> {
+    pub async fn usage(&self) -> anyhow::Result<sn17_wire::v1::Usage> {
         self.parse(&self.send_often(self.request(Method::GET, "/v1/usage")?, 1).await?)
     }
 
@@ -109,7 +109,7 @@ impl Api {
     }
 
     /// A file at an address that a task names.
-    pub(crate) async fn file(&self, path: &str) -> anyhow::Result<Vec<u8>> {
+    pub async fn file(&self, path: &str) -> anyhow::Result<Vec<u8>> {
         self.send_often(self.request(Method::GET, &format!("{path}?direct=1"))?, 0).await
     }
 

@@ -23,7 +23,7 @@ use super::api::Api;
 const HERE: &str = "http://127.0.0.1:4443";
 
 #[derive(Args, Debug, Default)]
-pub(crate) struct AccessArgs {
+pub struct AccessArgs {
     /// The network's address [default: that of `sn17 login`, else this machine's].
     #[arg(long, value_name = "URL", env = "SN17_URL", hide_env_values = true)]
     url: Option<String>,
@@ -44,7 +44,7 @@ struct Login {
     certificate: Option<String>,
 }
 
-pub(crate) fn run(args: &AccessArgs) -> anyhow::Result<()> {
+pub fn run(args: &AccessArgs) -> anyhow::Result<()> {
     let file = file().context("there is no home folder: set XDG_CONFIG_HOME")?;
     let (url, saved) = args.network(saved().ok().flatten());
     let certificate = args.trust.read()?.0.or(saved.and_then(|saved| saved.certificate));

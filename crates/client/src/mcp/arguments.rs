@@ -4,7 +4,7 @@ use anyhow::Context as _;
 use rmcp::model::{JsonObject, Tool};
 use serde_json::Value;
 
-use crate::client::numbers;
+use crate::numbers;
 
 /// The arguments of a call, sorted.
 #[derive(Debug, Default)]

@@ -18,7 +18,7 @@ const HEADER_BYTES: u64 = 256 << 10;
 
 /// Arguments of `sn17 spz`.
 #[derive(Debug, clap::Args)]
-pub(crate) struct SpzArgs {
+pub struct SpzArgs {
     #[command(subcommand)]
     command: SpzCommand,
 }
@@ -116,7 +116,7 @@ pub(crate) fn format_of(named: Option<Target>, file: &Path) -> anyhow::Result<Ex
 /// # Errors
 ///
 /// A file cannot be read, is no splat, or cannot be written; the message says what to do next.
-pub(crate) fn run(args: &SpzArgs) -> anyhow::Result<()> {
+pub fn run(args: &SpzArgs) -> anyhow::Result<()> {
     if let SpzCommand::Compress { input, output, .. }
     | SpzCommand::Decompress { input, output }
     | SpzCommand::Convert { input, output, .. } = &args.command

@@ -21,7 +21,7 @@ use crate::spz::{Target, format_of};
 
 #[derive(Args, Debug)]
 #[command(group = ArgGroup::new("wish").required(true))]
-pub(crate) struct MakeArgs {
+pub struct MakeArgs {
     /// What to make, in words. The name or address of a picture is taken for --image.
     #[arg(group = "wish")]
     prompt: Option<String>,
@@ -59,7 +59,7 @@ pub(crate) struct MakeArgs {
     access: AccessArgs,
 }
 
-pub(crate) fn run(args: &MakeArgs) -> anyhow::Result<()> {
+pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
     let image = image(args)?;
     let out = args.out.as_ref().and_then(Output::file);
     let format = format_of(args.to, out.unwrap_or(Path::new("object.spz")))?;
