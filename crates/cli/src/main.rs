@@ -6,27 +6,15 @@
     reason = "a command-line program speaks on its terminal"
 )]
 
-mod admin;
-mod backup;
-mod bench;
 mod demo;
-mod judge;
-mod keys;
 mod manual;
-mod models;
-mod picture_file;
-mod policy;
-mod prompts;
-mod redirector;
-mod render;
-mod score;
-mod share;
 
 use std::io::{IsTerminal as _, Write as _};
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 use sn17_client::{login, make, mcp, spz};
+use sn17_console::{admin, backup, bench, judge, keys, models, policy, prompts, redirector, render, score};
 use sn17_program::terminal;
 use sn17_score::runtime;
 use sn17_serve::signer;

@@ -213,6 +213,7 @@ const RULES: &[Rule] = &[
             "sn17-chain",
             "sn17-cleanup",
             "sn17-core",
+            "sn17-environment",
             "sn17-input-file",
             "sn17-jobs",
             "sn17-models",
@@ -242,6 +243,7 @@ const RULES: &[Rule] = &[
         ]),
         banned: &["aws-*"],
     },
+    Rule { package: "sn17-console", reach: Reach::Anything, banned: &["aws-*"] },
     // The heavy trees of the other hosts stay out of the default binary. So do two that newer versions of `half` and
     // `idna_adapter` bring for nothing that is used here, and that the first build would wait for: `cargo update -p half
     // --precise 2.6.0` and `-p idna_adapter --precise 1.1.0` leave them out.

@@ -18,6 +18,7 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 use sn17_app::KeyLimits;
 use sn17_client::api::Api;
+use sn17_console::admin::server::Server;
 use sn17_core::UnixMs;
 use sn17_core::policy::Policy;
 use sn17_miner::link::now_secs;
@@ -35,7 +36,6 @@ use super::{
     DemoArgs, IMAGE_RESULT, MINERS, PICTURE_OF, TEXT_RESULT, check_prompt, metagraph, show_page,
     show_results, write_picture,
 };
-use crate::admin::server::Server;
 use commands::{Make, Miner};
 use trace::Logs;
 use webhook::Receiver;

@@ -45,7 +45,7 @@ impl Contents {
 
 /// Reads every item of a dump.
 pub(super) fn inventory(dump: &Path, stop: &Stop) -> anyhow::Result<Inventory> {
-    let mut inventory = Inventory::new();
+    let mut inventory = Inventory::default();
     let read = File::open(dump).map_err(anyhow::Error::from).and_then(|file| {
         Ok(sn17_store::read_dump(BufReader::new(stop.reading(file)), |key, stored| {
             inventory.add(key, &stored);

@@ -29,13 +29,13 @@ use report::{Asked, Report};
 const PAUSE_SECS_MAX: u64 = 120;
 
 #[derive(Debug, Subcommand)]
-pub(crate) enum JudgeCommand {
+pub enum JudgeCommand {
     /// Put pairs with a known answer before the built-in judge, or before the model at --judge-url.
     Try(TryArgs),
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct TryArgs {
+pub struct TryArgs {
     /// Number of pairs: half with a wrong object, half with a damaged one. Ctrl-C prints the figures so far.
     #[arg(long, value_name = "N", default_value_t = 36, value_parser = clap::value_parser!(u16).range(1..))]
     pairs: u16,
@@ -57,7 +57,7 @@ pub(crate) struct TryArgs {
     model: JudgeArgs,
 }
 
-pub(crate) fn run(JudgeCommand::Try(args): &JudgeCommand) -> anyhow::Result<()> {
+pub fn run(JudgeCommand::Try(args): &JudgeCommand) -> anyhow::Result<()> {
     check_folder(&args.out).context("--out")?;
     runtime()?.block_on(async {
         let (judge, name) = open(args).await?;

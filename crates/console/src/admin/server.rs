@@ -23,7 +23,8 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(60);
 const DUMPED_WITHIN: Duration = Duration::from_secs(6 * 3600);
 
 /// A client for the admin routes of a running network.
-pub(crate) struct Server {
+#[expect(missing_debug_implementations, reason = "it holds the admin key")]
+pub struct Server {
     client: reqwest::Client,
     base: String,
     admin_key: String,
@@ -31,9 +32,9 @@ pub(crate) struct Server {
 
 /// The registered miners and the network's validator.
 #[derive(Clone, Debug, Deserialize)]
-pub(crate) struct Roster {
+pub struct Roster {
     /// The validator's ss58 address.
-    pub(crate) validator: String,
+    pub validator: String,
     pub(super) neurons: Vec<NeuronEntry>,
 }
 
@@ -66,7 +67,7 @@ impl Server {
 
     /// A client for a network on this machine, which is reached over plain HTTP. It uses no proxy, and no certificates:
     /// small systems have none, and without any the client would be refused.
-    pub(crate) fn local(url: &str, admin_key: String) -> anyhow::Result<Self> {
+    pub fn local(url: &str, admin_key: String) -> anyhow::Result<Self> {
         Self::new(reqwest::Client::builder().no_proxy().tls_certs_only([]), url, admin_key)
     }
 
@@ -77,7 +78,7 @@ impl Server {
         Ok(Self { client, base, admin_key })
     }
 
-    pub(crate) async fn add_key(&self, owner: &str, limits: KeyLimits) -> anyhow::Result<String> {
+    pub async fn add_key(&self, owner: &str, limits: KeyLimits) -> anyhow::Result<String> {
         let KeyLimits { hourly, daily } = limits;
         let body = serde_json::json!({ "owner": owner, "hourly": hourly, "daily": daily });
         Ok(self.send::<Made>(self.client.post(self.url("keys")).json(&body)).await?.key)
@@ -105,18 +106,18 @@ impl Server {
         Ok(self.send::<Redriven>(request).await?.redriven)
     }
 
-    pub(crate) async fn roster(&self) -> anyhow::Result<Roster> {
+    pub async fn roster(&self) -> anyhow::Result<Roster> {
         self.send(self.client.get(self.url("metagraph"))).await
     }
 
     /// Replaces the registered miners by these; returns how many there are.
-    pub(crate) async fn register(&self, metagraph: &Metagraph) -> anyhow::Result<usize> {
+    pub async fn register(&self, metagraph: &Metagraph) -> anyhow::Result<usize> {
         let request = self.client.put(self.url("metagraph")).json(metagraph);
         Ok(self.send::<Applied>(request).await?.miners)
     }
 
     /// One page of the miners' standings, in the order of their uids. It begins after uid `after`, or with the first.
-    pub(crate) async fn standings(&self, after: Option<u16>) -> anyhow::Result<Snapshot> {
+    pub async fn standings(&self, after: Option<u16>) -> anyhow::Result<Snapshot> {
         let query = after.map_or_else(String::new, |uid| format!("&after={uid}"));
         let request = self.client.get(self.url(&format!("standings?synthetic=true{query}")));
         let page = self.send::<Standings>(request).await?.check();

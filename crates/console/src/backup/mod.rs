@@ -23,12 +23,12 @@ use tokio::runtime::Runtime;
 use crate::admin::Admin;
 use check::Contents;
 use files::Listing;
-pub(crate) use restore::{RestoreArgs, restore};
+pub use restore::{RestoreArgs, restore};
 use stop::Stop;
 use sums::Sums;
 
 #[derive(Args, Debug)]
-pub(crate) struct BackupArgs {
+pub struct BackupArgs {
     /// The folder to make, or an empty one. It holds the network's secrets, and only you can read them.
     backup: PathBuf,
     /// The network's data folder.
@@ -39,7 +39,7 @@ pub(crate) struct BackupArgs {
     json: bool,
 }
 
-pub(crate) fn back_up(args: &BackupArgs) -> anyhow::Result<()> {
+pub fn back_up(args: &BackupArgs) -> anyhow::Result<()> {
     let folder = DataFolder::open(&args.data)?.making_nothing();
     let (backup, shown) = (real_path(&args.backup), args.backup.display());
     anyhow::ensure!(files::is_free(&args.backup)?, "{shown} is there already; name a new or an empty folder");

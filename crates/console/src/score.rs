@@ -21,7 +21,7 @@ const SPLATS_MAX: usize = 2_000_000;
 
 /// Scores a splat file as the network does.
 #[derive(Args, Debug)]
-pub(crate) struct ScoreArgs {
+pub struct ScoreArgs {
     /// Splats to score: PLY, SPZ, .splat, .ksplat, .sog or glTF, in any dialect.
     file: PathBuf,
     /// Turn the object by 180° around the x axis, as scans in PLY need it. Those in .splat and .ksplat are turned by
@@ -48,7 +48,7 @@ pub(crate) struct ScoreArgs {
 ///
 /// # Errors
 /// Fails if a file cannot be read, if it is no splat that can be scored, or if the models fail.
-pub(crate) fn run(args: &ScoreArgs) -> anyhow::Result<()> {
+pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     let splat = submission(&args.file, args.upside_down)?;
     let prompt = match (&args.prompt, &args.image) {
         (Some(text), _) => LoadedPrompt::Text(text.clone()),

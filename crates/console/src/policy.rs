@@ -8,7 +8,7 @@ use sn17_core::policy::Policy;
 use sn17_input_file::policy_file;
 
 #[derive(Args, Debug)]
-pub(crate) struct PolicyArgs {
+pub struct PolicyArgs {
     /// `default`, `small` (for two to ten miners), or a JSON file, which is checked.
     #[arg(default_value = "default")]
     policy: PathBuf,
@@ -17,7 +17,7 @@ pub(crate) struct PolicyArgs {
     changes: bool,
 }
 
-pub(crate) fn run(args: &PolicyArgs) -> anyhow::Result<()> {
+pub fn run(args: &PolicyArgs) -> anyhow::Result<()> {
     let policy = policy_file::read(&args.policy)?;
     policy.validate()?;
     let text = if args.changes {

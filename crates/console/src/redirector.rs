@@ -27,7 +27,7 @@ use edge::Edge;
 const HEADER_BYTES_MAX: usize = 16 << 10;
 
 #[derive(Args, Clone, Debug)]
-pub(crate) struct RedirectorArgs {
+pub struct RedirectorArgs {
     /// Address for plain HTTP: the one that the validator's axon is published with.
     #[arg(long, default_value = "0.0.0.0:4443", env = "SN17_LISTEN", value_parser = sn17_listen::address::redirector)]
     listen: SocketAddr,
@@ -43,7 +43,7 @@ pub(crate) struct RedirectorArgs {
 ///
 /// # Errors
 /// Fails if it cannot listen.
-pub(crate) fn run(args: RedirectorArgs) -> anyhow::Result<()> {
+pub fn run(args: RedirectorArgs) -> anyhow::Result<()> {
     runtime()?.block_on(redirect(args))
 }
 

@@ -25,7 +25,7 @@ const TIME_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// Renders a splat file as the scoring does.
 #[derive(Args, Debug)]
-pub(crate) struct RenderArgs {
+pub struct RenderArgs {
     /// Splats to render: PLY, SPZ, .splat, .ksplat, .sog or glTF, in any dialect.
     file: PathBuf,
     /// Where to write the picture. Its ending says how: .png, .jpg or .webp. `-` is standard output.
@@ -77,7 +77,7 @@ enum Backend {
 ///
 /// # Errors
 /// Fails if the file cannot be read or decoded, if it cannot be rendered, or if the picture cannot be written.
-pub(crate) fn run(args: &RenderArgs) -> anyhow::Result<()> {
+pub fn run(args: &RenderArgs) -> anyhow::Result<()> {
     let format = args.output.file().map_or(Ok(PictureFormat::Png), PictureFormat::of)?;
     args.output.check(Some(&args.file))?;
     let mut splats = sn17_splat_file::read_and_tell(&args.file)?.splats;

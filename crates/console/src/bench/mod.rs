@@ -36,7 +36,7 @@ use report::{Against, Report, Settings};
 use run::{Outage, Run, Until};
 
 #[derive(Args, Debug)]
-pub(crate) struct BenchArgs {
+pub struct BenchArgs {
     /// The generator, as for `sn17 miner`; or `builtin:procedural`, and with a damage such as `builtin:noise=0.3`. Several
     /// copies of one generator share the prompts.
     #[arg(long, value_name = "URL|COMMAND", required = true)]
@@ -87,7 +87,7 @@ enum Rival {
     Report(Folder, Box<Report>),
 }
 
-pub(crate) fn run(args: &BenchArgs) -> anyhow::Result<()> {
+pub fn run(args: &BenchArgs) -> anyhow::Result<()> {
     runtime()?.block_on(async {
         tokio::select! {
             ended = bench(args) => ended,

@@ -20,7 +20,7 @@ const PREFIX_CHARS: usize = 8;
 #[command(mut_arg("url", |url| url.global(true).requires(Resettable::Reset)))]
 #[command(mut_arg("admin_key", |key| key.global(true)))]
 #[command(mut_arg("trust_certificate", |file| file.global(true)))]
-pub(crate) struct KeysArgs {
+pub struct KeysArgs {
     /// The network's data folder.
     #[arg(long, default_value = "data", env = "SN17_DATA", global = true)]
     data: PathBuf,
@@ -57,7 +57,7 @@ enum Action {
     },
 }
 
-pub(crate) fn run(args: KeysArgs) -> anyhow::Result<()> {
+pub fn run(args: KeysArgs) -> anyhow::Result<()> {
     runtime()?.block_on(async {
         let admin = args.network.open(&args.data)?;
         match &args.action {

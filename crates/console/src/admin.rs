@@ -5,7 +5,7 @@
 
 mod metagraph;
 mod network;
-pub(crate) mod server;
+pub mod server;
 mod smoke;
 mod standings;
 mod status;
@@ -29,7 +29,7 @@ pub(crate) use network::Network;
 use server::Server;
 
 #[derive(Args, Debug)]
-pub(crate) struct AdminArgs {
+pub struct AdminArgs {
     /// The network's data folder.
     #[arg(long, default_value = "data", env = "SN17_DATA", global = true)]
     data: PathBuf,
@@ -68,7 +68,7 @@ enum Action {
 
 /// `sn17 status`, which is short for `sn17 admin status`.
 #[derive(Args, Debug)]
-pub(crate) struct ShortStatusArgs {
+pub struct ShortStatusArgs {
     /// The network's data folder.
     #[arg(long, default_value = "data", env = "SN17_DATA")]
     data: PathBuf,
@@ -82,7 +82,7 @@ impl From<ShortStatusArgs> for AdminArgs {
     }
 }
 
-pub(crate) fn run(args: AdminArgs) -> anyhow::Result<()> {
+pub fn run(args: AdminArgs) -> anyhow::Result<()> {
     let AdminArgs { data, action } = args;
     runtime()?.block_on(async {
         match action {

@@ -14,7 +14,7 @@ use super::stop::Stop;
 use super::sums::{self, Sums};
 
 #[derive(Args, Debug)]
-pub(crate) struct RestoreArgs {
+pub struct RestoreArgs {
     /// A folder that `sn17 backup` has made.
     backup: PathBuf,
     /// The data folder to fill, which must be empty or not exist.
@@ -28,7 +28,7 @@ pub(crate) struct RestoreArgs {
     json: bool,
 }
 
-pub(crate) fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
+pub fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
     let (backup, data) = (&args.backup, &args.data);
     anyhow::ensure!(
         args.dry_run || files::is_free(data)?,

@@ -1,0 +1,18 @@
+//! The commands of operators, and the tools for splats, generators, judges and prompts. Each public module is the command
+//! of its name.
+
+#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command speaks on its terminal")]
+
+pub mod admin;
+pub mod backup;
+pub mod bench;
+pub mod judge;
+pub mod keys;
+pub mod models;
+mod picture_file;
+pub mod policy;
+pub mod prompts;
+pub mod redirector;
+pub mod render;
+pub mod score;
+mod share;
