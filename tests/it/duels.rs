@@ -150,7 +150,10 @@ async fn du_1_a_new_network_has_a_judge_of_its_own() {
     if !binary::can_score() {
         return;
     }
-    let server = arena(&[]).await;
+    // Noise has every colour, and so would fit a prompt that names another one better.
+    let prompts = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&prompts, "a green robot").unwrap();
+    let server = arena(&["--prompts", prompts.path().to_str().unwrap()]).await;
     let miners = [server.miner(1), server.miner(2)];
     let task = meet(&server, &miners).await;
     let made = [Quality::Intact, Quality::Noisy].map(|quality| payload::composed("a green robot", quality));
