@@ -107,7 +107,7 @@ fn main() -> ExitCode {
     }
     let result = match command {
         Command::Demo(args) => demo::run(&args),
-        Command::Serve(args) => sn17_serve::run(&args),
+        Command::Serve(args) => sn17_serve::run(*args),
         Command::Make(args) => make::run(&args),
         Command::Login(args) => login::run(&args),
         Command::Mcp(args) => mcp::run(args),

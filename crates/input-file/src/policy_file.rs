@@ -24,6 +24,11 @@ pub fn read(name: &Path) -> anyhow::Result<Policy> {
     }
 }
 
+/// The same, or the default policy if none is named.
+pub fn read_or_default(name: Option<&Path>) -> anyhow::Result<Policy> {
+    name.map_or_else(|| Ok(Policy::default()), read)
+}
+
 fn read_file(file: &Path) -> anyhow::Result<Policy> {
     let text = TextFile::read(file, WRITTEN_BYTES_MAX)?;
     let policy = sn17_wire::policy::from_json(text.as_str()).map_err(|error| {

@@ -1,102 +1,155 @@
 //! The arguments of `sn17 serve`.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
+use ipnet::IpNet;
 use sn17_app::PublicUrl;
 use sn17_core::Hotkey;
-use sn17_http::{RateLimits, Routes};
+use sn17_http::RateLimits;
+use sn17_input_file::policy_file;
 use sn17_jobs::DeviceArgs;
+use sn17_listen::Proxies;
 use sn17_models::Choice;
 use sn17_wire::ss58;
 
 use super::chain::ChainArgs;
 use super::cluster::ClusterArgs;
+use super::config::{Config, Verdicts};
 use super::judging::JudgingArgs;
 use super::prompt_check::PromptCheckArgs;
-use super::proxies::ProxyArgs;
 
 #[derive(Args, Clone, Debug)]
 pub struct ServeArgs {
     /// Address for plain HTTP and TLS, on one port: `ADDRESS:PORT`, `NAME:PORT`, or only a port.
     #[arg(long, default_value = "127.0.0.1:4443", env = "SN17_LISTEN", value_parser = sn17_listen::address::serve)]
-    pub listen: SocketAddr,
+    listen: SocketAddr,
     /// Folder for everything that is kept.
     #[arg(long, default_value = "data", env = "SN17_DATA")]
-    pub data: PathBuf,
+    data: PathBuf,
     /// The validator hotkey that miners address and sign for (ss58). Without it, one is made for the data folder.
     #[arg(long, env = "SN17_VALIDATOR_HOTKEY", value_parser = ss58::decode)]
-    pub validator_hotkey: Option<Hotkey>,
+    validator_hotkey: Option<Hotkey>,
     /// The registered miners, a JSON file that is read again whenever it changes [default: DATA/metagraph.json].
     #[arg(long, env = "SN17_METAGRAPH")]
-    pub metagraph: Option<PathBuf>,
+    metagraph: Option<PathBuf>,
     #[command(flatten)]
-    pub chain: ChainArgs,
+    chain: ChainArgs,
     /// The numbers of the network's rules: `small`, for two to ten miners, or a JSON file; whatever it leaves out keeps its
     /// default.
     #[arg(long, env = "SN17_POLICY")]
-    pub policy: Option<PathBuf>,
+    policy: Option<PathBuf>,
     /// The models that score: `open`, `open-1`, `open-2`, `original`, `synthetic`, or a folder. Without it, a network keeps those
     /// that it began with, and a new one takes the open set, which is downloaded once. `open` is `open-2`, unless the network
     /// has paid by `open-1`.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
-    pub models: Option<Choice>,
+    models: Option<Choice>,
     #[command(flatten)]
-    pub devices: DeviceArgs,
+    devices: DeviceArgs,
     /// Pictures for synthetic image tasks, a folder of PNG, JPEG and WebP files.
     #[arg(long, env = "SN17_PROMPT_IMAGES", value_name = "DIR")]
-    pub prompt_images: Option<PathBuf>,
+    prompt_images: Option<PathBuf>,
     /// Pictures for synthetic image tasks, a text file with one https URL a line; they are fetched at the start, and from
     /// the public internet only.
     #[arg(long, env = "SN17_PROMPT_IMAGE_URLS", value_name = "FILE")]
-    pub prompt_image_urls: Option<PathBuf>,
+    prompt_image_urls: Option<PathBuf>,
     /// Prompts for synthetic tasks: a text file with one a line, or JSON such as a collector's batch; without it, a list
     /// of our own.
     #[arg(long, env = "SN17_PROMPTS")]
-    pub prompts: Option<PathBuf>,
+    prompts: Option<PathBuf>,
     #[command(flatten)]
-    pub prompt_check: PromptCheckArgs,
-    /// TLS certificate chain (PEM); without it, one is made for localhost.
-    #[arg(long, requires = "tls_key", env = "SN17_TLS_CERTIFICATE")]
-    pub tls_certificate: Option<PathBuf>,
-    /// TLS private key (PEM).
-    #[arg(long, requires = "tls_certificate", env = "SN17_TLS_KEY")]
-    pub tls_key: Option<PathBuf>,
-    /// Rate limits for each client address.
-    #[arg(long, value_enum, default_value_t, env = "SN17_RATE_LIMITS")]
-    pub rate_limits: RateLimitsChoice,
+    prompt_check: PromptCheckArgs,
     #[command(flatten)]
-    pub proxies: ProxyArgs,
+    listener: ListenerArgs,
     /// The address with which links to this network begin, such as `https://network.example`. Without it, each client gets the
     /// one that it has used.
     #[arg(long, env = "SN17_PUBLIC_URL", value_name = "URL")]
-    pub public_url: Option<PublicUrl>,
+    public_url: Option<PublicUrl>,
     #[command(flatten)]
-    pub cluster: ClusterArgs,
+    cluster: ClusterArgs,
     #[command(flatten)]
-    pub judge: JudgingArgs,
+    judge: JudgingArgs,
     /// Send clients' webhooks to private addresses too, fetch pictures from this machine too, and both without
     /// encryption: for trying them out on one machine.
     #[arg(long, env = "SN17_PRIVATE_WEBHOOKS")]
-    pub private_webhooks: bool,
+    private_webhooks: bool,
     /// Take submissions but do not score them here.
     #[arg(long, conflicts_with = "simulate", env = "SN17_NO_WORKER")]
-    pub no_worker: bool,
+    no_worker: bool,
     /// For those who develop clients and miners: scripted verdicts, controlled under /simulate. Loopback only.
     #[arg(long, env = "SN17_SIMULATE")]
-    pub simulate: bool,
-    /// Which routes are served. This is not an argument: the command sets it.
-    #[arg(skip)]
-    pub routes: Routes,
-    /// Prompts for synthetic tasks that the command brings itself; none for the bundled ones.
-    #[arg(skip)]
-    pub own_prompts: Vec<String>,
+    simulate: bool,
+}
+
+impl ServeArgs {
+    /// Reads the policy that they name.
+    pub fn into_config(self) -> anyhow::Result<Config> {
+        let verdicts = match (self.simulate, self.no_worker) {
+            (true, _) => Verdicts::Scripted,
+            (false, true) => Verdicts::Off,
+            (false, false) => Verdicts::Scored { program: None },
+        };
+        Ok(Config {
+            listen: self.listen,
+            data: self.data,
+            validator: self.validator_hotkey,
+            metagraph: self.metagraph,
+            chain: self.chain,
+            policy: policy_file::read_or_default(self.policy.as_deref())?,
+            verdicts,
+            models: self.models,
+            devices: self.devices,
+            judge: self.judge,
+            prompts: self.prompts,
+            prompt_images: self.prompt_images,
+            prompt_image_urls: self.prompt_image_urls,
+            prompt_check: self.prompt_check,
+            public_url: self.public_url,
+            cluster: self.cluster,
+            private_webhooks: self.private_webhooks,
+            ..self.listener.into_config()
+        })
+    }
+}
+
+// The options of a listener, which a collector has too. A doc comment would become the command's help.
+#[derive(Args, Clone, Debug)]
+pub struct ListenerArgs {
+    /// TLS certificate chain (PEM); without it, one is made for localhost.
+    #[arg(long, requires = "tls_key", env = "SN17_TLS_CERTIFICATE")]
+    tls_certificate: Option<PathBuf>,
+    /// TLS private key (PEM).
+    #[arg(long, requires = "tls_certificate", env = "SN17_TLS_KEY")]
+    tls_key: Option<PathBuf>,
+    /// Rate limits for each client address.
+    #[arg(long, value_enum, default_value_t, env = "SN17_RATE_LIMITS")]
+    rate_limits: RateLimitsChoice,
+    /// Trusted proxies in front of this server, as addresses or networks (10.0.0.0/8), separated by commas. For their
+    /// requests, `x-forwarded-for` gives the client's address, and `x-forwarded-host`, `-proto`, `-port` and `forwarded` the one
+    /// that it has used.
+    #[arg(long, value_name = "IP", value_delimiter = ',', value_parser = read_network, env = "SN17_TRUSTED_PROXIES")]
+    trusted_proxies: Vec<IpNet>,
+}
+
+impl ListenerArgs {
+    /// The defaults with these options.
+    pub fn into_config(self) -> Config {
+        Config {
+            certificate: self.tls_certificate.zip(self.tls_key),
+            rate_limits: match self.rate_limits {
+                RateLimitsChoice::Original => RateLimits::default(),
+                RateLimitsChoice::None => RateLimits::NONE,
+            },
+            proxies: Proxies::new(self.trusted_proxies),
+            ..Config::default()
+        }
+    }
 }
 
 /// The choice of rate limits for each client address.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-pub enum RateLimitsChoice {
+enum RateLimitsChoice {
     /// The original gateway's.
     #[default]
     Original,
@@ -104,13 +157,10 @@ pub enum RateLimitsChoice {
     None,
 }
 
-impl RateLimitsChoice {
-    pub(super) fn limits(self) -> RateLimits {
-        match self {
-            Self::Original => RateLimits::default(),
-            Self::None => RateLimits::NONE,
-        }
-    }
+fn read_network(text: &str) -> Result<IpNet, String> {
+    let address = || text.parse::<IpAddr>().map(IpNet::from);
+    let network = text.parse().or_else(|_| address());
+    network.map_err(|_| "neither an IP address nor a network like 10.0.0.0/8".to_owned())
 }
 
 #[cfg(test)]
@@ -137,6 +187,18 @@ mod tests {
         for (name, _) in settings {
             let name = name.trim_start_matches('#');
             assert!(variables.contains(name) || name == "RUST_LOG", "infra/host/serve.env: {name}");
+        }
+    }
+
+    #[test]
+    fn proxies_are_addresses_or_networks() {
+        for (text, network) in
+            [("10.0.0.0/8", "10.0.0.0/8"), ("10.0.0.1", "10.0.0.1/32"), ("2001:db8::1", "2001:db8::1/128")]
+        {
+            assert_eq!(read_network(text).unwrap().to_string(), network);
+        }
+        for text in ["", "nginx", "10.0.0.1:80", "10.0.0.0/33"] {
+            assert!(read_network(text).is_err(), "{text}");
         }
     }
 }

@@ -27,7 +27,7 @@ pub struct ChainArgs {
         value_delimiter = ',',
         conflicts_with = "metagraph"
     )]
-    subtensor: Vec<Endpoint>,
+    pub subtensor: Vec<Endpoint>,
     /// Seconds between two fetches of the metagraph.
     #[arg(
         long,
@@ -37,18 +37,18 @@ pub struct ChainArgs {
         value_parser = clap::value_parser!(u64).range(1..=86_400),
         requires = "subtensor"
     )]
-    subtensor_every: u64,
+    pub subtensor_every: u64,
     /// The subnet on that chain.
     #[arg(long, env = "SN17_NETUID", default_value_t = NETUID)]
-    netuid: u16,
+    pub netuid: u16,
     /// Versions of the chain's runtime that are known, such as 425-499, or any. Newer ones are read with a warning.
     #[arg(long, env = "SN17_SPEC_VERSIONS", default_value_t = SpecVersions::KNOWN)]
-    spec_versions: SpecVersions,
+    pub spec_versions: SpecVersions,
 }
 
-impl ChainArgs {
-    /// No chain: a metagraph file says who is registered.
-    pub const fn none() -> Self {
+/// No chain: a metagraph file says who is registered.
+impl Default for ChainArgs {
+    fn default() -> Self {
         Self {
             subtensor: Vec::new(),
             subtensor_every: REFRESH_EVERY_SECS,
@@ -56,7 +56,9 @@ impl ChainArgs {
             spec_versions: SpecVersions::KNOWN,
         }
     }
+}
 
+impl ChainArgs {
     /// The chain, if one is named.
     pub(crate) fn chain(&self) -> anyhow::Result<Option<Chain>> {
         if self.subtensor.is_empty() {

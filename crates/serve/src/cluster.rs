@@ -28,7 +28,7 @@ pub struct ClusterArgs {
         value_delimiter = ',',
         value_parser = read_url,
     )]
-    peers: Vec<Url>,
+    pub peers: Vec<Url>,
     /// Gateways of other networks whose clients' tasks this network's miners work on, as URLs separated by commas.
     #[arg(
         long,
@@ -39,10 +39,10 @@ pub struct ClusterArgs {
         value_parser = read_url,
         requires = "signer"
     )]
-    gateways: Vec<Url>,
+    pub gateways: Vec<Url>,
     /// The socket of `sn17 signer`, which signs the requests to those gateways.
     #[arg(long, env = "SN17_SIGNER", value_name = "SOCKET")]
-    signer: Option<PathBuf>,
+    pub signer: Option<PathBuf>,
 }
 
 impl ClusterArgs {

@@ -2,6 +2,7 @@
 
 mod finding;
 mod inventory;
+mod judge_choice;
 mod kind;
 mod owner;
 mod small_files;
@@ -25,9 +26,9 @@ use sn17_program::whole_file::{write_secret, write_whole};
 use sn17_store::Found;
 use sn17_wire::{sr25519, ss58};
 
-use super::judging::JudgeChoice;
 pub use finding::Finding;
 pub use inventory::Inventory;
+pub use judge_choice::JudgeChoice;
 use kind::{BEGIN_ANEW, Kind};
 pub use kind::{DUMP, RESTORING, inside};
 pub use owner::Leftovers;

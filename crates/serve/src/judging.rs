@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use clap::{Args, ValueEnum};
+use clap::Args;
 use sn17_app::{AWAY_SECS, App, Judge, JudgeError};
 use sn17_jobs::Work;
 use sn17_llm::JudgeArgs;
@@ -12,37 +12,34 @@ use sn17_program::host::{self, SystemClock};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-use super::data::DataFolder;
+use super::data::{DataFolder, JudgeChoice};
 use crate::pairs;
+
+const AT_ONCE: u16 = 4;
 
 /// The judge of `serve`.
 #[derive(Args, Clone, Debug)]
 pub struct JudgingArgs {
     /// Who compares miners' results [default: `model` with --judge-url, else as last time; `built-in` for a new network].
     #[arg(long = "judge", value_name = "JUDGE", value_enum, env = "SN17_JUDGE")]
-    named: Option<JudgeChoice>,
+    pub named: Option<JudgeChoice>,
     /// Questions that a vision model is asked at the same time; 1 for a server that answers one after the other.
-    #[arg(long, value_name = "N", default_value_t = 4, env = "SN17_JUDGE_AT_ONCE", value_parser = clap::value_parser!(u16).range(1..=256))]
-    judge_at_once: u16,
+    #[arg(long, value_name = "N", default_value_t = AT_ONCE, env = "SN17_JUDGE_AT_ONCE", value_parser = clap::value_parser!(u16).range(1..=256))]
+    pub judge_at_once: u16,
     #[command(flatten)]
-    model: JudgeArgs,
+    pub model: JudgeArgs,
 }
 
-/// Who compares results.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum JudgeChoice {
-    /// The networks that score: agreement with the prompt first, then quality.
-    BuiltIn,
-    /// The vision model at --judge-url.
-    Model,
-    /// Nobody: there are no duels, and ratings do not change.
-    None,
+impl Default for JudgingArgs {
+    fn default() -> Self {
+        Self { named: None, judge_at_once: AT_ONCE, model: JudgeArgs::default() }
+    }
 }
 
 impl JudgingArgs {
     /// As if nothing but `--judge` was given.
     pub fn of(choice: JudgeChoice) -> Self {
-        Self { named: Some(choice), judge_at_once: 1, model: JudgeArgs::default() }
+        Self { named: Some(choice), ..Self::default() }
     }
 
     /// The judge that is named, or else the one that the network has had: ratings are money, so no other judge takes over

@@ -18,9 +18,9 @@ const WORD_COLUMNS: [&str; 4] = ["word", "words", "phrase", "term"];
 pub struct PromptCheckArgs {
     /// Words and phrases that no prompt may have, a text file with one a line.
     #[arg(long, env = "SN17_REFUSED_WORDS", value_name = "FILE")]
-    pub(crate) refused_words: Option<PathBuf>,
+    pub refused_words: Option<PathBuf>,
     #[command(flatten)]
-    pub(crate) moderation: ModerationArgs,
+    pub moderation: ModerationArgs,
 }
 
 impl PromptCheckArgs {

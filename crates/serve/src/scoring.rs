@@ -10,7 +10,7 @@ use futures_util::future::join_all;
 use sn17_app::App;
 use sn17_core::policy::Policy;
 use sn17_core::state::ModelSet;
-use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess, Work};
+use sn17_jobs::{BuiltInJudge, ChildArgs, DeviceArgs, ScoringProcess, Work};
 use sn17_models::download::logged;
 use sn17_models::open::Edition;
 use sn17_models::sets::editions::{self, FIRST_ACCEPTS};
@@ -19,9 +19,8 @@ use sn17_models::{Choice, without_network};
 use sn17_program::apart::real_path;
 use tokio::sync::watch;
 
-use super::ServeArgs;
-use super::data::DataFolder;
-use super::judging::JudgeChoice;
+use super::config::Config;
+use super::data::{DataFolder, JudgeChoice};
 
 /// Pause after the models could not be made ready.
 const AGAIN_AFTER: Duration = Duration::from_secs(60);
@@ -110,22 +109,25 @@ pub(crate) struct Start {
     policy: Policy,
     judge: JudgeChoice,
     devices: DeviceArgs,
+    /// None for the one that runs.
+    program: Option<PathBuf>,
     /// Where the API finds the models' version.
     version: Arc<OnceLock<String>>,
 }
 
 impl Start {
     pub(crate) async fn new(
-        args: &ServeArgs,
+        config: &Config,
+        program: Option<PathBuf>,
         folder: &DataFolder,
         app: &App,
         judge: JudgeChoice,
         version: Arc<OnceLock<String>>,
     ) -> anyhow::Result<Self> {
-        let (named, has_standings) = (args.models.clone().map(with_whole_path), app.has_standings().await?);
+        let (named, has_standings) = (config.models.clone().map(with_whole_path), app.has_standings().await?);
         let noted = if named.is_none() && has_standings {
             let advice = "name the models that have rated this network's miners once more, with --models";
-            noted(folder, app, &args.data).await.context(advice)?
+            noted(folder, app, &config.data).await.context(advice)?
         } else {
             let mut noted = folder.models().unwrap_or_default().map(with_whole_path);
             // The note is lost, or the standings have come from elsewhere. `open` was the first edition for all of these.
@@ -138,7 +140,7 @@ impl Start {
             noted
         };
         let models = choose(named, noted.clone(), has_standings);
-        match (&models, &args.models) {
+        match (&models, &config.models) {
             (Some(models), None) if !matches!(models, Choice::Open(_)) => tracing::warn!(
                 "this network's miners were rated by the models `{models}`, and it keeps them; `--models open-2` changes that"
             ),
@@ -154,7 +156,8 @@ impl Start {
             folder: folder.clone(),
             policy: *app.policy(),
             judge,
-            devices: args.devices,
+            devices: config.devices,
+            program,
             version,
         })
     }
@@ -170,7 +173,13 @@ impl Start {
         if let Some(error) = unreachable {
             tracing::warn!("{}", without_network(&error));
         }
-        let process = Arc::new(ScoringProcess::new(folder.clone(), &self.policy, self.devices)?);
+        let process = Arc::new(match self.program.clone() {
+            None => ScoringProcess::new(folder.clone(), &self.policy, self.devices)?,
+            Some(program) => {
+                let (models, splats_max) = (folder.clone(), self.policy.submissions.splats_max);
+                ScoringProcess::of_program(program, ChildArgs { models, splats_max, devices: self.devices })
+            }
+        });
         let ready = process.start().await.context("scoring cannot start (--no-worker serves without it)")?;
         self.folder.note_models(&models)?;
         if ready.model_version == Edition::One.name() {

@@ -13,8 +13,7 @@ use sn17_miner::generator::Generator;
 use sn17_miner::link::Link;
 use sn17_miner::work::{self, Event};
 use sn17_program::host;
-use sn17_serve::cluster::ClusterArgs;
-use sn17_serve::{Network, ServeArgs, signer};
+use sn17_serve::{ClusterArgs, Config, Server, Verdicts, signer};
 use sn17_splat::procedural::Quality;
 use sn17_wallet::address;
 use sn17_wire::metagraph::NeuronEntry;
@@ -22,7 +21,7 @@ use sn17_wire::sr25519::Keypair;
 use sn17_wire::validators::TasksReply;
 use tokio::task::{JoinHandle, JoinSet};
 
-use super::{Client, DemoArgs, fresh_data, serve_args, write_neurons};
+use super::{Client, DemoArgs, fresh_data, write_neurons};
 
 const GATEWAYS: [&str; 3] = ["gateway-1", "gateway-2", "gateway-3"];
 const VALIDATORS: [&str; 2] = ["validator-1", "validator-2"];
@@ -47,8 +46,8 @@ const STAKE: f64 = 20_000.0;
 
 /// A gateway with its client's tasks.
 struct Place {
-    arguments: ServeArgs,
-    network: Option<Network>,
+    config: Config,
+    network: Option<Server>,
     /// Its end, while it is being stopped.
     stopping: Option<JoinHandle<()>>,
     /// What follows the other gateways, until the first stop.
@@ -99,17 +98,17 @@ pub(super) async fn demonstrate(args: &DemoArgs) -> anyhow::Result<()> {
 async fn open_gateway(data: &Path, keys: &[Arc<Keypair>; 2]) -> anyhow::Result<Place> {
     std::fs::create_dir_all(data)?;
     write_neurons(data, keys.iter().map(|key| neuron(address(key), STAKE)))?;
-    let mut arguments = ServeArgs { simulate: true, ..serve_args(None, data) };
-    let network = Network::start(&arguments, gateway_policy()).await?;
+    let mut config = Config { verdicts: Verdicts::Scripted, ..super::config(data, gateway_policy()) };
+    let network = Server::start(&config).await?;
     // The same port after the break.
-    arguments.listen = network.address;
+    config.listen = network.address;
     let client = Client::new(&network).await?;
     let mut tasks = Vec::new();
     for wish in WISHES {
         tasks.push(client.ask_in_words(wish).await?);
     }
     Ok(Place {
-        arguments,
+        config,
         network: Some(network),
         stopping: None,
         following: Vec::new(),
@@ -125,13 +124,13 @@ async fn open_validator(
     key: Arc<Keypair>,
     gateways: &[String],
     miners: &mut JoinSet<()>,
-) -> anyhow::Result<(Network, Vec<JoinHandle<()>>)> {
+) -> anyhow::Result<(Server, Vec<JoinHandle<()>>)> {
     std::fs::create_dir_all(data)?;
     let keys: Vec<_> =
         (0..MINERS).map(|_| Arc::new(Keypair::from_mini_secret(&host::random_secret()))).collect();
     write_neurons(data, keys.iter().map(|key| neuron(address(key), 0.0)))?;
-    let arguments = ServeArgs { simulate: true, ..serve_args(None, data) };
-    let network = Network::start(&arguments, validator_policy()).await?;
+    let config = Config { verdicts: Verdicts::Scripted, ..super::config(data, validator_policy()) };
+    let network = Server::start(&config).await?;
     for key in keys {
         let (ip, port) = (network.address.ip().to_string(), network.address.port());
         let axon = sn17_wire::synapse::Axon { ip, port, hotkey: network.app.validator() };
@@ -149,9 +148,9 @@ async fn open_validator(
 impl Place {
     fn join(&mut self, urls: &[String]) -> anyhow::Result<()> {
         let others = urls.iter().filter(|url| **url != self.client.base);
-        self.arguments.cluster = ClusterArgs::peers(others)?;
+        self.config.cluster = ClusterArgs::peers(others)?;
         if let Some(network) = &self.network {
-            self.following = self.arguments.cluster.start(&network.app)?;
+            self.following = self.config.cluster.start(&network.app)?;
         }
         Ok(())
     }
@@ -188,7 +187,7 @@ impl Place {
 }
 
 /// Shows the gateways until all tasks have ended, and stops the third one for a while.
-async fn watch(places: &mut [Place], validators: &[Network]) -> anyhow::Result<()> {
+async fn watch(places: &mut [Place], validators: &[Server]) -> anyhow::Result<()> {
     let started = Instant::now();
     let is_live = std::io::stdout().is_terminal();
     let mut lines = 0;
@@ -202,7 +201,7 @@ async fn watch(places: &mut [Place], validators: &[Network]) -> anyhow::Result<(
             }
             None if passed >= STOPPED.end => {
                 third.stop().await?;
-                third.network = Some(Network::start(&third.arguments, gateway_policy()).await?);
+                third.network = Some(Server::start(&third.config).await?);
             }
             Some(_) | None => {}
         }
@@ -225,7 +224,7 @@ async fn watch(places: &mut [Place], validators: &[Network]) -> anyhow::Result<(
     }
 }
 
-fn table(places: &[Place], listed: &[Gateway], validators: &[Network], passed: Duration) -> String {
+fn table(places: &[Place], listed: &[Gateway], validators: &[Server], passed: Duration) -> String {
     let now = sn17_miner::link::now_secs();
     let mut table = format!(
         "{:>4} s  {:<10} {:>5}  {:>8}  {:>12}",
@@ -236,7 +235,7 @@ fn table(places: &[Place], listed: &[Gateway], validators: &[Network], passed: D
         "LAST ASKED"
     );
     for (name, place) in GATEWAYS.into_iter().zip(places) {
-        let port = place.arguments.listen.port();
+        let port = place.config.listen.port();
         let row = listed.iter().find(|gateway| gateway.http_port == port);
         let (waiting, asked) = match row.filter(|_| place.network.is_some()) {
             None => ("stopped".to_owned(), String::new()),

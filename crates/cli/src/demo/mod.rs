@@ -15,20 +15,13 @@ use anyhow::Context as _;
 use clap::Args;
 use sn17_core::Hotkey;
 use sn17_core::policy::{MinerRules, Policy, TaskRules};
-use sn17_http::Routes;
-use sn17_jobs::DeviceArgs;
 use sn17_miner::generator::Generator;
 use sn17_miner::link::Link;
 use sn17_miner::work::{self, Event};
 use sn17_models::Choice;
 use sn17_program::{host, runtime};
-use sn17_serve::chain::ChainArgs;
-use sn17_serve::cluster::ClusterArgs;
 use sn17_serve::data::DataFolder;
-use sn17_serve::judging::{JudgeChoice, JudgingArgs};
-use sn17_serve::prompt_check::PromptCheckArgs;
-use sn17_serve::proxies::ProxyArgs;
-use sn17_serve::{Network, RateLimitsChoice, Scoring, ServeArgs};
+use sn17_serve::{Config, JudgeChoice, JudgingArgs, Scoring, Server};
 use sn17_splat::procedural::{self, Quality};
 use sn17_wallet::address;
 use sn17_wire::metagraph::{Metagraph, NeuronEntry};
@@ -118,7 +111,7 @@ async fn demonstrate(args: &DemoArgs) -> anyhow::Result<()> {
     let data = fresh_data(&args.out)?;
     let keypairs = MINERS.map(|_| Arc::new(Keypair::from_mini_secret(&host::random_secret())));
     write_metagraph(&data, &keypairs)?;
-    let network = Network::start(&serve_args(Some(models), &data), policy()).await?;
+    let network = Server::start(&Config { models: Some(models), ..config(&data, policy()) }).await?;
     println!("network    http://{}   scoring: {}", network.address, network.scoring);
     let client = Client::new(&network).await?;
     let (text_task, image_task) = ask(args, &client).await?;
@@ -212,7 +205,7 @@ async fn ask(args: &DemoArgs, client: &Client) -> anyhow::Result<(String, String
 /// Starts both miners, which send their events to `sender`.
 fn set_to_work(
     args: &DemoArgs,
-    network: &Network,
+    network: &Server,
     keypairs: &[Arc<Keypair>],
     sender: &mpsc::UnboundedSender<Happening>,
 ) -> anyhow::Result<JoinSet<()>> {
@@ -229,7 +222,7 @@ fn set_to_work(
 
 /// Starts a miner, which sends its events to `sender`.
 fn start_miner(
-    network: &Network,
+    network: &Server,
     name: &'static str,
     keypair: &Arc<Keypair>,
     generator: Generator,
@@ -272,34 +265,10 @@ async fn watch(
     Ok(())
 }
 
-fn serve_args(models: Option<Choice>, data: &Path) -> ServeArgs {
-    ServeArgs {
-        listen: ([127, 0, 0, 1], 0).into(),
-        data: data.to_owned(),
-        validator_hotkey: None,
-        metagraph: None,
-        chain: ChainArgs::none(),
-        policy: None,
-        models,
-        devices: DeviceArgs::default(),
-        prompts: None,
-        prompt_check: PromptCheckArgs::default(),
-        prompt_images: None,
-        prompt_image_urls: None,
-        tls_certificate: None,
-        tls_key: None,
-        rate_limits: RateLimitsChoice::Original,
-        proxies: ProxyArgs::default(),
-        public_url: None,
-        cluster: ClusterArgs::default(),
-        judge: JudgingArgs::of(JudgeChoice::None),
-        private_webhooks: false,
-        no_worker: false,
-        simulate: false,
-        routes: Routes::All,
-        // What the demo's miners can make.
-        own_prompts: procedural::prompts(),
-    }
+/// A network without duels, whose synthetic tasks ask for what the demo's miners can make.
+fn config(data: &Path, policy: Policy) -> Config {
+    let (judge, own_prompts) = (JudgingArgs::of(JudgeChoice::None), procedural::prompts());
+    Config { data: data.to_owned(), policy, judge, own_prompts, ..Config::default() }
 }
 
 fn write_metagraph(data: &Path, miners: &[Arc<Keypair>]) -> anyhow::Result<()> {
@@ -348,7 +317,7 @@ struct Status {
 }
 
 impl Client {
-    async fn new(network: &Network) -> anyhow::Result<Self> {
+    async fn new(network: &Server) -> anyhow::Result<Self> {
         let key = network.app.add_key("demo", sn17_app::KeyLimits::default()).await?.text;
         let http = reqwest::Client::builder().no_proxy().build()?;
         Ok(Self { http, base: format!("http://{}", network.address), key })

@@ -10,13 +10,12 @@ use sn17_app::DUELS_PAGE_MAX;
 use sn17_core::policy::{MinerRules, Policy, TaskRules};
 use sn17_miner::generator::Generator;
 use sn17_program::{host, stop_signal};
-use sn17_serve::judging::{JudgeChoice, JudgingArgs};
-use sn17_serve::{Network, ServeArgs};
+use sn17_serve::{Config, JudgeChoice, JudgingArgs, Server};
 use sn17_wire::sr25519::Keypair;
 use tokio::sync::mpsc;
 
 use super::{
-    Client, DemoArgs, check_prompt, fresh_data, models, serve_args, show_page, start_miner, write_metagraph,
+    Client, DemoArgs, check_prompt, config, fresh_data, models, show_page, start_miner, write_metagraph,
 };
 use craft::Craft;
 
@@ -43,8 +42,7 @@ pub(super) async fn demonstrate(args: &DemoArgs) -> anyhow::Result<()> {
     let keypairs = Craft::ALL.map(|_| Arc::new(Keypair::from_mini_secret(&host::random_secret())));
     write_metagraph(&data, &keypairs)?;
     let judge = JudgingArgs::of(JudgeChoice::BuiltIn);
-    let serve = ServeArgs { judge, ..serve_args(Some(models), &data) };
-    let network = Network::start(&serve, policy()).await?;
+    let network = Server::start(&Config { models: Some(models), judge, ..config(&data, policy()) }).await?;
     println!("network    http://{}   scoring: {}", network.address, network.scoring);
     let client = Client::new(&network).await?;
 
@@ -84,7 +82,7 @@ pub(super) async fn demonstrate(args: &DemoArgs) -> anyhow::Result<()> {
 }
 
 /// Waits until there is something to see on every page: ended tasks, and a duel with a verdict.
-async fn fill(network: &Network) -> anyhow::Result<()> {
+async fn fill(network: &Server) -> anyhow::Result<()> {
     let started = Instant::now();
     while started.elapsed() < FILLED_WITHIN {
         let open = network.app.ports().ledger.open_tasks().await?;

@@ -6,13 +6,8 @@ use std::path::PathBuf;
 use clap::Args;
 use sn17_core::Hotkey;
 use sn17_http::Routes;
-use sn17_jobs::DeviceArgs;
-use sn17_serve::chain::ChainArgs;
-use sn17_serve::cluster::ClusterArgs;
-use sn17_serve::judging::{JudgeChoice, JudgingArgs};
-use sn17_serve::prompt_check::PromptCheckArgs;
-use sn17_serve::proxies::ProxyArgs;
-use sn17_serve::{Network, RateLimitsChoice, ServeArgs};
+use sn17_input_file::policy_file;
+use sn17_serve::{ChainArgs, Config, JudgeChoice, JudgingArgs, ListenerArgs, Server, Verdicts};
 use sn17_wire::ss58;
 
 #[derive(Args, Debug)]
@@ -35,73 +30,31 @@ pub(super) struct CollectorArgs {
     /// The numbers of collector and filters, a JSON file; whatever it leaves out keeps its default.
     #[arg(long, env = "SN17_POLICY")]
     policy: Option<PathBuf>,
-    /// TLS certificate chain (PEM); without it, one is made for localhost.
-    #[arg(long, requires = "tls_key", env = "SN17_TLS_CERTIFICATE")]
-    tls_certificate: Option<PathBuf>,
-    /// TLS private key (PEM).
-    #[arg(long, requires = "tls_certificate", env = "SN17_TLS_KEY")]
-    tls_key: Option<PathBuf>,
-    /// Rate limits for each client address.
-    #[arg(long, value_enum, default_value_t, env = "SN17_RATE_LIMITS")]
-    rate_limits: RateLimitsChoice,
     #[command(flatten)]
-    proxies: ProxyArgs,
+    listener: ListenerArgs,
 }
 
 pub(super) async fn run(args: CollectorArgs) -> anyhow::Result<()> {
-    let args = args.into_network();
-    Network::serve(&args, async |network| {
-        let (address, data) = (network.address, args.data.display());
+    let config = Config {
+        listen: args.listen,
+        data: args.data,
+        validator: args.validator_hotkey,
+        metagraph: args.metagraph,
+        chain: args.chain,
+        policy: policy_file::read_or_default(args.policy.as_deref())?,
+        verdicts: Verdicts::Off,
+        judge: JudgingArgs::of(JudgeChoice::None),
+        routes: Routes::Collector,
+        ..args.listener.into_config()
+    };
+    Server::serve(&config, async |server| {
+        let (address, data) = (server.address, config.data.display());
         println!("collector    http://{address}   also https; data in {data}");
-        println!("validator    {}", ss58::encode(&network.app.validator()));
+        println!("validator    {}", ss58::encode(&server.app.validator()));
         println!("hand in      sn17 keys add --owner prompts --data {data}");
         println!("             sn17 prompts generate --bundled --submit http://{address} --key KEY");
         println!("fetch        sn17 prompts collect --url http://{address} --hotkey FILE");
         Ok(())
     })
     .await
-}
-
-impl CollectorArgs {
-    /// The arguments of a network that serves only the collector's routes and scores nothing.
-    fn into_network(self) -> ServeArgs {
-        let Self {
-            listen,
-            data,
-            validator_hotkey,
-            metagraph,
-            chain,
-            policy,
-            tls_certificate,
-            tls_key,
-            rate_limits,
-            proxies,
-        } = self;
-        ServeArgs {
-            listen,
-            data,
-            validator_hotkey,
-            metagraph,
-            chain,
-            policy,
-            models: None,
-            devices: DeviceArgs::default(),
-            prompt_images: None,
-            prompt_image_urls: None,
-            prompts: None,
-            prompt_check: PromptCheckArgs::default(),
-            tls_certificate,
-            tls_key,
-            rate_limits,
-            proxies,
-            public_url: None,
-            cluster: ClusterArgs::default(),
-            judge: JudgingArgs::of(JudgeChoice::None),
-            private_webhooks: false,
-            no_worker: true,
-            simulate: false,
-            routes: Routes::Collector,
-            own_prompts: Vec::new(),
-        }
-    }
 }

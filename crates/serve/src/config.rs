@@ -1,0 +1,89 @@
+//! What a network is started with.
+
+use std::net::{Ipv4Addr, SocketAddr};
+use std::path::PathBuf;
+
+use sn17_app::PublicUrl;
+use sn17_core::Hotkey;
+use sn17_core::policy::Policy;
+use sn17_http::{RateLimits, Routes};
+use sn17_jobs::DeviceArgs;
+use sn17_listen::Proxies;
+use sn17_models::Choice;
+
+use crate::chain::ChainArgs;
+use crate::cluster::ClusterArgs;
+use crate::judging::JudgingArgs;
+use crate::prompt_check::PromptCheckArgs;
+
+/// Plain data: it reads no argument, variable or file. A field without a comment is the option of `sn17 serve` of its name, and
+/// has its default.
+#[derive(Clone, Debug)]
+pub struct Config {
+    /// By default a free port on loopback.
+    pub listen: SocketAddr,
+    pub data: PathBuf,
+    pub validator: Option<Hotkey>,
+    pub metagraph: Option<PathBuf>,
+    pub chain: ChainArgs,
+    pub policy: Policy,
+    pub verdicts: Verdicts,
+    pub models: Option<Choice>,
+    pub devices: DeviceArgs,
+    pub judge: JudgingArgs,
+    pub prompts: Option<PathBuf>,
+    /// Prompts for synthetic tasks if there is no file of them; none for the bundled ones.
+    pub own_prompts: Vec<String>,
+    pub prompt_images: Option<PathBuf>,
+    pub prompt_image_urls: Option<PathBuf>,
+    pub prompt_check: PromptCheckArgs,
+    /// The files of a TLS certificate chain and of its key.
+    pub certificate: Option<(PathBuf, PathBuf)>,
+    pub rate_limits: RateLimits,
+    pub proxies: Proxies,
+    pub public_url: Option<PublicUrl>,
+    pub cluster: ClusterArgs,
+    pub private_webhooks: bool,
+    /// Which routes are served.
+    pub routes: Routes,
+}
+
+/// Where the verdicts on submissions come from.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verdicts {
+    /// From the models, in the subcommand `worker` of a program. None is the one that runs, which must have that subcommand.
+    Scored { program: Option<PathBuf> },
+    /// From a script that is controlled under `/simulate`. Such a network listens on loopback only.
+    Scripted,
+    /// Submissions are taken, but not scored here.
+    Off,
+}
+
+impl Default for Config {
+    fn default() -> Self {
+        Self {
+            listen: (Ipv4Addr::LOCALHOST, 0).into(),
+            data: "data".into(),
+            validator: None,
+            metagraph: None,
+            chain: ChainArgs::default(),
+            policy: Policy::default(),
+            verdicts: Verdicts::Scored { program: None },
+            models: None,
+            devices: DeviceArgs::default(),
+            judge: JudgingArgs::default(),
+            prompts: None,
+            own_prompts: Vec::new(),
+            prompt_images: None,
+            prompt_image_urls: None,
+            prompt_check: PromptCheckArgs::default(),
+            certificate: None,
+            rate_limits: RateLimits::default(),
+            proxies: Proxies::default(),
+            public_url: None,
+            cluster: ClusterArgs::default(),
+            private_webhooks: false,
+            routes: Routes::All,
+        }
+    }
+}
