@@ -16,7 +16,7 @@ use crate::wrong_folder::used;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn tk_1_bl_1_a_backup_under_load_has_all_that_was_acknowledged_before_it() {
-    let mut server = Server::simulating_with(1, json!({ "tasks": { "first_result_secs": 0 } })).await;
+    let mut server = Server::spawned(1, json!({ "tasks": { "first_result_secs": 0 } })).await;
     let (miner, finished) = (server.miner(1), server.add_task("a red robot").await);
     miner.submit(&server, &miner.task(&server).await, &payload::robot()).await;
     assert_eq!(server.ended(&finished).await["status"], "Success");
@@ -64,7 +64,7 @@ async fn tk_1_bl_1_a_backup_under_load_has_all_that_was_acknowledged_before_it()
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_bit_that_has_turned_in_any_file_of_a_backup_is_named() {
-    let mut server = Server::simulating(1).await;
+    let mut server = Server::spawned(1, json!({})).await;
     let miner = server.miner(1);
     miner.submit(&server, &miner.task(&server).await, &payload::robot()).await;
     assert_eq!(server.get("/admin/dump").await.status, 401);
@@ -137,7 +137,7 @@ async fn a_list_of_checksums_that_is_cut_at_any_line_is_named() {
 
 #[tokio::test]
 async fn a_secret_that_changes_under_a_network_is_never_backed_up_nor_made_anew() {
-    let mut server = Server::simulating(1).await;
+    let mut server = Server::spawned(1, json!({})).await;
     let (data, backup) = (server.data(), server.data().with_file_name("backup"));
     let secret = data.join("api-key-secret");
     for (content, is_running) in

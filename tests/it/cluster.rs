@@ -112,7 +112,7 @@ async fn tk_1_every_task_of_three_gateways_ends_though_one_is_slow_and_one_is_ki
     for _ in 0..3 {
         let (validators, policy) = (validators.clone(), lending.clone());
         let arguments = vec!["--simulate".to_owned()];
-        gateways.push(Server::start(Setup { validators, policy, arguments, ..Setup::default() }).await);
+        gateways.push(Server::start(Setup { validators, policy, arguments, ..Setup::spawned() }).await);
     }
     let urls: Vec<String> = gateways.iter().map(|gateway| gateway.url.clone()).collect();
     for gateway in &mut gateways {

@@ -41,7 +41,7 @@ async fn tk_1_sb_1_hundreds_of_kills_lose_no_task_and_count_nothing_twice() {
         Err(_) => u64::from(SystemTime::UNIX_EPOCH.elapsed().unwrap().subsec_nanos()),
     };
     println!("seed {seed} (SN17_SEED sets it)");
-    let server = RwLock::new(Server::simulating_with(MINERS, policy()).await);
+    let server = RwLock::new(Server::spawned(MINERS, policy()).await);
     let known = Known::default();
     let miners: Vec<Miner> = (1..=MINERS).map(Miner::new).collect();
     let load = async {

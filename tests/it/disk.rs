@@ -48,7 +48,7 @@ impl SmallDisk {
 
     /// A network whose store is on this disk.
     async fn network(&self) -> Server {
-        let mut server = Server::simulating(1).await;
+        let mut server = Server::spawned(1, json!({})).await;
         server.restart().await;
         assert!(server.stop().await);
         let ledger = server.data().join("ledger");
@@ -120,7 +120,7 @@ fn turn_bit(file: &std::path::Path, at: usize) {
 
 #[tokio::test]
 async fn tk_1_bl_1_a_damaged_result_is_not_handed_out_and_damaged_files_are_named() {
-    let mut server = Server::simulating_with(1, json!({ "tasks": { "first_result_secs": 0 } })).await;
+    let mut server = Server::spawned(1, json!({ "tasks": { "first_result_secs": 0 } })).await;
     let (miner, task, data) = (server.miner(1), server.add_task("a red robot").await, server.data());
     miner.submit(&server, &miner.task(&server).await, &payload::robot()).await;
     assert_eq!(server.ended(&task).await["status"], "Success");

@@ -4,11 +4,15 @@ use serde_json::json;
 
 use crate::host::{Host, on_every_host};
 use crate::payload;
+use crate::server::Server;
 
 on_every_host!(a_miners_verdicts_stay);
 
 async fn a_miners_verdicts_stay(host: Host) {
-    let mut server = host.mining(1).await;
+    let mut server = match host {
+        Host::Embedded => Server::spawned(1, json!({})).await,
+        Host::Deployed(_) => host.mining(1).await,
+    };
     let miner = server.miner(1);
     let task = miner.task(&server).await;
     let passed = miner.submit(&server, &task, b"").await;

@@ -8,7 +8,7 @@ use crate::turns::Actors;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Host {
-    /// In a process of its own, which the test starts.
+    /// In a network of its own, which the test starts.
     Embedded,
     /// On a host that was deployed before and that all tests share.
     Deployed(&'static Deployment),
@@ -23,7 +23,7 @@ macro_rules! on_every_host {
     };
 }
 
-/// Makes a test in a process of its own of each of these functions, which take a [`Host`].
+/// Makes a test with a network of its own of each of these functions, which take a [`Host`].
 macro_rules! on_embedded {
     ($($test:ident),+ $(,)?) => {
         mod embedded {

@@ -42,6 +42,7 @@ mod history;
 mod host;
 mod hostile;
 mod http3;
+mod in_process;
 mod judges;
 mod large_files;
 mod memory;

@@ -9,6 +9,7 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use http_body::{Body, Frame, SizeHint};
+use serde_json::json;
 
 use crate::hostile::stored;
 use crate::miner::Miner;
@@ -29,7 +30,7 @@ async fn in_1_64_parallel_submissions_of_30_mb_stay_below_512_mb() {
         eprintln!("skipped: there is no /proc to read a process's memory from");
         return;
     }
-    let server = Server::simulating(SUBMISSIONS).await;
+    let server = Server::spawned(SUBMISSIONS, json!({})).await;
     let piece = Bytes::from(STANDARD.encode(Random::new(11).bytes(PIECE_BYTES)));
     let submitted = join_all((1..=SUBMISSIONS).map(async |number| {
         let mut miner = Miner::new(number);

@@ -1,5 +1,6 @@
-//! A network of its own: the binary's `serve` over a folder that goes with it.
+//! A network of a test's own, over a folder that goes with it: in the tests' process, or as the program's `serve`.
 
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
@@ -8,6 +9,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::binary;
+use crate::in_process::InProcess;
 use crate::server::Setup;
 
 /// A network is ready within this; the first one on a machine may have to fetch ONNX Runtime.
@@ -16,13 +18,21 @@ const READY_WITHIN: Duration = Duration::from_secs(300);
 const POLL_EVERY: Duration = Duration::from_millis(5);
 /// A network that was told to stop has stopped within this.
 const STOPPED_WITHIN: Duration = Duration::from_secs(60);
+const NO_PROGRAM: &str = "this network is no program; start it from `Setup::spawned()`";
+const LOG_FILTER: &str = "info,fjall=warn,lsm_tree=warn,ort=warn";
 
 /// `serve`, running or killed.
 #[derive(Debug)]
 pub(crate) struct Process {
-    child: Child,
+    serve: Serve,
     setup: Setup,
     folder: TempDir,
+}
+
+#[derive(Debug)]
+enum Serve {
+    Here(InProcess),
+    Program(Child),
 }
 
 impl Process {
@@ -33,8 +43,8 @@ impl Process {
         std::fs::create_dir(&data).unwrap();
         write_metagraph(&data, neurons);
         std::fs::write(folder.path().join("policy.json"), setup.policy.to_string()).unwrap();
-        let child = spawn(folder.path(), &setup, "127.0.0.1:0");
-        Self { child, setup, folder }
+        let serve = start(folder.path(), &setup, "127.0.0.1:0");
+        Self { serve, setup, folder }
     }
 
     /// Arguments that the process has from its next start on.
@@ -43,32 +53,34 @@ impl Process {
     }
 
     pub(crate) fn use_program(&mut self, program: Option<PathBuf>) {
-        self.setup.program = program;
+        self.setup.program = program.or(Setup::spawned().program);
     }
 
     /// Waits until the process has failed by itself, and returns the last line of its log.
     pub(crate) async fn last_words(&mut self) -> String {
         let started = Instant::now();
-        while self.child.try_wait().unwrap().is_none() {
+        while self.child().try_wait().unwrap().is_none() {
             assert!(started.elapsed() < STOPPED_WITHIN, "it goes on");
             tokio::time::sleep(POLL_EVERY).await;
         }
-        assert_eq!(self.child.wait().unwrap().code(), Some(1));
+        assert_eq!(self.child().wait().unwrap().code(), Some(1));
         self.log().lines().last().unwrap().to_owned()
     }
 
     /// Starts the process again over the same folder.
     pub(crate) fn start_again(&mut self, listen: &str) {
-        self.child = spawn(self.folder.path(), &self.setup, listen);
+        self.serve = start(self.folder.path(), &self.setup, listen);
     }
 
     /// Waits until the process serves, and tells where.
     pub(crate) async fn ready(&mut self, http: &reqwest::Client) -> String {
         let started = Instant::now();
         loop {
-            if let Some(status) = self.child.try_wait().unwrap() {
-                panic!("serve ended with {status}:\n{}", self.log());
-            }
+            let has_ended = match &mut self.serve {
+                Serve::Here(network) => network.has_ended(),
+                Serve::Program(child) => child.try_wait().unwrap().is_some(),
+            };
+            assert!(!has_ended, "serve has ended:\n{}", self.log());
             if let Some(url) = self.running_url()
                 && http.get(format!("{url}/readyz")).send().await.is_ok_and(|answer| answer.status() == 200)
             {
@@ -81,18 +93,28 @@ impl Process {
 
     /// Asks the process to stop (SIGTERM) and tells whether it ended well.
     pub(crate) async fn stop(&mut self) -> bool {
-        ends_when_told(&mut self.child).await
+        ends_when_told(self.child()).await
     }
 
     /// Kills the process outright (SIGKILL).
     pub(crate) fn kill(&mut self) {
         // An error means that it has ended already.
-        let _ = self.child.kill();
-        self.child.wait().unwrap();
+        let _ = self.child().kill();
+        self.child().wait().unwrap();
     }
 
     pub(crate) fn pid(&self) -> u32 {
-        self.child.id()
+        match &self.serve {
+            Serve::Here(_) => panic!("{NO_PROGRAM}"),
+            Serve::Program(child) => child.id(),
+        }
+    }
+
+    fn child(&mut self) -> &mut Child {
+        match &mut self.serve {
+            Serve::Here(_) => panic!("{NO_PROGRAM}"),
+            Serve::Program(child) => child,
+        }
     }
 
     /// How many miners were registered at the start.
@@ -108,7 +130,8 @@ impl Process {
     fn running_url(&self) -> Option<String> {
         let text = std::fs::read(self.data().join("running.json")).ok()?;
         let running: Value = serde_json::from_slice(&text).ok()?;
-        (running["pid"] == self.child.id()).then(|| running["url"].as_str().unwrap().to_owned())
+        let is_own = matches!(self.serve, Serve::Here(_)) || running["pid"] == self.pid();
+        is_own.then(|| running["url"].as_str().unwrap().to_owned())
     }
 
     pub(crate) fn log(&self) -> String {
@@ -118,7 +141,9 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        self.kill();
+        if matches!(self.serve, Serve::Program(_)) {
+            self.kill();
+        }
         if std::thread::panicking() {
             eprintln!("the network's log:\n{}", self.log());
         }
@@ -147,21 +172,15 @@ pub(crate) async fn ends_well(child: &mut Child) -> bool {
     }
 }
 
-fn spawn(folder: &Path, setup: &Setup, listen: &str) -> Child {
+fn start(folder: &Path, setup: &Setup, listen: &str) -> Serve {
     let log = std::fs::OpenOptions::new().create(true).append(true).open(folder.join("log")).unwrap();
-    let mut command = std::process::Command::new(setup.program.as_deref().unwrap_or(binary::path()));
-    command
-        .args(["serve", "--listen", listen, "--data"])
-        .arg(folder.join("data"))
-        .arg("--policy")
-        .arg(folder.join("policy.json"))
-        .args(&setup.arguments)
-        .env("RUST_LOG", "info,fjall=warn,lsm_tree=warn,ort=warn")
-        .env(binary::MODELS.0, binary::MODELS.1)
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(log);
-    command.spawn().unwrap()
+    let mut words: Vec<OsString> = ["serve", "--listen", listen, "--data"].map(Into::into).into();
+    words.extend([folder.join("data").into(), "--policy".into(), folder.join("policy.json").into()]);
+    words.extend(setup.arguments.iter().map(Into::into));
+    let Some(program) = &setup.program else { return Serve::Here(InProcess::start(&words, log, LOG_FILTER)) };
+    let mut command = std::process::Command::new(program);
+    command.args(words).env("RUST_LOG", LOG_FILTER).env(binary::MODELS.0, binary::MODELS.1);
+    Serve::Program(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).spawn().unwrap())
 }
 
 /// Makes these the registered miners.

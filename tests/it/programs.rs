@@ -143,7 +143,7 @@ async fn generator(asked: Arc<Mutex<Vec<String>>>) -> String {
 
 #[tokio::test]
 async fn keys_are_managed_with_and_without_a_running_network() {
-    let mut server = Server::simulating(0).await;
+    let mut server = Server::spawned(0, serde_json::json!({})).await;
     let data = text(&server.data());
     for is_running in [true, false] {
         if !is_running {

@@ -21,7 +21,7 @@ const PROMPT: &str = "a red wooden robot";
 
 async fn scoring(miners: u16) -> Server {
     let policy = json!({ "tasks": { "first_result_secs": 1 }, "submissions": { "wait_secs": 120 } });
-    Server::start(Setup { miners, policy, ..Setup::default() }).await
+    Server::start(Setup { miners, policy, ..Setup::spawned() }).await
 }
 
 on_every_host!(a_good_splat_is_accepted_and_what_is_none_is_refused_with_its_reason);

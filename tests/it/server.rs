@@ -28,10 +28,17 @@ pub(crate) struct Setup {
     /// What differs from the default policy.
     pub(crate) policy: Value,
     pub(crate) arguments: Vec<String>,
-    /// Another `sn17` than the one under test.
+    /// The `sn17` that serves it. Without one it runs in the tests' own process.
     pub(crate) program: Option<PathBuf>,
     /// Who acts in it, which says what other tests may use a shared network meanwhile.
     pub(crate) actors: Actors,
+}
+
+impl Setup {
+    /// The defaults for a test that sends signals to the network, kills it, or looks at its process.
+    pub(crate) fn spawned() -> Self {
+        Self { program: Some(crate::binary::path().to_owned()), ..Self::default() }
+    }
 }
 
 #[derive(Debug)]
@@ -114,6 +121,11 @@ impl Server {
         Self::start(Setup { miners, policy, arguments: vec!["--simulate".into()], ..Setup::default() }).await
     }
 
+    /// The same as a program; see [`Setup::spawned`].
+    pub(crate) async fn spawned(miners: u16, policy: Value) -> Self {
+        Self::start(Setup { miners, policy, arguments: vec!["--simulate".into()], ..Setup::spawned() }).await
+    }
+
     /// Starts a network of its own and waits until it is ready.
     pub(crate) async fn start(setup: Setup) -> Self {
         let miners = (1..=setup.miners).map(|number| Miner::new(number).neuron());
@@ -122,8 +134,8 @@ impl Server {
             validators.map(|(hotkey, uid)| json!({ "uid": uid, "hotkey": hotkey, "stake": 20_000.0 }));
         let neurons: Vec<Value> = miners.chain(validators).collect();
         let policy = serde_json::from_value(setup.policy.clone()).unwrap();
-        let mut process = Process::start(setup, &neurons);
         let http = client();
+        let mut process = Process::start(setup, &neurons);
         let url = process.ready(&http).await;
         let said = |name: &str| std::fs::read_to_string(process.data().join(name)).unwrap().trim().to_owned();
         let (validator, admin_key) = (ss58::decode(&said("validator-hotkey")).unwrap(), said("admin-key"));

@@ -41,7 +41,7 @@ async fn what_miners_have_earned_moves_to_a_new_network() {
     let said = beside(stdout, &["admin", "export", "--out", &file, "--data", &text(&old.data())]).await;
     assert_eq!(said, format!("exported 3 miners to {file}\n"));
 
-    let mut new = Server::simulating(3).await;
+    let mut new = Server::spawned(3, json!({})).await;
     let data = text(&new.data());
     let fresh = exported(&new).await;
     let said = beside(stdout, &["admin", "restore", &file, "--dry-run", "--data", &data]).await;

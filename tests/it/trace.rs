@@ -51,7 +51,7 @@ async fn each_stage_of_a_task_is_logged_once_with_its_duration() {
     let policy =
         json!({ "tasks": { "copies": 2, "first_result_secs": 300 }, "miners": { "strong_miners": 0 } });
     let arguments = ["--simulate", "--private-webhooks", "--judge", "built-in"].map(Into::into).to_vec();
-    let mut server = Server::start(Setup { miners: 2, policy, arguments, ..Setup::default() }).await;
+    let mut server = Server::start(Setup { miners: 2, policy, arguments, ..Setup::spawned() }).await;
     let (url, mut told) = receiver().await;
     let wish = json!({ "prompt": "a marble lighthouse", "webhook": url, "deliver": { "splat.spz": url } });
     let create = async || {

@@ -118,7 +118,7 @@ async fn stopped_over(release: &Release) -> Option<Server> {
     };
     let arguments = ["--no-worker", "--rate-limits", "none"].map(str::to_owned).to_vec();
     let mut server =
-        Server::start(Setup { policy: serde_json::json!({}), arguments, ..Setup::default() }).await;
+        Server::start(Setup { policy: serde_json::json!({}), arguments, ..Setup::spawned() }).await;
     server.kill();
     let data = server.data();
     fs::remove_dir_all(&data).unwrap();

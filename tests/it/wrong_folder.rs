@@ -14,7 +14,7 @@ use crate::server::Server;
 
 /// A stopped network with a result, whose verdicts were scripted.
 pub(crate) async fn used() -> Server {
-    let mut server = Server::simulating_with(1, json!({ "tasks": { "first_result_secs": 0 } })).await;
+    let mut server = Server::spawned(1, json!({ "tasks": { "first_result_secs": 0 } })).await;
     let (miner, task) = (server.miner(1), server.add_task("a red robot").await);
     miner.submit(&server, &miner.task(&server).await, &payload::sparse("a red robot")).await;
     assert_eq!(server.ended(&task).await["status"], "Success");

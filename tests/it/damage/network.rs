@@ -119,7 +119,7 @@ async fn at_work(splat: &[u8]) -> (Server, String, Vec<String>) {
         "duels": { "start_delay_secs": 0 },
         "fair_play": { "passes_allowed": 1_000_000 },
     });
-    let mut server = Server::start(Setup { miners: 2, policy, ..Setup::default() }).await;
+    let mut server = Server::start(Setup { miners: 2, policy, ..Setup::spawned() }).await;
     let mut routes = vec!["/admin/standings".to_owned(), "/admin/keys".to_owned()];
     let [green, red] = ["a green robot", "a red rocket"].map(payload::sparse);
     let kept = succeeded(&server, &green, &mut routes).await;
