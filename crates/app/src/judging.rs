@@ -372,7 +372,7 @@ impl Decision {
     }
 }
 
-pub(crate) const fn is_in(entry: &Entry) -> bool {
+const fn is_in(entry: &Entry) -> bool {
     matches!(entry, Entry::Delivered { .. })
 }
 

@@ -12,7 +12,6 @@ use crate::glicko::GlickoRules;
 use crate::prompts::PromptRules;
 use crate::prompts::collector::CollectorRules;
 use crate::scoring::MetricRules;
-use crate::verdicts::PAGE_VERDICTS;
 use crate::window::RewardRules;
 use checks::{Limit, setting};
 
@@ -21,6 +20,9 @@ pub use competition::{
     DuelRules, FairPlayRules, FewMiners, JudgeRules, PairChoice, WeightRules, WeightScheme,
 };
 pub use lending::{GatewayRules, LendingRules, OrganicRoute};
+
+/// Verdicts on a full page of a history, which keeps at least one page.
+pub(crate) const PAGE_VERDICTS: u64 = 8;
 
 /// The parameters of the network's rules. `Default` follows the original validator and gateway of October 2025, adds
 /// limits that they lack, and has fairer duels. [`Policy::upstream`] follows the original throughout.

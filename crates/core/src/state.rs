@@ -9,7 +9,7 @@ mod leaderboard;
 mod lending;
 mod models;
 mod prompts;
-mod task_state;
+pub(crate) mod task_state;
 mod verdicts;
 
 use alloc::boxed::Box;

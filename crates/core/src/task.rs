@@ -10,6 +10,7 @@ use core::cmp::Ordering;
 use crate::glicko::Outcome;
 use crate::ledger::{Change, Contest, Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::{Policy, TaskRules};
+pub use crate::state::task_state::CANCELLED;
 use crate::state::{
     Extras, Holder, Item, Key, KeyHash, Origin, Prompt, Submission, SubmissionState, Task, TaskRank,
     TaskResult, TaskState, Webhook,
@@ -21,9 +22,6 @@ pub use early_end::end_early;
 /// The last moments before its end in which a task gets no new timer, in milliseconds. Otherwise a timer that fires early,
 /// because two hosts' clocks differ, would be set again and again. The sweep ends such a task.
 const TIMER_MS_MIN: u64 = 1000;
-
-/// The reason that is given for a task that its client has cancelled.
-pub const CANCELLED: &str = "cancelled by its client";
 
 /// A client's request for a task.
 #[derive(Clone, Debug, PartialEq, Eq)]

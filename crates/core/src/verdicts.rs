@@ -21,7 +21,7 @@ pub use reading::{Listing, Shown, list};
 pub use warnings::{WATCHED, Warning, warnings};
 
 /// Number of verdicts on a full page, which then has some 3.5 kB as JSON: `DynamoDB` reads 4 KB for one unit.
-pub const PAGE_VERDICTS: u64 = 8;
+pub const PAGE_VERDICTS: u64 = crate::policy::PAGE_VERDICTS;
 /// Maximum length of a prompt or a reason that is kept, in bytes.
 pub const TEXT_BYTES_MAX: usize = 300;
 /// Maximum size of a thumbnail's file, in bytes.

@@ -6,7 +6,7 @@
 use sn17_core::glicko::Outcome;
 use sn17_core::ledger::{Change, View, Write};
 use sn17_core::state::{
-    Assignment, Duel, DuelNonce, DuelState, Item, Key, Submission, Task, TaskKind, TaskState, Try,
+    Assignment, Duel, DuelNonce, DuelState, Entry, Item, Key, Submission, Task, TaskKind, TaskState, Try,
 };
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::history::verdict_of;
@@ -169,7 +169,7 @@ fn of_duel(before: Option<&Duel>, duel: &Duel, work: Work, mut add: impl FnMut(S
     add(Stage::Ended {
         reason,
         miners: sides.iter().filter(|side| side.pulled.is_some()).count(),
-        results: sides.iter().filter(|side| crate::judging::is_in(&side.entry)).count(),
+        results: sides.iter().filter(|side| matches!(side.entry, Entry::Delivered { .. })).count(),
         duration_ms: ended.ms_since(duel.created),
     });
 }

@@ -4,7 +4,8 @@ use alloc::string::String;
 
 use serde::{Deserialize, Serialize};
 
-use crate::task::CANCELLED;
+/// The reason that is given for a task that its client has cancelled.
+pub const CANCELLED: &str = "cancelled by its client";
 use crate::{Hotkey, UnixMs};
 
 /// The state of a task.
