@@ -15,9 +15,9 @@ use blake2::{Blake2b, Digest as _};
 use parity_scale_codec::{Compact, Encode as _};
 use sn17_wire::sr25519::Keypair;
 
+use crate::hex_text::BlockHash;
 use crate::neurons::Axon;
-use crate::node::BlockHash;
-use crate::weights::Weights;
+use crate::weights::vector::Weights;
 
 /// The index of the pallet `SubtensorModule` in the runtime.
 const PALLET: u8 = 7;

@@ -5,7 +5,7 @@ use blake2::{Blake2b, Digest as _};
 use parity_scale_codec::{Compact, Encode as _};
 use serde::Deserialize;
 
-use crate::node::{BlockHash, Hex, HexNumber};
+use crate::hex_text::{BlockHash, Hex, HexNumber};
 
 /// A block's header, as `chain_getHeader` returns it.
 #[derive(Debug, Deserialize)]

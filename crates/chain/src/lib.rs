@@ -5,9 +5,11 @@
 //! unexpected data is an error, so that the caller keeps the last good answer. The layouts are those of the runtime's
 //! own structs, which the runtime freezes by hash within a spec version.
 
+mod call_error;
 mod endpoint;
 pub mod extrinsic;
 mod header;
+mod hex_text;
 pub mod metagraph;
 mod network;
 pub mod neurons;
@@ -20,10 +22,11 @@ pub mod storage;
 pub mod subnet;
 pub mod weights;
 
+pub use call_error::{CallError, CallReason};
 pub use endpoint::{Endpoint, EndpointError};
+pub use hex_text::BlockHash;
 pub use metagraph::{Metagraph, Snapshot, Unavailable};
 pub use network::{Network, NetworkError};
 pub use neurons::{Axon, Neuron};
-pub use node::{BlockHash, CallError, CallReason};
 pub use reader::DecodeError;
 pub use settings::{Settings, SpecVersions, SpecVersionsError};

@@ -11,9 +11,11 @@ use std::sync::Once;
 use sn17_core::state::{Block, Neuron as RosterNeuron, Roster};
 use sn17_core::{Hotkey, UnixMs};
 
+use crate::call_error::{CallError, shortened};
 use crate::header::Header;
+use crate::hex_text::{BlockHash, Hex};
 use crate::neurons::{self, Neuron};
-use crate::node::{BlockHash, CallError, Hex, Node, RuntimeVersion, shortened};
+use crate::node::{Node, RuntimeVersion};
 use crate::questions::{Answers, Questions};
 use crate::reader::{DecodeError, Reader};
 use crate::settings::{SPEC_NAME, Settings, SpecVersions};

@@ -1,22 +1,20 @@
 //! A JSON-RPC client for one node, with limits on the size and time of each answer.
 
-use std::error::Error as _;
-use std::fmt;
 use std::time::Duration;
 
-use jsonrpsee::core::ClientError;
 use jsonrpsee::core::client::ClientT as _;
 use jsonrpsee::core::params::ArrayParams;
 use jsonrpsee::http_client::{HttpClient, HttpClientBuilder};
 use jsonrpsee::rpc_params;
 use jsonrpsee::types::ErrorObject;
-use serde::de::Error as _;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::Deserialize;
 use serde_json::Value;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
+use crate::call_error::{CallError, reason};
 use crate::endpoint::Endpoint;
+use crate::hex_text::{BlockHash, Hex};
 use crate::questions::{Answers, BATCH, Questions};
 
 /// Maximum length of an answer in bytes; 256 neurons take less than 100 KB.
@@ -25,12 +23,6 @@ const ANSWER_BYTES_MAX: u32 = 8 << 20;
 const QUESTION_BYTES_MAX: u32 = 64 << 10;
 /// Default interval between requests to a public node: they allow one per second, plus a margin for network delays.
 const ASK_EVERY: Duration = Duration::from_millis(1200);
-/// Maximum length of a node's error message that is kept, in characters.
-const REASON_CHARS_MAX: usize = 200;
-
-/// The hash of a block.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub struct BlockHash(pub [u8; 32]);
 
 /// The name and the versions of a runtime.
 #[derive(Clone, Debug, Deserialize)]
@@ -39,28 +31,6 @@ pub(crate) struct RuntimeVersion {
     pub(crate) spec_name: String,
     pub(crate) spec_version: u32,
     pub(crate) transaction_version: u32,
-}
-
-/// Why a node did not answer a request.
-#[derive(Debug, thiserror::Error)]
-#[error("{method}: {reason}")]
-pub struct CallError {
-    pub method: &'static str,
-    pub reason: CallReason,
-}
-
-/// Why a request to a node failed.
-#[derive(Debug, thiserror::Error)]
-pub enum CallReason {
-    /// The node refused the request.
-    #[error("refused with code {code}: {message}")]
-    Refused { code: i32, message: String },
-    /// It did not answer in time.
-    #[error("no answer in time")]
-    Late,
-    /// The connection failed, the status was not 200, the answer was too long, or it was not JSON-RPC.
-    #[error("{0}")]
-    Failed(String),
 }
 
 #[derive(Debug)]
@@ -155,86 +125,5 @@ impl Node {
         let mut asked_at = self.asked_at.lock().await;
         tokio::time::sleep_until(*asked_at + self.ask_every).await;
         *asked_at = Instant::now();
-    }
-}
-
-fn reason(error: &ClientError) -> CallReason {
-    if let ClientError::Call(object) = error {
-        return refused(object);
-    }
-    if matches!(error, ClientError::RequestTimeout) {
-        return CallReason::Late;
-    }
-    let mut text = error.to_string();
-    let mut cause = error.source();
-    while let Some(error) = cause {
-        text = format!("{text}: {error}");
-        cause = error.source();
-    }
-    CallReason::Failed(shortened(&text))
-}
-
-/// The reason that a node gives for refusing a question.
-pub(crate) fn refused(error: &ErrorObject<'_>) -> CallReason {
-    CallReason::Refused { code: error.code(), message: shortened(error.message()) }
-}
-
-/// Makes an untrusted text safe to log: short, and on one line.
-pub(crate) fn shortened(text: &str) -> String {
-    text.chars().filter(|character| !character.is_control()).take(REASON_CHARS_MAX).collect()
-}
-
-/// Bytes in Substrate's JSON-RPC notation: `0x` and two hexadecimal digits per byte.
-#[derive(Debug)]
-pub(crate) struct Hex(pub(crate) Vec<u8>);
-
-impl Serialize for Hex {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(&format_args!("0x{}", hex::encode(&self.0)))
-    }
-}
-
-impl<'de> Deserialize<'de> for Hex {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = String::deserialize(deserializer)?;
-        let digits = text.strip_prefix("0x").ok_or_else(|| D::Error::custom("bytes without their 0x"))?;
-        hex::decode(digits).map(Self).map_err(D::Error::custom)
-    }
-}
-
-/// A number in Substrate's JSON-RPC notation: `0x` and hexadecimal digits.
-#[derive(Debug)]
-pub(crate) struct HexNumber(pub(crate) u64);
-
-impl<'de> Deserialize<'de> for HexNumber {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = String::deserialize(deserializer)?;
-        let digits = text.strip_prefix("0x").ok_or_else(|| D::Error::custom("a number without its 0x"))?;
-        u64::from_str_radix(digits, 16).map(Self).map_err(D::Error::custom)
-    }
-}
-
-impl Serialize for BlockHash {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
-    }
-}
-
-impl<'de> Deserialize<'de> for BlockHash {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let bytes = Hex::deserialize(deserializer)?.0;
-        bytes.try_into().map(Self).map_err(|_| D::Error::custom("a hash of other than 32 bytes"))
-    }
-}
-
-impl fmt::Display for BlockHash {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "0x{}", hex::encode(self.0))
-    }
-}
-
-impl fmt::Debug for BlockHash {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "BlockHash({self})")
     }
 }

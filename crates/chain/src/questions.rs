@@ -9,7 +9,8 @@ use jsonrpsee::types::ErrorObjectOwned;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use crate::node::{BlockHash, CallError, CallReason, Hex, refused, shortened};
+use crate::call_error::{CallError, CallReason, refused, shortened};
+use crate::hex_text::{BlockHash, Hex};
 
 /// Stands for the method in errors that concern the whole batch.
 pub(crate) const BATCH: &str = "a batch of questions";

@@ -7,10 +7,12 @@ use sn17_core::Hotkey;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 
+use crate::call_error::CallError;
 use crate::endpoint::Endpoint;
 use crate::extrinsic::{self, Binding, Call};
+use crate::hex_text::BlockHash;
 use crate::metagraph::Snapshot;
-use crate::node::{BlockHash, CallError, Node};
+use crate::node::Node;
 use crate::reader::{DecodeError, Reader};
 
 /// The runtime function that validates an extrinsic as nodes do before a block includes it.
