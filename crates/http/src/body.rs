@@ -7,11 +7,14 @@ use axum::body::Body;
 use axum::http::HeaderMap;
 use axum::http::header::CONTENT_LENGTH;
 use axum::http::request::Parts;
-use bytes::Bytes;
-use futures_util::{StreamExt as _, stream};
+use bytes::{Buf as _, Bytes};
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use serde::de::DeserializeOwned;
+use sn17_app::ports::BlobRead;
 use sn17_wire::text;
 
+use crate::Holder;
+use crate::Share;
 use crate::endpoint::Endpoint;
 use crate::refusal::Refusal;
 use crate::shares::{Holder, Share, Shares, Shortage};
@@ -177,4 +180,17 @@ impl Iterator for Pieces {
         let piece = self.bytes.split_to(self.bytes.len().min(PIECE_BYTES));
         (!piece.is_empty()).then_some(piece)
     }
+}
+
+/// A blob with at least its first `count` bytes, if it has so many.
+pub(crate) async fn peek(blob: BlobRead, count: usize) -> Result<(BlobRead, Bytes), Refusal> {
+    let (bytes, mut rest) = (blob.bytes, blob.stream.fuse());
+    let mut start = Bytes::new();
+    while start.len() < count
+        && let Some(piece) = rest.try_next().await?
+    {
+        start = if start.is_empty() { piece } else { [start, piece].concat().into() };
+    }
+    let whole = stream::iter([Ok(start.clone())]).chain(rest).boxed();
+    Ok((BlobRead { bytes, stream: whole }, start))
 }

@@ -7,7 +7,7 @@ use futures_util::{StreamExt as _, TryStreamExt as _};
 use sn17_app::ports::{BlobRead, PortError, PortErrorKind, PortResult};
 use sn17_splat::{Conversion, Converted, Export, SplatError, Unpacker};
 
-use crate::file::{Content, peek};
+use crate::body::peek;
 use crate::refusal::Refusal;
 use crate::shares::Shortage;
 use crate::{Holder, Server, Share};
@@ -180,4 +180,13 @@ fn too_large() -> Refusal {
 fn broken(error: SplatError) -> Refusal {
     tracing::error!(%error, "an accepted splat cannot be decoded");
     Refusal::internal("conversion")
+}
+
+pub(crate) enum Content {
+    /// A blob, read while it is sent.
+    Blob(BlobRead),
+    /// A splat in another format, made while it is sent.
+    Converted(Held),
+    /// Bytes in memory that is reserved for them.
+    Memory(Bytes, Share),
 }

@@ -2,8 +2,6 @@
 
 use axum::http::{Extensions, HeaderValue};
 
-use crate::store_link::SECRET;
-
 /// Who a route is for, which decides what its errors look like.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Surface {
@@ -81,3 +79,6 @@ impl Endpoint {
         extensions.get::<Self>().map_or(0, |endpoint| endpoint.body_bytes_max)
     }
 }
+
+/// The `cache-control` of a response with a secret in it.
+pub(crate) const SECRET: HeaderValue = HeaderValue::from_static("private, no-store");

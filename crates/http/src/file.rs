@@ -10,26 +10,17 @@ use axum::http::header::{
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::response::Response;
-use bytes::{Buf as _, Bytes};
-use futures_util::{StreamExt as _, TryStreamExt as _, future, stream};
+use bytes::Buf as _;
+use futures_util::{StreamExt as _, future};
 use sn17_app::ports::BlobRead;
 
-use crate::conversion::Held;
+use crate::conversion::Content;
 use crate::etag::{is_known, is_named};
 use crate::refusal::Refusal;
-use crate::{Holder, Server, Share, body};
+use crate::{Holder, Server, body};
 
 /// Files that need a key are kept by the client alone, and asked for again with their tag.
 const PRIVATE: HeaderValue = HeaderValue::from_static("private, no-cache");
-
-pub(crate) enum Content {
-    /// A blob, read while it is sent.
-    Blob(BlobRead),
-    /// A splat in another format, made while it is sent.
-    Converted(Held),
-    /// Bytes in memory that is reserved for them.
-    Memory(Bytes, Share),
-}
 
 /// What is said about it.
 pub(crate) struct About {
@@ -106,19 +97,6 @@ impl Server {
     }
 }
 
-/// A blob with at least its first `count` bytes, if it has so many.
-pub(crate) async fn peek(blob: BlobRead, count: usize) -> Result<(BlobRead, Bytes), Refusal> {
-    let (bytes, mut rest) = (blob.bytes, blob.stream.fuse());
-    let mut start = Bytes::new();
-    while start.len() < count
-        && let Some(piece) = rest.try_next().await?
-    {
-        start = if start.is_empty() { piece } else { [start, piece].concat().into() };
-    }
-    let whole = stream::iter([Ok(start.clone())]).chain(rest).boxed();
-    Ok((BlobRead { bytes, stream: whole }, start))
-}
-
 fn set(headers: &mut HeaderMap, tag: &str) {
     if let Ok(tag) = HeaderValue::try_from(tag) {
         headers.insert(ETAG, tag);
@@ -187,6 +165,9 @@ fn take(count: &mut u64, available: usize) -> usize {
 
 #[cfg(test)]
 mod tests {
+    use bytes::Bytes;
+    use futures_util::stream;
+
     use axum::http::HeaderName;
 
     use super::*;

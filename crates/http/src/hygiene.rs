@@ -19,7 +19,7 @@ use crate::endpoint::Endpoint;
 use crate::metrics::RouteMetrics;
 use crate::observer::{Refused, RequestId, Served, TaskLabel, VerdictLabel, named_task};
 use crate::refusal::Refusal;
-use crate::routes::Handle;
+use crate::routes::methods::Handle;
 use crate::{PlatformLimit, Server, access, linger};
 
 /// Largest header block, names and values, in bytes.

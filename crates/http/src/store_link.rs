@@ -14,9 +14,6 @@ pub(crate) const LINK_VALID_SECS: u32 = 300;
 /// The `cache-control` of a response that is meant for one client only.
 pub(crate) const NOT_KEPT: HeaderValue = HeaderValue::from_static("no-store");
 
-/// The `cache-control` of a response with a secret in it.
-pub(crate) const SECRET: HeaderValue = HeaderValue::from_static("private, no-store");
-
 impl Server {
     /// A link to a blob of `bytes`, if that is too large for a response of this host. None if it is not, or if the
     /// store has no URL of its own.

@@ -5,7 +5,7 @@ mod admin;
 mod client;
 mod collector;
 mod health;
-mod methods;
+pub(crate) mod methods;
 mod miner;
 mod page;
 mod public;
@@ -31,8 +31,7 @@ use crate::hygiene::attend;
 use crate::metrics::RouteMetrics;
 use crate::options::Routes;
 use crate::refusal::Refusal;
-pub(crate) use methods::Handle;
-use methods::{Methods, handle};
+use methods::{Handle, Methods, handle};
 #[cfg(feature = "openapi")]
 pub(crate) use v1::describe;
 

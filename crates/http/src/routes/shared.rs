@@ -18,7 +18,8 @@ use super::methods::get;
 use super::v1::results::FileOf;
 use super::{Route, page};
 use crate::address::VARIES;
-use crate::file::{About, Content};
+use crate::conversion::Content;
+use crate::file::About;
 use crate::refusal::Refusal;
 use crate::{Server, holder};
 

@@ -16,9 +16,9 @@ use sn17_wire::v1::{TaskPage, Usage, WrongField, read_status};
 use super::{answer, body_of, number, read_id, unknown_task};
 use crate::Server;
 use crate::access::Known;
+use crate::endpoint::SECRET;
 use crate::refusal::Refusal;
 use crate::reply::{json, parameter};
-use crate::store_link::SECRET;
 
 /// Number of tasks on a page if the request does not say how many, and the largest.
 const PAGE_TASKS: u64 = 20;

@@ -15,8 +15,10 @@ use sn17_splat::{Export, Unpacker, is_unpacked_by_browsers};
 
 use super::{read_id, unknown_task};
 use crate::access::Known;
+use crate::body::peek;
+use crate::conversion::Content;
 use crate::etag::entity_tag;
-use crate::file::{About, Content, peek, unchanged};
+use crate::file::{About, unchanged};
 use crate::refusal::Refusal;
 use crate::reply::parameter;
 use crate::routes::client::{SYNTHETIC, YES};
