@@ -11,7 +11,8 @@ use tokio::time::Instant;
 
 use super::precheck::{self, Flaw};
 use super::rules::Rules;
-use super::work::Event;
+use crate::ending::Ending;
+use crate::events::Event;
 use crate::generator::{GENERATED_WITHIN, Generator, Made, OtherKindOnly, random_seed};
 
 /// Number of objects that are made for a task at most, unless `--attempts` says otherwise.
@@ -36,18 +37,6 @@ impl Default for Attempts {
     fn default() -> Self {
         Self { objects_max: OBJECTS, within: GENERATED_WITHIN, scorer: None, scorer_of_first: None }
     }
-}
-
-/// What the attempts at a task have come to. All but an object are submitted as an empty result.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum Ending {
-    Object(Vec<u8>),
-    /// The generator does not make such things.
-    Passed,
-    /// The network would refuse all that was made; the reason for the last object.
-    Refused(String),
-    /// The generator has made nothing.
-    Failed,
 }
 
 impl Attempts {

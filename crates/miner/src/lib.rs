@@ -6,6 +6,8 @@ mod attempts;
 mod chat;
 mod crew;
 mod doctor;
+mod ending;
+pub mod events;
 pub mod generator;
 pub mod link;
 mod network;
@@ -291,11 +293,11 @@ async fn mine_for_all(
         let link = Link::new(axon, Arc::clone(&keypair))?;
         let place = work::Place { attempts: attempts.clone(), turns: Arc::clone(&turns), left };
         let notifier = notifier.clone();
-        let report = move |link: &Link, event: work::Event<'_>| {
-            if let work::Event::Alert(alert) = event {
+        let report = move |link: &Link, event: events::Event<'_>| {
+            if let events::Event::Alert(alert) = event {
                 notifier.tell(Some(link.axon.hotkey), alert);
             } else {
-                work::log(link, event);
+                events::log(link, event);
             }
         };
         let options = work::Options { submissions_max: args.submissions, report: Arc::new(report) };

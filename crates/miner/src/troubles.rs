@@ -6,8 +6,8 @@ use sn17_core::alerts::{Alert, Outcome, Watch};
 use sn17_wire::synapse::SUCCESS;
 use tokio::time::Instant;
 
-use super::attempts::Ending;
 use super::link::MinerFeedback;
+use crate::ending::Ending;
 
 /// A validator that is only restarted is back sooner.
 const AWAY_AFTER: Duration = Duration::from_secs(60);

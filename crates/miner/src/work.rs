@@ -5,17 +5,17 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use sn17_core::alerts::{Alert, IN_A_ROW, Watch};
-use sn17_program::terminal::printable;
-use sn17_wire::ss58;
-use sn17_wire::synapse::{AnswerError, PromptKind, ProtocolTask, PullTaskReply};
+use sn17_wire::synapse::{AnswerError, ProtocolTask, PullTaskReply};
 use tokio::sync::{Semaphore, SemaphorePermit, watch};
 use tokio::time::Instant;
 
-use super::attempts::{Attempts, Ending};
+use super::attempts::Attempts;
 use super::doctor;
 use super::link::{Link, LinkError, MinerFeedback, now_secs};
 use super::rules::Rules;
 use super::troubles::{self, Outage, Trouble, Unregistered};
+use crate::ending::Ending;
+use crate::events::{Event, Observer};
 use crate::generator::Generator;
 
 /// Pause after a final refusal, or after an answer without a cooldown. The subnet's own miner waits as long.
@@ -34,9 +34,6 @@ const LAST_ANSWER_WITHIN: Duration = Duration::from_secs(300);
 /// Pause after the first failed check of what a miner depends on. It doubles with each further one.
 const CHECK_FIRST: Duration = Duration::from_secs(4);
 
-/// Called for each event of a miner.
-pub(crate) type Observer = Arc<dyn Fn(&Link, Event<'_>) + Send + Sync>;
-
 /// Options of a miner's loop.
 #[derive(Clone)]
 #[expect(missing_debug_implementations, reason = "it holds a closure")]
@@ -44,52 +41,6 @@ pub struct Options {
     /// Stop after this number of submissions; never if `None`.
     pub submissions_max: Option<usize>,
     pub report: Observer,
-}
-
-/// An event of a miner's loop.
-#[derive(Debug)]
-pub enum Event<'a> {
-    /// The validator assigned a task.
-    Pulled(&'a ProtocolTask),
-    /// The validator answered a submission.
-    Answered(&'a ProtocolTask, &'a MinerFeedback),
-    /// The miner waits this long before it continues.
-    Waiting(Duration),
-    /// A check, a request or the generator failed. The miner tries again, or submits an empty result in place of the
-    /// generator's.
-    Failed(String),
-    /// A request failed in a way that a retry cannot change. The miner pulls again after a while.
-    Refused(String),
-    /// The miner's owner should know this.
-    Alert(Trouble),
-}
-
-/// Writes events to the log.
-pub(crate) fn log(link: &Link, event: Event<'_>) {
-    let validator = ss58::encode(&link.axon.hotkey);
-    match event {
-        Event::Pulled(task) => tracing::info!(validator, task.id, prompt = prompt_for_log(task), "pulled"),
-        Event::Answered(task, verdict) => {
-            let feedback = verdict.feedback.unwrap_or_default();
-            let (score, failed) = (feedback.task_fidelity_score, feedback.validation_failed);
-            let reward = feedback.current_miner_reward;
-            tracing::info!(validator, task.id, score, failed, reward, message = verdict.message, "answered");
-        }
-        Event::Waiting(wait) => {
-            tracing::info!(validator, seconds = wait.as_secs(), "waiting before the next pull");
-        }
-        Event::Failed(reason) => tracing::warn!(validator, "{}", printable(&reason)),
-        Event::Refused(reason) => tracing::error!(validator, "{}; pulling again later", printable(&reason)),
-        // The notifier logs those that it has not told lately.
-        Event::Alert(_) => {}
-    }
-}
-
-fn prompt_for_log(task: &ProtocolTask) -> String {
-    match task.kind {
-        PromptKind::Text => task.prompt.clone(),
-        PromptKind::Image => "(picture)".to_owned(),
-    }
 }
 
 /// What a loop shares with those of other validators, and what ends it.

@@ -2,8 +2,8 @@
 
 use std::time::Instant;
 
+use sn17_miner::events::Event;
 use sn17_miner::link::now_secs;
-use sn17_miner::work::Event;
 use sn17_wire::synapse::PromptKind;
 
 use super::Status;

@@ -1,0 +1,13 @@
+//! How the attempts at a task have ended.
+
+/// What the attempts at a task have come to. All but an object are submitted as an empty result.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Ending {
+    Object(Vec<u8>),
+    /// The generator does not make such things.
+    Passed,
+    /// The network would refuse all that was made; the reason for the last object.
+    Refused(String),
+    /// The generator has made nothing.
+    Failed,
+}

@@ -1,0 +1,60 @@
+//! What happens in a miner's loop, and its line in the log.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use sn17_program::terminal::printable;
+use sn17_wire::ss58;
+use sn17_wire::synapse::{PromptKind, ProtocolTask};
+
+use crate::link::{Link, MinerFeedback};
+use crate::troubles::Trouble;
+
+/// Called for each event of a miner.
+pub(crate) type Observer = Arc<dyn Fn(&Link, Event<'_>) + Send + Sync>;
+
+/// An event of a miner's loop.
+#[derive(Debug)]
+pub enum Event<'a> {
+    /// The validator assigned a task.
+    Pulled(&'a ProtocolTask),
+    /// The validator answered a submission.
+    Answered(&'a ProtocolTask, &'a MinerFeedback),
+    /// The miner waits this long before it continues.
+    Waiting(Duration),
+    /// A check, a request or the generator failed. The miner tries again, or submits an empty result in place of the
+    /// generator's.
+    Failed(String),
+    /// A request failed in a way that a retry cannot change. The miner pulls again after a while.
+    Refused(String),
+    /// The miner's owner should know this.
+    Alert(Trouble),
+}
+
+/// Writes events to the log.
+pub(crate) fn log(link: &Link, event: Event<'_>) {
+    let validator = ss58::encode(&link.axon.hotkey);
+    match event {
+        Event::Pulled(task) => tracing::info!(validator, task.id, prompt = prompt_for_log(task), "pulled"),
+        Event::Answered(task, verdict) => {
+            let feedback = verdict.feedback.unwrap_or_default();
+            let (score, failed) = (feedback.task_fidelity_score, feedback.validation_failed);
+            let reward = feedback.current_miner_reward;
+            tracing::info!(validator, task.id, score, failed, reward, message = verdict.message, "answered");
+        }
+        Event::Waiting(wait) => {
+            tracing::info!(validator, seconds = wait.as_secs(), "waiting before the next pull");
+        }
+        Event::Failed(reason) => tracing::warn!(validator, "{}", printable(&reason)),
+        Event::Refused(reason) => tracing::error!(validator, "{}; pulling again later", printable(&reason)),
+        // The notifier logs those that it has not told lately.
+        Event::Alert(_) => {}
+    }
+}
+
+fn prompt_for_log(task: &ProtocolTask) -> String {
+    match task.kind {
+        PromptKind::Text => task.prompt.clone(),
+        PromptKind::Image => "(picture)".to_owned(),
+    }
+}
