@@ -1,26 +1,17 @@
 //! Compares the objects of two reports, prompt by prompt.
 
-use serde::{Deserialize, Serialize};
 use sn17_app::{Judge, JudgeError, JudgeKind, Question, advice};
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::{Answer, agreed, unless_card};
 use sn17_core::policy::Policy;
 use sn17_program::terminal::printable;
 
+use super::duel::{Duel, name};
 use super::folder::{Folder, Part};
-use super::prompts::{Prompt, short_hash};
+use super::prompt::{Prompt, short_hash};
 use super::report::Report;
 use super::row::{Row, Verdict};
 use crate::judge::ask;
-
-/// How one prompt's objects compare. The report's own generator is on the left.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Duel {
-    pub(super) prompt_key: String,
-    /// None if the judge's answer could not be used.
-    pub(super) outcome: Option<Outcome>,
-    pub(super) reason: String,
-}
 
 pub(super) struct Comparison<'a> {
     pub(super) prompts: &'a [Prompt],
@@ -122,16 +113,6 @@ fn without_judge(rows: [&Row; 2]) -> Option<(Outcome, &'static str)> {
         [(false, _), (true, _)] => Some((Outcome::Right, "only the second one is accepted")),
         [(_, true), (_, true)] => None,
         _ => Some((Outcome::Draw, "neither is accepted")),
-    }
-}
-
-/// What an outcome means for the report's own generator.
-pub(super) const fn name(outcome: Option<Outcome>) -> &'static str {
-    match outcome {
-        Some(Outcome::Left) => "better",
-        Some(Outcome::Draw) => "equal",
-        Some(Outcome::Right) => "worse",
-        None => "undecided",
     }
 }
 

@@ -10,9 +10,9 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sn17_input_file::{LIST_BYTES_MAX, PICTURE_BYTES_MAX, TextFile, read_within};
 
+use super::name;
 use super::report::{Report, Settings};
 use super::row::Row;
-use super::{name, page};
 
 /// Holds the numbered folders of runs without `--out`.
 const RUNS: &str = "sn17-bench";
@@ -138,18 +138,6 @@ impl Folder {
         Ok(Some((folder, report)))
     }
 
-    /// Writes the report and its page, and returns the path of the page.
-    pub(super) fn publish(
-        &self,
-        report: &Report,
-        other: Option<(&Self, &Report)>,
-    ) -> anyhow::Result<PathBuf> {
-        let page = self.path.join(PAGE);
-        write_whole(&page, page::write((self, report), other).as_bytes())?;
-        write_whole(&self.path.join(REPORT), &serde_json::to_vec_pretty(report)?)?;
-        Ok(page)
-    }
-
     fn file(&self, number: usize, part: Part) -> PathBuf {
         let ending = match part {
             Part::Row => "json",
@@ -185,6 +173,14 @@ impl Folder {
 
     pub(super) fn write_json(&self, number: usize, part: Part, value: &impl Serialize) -> anyhow::Result<()> {
         self.write(number, part, &serde_json::to_vec(value)?)
+    }
+
+    /// Writes the report and its page, and returns the path of the page.
+    pub(super) fn publish(&self, report: &Report, page: &str) -> anyhow::Result<PathBuf> {
+        let file = self.path.join(PAGE);
+        write_whole(&file, page.as_bytes())?;
+        write_whole(&self.path.join(REPORT), &serde_json::to_vec_pretty(report)?)?;
+        Ok(file)
     }
 }
 
@@ -244,7 +240,7 @@ mod tests {
         assert!(refusal(Folder::begin(&first.path, &mine)).contains("another sn17 bench works in"));
         assert!(refusal(Folder::begin(&first.path, &other)).contains("holds a run with another seed"));
         assert!(refusal(Folder::begin(runs.path(), &mine)).contains("holds other files"));
-        first.publish(&Report::new(mine.clone(), Vec::new()), None).unwrap();
+        first.publish(&Report::new(mine.clone(), Vec::new()), "a page").unwrap();
         assert_eq!(next(&mine), runs.path().join("2"));
     }
 
@@ -253,7 +249,7 @@ mod tests {
         let path = tempfile::tempdir().unwrap();
         let folder = Folder::begin(path.path(), &Settings::default()).unwrap();
         assert!(refusal(Folder::of_report(path.path())).contains("holds no report"));
-        folder.publish(&Report::new(Settings::default(), vec![scored(1, 0.8)]), None).unwrap();
+        folder.publish(&Report::new(Settings::default(), vec![scored(1, 0.8)]), "a page").unwrap();
         assert!(refusal(Folder::of_report(path.path())).contains("0001.png is missing"));
         folder.write(1, Part::Views, b"").unwrap();
         for name in ["", REPORT, PAGE] {

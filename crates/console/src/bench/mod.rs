@@ -1,10 +1,12 @@
 //! `sn17 bench`: asks a generator for objects, and reports what a network would say of them.
 
 mod comparison;
+mod duel;
 mod folder;
 mod name;
 mod page;
 mod progress;
+mod prompt;
 mod prompts;
 mod report;
 mod row;
@@ -31,7 +33,7 @@ use sn17_program::{runtime, stop_signal};
 use crate::judge;
 use comparison::Comparison;
 use folder::Folder;
-use prompts::Prompt;
+use prompt::Prompt;
 use report::{Against, Report, Settings};
 use run::{Outage, Run, Until};
 
@@ -136,7 +138,7 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
         Some(Rival::Generator(generator)) => {
             let (folder, rows) = rival_rows(&generator, Until::End).await?;
             let report = Report::new(rival_settings.clone(), rows);
-            folder.publish(&report, None)?;
+            folder.publish(&report, &page::write((&folder, &report), None))?;
             Some((folder, report))
         }
         Some(Rival::Report(folder, report)) => Some((folder, *report)),
@@ -151,7 +153,8 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
                 .await?;
         report.against = Some(Against::new(&report, other, name, duels));
     }
-    let page = folder.publish(&report, other.as_ref().map(|(folder, other)| (folder, other)))?;
+    let page = page::write((&folder, &report), other.as_ref().map(|(folder, other)| (folder, other)));
+    let page = folder.publish(&report, &page)?;
     if args.json {
         eprintln!("page: {}", page.display());
         print_json(&report)?;

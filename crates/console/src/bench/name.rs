@@ -3,7 +3,7 @@
 use reqwest::Url;
 use sn17_outbound::address;
 
-use super::prompts::short_hash;
+use super::prompt::short_hash;
 
 /// How the names of variables, options and headers end whose values are left out of a command.
 const SECRETS: [&str; 6] = ["token", "key", "secret", "password", "authorization", "bearer"];

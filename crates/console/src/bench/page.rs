@@ -5,7 +5,8 @@ use base64::prelude::BASE64_STANDARD;
 use sn17_core::glicko::Outcome;
 use sn17_page::shared::escaped;
 
-use super::comparison::{self, Duel};
+use super::duel;
+use super::duel::Duel;
 use super::folder::{Folder, Part};
 use super::report::{Report, SYNTHETIC};
 use super::row::Row;
@@ -100,7 +101,7 @@ fn objects((folder, report): Side<'_>, other: Option<Side<'_>>) -> String {
         let asked = row.is_picture.then(|| picture(folder, row, Part::SmallPrompt, "The prompt")).flatten();
         let rival = other.and_then(|(folder, other)| Some(object(folder, other.row_of(&row.prompt_key)?)));
         let outcome = duel.map(|duel| {
-            let name = comparison::name(duel.outcome);
+            let name = duel::name(duel.outcome);
             format!(r#"<p class="duel"><b class="{name}">{name}</b> {}</p>"#, escaped(&duel.reason))
         });
         format!(

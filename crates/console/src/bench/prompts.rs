@@ -4,9 +4,6 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::Context as _;
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
-use sn17_app::LoadedPrompt;
 use sn17_core::policy::TaskRules;
 use sn17_core::prompts::grammar;
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
@@ -14,9 +11,9 @@ use sn17_library::PromptList;
 use sn17_library::pictures::{files_in, fitted};
 use sn17_splat::procedural;
 use sn17_wire::prompt::RefusedWords;
-use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use super::folder::{Folder, Part};
+use super::prompt::Prompt;
 use super::report::Report;
 use crate::prompts::pictures::picture;
 
@@ -29,37 +26,6 @@ pub(super) const COUNT_MAX: u16 = 1_000;
 const COUNT: u16 = 50;
 /// Width and height of the built-in pictures.
 const PICTURE_PX: u32 = 512;
-
-#[derive(Debug)]
-pub(super) struct Prompt {
-    /// The same for the same prompt in every report.
-    pub(super) key: String,
-    /// The text, or the picture's name.
-    pub(super) label: String,
-    pub(super) content: LoadedPrompt,
-}
-
-impl Prompt {
-    fn text(text: String) -> Self {
-        Self { key: short_hash(text.as_bytes()), label: text.clone(), content: LoadedPrompt::Text(text) }
-    }
-
-    fn picture(label: String, bytes: Vec<u8>) -> Self {
-        Self { key: short_hash(&bytes), label, content: LoadedPrompt::Image(bytes.into()) }
-    }
-
-    pub(super) fn task(&self, seed: u32) -> ProtocolTask {
-        let (kind, prompt) = match &self.content {
-            LoadedPrompt::Text(text) => (PromptKind::Text, text.clone()),
-            LoadedPrompt::Image(bytes) => (PromptKind::Image, BASE64_STANDARD.encode(bytes)),
-        };
-        ProtocolTask { kind, id: self.key.clone(), prompt, seed: Some(seed) }
-    }
-}
-
-pub(super) fn short_hash(bytes: &[u8]) -> String {
-    hex::encode(&sn17_app::sha256(bytes)[..8])
-}
 
 /// The prompts that `--prompts` names, none of them twice.
 pub(super) fn named(source: &Path, count: Option<u16>, rules: &TaskRules) -> anyhow::Result<Vec<Prompt>> {
@@ -124,6 +90,8 @@ fn spread<T>(all: Vec<T>, count: u16) -> impl Iterator<Item = T> {
 
 #[cfg(test)]
 mod tests {
+    use sn17_app::LoadedPrompt;
+
     use super::*;
 
     fn labels(source: impl AsRef<Path>, count: Option<u16>) -> anyhow::Result<Vec<String>> {

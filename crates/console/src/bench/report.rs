@@ -9,9 +9,9 @@ use sn17_input_file::TextFile;
 use sn17_jobs::Ready;
 use sn17_program::terminal::printable;
 
-use super::comparison::Duel;
+use super::duel::Duel;
 use super::name;
-use super::prompts::{Prompt, short_hash};
+use super::prompt::{Prompt, short_hash};
 use super::row::Row;
 use super::summary::{Mean, Summary};
 

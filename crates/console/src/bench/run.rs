@@ -19,7 +19,7 @@ use sn17_render::Frame;
 
 use super::folder::{Folder, Part};
 use super::progress::Progress;
-use super::prompts::Prompt;
+use super::prompt::Prompt;
 use super::row::{Measured, Row, Size, Verdict, note_repeats};
 use crate::picture_file::PictureFormat;
 
