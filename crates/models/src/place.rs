@@ -4,11 +4,12 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use sn17_core::state::ModelSet;
+use sn17_score::RuntimeError;
 use sn17_score::advice::BrokenLink;
 use sn17_score::manifest::{FILE_NAME, Manifest, Role};
+use sn17_score::runtime::user_cache;
 
 use crate::open::{Edition, PUBLISHED};
-use crate::sets::{self, editions};
 use crate::synthetic;
 
 /// Of these, each data folder of a network and each backup has one.
@@ -72,7 +73,7 @@ fn other_content(set: ModelSet, edition: Option<Edition>, folder: &Path) -> Opti
         return Some("a part of the open set".to_owned());
     }
     // In the set's own folder of the cache, all else is what damage has left of it.
-    let own = edition.map_or_else(|| sets::folder(set), editions::folder);
+    let own = edition.map_or_else(|| set_folder(set), edition_folder);
     if own.is_ok_and(|own| own == folder && !own.is_symlink()) {
         return None;
     }
@@ -109,4 +110,25 @@ fn is_set(manifest: &Manifest, set: ModelSet) -> bool {
         ModelSet::Synthetic => manifest.synthetic && manifest.version.starts_with("synthetic-"),
         ModelSet::Open | ModelSet::Original | ModelSet::Other => manifest.set() == set,
     }
+}
+
+/// The folder of a set in the user's cache, of the open one that of its newest edition; it need not exist.
+///
+/// # Errors
+/// If the environment does not name a cache folder.
+pub fn set_folder(set: ModelSet) -> Result<PathBuf, RuntimeError> {
+    let name = match set {
+        ModelSet::Open => Edition::NEWEST.name(),
+        ModelSet::Synthetic => synthetic::VERSION,
+        ModelSet::Original | ModelSet::Other => set.name(),
+    };
+    Ok(user_cache()?.join("models").join(name))
+}
+
+/// An edition's folder in the user's cache; it need not exist.
+///
+/// # Errors
+/// If the environment does not name a cache folder.
+pub fn edition_folder(edition: Edition) -> Result<PathBuf, RuntimeError> {
+    Ok(user_cache()?.join("models").join(edition.name()))
 }

@@ -11,11 +11,12 @@ use std::path::{Path, PathBuf};
 use sn17_core::state::ModelSet;
 use sn17_score::advice::{BrokenLink, for_unwritable};
 use sn17_score::manifest::{FILE_NAME, Manifest, ManifestError};
-use sn17_score::runtime::{RuntimeError, user_cache};
+use sn17_score::runtime::RuntimeError;
 
 use crate::download::{DownloadError, Progress};
 use crate::files::WriteError;
 use crate::open::{Edition, OpenError, PUBLISHED};
+pub use crate::place::set_folder as folder;
 use crate::place::{self, PlaceError};
 use crate::synthetic;
 
@@ -167,19 +168,6 @@ pub enum State {
     Partial(u64),
     /// Nothing of it is there. Synthetic models are written when they are needed.
     Absent,
-}
-
-/// The folder of a set in the user's cache, of the open one that of its newest edition; it need not exist.
-///
-/// # Errors
-/// If the environment does not name a cache folder.
-pub fn folder(set: ModelSet) -> Result<PathBuf, RuntimeError> {
-    let name = match set {
-        ModelSet::Open => Edition::NEWEST.name(),
-        ModelSet::Synthetic => synthetic::VERSION,
-        ModelSet::Original | ModelSet::Other => set.name(),
-    };
-    Ok(user_cache()?.join("models").join(name))
 }
 
 /// Finds out whether a set is in its folder. It looks at the files' lengths; a scorer checks what is in them.

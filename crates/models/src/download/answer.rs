@@ -6,8 +6,7 @@ use std::time::{Duration, SystemTime};
 use reqwest::header::{CONTENT_RANGE, CONTENT_TYPE, DATE, HeaderMap, HeaderName, RETRY_AFTER};
 use reqwest::{Response, StatusCode, Url};
 
-use super::hub::Address;
-use super::request::against_refusal;
+use super::hub::{Address, has_user};
 use super::{DownloadError, Remote};
 
 /// What the body of an answer is.
@@ -128,4 +127,17 @@ pub(super) fn failure(error: reqwest::Error, url: &Url) -> DownloadError {
 pub(super) fn host_of(url: &Url) -> String {
     let host = url.host_str().unwrap_or_default();
     url.port().map_or_else(|| host.to_owned(), |port| format!("{host}:{port}"))
+}
+
+/// What helps against a refusal by the server at `refuser`, for a file that was asked for at `address`.
+fn against_refusal(address: &Address, refuser: &Url) -> &'static str {
+    if refuser.origin() != address.url.origin() {
+        "if a proxy blocks this host, allow it there, or name a mirror in HF_ENDPOINT"
+    } else if has_user(&address.url) {
+        "check the user and the password in HF_ENDPOINT"
+    } else if address.token.is_some() {
+        "check the token in HF_TOKEN, or if a proxy blocks it, name a mirror in HF_ENDPOINT"
+    } else {
+        "if it wants a token, set HF_TOKEN; if a proxy blocks it, name a mirror in HF_ENDPOINT"
+    }
 }

@@ -84,16 +84,3 @@ fn redirect_of(response: &Response) -> Option<Url> {
     let url = response.url().join(str::from_utf8(location.as_bytes()).ok()?).ok()?;
     matches!(url.scheme(), "http" | "https").then_some(url)
 }
-
-/// What helps against a refusal by the server at `refuser`, for a file that was asked for at `address`.
-pub(super) fn against_refusal(address: &Address, refuser: &Url) -> &'static str {
-    if refuser.origin() != address.url.origin() {
-        "if a proxy blocks this host, allow it there, or name a mirror in HF_ENDPOINT"
-    } else if has_user(&address.url) {
-        "check the user and the password in HF_ENDPOINT"
-    } else if address.token.is_some() {
-        "check the token in HF_TOKEN, or if a proxy blocks it, name a mirror in HF_ENDPOINT"
-    } else {
-        "if it wants a token, set HF_TOKEN; if a proxy blocks it, name a mirror in HF_ENDPOINT"
-    }
-}

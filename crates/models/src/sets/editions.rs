@@ -10,12 +10,12 @@ use std::time::Duration;
 
 use sn17_core::state::ModelSet;
 use sn17_score::manifest::Manifest;
-use sn17_score::runtime::{RuntimeError, user_cache};
 
 use super::{Removed, SetError, State, delete, whole};
 use crate::download::{Progress, Stored, download, stored};
 use crate::files::{WriteError, link_or_copy};
 use crate::open::{self, Edition, OpenError, PUBLISHED};
+pub use crate::place::edition_folder as folder;
 use crate::place::{self, CONVERSION_LOCK};
 
 /// What `open-1` pays for, for those who still score by it.
@@ -27,14 +27,6 @@ const UNFINISHED: &str = ".unfinished";
 /// Where the published files are downloaded to, below a folder outside the cache, until they are converted.
 const DOWNLOADED: &str = ".published";
 const LOCK_TRIED_EVERY: Duration = Duration::from_millis(250);
-
-/// An edition's folder in the user's cache; it need not exist.
-///
-/// # Errors
-/// If the environment does not name a cache folder.
-pub fn folder(edition: Edition) -> Result<PathBuf, RuntimeError> {
-    Ok(user_cache()?.join("models").join(edition.name()))
-}
 
 /// The edition that a folder holds, or a part of.
 pub fn in_folder(folder: &Path) -> Option<Edition> {
