@@ -251,7 +251,10 @@ mod tests {
     #[cfg(target_arch = "x86_64")]
     #[test]
     fn vectors_of_every_length_give_the_same_bits() {
-        use crate::{camera::Camera, project::project, scene::normalise, surface::SurfaceTile};
+        use crate::camera::Camera;
+        use crate::project::project;
+        use crate::scene::normalise;
+        use crate::surface_tile::SurfaceTile;
         use sn17_splat::procedural::{Quality, object};
         let best = Level::new();
         let levels = [

@@ -28,6 +28,7 @@ mod shape;
 mod sheet;
 mod sides;
 mod surface;
+mod surface_tile;
 mod validity;
 mod wgpu;
 

@@ -5,14 +5,12 @@ use std::time::Duration;
 use fearless_simd::Level;
 use rayon::prelude::*;
 
-use crate::{
-    camera::Camera,
-    composite::{Tile, place},
-    frame::Frame,
-    project::{Projected, TILE_PX, TileRect, project},
-    scene::Scene,
-    surface::SurfaceTile,
-};
+use crate::camera::Camera;
+use crate::composite::{Tile, place};
+use crate::frame::Frame;
+use crate::project::{Projected, TILE_PX, TileRect, project};
+use crate::scene::Scene;
+use crate::surface_tile::SurfaceTile;
 
 /// The background of the views that are scored.
 pub const WHITE: [f32; 3] = [1.0; 3];

@@ -1,18 +1,13 @@
 //! Finds the visible surface of an object, which hides what is behind it.
 #![expect(clippy::cast_precision_loss, reason = "numbers of pixels are small")]
 
-use fearless_simd::{Level, dispatch, prelude::*};
 use rayon::prelude::*;
 
-use crate::{
-    camera::Camera,
-    composite::{Pixels, Plane},
-    framing::Framed,
-    project::Projected,
-    render::{RenderBudget, RenderError},
-    renderer::Renderer,
-    scene::Scene,
-};
+use crate::camera::Camera;
+use crate::framing::Framed;
+use crate::render::{RenderBudget, RenderError};
+use crate::renderer::Renderer;
+use crate::scene::Scene;
 
 /// Azimuth and elevation, in degrees, of the six sides from which an object is viewed, in pairs of opposite ones.
 const SIDES: [[f32; 2]; 6] = [[0.0, 0.0], [180.0, 0.0], [90.0, 0.0], [270.0, 0.0], [0.0, -90.0], [0.0, 90.0]];
@@ -26,10 +21,6 @@ const RADIUS: f32 = 50.0;
 
 /// Width of a picture in scene units, at the distance of the origin, as in the scored views.
 const WIDTH: f32 = 2.3;
-
-/// A ray from the camera hits the surface where the splats in front let less than this share of the light behind them
-/// through.
-const LIGHT_BEHIND: f32 = 0.5;
 
 /// The surface of an object, as seen from six sides.
 ///
@@ -163,40 +154,4 @@ fn camera([azimuth_deg, elevation_deg]: [f32; 2]) -> Camera {
     let mut camera = Camera::orbit(azimuth_deg, elevation_deg, RADIUS, SIZE_PX.into());
     camera.focal_px = RADIUS * f32::from(SIZE_PX) / WIDTH;
     camera
-}
-
-/// The depths of the surface at the pixels of one tile.
-pub(crate) struct SurfaceTile {
-    /// Infinite where the surface is not seen.
-    pub(crate) depths: Plane,
-    light: Plane,
-}
-
-impl SurfaceTile {
-    /// Processes the splats with the indices `order`, nearest first, in the tile whose first pixel is `origin`.
-    pub(crate) fn find(level: Level, projected: &[Projected], order: &[u32], origin: [usize; 2]) -> Self {
-        let mut tile = Self { depths: [f32::INFINITY; _], light: [1.0; _] };
-        dispatch!(level, simd => tile.add_all(simd, projected, order, origin));
-        tile
-    }
-
-    #[inline(always)]
-    fn add_all<S: Simd>(&mut self, simd: S, projected: &[Projected], order: &[u32], origin: [usize; 2]) {
-        Pixels::new(simd, origin).meet(
-            projected,
-            order,
-            #[inline(always)]
-            |splat, places, alpha, visible| {
-                let light = S::f32s::from_slice(simd, &self.light[places.clone()]);
-                let passed = visible & light.simd_ge(LIGHT_BEHIND);
-                let behind = passed.select(light * (S::f32s::splat(simd, 1.0) - alpha), light);
-                behind.store_slice(&mut self.light[places.clone()]);
-                let depths = &mut self.depths[places];
-                let is_surface = passed & behind.simd_lt(LIGHT_BEHIND);
-                let found = S::f32s::splat(simd, splat.depth);
-                is_surface.select(found, S::f32s::from_slice(simd, depths)).store_slice(depths);
-                behind.simd_ge(LIGHT_BEHIND)
-            },
-        );
-    }
 }
