@@ -12,24 +12,27 @@
 //! The crate `models` makes such folders.
 
 pub mod advice;
+mod cache;
+mod error;
 pub mod language;
 pub mod manifest;
 mod provider;
 pub mod quantise;
 pub mod runtime;
-pub mod scorer;
+mod scorer;
 mod session;
 pub mod ssim;
 pub mod tokenizer;
 pub mod tricks;
 mod verify;
+mod views;
 
+pub use error::ScoreError;
 pub use manifest::{Manifest, ManifestError};
 pub use provider::{Frames, Provider, ProviderChoice};
 pub use runtime::RuntimeError;
-pub use scorer::{
-    PromptRef, RawMetrics, ScoreError, Scorer, ScorerOptions, VIEW_COUNT, VIEW_SIZE_PX, VIEWS_BYTES,
-};
+pub use scorer::{PromptRef, RawMetrics, Scorer, ScorerOptions};
 pub use session::LoadedModel;
 pub use tokenizer::{ClipTokenizer, Tokenizer, TokenizerError, UnigramTokenizer};
 pub use verify::{Checked, verify};
+pub use views::{PROMPT_SIZE_PX_MAX, VIEW_COUNT, VIEW_SIZE_PX, VIEWS_BYTES};

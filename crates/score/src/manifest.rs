@@ -16,11 +16,12 @@ use sha2::{Digest, Sha256};
 use sn17_core::scoring::{Calibration, PromptKind};
 use sn17_core::state::ModelSet;
 
-use crate::advice;
+use crate::advice::BrokenLink;
 pub use crate::language::Languages;
-use crate::scorer::{VIEW_COUNT, VIEW_SIZE_PX};
 use crate::tokenizer::{ClipTokenizer, Tokenizer, TokenizerError, UnigramTokenizer};
-use crate::tricks::Rules;
+use crate::tricks::rules::Rules;
+use crate::views::{VIEW_COUNT, VIEW_SIZE_PX};
+pub use advice::for_damage;
 
 /// The manifest's file name inside a models folder.
 pub const FILE_NAME: &str = "models.json";
@@ -439,7 +440,7 @@ impl Manifest {
         }
         let (path, advice) = (folder.join(&file.name), || advice::for_damage(self, folder));
         if path.try_exists().is_ok_and(|exists| !exists) {
-            let advice = advice::BrokenLink::above(&path).map_or_else(advice, |link| link.to_string());
+            let advice = BrokenLink::above(&path).map_or_else(advice, |link| link.to_string());
             return Err(ManifestError::Missing { path, advice });
         }
         let found = sha256_file(&path)?;
@@ -602,3 +603,5 @@ pub fn sha256_file(path: &Path) -> Result<String, ManifestError> {
     }
     Ok(hex::encode(hasher.finalize()))
 }
+
+mod advice;

@@ -5,8 +5,8 @@ use ort::memory::AllocationDevice;
 use ort::session::SessionInputValue;
 use ort::value::{Tensor, TensorRef};
 
+use crate::error::ScoreError;
 use crate::runtime::{self, RuntimeError};
-use crate::scorer::ScoreError;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ProviderChoice {

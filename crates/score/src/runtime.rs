@@ -6,12 +6,10 @@
 //! with pip works.
 
 use std::env;
-use std::ffi::OsString;
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::Once;
 
 use ort::environment::Environment;
 use ort::logging::LogLevel;
@@ -144,39 +142,9 @@ fn library_beside(program: &Path) -> Option<PathBuf> {
     library_in(&program.parent()?.parent()?.join("lib/sn17"))
 }
 
-/// This program's folder in the user's cache; it need not exist.
-///
-/// # Errors
-/// [`RuntimeError::NoCacheFolder`] when neither `XDG_CACHE_HOME` nor `HOME` is set.
-pub fn user_cache() -> Result<PathBuf, RuntimeError> {
-    static WARNING: Once = Once::new();
-    let named = env::var_os("XDG_CACHE_HOME");
-    // The home folder is known to the system where HOME is not set, as in an empty environment.
-    let cache = cache_folder(named.clone(), env::home_dir().map(PathBuf::into_os_string))?;
-    if let Some(named) = named.filter(|named| !named.is_empty() && Path::new(named).is_relative()) {
-        let (named, cache) = (named.display(), cache.display());
-        WARNING.call_once(|| {
-            tracing::warn!(
-                "XDG_CACHE_HOME is `{named}`, but only an absolute path counts; the cache is `{cache}`"
-            );
-        });
-    }
-    Ok(cache)
-}
-
 /// The cache folder of the library of [`VERSION`].
 fn library_folder() -> Result<PathBuf, RuntimeError> {
     Ok(user_cache()?.join(format!("onnxruntime-{VERSION}")))
-}
-
-/// As the XDG base directory specification demands, a relative or empty `XDG_CACHE_HOME` is ignored.
-fn cache_folder(xdg_cache_home: Option<OsString>, home: Option<OsString>) -> Result<PathBuf, RuntimeError> {
-    let caches = xdg_cache_home
-        .map(PathBuf::from)
-        .filter(|path| path.is_absolute())
-        .or_else(|| home.filter(|home| !home.is_empty()).map(|home| PathBuf::from(home).join(".cache")))
-        .ok_or(RuntimeError::NoCacheFolder)?;
-    Ok(caches.join("sn17"))
 }
 
 /// Downloads the wheel with the given Python, unpacks it in a temporary folder inside `folder`, and renames the library
@@ -258,21 +226,17 @@ fn files_in(folder: &Path) -> Vec<PathBuf> {
     paths
 }
 
+/// This program's folder in the user's cache; it need not exist.
+///
+/// # Errors
+/// [`RuntimeError::NoCacheFolder`] when neither `XDG_CACHE_HOME` nor `HOME` is set.
+pub fn user_cache() -> Result<PathBuf, RuntimeError> {
+    crate::cache::folder().ok_or(RuntimeError::NoCacheFolder)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn the_cache_folder_follows_the_xdg_specification() {
-        let folder = |xdg: Option<&str>, home: Option<&str>| {
-            cache_folder(xdg.map(OsString::from), home.map(OsString::from)).ok()
-        };
-        let path = |text| Some(PathBuf::from(text));
-        assert_eq!(folder(Some("/caches"), Some("/home/a")), path("/caches/sn17"));
-        assert_eq!(folder(Some("relative"), Some("/home/a")), path("/home/a/.cache/sn17"));
-        assert_eq!(folder(None, Some("/home/a")), path("/home/a/.cache/sn17"));
-        assert_eq!(folder(None, None), None);
-    }
 
     #[test]
     fn a_missing_python_is_one_line_that_says_what_to_do() {

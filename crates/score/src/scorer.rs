@@ -9,61 +9,19 @@ use lru::LruCache;
 use sha2::{Digest as _, Sha256};
 use sn17_core::scoring::{PromptKind, RawViews};
 
-use crate::manifest::{File, Manifest, ManifestError, Role};
+use crate::error::ScoreError;
+use crate::manifest::{File, Manifest, Role};
 use crate::provider::{Frames, Provider, ProviderChoice};
-use crate::runtime::RuntimeError;
 use crate::session::LoadedModel;
 use crate::ssim;
 use crate::tokenizer::Tokenizer;
+use crate::views::{VIEW_BYTES, VIEW_SIZE_PX, VIEWS_BYTES, view_of};
 
-/// Number of views per splat (as in the original validation service).
-pub const VIEW_COUNT: usize = 16;
-/// Side length of a view in pixels (as in the original; also `DINOv2`'s native size).
-pub const VIEW_SIZE_PX: usize = 518;
 /// Maximum side length of a prompt picture in pixels, which is also the network's limit; larger pictures are refused.
 pub const PROMPT_SIZE_PX_MAX: usize = 1024;
 
-/// Size of all views of a splat in bytes, as 8-bit RGB.
-pub const VIEWS_BYTES: usize = VIEW_COUNT * VIEW_SIZE_PX * VIEW_SIZE_PX * 3;
-const VIEW_BYTES: usize = VIEWS_BYTES / VIEW_COUNT;
 /// Number of prompts whose embeddings are cached. All miners of a task, and both sides of a duel, have the same prompt.
 const PROMPTS_KEPT: NonZero<usize> = NonZero::new(256).expect("it is not 0");
-
-/// Why views cannot be scored.
-#[derive(Debug, thiserror::Error)]
-pub enum ScoreError {
-    /// ONNX Runtime is missing or unusable.
-    #[error(transparent)]
-    Runtime(#[from] RuntimeError),
-    /// The models folder is invalid.
-    #[error(transparent)]
-    Manifest(#[from] ManifestError),
-    /// ONNX Runtime cannot load a graph.
-    #[error("cannot load model `{role}` from `{}`: {message}", path.display())]
-    Load { role: Role, path: PathBuf, message: String },
-    /// A model failed while running.
-    #[error("model `{role}` failed: {message}")]
-    Run { role: Role, message: String },
-    /// Frames could not be copied to the memory of the models' device.
-    #[error("frames cannot be given to the models: {0}")]
-    Frames(String),
-    /// A model returned a tensor of the wrong shape.
-    #[error("model `{role}` gave a tensor of shape {found:?}, expected {expected:?}")]
-    Shape {
-        role: Role,
-        found: Vec<i64>,
-        /// The shape that the role's contract requires.
-        expected: Vec<i64>,
-    },
-    /// The views do not have [`VIEWS_BYTES`] bytes.
-    #[error("{0} bytes of views given, expected {VIEWS_BYTES}")]
-    ViewsSize(usize),
-    /// The prompt picture is empty or too large, or its number of bytes does not match its size.
-    #[error(
-        "a prompt picture of {width}x{height} px with {bytes} bytes is not RGBA of 1 to {PROMPT_SIZE_PX_MAX} px a side"
-    )]
-    PromptSize { width: usize, height: usize, bytes: usize },
-}
 
 /// The prompt that the splat was made from.
 #[derive(Clone, Copy, Debug)]
@@ -374,11 +332,6 @@ impl Scorer {
         self.prompts.put(digest, embedding.clone());
         Ok(embedding)
     }
-}
-
-/// The pixels of one view.
-pub(crate) fn view_of(views: &[u8], view: usize) -> &[u8] {
-    &views[view * VIEW_BYTES..(view + 1) * VIEW_BYTES]
 }
 
 /// Blends a picture with a white background and returns RGB.

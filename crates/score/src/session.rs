@@ -9,10 +9,11 @@ use ort::session::builder::GraphOptimizationLevel;
 use ort::session::{Session, SessionInputValue, SessionOutputs};
 use ort::value::{Outlet, TensorElementType, TensorRef, ValueType};
 
+use crate::error::ScoreError;
 use crate::manifest::{Dimension, Dtype, File, Manifest, Model, Role, Tensor, check_tensors, is_same_tensor};
 use crate::provider::{Frames, Provider};
 use crate::runtime;
-use crate::scorer::{ScoreError, VIEW_COUNT, VIEW_SIZE_PX, VIEWS_BYTES};
+use crate::views::{VIEW_COUNT, VIEW_SIZE_PX, VIEWS_BYTES};
 
 /// Maximum distance between a working session's answer and its first answer to the same input, relative to the first
 /// answer's length or, if that is below 1, absolute. They can differ because GPU kernels may add numbers in any order.

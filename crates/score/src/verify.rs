@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
+use crate::error::ScoreError;
 use crate::manifest::{Manifest, Role};
 use crate::provider::Provider;
-use crate::scorer::ScoreError;
 use crate::session::LoadedModel;
 
 /// The result for one file of a models folder.

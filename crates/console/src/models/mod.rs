@@ -16,8 +16,8 @@ use sn17_models::sets::{self, Removed, editions};
 use sn17_models::{Choice, ProgressLine, synthetic};
 use sn17_program::runtime;
 use sn17_program::terminal::print_json;
-use sn17_score::advice::{BrokenLink, for_damage};
-use sn17_score::manifest::{Manifest, ManifestError};
+use sn17_score::advice::BrokenLink;
+use sn17_score::manifest::{Manifest, ManifestError, for_damage};
 use sn17_score::{Checked, ScoreError, Scorer, ScorerOptions, verify};
 
 /// Lists the sets of models: size, licence, and whether they are on this machine. Its subcommands get, check and delete them.

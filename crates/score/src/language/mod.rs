@@ -6,14 +6,12 @@
 mod detector;
 mod english;
 mod listed;
+mod reading;
 
 use serde::{Deserialize, Serialize};
-use sn17_core::language::{is_english, is_in_common_script};
 use sn17_core::scoring::Calibration;
 
 pub use listed::{Listed, Unknown};
-
-use crate::scorer::{PromptRef, ScoreError, Scorer};
 
 /// The languages that a text tower reads.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -72,35 +70,6 @@ impl Reading {
             }
             Self::English | Self::Unread { .. } => of_set,
         }
-    }
-}
-
-impl Scorer {
-    /// Whether the set reads a text, and in which language. It may need the text's vector, which is kept for the scoring.
-    ///
-    /// # Errors
-    /// If the text tower cannot be loaded, or fails.
-    pub fn reading(&mut self, text: &str) -> Result<Reading, ScoreError> {
-        match self.manifest().languages.clone() {
-            Languages::English if is_english(text) => Ok(Reading::English),
-            Languages::Many if is_in_common_script(text) => Ok(match is_english(text) {
-                true => Reading::English,
-                false => Reading::Other { language: None, allowance: 0.0 },
-            }),
-            Languages::English | Languages::Many => Ok(Reading::Unread { language: None }),
-            Languages::Listed(listed) => {
-                let words = english::Words::of(text, |word| self.tokenizer.has_word(word));
-                listed.reading(&words, || self.text_vector(text))
-            }
-        }
-    }
-
-    /// What the text tower makes of a text.
-    ///
-    /// # Errors
-    /// If it cannot be loaded, or fails.
-    pub fn text_vector(&mut self, text: &str) -> Result<Vec<f32>, ScoreError> {
-        self.embedding(PromptRef::Text(text))
     }
 }
 

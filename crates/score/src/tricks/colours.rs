@@ -2,7 +2,7 @@
 
 use sn17_render::{Colour, Colours};
 
-use super::WrongColour;
+use super::rules::WrongColour;
 use super::words::Words;
 
 /// Hues that light and shade turn into each other.

@@ -3,15 +3,16 @@
 use sn17_core::scoring::Calibration;
 use sn17_render::Colours;
 
+use super::rules::{Excuse, Rules};
 use super::words::Words;
-use super::{Excuse, HEADS, PROMPT, Refusal, Rules, Sight, colours};
+use super::{HEADS, PROMPT, Refusal, Sight, colours};
+use crate::error::ScoreError;
 use crate::language::Reading;
 use crate::manifest::Role;
 use crate::provider::Frames;
-use crate::scorer::{
-    PromptRef, RawMetrics, ScoreError, Scorer, VIEW_SIZE_PX, VIEWS_BYTES, cosines, on_white, view_of,
-};
+use crate::scorer::{PromptRef, RawMetrics, Scorer, cosines, on_white};
 use crate::ssim;
+use crate::views::{VIEW_SIZE_PX, VIEWS_BYTES, view_of};
 
 /// The own views that show the broad sides, and the others.
 const BROAD: [usize; 2] = [0, 2];

@@ -1,6 +1,6 @@
 //! Finds words in English prompts.
 
-use super::Excuse;
+use super::rules::Excuse;
 
 /// Words after which a prompt no longer names its subject, but what that has or where it is. "Of" is none: "a sheet of
 /// paper", "a horse made of glass".
