@@ -2,9 +2,9 @@
 
 use std::io::{BufRead, Chain, Cursor, Read, Write};
 
-use crate::error::SplatError;
+use crate::error::{Field, SplatError};
 use crate::limits::Limits;
-use crate::ply::{self, Normals, PlyHeader, is_ply, write_ply};
+use crate::ply::{self, Normals, PlyHeader, is_ply, ply_header, write_ply, write_rows};
 use crate::splats::{Splats, sh_coefficients};
 use crate::spz::{self, Container, MAGIC, PackedSplats, SpzFile, ZSTD_MAGIC, Zstd, take_prefix};
 
@@ -202,6 +202,17 @@ pub fn inspect(start: &[u8]) -> Result<Info, SplatError> {
                 decoded_bytes: header.decoded_bytes(),
             })
         }
+    }
+}
+
+impl PackedSplats {
+    fn write_ply(&self, normals: Normals, target: &mut dyn Write) -> Result<(), SplatError> {
+        let text = ply_header(self.len(), self.sh_degree(), normals);
+        target.write_all(text.as_bytes()).map_err(SplatError::Io)?;
+        for rows in self.runs() {
+            write_rows(&self.decode(rows, &Field::ALL)?, normals, target)?;
+        }
+        target.flush().map_err(SplatError::Io)
     }
 }
 

@@ -27,6 +27,7 @@ pub mod procedural;
 mod records;
 mod splats;
 mod spz;
+mod unpacked;
 
 pub use damage::Damage;
 pub use error::{Field, Part, PlyError, SplatError};
@@ -37,4 +38,5 @@ pub use limits::Limits;
 pub use ply::{Normals, encode_ply, write_ply};
 pub use records::encode_records;
 pub use splats::{SH_C0, Splats};
-pub use spz::{Container, SpzDialect, Unpacker, encode_spz, is_unpacked_by_browsers, unpack_spz};
+pub use spz::{Container, SpzDialect, Unpacker, encode_spz};
+pub use unpacked::{is_unpacked_by_browsers, unpack_spz};

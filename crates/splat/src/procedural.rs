@@ -5,6 +5,7 @@
 
 mod cover;
 mod light;
+mod look;
 mod ornament;
 mod paint;
 mod part;

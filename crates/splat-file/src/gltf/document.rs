@@ -166,7 +166,7 @@ impl Document {
         while let Some((at, parent)) = next.pop() {
             let node = self.nodes.get(at).context("its scene has a node that does not exist")?;
             ensure!(!std::mem::replace(&mut is_visited[at], true), "its scene has a node in two places");
-            let place = parent.after(&Transform::of(node));
+            let place = parent.after(&node.transform());
             if let Some(mesh) = node.mesh {
                 placed.push((self.meshes.get(mesh).context("a node has a mesh that does not exist")?, place));
             }
@@ -232,5 +232,14 @@ impl<'a> Buffers<'a> {
             .get(view.buffer)
             .and_then(|buffer| buffer.get(view.byte_offset..)?.get(..view.byte_length));
         Ok((bytes.context("its data end too early: fetch or export it again")?, view.byte_stride))
+    }
+}
+
+impl Node {
+    fn transform(&self) -> Transform {
+        let (rotation, scale) =
+            (self.rotation.unwrap_or([0.0, 0.0, 0.0, 1.0]), self.scale.unwrap_or([1.0; 3]));
+        let of_parts = || Transform::of_parts(self.translation.unwrap_or_default(), rotation, scale);
+        self.matrix.map_or_else(of_parts, Transform::of_matrix)
     }
 }

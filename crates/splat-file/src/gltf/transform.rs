@@ -2,8 +2,6 @@
 
 use sn17_splat::Splats;
 
-use super::document::Node;
-
 /// Share by which numbers may differ that ought to be the same.
 const SAME: f64 = 1e-12;
 
@@ -21,17 +19,17 @@ impl Transform {
     pub(super) const TURNED_AROUND: Self =
         Self { axes: [[-1.0, 0.0, 0.0], [0.0, 1.0, 0.0], [0.0, 0.0, -1.0]], origin: [0.0; 3] };
 
-    pub(super) fn of(node: &Node) -> Self {
-        if let Some([a, b, c, _, d, e, f, _, g, h, i, _, x, y, z, _]) = node.matrix {
-            return Self { axes: [[a, b, c], [d, e, f], [g, h, i]], origin: [x, y, z] };
-        }
-        let [x, y, z, w] = node.rotation.unwrap_or([0.0, 0.0, 0.0, 1.0]);
-        let scale = node.scale.unwrap_or([1.0; 3]);
+    /// A matrix, column by column.
+    pub(super) const fn of_matrix([a, b, c, _, d, e, f, _, g, h, i, _, x, y, z, _]: [f64; 16]) -> Self {
+        Self { axes: [[a, b, c], [d, e, f], [g, h, i]], origin: [x, y, z] }
+    }
+
+    pub(super) fn of_parts(origin: [f64; 3], [x, y, z, w]: [f64; 4], scale: [f64; 3]) -> Self {
         let mut axes = turned([w, x, y, z]);
         for (axis, scale) in axes.iter_mut().zip(scale) {
             *axis = axis.map(|part| part * scale);
         }
-        Self { axes, origin: node.translation.unwrap_or_default() }
+        Self { axes, origin }
     }
 
     /// This transform, applied after another one.

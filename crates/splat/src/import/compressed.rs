@@ -9,7 +9,7 @@
 use std::f32::consts::{FRAC_1_SQRT_2, SQRT_2};
 use std::io::BufRead;
 
-use super::ply::{Encoding, Rows, check_others};
+use super::rows::{Encoding, Rows, check_others};
 use super::{f_dc, logit};
 use crate::error::{PlyError, SplatError};
 use crate::ply::Element;

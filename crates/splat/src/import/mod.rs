@@ -10,6 +10,7 @@ mod plain_sizes;
 mod ply;
 mod records;
 mod repair;
+mod rows;
 
 use std::fmt;
 use std::io::{BufRead, BufReader, Cursor, Read};

@@ -1,6 +1,6 @@
 //! Half floats, for which PLY has no name: tools declare them as integers of 16 bits.
 
-use super::header::Scalar;
+use super::scalar::Scalar;
 
 /// What the names of a splat's numbers begin with, group by group. Colours from 0 to 65535 are none of them.
 const GROUPS: [&str; 4] = ["scale_", "rot_", "f_dc_", "f_rest_"];

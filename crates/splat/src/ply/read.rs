@@ -4,7 +4,8 @@ use std::io::{self, BufRead};
 
 use crate::error::{Field, Part, SplatError};
 use crate::limits::Limits;
-use crate::ply::header::{After, Column, PlyHeader, Scalar, check_preamble, skip};
+use crate::ply::header::{After, Column, PlyHeader, check_preamble, skip};
+use crate::ply::scalar::Scalar;
 use crate::splats::{Splats, allocate, sh_coefficients};
 use crate::spz::{check_finite, expect_end, half_to_f32};
 

@@ -1,11 +1,9 @@
 //! What is made for prompts that name no known thing.
 
-use super::{
-    paint::{BLUE, CREAM, GREEN, ORANGE, PINK, Paint, RED, YELLOW, matt, metal, shiny},
-    part::{Part, ball, column, ring},
-    prompt::Look,
-    random::Random,
-};
+use super::look::Look;
+use super::paint::{BLUE, CREAM, GREEN, ORANGE, PINK, Paint, RED, YELLOW, matt, metal, shiny};
+use super::part::{Part, ball, column, ring};
+use super::random::Random;
 
 const COLORS: [[f32; 3]; 8] = [RED, ORANGE, YELLOW, GREEN, BLUE, PINK, [0.08, 0.55, 0.55], [0.5, 0.2, 0.7]];
 

@@ -1,58 +1,8 @@
 //! Reads a prompt: which thing it asks for, and how that should look.
 
-use super::{
-    paint::{self, Paint, Word},
-    things::{self, Thing},
-};
-
-/// The colours and materials that a prompt names.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Look {
-    main: Surface,
-    accent: Surface,
-}
-
-#[derive(Clone, Copy, Debug, Default)]
-struct Surface {
-    color: Option<paint::Color>,
-    material: Option<Paint>,
-}
-
-impl Look {
-    /// The paint of the thing's main parts: this one, unless the prompt names another colour or material.
-    pub(super) fn main(&self, usual: Paint) -> Paint {
-        self.main.or(usual)
-    }
-
-    /// The paint of the thing's other parts: this one, unless the prompt names a second colour or material.
-    pub(super) fn accent(&self, usual: Paint) -> Paint {
-        self.accent.or(usual)
-    }
-
-    /// Whether the prompt says what the main parts look like.
-    pub(super) fn is_given(&self) -> bool {
-        self.main.is_given()
-    }
-
-    fn note(&mut self, word: Word, is_accent: bool) {
-        let surface = if is_accent { &mut self.accent } else { &mut self.main };
-        match word {
-            Word::Color(color) => surface.color = surface.color.or(Some(color)),
-            Word::Material(material) => surface.material = surface.material.or(Some(material)),
-        }
-    }
-}
-
-impl Surface {
-    fn is_given(&self) -> bool {
-        self.color.is_some() || self.material.is_some()
-    }
-
-    fn or(&self, usual: Paint) -> Paint {
-        let paint = self.material.unwrap_or(usual);
-        self.color.map_or(paint, |color| paint.colored(color))
-    }
-}
+use super::look::Look;
+use super::paint;
+use super::things::{self, Thing};
 
 /// Words after which the main noun has been named.
 const AFTER_NOUN: &str = ", with without on in under over at by near next beside behind for from to of and or \

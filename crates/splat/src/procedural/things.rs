@@ -14,7 +14,8 @@ mod tools;
 mod toys;
 mod vehicles;
 
-use super::{part::Part, prompt::Look};
+use super::look::Look;
+use super::part::Part;
 
 /// A thing that can be made.
 #[derive(Debug)]

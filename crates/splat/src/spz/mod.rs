@@ -3,14 +3,13 @@
 mod dequantize;
 mod extensions;
 mod file;
-mod frame;
-mod header;
-mod inflate;
+pub(crate) mod frame;
+pub(crate) mod header;
+pub(crate) mod inflate;
 mod quantize;
 mod read;
-mod unpacked;
 mod unpacker;
-mod write;
+pub(crate) mod write;
 
 pub(crate) use dequantize::half_to_f32;
 pub(crate) use file::{SpzFile, read_header};
@@ -20,7 +19,6 @@ pub(crate) use header::MAGIC;
 pub(crate) use inflate::{Zstd, expect_end, take_prefix};
 pub(crate) use quantize::{check_finite, normalize, to_byte};
 pub(crate) use read::{PackedSplats, ROWS, read};
-pub use unpacked::{is_unpacked_by_browsers, unpack_spz};
 pub use unpacker::Unpacker;
 pub use write::{SpzDialect, encode_spz};
 pub(crate) use write::{deflate_gzip, encode};

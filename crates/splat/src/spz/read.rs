@@ -1,12 +1,10 @@
 //! Decodes an SPZ file to floats, or converts it to PLY.
 
 use std::borrow::Cow;
-use std::io::Write;
 use std::ops::Range;
 
 use crate::axes::Reversed;
 use crate::error::{Field, SplatError};
-use crate::ply::{Normals, ply_header, write_rows};
 use crate::splats::{Splats, allocate};
 use crate::spz::dequantize::Dequantizer;
 use crate::spz::file::SpzFile;
@@ -115,15 +113,6 @@ impl PackedSplats {
         }
         self.reversed.apply(&mut splats);
         Ok(splats)
-    }
-
-    pub(crate) fn write_ply(&self, normals: Normals, target: &mut dyn Write) -> Result<(), SplatError> {
-        let text = ply_header(self.len(), self.sh_degree(), normals);
-        target.write_all(text.as_bytes()).map_err(SplatError::Io)?;
-        for rows in self.runs() {
-            write_rows(&self.decode(rows, &Field::ALL)?, normals, target)?;
-        }
-        target.flush().map_err(SplatError::Io)
     }
 }
 

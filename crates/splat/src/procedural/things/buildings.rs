@@ -1,7 +1,9 @@
 //! Buildings, and what stands in streets.
 
 use super::{Thing, thing};
-use crate::procedural::{paint::*, part::*, prompt::Look};
+use crate::procedural::look::Look;
+use crate::procedural::paint::*;
+use crate::procedural::part::*;
 
 pub(super) const THINGS: &[Thing] = &[
     thing(

@@ -3,7 +3,9 @@
 use std::f32::consts::TAU;
 
 use super::{Thing, thing};
-use crate::procedural::{paint::*, part::*, prompt::Look};
+use crate::procedural::look::Look;
+use crate::procedural::paint::*;
+use crate::procedural::part::*;
 
 pub(super) const THINGS: &[Thing] = &[
     thing("hamburger, burger, cheeseburger", "a *, a * with cheese and lettuce, a tasty *", hamburger),

@@ -1,7 +1,9 @@
 //! Furniture.
 
 use super::{Thing, thing};
-use crate::procedural::{paint::*, part::*, prompt::Look};
+use crate::procedural::look::Look;
+use crate::procedural::paint::*;
+use crate::procedural::part::*;
 
 pub(super) const THINGS: &[Thing] = &[
     thing("chair", "a wooden *, a red * with a white cushion, a blue wooden *, a white *", chair),

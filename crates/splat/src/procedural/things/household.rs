@@ -1,7 +1,9 @@
 //! Tableware, vessels and other things of a household.
 
 use super::{Thing, thing};
-use crate::procedural::{paint::*, part::*, prompt::Look};
+use crate::procedural::look::Look;
+use crate::procedural::paint::*;
+use crate::procedural::part::*;
 
 pub(super) const THINGS: &[Thing] = &[
     thing("teapot", "a blue *, a red *, a white *, a green *, a golden *", teapot),

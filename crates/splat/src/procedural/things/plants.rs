@@ -1,7 +1,9 @@
 //! Trees, flowers and other plants.
 
 use super::{Thing, thing};
-use crate::procedural::{paint::*, part::*, prompt::Look};
+use crate::procedural::look::Look;
+use crate::procedural::paint::*;
+use crate::procedural::part::*;
 
 pub(super) const THINGS: &[Thing] = &[
     thing("tree, oak, oak tree, bonsai", "a green *, a *, an orange autumn *, a red *", tree),

@@ -1,7 +1,10 @@
 //! Toys, games and presents.
 
 use super::{Thing, thing};
-use crate::procedural::{paint::*, part::*, plate::star, prompt::Look};
+use crate::procedural::look::Look;
+use crate::procedural::paint::*;
+use crate::procedural::part::*;
+use crate::procedural::plate::star;
 
 pub(super) const THINGS: &[Thing] = &[
     thing(

@@ -1,7 +1,10 @@
 //! Vehicles. Their fronts are towards +X.
 
 use super::{Thing, thing};
-use crate::procedural::{paint::*, part::*, plate::star, prompt::Look};
+use crate::procedural::look::Look;
+use crate::procedural::paint::*;
+use crate::procedural::part::*;
+use crate::procedural::plate::star;
 
 pub(super) const THINGS: &[Thing] = &[
     thing("car, toy car, sports car", "a red *, a blue *, a green *, a yellow *, a white *", car),
