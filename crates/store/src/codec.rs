@@ -12,7 +12,8 @@ use sn17_core::ledger::QueueName;
 use sn17_core::state::{DuelNonce, Key, KeyHash, RequestName, ShareName};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
-use crate::formats::FORMAT;
+/// The format that this program reads and writes.
+pub(crate) const FORMAT: u8 = 6;
 
 /// A group of rows, by the first byte of their keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -14,9 +14,10 @@ use sn17_core::ledger::Stored;
 use sn17_core::state::Key;
 use tokio::sync::mpsc;
 
-use crate::codec::{API_KEYS, Table, decode, item_key};
-use crate::embedded::{Embedded, OpenError};
-use crate::formats::{self, FORMAT};
+use crate::codec::{API_KEYS, FORMAT, Table, decode, item_key};
+use crate::embedded::Embedded;
+use crate::formats;
+use crate::open_error::OpenError;
 use crate::rows::durable::DurableRows;
 use crate::rows::{Change, Rows, try_scan};
 
@@ -28,21 +29,21 @@ const PART_BYTES_MAX: u32 = 64 << 20;
 /// Each row is written once and none is read, so a small cache does.
 const CACHE_BYTES: u64 = 8 << 20;
 
-/// The store as of its last commit. Further commits go on meanwhile, if the store is durable.
-pub(crate) fn of(store: &Embedded) -> BoxStream<'static, PortResult<Bytes>> {
-    let (sender, pieces) = mpsc::channel(2);
-    let shared = Arc::clone(store.shared());
-    tokio::task::spawn_blocking(move || {
-        let send = |piece: Vec<u8>| sender.blocking_send(Ok(piece.into())).is_ok();
-        if let Err(error) = shared.watchdog.check().and_then(|()| write(&*shared.rows, send)) {
-            // Nobody may wait for it any more.
-            let _ = sender.blocking_send(Err(error));
-        }
-    });
-    stream::unfold(pieces, async |mut pieces| Some((pieces.recv().await?, pieces))).boxed()
-}
-
 impl Embedded {
+    /// The store as of its last commit. Further commits go on meanwhile, if the store is durable.
+    pub(crate) fn dumped(&self) -> BoxStream<'static, PortResult<Bytes>> {
+        let (sender, pieces) = mpsc::channel(2);
+        let shared = Arc::clone(self.shared());
+        tokio::task::spawn_blocking(move || {
+            let send = |piece: Vec<u8>| sender.blocking_send(Ok(piece.into())).is_ok();
+            if let Err(error) = shared.watchdog.check().and_then(|()| write(&*shared.rows, send)) {
+                // Nobody may wait for it any more.
+                let _ = sender.blocking_send(Err(error));
+            }
+        });
+        stream::unfold(pieces, async |mut pieces| Some((pieces.recv().await?, pieces))).boxed()
+    }
+
     /// Reads every item, and returns their number. Unlike [`Self::verify`] it holds none of them in memory. It blocks.
     ///
     /// # Errors
@@ -204,16 +205,16 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let store = open(&folder.path().join("first"));
         fill(&store, 1);
-        let before = whole(of(&store)).await;
-        let mut slow = of(&store);
+        let before = whole(store.dumped()).await;
+        let mut slow = store.dumped();
         let first = slow.next().await.unwrap().unwrap();
         fill(&store, 2);
         assert!([&first, &whole(slow).await[..]].concat() == before, "a later commit is not in it");
-        assert!(whole(of(&store)).await != before);
+        assert!(whole(store.dumped()).await != before);
 
         let second = folder.path().join("second");
         load_dump(&before[..], &second).unwrap();
-        assert!(whole(of(&open(&second))).await == before);
+        assert!(whole(open(&second).dumped()).await == before);
     }
 
     #[test]

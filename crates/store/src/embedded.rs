@@ -1,7 +1,7 @@
 //! The handle of the embedded ledger and queue.
 
 use std::fmt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 use std::thread::JoinHandle;
 
@@ -17,62 +17,22 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::clock::Clock;
 use crate::codec::{API_KEYS, decode, item_key, owned_position, owned_row};
-use crate::counters::CountedUp;
+use crate::open_error::OpenError;
+use crate::options::Options;
 use crate::purge::NextPurge;
 use crate::recovery::recover;
-use crate::rows::damage::Damage;
 use crate::rows::memory::MemoryRows;
-use crate::rows::{Rows, in_words, try_scan};
+use crate::rows::{Rows, try_scan};
 use crate::sweep::SWEEP_MAX;
 use crate::transact::{look, look_at};
+use crate::windows::CountedUp;
 use crate::writer::{Answer, Batch, Job, Shared};
-use crate::{counters, dump, formats, purge, sweep, transact, verify, writer};
+use crate::{counters, formats, purge, sweep, transact, verify, writer};
 
 /// Maximum number of jobs queued for the writer. When the queue is full, callers wait until there is room.
 pub(crate) const JOBS_MAX: usize = 4096;
 /// Number of due-calendar entries read from the index at a time.
 const DUE_PAGE: usize = 256;
-
-/// Options of the embedded store.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Options {
-    /// Maximum number of deliveries of a message. After that many it becomes a dead letter instead of being delivered
-    /// again.
-    pub max_receives: u32,
-    /// The same limit for the judging queue. It is separate because a judge fails more often than a scorer.
-    pub judging_max_receives: u32,
-    /// Size of the cache for blocks read from disk, in bytes.
-    pub cache_bytes: u64,
-}
-
-impl Default for Options {
-    fn default() -> Self {
-        Self { max_receives: 4, judging_max_receives: 4, cache_bytes: 128 << 20 }
-    }
-}
-
-/// The embedded store cannot be opened.
-#[derive(Debug, thiserror::Error)]
-pub enum OpenError {
-    /// The folder cannot be opened as a database, or another process has it open.
-    #[error("{}: {}", path.display(), in_words(cause))]
-    Folder { path: PathBuf, cause: fjall::Error },
-    #[error(transparent)]
-    Damaged(#[from] Damage),
-    /// The store has a format that this program does not know, or could not be upgraded to the current format.
-    #[error("nothing in {} was changed", path.display())]
-    Format {
-        path: PathBuf,
-        /// The reason, and what the operator can do.
-        source: Box<dyn std::error::Error + Send + Sync>,
-    },
-    /// The stored data cannot be read.
-    #[error("cannot read the store")]
-    Content(#[source] PortError),
-    /// The operating system cannot start a thread.
-    #[error("cannot start the writer")]
-    Thread(#[source] std::io::Error),
-}
 
 /// The ledger and the queue in one store, inside this process.
 ///
@@ -250,7 +210,7 @@ impl Ledger for Embedded {
     }
 
     fn dump(&self) -> Option<BoxStream<'static, PortResult<Bytes>>> {
-        Some(dump::of(self))
+        Some(self.dumped())
     }
 
     async fn read(&self, now: UnixMs, load: LoadSpec) -> PortResult<View> {

@@ -14,9 +14,9 @@ use sn17_app::ports::PortResult;
 use sn17_core::index::owned_entry;
 use sn17_core::ledger::Stored;
 
-use crate::codec::{TASK, Table, corrupt, decode, item_key, owned_row};
+use crate::codec::{FORMAT, TASK, Table, corrupt, decode, item_key, owned_row};
 use crate::disk::free_bytes;
-use crate::embedded::OpenError;
+use crate::open_error::OpenError;
 use crate::rows::damage::{Damage, Found, found_in};
 use crate::rows::durable::DurableRows;
 use crate::rows::{Change, Rows, damage, try_scan};
@@ -27,8 +27,7 @@ pub(crate) type Step = fn(row: &[u8], value: &[u8]) -> PortResult<Vec<u8>>;
 /// The upgrade steps, one per format, beginning with the step from [`FIRST`]. Every change to the shape of a stored
 /// value needs a new step at the end.
 pub(crate) const STEPS: &[Step] = &[with_loans, with_webhook, scores::with_models, with_extras];
-/// The format that this program reads and writes.
-pub(crate) const FORMAT: u8 = after(FIRST, STEPS);
+const _: () = assert!(after(FIRST, STEPS) == FORMAT, "a new step makes a new format");
 
 /// The first released format. That release did not yet write a format file.
 const FIRST: u8 = 2;

@@ -17,6 +17,8 @@ mod formats;
 mod index_entries;
 mod indexes;
 mod messages;
+mod open_error;
+mod options;
 mod purge;
 mod queue;
 mod recent;
@@ -29,6 +31,7 @@ mod transact;
 mod verify;
 mod waiting;
 mod watchdog;
+mod windows;
 mod writer;
 
 pub use blobs::folder::{FolderBlobs, FolderOptions};
@@ -36,8 +39,10 @@ pub use blobs::memory::MemoryBlobs;
 pub use blobs::reading::{carry_checksum, is_intact};
 pub use clock::Clock;
 pub use dump::{load_dump, read_dump};
-pub use embedded::{Embedded, OpenError, Options};
+pub use embedded::Embedded;
 #[cfg(unix)]
 pub use formats::copy_to_read;
 pub use formats::is_in_use;
+pub use open_error::OpenError;
+pub use options::Options;
 pub use rows::damage::{Damage, Found, found_in};

@@ -6,9 +6,9 @@ use sn17_app::ports::{PortError, PortErrorKind, PortResult};
 
 use crate::clock::Clock;
 use crate::codec::{Table, decode, item_key, message_name};
-use crate::embedded::Options;
 use crate::indexes::{Indexes, Unsorted};
 use crate::messages::Message;
+use crate::options::Options;
 use crate::rows::{Rows, try_scan};
 use crate::writer::{NEXT_NUMBER_ROW, Progress, Shared};
 

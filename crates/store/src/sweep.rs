@@ -5,9 +5,9 @@ use sn17_core::UnixMs;
 use sn17_core::ledger::Stored;
 
 use crate::codec::{Table, decode, expiring, expiry_row, item_key};
-use crate::counters::Counted;
 use crate::rows::try_scan;
 use crate::transact::ItemChange;
+use crate::windows::Counted;
 use crate::writer::Batch;
 
 /// Maximum number of expiry rows processed in one batch, so that other jobs do not wait long.

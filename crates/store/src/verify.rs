@@ -10,11 +10,11 @@ use sn17_core::state::Key;
 use crate::codec::{
     Table, corrupt, decode, expiry_row, item_key, item_row, message_name, owned_position, owned_row,
 };
-use crate::counters::Counted;
 use crate::index_entries::IndexEntries;
 use crate::indexes::Unsorted;
 use crate::messages::Message;
 use crate::rows::try_scan;
+use crate::windows::Counted;
 use crate::writer::Batch;
 
 /// Recomputes every derived row and the indexes from the items, messages and counters, and compares.

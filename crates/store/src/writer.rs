@@ -16,13 +16,13 @@ use tokio::sync::mpsc;
 
 use crate::clock::Clock;
 use crate::codec::{Table, decode, encode, item_row};
-use crate::counters::Windows;
-use crate::embedded::Options;
 use crate::indexes::Indexes;
+use crate::options::Options;
 use crate::recent::Recent;
 use crate::rows::{Change, Rows, RowsError, Snapshot};
 use crate::waiting::Waiting;
 use crate::watchdog::Watchdog;
+use crate::windows::Windows;
 
 /// Maximum number of jobs in one commit.
 const BATCH_MAX: usize = 256;

@@ -10,9 +10,8 @@ use std::sync::OnceLock;
 use fjall::{Database, Keyspace, KeyspaceCreateOptions, PersistMode, Readable, UserValue};
 use parking_lot::Mutex;
 
-use crate::codec::Table;
+use crate::codec::{FORMAT, Table};
 use crate::disk::free_bytes;
-use crate::formats::FORMAT;
 
 use super::commits::{self, Commits, Lost};
 use super::damage::{self, Damage};
