@@ -1,21 +1,23 @@
 //! The network on AWS: deployed to an account, or on this machine to engines in place of AWS.
 
 mod account;
-mod background;
+mod architecture;
+pub(crate) mod background;
 mod build;
 mod checks;
 mod demo;
 mod deploy;
-mod deployment;
+pub(crate) mod deployment;
 mod dev_build;
 mod edges;
 mod edition;
-mod engine;
+pub(crate) mod engine;
 mod front;
 mod functions;
 mod hotkey;
 mod identities;
 mod libraries;
+pub(crate) mod local;
 mod models;
 mod parameters;
 mod progress;
@@ -30,23 +32,18 @@ mod stage;
 
 use std::ffi::OsString;
 use std::net::SocketAddr;
-use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use clap::{Args, Subcommand};
-use fs_err as fs;
 
 use crate::report::Report;
 use crate::test::build::{Packages, Programs};
 use crate::workspace::Workspace;
 use deploy::Build;
 use deployment::Setup;
-use engine::Engine;
+use local::Local;
 use progress::Progress;
 
-pub(crate) use background::Background;
-pub(crate) use deployment::Outputs;
-pub(crate) use engine::free_address;
 pub(crate) use stage::{images_alone, run as stage, run_alone as stage_alone};
 
 /// What to do with the deployment.
@@ -158,118 +155,4 @@ fn up(workspace: &Workspace, local: &Local, arguments: &UpArgs) -> anyhow::Resul
     }
     println!("{}", local.advice(&outputs));
     Ok(outputs.failed().is_empty())
-}
-
-/// What runs here and where its files are.
-#[derive(Debug)]
-pub(crate) struct Local {
-    folder: PathBuf,
-    engine: Background,
-    front: Background,
-}
-
-impl Local {
-    /// The deployment of the developer's commands.
-    pub(crate) fn new(workspace: &Workspace) -> Self {
-        Self::named(workspace, "aws")
-    }
-
-    /// One of several side by side, whose files lie in the folder `target/NAME`.
-    fn named(workspace: &Workspace, name: &str) -> Self {
-        let folder = workspace.keep().join(name);
-        let engine = Background::new(&folder, "engine", "aws_engine.py");
-        let front = Background::new(&folder, "front", "aws front");
-        Self { folder, engine, front }
-    }
-
-    /// Deploys anew what the black-box tests need.
-    pub(crate) fn up(&self, workspace: &Workspace) -> anyhow::Result<Outputs> {
-        self.deploy(workspace, Setup::FOR_TESTS)
-    }
-
-    /// Deploys the network anew, with the programs that the tests' build or [`dev_build::compile`] has made.
-    fn deploy(&self, workspace: &Workspace, setup: Setup<'_>) -> anyhow::Result<Outputs> {
-        let deploy = |engine: &Engine| {
-            let outputs = deployment::deploy(workspace, engine, setup)?;
-            self.front.start(&mut outputs.front(engine)?, outputs.address()?, "/healthz")?;
-            outputs.write(&self.outputs_file())?;
-            Ok(outputs)
-        };
-        self.start(workspace, setup.engine, deploy)
-    }
-
-    /// Starts the engines and deploys nothing; their address.
-    fn up_empty(&self, workspace: &Workspace) -> anyhow::Result<String> {
-        self.start(workspace, &[], |engine| Ok(engine.endpoint()))
-    }
-
-    /// Starts the engines anew and does with them what is to be done; they end again if that fails.
-    fn start<T>(
-        &self,
-        workspace: &Workspace,
-        variables: &[(&str, &str)],
-        then: impl FnOnce(&Engine) -> anyhow::Result<T>,
-    ) -> anyhow::Result<T> {
-        self.down()?;
-        fs::create_dir_all(&self.folder)?;
-        let engine = Engine::prepare(workspace, &self.folder)?;
-        let done = engine.start(&self.engine, variables).and_then(|()| then(&engine));
-        if done.is_err() {
-            self.down()?;
-        }
-        done
-    }
-
-    /// Ends what runs, also what a run that was cut off has left; whether anything ran.
-    pub(crate) fn down(&self) -> anyhow::Result<bool> {
-        let had_front = self.front.stop()?;
-        let had_engine = self.engine.stop()?;
-        let _ = fs::remove_file(self.outputs_file());
-        Ok(had_front || had_engine)
-    }
-
-    /// The deployment that runs, if one does.
-    pub(crate) fn running(&self) -> anyhow::Result<Option<Outputs>> {
-        if self.engine.running()?.is_none() || self.front.running()?.is_none() {
-            return Ok(None);
-        }
-        Outputs::read(&self.outputs_file()).map(Some)
-    }
-
-    fn status(&self) -> anyhow::Result<bool> {
-        let (engine, front) = (self.engine.running()?, self.front.running()?);
-        let (Some(engine), Some(front)) = (engine, front) else {
-            println!("not running: `cargo xtask aws up` starts it");
-            return Ok(false);
-        };
-        let outputs = Outputs::read(&self.outputs_file())?;
-        println!("engine  process {engine}, {}, log {}", outputs.endpoint, self.engine.log().display());
-        println!("network process {front}, {}", outputs.url);
-        println!("{}", self.advice(&outputs));
-        Ok(true)
-    }
-
-    pub(crate) fn folder(&self) -> &Path {
-        &self.folder
-    }
-
-    pub(crate) fn outputs_file(&self) -> PathBuf {
-        self.folder.join("outputs.json")
-    }
-
-    fn advice(&self, outputs: &Outputs) -> String {
-        if !outputs.is_for_tests() {
-            let file = self.outputs_file();
-            return format!(
-                "the network is at {}; its admin key and all else are in {}",
-                outputs.url,
-                file.display()
-            );
-        }
-        format!(
-            "the network is at {}; tests against it: SN17_AWS_OUTPUTS={} cargo test -p sn17-tests ::lambda::",
-            outputs.url,
-            self.outputs_file().display()
-        )
-    }
 }

@@ -2,6 +2,7 @@
 //! `cargo xtask aws up` makes.
 
 mod clippy;
+pub(crate) mod kind;
 mod spin;
 mod stage;
 mod worker;
@@ -15,11 +16,14 @@ use anyhow::Context;
 use clap::{Subcommand, ValueEnum};
 use fs_err as fs;
 
-use crate::aws::{Background, Local, Outputs};
+use crate::aws::background::Background;
+use crate::aws::deployment::Outputs;
+use crate::aws::local::Local;
 use crate::report::Report;
-use crate::test::black_box::Host;
 use crate::test::build::{Lints, Packages, Programs};
+use crate::test::suites::Host;
 use crate::workspace::Workspace;
+use kind::Edge;
 
 pub(crate) use clippy::compile;
 pub(crate) use spin::runtime as wasmtime;
@@ -29,14 +33,6 @@ const LOG_LINES: usize = 20;
 /// Most bytes of an edge, gzipped. Cloudflare and Akamai take 50 MiB and more, but a module is fetched and compiled for
 /// every new isolate, and a Worker must start within a second.
 const GZIPPED_BYTES_MAX: u64 = 4_000_000;
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(crate) enum Edge {
-    /// Cloudflare's runtime.
-    Worker,
-    /// Spin's world, in Wasmtime.
-    Spin,
-}
 
 /// What to do with the edges; with all of them where none is named.
 #[derive(Debug, Subcommand)]

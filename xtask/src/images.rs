@@ -11,14 +11,13 @@ use fs_err as fs;
 
 use crate::dist;
 use crate::report::Report;
-use crate::test::build::{BLACK_BOX, Programs};
+use crate::test::build::Programs;
 use crate::test::libtest;
+use crate::test::suites::{BLACK_BOX, IMAGES_FILTER};
 use crate::workspace::Workspace;
 use buildah::Buildah;
 use hub::Hub;
 
-/// What the names of the black-box tests that run images hold, and no others.
-pub(crate) const FILTER: &str = "containers::";
 const WORKERS: &str = "gpu-workers/Containerfile";
 const FRONT: &str = "infra/front/Containerfile";
 const RUN_LIMIT: Duration = Duration::from_secs(1800);
@@ -77,7 +76,7 @@ impl Images {
     pub(crate) fn test(&self, workspace: &Workspace, outputs: &Path, programs: &Programs, report: &Report) {
         let Some(program) = programs.suite(BLACK_BOX) else { return };
         let mut command = program.command(workspace);
-        command.arg(FILTER).env("SN17_AWS_OUTPUTS", outputs);
+        command.arg(IMAGES_FILTER).env("SN17_AWS_OUTPUTS", outputs);
         command.env("SN17_BUILDAH", self.buildah.script()).env("SN17_IMAGES", self.names.join(" "));
         libtest::run(report, &program.suite, "buildah", RUN_LIMIT, || Ok(command));
         report.check("images, down", || self.buildah.clean());

@@ -8,8 +8,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use crate::process::{self, BESIDE_LIMIT};
-use crate::report::{Report, Skipped};
-use crate::test::IN_FULL;
+use crate::report::{IN_FULL, Report, Skipped};
 use crate::tools::environment::Environment;
 use crate::workspace::Workspace;
 

@@ -205,6 +205,9 @@ fn indented(text: &str) -> String {
     lines.collect()
 }
 
+/// Why something is left to the full size.
+pub(crate) const IN_FULL: &str = "it takes minutes; --full does it";
+
 #[cfg(test)]
 mod tests {
     use anyhow::{Context as _, anyhow};

@@ -13,6 +13,7 @@ mod page;
 mod program;
 mod python;
 mod readme;
+pub(crate) mod suites;
 mod wasm;
 
 use std::process::Command;
@@ -22,16 +23,15 @@ use std::thread;
 use anyhow::Context;
 use clap::ValueEnum;
 
-use crate::edge::{self, Edge};
+use crate::edge;
+use crate::edge::kind::Edge;
 use crate::process::{self, BESIDE_LIMIT};
 use crate::report::Report;
 use crate::tools::{Variables, vulkan};
 use crate::workspace::Workspace;
 use crate::{aws, lint};
-use build::{ADAPTERS, BLACK_BOX, Lints, Packages, Programs};
-
-/// Why something is left to the full size.
-pub(crate) const IN_FULL: &str = "it takes minutes; --full does it";
+use build::{Lints, Packages, Programs};
+use suites::{ADAPTERS, BLACK_BOX};
 
 /// Tests of other packages that say the most about a crate, by its folder; they are run with it.
 const CLOSEST: [(&str, &[&str]); 1] = [("core", &["model"])];

@@ -1,6 +1,5 @@
 //! The functions as they are shipped, built into the places that `template.yaml` names.
 
-use std::fmt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
@@ -9,6 +8,7 @@ use anyhow::Context;
 use clap::{Args, ValueEnum};
 use fs_err as fs;
 
+use super::architecture::Architecture;
 use super::libraries::Needs;
 use crate::dist::onnx_runtime;
 use crate::process;
@@ -59,13 +59,6 @@ pub(super) enum Part {
     Functions,
     /// The function that scores and judges, with ONNX Runtime.
     Scorer,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(super) enum Architecture {
-    Arm64,
-    #[value(name = "x86_64")]
-    X86_64,
 }
 
 /// A function that was built.
@@ -190,27 +183,6 @@ impl Function {
         let [megabytes, most] = [zip_bytes, self.zip_bytes_max()].map(|bytes| bytes as f64 / 1e6);
         let verdict = if megabytes > most { ": above our budget" } else { "" };
         format!("{:<10} zip {megabytes:>5.2} MB of {most:>2}{verdict}", self.name)
-    }
-}
-
-impl Architecture {
-    pub(super) const OF_THIS_MACHINE: Self =
-        if cfg!(target_arch = "aarch64") { Self::Arm64 } else { Self::X86_64 };
-
-    const fn target(self) -> &'static str {
-        match self {
-            Self::Arm64 => "aarch64-unknown-linux-gnu",
-            Self::X86_64 => "x86_64-unknown-linux-gnu",
-        }
-    }
-}
-
-impl fmt::Display for Architecture {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(match self {
-            Self::Arm64 => "arm64",
-            Self::X86_64 => "x86_64",
-        })
     }
 }
 

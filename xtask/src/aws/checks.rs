@@ -13,11 +13,11 @@ use serde_json::{Value, json};
 use super::account::{self, Account, Variables};
 use super::deploy::STACK;
 use super::deployment::{ARTIFACTS, Outputs};
+use super::engine;
+use super::local::Local;
 use super::stack::Stack;
-use super::{Local, engine};
 use crate::process::{self, Finished};
-use crate::report::{Report, Skipped};
-use crate::test::IN_FULL;
+use crate::report::{IN_FULL, Report, Skipped};
 use crate::workspace::Workspace;
 
 const RUN_LIMIT: Duration = Duration::from_secs(1800);

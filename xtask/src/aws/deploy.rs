@@ -11,7 +11,8 @@ use fs_err as fs;
 use serde_json::{Value, json};
 
 use super::account::{Account, Variables};
-use super::build::{self, Architecture, Part};
+use super::architecture::Architecture;
+use super::build::{self, Part};
 use super::parameters::{self, Parameters, Values, Worker};
 use super::progress::Progress;
 use super::revision::{self, REVISION};
@@ -20,7 +21,7 @@ use super::sdk::Refusal;
 use super::sn17::{Access, Sn17};
 use super::stack::Stack;
 use super::{dev_build, edges, edition, front, hotkey, models, quotas};
-use crate::edge::Edge;
+use crate::edge::kind::Edge;
 use crate::workspace::Workspace;
 
 pub(super) const STACK: &str = "sn17";

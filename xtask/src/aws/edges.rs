@@ -13,7 +13,7 @@ use super::progress::Progress;
 use super::sam::{self, Change};
 use super::sdk;
 use super::stack::Stack;
-use crate::edge::Edge;
+use crate::edge::kind::Edge;
 use crate::workspace::Workspace;
 
 /// The variables that an edge has in common with the stack, and the parameters and outputs that they come from.

@@ -8,7 +8,8 @@ use anyhow::Context;
 use fs_err as fs;
 use serde_json::json;
 
-use super::build::{Architecture, PROFILE, Part, SCORER};
+use super::architecture::Architecture;
+use super::build::{PROFILE, Part, SCORER};
 use super::runtime_api::RuntimeApi;
 use crate::workspace::Workspace;
 

@@ -4,17 +4,19 @@ use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use super::checks;
 use super::demo;
 use super::deployment::{Outputs, State};
 use super::engine::MINISTACK;
-use super::{Local, checks};
+use super::local::Local;
 use crate::edge::{self, Build, Built};
 use crate::images::Images;
 use crate::process;
 use crate::report::{Report, Test, TestResult};
-use crate::test::black_box::{self, Host};
-use crate::test::build::{ADAPTERS, BLACK_BOX, Programs};
+use crate::test::black_box;
+use crate::test::build::Programs;
 use crate::test::libtest;
+use crate::test::suites::{ADAPTERS, BLACK_BOX, Host};
 use crate::tools::environment;
 use crate::workspace::Workspace;
 

@@ -11,7 +11,9 @@ use flate2::read::GzEncoder;
 use fs_err::{self as fs, File};
 
 use super::{Size, clippy};
-use crate::aws::{Background, Outputs, free_address};
+use crate::aws::background::Background;
+use crate::aws::deployment::Outputs;
+use crate::aws::engine::free_address;
 use crate::process::{self, BESIDE_LIMIT};
 use crate::test::build::Lints;
 use crate::tools::environment::Environment;

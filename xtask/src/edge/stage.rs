@@ -1,7 +1,8 @@
 //! The stages of the tests that are about an edge.
 
 use super::{Build, Built};
-use crate::aws::{Local, Outputs};
+use crate::aws::deployment::Outputs;
+use crate::aws::local::Local;
 use crate::report::Report;
 use crate::test::black_box;
 use crate::test::build::Programs;

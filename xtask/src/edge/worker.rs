@@ -9,7 +9,9 @@ use fs_err as fs;
 use serde_json::{Value, json};
 
 use super::{Size, clippy};
-use crate::aws::{Background, Outputs, free_address};
+use crate::aws::background::Background;
+use crate::aws::deployment::Outputs;
+use crate::aws::engine::free_address;
 use crate::process::{self, BESIDE_LIMIT};
 use crate::test::build::Lints;
 use crate::tools::{self, rustup};

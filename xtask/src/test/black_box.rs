@@ -2,26 +2,17 @@
 
 use std::path::Path;
 
+use super::suites::Host;
 use crate::report::Report;
-use crate::test::build::{BLACK_BOX, Programs};
+use crate::test::build::Programs;
 use crate::test::program::{Program, RUN_LIMIT};
+use crate::test::suites::BLACK_BOX;
 use crate::test::{libtest, python};
 use crate::workspace::Workspace;
 
 /// Tests of a deployment at once, all that there are: they wait for each other more than they compute, and go on sooner if
 /// those that can work together have all come.
 const DEPLOYED_THREADS: &str = "64";
-
-/// What serves a deployed network. The tests that need it lie in modules of its name.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Host {
-    /// The functions.
-    Lambda,
-    /// The edge on Cloudflare's runtime.
-    Worker,
-    /// The edge in Spin's world.
-    Spin,
-}
 
 /// Runs the black-box suite once more, its requests over HTTP/3: what every host must do, or in short what miners and
 /// validators do.
@@ -50,26 +41,5 @@ pub(crate) fn run_deployed(
             .env("SN17_AWS_OUTPUTS", outputs)
             .env("RUST_TEST_THREADS", DEPLOYED_THREADS);
         libtest::run(report, &program.suite, host.name(), RUN_LIMIT, || Ok(command));
-    }
-}
-
-impl Host {
-    pub(super) const ALL: [Self; 3] = [Self::Lambda, Self::Worker, Self::Spin];
-
-    pub(crate) const fn name(self) -> &'static str {
-        match self {
-            Self::Lambda => "lambda",
-            Self::Worker => "worker",
-            Self::Spin => "spin",
-        }
-    }
-
-    /// What the names of its tests hold, and no others.
-    pub(crate) const fn filter(self) -> &'static str {
-        match self {
-            Self::Lambda => "::lambda::",
-            Self::Worker => "::worker::",
-            Self::Spin => "::spin::",
-        }
     }
 }

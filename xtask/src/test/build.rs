@@ -7,6 +7,7 @@ use std::time::Duration;
 use parking_lot::{Condvar, Mutex};
 use serde::Deserialize;
 
+use super::suites::{ADAPTERS, BLACK_BOX};
 use crate::process;
 use crate::report::Report;
 use crate::test::program::Program;
@@ -16,12 +17,8 @@ use crate::workspace::Workspace;
 /// well as the compiler does it, so nothing that is shipped or measured comes from it.
 pub(crate) const CLIPPY: &str = "clippy-driver";
 pub(super) const BUILD_LIMIT: Duration = Duration::from_secs(3600);
-/// The black-box suite, part of whose tests need a deployment.
-pub(crate) const BLACK_BOX: &str = "tests/it";
 /// The program that it drives; only where it is deployed does it drive others.
 const DRIVEN: &str = "sn17";
-/// The tests of AWS's adapters.
-pub(crate) const ADAPTERS: &str = "aws/it";
 /// The programs that are deployed, or run beside a deployment. The adapters' tests are ready only when these are there, so
 /// that whoever has those and the black-box suite need not wait for the rest of the build.
 const DEPLOYED: [&str; 8] =

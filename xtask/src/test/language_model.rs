@@ -3,16 +3,13 @@
 use std::process::Command;
 use std::time::Duration;
 
-use crate::report::{Report, Skipped};
+use super::suites::{LANGUAGE_MODEL, LANGUAGE_MODEL_FILTER};
+use crate::report::{IN_FULL, Report, Skipped};
 use crate::test::build::Programs;
-use crate::test::{IN_FULL, libtest};
+use crate::test::libtest;
 use crate::tools::environment::Environment;
 use crate::workspace::Workspace;
 
-/// The test program that has them.
-pub(crate) const SUITE: &str = "llm/it";
-/// What their names hold, and no others of the program.
-pub(crate) const FILTER: &str = "real";
 /// The program that starts the server, and then what it is told to run.
 const SCRIPT: &str = "tests/python/real_llm.py";
 /// Bound on the run: a small model on a busy machine says a few words a second.
@@ -39,13 +36,13 @@ const SERVER: Environment = Environment {
 
 /// Runs them beside the server, one after another: it has one place.
 pub(crate) fn run(workspace: &Workspace, programs: &Programs, report: &Report) {
-    if let Some(program) = programs.suite(SUITE) {
-        libtest::run(report, SUITE, HOST, RUN_LIMIT, || {
+    if let Some(program) = programs.suite(LANGUAGE_MODEL) {
+        libtest::run(report, LANGUAGE_MODEL, HOST, RUN_LIMIT, || {
             anyhow::ensure!(workspace.is_full, Skipped(IN_FULL.into()));
             let mut command = Command::new(SERVER.programs(workspace)?.join("python"));
             command.arg(workspace.root.join(SCRIPT));
             program.append_to(workspace, &mut command);
-            command.args([FILTER, "--test-threads", "1"]);
+            command.args([LANGUAGE_MODEL_FILTER, "--test-threads", "1"]);
             Ok(command)
         });
     }

@@ -5,11 +5,9 @@ use std::process::Command;
 use std::time::Duration;
 
 use crate::hand_over::give_fixtures;
-use crate::images;
 use crate::report::{NATIVE, Report};
-use crate::test::black_box::Host;
-use crate::test::build::BLACK_BOX;
-use crate::test::{language_model, libtest};
+use crate::test::libtest;
+use crate::test::suites::{BLACK_BOX, Host, IMAGES_FILTER, LANGUAGE_MODEL, LANGUAGE_MODEL_FILTER};
 use crate::workspace::Workspace;
 
 pub(super) const RUN_LIMIT: Duration = Duration::from_secs(1800);
@@ -38,10 +36,10 @@ pub(crate) fn run(
         for host in Host::ALL {
             command.args(["--skip", host.filter()]);
         }
-        command.args(["--skip", images::FILTER]);
+        command.args(["--skip", IMAGES_FILTER]);
     }
-    if program.suite == language_model::SUITE {
-        command.args(["--skip", language_model::FILTER]);
+    if program.suite == LANGUAGE_MODEL {
+        command.args(["--skip", LANGUAGE_MODEL_FILTER]);
     }
     command.envs(variables.iter().map(|(name, value)| (name, value)));
     libtest::run(report, &program.suite, NATIVE, RUN_LIMIT, || Ok(command));

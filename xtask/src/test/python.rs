@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use crate::hand_over::give_fixtures;
 use crate::report::Report;
-use crate::test::black_box::Host;
 use crate::test::libtest;
+use crate::test::suites::Host;
 use crate::tools::Variables;
 use crate::tools::environment::{self, Environment};
 use crate::workspace::Workspace;
