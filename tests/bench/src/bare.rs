@@ -25,8 +25,8 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
-use crate::network::{Scratch, TLS_FOLDER};
 use crate::own_process::OwnProcess;
+use crate::scratch::{Scratch, TLS_FOLDER};
 
 /// The file that `GET /get_result` answers, in the folder served.
 const RESULT: &str = "bare-result";

@@ -6,6 +6,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU8, Ordering};
 
+use crate::scratch::{Scratch, TLS_FOLDER};
 use anyhow::Context as _;
 use http3::Http3;
 use quinn::crypto::rustls::QuicClientConfig;
@@ -16,8 +17,6 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpSocket, TcpStream};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
-
-use crate::network::{Scratch, TLS_FOLDER};
 
 /// Room for an answer's headers and a small body.
 const BUFFER_BYTES: usize = 16 << 10;

@@ -18,6 +18,7 @@ mod native_edge;
 mod network;
 mod own_process;
 mod processors;
+mod scratch;
 mod table;
 
 use std::fs;

@@ -11,31 +11,15 @@ use serde_json::{Value, json};
 use sn17_core::Hotkey;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
-use tempfile::TempDir;
 
 use crate::connection::Transport;
 use crate::load::Target;
+use crate::scratch::Scratch;
 
-/// Where a network keeps its certificate, below its scratch folder.
-pub(crate) const TLS_FOLDER: &str = "data/tls";
 /// A network is ready within this, even over a million tasks on a loaded machine.
 const READY_WITHIN: Duration = Duration::from_secs(120);
 /// Nothing is asked for more often than this.
 const POLL_EVERY: Duration = Duration::from_millis(2);
-
-/// A folder for one measurement.
-#[derive(Debug)]
-pub(crate) struct Scratch(TempDir);
-
-impl Scratch {
-    pub(crate) fn path(&self) -> &Path {
-        self.0.path()
-    }
-
-    fn data(&self) -> PathBuf {
-        self.path().join("data")
-    }
-}
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Scoring {

@@ -6,6 +6,7 @@
 //! [`Fault`] says.
 
 mod fault;
+mod greener;
 mod moderation;
 mod picture;
 mod request;
@@ -26,8 +27,9 @@ use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
 pub use fault::Fault;
+pub use greener::greener;
 pub use moderation::{ModerationServer, Seen};
-pub use picture::{Picture, greener};
+pub use picture::Picture;
 pub use request::{Asked, AskedContent, AskedFormat, AskedMessage, AskedPart, AskedSchema, AskedUrl};
 
 /// Largest request in bytes: three pictures of some MiB, as base64.

@@ -75,7 +75,7 @@ impl Gateways {
         let since = self.known.get(&(process, key));
         if since.is_none_or(|since| at.ms_since(*since) >= KEY_CACHE_MS) {
             self.known.insert((process, key), at);
-            meter.add(Partition::ApiKey(key), crate::world::strong_read(0));
+            meter.add(Partition::ApiKey(key), crate::meter::strong_read(0));
         }
     }
 

@@ -16,7 +16,6 @@ pub mod hint_item;
 pub mod load;
 pub mod meter;
 pub mod prices;
-pub mod pulls;
 pub mod queues;
 pub mod random;
 pub mod report;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use serde::Serialize;
-use sn17_aws::schema::units::Units;
+use sn17_aws::schema::units::{Consistency, Units, read_items, write};
 use sn17_core::TaskId;
 use sn17_core::index::OpenQueue;
 
@@ -135,4 +135,9 @@ impl Meter {
 #[expect(clippy::cast_precision_loss, reason = "counts far below 2^52")]
 pub const fn float(count: usize) -> f64 {
     count as f64
+}
+
+/// A strongly consistent read of an item of so many bytes.
+pub fn strong_read(bytes: usize) -> Units {
+    read_items([bytes], Consistency::Strong)
 }

@@ -9,7 +9,7 @@ use crate::gateways::Quotas;
 use crate::hint_item::HintCounts;
 use crate::load::Load;
 use crate::meter::{Consumed, Kind};
-use crate::pulls::PullCounts;
+use crate::world::pulls::PullCounts;
 
 /// Write request units that one partition takes in a second (Amazon DynamoDB Developer Guide).
 pub const PARTITION_WRITES_MAX: f64 = 1000.0;

@@ -1,13 +1,13 @@
 //! One load on the table, second by second.
 
+pub mod pulls;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sn17_aws::ledger::hints::{Lookup, QueueHints};
 use sn17_aws::schema::row::Row;
-use sn17_aws::schema::units::{
-    Commit, Consistency, Index, Units, index_entry, item_bytes, read_items, write,
-};
+use sn17_aws::schema::units::{Commit, Index, Units, index_entry, item_bytes, write};
 use sn17_core::index::{OpenPosition, OpenQueue};
 use sn17_core::policy::Policy;
 use sn17_core::state::{Item, Key, TaskState};
@@ -16,11 +16,11 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 use crate::gateways::Gateways;
 use crate::hint_item::{HintItem, Looker};
 use crate::load::{BEGIN, CALL_MS, Load, MINERS, task_id};
-use crate::meter::{Meter, Partition};
-use crate::pulls::{Puller, Pulls};
+use crate::meter::{Meter, Partition, strong_read};
 use crate::queues::{Queues, Unsharded, fresh};
 use crate::random::Random;
 use crate::report::{Report, Waits};
+use pulls::{Puller, Pulls};
 
 /// Milliseconds before the first that counts: processes get to know the hints.
 const WARM_UP_MS: u64 = 1000;
@@ -68,11 +68,6 @@ struct Sizes {
     put: usize,
     end: usize,
     read: Units,
-}
-
-/// A strongly consistent read of an item of so many bytes.
-pub fn strong_read(bytes: usize) -> Units {
-    read_items([bytes], Consistency::Strong)
 }
 
 /// The row of a task.

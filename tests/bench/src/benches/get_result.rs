@@ -10,7 +10,8 @@ use crate::connection::{Transport, request};
 use crate::contest::{Benchmark, Budget, Contest, Figure};
 use crate::load::{self, Target};
 use crate::miner::Miner;
-use crate::network::{Network, Scoring, Scratch};
+use crate::network::{Network, Scoring};
+use crate::scratch::Scratch;
 
 /// Size of the result in bytes.
 pub(super) const RESULT_BYTES: usize = 1_500_000;

@@ -8,8 +8,9 @@ use crate::bare;
 use crate::connection::{Transport, request};
 use crate::contest::{Benchmark, Budget, Contest, Figure};
 use crate::load::{self, Target};
-use crate::network::{Network, Scoring, Scratch};
+use crate::network::{Network, Scoring};
 use crate::processors::{Part, keep_to};
+use crate::scratch::Scratch;
 
 /// Connections, each of which asks for a task of its own.
 const CONNECTIONS: usize = 64;

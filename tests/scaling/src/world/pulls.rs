@@ -14,11 +14,15 @@ use sn17_core::pull::{self, Pull};
 use sn17_core::state::{Item, Key, Neuron, Prompt, Session};
 use sn17_core::{TaskId, UnixMs};
 
+use super::Event;
+use super::World;
+use super::hotkey;
+use super::item_write;
+use super::task_row;
 use crate::hint_item::Looker;
 use crate::load::{CALL_MS, MINERS};
-use crate::meter::Partition;
+use crate::meter::{Partition, strong_read};
 use crate::queues::{fresh_position, stored_by};
-use crate::world::{Event, World, hotkey, item_write, strong_read, task_row};
 
 /// Tries of one decision (the default of the ledger's options).
 const TRIES: u32 = 8;

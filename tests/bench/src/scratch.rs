@@ -1,0 +1,23 @@
+//! A folder for a network, which goes when nobody needs it.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use tempfile::TempDir;
+
+/// Where a network keeps its certificate, below its scratch folder.
+pub(crate) const TLS_FOLDER: &str = "data/tls";
+
+/// A folder for one measurement.
+#[derive(Debug)]
+pub(crate) struct Scratch(TempDir);
+
+impl Scratch {
+    pub(crate) fn path(&self) -> &Path {
+        self.0.path()
+    }
+
+    fn data(&self) -> PathBuf {
+        self.path().join("data")
+    }
+}
