@@ -8,6 +8,14 @@ use syn::Attribute;
 pub(crate) const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 /// The folders of packages, or packages, that are shipped.
 const SHIPPED: [&str; 4] = ["crates", "edge", "functions", "gpu-workers"];
+/// Modules that have moved, each with the name under which the lists have it. The first that fits counts.
+const MOVED: [(&str, &str); 5] = [
+    ("console::bench::duel", "cli::bench::comparison"),
+    ("console", "cli"),
+    ("client", "cli::client"),
+    ("miner", "cli::miner"),
+    ("serve", "cli::serve"),
+];
 
 pub(crate) struct Source {
     /// Its module, after the package's folder: `wire::client`.
@@ -48,6 +56,11 @@ fn read(path: &Path, is_wanted: impl Fn(&str, &str) -> bool) -> Option<Source> {
     let parts: Vec<_> =
         parts.filter(|part| !["crates", "src", "lib", "main", "mod"].contains(part)).collect();
     let module = parts.join("::");
+    let as_listed = |(now, listed): (&str, &str)| {
+        let rest = module.strip_prefix(now).filter(|rest| rest.is_empty() || rest.starts_with("::"))?;
+        Some(format!("{listed}{rest}"))
+    };
+    let module = MOVED.into_iter().find_map(as_listed).unwrap_or(module);
     is_wanted(&module, &text).then(|| {
         let file = syn::parse_file(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
         Source { module, file }
