@@ -1,9 +1,7 @@
 //! A judge that looks at the pictures.
 
-use base64::Engine as _;
 use serde_json::json;
 
-use crate::picture::Picture;
 use crate::request::Asked;
 
 /// Differences below this share of the greener picture's green are none.
