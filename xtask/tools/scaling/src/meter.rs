@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 
 use serde::Serialize;
-use sn17_aws::schema::units::{Consistency, Units, read_items, write};
+use sn17_aws::schema::units::{Consistency, Units, read_items};
 use sn17_core::TaskId;
 use sn17_core::index::OpenQueue;
 

@@ -2,7 +2,6 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
 use tempfile::TempDir;
 
 /// Where a network keeps its certificate, below its scratch folder.
@@ -10,14 +9,14 @@ pub(crate) const TLS_FOLDER: &str = "data/tls";
 
 /// A folder for one measurement.
 #[derive(Debug)]
-pub(crate) struct Scratch(TempDir);
+pub(crate) struct Scratch(pub(crate) TempDir);
 
 impl Scratch {
     pub(crate) fn path(&self) -> &Path {
         self.0.path()
     }
 
-    fn data(&self) -> PathBuf {
+    pub(crate) fn data(&self) -> PathBuf {
         self.path().join("data")
     }
 }
