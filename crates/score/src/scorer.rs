@@ -15,10 +15,7 @@ use crate::provider::{Frames, Provider, ProviderChoice};
 use crate::session::LoadedModel;
 use crate::ssim;
 use crate::tokenizer::Tokenizer;
-use crate::views::{VIEW_BYTES, VIEW_SIZE_PX, VIEWS_BYTES, view_of};
-
-/// Maximum side length of a prompt picture in pixels, which is also the network's limit; larger pictures are refused.
-pub const PROMPT_SIZE_PX_MAX: usize = 1024;
+use crate::views::{PROMPT_SIZE_PX_MAX, VIEW_BYTES, VIEW_SIZE_PX, VIEWS_BYTES, view_of};
 
 /// Number of prompts whose embeddings are cached. All miners of a task, and both sides of a duel, have the same prompt.
 const PROMPTS_KEPT: NonZero<usize> = NonZero::new(256).expect("it is not 0");
@@ -259,8 +256,13 @@ impl Scorer {
         Ok(())
     }
 
+    /// Whether a prompt's embedding is still kept from an earlier job.
+    pub fn remembers(&self, prompt: PromptRef<'_>) -> bool {
+        self.prompts.contains(&prompt.digest())
+    }
+
     /// The loaded model of a role.
-    pub(crate) fn model(&mut self, role: Role) -> Result<&mut LoadedModel, ScoreError> {
+    pub fn model(&mut self, role: Role) -> Result<&mut LoadedModel, ScoreError> {
         self.need(&[role])?;
         Ok(self.loaded.iter_mut().find(|model| model.serves(role)).expect("it was loaded just now"))
     }
@@ -312,7 +314,7 @@ impl Scorer {
     }
 
     /// Returns a prompt's embedding, from the cache if possible.
-    pub(crate) fn embedding(&mut self, prompt: PromptRef<'_>) -> Result<Vec<f32>, ScoreError> {
+    pub fn embedding(&mut self, prompt: PromptRef<'_>) -> Result<Vec<f32>, ScoreError> {
         let digest = prompt.digest();
         if let Some(known) = self.prompts.get(&digest) {
             return Ok(known.clone());
@@ -363,20 +365,6 @@ pub(crate) fn cosines(rows: &[f32], vector: &[f32]) -> Vec<f32> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sn17_models::synthetic;
-
-    /// A scorer with synthetic models; none, with one visible line, without ONNX Runtime.
-    fn scorer() -> Option<Scorer> {
-        if let Err(error) = crate::runtime::environment() {
-            eprintln!("skipped: {error}");
-            return None;
-        }
-        let folder = tempfile::tempdir().unwrap();
-        synthetic::write(folder.path()).unwrap();
-        let mut scorer = Scorer::load(folder.path(), &ScorerOptions::default()).unwrap();
-        scorer.prepare(PromptKind::Text).unwrap();
-        Some(scorer)
-    }
 
     #[test]
     fn figures_that_are_no_numbers_are_found_and_score_0() {
@@ -403,44 +391,9 @@ mod tests {
     }
 
     #[test]
-    fn the_last_prompts_are_remembered_and_no_more() {
-        let Some(mut scorer) = scorer() else { return };
-        let first = scorer.embedding(PromptRef::Text("prompt 0")).unwrap();
-        for number in 1..=PROMPTS_KEPT.get() {
-            scorer.embedding(PromptRef::Text(&format!("prompt {number}"))).unwrap();
-        }
-        assert_eq!(scorer.prompts.len(), PROMPTS_KEPT.get());
-        assert!(!scorer.prompts.contains(&PromptRef::Text("prompt 0").digest()), "it is the oldest");
-        assert!(scorer.prompts.contains(&PromptRef::Text("prompt 1").digest()));
-        assert_eq!(scorer.embedding(PromptRef::Text("prompt 0")).unwrap(), first);
-        // A text is no picture, whatever its bytes, and the shape of a picture counts.
+    fn a_text_is_no_picture_whatever_its_bytes_and_the_shape_of_a_picture_counts() {
         let picture = |width, height| PromptRef::Image { rgba: b"abcdefgh", width, height }.digest();
         assert_ne!(picture(1, 2), picture(2, 1));
         assert_ne!(picture(1, 2), PromptRef::Text("abcdefgh").digest());
-    }
-
-    #[test]
-    fn a_model_that_answers_otherwise_than_at_first_is_found() {
-        let Some(mut scorer) = scorer() else { return };
-        scorer.check().unwrap();
-        scorer.model(Role::ClipText).unwrap().first_answer[0] += 0.1;
-        let error = scorer.check().unwrap_err().to_string();
-        assert_eq!(error, "model `clip_text` failed: it answers otherwise than at first");
-    }
-
-    #[test]
-    fn a_provider_that_is_not_there_is_used_by_nobody() {
-        if scorer().is_none() {
-            return;
-        }
-        assert_eq!(Provider::choose(ProviderChoice::Cpu).unwrap(), Provider::Cpu);
-        match Provider::choose(ProviderChoice::Cuda) {
-            Ok(provider) => assert_eq!(Provider::choose(ProviderChoice::Auto).unwrap(), provider),
-            Err(error) => {
-                let error = error.to_string();
-                assert!(error.starts_with("the models cannot run on CUDA: "), "{error}");
-                assert_eq!(Provider::choose(ProviderChoice::Auto).unwrap(), Provider::Cpu);
-            }
-        }
     }
 }

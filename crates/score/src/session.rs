@@ -27,7 +27,7 @@ pub struct LoadedModel {
     /// The models that it serves.
     models: Vec<(Role, Model)>,
     /// Its answer to the sample input when it was loaded.
-    pub(crate) first_answer: Vec<f32>,
+    pub first_answer: Vec<f32>,
 }
 
 impl LoadedModel {

@@ -10,6 +10,7 @@ mod download;
 mod editions;
 mod export;
 mod open;
+mod scoring;
 
 use sn17_score::runtime;
 

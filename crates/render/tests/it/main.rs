@@ -19,7 +19,6 @@ mod neutral;
 mod normalisation;
 mod profile;
 mod reference;
-mod shape;
 mod sheets;
 mod sides;
 mod text;

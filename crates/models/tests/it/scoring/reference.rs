@@ -9,7 +9,7 @@ use serde::Deserialize;
 use sn17_core::scoring::{MetricRules, Metrics, PromptKind, RawViews, score};
 use sn17_score::{VIEW_SIZE_PX, runtime, ssim};
 
-use crate::has_runtime;
+use super::has_runtime;
 
 #[derive(Deserialize)]
 struct Values {

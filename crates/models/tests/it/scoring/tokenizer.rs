@@ -3,7 +3,7 @@
 use sn17_score::ClipTokenizer;
 use sn17_score::tokenizer::CONTEXT;
 
-use crate::packages;
+use super::packages;
 
 /// Made with `SimpleTokenizer().encode(text)` of the wheel open-clip-torch 2.29.0 (with ftfy 6.3 and regex).
 const GOLDEN: [(&str, &[i64]); 8] = [

@@ -1,6 +1,6 @@
 //! Trains and measures how a set tells the prompts that it reads. The open set must have been downloaded.
 //!
-//! `cargo run --release -p sn17-score --example languages -- …`
+//! `cargo run --release -p sn17-models --example languages -- …`
 //!
 //! * `train MODELS` writes the layer `unknown` of the open set from `texts.txt`, which a language model wrote.
 //! * `measure MODELS TEXTS [OBJECTS]` prints for each language how many of its texts are read. A line of TEXTS is

@@ -7,7 +7,7 @@ use sn17_models::synthetic;
 use sn17_score::manifest::{Dimension, Dtype, FILE_NAME, Manifest, Role};
 use sn17_score::{PromptRef, Scorer, ScorerOptions, VIEWS_BYTES, runtime};
 
-use crate::{has_runtime, synthetic_scorer};
+use super::{has_runtime, synthetic_scorer};
 
 /// Loads a synthetic folder after `spoil` has changed its manifest, and gives the error.
 fn load_error(spoil: impl FnOnce(&mut Manifest)) -> String {

@@ -8,7 +8,7 @@ use sn17_render::{BBOX_DEFAULT, Camera, Frame, RenderBudget, WHITE, normalise, r
 use sn17_score::runtime;
 use sn17_splat::Limits;
 
-use crate::{fixture, has_runtime, packages};
+use super::{fixture, has_runtime, packages};
 
 /// Embeddings of length 1.
 struct Model(Session);

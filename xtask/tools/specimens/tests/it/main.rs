@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "helpers of tests")]
 
+mod shape;
+
 use sn17_render::{Camera, RenderBudget, ValidityRules, View, WHITE};
 use sn17_specimens::{
     Picture, SIZE, SPLATS, Source, Trick, color_words, detailed, hard_case, hard_cases, inflated, turned,

@@ -1,10 +1,4 @@
-//! Tests over ONNX Runtime; they skip with one visible line when the library can neither be found nor fetched.
-
-#![expect(
-    clippy::unwrap_used,
-    clippy::print_stderr,
-    reason = "test helpers end at the first surprise and say when they skip"
-)]
+//! `sn17-score` with the models of this crate.
 
 mod contracts;
 mod languages;
@@ -12,6 +6,7 @@ mod packages;
 mod perceptual;
 mod reference;
 mod scenes;
+mod scorer;
 mod sensitivity;
 mod tokenizer;
 
@@ -19,18 +14,9 @@ use std::path::Path;
 
 use sn17_core::scoring::{MetricRules, Metrics, PromptKind, score};
 use sn17_models::synthetic;
-use sn17_score::{PromptRef, RawMetrics, Scorer, ScorerOptions, runtime};
+use sn17_score::{PromptRef, RawMetrics, Scorer, ScorerOptions};
 
-/// Whether ONNX Runtime is there; if not, says so on one line.
-fn has_runtime(test: &str) -> bool {
-    match runtime::environment() {
-        Ok(_) => true,
-        Err(error) => {
-            eprintln!("skipped: {test}: {error}");
-            false
-        }
-    }
-}
+use crate::has_runtime;
 
 /// A scorer over freshly written synthetic models.
 fn synthetic_scorer() -> Scorer {

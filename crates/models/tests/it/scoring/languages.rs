@@ -9,7 +9,7 @@ use sn17_score::language::Reading;
 use sn17_score::manifest::FILE_NAME;
 use sn17_score::{Manifest, Scorer, ScorerOptions};
 
-use crate::has_runtime;
+use super::has_runtime;
 
 fn set_languages(folder: &Path, languages: Value) {
     let path = folder.join(FILE_NAME);

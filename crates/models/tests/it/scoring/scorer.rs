@@ -1,0 +1,49 @@
+//! What a scorer keeps between jobs, and where it runs.
+
+use sn17_score::manifest::Role;
+use sn17_score::{PromptRef, Provider, ProviderChoice};
+
+use super::{has_runtime, synthetic_scorer};
+
+#[test]
+fn a_provider_that_is_not_there_is_used_by_nobody() {
+    if !has_runtime("scorer") {
+        return;
+    }
+    assert_eq!(Provider::choose(ProviderChoice::Cpu).unwrap(), Provider::Cpu);
+    match Provider::choose(ProviderChoice::Cuda) {
+        Ok(provider) => assert_eq!(Provider::choose(ProviderChoice::Auto).unwrap(), provider),
+        Err(error) => {
+            let error = error.to_string();
+            assert!(error.starts_with("the models cannot run on CUDA: "), "{error}");
+            assert_eq!(Provider::choose(ProviderChoice::Auto).unwrap(), Provider::Cpu);
+        }
+    }
+}
+
+#[test]
+fn the_last_prompts_are_remembered_and_no_more() {
+    if !has_runtime("scorer") {
+        return;
+    }
+    let mut scorer = synthetic_scorer();
+    let first = scorer.embedding(PromptRef::Text("prompt 0")).unwrap();
+    for number in 1..=256 {
+        scorer.embedding(PromptRef::Text(&format!("prompt {number}"))).unwrap();
+    }
+    assert!(!scorer.remembers(PromptRef::Text("prompt 0")), "it is the oldest");
+    assert!(scorer.remembers(PromptRef::Text("prompt 1")));
+    assert_eq!(scorer.embedding(PromptRef::Text("prompt 0")).unwrap(), first);
+}
+
+#[test]
+fn a_model_that_answers_otherwise_than_at_first_is_found() {
+    if !has_runtime("scorer") {
+        return;
+    }
+    let mut scorer = synthetic_scorer();
+    scorer.check().unwrap();
+    scorer.model(Role::ClipText).unwrap().first_answer[0] += 0.1;
+    let error = scorer.check().unwrap_err().to_string();
+    assert_eq!(error, "model `clip_text` failed: it answers otherwise than at first");
+}
