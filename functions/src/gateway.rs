@@ -26,7 +26,7 @@ pub async fn gateway(started: &Started, moderation: Option<ModerationSettings>) 
     let mut app = native::app(settings, clients, host, Some(key_secret))?.with_webhooks(outside.webhooks()?);
     if let Some(moderation) = moderation {
         let moderator = Arc::new(Moderator::new(moderation, clients.clone(), host.clone()));
-        let check = PromptCheck::new(settings.network()?.refused_words.clone()).asking(move |prompt| {
+        let check = PromptCheck::new(settings.deployment()?.refused_words.clone()).asking(move |prompt| {
             let moderator = Arc::clone(&moderator);
             async move { moderator.check(prompt).await }
         });

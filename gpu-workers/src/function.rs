@@ -118,7 +118,7 @@ async fn start(args: &FunctionArgs, settings: &Settings) -> anyhow::Result<Funct
     let folder = std::env::temp_dir().join("sn17-models");
     let program = std::env::current_exe().context("cannot find this program's own file")?;
     let models = Arc::new(Models::new(Arc::clone(&app), &args.models_prefix, folder, program, args.devices));
-    let judge: Option<Arc<dyn Judge>> = match settings.network()?.judge {
+    let judge: Option<Arc<dyn Judge>> = match settings.deployment()?.judge {
         JudgeChoice::BuiltIn => Some(Arc::clone(&models) as _),
         JudgeChoice::Model => {
             let mut options = args.judge.clone();

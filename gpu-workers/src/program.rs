@@ -96,7 +96,7 @@ where
 {
     let settings = Settings::from_env(role)?;
     let app = Arc::new(native::app(&settings, &Clients::load().await, &native::host(), None)?);
-    let work = hire(Arc::clone(&app), settings.network()?.judge).await?;
+    let work = hire(Arc::clone(&app), settings.deployment()?.judge).await?;
     let loops = work.len();
     let heartbeat = args.heartbeat.clone().map(|file| Arc::new(Heartbeat::new(file, loops)));
     tracing::info!(loops, table = settings.table, "working");

@@ -65,7 +65,7 @@ impl Edge {
     /// Lists every fault of the variables at once.
     pub fn new(platform: Platform, lookup: impl Fn(&str) -> Option<String>) -> Result<Self, SettingsError> {
         let settings = Settings::from_lookup(Role::Edge, lookup)?;
-        let (network, access) = (settings.network()?, settings.access()?);
+        let (network, access) = (settings.deployment()?, settings.access()?);
         let host = platform.host.clone();
         let clients = clients(access, platform);
         let ledger = LedgerOptions { shards: network.shards, ..LedgerOptions::new(&settings.table) };

@@ -90,7 +90,7 @@ pub fn app(
     key_secret: Option<KeySecret>,
 ) -> Result<App, SettingsError> {
     let key_secret = key_secret.unwrap_or_else(random_key_secret);
-    Ok(settings.network()?.app(ports(settings, clients, host)?, host.clone(), key_secret))
+    Ok(settings.deployment()?.app(ports(settings, clients, host)?, host.clone(), key_secret))
 }
 
 /// The adapters of a role that runs use cases.
@@ -98,7 +98,7 @@ pub fn app(
 /// # Errors
 /// For a role that runs none.
 pub fn ports(settings: &Settings, clients: &Clients, host: &Host) -> Result<Ports, SettingsError> {
-    let network = settings.network()?;
+    let network = settings.deployment()?;
     let ledger = LedgerOptions { shards: network.shards, ..LedgerOptions::new(&settings.table) };
     let ledger = DynamoLedger::new(clients.dynamodb(), ledger, host.clone(), clients.sleep());
     Ok(Ports {

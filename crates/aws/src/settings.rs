@@ -252,7 +252,7 @@ pub struct Settings {
     /// The queues that the role may use.
     pub queues: QueueUrls,
     /// What the use cases need; none for dispatch.
-    pub network: Option<Network>,
+    pub network: Option<Deployment>,
     /// Where the secrets are stored; only for the gateway.
     pub secrets: Option<SecretIds>,
     /// The host that takes larger bodies than Lambda does.
@@ -269,7 +269,7 @@ pub struct Settings {
 
 /// What every role that runs use cases knows about the network.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Network {
+pub struct Deployment {
     pub bucket: String,
     /// Shards of the open queues and of the due calendar, 1 to 1024.
     pub shards: u16,
@@ -294,7 +294,7 @@ pub enum JudgeChoice {
     None,
 }
 
-impl Network {
+impl Deployment {
     /// The use cases of this network, on any host of a deployment.
     pub fn app(&self, ports: Ports, host: Host, key_secret: KeySecret) -> App {
         App::new(ports, host, self.policy, self.validator, key_secret, PromptBook::default())
@@ -358,7 +358,7 @@ impl Settings {
             judging_dead_letters: None,
         };
         let shards = if role == Role::Edge { edge_shards } else { shards };
-        let network = role.variables().contains(&Variable::Bucket).then(|| Network {
+        let network = role.variables().contains(&Variable::Bucket).then(|| Deployment {
             bucket: reader.required(Variable::Bucket, bucket_name),
             shards: reader.optional(Variable::Shards, shards).unwrap_or(SHARDS_DEFAULT),
             policy: reader.policy(judge),
@@ -388,7 +388,7 @@ impl Settings {
     ///
     /// # Errors
     /// For dispatch, which runs none.
-    pub fn network(&self) -> Result<&Network, SettingsError> {
+    pub fn deployment(&self) -> Result<&Deployment, SettingsError> {
         let missing = || SettingsError(vec![format!("{:?} runs no use cases", self.role)]);
         self.network.as_ref().ok_or_else(missing)
     }

@@ -6,12 +6,12 @@
 //! own structs, which the runtime freezes by hash within a spec version.
 
 mod call_error;
+mod chain_name;
 mod endpoint;
 pub mod extrinsic;
 mod header;
 mod hex_text;
 pub mod metagraph;
-mod network;
 pub mod neurons;
 mod node;
 mod questions;
@@ -23,10 +23,10 @@ pub mod subnet;
 pub mod weights;
 
 pub use call_error::{CallError, CallReason};
+pub use chain_name::{ChainName, ChainNameError};
 pub use endpoint::{Endpoint, EndpointError};
 pub use hex_text::BlockHash;
 pub use metagraph::{Metagraph, Snapshot, Unavailable};
-pub use network::{Network, NetworkError};
 pub use neurons::{Axon, Neuron};
 pub use reader::DecodeError;
 pub use settings::{Settings, SpecVersions, SpecVersionsError};

@@ -78,8 +78,8 @@ enum Command {
     /// Write manual pages for `man`.
     Manual(manual::ManualArgs),
     /// Score splats for the process that started this one, over standard input and output.
-    #[command(hide = true)]
-    Worker(sn17_jobs::ChildArgs),
+    #[command(name = "worker", hide = true)]
+    ScoringProcess(sn17_jobs::ChildArgs),
 }
 
 fn main() -> ExitCode {
@@ -132,7 +132,7 @@ fn main() -> ExitCode {
             Ok(())
         }
         Command::Manual(args) => manual::write(&args, Cli::command()),
-        Command::Worker(args) => sn17_jobs::run_child(&args).map_err(Into::into),
+        Command::ScoringProcess(args) => sn17_jobs::run_child(&args).map_err(Into::into),
     };
     match result {
         Ok(()) => ExitCode::SUCCESS,

@@ -4,11 +4,11 @@
 //! directly. For a network elsewhere they use its URL and admin key.
 
 mod metagraph;
-mod network;
 pub mod server;
 mod smoke;
 mod standings;
 mod status;
+mod target;
 
 use std::io::Write;
 use std::ops::Deref;
@@ -25,8 +25,8 @@ use sn17_serve::data::{DataFolder, Leftovers};
 use sn17_store::OpenError;
 use sn17_wire::ss58;
 
-pub(crate) use network::Network;
 use server::Server;
+pub(crate) use target::Target;
 
 #[derive(Args, Debug)]
 pub struct AdminArgs {
@@ -47,12 +47,12 @@ enum Action {
         #[arg(long)]
         json: bool,
         #[command(flatten)]
-        network: Network,
+        network: Target,
     },
     /// Send them all to scoring again; what has been settled stays as it is.
     Redrive {
         #[command(flatten)]
-        network: Network,
+        network: Target,
     },
     /// Show or replace the registered miners of a deployed network.
     Metagraph(metagraph::MetagraphArgs),

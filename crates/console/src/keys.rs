@@ -10,7 +10,7 @@ use sn17_app::KeyLimits;
 use sn17_program::runtime;
 use sn17_program::terminal::{print_json, printable};
 
-use crate::admin::{Admin, ListedKey, Network};
+use crate::admin::{Admin, ListedKey, Target};
 
 /// Minimum number of characters that identify a key to revoke.
 const PREFIX_CHARS: usize = 8;
@@ -25,7 +25,7 @@ pub struct KeysArgs {
     #[arg(long, default_value = "data", env = "SN17_DATA", global = true)]
     data: PathBuf,
     #[command(flatten)]
-    network: Network,
+    network: Target,
     #[command(subcommand)]
     action: Action,
 }

@@ -12,7 +12,7 @@ pub mod models;
 mod picture_file;
 pub mod policy;
 pub mod prompts;
+mod proportion;
 pub mod redirector;
 pub mod render;
 pub mod score;
-mod share;

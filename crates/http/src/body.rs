@@ -7,17 +7,15 @@ use axum::body::Body;
 use axum::http::HeaderMap;
 use axum::http::header::CONTENT_LENGTH;
 use axum::http::request::Parts;
-use bytes::{Buf as _, Bytes};
+use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use serde::de::DeserializeOwned;
 use sn17_app::ports::BlobRead;
 use sn17_wire::text;
 
-use crate::Holder;
-use crate::Share;
 use crate::endpoint::Endpoint;
+use crate::fair_use::{FairUse, Holder, Reserved, Shortage};
 use crate::refusal::Refusal;
-use crate::shares::{Holder, Share, Shares, Shortage};
 
 /// Seconds after which to retry a request whose body found no memory.
 const MEMORY_RETRY_SECS: u64 = 5;
@@ -52,7 +50,7 @@ impl From<BodyError> for Refusal {
 #[derive(Debug)]
 pub(crate) struct SmallBody {
     pub(crate) bytes: Bytes,
-    pub(crate) share: Share,
+    pub(crate) share: Reserved,
 }
 
 /// Memory reserved for a body that has not arrived yet. The body may be as large as its sender announced, and never
@@ -62,7 +60,7 @@ pub(crate) struct BodyRoom {
     /// Maximum number of bytes that may arrive.
     pub(crate) bytes_max: u64,
     /// The memory reserved for them, with copies.
-    pub(crate) share: Share,
+    pub(crate) share: Reserved,
 }
 
 /// The length that the headers announce, if they do.
@@ -84,7 +82,7 @@ pub(crate) fn room(
     headers: &HeaderMap,
     bytes_max: u64,
     copies: u64,
-    memory: &Arc<Shares>,
+    memory: &Arc<FairUse>,
     sender: Holder,
 ) -> Result<BodyRoom, BodyError> {
     check_announced(headers, bytes_max)?;
@@ -98,7 +96,7 @@ pub(crate) fn room(
 pub(crate) async fn read(
     parts: &Parts,
     body: Body,
-    memory: &Arc<Shares>,
+    memory: &Arc<FairUse>,
     sender: Holder,
 ) -> Result<SmallBody, BodyError> {
     read_within(&parts.headers, body, Endpoint::body_bytes_max_of(&parts.extensions), memory, sender).await
@@ -109,7 +107,7 @@ pub(crate) async fn read_within(
     headers: &HeaderMap,
     body: Body,
     bytes_max: u64,
-    memory: &Arc<Shares>,
+    memory: &Arc<FairUse>,
     sender: Holder,
 ) -> Result<SmallBody, BodyError> {
     let BodyRoom { bytes_max, share } = room(headers, bytes_max, 1, memory, sender)?;
@@ -161,7 +159,7 @@ pub(crate) async fn discard(parts: &Parts, body: Body) -> Result<(), BodyError> 
 
 /// A response body that keeps its memory reserved until the last byte is sent. Memory that only the work on it needed
 /// is freed now. The caller has to set the response's length.
-pub(crate) fn held(bytes: Bytes, mut share: Share) -> Body {
+pub(crate) fn held(bytes: Bytes, mut share: Reserved) -> Body {
     share.shrink(bytes.len());
     let pieces = stream::iter(Pieces { bytes, _share: share });
     Body::from_stream(pieces.map(Ok::<_, Infallible>))
@@ -169,7 +167,7 @@ pub(crate) fn held(bytes: Bytes, mut share: Share) -> Body {
 
 struct Pieces {
     bytes: Bytes,
-    _share: Share,
+    _share: Reserved,
 }
 
 impl Iterator for Pieces {

@@ -8,9 +8,9 @@ use sn17_app::ports::{BlobRead, PortError, PortErrorKind, PortResult};
 use sn17_splat::{Conversion, Converted, Export, SplatError, Unpacker};
 
 use crate::body::peek;
+use crate::fair_use::Shortage;
 use crate::refusal::Refusal;
-use crate::shares::Shortage;
-use crate::{Holder, Server, Share};
+use crate::{Holder, Reserved, Server};
 
 /// Seconds after which to retry a conversion that found no memory.
 const CONVERSION_RETRY_SECS: u64 = 2;
@@ -18,7 +18,7 @@ const CONVERSION_RETRY_SECS: u64 = 2;
 /// A converted file, and the memory that is reserved for it.
 pub(crate) struct Held {
     pub(crate) file: Converted,
-    pub(crate) share: Share,
+    pub(crate) share: Reserved,
 }
 
 impl Server {
@@ -113,7 +113,7 @@ impl Held {
     }
 
     /// The whole file, with all the memory that was reserved for making it.
-    pub(crate) fn into_whole(self) -> Result<(Vec<u8>, Share), Refusal> {
+    pub(crate) fn into_whole(self) -> Result<(Vec<u8>, Reserved), Refusal> {
         let mut whole = Vec::with_capacity(saturated(self.file.bytes()));
         while (whole.len() as u64) < self.file.bytes() {
             whole.extend(self.file.piece_at(whole.len() as u64).map_err(broken)?);
@@ -128,7 +128,7 @@ struct Unpacking {
     input: Bytes,
     unpacker: Unpacker,
     unpacked_bytes: u64,
-    _share: Share,
+    _share: Reserved,
 }
 
 impl Unpacking {
@@ -188,5 +188,5 @@ pub(crate) enum Content {
     /// A splat in another format, made while it is sent.
     Converted(Held),
     /// Bytes in memory that is reserved for them.
-    Memory(Bytes, Share),
+    Memory(Bytes, Reserved),
 }

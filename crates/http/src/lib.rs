@@ -17,6 +17,7 @@ mod conversion;
 mod download;
 mod endpoint;
 mod etag;
+mod fair_use;
 mod file;
 mod hygiene;
 mod limiter;
@@ -29,7 +30,6 @@ mod recent_errors;
 mod refusal;
 mod reply;
 mod routes;
-mod shares;
 mod store_link;
 
 use std::net::{IpAddr, Ipv6Addr};
@@ -44,12 +44,12 @@ use sn17_core::state::KeyHash;
 pub use address::Connection;
 pub use arriving::Arriving;
 pub use blocking::Blocking;
+pub use fair_use::{FairUse, Holder, Reserved, Shortage};
 pub use observer::{Observer, Refused, RequestId, Served};
 pub use options::{
     AdminKey, Fetch, Following, HttpOptions, Pictures, PlatformLimit, RateLimit, RateLimits, RosterSource,
     Routes,
 };
-pub use shares::{Holder, Share, Shares, Shortage};
 
 use limiter::Limiter;
 use metrics::Metrics;
@@ -75,17 +75,17 @@ struct Server {
     keys: Limiter<KeyHash>,
     metrics: Metrics,
     /// Memory for small request bodies, of miners and operators for example.
-    bodies: Arc<Shares>,
+    bodies: Arc<FairUse>,
     /// Memory for the bodies of `add_task`, and for pictures on their way to miners.
-    prompts: Arc<Shares>,
+    prompts: Arc<FairUse>,
     /// Memory for submissions being received.
-    uploads: Arc<Shares>,
+    uploads: Arc<FairUse>,
     /// Memory for converting results to PLY, and for decoding pictures.
-    conversions: Arc<Shares>,
+    conversions: Arc<FairUse>,
     /// Slots for blobs being sent.
-    downloads: Arc<Shares>,
+    downloads: Arc<FairUse>,
     /// Slots for requests that follow a task.
-    followers: Arc<Shares>,
+    followers: Arc<FairUse>,
 }
 
 /// The router for clients, miners, operators and the public, with the routes that `options` enable.
@@ -96,12 +96,12 @@ pub fn router(app: Arc<App>, options: HttpOptions) -> Router {
         addresses: Limiter::default(),
         miners: Limiter::default(),
         keys: Limiter::default(),
-        bodies: Shares::new(options.body_memory_bytes),
-        prompts: Shares::new(options.prompt_memory_bytes),
-        uploads: Shares::new(options.submission_memory_bytes),
-        conversions: Shares::new(options.conversion_memory_bytes),
-        downloads: Shares::new(options.downloads_max),
-        followers: Shares::new(options.following.requests_max),
+        bodies: FairUse::new(options.body_memory_bytes),
+        prompts: FairUse::new(options.prompt_memory_bytes),
+        uploads: FairUse::new(options.submission_memory_bytes),
+        conversions: FairUse::new(options.conversion_memory_bytes),
+        downloads: FairUse::new(options.downloads_max),
+        followers: FairUse::new(options.following.requests_max),
         options,
     });
     routes::router(&server).with_state(server)

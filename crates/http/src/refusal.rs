@@ -14,7 +14,7 @@ use sn17_wire::synapse;
 use sn17_wire::v1::{Problem, ProblemKind, WrongField};
 
 use crate::endpoint::Surface;
-use crate::shares::Shortage;
+use crate::fair_use::Shortage;
 use causes::own_kind;
 
 pub(crate) const TEXT: HeaderValue = HeaderValue::from_static("text/plain; charset=utf-8");

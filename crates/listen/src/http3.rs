@@ -22,7 +22,7 @@ use http_body::Frame;
 use http_body_util::BodyExt as _;
 use quinn::crypto::rustls::QuicServerConfig;
 use quinn::{Connection, Endpoint, EndpointConfig, ServerConfig, TransportConfig, VarInt, ZeroRttAccepted};
-use sn17_http::{Arriving, RemoteIp, Shares};
+use sn17_http::{Arriving, FairUse, RemoteIp};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout};
 use tower::ServiceExt as _;
@@ -65,7 +65,7 @@ pub(crate) async fn serve(
 ) -> anyhow::Result<()> {
     let runtime = Arc::new(quinn::TokioRuntime);
     let endpoint = Endpoint::new(EndpointConfig::default(), Some(config(tls)?), socket, runtime)?;
-    let connections = Shares::new(CONNECTIONS_MAX);
+    let connections = FairUse::new(CONNECTIONS_MAX);
     loop {
         let incoming = tokio::select! {
             incoming = endpoint.accept() => incoming,

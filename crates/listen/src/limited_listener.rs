@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sn17_http::{Share, Shares};
+use sn17_http::{FairUse, Reserved};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
@@ -19,7 +19,7 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 pub struct LimitedListener {
     listener: TcpListener,
     places: Arc<Semaphore>,
-    by_address: Arc<Shares>,
+    by_address: Arc<FairUse>,
     proxies: Proxies,
 }
 
@@ -27,14 +27,14 @@ pub struct LimitedListener {
 #[derive(Debug)]
 pub struct ConnectionSlot {
     _permit: Option<OwnedSemaphorePermit>,
-    _share: Share,
+    _share: Reserved,
 }
 
 impl LimitedListener {
     /// Allows `places` connections at once. Trusted proxies may use all of them.
     pub fn new(listener: TcpListener, places: usize, proxies: Proxies) -> Self {
         let places = places.min(Semaphore::MAX_PERMITS);
-        Self { listener, places: Arc::new(Semaphore::new(places)), by_address: Shares::new(places), proxies }
+        Self { listener, places: Arc::new(Semaphore::new(places)), by_address: FairUse::new(places), proxies }
     }
 
     /// Waits for a free slot, and then for the next connection. A connection that cannot be accepted is logged and

@@ -21,11 +21,11 @@ use crate::budget::{Budget, Limit, Reserved, Short};
 use crate::client::{self, with_sources, without_mark};
 use crate::completion::{Completion, Reply, events};
 use crate::context::Context;
+use crate::daily_budget::{BLOCK_TOKENS, DailyBudget};
 use crate::endpoint::{Endpoint, EndpointError};
 use crate::gate::{Busy, Gate};
 use crate::parameters::{self, Parameter};
 use crate::request::Request;
-use crate::shared::{BLOCK_TOKENS, SharedTokens};
 
 /// Maximum size of a reply's body in bytes. An answer of 1,024 tokens is below 10 KiB, a long chain of thought below
 /// 200 KiB.
@@ -52,7 +52,7 @@ pub struct Chat {
     gate: Gate,
     budget: Mutex<Budget>,
     /// The shared budget, if there is one.
-    shared: Option<SharedTokens>,
+    shared: Option<DailyBudget>,
     /// Parameters that the endpoint does not accept; the list grows with each refusal.
     omitted: Mutex<Vec<Parameter>>,
     context: Mutex<Context>,
@@ -172,7 +172,7 @@ impl Chat {
 
     /// Uses a budget shared with other processes instead of the endpoint's own tokens per day.
     #[must_use]
-    pub fn sharing(self, shared: SharedTokens) -> Self {
+    pub fn sharing(self, shared: DailyBudget) -> Self {
         Self { budget: Mutex::new(Budget::new(Limit::Leased(0))), shared: Some(shared), ..self }
     }
 

@@ -45,7 +45,7 @@ pub struct Endpoint {
     /// Maximum number of tries per minute, evenly spaced. No limit by default.
     pub calls_per_minute: Option<u32>,
     /// Maximum number of tokens per UTC day, counted by this process since its start. No limit by default. For a limit
-    /// that several processes share, see [`SharedTokens`](crate::SharedTokens).
+    /// that several processes share, see [`DailyBudget`](crate::DailyBudget).
     pub tokens_per_day: Option<u64>,
     /// Maximum number of tries per call, 1 to 10. Default 3.
     pub tries: u32,

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use clap::Args;
 use sn17_chain::metagraph::FetchError;
-use sn17_chain::{Metagraph, Network, Settings, Snapshot, SpecVersions, Unavailable};
+use sn17_chain::{ChainName, Metagraph, Settings, Snapshot, SpecVersions, Unavailable};
 use sn17_core::Hotkey;
 use sn17_core::alerts::Alert;
 use sn17_core::state::Block;
@@ -31,7 +31,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(60);
 pub(super) struct NetworkArgs {
     /// Find the validators on this chain: finney (the main one), test, local, or the URL of a node.
     #[arg(long, value_name = "NETWORK", aliases = ["subtensor.network", "subtensor.chain_endpoint"])]
-    network: Option<Network>,
+    network: Option<ChainName>,
     /// The subnet on that chain.
     #[arg(long, default_value_t = 17)]
     netuid: u16,

@@ -39,7 +39,7 @@ const READY: &str = ".ready";
 
 /// The source of the weights.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Weights {
+pub enum WeightsSource {
     /// Downloaded from where their authors publish them.
     Hub,
     /// Read from a folder with downloaded weights.
@@ -51,7 +51,7 @@ pub enum Weights {
 #[derive(Clone, Debug)]
 pub struct ExportOptions {
     /// The source of the weights.
-    pub weights: Weights,
+    pub weights: WeightsSource,
     /// Whether weights and arithmetic use half precision, for GPUs. The types of inputs and outputs are the same.
     pub half: bool,
     /// A Python interpreter that has the packages; if `None`, an environment is created in the user's cache.
@@ -174,11 +174,11 @@ fn run_program(
     let mut command = Command::new(python);
     command.arg(scratch.path().join(PROGRAM[0].0)).arg(out);
     match &options.weights {
-        Weights::Hub => command.arg("--hub"),
-        Weights::Folder(folder) => command.arg("--weights").arg(
+        WeightsSource::Hub => command.arg("--hub"),
+        WeightsSource::Folder(folder) => command.arg("--weights").arg(
             fs::canonicalize(folder).map_err(|cause| ExportError::File { path: folder.clone(), cause })?,
         ),
-        Weights::Random => command.arg("--random"),
+        WeightsSource::Random => command.arg("--random"),
     };
     if options.half {
         command.arg("--half");
@@ -242,13 +242,13 @@ fn manifest_of(report: &Report, out: &Path, options: &ExportOptions) -> Result<M
         lpips: model(Role::Lpips)?,
     };
     let tokenizer = Vocabulary::Merges(file(&report.vocabulary)?);
-    let origin = if options.weights == Weights::Random { "random" } else { "404" };
+    let origin = if options.weights == WeightsSource::Random { "random" } else { "404" };
     let precision = if options.half { "-half" } else { "" };
     let digest = hex::encode(all.finalize());
     let version = format!("{origin}{precision}-{}", &digest[..12]);
     Ok(Manifest {
         version,
-        synthetic: options.weights == Weights::Random,
+        synthetic: options.weights == WeightsSource::Random,
         set: None,
         tokenizer,
         languages: Languages::English,

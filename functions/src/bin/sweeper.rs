@@ -18,9 +18,9 @@ async fn main() -> Result<(), Error> {
     let sweeper = Arc::new(Sweeper::new(
         started.app_with_webhooks()?,
         native::queue(&started.settings, &started.clients, &started.host),
-        native::blobs(&started.settings.network()?.bucket, &started.clients, &started.host),
+        native::blobs(&started.settings.deployment()?.bucket, &started.clients, &started.host),
         Snapshots::new(started.clients.dynamodb(), &started.settings.table),
-        OwnPrompts::new(started.settings.network()?.refused_words.clone(), started.outside.outbound()?),
+        OwnPrompts::new(started.settings.deployment()?.refused_words.clone(), started.outside.outbound()?),
     ));
     lambda_runtime::run(service_fn(move |event: LambdaEvent<Value>| {
         let sweeper = Arc::clone(&sweeper);

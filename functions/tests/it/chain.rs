@@ -53,7 +53,7 @@ fn function(service: &Service, nodes: &[&FakeNode]) -> Chain {
     };
     let settings = Settings::from_lookup(Role::Chain, lookup).unwrap();
     let host = Host { now: Arc::new(|| UnixMs(MADE_AT_MS + 24_000)), ..native::host() };
-    let network = settings.network().unwrap().clone();
+    let network = settings.deployment().unwrap().clone();
     let app = App::new(
         native::ports(&settings, &service.clients(), &host).unwrap(),
         host,

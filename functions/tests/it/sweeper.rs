@@ -53,7 +53,7 @@ fn judging_sweeper(service: &Service, now: UnixMs) -> Sweeper {
 fn sweeper_of(service: &Service, now: UnixMs, policy: &str) -> Sweeper {
     let host = Host { now: Arc::new(move || now), ..native::host() };
     let (settings, clients) = (settings(policy), service.clients());
-    let network = settings.network().unwrap().clone();
+    let network = settings.deployment().unwrap().clone();
     let app = App::new(
         native::ports(&settings, &clients, &host).unwrap(),
         host.clone(),

@@ -1,7 +1,7 @@
 //! Hotkey files, and the short texts that name things.
 
 use sn17_app::GatewayName;
-use sn17_chain::{Endpoint, Network, SpecVersions};
+use sn17_chain::{ChainName, Endpoint, SpecVersions};
 use sn17_core::state::ShareName;
 use sn17_core::{TaskId, language};
 use sn17_page::shared::Object;
@@ -35,7 +35,7 @@ pub(crate) fn names(input: &[u8]) -> bool {
     if let Ok(id) = text.parse::<TaskId>() {
         assert_eq!(id.to_string().parse::<TaskId>().ok(), Some(id));
     }
-    let _ = (text.parse::<Endpoint>(), text.parse::<Network>(), text.parse::<SpecVersions>());
+    let _ = (text.parse::<Endpoint>(), text.parse::<ChainName>(), text.parse::<SpecVersions>());
     let _ = GatewayName::parse(&text);
     if let Ok(words) = RefusedWords::read(&text) {
         let _ = words.find(&text);

@@ -91,11 +91,11 @@ fn each_role_asks_for_its_variables_and_no_other() {
 #[test]
 fn what_is_set_is_read_and_what_is_not_has_its_default() {
     let settings = Settings::from_lookup(Role::Gateway, good).unwrap();
-    let network = settings.network().unwrap();
+    let network = settings.deployment().unwrap();
     assert_eq!((network.shards, network.policy.tasks.copies), (128, 2));
     assert_eq!(network.refused_words.find("一把枪"), Some("枪"));
     let most = |name: &str| if name == "SN17_SHARDS" { Some("1024".to_owned()) } else { good(name) };
-    assert_eq!(Settings::from_lookup(Role::Miner, most).unwrap().network().unwrap().shards, 1024);
+    assert_eq!(Settings::from_lookup(Role::Miner, most).unwrap().deployment().unwrap().shards, 1024);
     assert_eq!(ss58::encode(&network.validator), ALICE);
     assert_eq!(settings.secrets().unwrap().admin_key, "sn17/admin");
     assert_eq!(settings.edge_url.as_deref(), Some("https://edge.example.org:4443"));
@@ -103,7 +103,7 @@ fn what_is_set_is_read_and_what_is_not_has_its_default() {
     let optional = ["SN17_SHARDS", "SN17_POLICY", "SN17_JUDGE_URL", "SN17_EDGE_URL", "SN17_FRONT_SECRET"];
     let without = |name: &str| good(name).filter(|_| !optional.contains(&name));
     let settings = Settings::from_lookup(Role::Miner, without).unwrap();
-    let network = settings.network().unwrap();
+    let network = settings.deployment().unwrap();
     assert_eq!((network.shards, network.policy), (4, Policy::default()));
     assert_eq!((settings.edge_url, settings.front_secret), (None, None));
 }

@@ -9,7 +9,7 @@ use sn17_wire::metagraph::Metagraph;
 use sn17_wire::ss58;
 
 use super::Admin;
-use super::Network;
+use super::Target;
 
 #[derive(Args, Debug)]
 pub(super) struct MetagraphArgs {
@@ -22,14 +22,14 @@ enum Action {
     /// Print the registered miners, in the form that `put` takes.
     Get {
         #[command(flatten)]
-        network: Network,
+        network: Target,
     },
     /// Register exactly the miners in a file; miners that are not in it lose their session and rating.
     Put {
         /// `{"neurons": [{"uid": 1, "hotkey": "5…", "stake": 0, "incentive": 0.1}]}`
         file: PathBuf,
         #[command(flatten)]
-        network: Network,
+        network: Target,
     },
 }
 

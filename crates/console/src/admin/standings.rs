@@ -22,8 +22,8 @@ use sn17_wire::standings::original::{self, OriginalError, SkippedSlot};
 use sn17_wire::standings::{self, RestoreOutcome, RestoreReply, RestoreRow, Standings, StandingsError};
 
 use super::Admin;
-use super::network::Network;
 use super::server::Roster;
+use super::target::Target;
 
 #[derive(Args, Debug)]
 pub(super) struct ExportArgs {
@@ -31,7 +31,7 @@ pub(super) struct ExportArgs {
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     #[command(flatten)]
-    network: Network,
+    network: Target,
 }
 
 #[derive(Args, Debug)]
@@ -39,7 +39,7 @@ pub(super) struct RestoreArgs {
     /// What `export` has written.
     file: PathBuf,
     #[command(flatten)]
-    target: Target,
+    target: Destination,
 }
 
 #[derive(Args, Debug)]
@@ -51,12 +51,12 @@ pub(super) struct ImportArgs {
     #[arg(long, value_name = "ratings.json")]
     ratings: PathBuf,
     #[command(flatten)]
-    target: Target,
+    target: Destination,
 }
 
 /// The network that receives the standings.
 #[derive(Args, Debug)]
-struct Target {
+struct Destination {
     /// Tell what would be restored, and change nothing.
     #[arg(long)]
     dry_run: bool,
@@ -64,7 +64,7 @@ struct Target {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    network: Network,
+    network: Target,
 }
 
 pub(super) async fn export(args: ExportArgs, data: &Path) -> anyhow::Result<()> {
@@ -91,7 +91,7 @@ pub(super) async fn restore(args: RestoreArgs, data: &Path) -> anyhow::Result<()
         if let StandingsError::Malformed(json) = &error { text.malformed(json) } else { error.into() }
     });
     let snapshot = snapshot.with_context(|| format!("{} holds no standings", args.file.display()))?;
-    let Target { json, .. } = args.target;
+    let Destination { json, .. } = args.target;
     if !json {
         println!("standings of validator {} at {}", ss58::encode(&snapshot.validator), snapshot.taken.secs());
     }
@@ -127,7 +127,7 @@ fn print_outcome(miners: Vec<RestoreRow>, mode: RestoreMode, json: bool) -> anyh
     Ok(())
 }
 
-impl Target {
+impl Destination {
     const fn mode(&self) -> RestoreMode {
         if self.dry_run { RestoreMode::DryRun } else { RestoreMode::Apply }
     }

@@ -9,7 +9,7 @@ use sn17_program::host::SystemClock;
 use sn17_program::terminal::{print_json, printable};
 use sn17_wire::status::{SettledSubmission, Status};
 
-use super::{Admin, Network};
+use super::{Admin, Target};
 
 #[derive(Args, Debug)]
 pub(super) struct StatusArgs {
@@ -17,7 +17,7 @@ pub(super) struct StatusArgs {
     #[arg(long)]
     json: bool,
     #[command(flatten)]
-    network: Network,
+    network: Target,
 }
 
 pub(super) async fn run(args: StatusArgs, data: &Path) -> anyhow::Result<()> {

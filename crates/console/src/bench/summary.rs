@@ -8,11 +8,11 @@ use serde::Serialize;
 use sn17_core::scoring::Metrics;
 
 use super::row::{Row, Size, Verdict};
-use crate::share::Share;
+use crate::proportion::Proportion;
 
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Summary {
-    pub(super) accepted: Share,
+    pub(super) accepted: Proportion,
     /// Of the objects that could be drawn, as are the metrics.
     pub(super) score: Option<Mean>,
     pub(super) metrics: Option<Metrics>,
@@ -49,7 +49,7 @@ pub(super) struct Reason {
 
 impl Summary {
     pub(super) fn of(rows: &[Row]) -> Self {
-        let mut accepted = Share::default();
+        let mut accepted = Proportion::default();
         rows.iter().for_each(|row| accepted.note(row.verdict == Verdict::Accepted));
         let measured = || rows.iter().filter_map(|row| row.measured);
         let metric = |of: fn(Metrics) -> f64| Some(Mean::of(measured().map(|one| of(one.metrics)))?.mean);

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use sn17_app::{JudgeError, advice};
 use sn17_core::judging::{Trouble, Worst};
 
-use crate::share::Share;
+use crate::proportion::Proportion;
 
 /// One question, and what came of it.
 pub(super) struct Asked {
@@ -17,18 +17,18 @@ pub(super) struct Asked {
 #[derive(Debug, Default)]
 pub(super) struct Report {
     /// Pairs that the better result would have won.
-    right: Share,
-    on_damage: Share,
-    on_objects: Share,
+    right: Proportion,
+    on_damage: Proportion,
+    on_objects: Proportion,
     /// Pairs that the worse result would have won.
-    reversed: Share,
+    reversed: Proportion,
     /// Of the pairs with an answer in both orders.
-    contradictions: Share,
+    contradictions: Proportion,
     /// Of the answers that prefer one result.
-    to_the_first: Share,
+    to_the_first: Proportion,
     /// Of all questions.
-    malformed: Share,
-    unanswered: Share,
+    malformed: Proportion,
+    unanswered: Proportion,
     answers: Vec<Worst>,
     last_error: Option<JudgeError>,
     seconds: f64,

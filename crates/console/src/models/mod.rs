@@ -10,7 +10,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use sn17_core::scoring::PromptKind;
 use sn17_core::state::ModelSet;
-use sn17_models::export::{ExportOptions, Weights, export};
+use sn17_models::export::{ExportOptions, WeightsSource, export};
 use sn17_models::open::Edition;
 use sn17_models::sets::{self, Removed, editions};
 use sn17_models::{Choice, ProgressLine, synthetic};
@@ -121,9 +121,9 @@ pub fn run(args: &ModelsArgs) -> anyhow::Result<()> {
         }
         ModelsCommand::Export { folder, weights, random, half, python, json } => {
             let weights = match weights {
-                Some(weights) => Weights::Folder(weights.clone()),
-                None if *random => Weights::Random,
-                None => Weights::Hub,
+                Some(weights) => WeightsSource::Folder(weights.clone()),
+                None if *random => WeightsSource::Random,
+                None => WeightsSource::Hub,
             };
             let options = ExportOptions { weights, half: *half, python: python.clone() };
             export(folder, &options, &mut |step| {
@@ -158,7 +158,7 @@ fn get(models: &Choice, to: Option<&Path>) -> anyhow::Result<()> {
     } else if sets::state(ModelSet::Original, &folder) == sets::State::Ready {
         sets::whole(&folder)?;
     } else {
-        let options = ExportOptions { weights: Weights::Hub, half: false, python: None };
+        let options = ExportOptions { weights: WeightsSource::Hub, half: false, python: None };
         export(&folder, &options, &mut |step| println!("{step}"))?;
     }
     let manifest = Manifest::read(&folder)?;

@@ -10,9 +10,9 @@ use sn17_core::policy::JudgeRules;
 
 use super::OpenAiJudge;
 use crate::chat::Chat;
+use crate::daily_budget::{BLOCK_TOKENS, DailyBudget};
 use crate::endpoint::{ApiKey, Endpoint, EndpointError};
 use crate::parameters::Parameter;
-use crate::shared::{BLOCK_TOKENS, SharedTokens};
 
 /// The model that the original's judge uses.
 const DEFAULT_MODEL: &str = "zai-org/GLM-4.1V-9B-Thinking";
@@ -90,7 +90,7 @@ impl JudgeArgs {
         };
         let chat = Chat::new(endpoint, host)?;
         let chat = match self.judge_tokens_per_day {
-            Some(tokens) => chat.sharing(SharedTokens::new(ledger, tokens)),
+            Some(tokens) => chat.sharing(DailyBudget::new(ledger, tokens)),
             None => chat,
         };
         let judge = OpenAiJudge::new(Arc::new(chat));

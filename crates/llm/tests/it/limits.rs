@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use sn17_core::UnixMs;
 use sn17_judge_server::Fault;
-use sn17_llm::{BLOCK_TOKENS, Chat, ChatError, Endpoint, Request, SharedTokens};
+use sn17_llm::{BLOCK_TOKENS, Chat, ChatError, DailyBudget, Endpoint, Request};
 use tokio::sync::Barrier;
 use tokio::task::JoinSet;
 
@@ -153,7 +153,7 @@ async fn workers_over_one_ledger_share_the_tokens_of_a_day() {
     let ledger = ledger();
     let worker = |tokens| {
         let chat = Chat::new(endpoint(&server), clock.host()).unwrap();
-        chat.sharing(SharedTokens::new(Arc::clone(&ledger), tokens))
+        chat.sharing(DailyBudget::new(Arc::clone(&ledger), tokens))
     };
     // What is left beyond three blocks is nobody's.
     let (first, second) = (worker(3 * BLOCK_TOKENS + 9_999), worker(3 * BLOCK_TOKENS + 9_999));
@@ -175,7 +175,7 @@ async fn workers_over_one_ledger_share_the_tokens_of_a_day() {
 async fn one_block_lasts_for_many_cheap_calls() {
     let server = parrot().await;
     let ledger = ledger();
-    let worker = |tokens| chat(endpoint(&server)).sharing(SharedTokens::new(Arc::clone(&ledger), tokens));
+    let worker = |tokens| chat(endpoint(&server)).sharing(DailyBudget::new(Arc::clone(&ledger), tokens));
     let first = worker(BLOCK_TOKENS);
     for _ in 0..20 {
         assert!(ask(&first).await.is_ok());

@@ -6,7 +6,7 @@ use sn17_score::manifest::Tensor;
 use super::OpenError;
 use super::head::Head;
 use super::layers::{Blocks, Gelu, unit_rows};
-use super::network::{Finished, Network};
+use super::weighted_graph::{Finished, WeightedGraph};
 use crate::graph::{GraphBuilder, Value, int, ints};
 
 /// Figures of each token's vector, and of the embeddings.
@@ -57,7 +57,7 @@ pub(super) struct Outputs<'a> {
 
 /// The graph with all outputs.
 pub(super) fn graph(
-    mut network: Network<'_>,
+    mut network: WeightedGraph<'_>,
     head: &Head,
     input: &[Tensor],
     outputs: &Outputs<'_>,
@@ -97,7 +97,7 @@ pub(super) fn graph(
 }
 
 /// The patches of each picture with their positions, after the token that stands for the whole picture.
-fn tokens(network: &mut Network<'_>, pixels: &Value) -> Value {
+fn tokens(network: &mut WeightedGraph<'_>, pixels: &Value) -> Value {
     let positions = "embeddings.position_embeddings";
     let patches = network.patches(pixels, "embeddings.patch_embeddings.projection", [PATCH_PX, WIDTH]);
     let grid = network.rows(positions, 1, &[PUBLISHED_GRID * PUBLISHED_GRID, WIDTH]);

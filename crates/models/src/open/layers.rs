@@ -1,6 +1,6 @@
 //! The layers that the open networks are made of.
 
-use super::network::{Linear, Network};
+use super::weighted_graph::{Linear, WeightedGraph};
 use crate::graph::{GraphBuilder, Value, float, int, ints, text};
 
 /// The function between the two layers of a block's perceptron.
@@ -39,7 +39,7 @@ const HEAD_WIDTH: i64 = 64;
 /// Keeps layer normalisation from dividing by 0, the same in all these networks.
 const EPSILON: f32 = 1e-6;
 
-impl Network<'_> {
+impl WeightedGraph<'_> {
     pub(super) fn norm(&mut self, rows: &Value, name: &str, width: i64) -> Value {
         let weight = self.weights(&format!("{name}.weight"), &[width]);
         let bias = self.weights(&format!("{name}.bias"), &[width]);
@@ -111,7 +111,7 @@ impl Network<'_> {
         self.rest_of_block(rows, &projected, blocks.tokens, blocks, number)
     }
 
-    /// What [`Network::block`] gives for the last token of each text, at a sixth of the cost.
+    /// What [`WeightedGraph::block`] gives for the last token of each text, at a sixth of the cost.
     pub(super) fn block_for_last_tokens(&mut self, rows: &Value, blocks: &Blocks, number: usize) -> Value {
         let name = |part: usize| blocks.name(number, blocks.attention[part]);
         let normal = self.norm(rows, &blocks.name(number, blocks.norms[0]), blocks.width);

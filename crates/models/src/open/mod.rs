@@ -11,11 +11,11 @@ mod head;
 mod integers;
 mod languages;
 mod layers;
-mod network;
 mod siglip;
 mod similarity;
+mod tensors;
 mod tricks;
-mod weights;
+mod weighted_graph;
 
 use std::borrow::Cow;
 use std::path::Path;
@@ -33,9 +33,9 @@ use crate::files::{WriteError, link_or_copy, replace};
 use converted::Converted;
 pub use edition::Edition;
 use head::Head;
-use network::{Bits, Finished, Network};
-use weights::Weights;
-pub use weights::WeightsError;
+use tensors::Tensors;
+pub use tensors::TensorsError;
+use weighted_graph::{Bits, Finished, WeightedGraph};
 
 /// The licence of all its networks, as their publishers state it.
 pub const LICENCE: &str = "Apache-2.0";
@@ -95,7 +95,7 @@ const BEST_VIEW: Calibration = Calibration { offset: 0.031, scale: 0.087 };
 pub enum OpenError {
     /// A published file is missing or damaged.
     #[error(transparent)]
-    Weights(#[from] WeightsError),
+    Tensors(#[from] TensorsError),
     /// A file cannot be written.
     #[error(transparent)]
     Write(#[from] WriteError),
@@ -110,8 +110,8 @@ pub enum OpenError {
 /// # Errors
 /// If a published file is missing or not whole, or the folder cannot be written.
 pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manifest, OpenError> {
-    let siglip = Weights::open(&published.join(&*SIGLIP.name))?;
-    let dinov2 = Weights::open(&published.join(&*DINOV2.name))?;
+    let siglip = Tensors::open(&published.join(&*SIGLIP.name))?;
+    let dinov2 = Tensors::open(&published.join(&*DINOV2.name))?;
     if published != folder {
         let names = edition.file_names();
         let mut kept = PUBLISHED.iter().filter(|file| names.iter().any(|name| *name == file.name));
@@ -141,12 +141,12 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
         replace(folder, name, &bytes)?;
         Ok(File { name: name.to_owned(), sha256: sha256_hex(&bytes) })
     };
-    let network = |weights, name, bits| -> Result<Network<'_>, OpenError> {
+    let network = |weights, name, bits| -> Result<WeightedGraph<'_>, OpenError> {
         let converted = match edition {
             Edition::One => None,
             Edition::Two => Some((Converted::create(folder, name)?, bits)),
         };
-        Ok(Network::new(weights, converted))
+        Ok(WeightedGraph::new(weights, converted))
     };
     let [image, text, both] = CONVERTED;
     let image = siglip::image(network(&siglip, image, Bits::Eight)?, &frames.0, &frames.1[0])?;

@@ -4,7 +4,7 @@ use sn17_score::manifest::Tensor;
 
 use super::OpenError;
 use super::layers::{Blocks, Gelu, unit_rows};
-use super::network::{Finished, Linear, Network};
+use super::weighted_graph::{Finished, Linear, WeightedGraph};
 use crate::graph::GraphBuilder;
 
 /// Figures of each token's vector, and of the embeddings.
@@ -38,7 +38,7 @@ const fn blocks(prefix: &'static str, tokens: i64) -> Blocks {
 
 /// The graph that embeds views.
 pub(super) fn image(
-    mut network: Network<'_>,
+    mut network: WeightedGraph<'_>,
     input: &[Tensor],
     output: &Tensor,
 ) -> Result<Finished, OpenError> {
@@ -77,7 +77,7 @@ pub(super) fn image(
 
 /// The graph that embeds texts.
 pub(super) fn text(
-    mut network: Network<'_>,
+    mut network: WeightedGraph<'_>,
     input: &[Tensor],
     output: &Tensor,
 ) -> Result<Finished, OpenError> {

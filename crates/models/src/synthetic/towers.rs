@@ -29,7 +29,7 @@ const SKETCH_CELLS: i64 = 6;
 const FEATURES: usize = 4 + SKETCH + 3;
 
 /// The weight of each feature in the vector of an image or text.
-struct Weights {
+struct MadeUp {
     color: f32,
     lightness: f32,
     sketch: f32,
@@ -37,9 +37,9 @@ struct Weights {
 }
 
 /// Weights for comparing views with texts: the residue dominates, so that the best cosines are near 0.4.
-const TEXT_WEIGHTS: Weights = Weights { color: 0.8, lightness: 0.5, sketch: 0.3, residue: 1.45 };
+const TEXT_WEIGHTS: MadeUp = MadeUp { color: 0.8, lightness: 0.5, sketch: 0.3, residue: 1.45 };
 /// Weights for comparing views with pictures: no residue, so that equal pictures reach 1.
-const PICTURE_WEIGHTS: Weights = Weights { color: 1.0, lightness: 0.5, sketch: 0.6, residue: 0.0 };
+const PICTURE_WEIGHTS: MadeUp = MadeUp { color: 1.0, lightness: 0.5, sketch: 0.6, residue: 0.0 };
 
 /// The colour words that the text tower knows, each with its point in the colour plane (red at (1, 0), green a third of
 /// a turn further) and its lightness, which is centred on 0.
@@ -119,7 +119,7 @@ pub(super) fn clip_text() -> Vec<u8> {
 }
 
 /// The features of pictures [n, 3, 74, 74] as rows [n, [`FEATURES`]].
-fn image_features(graph: &mut GraphBuilder, small: &Value, weights: &Weights) -> Value {
+fn image_features(graph: &mut GraphBuilder, small: &Value, weights: &MadeUp) -> Value {
     let mask = super::quality::foreground(graph, small);
     let coverage = graph.reduce("ReduceMean", &mask, &[1, 2, 3]);
     let presence = super::quality::presence(graph, &coverage);

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use sn17_models::export::{ExportError, ExportOptions, Weights, export};
+use sn17_models::export::{ExportError, ExportOptions, WeightsSource, export};
 use sn17_models::synthetic;
 use sn17_score::manifest::{FILE_NAME, Manifest};
 use sn17_score::{Scorer, ScorerOptions, verify};
@@ -38,7 +38,7 @@ done
 echo "{\"origin\": \"$3\", \"vocabulary\": \"merges.gz\", \"models\": {$models}}" > "$2/export.json"
 "#;
 
-fn options(python: PathBuf, weights: Weights) -> ExportOptions {
+fn options(python: PathBuf, weights: WeightsSource) -> ExportOptions {
     ExportOptions { weights, half: false, python: Some(python) }
 }
 
@@ -49,7 +49,7 @@ fn a_manifest_says_what_the_program_made() {
     let python = stand_in(folder.path(), WORKS);
     let models = folder.path().join("models");
     let mut steps = Vec::new();
-    let random = options(python.clone(), Weights::Random);
+    let random = options(python.clone(), WeightsSource::Random);
     let made = export(&models, &random, &mut |step| steps.push(step.to_owned())).unwrap();
     assert_eq!(steps, ["tracing"]);
     assert!(made.synthetic && made.version.starts_with("random-"), "{}", made.version);
@@ -65,7 +65,7 @@ fn a_manifest_says_what_the_program_made() {
 
     let again = export(&models, &random, &mut |_| {}).unwrap_err();
     assert!(matches!(again, ExportError::Occupied(_)), "{again}");
-    let downloads = Weights::Folder(folder.path().to_owned());
+    let downloads = WeightsSource::Folder(folder.path().to_owned());
     let real = export(&folder.path().join("real"), &options(python, downloads), &mut |_| {}).unwrap();
     assert!(!real.synthetic && real.version.starts_with("404-"), "{}", real.version);
 }
@@ -84,11 +84,12 @@ fn a_program_that_fails_leaves_no_models_and_is_quoted() {
     ] {
         let python = stand_in(folder.path(), script);
         let models = folder.path().join("models");
-        let error = export(&models, &options(python, Weights::Hub), &mut |_| {}).unwrap_err().to_string();
+        let error =
+            export(&models, &options(python, WeightsSource::Hub), &mut |_| {}).unwrap_err().to_string();
         assert!(error.contains(expected), "{error}");
         assert_eq!(fs::read_dir(&models).unwrap().count(), 0, "{expected}");
     }
-    let nowhere = options(PathBuf::from("/nonexistent/python3"), Weights::Hub);
+    let nowhere = options(PathBuf::from("/nonexistent/python3"), WeightsSource::Hub);
     let error = export(&folder.path().join("models"), &nowhere, &mut |_| {}).unwrap_err().to_string();
     assert!(error.starts_with("cannot run `/nonexistent/python3`"), "{error}");
 }
@@ -128,7 +129,7 @@ fn networks_of_the_exact_architectures_become_graphs() {
     let folder = tempfile::tempdir().unwrap();
     for half in [false, true] {
         let models = folder.path().join(if half { "half" } else { "full" });
-        let options = ExportOptions { weights: Weights::Random, half, python: python.clone() };
+        let options = ExportOptions { weights: WeightsSource::Random, half, python: python.clone() };
         export(&models, &options, &mut |step| eprintln!("{step}")).unwrap();
         let scorer = Scorer::load(&models, &ScorerOptions::default()).unwrap();
         assert!(scorer.is_synthetic());

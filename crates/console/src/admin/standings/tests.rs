@@ -24,12 +24,12 @@ async fn folder_of(count: u8) -> TempDir {
     root
 }
 
-fn here() -> Network {
-    Network { url: None, admin_key: None, trust: Default::default() }
+fn here() -> Target {
+    Target { url: None, admin_key: None, trust: Default::default() }
 }
 
-fn target(dry_run: bool) -> Target {
-    Target { dry_run, json: false, network: here() }
+fn target(dry_run: bool) -> Destination {
+    Destination { dry_run, json: false, network: here() }
 }
 
 async fn standings_in(folder: &TempDir) -> Vec<MinerStanding> {
@@ -147,7 +147,7 @@ fn a_network_is_named_by_its_url_and_key_or_is_here() {
     #[derive(Debug, clap::Parser)]
     struct Line {
         #[command(flatten)]
-        network: Network,
+        network: Target,
     }
     let parse = |arguments: &[&str]| <Line as clap::Parser>::try_parse_from([&["sn17"], arguments].concat());
     assert_eq!(parse(&[]).unwrap().network.url, None);

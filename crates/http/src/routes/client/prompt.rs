@@ -22,7 +22,7 @@ use super::{CLIENT_ORIGIN, image};
 
 use crate::body::{self, BodyError, BodyRoom};
 use crate::refusal::Refusal;
-use crate::{Holder, Server, Share};
+use crate::{Holder, Reserved, Server};
 
 /// Largest JSON body, the original gateway's limit for this route: 2 MiB.
 const JSON_BYTES_MAX: u64 = 2 << 20;
@@ -58,7 +58,7 @@ pub(in crate::routes) async fn read(
     body: Body,
     sender: Holder,
     fields: Fields,
-) -> Result<(AddTask, Share), Refusal> {
+) -> Result<(AddTask, Reserved), Refusal> {
     let (rules, headers) = (&server.app.policy().tasks, &parts.headers);
     let encoding = headers.get(CONTENT_ENCODING).map_or("identity", |value| value.to_str().unwrap_or("?"));
     if !encoding.eq_ignore_ascii_case("identity") {
@@ -87,7 +87,7 @@ pub(in crate::routes) async fn read(
 /// Memory for a form: as much as it announces. A form that does not say its length has at first the memory that a prompt's
 /// picture needs, and that for a photo only once it has turned out to be larger.
 struct FormRoom {
-    share: Share,
+    share: Reserved,
     /// Size of the form for which there is memory, in bytes.
     bytes: u64,
     /// Maximum size of the form in bytes.
@@ -162,7 +162,7 @@ impl Server {
         headers: &HeaderMap,
         body: Body,
         sender: Holder,
-    ) -> Result<(CreateTask, Share), Refusal> {
+    ) -> Result<(CreateTask, Reserved), Refusal> {
         let body = body::read_within(headers, body, JSON_BYTES_MAX, &self.prompts, sender).await;
         let body = body.map_err(|error| match error {
             BodyError::TooLarge { bytes_max } => ClientError::JsonTooLarge { bytes_max }.into(),
@@ -186,7 +186,7 @@ impl Server {
         headers: &HeaderMap,
         body: Body,
         sender: Holder,
-    ) -> Result<(CreateTask, Share), Refusal> {
+    ) -> Result<(CreateTask, Reserved), Refusal> {
         let image_bytes_max = image::bytes_max(&self.options, &self.app.policy().tasks) as u64;
         let bytes_max = image_bytes_max.div_ceil(3) * 4 + FORM_EXTRA_BYTES;
         let mut body =
@@ -203,7 +203,7 @@ impl Server {
         &self,
         headers: &HeaderMap,
         task: CreateTask,
-        memory: &mut Share,
+        memory: &mut Reserved,
         sender: Holder,
     ) -> Result<AddTask, Refusal> {
         let CreateTask { prompt, image, results, webhook, extras } = task;

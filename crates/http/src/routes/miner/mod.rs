@@ -23,7 +23,7 @@ use super::methods::post;
 use crate::access::Known;
 use crate::limiter::Rule;
 use crate::refusal::{Refusal, header_map};
-use crate::{Holder, Server, Share, body};
+use crate::{Holder, Reserved, Server, body};
 
 /// Maximum size of a synapse without results; a real one has a kilobyte.
 const SMALL_BODY_BYTES_MAX: u64 = 64 << 10;
@@ -136,7 +136,7 @@ fn respond(answer: SynapseResponse) -> Response {
 }
 
 /// Like [`respond`], for an answer with a picture. Its memory stays reserved until the answer is sent.
-fn respond_within(answer: SynapseResponse, share: Share) -> Response {
+fn respond_within(answer: SynapseResponse, share: Reserved) -> Response {
     let bytes = answer.body.len();
     let mut response = Response::new(body::held(answer.body.into(), share));
     *response.headers_mut() = header_map(answer.headers);

@@ -19,7 +19,7 @@ use super::{body_of, read_id, unknown_task};
 use crate::access::Known;
 use crate::etag::entity_tag;
 use crate::refusal::Refusal;
-use crate::{Server, Share};
+use crate::{Reserved, Server};
 
 /// How often something is sent at least, in seconds, so that nobody on the way takes the connection for dead.
 const SILENCE_SECS_MAX: u64 = 15;
@@ -113,7 +113,7 @@ struct Follower {
     /// The task, if it is known already.
     next: Option<TaskDetails>,
     has_begun: bool,
-    _share: Share,
+    _share: Reserved,
 }
 
 impl Follower {

@@ -17,7 +17,7 @@ use crate::access::Known;
 use crate::limiter::Rule;
 use crate::refusal::Refusal;
 use crate::reply::parameter;
-use crate::{Holder, Server, Share};
+use crate::{Holder, Reserved, Server};
 
 /// Seconds after which to retry a request that may not wait, because too many do.
 const FOLLOW_RETRY_SECS: u64 = 5;
@@ -91,7 +91,7 @@ pub(super) async fn ended_within(
 
 impl Server {
     /// Reserves a place among the requests that follow a task.
-    pub(super) fn follow(&self, caller: &Caller) -> Result<Share, Refusal> {
+    pub(super) fn follow(&self, caller: &Caller) -> Result<Reserved, Refusal> {
         self.followers.take(Holder::Key(caller.hash), 1).map_err(|shortage| {
             let message = "too many requests wait for tasks: ask without waiting";
             Refusal::short_of(shortage, "followers", message, FOLLOW_RETRY_SECS)

@@ -22,12 +22,12 @@ const COUNTED_FOR: KeyHash = KeyHash(*b"tokens of the judge of all duels");
 /// If the limit is not a multiple of a block, the remainder is never spent. If processes are configured with different
 /// limits, each one enforces its own.
 #[derive(Clone)]
-pub struct SharedTokens {
+pub struct DailyBudget {
     ledger: Arc<dyn Ledger>,
     blocks_per_day: u32,
 }
 
-impl SharedTokens {
+impl DailyBudget {
     /// A budget that is counted in `ledger`. With fewer than [`BLOCK_TOKENS`] a day, nothing can be spent.
     pub fn new(ledger: Arc<dyn Ledger>, tokens_per_day: u64) -> Self {
         let blocks_per_day = u32::try_from(tokens_per_day / BLOCK_TOKENS).unwrap_or(u32::MAX);
@@ -41,10 +41,10 @@ impl SharedTokens {
     }
 }
 
-impl fmt::Debug for SharedTokens {
+impl fmt::Debug for DailyBudget {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter
-            .debug_struct("SharedTokens")
+            .debug_struct("DailyBudget")
             .field("blocks_per_day", &self.blocks_per_day)
             .finish_non_exhaustive()
     }

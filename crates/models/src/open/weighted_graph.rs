@@ -6,16 +6,16 @@ use sn17_score::quantise::{self, Rounded, ZERO};
 use super::OpenError;
 use super::converted::Converted;
 use super::integers::Bytes;
-use super::weights::{Weights, WeightsError};
+use super::tensors::{Tensors, TensorsError};
 use crate::graph::{GraphBuilder, Value, int};
 use crate::onnx::ElementKind;
 
 /// A graph under construction.
 ///
 /// Between the layers, the vectors of all tokens of all pictures or texts are the rows of one matrix.
-pub(super) struct Network<'a> {
+pub(super) struct WeightedGraph<'a> {
     pub(super) graph: GraphBuilder,
-    weights: &'a Weights,
+    weights: &'a Tensors,
     /// None if the graph refers to the published file.
     converted: Option<(Converted, Bits)>,
     /// The first weights that the published file does not have, or that could not be written.
@@ -52,8 +52,8 @@ pub(super) struct Finished {
     pub(super) weights: Option<File>,
 }
 
-impl<'a> Network<'a> {
-    pub(super) fn new(weights: &'a Weights, converted: Option<(Converted, Bits)>) -> Self {
+impl<'a> WeightedGraph<'a> {
+    pub(super) fn new(weights: &'a Tensors, converted: Option<(Converted, Bits)>) -> Self {
         Self { graph: GraphBuilder::default(), weights, converted, fault: None }
     }
 
@@ -169,7 +169,7 @@ impl<'a> Network<'a> {
         self.graph.stored(&self.weights.file_name(), offset, ElementKind::Float, shape)
     }
 
-    fn place(&self, name: &str, first: Option<i64>, shape: &[i64]) -> Result<u64, WeightsError> {
+    fn place(&self, name: &str, first: Option<i64>, shape: &[i64]) -> Result<u64, TensorsError> {
         match first {
             Some(first) => self.weights.place_of_rows(name, first, shape),
             None => self.weights.place(name, shape),

@@ -12,7 +12,7 @@ const HEADER_BYTES_MAX: u64 = 100_000_000;
 
 /// Why a file of weights cannot be used.
 #[derive(Debug, thiserror::Error)]
-pub enum WeightsError {
+pub enum TensorsError {
     /// The file cannot be read.
     #[error("cannot read the weights `{}`", path.display())]
     Read {
@@ -35,17 +35,17 @@ pub enum WeightsError {
 
 /// The header of a file of weights.
 #[derive(Debug)]
-pub(super) struct Weights {
+pub(super) struct Tensors {
     path: PathBuf,
     start: u64,
     header: Metadata,
 }
 
-impl Weights {
+impl Tensors {
     /// Reads the header of a file, and checks that the file is as long as the header says.
-    pub(super) fn open(path: &Path) -> Result<Self, WeightsError> {
-        let read_error = |source| WeightsError::Read { path: path.to_owned(), source };
-        let format_error = |reason: String| WeightsError::Format { path: path.to_owned(), reason };
+    pub(super) fn open(path: &Path) -> Result<Self, TensorsError> {
+        let read_error = |source| TensorsError::Read { path: path.to_owned(), source };
+        let format_error = |reason: String| TensorsError::Format { path: path.to_owned(), reason };
         let mut file = File::open(path).map_err(read_error)?;
         let bytes = file.metadata().map_err(read_error)?.len();
         let mut length = [0; 8];
@@ -72,13 +72,13 @@ impl Weights {
     }
 
     /// Where the data of these weights begin in the file. They must have as many floats as `shape`.
-    pub(super) fn place(&self, name: &str, shape: &[i64]) -> Result<u64, WeightsError> {
+    pub(super) fn place(&self, name: &str, shape: &[i64]) -> Result<u64, TensorsError> {
         let (place, floats) = self.find(name, shape)?;
         if floats == shape.iter().product::<i64>() { Ok(place) } else { Err(self.missing(name, shape)) }
     }
 
     /// Where some rows of these weights begin in the file: as many as `shape` says, from the row `first` on.
-    pub(super) fn place_of_rows(&self, name: &str, first: i64, shape: &[i64]) -> Result<u64, WeightsError> {
+    pub(super) fn place_of_rows(&self, name: &str, first: i64, shape: &[i64]) -> Result<u64, TensorsError> {
         let (place, floats) = self.find(name, shape)?;
         let (rows, row_floats) = (shape.first().copied().unwrap_or(1), shape.iter().skip(1).product::<i64>());
         if (first + rows) * row_floats > floats {
@@ -88,18 +88,18 @@ impl Weights {
     }
 
     /// The bytes of so many floats, from a place on.
-    pub(super) fn read(&self, place: u64, floats: usize) -> Result<Vec<u8>, WeightsError> {
+    pub(super) fn read(&self, place: u64, floats: usize) -> Result<Vec<u8>, TensorsError> {
         let read = || {
             let (mut file, mut bytes) = (File::open(&self.path)?, vec![0; 4 * floats]);
             file.seek(SeekFrom::Start(place))?;
             file.read_exact(&mut bytes)?;
             Ok(bytes)
         };
-        read().map_err(|source| WeightsError::Read { path: self.path.clone(), source })
+        read().map_err(|source| TensorsError::Read { path: self.path.clone(), source })
     }
 
     /// Where weights begin, and how many floats they are.
-    fn find(&self, name: &str, shape: &[i64]) -> Result<(u64, i64), WeightsError> {
+    fn find(&self, name: &str, shape: &[i64]) -> Result<(u64, i64), TensorsError> {
         let found = self.header.info(name).filter(|found| found.dtype == Dtype::F32);
         let found = found.ok_or_else(|| self.missing(name, shape))?;
         let floats = (found.data_offsets.1 - found.data_offsets.0) / 4;
@@ -107,8 +107,8 @@ impl Weights {
         Ok((self.start + found.data_offsets.0 as u64, floats))
     }
 
-    fn missing(&self, name: &str, shape: &[i64]) -> WeightsError {
-        WeightsError::Missing { path: self.path.clone(), name: name.to_owned(), expected: shape.to_vec() }
+    fn missing(&self, name: &str, shape: &[i64]) -> TensorsError {
+        TensorsError::Missing { path: self.path.clone(), name: name.to_owned(), expected: shape.to_vec() }
     }
 }
 
@@ -124,7 +124,7 @@ mod tests {
         let path = folder.path().join("w.safetensors");
         let length = u64::try_from(header.len()).unwrap().to_le_bytes();
         fs::write(&path, [&length, header.as_bytes(), &vec![0; data_bytes]].concat()).unwrap();
-        let weights = Weights::open(&path).map_err(|error| error.to_string())?;
+        let weights = Tensors::open(&path).map_err(|error| error.to_string())?;
         weights.place("w", shape).map_err(|error| error.to_string())
     }
 
@@ -155,7 +155,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("w.safetensors");
         fs::write(&path, [0xff; 64]).unwrap();
-        assert!(Weights::open(&path).unwrap_err().to_string().contains(whole));
+        assert!(Tensors::open(&path).unwrap_err().to_string().contains(whole));
     }
 
     #[test]
@@ -164,7 +164,7 @@ mod tests {
         let path = folder.path().join("w.safetensors");
         let length = u64::try_from(HEADER.len()).unwrap().to_le_bytes();
         fs::write(&path, [&length, HEADER.as_bytes(), &[0; 24]].concat()).unwrap();
-        let weights = Weights::open(&path).unwrap();
+        let weights = Tensors::open(&path).unwrap();
         let start = 8 + HEADER.len() as u64;
         assert_eq!(weights.place_of_rows("w", 1, &[1, 3]).unwrap(), start + 12);
         assert!(weights.place_of_rows("w", 1, &[2, 3]).is_err(), "there is one row after the first");

@@ -13,7 +13,7 @@ use super::server::Server;
 
 /// The network: the data folder on this machine, or a deployed network if a URL is given.
 #[derive(Args, Debug)]
-pub(crate) struct Network {
+pub(crate) struct Target {
     /// The URL that a deployed network's clients use, instead of a data folder.
     #[arg(long, value_name = "URL", requires = "admin_key")]
     pub(super) url: Option<String>,
@@ -25,7 +25,7 @@ pub(crate) struct Network {
     pub(super) trust: TrustArgs,
 }
 
-impl Network {
+impl Target {
     pub(crate) fn open(self, data: &Path) -> anyhow::Result<Admin> {
         match self.url {
             None => Admin::open(&DataFolder::open(data)?),

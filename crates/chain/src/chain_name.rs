@@ -15,14 +15,14 @@ const NAMED: [(&str, &str); 3] = [
 /// A chain: `finney`, `test` or `local` as in btcli, or the URL of a node, which may also begin with `wss://` or, on this
 /// machine, `ws://`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Network {
+pub struct ChainName {
     name: Option<&'static str>,
     endpoint: Endpoint,
 }
 
 /// Why a text names no chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NetworkError {
+pub enum ChainNameError {
     /// Neither a known name nor a URL with a host.
     #[error("use finney, test, local, or a node's URL such as wss://HOST:PORT")]
     Unknown,
@@ -34,33 +34,33 @@ pub enum NetworkError {
     NotEncrypted,
 }
 
-impl Network {
+impl ChainName {
     pub const fn endpoint(&self) -> &Endpoint {
         &self.endpoint
     }
 }
 
-impl FromStr for Network {
-    type Err = NetworkError;
+impl FromStr for ChainName {
+    type Err = ChainNameError;
 
-    fn from_str(text: &str) -> Result<Self, NetworkError> {
+    fn from_str(text: &str) -> Result<Self, ChainNameError> {
         let named = NAMED.into_iter().find(|(name, _)| *name == text);
         let url = match (named, text.split_once("://")) {
             (Some((_, url)), _) => url.to_owned(),
             (None, Some(("ws", rest))) => format!("http://{rest}"),
             (None, Some(("wss", rest))) => format!("https://{rest}"),
             (None, Some(("http" | "https", _))) => text.to_owned(),
-            (None, _) => return Err(NetworkError::Unknown),
+            (None, _) => return Err(ChainNameError::Unknown),
         };
         let endpoint = url.parse().map_err(|error| match error {
-            EndpointError::NotUrl => NetworkError::Unknown,
-            EndpointError::Scheme => NetworkError::NotEncrypted,
+            EndpointError::NotUrl => ChainNameError::Unknown,
+            EndpointError::Scheme => ChainNameError::NotEncrypted,
         })?;
         Ok(Self { name: named.map(|(name, _)| name), endpoint })
     }
 }
 
-impl fmt::Display for Network {
+impl fmt::Display for ChainName {
     /// As btcli takes it, without anything in a URL that may be a key.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.name {
@@ -85,15 +85,15 @@ mod tests {
             ("wss://node.example/v3/key", "https://node.example/v3/key", "wss://node.example"),
             ("https://node.example:9944", "https://node.example:9944/", "wss://node.example:9944"),
         ] {
-            let network: Network = text.parse().unwrap();
+            let network: ChainName = text.parse().unwrap();
             assert_eq!((network.endpoint().url(), network.to_string().as_str()), (url, shown), "{text}");
         }
         for text in ["", "Finney", "mainnet", "localhost:9944", "127.0.0.1:9944", "wss://", "ftp://127.0.0.1"]
         {
-            assert_eq!(text.parse::<Network>(), Err(NetworkError::Unknown), "{text}");
+            assert_eq!(text.parse::<ChainName>(), Err(ChainNameError::Unknown), "{text}");
         }
         for text in ["ws://10.0.0.1:9944", "http://node.example"] {
-            assert_eq!(text.parse::<Network>(), Err(NetworkError::NotEncrypted), "{text}");
+            assert_eq!(text.parse::<ChainName>(), Err(ChainNameError::NotEncrypted), "{text}");
         }
     }
 }

@@ -15,7 +15,7 @@ use crate::network;
 
 /// A limited resource: bytes of memory, open files, connections.
 #[derive(Debug)]
-pub struct Shares {
+pub struct FairUse {
     whole: usize,
     taken: Mutex<Taken>,
 }
@@ -53,8 +53,8 @@ impl Holder {
 
 /// A reserved part of a resource. Dropping it frees the part.
 #[derive(Debug)]
-pub struct Share {
-    of: Arc<Shares>,
+pub struct Reserved {
+    of: Arc<FairUse>,
     holder: Holder,
     amount: usize,
 }
@@ -68,7 +68,7 @@ pub enum Shortage {
     Own,
 }
 
-impl Shares {
+impl FairUse {
     /// Creates a resource of this size, all of it free.
     #[must_use]
     pub fn new(whole: usize) -> Arc<Self> {
@@ -79,14 +79,14 @@ impl Shares {
     ///
     /// # Errors
     /// If this amount is not available to this holder now.
-    pub fn take(self: &Arc<Self>, holder: Holder, amount: usize) -> Result<Share, Shortage> {
-        let mut share = Share { of: Arc::clone(self), holder, amount: 0 };
+    pub fn take(self: &Arc<Self>, holder: Holder, amount: usize) -> Result<Reserved, Shortage> {
+        let mut share = Reserved { of: Arc::clone(self), holder, amount: 0 };
         share.grow(amount)?;
         Ok(share)
     }
 
     /// Reserves a share as soon as it is available to this holder.
-    pub(crate) async fn wait_for(self: &Arc<Self>, holder: Holder, amount: usize) -> Share {
+    pub(crate) async fn wait_for(self: &Arc<Self>, holder: Holder, amount: usize) -> Reserved {
         poll_fn(|context| {
             // First, or a share that is freed in between would wake nobody.
             self.taken().waiting.push(context.waker().clone());
@@ -105,7 +105,7 @@ impl Shares {
     }
 }
 
-impl Share {
+impl Reserved {
     /// Enlarges the share to `amount`. A larger share stays as it is.
     ///
     /// # Errors
@@ -155,7 +155,7 @@ impl Share {
     }
 }
 
-impl Drop for Share {
+impl Drop for Reserved {
     fn drop(&mut self) {
         self.shrink(0);
     }
@@ -170,7 +170,7 @@ mod tests {
 
     #[test]
     fn shares_come_back() {
-        let shares = Shares::new(10);
+        let shares = FairUse::new(10);
         let first = shares.take(ONE, 6).unwrap();
         assert_eq!(shares.take(OTHER, 5).unwrap_err(), Shortage::Whole);
         let second = shares.take(OTHER, 4).unwrap();
@@ -184,7 +184,7 @@ mod tests {
 
     #[test]
     fn nobody_holds_more_than_is_left_for_others() {
-        let shares = Shares::new(12);
+        let shares = FairUse::new(12);
         let take = |holder| {
             let mut held = Vec::new();
             while let Ok(share) = shares.take(holder, 1) {
@@ -204,7 +204,7 @@ mod tests {
 
     #[test]
     fn shares_grow_and_shrink() {
-        let shares = Shares::new(10);
+        let shares = FairUse::new(10);
         let mut share = shares.take(ONE, 3).unwrap();
         let other = shares.take(OTHER, 2).unwrap();
         assert_eq!(share.grow(9), Err(Shortage::Whole));

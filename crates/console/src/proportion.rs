@@ -6,12 +6,12 @@ use serde::{Deserialize, Serialize};
 
 /// So many of so many.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Share {
+pub(crate) struct Proportion {
     pub(crate) count: u32,
     pub(crate) of: u32,
 }
 
-impl Share {
+impl Proportion {
     pub(crate) fn note(&mut self, counts: bool) {
         self.count += u32::from(counts);
         self.of += 1;
@@ -30,7 +30,7 @@ impl Share {
     }
 }
 
-impl fmt::Display for Share {
+impl fmt::Display for Proportion {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Some(value) = self.value() else { return formatter.write_str("-") };
         write!(
@@ -50,7 +50,7 @@ mod tests {
 
     #[test]
     fn few_trials_have_a_large_error_even_if_all_agree() {
-        let shown = [(50, 100), (5, 5), (0, 0)].map(|(count, of)| Share { count, of }.to_string());
+        let shown = [(50, 100), (5, 5), (0, 0)].map(|(count, of)| Proportion { count, of }.to_string());
         assert_eq!(shown, ["50 % ± 5 (50 of 100)", "100 % ± 14 (5 of 5)", "-"]);
     }
 }
