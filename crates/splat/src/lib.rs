@@ -23,6 +23,7 @@ mod format;
 mod import;
 mod limits;
 mod ply;
+#[cfg(any(feature = "procedural", doc))]
 pub mod procedural;
 mod records;
 mod splats;
