@@ -87,8 +87,9 @@ fn faults(found: &[String]) -> anyhow::Result<()> {
 /// What compiles everything anew; clippy takes part in the build of the tests, too.
 pub(crate) fn slow(workspace: &Workspace, report: &Report) {
     // What a user builds first must have all the features that it needs without the other packages.
-    report
-        .check("sn17 alone", || process::succeed(&mut workspace.cargo(&["check", "--quiet"]), BESIDE_LIMIT));
+    report.check("sn17 alone", || {
+        process::succeed(&mut workspace.cargo(&["check", "--quiet", "--package", "sn17-cli"]), BESIDE_LIMIT)
+    });
     report.check("documentation", || {
         if !workspace.is_full {
             anyhow::bail!(Skipped(IN_FULL.into()));
