@@ -6,7 +6,6 @@
 pub(crate) mod black_box;
 pub(crate) mod build;
 mod clients;
-mod doctests;
 mod language_model;
 pub(crate) mod libtest;
 mod page;
@@ -95,6 +94,7 @@ pub(crate) fn test(workspace: &Workspace, tier: Tier) -> anyhow::Result<bool> {
             // The WASM programs come first: cargo would keep their build waiting until that of the tests is over.
             LazyLock::force(variables);
             programs.build(workspace, packages, lints, report);
+            build::run_examples(workspace, packages, lints, report);
             if tier == Tier::Everything {
                 lint::slow(workspace, report);
             }
@@ -124,7 +124,6 @@ fn test_packages(
             program::run(workspace, &program, variables, report);
         }
     }
-    doctests::run(workspace, report);
     season(workspace, report);
     language_model::run(workspace, programs, report);
 }

@@ -5,6 +5,18 @@
 //!
 //! "The original" in comments is the software that runs Bittensor subnet 17 (404-GEN) as of October 2025: its
 //! validator, gateway, validation service, prompt generators and prompt collector.
+//!
+//! # Example
+//!
+//! ```
+//! use sn17_core::glicko::{self, GlickoRules, Outcome};
+//!
+//! // Two new miners meet in a duel, and the left one wins.
+//! let rules = GlickoRules::default();
+//! let (winner, loser) = glicko::duel(rules.initial, rules.initial, Outcome::Left, &rules);
+//! assert_eq!([winner.rating.round(), loser.rating.round()], [1662.0, 1338.0]);
+//! assert!(winner.deviation < rules.initial.deviation);
+//! ```
 
 #![no_std]
 #![warn(missing_docs)]

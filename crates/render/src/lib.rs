@@ -9,6 +9,19 @@
 //!
 //! The result is the same bit for bit whatever the number of threads: every pixel belongs to one tile, every tile is
 //! composited by one thread, and splats at equal depth keep their order in the file.
+//!
+//! # Example
+//!
+//! ```
+//! use sn17_render::{BBOX_DEFAULT, RenderBudget, WHITE, normalise, render, scoring_views};
+//! use sn17_splat::procedural::{self, Quality};
+//!
+//! let scene = normalise(&procedural::object("a red chair", Quality::Intact, 1), BBOX_DEFAULT)?;
+//! let frame = render(&scene, &scoring_views()[0], WHITE, &RenderBudget::default())?;
+//! assert_eq!((frame.width, frame.height), (518, 518));
+//! assert!(frame.to_png()?.starts_with(b"\x89PNG"));
+//! # Ok::<(), Box<dyn std::error::Error>>(())
+//! ```
 
 #![warn(missing_docs)]
 

@@ -12,6 +12,20 @@
 //!
 //! Coordinates pass unchanged in both directions, unless an SPZ file says that its axes are not the usual ones. The
 //! exceptions are `.splat`, `.ksplat` and the SOG that is written here, in which y points down.
+//!
+//! # Example
+//!
+//! ```
+//! use sn17_splat::procedural::{self, Quality};
+//! use sn17_splat::{Limits, SpzDialect, decode, encode_spz};
+//!
+//! // What a miner sends, and what the network reads of it.
+//! let teapot = procedural::object("a blue teapot", Quality::Intact, 1);
+//! let file = encode_spz(&teapot, SpzDialect::Network, 1)?;
+//! assert_eq!(decode(&file, &Limits::default())?.len(), teapot.len());
+//! assert!(decode(&file[..file.len() / 2], &Limits::default()).is_err());
+//! # Ok::<(), sn17_splat::SplatError>(())
+//! ```
 
 #![warn(missing_docs)]
 

@@ -3,6 +3,21 @@
 //!
 //! Everything here is a pure function of its arguments: no clock, no randomness, no transport. Headers are read through
 //! a look-up function and returned as (name, value) pairs, so any HTTP library works.
+//!
+//! # Example
+//!
+//! ```
+//! use sn17_wire::{sr25519, ss58};
+//!
+//! // Real secrets and the randomness of a signature come from the operating system.
+//! let miner = sr25519::Keypair::from_mini_secret(&[7; 32]);
+//! let (address, signature) = (ss58::encode(&miner.hotkey()), miner.sign(b"a message", [1; 32]));
+//!
+//! let hotkey = ss58::decode(&address)?;
+//! assert!(sr25519::verify(&hotkey, b"a message", &signature));
+//! assert!(!sr25519::verify(&hotkey, b"another one", &signature));
+//! # Ok::<(), ss58::Ss58Error>(())
+//! ```
 
 #![warn(missing_docs)]
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::process::Command;
 use std::time::Duration;
 
 use parking_lot::{Condvar, Mutex};
@@ -9,14 +10,15 @@ use serde::Deserialize;
 
 use super::suites::{ADAPTERS, BLACK_BOX};
 use crate::process;
-use crate::report::Report;
+use crate::report::{NATIVE, Report};
+use crate::test::libtest;
 use crate::test::program::Program;
 use crate::workspace::Workspace;
 
 /// Clippy in place of the compiler, for cargo's variable `RUSTC_WORKSPACE_WRAPPER`. What it compiles is not optimised as
 /// well as the compiler does it, so nothing that is shipped or measured comes from it.
 pub(crate) const CLIPPY: &str = "clippy-driver";
-pub(super) const BUILD_LIMIT: Duration = Duration::from_secs(3600);
+pub(crate) const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 /// The program that it drives; only where it is deployed does it drive others.
 const DRIVEN: &str = "sn17";
 /// The programs that are deployed, or run beside a deployment. The adapters' tests are ready only when these are there, so
@@ -70,17 +72,8 @@ impl Programs {
 
     /// Builds the unit and integration tests. What was built before another package failed is still worth running.
     pub(crate) fn build(&self, workspace: &Workspace, packages: Packages<'_>, lints: Lints, report: &Report) {
-        let mut command = workspace.cargo(&["test", "--no-run", "--no-fail-fast"]);
-        match packages {
-            Packages::All => command.arg("--workspace").args(without(&EDGES)),
-            Packages::Product => command.arg("--workspace").args(without(&EDGES)).args(without(&HOSTS_ONLY)),
-            Packages::Named(names) => command.args(names.iter().flat_map(|name| ["--package", name])),
-        };
-        command.args(["--message-format", "json"]);
-        if lints == Lints::On {
-            // What `cargo clippy` does, except that code comes out of it too, and nothing is compiled twice.
-            command.env("RUSTC_WORKSPACE_WRAPPER", CLIPPY);
-        }
+        let mut command = cargo_test(workspace, packages, lints);
+        command.args(["--no-run", "--message-format", "json"]);
         let (mut errors, mut warnings) = (String::new(), Vec::new());
         report.check("build of the tests", || {
             let finished =
@@ -139,6 +132,29 @@ impl Built {
         let mut wanted = self.tests.iter().filter(|program| is_wanted(program));
         wanted.find(|program| self.is_over || program.driven.iter().all(|name| self.others.contains(name)))
     }
+}
+
+/// Runs the examples in the documentation. With the packages and lints of the tests' build, no library is compiled again.
+pub(super) fn run_examples(workspace: &Workspace, packages: Packages<'_>, lints: Lints, report: &Report) {
+    libtest::run(report, "examples in the documentation", NATIVE, BUILD_LIMIT, || {
+        let mut command = cargo_test(workspace, packages, lints);
+        command.arg("--doc");
+        Ok(command)
+    });
+}
+
+fn cargo_test(workspace: &Workspace, packages: Packages<'_>, lints: Lints) -> Command {
+    let mut command = workspace.cargo(&["test", "--no-fail-fast"]);
+    match packages {
+        Packages::All => command.arg("--workspace").args(without(&EDGES)),
+        Packages::Product => command.arg("--workspace").args(without(&EDGES)).args(without(&HOSTS_ONLY)),
+        Packages::Named(names) => command.args(names.iter().flat_map(|name| ["--package", name])),
+    };
+    if lints == Lints::On {
+        // What `cargo clippy` does, except that code comes out of it too, and nothing is compiled twice.
+        command.env("RUSTC_WORKSPACE_WRAPPER", CLIPPY);
+    }
+    command
 }
 
 fn without<'a>(packages: &'a [&'a str]) -> impl Iterator<Item = &'a str> {
