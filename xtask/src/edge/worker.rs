@@ -1,6 +1,5 @@
 //! The Worker: its tools, its bundle, and its start in Cloudflare's runtime.
 
-use std::env;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -14,7 +13,7 @@ use crate::aws::deployment::Outputs;
 use crate::aws::engine::free_address;
 use crate::process::{self, BESIDE_LIMIT};
 use crate::test::build::Lints;
-use crate::tools::{self, rustup};
+use crate::tools::{self, cache, rustup};
 use crate::workspace::Workspace;
 
 pub(super) const PACKAGE: &str = "sn17-edge-worker";
@@ -29,8 +28,7 @@ const CARGO_TOOLS: [(&str, &str, &str); 2] =
 /// Says which tools come from npm, each with its exact version; wrangler does so in turn for the runtime and esbuild. There
 /// is no lock file: one that is made where a registry lacks other systems' packages is refused everywhere.
 const NPM_FILE: &str = "package.json";
-/// The file that tells complete tools of npm from those whose installation was cut off; it holds what they were made from.
-const MARKER: &str = ".ready";
+const NPM_PROGRAMS: &str = "node_modules/.bin";
 
 /// The Worker, ready to be started.
 #[derive(Debug)]
@@ -126,7 +124,10 @@ fn folder(workspace: &Workspace) -> PathBuf {
 /// What builds the bundle and runs it.
 #[derive(Debug)]
 struct Tools {
+    /// Where they write.
     folder: PathBuf,
+    /// Where the programs from npm are.
+    programs: PathBuf,
     /// Where the programs of [`CARGO_TOOLS`] are.
     compiled: PathBuf,
 }
@@ -134,52 +135,32 @@ struct Tools {
 impl Tools {
     /// Installs them if need be.
     fn prepare(workspace: &Workspace) -> anyhow::Result<Self> {
-        let own = workspace.keep().join("edge-worker");
-        // Compiling them takes as long as compiling the Worker, so all clones of a user share them.
-        let versions = CARGO_TOOLS.map(|(package, version, _)| format!("{package}-{version}")).join("+");
-        let shared = user_cache().map(|cache| cache.join("sn17/tools").join(&versions));
-        let shared = shared.filter(|shared| fs::create_dir_all(shared).is_ok());
-        let root = shared.unwrap_or_else(|| own.join(versions));
-        let tools = Self { folder: own, compiled: root.join("bin") };
-        fs::create_dir_all(&tools.folder)?;
         let npm = fs::read_to_string(folder(workspace).join(NPM_FILE))?;
-        let marker = tools.folder.join(MARKER);
-        if !fs::read_to_string(&marker).is_ok_and(|made_from| made_from == npm) {
-            tools.install_from_npm(workspace)?;
-            fs::write(&marker, npm)?;
-        }
-        // The tools share some of what they are made of. Cargo gives a program its name only once it is whole.
-        let build = tools.folder.join("build");
-        for tool @ (_, _, program) in CARGO_TOOLS {
-            if !tools.compiled.join(program).is_file() {
-                install_from_cargo(workspace, tool, &root, &build)?;
-            }
-        }
-        if build.exists() {
-            fs::remove_dir_all(&build)?;
-        }
-        Ok(tools)
-    }
-
-    fn install_from_npm(&self, workspace: &Workspace) -> anyhow::Result<()> {
-        fs::copy(folder(workspace).join(NPM_FILE), self.folder.join(NPM_FILE))?;
-        tools::npm_install(&self.folder, BESIDE_LIMIT)?;
-        let mut node = Command::new(self.programs().join("node"));
-        tools::step("the node that npm has installed", node.arg("--version"), BESIDE_LIMIT)?;
-        Ok(())
-    }
-
-    fn programs(&self) -> PathBuf {
-        self.folder.join("node_modules/.bin")
+        let from_npm = cache::kept(workspace, "wrangler", &npm, |root| {
+            fs::write(root.join(NPM_FILE), &npm)?;
+            tools::npm_install(root, BESIDE_LIMIT)?;
+            let mut node = Command::new(root.join(NPM_PROGRAMS).join("node"));
+            tools::step("the node that npm has installed", node.arg("--version"), BESIDE_LIMIT)?;
+            Ok(())
+        })?;
+        let from_cargo = cache::kept(workspace, "worker-build", &format!("{CARGO_TOOLS:?}"), |root| {
+            // The tools share some of what they are made of.
+            let build = root.join("build");
+            CARGO_TOOLS.into_iter().try_for_each(|tool| install_from_cargo(workspace, tool, root, &build))?;
+            Ok(fs::remove_dir_all(build)?)
+        })?;
+        let folder = workspace.keep().join("edge-worker");
+        fs::create_dir_all(&folder)?;
+        Ok(Self { folder, programs: from_npm.join(NPM_PROGRAMS), compiled: from_cargo.join("bin") })
     }
 
     /// wrangler in the Worker's folder, which sends nothing home and finds the tools of the build.
     fn wrangler(&self, workspace: &Workspace) -> anyhow::Result<Command> {
-        let programs = self.programs();
+        let programs = &self.programs;
         let mut command = Command::new(programs.join("wrangler"));
         command
             .current_dir(folder(workspace))
-            .env("PATH", tools::path_with(&[&programs, &self.compiled])?)
+            .env("PATH", tools::path_with(&[programs, &self.compiled])?)
             .env("WASM_BINDGEN_BIN", self.compiled.join("wasm-bindgen"))
             .env("ESBUILD_BIN", programs.join("esbuild"))
             .env("CARGO_TARGET_DIR", &workspace.target)
@@ -191,12 +172,6 @@ impl Tools {
             .env("NO_COLOR", "1");
         Ok(command)
     }
-}
-
-/// The user's cache folder. A relative `XDG_CACHE_HOME` does not count, by its specification.
-fn user_cache() -> Option<PathBuf> {
-    let named = env::var_os("XDG_CACHE_HOME").map(PathBuf::from).filter(|named| named.is_absolute());
-    named.or_else(|| Some(env::home_dir()?.join(".cache")))
 }
 
 /// Unoptimised, and without the checks of a debug build: they run once, and are ready sooner.

@@ -3,12 +3,15 @@
 
 use std::path::Path;
 use std::process::Command;
+use std::time::SystemTime;
 
 use fs_err as fs;
 
 use super::buildah::{Buildah, LIMIT};
 use super::empty_folder;
 use crate::report::Skipped;
+use crate::tools::cache;
+use crate::workspace::Workspace;
 use crate::{process, tools};
 
 const SUITE: &str = "bookworm";
@@ -54,11 +57,19 @@ fn mirror_in(sources: &str) -> Option<&str> {
 }
 
 /// Makes Debian's image unless it is there.
-pub(super) fn debian(buildah: &Buildah, mirror: &str) -> anyhow::Result<()> {
+pub(super) fn debian(workspace: &Workspace, buildah: &Buildah, mirror: &str) -> anyhow::Result<()> {
     if buildah.has(DEBIAN) {
         return Ok(());
     }
-    let context = empty_folder(buildah.folder().join("debian"))?;
+    // Debian's packages and this machine's certificates change, so it is made anew every week.
+    let week = SystemTime::UNIX_EPOCH.elapsed()?.as_secs() / (7 * 24 * 3600);
+    let recipe = format!("{SUITE} {mirror} {LEFT_OUT:?} {SETTINGS:?} {week}");
+    let context = cache::kept(workspace, "debian", &recipe, |context| bootstrap(buildah, mirror, context))?;
+    buildah.build(DEBIAN, &context.join("Containerfile"), &context, &[])
+}
+
+/// Fills a folder with the files of Debian's image, and with what builds it of them.
+fn bootstrap(buildah: &Buildah, mirror: &str, context: &Path) -> anyhow::Result<()> {
     let root = context.join("root");
     // What it mounts is gone with it, however it ends.
     let mut bootstrap = Command::new("unshare");
@@ -77,10 +88,7 @@ pub(super) fn debian(buildah: &Buildah, mirror: &str) -> anyhow::Result<()> {
             fs::copy(entry.path(), trusted.join(entry.file_name()))?;
         }
     }
-    let file = context.join("Containerfile");
-    fs::write(&file, "FROM scratch\nCOPY root /\n")?;
-    buildah.build(DEBIAN, &file, &context, &[])?;
-    Ok(fs::remove_dir_all(context)?)
+    Ok(fs::write(context.join("Containerfile"), "FROM scratch\nCOPY root /\n")?)
 }
 
 /// Makes Rust's image of this machine's toolchain unless it is there.

@@ -87,7 +87,7 @@ impl Tool {
         if let Some(program) = named.or_else(|| tools::installed(self.name)) {
             return Ok(program);
         }
-        let root = debian::unpacked(&workspace.keep().join(self.name), &[self.package])
+        let root = debian::unpacked(workspace, &[self.package], |_| Ok(()))
             .with_context(|| format!("no {}; `apt-get install {}` installs it", self.name, self.package))?;
         Ok(root.join(self.path))
     }

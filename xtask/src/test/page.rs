@@ -75,7 +75,9 @@ fn chromium(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     if let Some(installed) = NAMES.into_iter().find_map(tools::installed) {
         return Ok(installed);
     }
-    debian::unpacked(&workspace.keep().join("chromium"), &PACKAGES)
-        .context("no Chromium; `apt-get install chromium` installs it")?;
-    Ok(workspace.root.join(FOLDER).join(UNPACKED))
+    let script = workspace.root.join(FOLDER).join(UNPACKED);
+    let root =
+        debian::unpacked(workspace, &PACKAGES, |root| Ok(fs::copy(&script, root.join(UNPACKED)).map(drop)?))
+            .context("no Chromium; `apt-get install chromium` installs it")?;
+    Ok(root.join(UNPACKED))
 }

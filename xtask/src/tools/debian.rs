@@ -7,26 +7,26 @@ use std::time::Duration;
 use fs_err as fs;
 use walkdir::{DirEntry, WalkDir};
 
-use crate::tools;
+use crate::tools::{self, cache};
+use crate::workspace::Workspace;
 
 const STEP_LIMIT: Duration = Duration::from_secs(900);
-/// Tells a complete folder from one whose fetching was cut off.
-const READY: &str = ".ready";
 
-/// The folder under `folder` that has these packages, and those that they need and the system lacks, as they would be in
-/// `/`. They are fetched if need be.
-pub(crate) fn unpacked(folder: &Path, packages: &[&str]) -> anyhow::Result<PathBuf> {
-    if !folder.join(READY).exists() {
-        fetch(folder, packages)?;
-    }
-    Ok(folder.join("root"))
+/// The folder that has these packages, and those that they need and the system lacks, as they would be in `/`. They are
+/// fetched if need be, and then given to `finish`.
+pub(crate) fn unpacked(
+    workspace: &Workspace,
+    packages: &[&str],
+    finish: impl FnOnce(&Path) -> anyhow::Result<()>,
+) -> anyhow::Result<PathBuf> {
+    // What the system lacks depends on what it has.
+    let recipe = format!("{packages:?} {}", fs::read_to_string("/var/lib/dpkg/status").unwrap_or_default());
+    let make = |folder: &Path| fetch(folder, packages).and_then(|()| finish(&folder.join("root")));
+    Ok(cache::kept(workspace, packages[0], &recipe, make)?.join("root"))
 }
 
 /// Downloads the packages that the system lacks and unpacks them.
 fn fetch(folder: &Path, wanted: &[&str]) -> anyhow::Result<()> {
-    if folder.exists() {
-        fs::remove_dir_all(folder)?;
-    }
     let packages = folder.join("packages");
     let lists = folder.join("lists");
     for made in [&packages, &lists.join("partial")] {
@@ -68,8 +68,7 @@ fn unpack(folder: &Path, packages: &Path) -> anyhow::Result<()> {
     }
     keep_links_within(&root)?;
     // They take as much again as what was in them.
-    fs::remove_dir_all(packages)?;
-    Ok(fs::write(folder.join(READY), "")?)
+    Ok(fs::remove_dir_all(packages)?)
 }
 
 /// Points links to `/…` at what was unpacked for that place. Java finds its settings in `/etc` by such links.
@@ -113,8 +112,8 @@ mod tests {
             return;
         }
         let folder = tempfile::tempdir().unwrap();
-        let root = unpacked(&folder.path().join("hello"), &["hello"]).unwrap();
-        assert!(find(&root, "hello").is_some());
+        fetch(folder.path(), &["hello"]).unwrap();
+        assert!(find(&folder.path().join("root"), "hello").is_some());
     }
 
     #[test]

@@ -4,20 +4,15 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use fs_err as fs;
-use parking_lot::Mutex;
-
+use crate::tools::cache;
 use crate::workspace::Workspace;
 use crate::{process, tools};
 
 const INSTALL_LIMIT: Duration = Duration::from_secs(900);
-/// The file that tells a complete environment from one whose making was cut off; it holds the recipe.
-const MARKER: &str = ".ready";
 
 /// An environment and how it is made.
 #[derive(Debug)]
 pub(crate) struct Environment {
-    /// Its folder is called `venv-NAME`.
     pub(crate) name: &'static str,
     /// Arguments of pip, one call a line.
     pub(crate) recipe: &'static [&'static [&'static str]],
@@ -31,34 +26,25 @@ const UV: Environment = Environment { name: "uv", recipe: &[&["install", "uv==0.
 impl Environment {
     /// The folder of its programs, `python` among them; it is made if need be.
     pub(crate) fn programs(&self, workspace: &Workspace) -> anyhow::Result<PathBuf> {
-        // Whoever comes second finds what the first one has made.
-        static MAKING: Mutex<()> = Mutex::new(());
-        let _making = MAKING.lock();
         let uv = UV.made_with(workspace, None).ok().map(|programs| programs.join("uv"));
         self.made_with(workspace, uv.as_deref())
     }
 
     /// The same, with or without the quicker installer.
     fn made_with(&self, workspace: &Workspace, uv: Option<&Path>) -> anyhow::Result<PathBuf> {
-        let folder = workspace.keep().join(format!("venv-{}", self.name));
-        let programs = folder.join("bin");
-        let marker = folder.join(MARKER);
-        let recipe = format!("{:?}\n", self.recipe);
-        if fs::read_to_string(&marker).is_ok_and(|made_by| made_by == recipe) {
-            return Ok(programs);
-        }
-        if folder.exists() {
-            fs::remove_dir_all(&folder)?;
-        }
-        make(uv, &folder)?;
-        for arguments in self.recipe {
-            install(uv, &folder, arguments)?;
-        }
-        let import = format!("import {}", self.module);
-        let mut python = Command::new(programs.join("python"));
-        tools::step(&import, python.args(["-c", &import]), INSTALL_LIMIT)?;
-        fs::write(&marker, recipe)?;
-        Ok(programs)
+        // An environment is a link to the Python that has made it.
+        let python = tools::installed("python3").and_then(|python| python.canonicalize().ok());
+        let folder = cache::kept(workspace, self.name, &format!("{:?} {python:?}", self.recipe), |folder| {
+            make(uv, folder)?;
+            for arguments in self.recipe {
+                install(uv, folder, arguments)?;
+            }
+            let import = format!("import {}", self.module);
+            let mut python = Command::new(folder.join("bin/python"));
+            tools::step(&import, python.args(["-c", &import]), INSTALL_LIMIT)?;
+            Ok(())
+        })?;
+        Ok(folder.join("bin"))
     }
 }
 

@@ -28,17 +28,18 @@ pub(crate) fn variables(workspace: &Workspace) -> anyhow::Result<Variables> {
         // Whether it has a device is for the tests to find out.
         return Ok(Vec::new());
     }
-    let folder = workspace.keep().join("vulkan");
-    let root = debian::unpacked(&folder, &PACKAGES)
+    let root = debian::unpacked(workspace, &PACKAGES, |_| Ok(()))
         .context("no Vulkan driver; install mesa-vulkan-drivers and libvulkan1")?;
-    let lost =
-        || Skipped(format!("{} has no {DRIVER}; delete the folder to fetch it again", folder.display()));
+    let lost = || {
+        Skipped(format!("{} has no {DRIVER}; delete the folder above it to fetch it again", root.display()))
+    };
     let driver = debian::find(&root, DRIVER).ok_or_else(lost)?;
-    let manifest = folder.join("driver.json");
+    fs::create_dir_all(workspace.keep())?;
+    let manifest = workspace.keep().join("vulkan-driver.json");
     let text =
         json!({"file_format_version": "1.0.0", "ICD": {"library_path": driver, "api_version": "1.3.0"}});
     fs::write(&manifest, text.to_string())?;
-    let libraries = driver.parent().unwrap_or(&folder).to_owned();
+    let libraries = driver.parent().unwrap_or(&root).to_owned();
     let before = env::var_os("LD_LIBRARY_PATH")
         .into_iter()
         .flat_map(|paths| env::split_paths(&paths).collect::<Vec<PathBuf>>());
