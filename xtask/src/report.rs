@@ -141,6 +141,24 @@ impl Report {
         self.stages.lock().push(Stage { label: label.into(), took, noted: self.started.elapsed() });
     }
 
+    /// Fails for each skipped test whose reason contains no line of `allowed`, which may have comments.
+    pub(crate) fn check_skips(&self, allowed: &str) -> anyhow::Result<()> {
+        let allowed: Vec<&str> =
+            allowed.lines().filter(|line| !line.is_empty() && !line.starts_with('#')).collect();
+        let tests = self.tests.lock();
+        let others = skipped_by_reason(&tests)
+            .into_iter()
+            .filter(|(reason, _)| !allowed.iter().any(|line| reason.contains(line)));
+        let lines: Vec<String> =
+            others.map(|(reason, names)| format!("{}: {reason}", names.join(", "))).collect();
+        anyhow::ensure!(
+            lines.is_empty(),
+            "these were skipped for a reason that is not allowed:\n{}",
+            lines.join("\n")
+        );
+        Ok(())
+    }
+
     pub(crate) fn has_no_failure(&self) -> bool {
         self.tests.lock().iter().all(|test| test.result != TestResult::Failed)
     }
@@ -246,5 +264,16 @@ mod tests {
             (TestResult::Failed, Some("no such file")),
         ];
         assert_eq!(results, expected);
+    }
+
+    #[test]
+    fn only_listed_skips_are_allowed() {
+        let report = Report::default();
+        for (name, reason) in [("season", "it takes minutes"), ("page", "no npm # at all")] {
+            report.check::<()>(name, || Err(Skipped(reason.into()).into()));
+        }
+        report.check_skips("takes minutes\nno npm\n").unwrap();
+        let error = report.check_skips("# at all\n\ntakes minutes\n").unwrap_err().to_string();
+        assert!(error.ends_with("allowed:\npage: no npm # at all"), "{error}");
     }
 }

@@ -32,6 +32,8 @@ use crate::{aws, lint};
 use build::{Lints, Packages, Programs};
 use suites::{ADAPTERS, BLACK_BOX};
 
+const ALLOWED_SKIPS: &str = ".ci/allowed-skips";
+
 /// Tests of other packages that say the most about a crate, by its folder; they are run with it.
 const CLOSEST: [(&str, &[&str]); 1] = [("core", &["model"])];
 
@@ -106,6 +108,10 @@ pub(crate) fn test(workspace: &Workspace, tier: Tier) -> anyhow::Result<bool> {
         }
     });
     drop(variables);
+    if tier == Tier::Everything {
+        let allowed = fs_err::read_to_string(workspace.root.join(ALLOWED_SKIPS))?;
+        report.check(ALLOWED_SKIPS, || report.check_skips(&allowed));
+    }
     report.close(workspace)
 }
 

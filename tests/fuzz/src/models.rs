@@ -1,6 +1,6 @@
 //! The files of a models' folder.
 
-use sn17_models::open::{self, Edition, OpenError, PUBLISHED, WeightsError};
+use sn17_models::open::{self, Edition, OpenError, PUBLISHED, TensorsError};
 use sn17_score::manifest::FILE_NAME;
 use sn17_score::{ClipTokenizer, Manifest, UnigramTokenizer};
 
@@ -29,5 +29,5 @@ pub(crate) fn weights_file(input: &[u8]) -> bool {
     let written = in_folder(&PUBLISHED.each_ref().map(|file| &*file.name), input, |folder| {
         open::write(Edition::One, folder, folder)
     });
-    matches!(written, Err(OpenError::Weights(WeightsError::Missing { .. })))
+    matches!(written, Err(OpenError::Tensors(TensorsError::Missing { .. })))
 }

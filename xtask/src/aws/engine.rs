@@ -33,7 +33,7 @@ pub(super) const KEY: &str = "test";
 pub(super) const FUNCTIONS_LOG: &str = "functions.log";
 
 #[derive(Debug)]
-pub(super) struct Engine {
+pub(crate) struct Engine {
     pub(super) address: SocketAddr,
     /// Runs ministack.
     python: PathBuf,
