@@ -4,9 +4,6 @@
 //! arguments, hashed as the runtime declares for that item. These keys have been stable for years, so the storage
 //! serves to check the answers of the runtime's calls.
 
-use blake2::digest::consts::U16;
-use blake2::{Blake2b, Digest as _};
-use sn17_core::Hotkey;
 use twox_hash::XxHash64;
 
 /// The pallet that most of these items belong to.
@@ -45,25 +42,8 @@ pub fn hotkey_at(netuid: u16, uid: u16) -> Vec<u8> {
     under(under(item("Keys"), netuid), uid)
 }
 
-/// The uid of a hotkey: a `u16`, absent if it is not registered.
-pub fn uid_of(netuid: u16, hotkey: &Hotkey) -> Vec<u8> {
-    under_account(under(item("Uids"), netuid), hotkey)
-}
-
-/// The address at which a hotkey serves: an `AxonInfo`, absent if it published none.
-pub fn axon_of(netuid: u16, hotkey: &Hotkey) -> Vec<u8> {
-    under_account(under(item("Axons"), netuid), hotkey)
-}
-
 /// Appends a number with the hasher `Identity`.
 fn under(mut key: Vec<u8>, number: u16) -> Vec<u8> {
     key.extend(number.to_le_bytes());
-    key
-}
-
-/// Appends an account with the hasher `Blake2_128Concat`.
-fn under_account(mut key: Vec<u8>, account: &Hotkey) -> Vec<u8> {
-    key.extend(Blake2b::<U16>::digest(account.0));
-    key.extend(account.0);
     key
 }

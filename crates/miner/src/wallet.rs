@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
+use sn17_environment::from_home;
 use sn17_program::host;
 use sn17_program::whole_file::write_secret;
 use sn17_wire::sr25519::Keypair;
@@ -59,7 +60,8 @@ impl WalletArgs {
 
     /// The file of the hotkey with this name.
     fn named(&self, hotkey: &str) -> anyhow::Result<PathBuf> {
-        let wallets = from_home(self.path.as_deref().unwrap_or(Path::new(WALLETS)))?;
+        let wallets =
+            from_home(self.path.as_deref().unwrap_or(Path::new(WALLETS))).map_err(anyhow::Error::msg)?;
         let hotkeys = wallets.join(self.name.as_deref().unwrap_or("default")).join("hotkeys");
         let file = hotkeys.join(hotkey);
         if !file.exists() {
@@ -76,16 +78,6 @@ impl WalletArgs {
             );
         }
         Ok(file)
-    }
-}
-
-/// Replaces a leading `~` by the home folder, as btcli does. A shell leaves it where it follows a `=`.
-fn from_home(path: &Path) -> anyhow::Result<PathBuf> {
-    match path.strip_prefix("~") {
-        Ok(rest) => {
-            Ok(std::env::home_dir().context("there is no home folder; give --wallet.path DIR")?.join(rest))
-        }
-        Err(_) => Ok(path.to_owned()),
     }
 }
 

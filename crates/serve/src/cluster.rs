@@ -46,17 +46,6 @@ pub struct ClusterArgs {
 }
 
 impl ClusterArgs {
-    /// A cluster with these other gateways.
-    pub fn peers<'a>(urls: impl Iterator<Item = &'a String>) -> anyhow::Result<Self> {
-        Ok(Self { peers: urls.map(|url| url.parse()).collect::<Result<_, _>>()?, ..Self::default() })
-    }
-
-    /// Work for these gateways of others.
-    pub fn borrowing(urls: &[String], signer: PathBuf) -> anyhow::Result<Self> {
-        let gateways = urls.iter().map(|url| url.parse()).collect::<Result<_, _>>()?;
-        Ok(Self { gateways, signer: Some(signer), ..Self::default() })
-    }
-
     /// The lines for the summary that `serve` prints at its start.
     pub(crate) fn lines(&self) -> String {
         let names = |urls: &[Url]| {

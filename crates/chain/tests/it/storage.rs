@@ -21,8 +21,6 @@ fn the_keys_are_the_recorded_ones() {
     let recorded = |name: &str| fixtures::bytes(&keys[name]);
     assert_eq!(storage::hotkey_at(17, 0), recorded("Keys(17,0)"));
     assert!(storage::hotkey_at(17, 255).starts_with(&recorded("Keys(17,*) prefix")));
-    assert_eq!(storage::uid_of(17, &fixtures::miner()), recorded("Uids(17,miner_hotkey)"));
-    assert_eq!(storage::axon_of(17, &fixtures::validator()), recorded("Axons(17,validator_hotkey)"));
     let prefix = fixtures::bytes(&recording["storage_prefix"]["SubnetworkN"]);
     assert_eq!(storage::subnetwork_n(17), [prefix.as_slice(), &[17, 0]].concat());
 }

@@ -142,14 +142,15 @@ async fn open_validator(
     }
     let socket = data.join("signer");
     let mut working = vec![signer::start(key, &socket).await?];
-    working.extend(ClusterArgs::borrowing(gateways, socket)?.start(&network.app)?);
+    let gateways = gateways.iter().map(|url| url.parse()).collect::<Result<_, _>>()?;
+    working.extend(ClusterArgs { peers: Vec::new(), gateways, signer: Some(socket) }.start(&network.app)?);
     Ok((network, working))
 }
 
 impl Place {
     fn join(&mut self, urls: &[String]) -> anyhow::Result<()> {
         let others = urls.iter().filter(|url| **url != self.client.base);
-        self.config.cluster = ClusterArgs::peers(others)?;
+        self.config.cluster.peers = others.map(|url| url.parse()).collect::<Result<_, _>>()?;
         if let Some(network) = &self.network {
             self.following = self.config.cluster.start(&network.app)?;
         }

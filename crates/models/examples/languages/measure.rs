@@ -6,7 +6,7 @@ use std::path::Path;
 use sn17_core::scoring::MetricRules;
 use sn17_render::{BBOX_DEFAULT, CpuRenderer, RenderBudget, Renderer as _, WHITE, scoring_views};
 use sn17_score::manifest::Role;
-use sn17_score::{Frames, LoadedModel, Manifest, Provider, Scorer, ScorerOptions, VIEW_SIZE_PX};
+use sn17_score::{Frames, LoadedModel, Manifest, PromptRef, Provider, Scorer, ScorerOptions, VIEW_SIZE_PX};
 use sn17_splat::Limits;
 
 use crate::{Result, dot, rows};
@@ -49,7 +49,7 @@ pub(crate) fn run(models: &Path, table: &str, objects: Option<&Path>) -> Result<
             let reading = scorer.reading(text)?;
             read.add(reading.is_read());
             for (name, object) in &seen {
-                let cosine = dot(object, &scorer.text_vector(text)?);
+                let cosine = dot(object, &scorer.embedding(PromptRef::Text(text))?);
                 let [as_english, passes] = [of_set, reading.calibration(of_set)]
                     .map(|by| (cosine - by.offset) / by.scale >= MetricRules::default().alignment_min);
                 if names.get(place) == Some(name) {

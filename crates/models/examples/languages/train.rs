@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use sn17_score::language::Unknown;
-use sn17_score::{Scorer, ScorerOptions};
+use sn17_score::{PromptRef, Scorer, ScorerOptions};
 
 use crate::{Result, dot, rows};
 
@@ -17,7 +17,7 @@ pub(crate) fn run(models: &Path) -> Result<()> {
     let (mut vectors, mut labels) = (Vec::new(), Vec::new());
     for (kind, texts) in rows(TEXTS) {
         for text in texts {
-            vectors.push(scorer.text_vector(text)?);
+            vectors.push(scorer.embedding(PromptRef::Text(text))?);
             labels.push(if kind.starts_with("unknown") { 1.0 } else { -1.0 });
         }
     }

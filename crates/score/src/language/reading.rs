@@ -23,16 +23,8 @@ impl Scorer {
             Languages::English | Languages::Many => Ok(Reading::Unread { language: None }),
             Languages::Listed(listed) => {
                 let words = english::Words::of(text, |word| self.tokenizer.has_word(word));
-                listed.reading(&words, || self.text_vector(text))
+                listed.reading(&words, || self.embedding(PromptRef::Text(text)))
             }
         }
-    }
-
-    /// What the text tower makes of a text.
-    ///
-    /// # Errors
-    /// If it cannot be loaded, or fails.
-    pub fn text_vector(&mut self, text: &str) -> Result<Vec<f32>, ScoreError> {
-        self.embedding(PromptRef::Text(text))
     }
 }
