@@ -61,9 +61,6 @@ pub struct Chain {
 
 impl Chain {
     /// Makes the function's state without calling any node. `stage` names the deployment in metrics.
-    ///
-    /// # Errors
-    /// If a client cannot be made for a node.
     pub fn new(app: Arc<App>, settings: Settings, stage: &str) -> Result<Self, CallError> {
         Ok(Self { app, metagraph: Metagraph::new(settings)?, stage: stage.to_owned() })
     }

@@ -29,18 +29,12 @@ pub const CONVERSION_BYTES_MAX: usize = 400_000_000;
 pub(crate) const ANSWER_BYTES_MAX: u64 = 200_000_000;
 
 /// Serves HTTP events with answers in one piece, until the platform ends the process.
-///
-/// # Errors
-/// Those of the runtime.
 pub async fn serve(router: Router) -> Result<(), Error> {
     let service = Adapter::from(service_fn(move |event| respond(router.clone(), event)));
     lambda_runtime::run(ServiceBuilder::new().map_request(with_readable_url).service(service)).await
 }
 
 /// Serves HTTP events with streamed answers, until the platform ends the process.
-///
-/// # Errors
-/// Those of the runtime.
 pub async fn serve_streaming(router: Router) -> Result<(), Error> {
     let service = StreamAdapter::from(service_fn(move |event: lambda_http::Request| {
         let is_head = event.method() == Method::HEAD;

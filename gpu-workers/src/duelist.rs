@@ -27,9 +27,6 @@ pub struct Cli {
 
 impl Cli {
     /// Runs what the command line asks for.
-    ///
-    /// # Errors
-    /// Those of [`run`] and of [`Healthy::run`].
     pub fn run(&self) -> anyhow::Result<()> {
         match &self.command {
             None => run(&self.args),

@@ -59,9 +59,6 @@ impl Function {
     }
 
     /// Makes one attempt at a delivery of either queue, for at most the time `within`.
-    ///
-    /// # Errors
-    /// Those of [`sn17_jobs::work_on`].
     pub async fn work_on(&self, delivery: &Delivery, within: Duration) -> PortResult<Message> {
         let work = if delivery.effect.queue() == QueueName::Judging { &self.judging } else { &self.scoring };
         let invocation = sn17_jobs::work_on(&self.app, work, delivery, within).await?;

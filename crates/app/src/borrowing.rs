@@ -64,9 +64,6 @@ fn is_prompt(text: &str, chars_max: usize) -> bool {
 
 impl App {
     /// Takes on a task of another gateway. It is durable when this returns.
-    ///
-    /// # Errors
-    /// See [`BorrowError`].
     pub async fn borrow(&self, gateway: &str, lent: &LentTask) -> Result<BorrowedTask, BorrowError> {
         let (now, policy) = (self.now(), self.policy);
         let task = TaskId::new(now, self.random());
@@ -106,18 +103,12 @@ impl App {
     }
 
     /// The tasks of other gateways that are still to be returned, the oldest first.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn borrowed(&self) -> PortResult<Vec<BorrowedTask>> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Borrowed])).await?;
         Ok(view.borrowed().to_vec())
     }
 
     /// Waits until `until` for a task of another gateway to end. None if it is still open then.
-    ///
-    /// # Errors
-    /// Those of the ports.
     pub async fn borrowed_result(&self, id: TaskId, until: UnixMs) -> PortResult<Option<BorrowedResult>> {
         let mut rev = 0;
         loop {
@@ -151,9 +142,6 @@ impl App {
     }
 
     /// Forgets a task of another gateway, which has ended for it.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn forget_borrowed(&self, task: TaskId, end: BorrowedEnd) -> PortResult<()> {
         self.memory.note_borrowed(match end {
             BorrowedEnd::Returned => "returned",

@@ -209,9 +209,6 @@ impl App {
     }
 
     /// A task's status. Another key's task looks nonexistent.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn status(&self, caller: &Caller, id: TaskId) -> PortResult<TaskStatus> {
         let now = self.now();
         let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?;
@@ -246,9 +243,6 @@ impl App {
     }
 
     /// A task of this caller. None if it does not exist or belongs to another key.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn task_of(&self, caller: &Caller, id: TaskId) -> PortResult<Option<Task>> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
         Ok(view.task(id).map(|(_, task)| task).filter(|task| task.owner == caller.hash).cloned())
@@ -256,9 +250,6 @@ impl App {
 
     /// The results of an ended task, best first, at most `max`. They can be read any number of times (BL-1). Only the
     /// best one is opened now; the others are opened when they are read.
-    ///
-    /// # Errors
-    /// Those of the blob store.
     pub async fn results(&self, task: &Task, max: usize) -> PortResult<Vec<ResultFile>> {
         let mut files = Vec::new();
         for result in task.readable_results(self.now()).into_iter().take(max) {
@@ -274,9 +265,6 @@ impl App {
     }
 
     /// A picture of the best result of an ended task. None if there is no result, or no such picture was stored.
-    ///
-    /// # Errors
-    /// Those of the blob store.
     pub async fn preview(&self, id: TaskId, task: &Task, picture: Picture) -> PortResult<Option<BlobRead>> {
         let results = task.readable_results(self.now());
         let Some(best) = results.first() else { return Ok(None) };
@@ -285,9 +273,6 @@ impl App {
 
     /// A link to the best result of an ended task in the blob store, valid for `valid_secs`. None if the result has
     /// at most `bytes_max` bytes, or the store has no URL of its own.
-    ///
-    /// # Errors
-    /// Those of the blob store.
     pub async fn result_link(
         &self,
         task: &Task,

@@ -92,9 +92,6 @@ impl App {
     }
 
     /// Every gateway of the cluster: this one first, which is reached by `name`.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn gateways(&self, name: &GatewayName) -> PortResult<Vec<Gateway>> {
         let own = self.own_row(name).await?;
         let others = if self.cluster.is_in_ledger {

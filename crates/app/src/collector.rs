@@ -72,9 +72,6 @@ impl Caller {
 
 impl App {
     /// Accepts the prompts of a generator. They are durable when this returns, and part of the next batch.
-    ///
-    /// # Errors
-    /// See [`SubmitPromptsError`].
     pub async fn submit_prompts(&self, prompts: &[String]) -> Result<Receipt, SubmitPromptsError> {
         let (now, rules) = (self.now(), self.policy.collector);
         let (kept, receipt) = sift(prompts, &rules, &self.policy.prompts);
@@ -130,9 +127,6 @@ impl App {
 
     /// Checks that the sender of a request for prompts is registered with the policy's minimum stake, or is this
     /// network's own validator, and records the request's nonce as used (AU-1, AU-2).
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn admit_validator(&self, reader: &PromptReader) -> PortResult<Admission> {
         let hotkey = reader.hotkey;
         if hotkey != self.validator {
@@ -149,9 +143,6 @@ impl App {
     }
 
     /// Prompts for a validator: the current batch if there is one.
-    ///
-    /// # Errors
-    /// Those of the ports.
     pub async fn prompts_for_validator(&self) -> PortResult<PromptsForValidator> {
         if let Some(batch) = self.prompt_shelf().await?.current {
             let blob = whole(&batch);

@@ -83,18 +83,12 @@ impl App {
     }
 
     /// A duel in any state. None if it was never made or has expired.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn duel(&self, nonce: DuelNonce) -> PortResult<Option<Duel>> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Duel(nonce)])).await?;
         Ok(view.duel(nonce).map(|(_, duel)| duel.clone()))
     }
 
     /// The record of a duel; none unless it has ended with a verdict.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn duel_record(&self, nonce: DuelNonce) -> PortResult<Option<DuelRecord>> {
         let duel = self.duel(nonce).await?;
         Ok(duel.and_then(|duel| DuelRecord::of(nonce, &duel, &self.validator)))
@@ -102,9 +96,6 @@ impl App {
 
     /// The picture of one side that was judged. None before the verdict, so that nobody sees what others are making,
     /// and none for a side without a result.
-    ///
-    /// # Errors
-    /// Those of the ports.
     pub async fn duel_picture(&self, nonce: DuelNonce, place: DuelSide) -> PortResult<Option<DuelPicture>> {
         let Some(duel) = self.duel(nonce).await? else { return Ok(None) };
         let side = match place {
@@ -126,9 +117,6 @@ impl App {
     /// The records of duels that ended with a verdict, latest first: at most `limit` (and [`DUELS_PAGE_MAX`]) with
     /// nonces below `before`. A duel made so long ago that its record should have expired is left out, even if it
     /// ended late and is still stored.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn duels(&self, before: Option<DuelNonce>, limit: usize) -> PortResult<Vec<DuelRecord>> {
         let (now, policy) = (self.now(), &self.policy);
         let readable_secs = policy.duel_secs_max() + policy.duels.lifetime_secs;
@@ -142,9 +130,6 @@ impl App {
     }
 
     /// A miner's last duels, oldest first.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn history(&self, hotkey: Hotkey) -> PortResult<History> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::History(hotkey)])).await?;
         Ok(view.history(&hotkey).map(|(_, history)| history.clone()).unwrap_or_default())
@@ -168,18 +153,12 @@ impl App {
     }
 
     /// The standings as last saved. None before the first time.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn leaderboard(&self) -> PortResult<Option<Leaderboard>> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Leaderboard])).await?;
         Ok(view.leaderboard().cloned())
     }
 
     /// Computes the standings from every registered miner's record and saves them.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn note_leaderboard(&self) -> PortResult<Leaderboard> {
         let neurons = self.roster().await?;
         let mut leaderboard = self.standings(&neurons).await?;

@@ -59,9 +59,6 @@ pub struct DeadLetterSweep {
 
 impl App {
     /// The submissions whose scoring was given up, oldest first, at most 1,000.
-    ///
-    /// # Errors
-    /// Those of the queue.
     pub async fn dead_letters(&self) -> PortResult<Vec<(TaskId, Hotkey)>> {
         let letters = self.ports.queue.dead_letters(QueueName::Scoring, DEAD_LETTERS_MAX).await?;
         let submission = |effect: Effect| match effect {
@@ -108,9 +105,6 @@ impl App {
 
     /// Sends dead letters to scoring again, as many as the queue moves in one call, and returns how many. A submission
     /// settled in the meantime does not change, so nothing is paid twice (SB-1).
-    ///
-    /// # Errors
-    /// Those of the queue.
     pub async fn redrive(&self) -> PortResult<usize> {
         self.ports.queue.redrive(QueueName::Scoring).await
     }

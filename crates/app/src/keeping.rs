@@ -64,9 +64,6 @@ impl App {
     }
 
     /// What the caller keeps, and may keep.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn storage(&self, caller: &Caller) -> PortResult<Storage> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Storage(caller.hash)])).await?;
         Ok(Storage {

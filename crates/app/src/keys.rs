@@ -156,9 +156,6 @@ impl KeyCache {
 
 impl App {
     /// Finds the caller that an API key belongs to. None if the key is unknown or revoked.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn authenticate(&self, text: &str) -> PortResult<Option<Caller>> {
         let now = self.now();
         let is_lowercase = !text.bytes().any(|byte| byte.is_ascii_uppercase());
@@ -169,9 +166,6 @@ impl App {
 
     /// Until when the caller's key counts as valid without another look; none once it has been revoked. For requests that
     /// take longer than that.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn valid_until(&self, caller: &Caller) -> PortResult<Option<UnixMs>> {
         Ok(self.valid_key(caller.hash, self.now()).await?.map(|(_, until)| until))
     }
@@ -221,9 +215,6 @@ impl App {
     }
 
     /// All valid keys.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn keys(&self) -> PortResult<Vec<KeyRow>> {
         let rows = self.ports.ledger.api_keys().await?;
         let mut keys = Vec::with_capacity(rows.len());
@@ -237,9 +228,6 @@ impl App {
 
     /// Revokes keys and returns how many. `prefix` is either the first 8 characters of the keys, or the full text of
     /// one.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn revoke_keys(&self, prefix: &str) -> PortResult<usize> {
         let wanted: String = prefix.chars().take(PREFIX_CHARS).collect::<String>().to_ascii_lowercase();
         let mut revoked = 0;
@@ -264,9 +252,6 @@ impl App {
     }
 
     /// What the caller's key may do, and how much of that it has done.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn usage(&self, caller: &Caller) -> PortResult<Usage> {
         let now = self.now();
         let mut limits = Vec::new();

@@ -66,9 +66,6 @@ impl std::fmt::Debug for ReceivedSplat {
 impl App {
     /// Whether a hotkey is registered with more stake than the policy asks of validators, or is this network's own
     /// validator.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn is_validator(&self, hotkey: Hotkey) -> PortResult<bool> {
         if hotkey == self.validator {
             return Ok(true);
@@ -237,9 +234,6 @@ impl App {
     }
 
     /// Notes that a validator has no result for a task.
-    ///
-    /// # Errors
-    /// See [`ReturnError`].
     pub async fn return_nothing(&self, task: TaskId, validator: Hotkey) -> Result<(), ReturnError> {
         let (now, policy) = (self.now(), self.policy);
         let decide = move |view: &_| lending::give_up(view, task, validator, now, &policy);

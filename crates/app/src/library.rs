@@ -48,9 +48,6 @@ impl std::fmt::Debug for Library<'_> {
 
 impl Library<'_> {
     /// The index; an empty one if there is none.
-    ///
-    /// # Errors
-    /// Here and below, those of the blob store.
     pub async fn index(self) -> PortResult<LibraryIndex> {
         Ok(self.read(INDEX).await?.unwrap_or_default())
     }

@@ -49,9 +49,6 @@ pub enum Admission {
 
 impl App {
     /// Checks that the sender of a verified request is registered, and records the request's nonce as used.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn admit(&self, caller: &VerifiedDendrite) -> PortResult<Admission> {
         if !self.is_registered(caller.hotkey()).await? {
             return Ok(Admission::Stranger);
@@ -60,9 +57,6 @@ impl App {
     }
 
     /// Answers a miner's pull. The request must have been [admitted](Self::admit).
-    ///
-    /// # Errors
-    /// Those of the ports.
     pub async fn pull(&self, hotkey: Hotkey) -> PortResult<PullAnswer> {
         self.pull_within(hotkey, |_| true).await
     }

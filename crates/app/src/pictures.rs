@@ -109,9 +109,6 @@ impl App {
     }
 
     /// A picture of one of the task's results, also while the task is open. None if there is none.
-    ///
-    /// # Errors
-    /// Those of the blob store.
     pub async fn result_picture(
         &self,
         id: TaskId,

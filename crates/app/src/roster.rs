@@ -68,17 +68,11 @@ impl App {
     }
 
     /// The roster last applied.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn roster(&self) -> PortResult<Vec<Neuron>> {
         Ok(self.noted_roster().await?.neurons)
     }
 
     /// The roster last applied, with the block that it was read at if it came from the chain.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn noted_roster(&self) -> PortResult<Roster> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Roster])).await?;
         Ok(view.roster().map(|(_, roster)| roster.clone()).unwrap_or_default())

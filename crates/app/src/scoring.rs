@@ -128,9 +128,6 @@ impl App {
     }
 
     /// Commits what scoring found. Safe to repeat: a settled submission does not change (SB-1).
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn conclude(&self, conclusion: &Conclusion) -> PortResult<Disposition> {
         let Conclusion { task, hotkey, began, received, scored, disposition } = conclusion;
         let Scored { finding, remarks, previews, thumbnail } = scored;
@@ -150,17 +147,11 @@ impl App {
     }
 
     /// Commits a verdict. Returns whether it was the submission's first.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn settle(&self, task: TaskId, hotkey: Hotkey, finding: Finding) -> PortResult<bool> {
         self.settle_with(task, hotkey, finding, None).await
     }
 
     /// Like [`App::settle`], with a small WebP picture of the result for the miner's history.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn settle_with(
         &self,
         task: TaskId,

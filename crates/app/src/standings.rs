@@ -36,9 +36,6 @@ pub fn is_really_scored(record: &Record) -> bool {
 impl App {
     /// The standings of registered miners with a uid above `after`, by uid: at most [`STANDINGS_PAGE_MAX`] of them.
     /// The items of each miner are read together, and may be slightly behind a concurrent commit.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn export_standings(&self, after: Option<u16>) -> PortResult<Snapshot> {
         let now = self.now();
         let mut neurons = self.roster().await?;
@@ -74,18 +71,12 @@ impl App {
     }
 
     /// Whether any registered miner has been rated or paid for a result.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn has_standings(&self) -> PortResult<bool> {
         let fresh = Record::fresh(&self.policy);
         self.has_record(|record| *record != fresh).await
     }
 
     /// Whether real models have scored the last result that any registered miner was rewarded for.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn has_real_scores(&self) -> PortResult<bool> {
         self.has_record(is_really_scored).await
     }

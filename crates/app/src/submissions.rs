@@ -120,9 +120,6 @@ impl App {
     }
 
     /// A miner's current figures. None if it is not registered.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn figures(&self, hotkey: Hotkey) -> PortResult<Option<Figures>> {
         let now = self.now();
         let load = LoadSpec::keys([Key::Session(hotkey), Key::Record(hotkey)]);

@@ -34,9 +34,6 @@ pub struct TaskDetails {
 
 impl App {
     /// A task of this caller with all that there is to know about it. None if it does not exist or belongs to another key.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn task_details(&self, caller: &Caller, id: TaskId) -> PortResult<Option<TaskDetails>> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
         match view.get(&Key::Task(id)) {
@@ -47,9 +44,6 @@ impl App {
 
     /// Waits until the task has changed since revision `rev`, and returns it then. None once the clock reaches `until`, if the
     /// task belongs to another key, and when the host is [about to stop](Self::leave).
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn task_after(
         &self,
         caller: &Caller,
@@ -113,9 +107,6 @@ impl App {
     }
 
     /// The caller's tasks that are older than `before`, the latest first, and where the next page begins.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn tasks(
         &self,
         caller: &Caller,
@@ -131,9 +122,6 @@ impl App {
     }
 
     /// Ends an open task of this caller without a result. False if it has none with this id.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn cancel_task(&self, caller: &Caller, id: TaskId) -> PortResult<bool> {
         if self.task_of(caller, id).await?.is_none() {
             return Ok(false);
@@ -190,9 +178,6 @@ impl App {
     }
 
     /// Whether the caller has this task. If it has ended by the clock alone, that is written now, so that it can be changed.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn owns(&self, caller: &Caller, id: TaskId) -> PortResult<bool> {
         let Some(task) = self.task_of(caller, id).await? else { return Ok(false) };
         if task.state != task.state_at(self.now()) {
@@ -210,9 +195,6 @@ impl App {
 
     /// The splat of one of the task's results, as the miner sent it. None while the task is open, so that nobody hands in a
     /// copy of it.
-    ///
-    /// # Errors
-    /// Those of the blob store.
     pub async fn result_splat(&self, task: &Task, result: &TaskResult) -> PortResult<Option<BlobRead>> {
         if task.state_at(self.now()) == TaskState::Open {
             return Ok(None);
@@ -221,9 +203,6 @@ impl App {
     }
 
     /// The picture that a task was made from. None if its prompt is a text.
-    ///
-    /// # Errors
-    /// Those of the blob store.
     pub async fn prompt_picture(&self, task: &Task) -> PortResult<Option<BlobRead>> {
         match &task.prompt {
             Prompt::Image { blob, .. } => self.blob_if_any(&BlobKey(blob.clone())).await,

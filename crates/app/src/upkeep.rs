@@ -52,9 +52,6 @@ impl App {
 
     /// Handles items that are overdue because a timer or a message was lost (TK-1): the 1,000 that have been due for
     /// longest.
-    ///
-    /// # Errors
-    /// Those of [`App::sweep_at_most`].
     pub async fn sweep(&self) -> PortResult<Upkeep> {
         self.sweep_at_most(SWEEP_MAX).await
     }

@@ -12,9 +12,6 @@ use crate::ports::PortResult;
 
 impl App {
     /// At most `limit` of a miner's verdicts whose numbers are below `before`, the latest first.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn miner_verdicts(&self, hotkey: Hotkey, before: u64, limit: u64) -> PortResult<Listing> {
         let (now, mut view) = (self.now(), View::default());
         loop {
@@ -30,18 +27,12 @@ impl App {
     }
 
     /// What a miner's owner should know, the latest first.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn miner_alerts(&self, hotkey: Hotkey) -> PortResult<Vec<Warning>> {
         let listing = self.miner_verdicts(hotkey, u64::MAX, WATCHED).await?;
         Ok(verdicts::warnings(&listing, self.is_registered(hotkey).await?, self.rules_version))
     }
 
     /// The thumbnail of a miner's verdict, WebP. None if it has none that everybody may see.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn thumbnail(&self, hotkey: Hotkey, number: u64) -> PortResult<Option<Vec<u8>>> {
         let listing = self.miner_verdicts(hotkey, number.saturating_add(1), 1).await?;
         let shown = listing.verdicts.first();

@@ -165,9 +165,6 @@ impl App {
 
     /// Has the webhook and the files that have not arrived sent once more. The caller has checked who [owns](App::owns) the
     /// task.
-    ///
-    /// # Errors
-    /// Those of the ledger.
     pub async fn notify_again(&self, id: TaskId) -> PortResult<Result<(), NotResent>> {
         let now = self.now();
         self.change_task(id, move |view| webhook::resend(view, id, now)).await

@@ -45,9 +45,6 @@ impl Snapshots {
     }
 
     /// Writes a snapshot, which replaces the last one.
-    ///
-    /// # Errors
-    /// Those of DynamoDB.
     pub async fn leave(&self, snapshot: Snapshot) -> PortResult<()> {
         let place = Place::of_backlog();
         let item = values([
@@ -62,9 +59,6 @@ impl Snapshots {
     }
 
     /// Reads the last snapshot; `None` if there is none.
-    ///
-    /// # Errors
-    /// Those of DynamoDB.
     pub async fn last(&self) -> PortResult<Option<Snapshot>> {
         let request = self.client.get_item().table_name(&self.table);
         let request = request.set_key(Some(key_of(&Place::of_backlog()))).consistent_read(false);

@@ -46,9 +46,6 @@ impl Clients {
     }
 
     /// Fetches a secret of any length, such as the key of somebody else's API.
-    ///
-    /// # Errors
-    /// When it cannot be fetched.
     pub async fn any_secret(&self, id: &str) -> PortResult<String> {
         let config = aws_sdk_secretsmanager::config::Builder::from(&self.config);
         let config = config.timeout_config(limits(3, 10)).build();
@@ -59,9 +56,6 @@ impl Clients {
     }
 
     /// Fetches the secret that API keys are hashed with: the SHA-256 of its text.
-    ///
-    /// # Errors
-    /// Those of [`Clients::secret`].
     pub async fn key_secret(&self, id: &str) -> PortResult<KeySecret> {
         Ok(KeySecret(sha256(self.secret(id).await?.as_bytes())))
     }

@@ -192,9 +192,6 @@ pub struct Metagraph {
 
 impl Metagraph {
     /// Creates the nodes' clients without sending anything.
-    ///
-    /// # Errors
-    /// If a client cannot be made for an endpoint.
     pub fn new(settings: Settings) -> Result<Self, CallError> {
         let node = |endpoint| Node::new(endpoint, settings.answer_within, settings.ask_every);
         let nodes = settings.endpoints.iter().cloned().map(node).collect::<Result<_, _>>()?;

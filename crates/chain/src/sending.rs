@@ -91,9 +91,6 @@ pub enum Validity {
 
 impl Sender {
     /// Creates the node's client without sending anything.
-    ///
-    /// # Errors
-    /// If a client cannot be made for the endpoint.
     pub fn new(endpoint: Endpoint, answer_within: Duration) -> Result<Self, CallError> {
         Ok(Self { node: Node::new(endpoint, answer_within, None)? })
     }

@@ -40,9 +40,6 @@ pub struct RedirectorArgs {
 }
 
 /// Redirects requests until the process is told to stop, then lets open connections finish.
-///
-/// # Errors
-/// Fails if it cannot listen.
 pub fn run(args: RedirectorArgs) -> anyhow::Result<()> {
     runtime()?.block_on(redirect(args))
 }

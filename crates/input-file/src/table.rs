@@ -43,9 +43,6 @@ pub fn entries(text: &str, wanted: &[&str]) -> anyhow::Result<Vec<Entry>> {
 
 /// A text in which each line of a table has only its cell of the first of the `wanted` columns. A text that is no table, or has
 /// only one column, stays as it is.
-///
-/// # Errors
-/// As those of [`entries`].
 pub fn column_alone<'a>(text: &'a str, wanted: &[&str]) -> anyhow::Result<Cow<'a, str>> {
     if header(text, wanted).is_none_or(|header| header.names.len() == 1) {
         return Ok(Cow::Borrowed(text));

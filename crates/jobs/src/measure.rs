@@ -218,9 +218,6 @@ impl Drawn {
 
 impl Measured {
     /// Makes the thumbnail, and waits for the exhibit, if one was asked for.
-    ///
-    /// # Errors
-    /// When a picture cannot be encoded.
     pub(crate) fn finish(self) -> Result<Scored, JobError> {
         let Self { metrics, refusal, profile, models, front, exhibit } = self;
         let thumbnail = front.as_ref().and_then(thumbnail).map(Bytes::from);

@@ -71,9 +71,6 @@ pub struct Attempts {
 
 impl ModelServer {
     /// Serves on an address, or on a free port of this machine for `127.0.0.1:0`. Without an API key, anybody may ask.
-    ///
-    /// # Errors
-    /// When the address cannot be listened on.
     pub async fn start(
         address: SocketAddr,
         api_key: Option<String>,
@@ -117,9 +114,6 @@ impl ModelServer {
     }
 
     /// Serves until the process ends.
-    ///
-    /// # Errors
-    /// When the server fails.
     pub async fn run(mut self) -> std::io::Result<()> {
         (&mut self.serving).await.map_err(std::io::Error::other)?
     }

@@ -47,9 +47,6 @@ struct Question {
 
 impl ModerationServer {
     /// Serves on a free port of this machine, for those who have this key.
-    ///
-    /// # Errors
-    /// When no port can be listened on.
     pub async fn start(api_key: &'static str) -> std::io::Result<Self> {
         let seen = Arc::<Mutex<Seen>>::default();
         let listener = TcpListener::bind("127.0.0.1:0").await?;

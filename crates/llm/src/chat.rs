@@ -201,9 +201,6 @@ impl Chat {
     /// Tries again if the connection fails, and after the statuses 408, 429 and 5xx. A complete reply is final. So is a
     /// timeout: a slow server still works on the question, and would be slower with a second one.
     /// Dropping the future ends the call; the tokens reserved for it then count as spent.
-    ///
-    /// # Errors
-    /// [`ChatError`].
     pub async fn complete(&self, request: &Request) -> Result<Completion, ChatError> {
         let span = tracing::info_span!(
             "llm.chat",

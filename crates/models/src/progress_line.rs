@@ -83,9 +83,6 @@ fn megabytes(bytes: u64) -> u64 {
 
 /// Returns the folder of the models that a command scores with: those that the user names, or else the open set. Without a
 /// network this says so, and takes the synthetic ones.
-///
-/// # Errors
-/// If the models cannot be made ready.
 pub async fn for_scoring(named: Option<&Choice>) -> Result<PathBuf, SetError> {
     let line = ProgressLine::default();
     let Ready { folder, unreachable, .. } = sets::ready(named, &|progress| line.show(progress)).await?;

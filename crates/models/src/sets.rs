@@ -136,9 +136,6 @@ pub struct Ready {
 
 /// Makes the named models ready, or else the open set. Without a network, synthetic ones take the place of the open set, unless
 /// somebody has named it.
-///
-/// # Errors
-/// Those of [`Choice::ready`].
 pub async fn ready(
     named: Option<&Choice>,
     progress: &(dyn Fn(Progress) + Send + Sync),

@@ -438,7 +438,7 @@ impl Manifest {
         if !is_plain {
             return Err(ManifestError::FileName(file.name.clone()));
         }
-        let (path, advice) = (folder.join(&file.name), || advice::for_damage(self, folder));
+        let (path, advice) = (folder.join(&file.name), || for_damage(self, folder));
         if path.try_exists().is_ok_and(|exists| !exists) {
             let advice = BrokenLink::above(&path).map_or_else(advice, |link| link.to_string());
             return Err(ManifestError::Missing { path, advice });
@@ -586,9 +586,6 @@ pub fn sha256_hex(bytes: &[u8]) -> String {
 }
 
 /// The lower-case hex SHA-256 of a file, which is read in pieces, since real weights have more than a gigabyte.
-///
-/// # Errors
-/// If the file cannot be read.
 pub fn sha256_file(path: &Path) -> Result<String, ManifestError> {
     let read_error = |source| ManifestError::Read { path: path.to_owned(), source };
     let mut hasher = Sha256::new();

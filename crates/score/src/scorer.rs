@@ -219,9 +219,6 @@ impl Scorer {
 
     /// The cosine with the prompt and the quality of each of a few views, whichever of the sixteen the set scores by. They
     /// are no neighbours, so the similarities are those of equal views.
-    ///
-    /// # Errors
-    /// As [`Scorer::metrics`].
     pub fn metrics_of_some(&mut self, views: &[u8], prompt: PromptRef<'_>) -> Result<RawMetrics, ScoreError> {
         if !(VIEW_BYTES..VIEWS_BYTES).contains(&views.len()) || !views.len().is_multiple_of(VIEW_BYTES) {
             return Err(ScoreError::ViewsSize(views.len()));

@@ -45,9 +45,6 @@ impl Embedded {
     }
 
     /// Reads every item, and returns their number. Unlike [`Self::verify`] it holds none of them in memory. It blocks.
-    ///
-    /// # Errors
-    /// If one cannot be read.
     pub fn count_items(&self) -> PortResult<u64> {
         let mut items = 0;
         self.read_items(|_, _| {
@@ -58,9 +55,6 @@ impl Embedded {
     }
 
     /// Visits the items as of one commit, expired or not, for as long as `visit` returns true. It blocks.
-    ///
-    /// # Errors
-    /// If one cannot be read.
     pub fn read_items(&self, mut visit: impl FnMut(Key, Stored) -> bool) -> PortResult<()> {
         let (from, to) = Table::Items.range();
         try_scan(&*self.shared().rows.snapshot(), &from, &to, |row, value| {
@@ -69,9 +63,6 @@ impl Embedded {
     }
 
     /// Whether any client has an API key.
-    ///
-    /// # Errors
-    /// If the store cannot be read.
     pub fn has_api_keys(&self) -> PortResult<bool> {
         let ((from, to), mut has_any) = (API_KEYS, false);
         try_scan(&*self.shared().rows.snapshot(), &from, &to, |_, _| {

@@ -60,9 +60,6 @@ impl App {
 
     /// Asks in both orders about a pair whose second result is plainly the worse one. [`App::judge_trouble`] then has the
     /// outcome.
-    ///
-    /// # Errors
-    /// The judge's.
     pub async fn try_judge(&self, judge: &dyn Judge, known: &Question) -> Result<(), JudgeError> {
         let judge = self.counted(judge);
         let (forward, swapped) = (judge.ask(known).await?, judge.ask(&known.swapped()).await?);

@@ -18,9 +18,6 @@ pub struct ListedFile {
 impl S3Blobs {
     /// The objects whose names begin with `prefix`, by name. Each thousand takes one request, and none is made once there
     /// are more than `files_max`.
-    ///
-    /// # Errors
-    /// Those of S3.
     pub async fn list_files(&self, prefix: &str, files_max: usize) -> PortResult<Vec<ListedFile>> {
         let (mut files, mut token) = (Vec::new(), None);
         loop {

@@ -24,9 +24,6 @@ pub const VERSION: &str = "synthetic-2";
 
 /// Writes the five graphs and then the manifest to a folder, which is created if necessary. Each file is written
 /// atomically.
-///
-/// # Errors
-/// If a file or the folder cannot be written.
 pub fn write(folder: &Path) -> Result<Manifest, WriteError> {
     fs::create_dir_all(folder).map_err(|cause| WriteError { path: folder.to_owned(), cause })?;
     let model = |role: Role| {

@@ -35,9 +35,6 @@ impl From<RawMetrics> for Examined {
 impl Scorer {
     /// Like [`Scorer::metrics`], by the set's rules against tricks. The sixteen `views` give only the similarities; the networks look at
     /// those of the `sight`.
-    ///
-    /// # Errors
-    /// As [`Scorer::metrics`].
     pub fn examine(
         &mut self,
         views: &[u8],

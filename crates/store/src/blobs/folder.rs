@@ -85,9 +85,6 @@ struct Upload {
 
 impl FolderBlobs {
     /// Opens the folder at `root`, or makes it. Only its owner may enter it, since it has clients' pictures.
-    ///
-    /// # Errors
-    /// When the folder cannot be made.
     pub fn open(root: &Path, options: FolderOptions) -> io::Result<Self> {
         fs::create_dir_all(root)?;
         if let Err(error) = make_private(root) {

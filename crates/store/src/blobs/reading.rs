@@ -80,9 +80,6 @@ pub fn carry_checksum(original: &File, copy: &File) {
 }
 
 /// Whether a blob's file has the checksum that it was written with, or none.
-///
-/// # Errors
-/// If it cannot be read.
 pub fn is_intact(mut file: &File) -> io::Result<bool> {
     let Some(written) = disk::checksum(file) else { return Ok(true) };
     file.rewind()?;

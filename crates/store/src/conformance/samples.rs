@@ -238,17 +238,11 @@ pub fn competition(now: UnixMs) -> [(Key, Item); 8] {
 }
 
 /// Commits `writes` without loading anything.
-///
-/// # Errors
-/// What the ledger answers.
 pub async fn commit(ledger: &dyn Ledger, now: UnixMs, writes: Vec<Write>) -> PortResult<()> {
     commit_as(ledger, decision_id(), now, writes).await
 }
 
 /// Commits `writes` under a given id, without loading anything.
-///
-/// # Errors
-/// What the ledger answers.
 pub async fn commit_as(
     ledger: &dyn Ledger,
     id: DecisionId,
@@ -322,9 +316,6 @@ pub const fn judge_effect(nonce: u64) -> Effect {
 }
 
 /// Runs a decision on a ledger alone, and returns its reply.
-///
-/// # Errors
-/// Those of the ledger.
 pub async fn transact<R: Send + 'static>(
     ledger: &dyn Ledger,
     id: DecisionId,

@@ -4,9 +4,6 @@ use sn17_app::ports::{Delivery, PortResult};
 use sn17_app::{App, Disposition, Examined, Judge, Scorer, Weighed};
 
 /// Has a submission scored and settled.
-///
-/// # Errors
-/// Those of the ports.
 pub async fn score(app: &App, delivery: &Delivery, scorer: &dyn Scorer) -> PortResult<Disposition> {
     match app.examine(delivery, scorer).await? {
         Examined::Over(disposition) => Ok(disposition),
@@ -15,9 +12,6 @@ pub async fn score(app: &App, delivery: &Delivery, scorer: &dyn Scorer) -> PortR
 }
 
 /// Has two results compared, and lets the verdict take effect.
-///
-/// # Errors
-/// Those of the ports.
 pub async fn judge(app: &App, delivery: &Delivery, judge: &dyn Judge) -> PortResult<Disposition> {
     match app.weigh(delivery, Some(judge)).await? {
         Weighed::Over(disposition) => Ok(disposition),

@@ -88,9 +88,6 @@ impl Lines {
 
     /// Runs a step until the deadline at most, and prints its line. `work` gives the step's value and a short description
     /// of the outcome.
-    ///
-    /// # Errors
-    /// Why it failed, and what to do next.
     pub(super) async fn take<T>(
         self,
         step: Step,
