@@ -3,8 +3,6 @@
 use std::path::PathBuf;
 
 use serde_json::Value;
-use sn17_core::Hotkey;
-use sn17_wire::ss58;
 
 /// The recorded bytes of the chain, or none (with one visible line) where there are no fixtures.
 pub(crate) fn chain() -> Option<Value> {
@@ -20,14 +18,4 @@ pub(crate) fn chain() -> Option<Value> {
 /// Bytes from a recording's hexadecimal text.
 pub(crate) fn bytes(text: &Value) -> Vec<u8> {
     hex::decode(text.as_str().unwrap().strip_prefix("0x").unwrap()).unwrap()
-}
-
-/// The validator of all recordings.
-pub(crate) fn validator() -> Hotkey {
-    ss58::decode("5CqN15D9khZgfZZTBZZNPHCwnGYcHLZEHVTbkeD8cW4E171x").unwrap()
-}
-
-/// The miner of all recordings.
-pub(crate) fn miner() -> Hotkey {
-    ss58::decode("5CG6ypnx1i1nn5dAZG4tV9NWNC7hnBQ5LyDsf1w4PqUhMnTZ").unwrap()
 }
