@@ -27,9 +27,17 @@ const DEPLOYED: [&str; 8] =
     ["chain", "dispatch", "duelist", "gateway", "miner", "scorer", "scripted_worker", "sweeper"];
 /// The packages that compile for WASM alone and have no tests of their own: whoever runs them builds them.
 const EDGES: [&str; 2] = ["sn17-edge-spin", "sn17-edge-worker"];
-/// The packages that only other hosts than `sn17 serve` need: the adapters of AWS, what runs there, and the measurements.
-const HOSTS_ONLY: [&str; 5] =
-    ["sn17-aws", "sn17-bench", "sn17-functions", "sn17-gpu-workers", "sn17-scaling"];
+/// The packages that are left to `--hosts` and CI: the adapters of AWS and what runs there, the measurements, and fuzzing, which
+/// takes minutes and seldom finds anything new.
+const HOSTS_ONLY: [&str; 7] = [
+    "sn17-aws",
+    "sn17-bench",
+    "sn17-functions",
+    "sn17-fuzz",
+    "sn17-gpu-workers",
+    "sn17-quality",
+    "sn17-scaling",
+];
 /// Whether clippy looks at our own packages while they are compiled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lints {
