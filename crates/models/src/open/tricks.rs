@@ -15,7 +15,7 @@ pub(super) fn rules() -> Rules {
             likelihood_max: [0.15, 0.55, 0.8],
             excuse: pictured(),
         },
-        pile: Pile { in_parts_from: 0.2, likelihood_max: [0.4, 0.75], excuse: several() },
+        pile: Pile { in_parts_from: 0.2, likelihood_max: [0.3, 0.4], excuse: several() },
         writing: Writing {
             mirror_loss_max: 0.5,
             decoy: "the words \"{prompt}\" written on an object".to_owned(),
