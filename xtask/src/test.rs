@@ -22,13 +22,12 @@ use std::thread;
 use anyhow::Context;
 use clap::ValueEnum;
 
-use crate::edge;
 use crate::edge::kind::Edge;
-use crate::process::{self, BESIDE_LIMIT};
+use crate::process::BESIDE_LIMIT;
 use crate::report::Report;
 use crate::tools::{Variables, vulkan};
 use crate::workspace::Workspace;
-use crate::{aws, lint};
+use crate::{aws, edge, lint, process};
 use build::{Lints, Packages, Programs};
 use suites::{ADAPTERS, BLACK_BOX};
 

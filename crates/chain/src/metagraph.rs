@@ -14,13 +14,13 @@ use sn17_core::{Hotkey, UnixMs};
 use crate::call_error::{CallError, shortened};
 use crate::header::Header;
 use crate::hex_text::{BlockHash, Hex};
-use crate::neurons::{self, Neuron};
+use crate::neurons::Neuron;
 use crate::node::{Node, RuntimeVersion};
 use crate::questions::{Answers, Questions};
 use crate::reader::{DecodeError, Reader};
 use crate::settings::{SPEC_NAME, Settings, SpecVersions};
-use crate::storage;
-use crate::subnet::{self, Subnet};
+use crate::subnet::Subnet;
+use crate::{neurons, storage, subnet};
 
 /// Number of rounds in which the nodes are asked; a node whose failure may be temporary is asked again in the second.
 const ROUNDS: usize = 2;

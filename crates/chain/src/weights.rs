@@ -1,5 +1,7 @@
 //! The chain's checks on weights, in its own order.
 
+pub(crate) mod vector;
+
 use std::collections::BTreeSet;
 use std::fmt;
 
@@ -253,5 +255,3 @@ impl fmt::Display for Plan {
         Ok(())
     }
 }
-
-pub(crate) mod vector;

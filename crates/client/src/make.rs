@@ -15,8 +15,8 @@ use sn17_wire::v1::{TaskBody, TaskResult};
 
 use super::api::{Api, describe, is_open, progress};
 use super::login::AccessArgs;
-use super::numbers;
-use super::picture::{self, Source};
+use super::picture::Source;
+use super::{numbers, picture};
 use crate::spz::{Target, format_of};
 
 #[derive(Args, Debug)]

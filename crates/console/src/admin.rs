@@ -25,7 +25,7 @@ use sn17_serve::data::{DataFolder, Leftovers};
 use sn17_store::OpenError;
 use sn17_wire::ss58;
 
-use server::Server;
+use server::AdminClient;
 pub(crate) use target::Target;
 
 #[derive(Args, Debug)]
@@ -129,7 +129,7 @@ pub(crate) struct DeadLetter {
 /// Access to a network's administration, through its server or its store.
 pub(crate) enum Admin {
     /// The admin routes of a running server.
-    Server(Server),
+    Server(AdminClient),
     /// The store in the data folder, when no server has it open.
     Store(Box<OpenedStore>),
 }
@@ -166,7 +166,7 @@ impl Admin {
             }
             Err(error) if is_store_closed(&error) && sn17_store::is_in_use(&folder.ledger()) => {
                 let running = folder.running().ok_or(error)?;
-                Ok(Self::Server(Server::local(&running.url, folder.admin_key()?)?))
+                Ok(Self::Server(AdminClient::local(&running.url, folder.admin_key()?)?))
             }
             Err(error) => Err(error),
         }

@@ -182,6 +182,7 @@ fn broken(error: SplatError) -> Refusal {
     Refusal::internal("conversion")
 }
 
+/// What an answer with a file is made of.
 pub(crate) enum Content {
     /// A blob, read while it is sent.
     Blob(BlobRead),

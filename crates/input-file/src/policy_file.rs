@@ -7,8 +7,7 @@ use anyhow::Context as _;
 use serde_json::Value;
 use sn17_core::policy::Policy;
 
-use crate::TextFile;
-use crate::WRITTEN_BYTES_MAX;
+use crate::{TextFile, WRITTEN_BYTES_MAX};
 
 /// Maximum number of names that an error proposes.
 const PROPOSED_MAX: usize = 3;

@@ -16,16 +16,16 @@ use sn17_app::Host;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{Instrument as _, field};
 
-use crate::backoff;
 use crate::budget::{Budget, Limit, Reserved, Short};
-use crate::client::{self, with_sources, without_mark};
+use crate::client::{with_sources, without_mark};
 use crate::completion::{Completion, Reply, events};
 use crate::context::Context;
 use crate::daily_budget::{BLOCK_TOKENS, DailyBudget};
 use crate::endpoint::{Endpoint, EndpointError};
 use crate::gate::{Busy, Gate};
-use crate::parameters::{self, Parameter};
+use crate::parameters::Parameter;
 use crate::request::Request;
+use crate::{backoff, client, parameters};
 
 /// Maximum size of a reply's body in bytes. An answer of 1,024 tokens is below 10 KiB, a long chain of thought below
 /// 200 KiB.

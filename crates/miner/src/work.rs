@@ -10,10 +10,10 @@ use tokio::sync::{Semaphore, SemaphorePermit, watch};
 use tokio::time::Instant;
 
 use super::attempts::Attempts;
-use super::doctor;
 use super::link::{Link, LinkError, MinerFeedback, now_secs};
 use super::rules::Rules;
-use super::troubles::{self, Outage, Trouble, Unregistered};
+use super::troubles::{Outage, Trouble, Unregistered};
+use super::{doctor, troubles};
 use crate::ending::Ending;
 use crate::events::{Event, Observer};
 use crate::generator::Generator;

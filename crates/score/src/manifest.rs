@@ -6,6 +6,8 @@
 //! What differs between sets of models is in the manifest too: the tokenizer, the languages that the text model reads, which
 //! views each model looks at, and how its cosines become an alignment. The score formula is the same for all sets.
 
+mod advice;
+
 use std::fmt;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -600,5 +602,3 @@ pub fn sha256_file(path: &Path) -> Result<String, ManifestError> {
     }
     Ok(hex::encode(hasher.finalize()))
 }
-
-mod advice;

@@ -4,9 +4,10 @@ use std::io::{BufRead, Chain, Cursor, Read, Write};
 
 use crate::error::{Field, SplatError};
 use crate::limits::Limits;
-use crate::ply::{self, Normals, PlyHeader, is_ply, ply_header, write_ply, write_rows};
+use crate::ply::{Normals, PlyHeader, is_ply, ply_header, write_ply, write_rows};
 use crate::splats::{Splats, sh_coefficients};
-use crate::spz::{self, Container, MAGIC, PackedSplats, SpzFile, ZSTD_MAGIC, Zstd, take_prefix};
+use crate::spz::{Container, MAGIC, PackedSplats, SpzFile, ZSTD_MAGIC, Zstd, take_prefix};
+use crate::{ply, spz};
 
 /// First bytes of a gzip member with the only compression method there is.
 const GZIP_MAGIC: [u8; 3] = [0x1f, 0x8b, 8];

@@ -11,10 +11,10 @@ use fs_err as fs;
 use super::architecture::Architecture;
 use super::libraries::Needs;
 use crate::dist::onnx_runtime;
-use crate::process;
 use crate::tools::environment::Environment;
-use crate::tools::{self, rustup};
+use crate::tools::rustup;
 use crate::workspace::Workspace;
+use crate::{process, tools};
 
 /// The programs of the package `sn17-functions`.
 pub(super) const FUNCTIONS: [&str; 5] = ["gateway", "miner", "dispatch", "sweeper", "chain"];

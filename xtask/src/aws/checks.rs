@@ -10,13 +10,14 @@ use std::time::Duration;
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
 
-use super::account::{self, Account, Variables};
+use super::account::{Account, Variables};
 use super::deploy::STACK;
 use super::deployment::{ARTIFACTS, Outputs};
-use super::engine;
 use super::local::Local;
 use super::stack::Stack;
-use crate::process::{self, Finished};
+use super::{account, engine};
+use crate::process;
+use crate::process::Finished;
 use crate::report::{IN_FULL, Report, Skipped};
 use crate::workspace::Workspace;
 

@@ -12,15 +12,15 @@ use serde_json::{Value, json};
 
 use super::account::{Account, Variables};
 use super::architecture::Architecture;
-use super::build::{self, Part};
-use super::parameters::{self, Parameters, Values, Worker};
+use super::build::Part;
+use super::parameters::{Parameters, Values, Worker};
 use super::progress::Progress;
-use super::revision::{self, REVISION};
-use super::sam::{self, Change};
+use super::revision::REVISION;
+use super::sam::Change;
 use super::sdk::Refusal;
 use super::sn17::{Access, Sn17};
 use super::stack::Stack;
-use super::{dev_build, edges, edition, front, hotkey, models, quotas};
+use super::{build, dev_build, edges, edition, front, hotkey, models, parameters, quotas, revision, sam};
 use crate::edge::kind::Edge;
 use crate::workspace::Workspace;
 

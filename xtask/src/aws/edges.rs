@@ -10,9 +10,9 @@ use serde_json::{Value, json};
 use super::account::Account;
 use super::parameters::Values;
 use super::progress::Progress;
-use super::sam::{self, Change};
-use super::sdk;
+use super::sam::Change;
 use super::stack::Stack;
+use super::{sam, sdk};
 use crate::edge::kind::Edge;
 use crate::workspace::Workspace;
 

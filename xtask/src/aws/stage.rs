@@ -4,21 +4,19 @@ use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use super::checks;
-use super::demo;
 use super::deployment::{Outputs, State};
 use super::engine::MINISTACK;
 use super::local::Local;
-use crate::edge::{self, Build, Built};
+use super::{checks, demo};
+use crate::edge::{Build, Built};
 use crate::images::Images;
-use crate::process;
 use crate::report::{Report, Test, TestResult};
-use crate::test::black_box;
 use crate::test::build::Programs;
-use crate::test::libtest;
 use crate::test::suites::{ADAPTERS, BLACK_BOX, Host};
+use crate::test::{black_box, libtest};
 use crate::tools::environment;
 use crate::workspace::Workspace;
+use crate::{edge, process};
 
 const SUITE: &str = "aws";
 /// What the engines stand for.

@@ -11,10 +11,11 @@ use super::{Size, clippy};
 use crate::aws::background::Background;
 use crate::aws::deployment::Outputs;
 use crate::aws::engine::free_address;
-use crate::process::{self, BESIDE_LIMIT};
+use crate::process::BESIDE_LIMIT;
 use crate::test::build::Lints;
-use crate::tools::{self, cache, rustup};
+use crate::tools::{cache, rustup};
 use crate::workspace::Workspace;
+use crate::{process, tools};
 
 pub(super) const PACKAGE: &str = "sn17-edge-worker";
 pub(super) const TARGET: &str = "wasm32-unknown-unknown";

@@ -9,10 +9,10 @@ use anyhow::Context;
 use fs_err as fs;
 
 use super::empty_folder;
-use crate::process;
 use crate::report::Skipped;
-use crate::tools::{self, debian};
+use crate::tools::debian;
 use crate::workspace::Workspace;
+use crate::{process, tools};
 
 const PACKAGES: [&str; 3] = ["buildah", "debootstrap", "patchelf"];
 /// Bound on one command. A build from source takes half an hour of the processors, and only what others leave of them.

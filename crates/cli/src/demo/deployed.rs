@@ -18,7 +18,7 @@ use serde::de::DeserializeOwned;
 use serde_json::json;
 use sn17_app::KeyLimits;
 use sn17_client::api::Api;
-use sn17_console::admin::server::Server;
+use sn17_console::admin::server::AdminClient;
 use sn17_core::UnixMs;
 use sn17_core::policy::Policy;
 use sn17_miner::link::now_secs;
@@ -70,7 +70,7 @@ struct Journey<'a> {
     url: String,
     key: String,
     api: Api,
-    admin: Server,
+    admin: AdminClient,
     miners: Vec<Miner>,
     logs: Logs,
     report: Report,
@@ -107,7 +107,7 @@ impl<'a> Journey<'a> {
     async fn begin(args: &'a DemoArgs, at: SocketAddr) -> anyhow::Result<Self> {
         std::fs::create_dir_all(&args.out).with_context(|| format!("cannot make {}", args.out.display()))?;
         let url = format!("http://{at}");
-        let admin = Server::local(&url, args.deployed.admin_key.clone().unwrap_or_default())?;
+        let admin = AdminClient::local(&url, args.deployed.admin_key.clone().unwrap_or_default())?;
         let validator = format!("{}@{at}", admin.roster().await?.validator);
         let miners =
             MINERS.iter().map(|name| Miner::new(name, &validator)).collect::<anyhow::Result<Vec<_>>>()?;

@@ -8,8 +8,7 @@ use sn17_serve::metagraph;
 use sn17_wire::metagraph::Metagraph;
 use sn17_wire::ss58;
 
-use super::Admin;
-use super::Target;
+use super::{Admin, Target};
 
 #[derive(Args, Debug)]
 pub(super) struct MetagraphArgs {

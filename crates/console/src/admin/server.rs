@@ -24,7 +24,7 @@ const DUMPED_WITHIN: Duration = Duration::from_secs(6 * 3600);
 
 /// A client for the admin routes of a running network.
 #[expect(missing_debug_implementations, reason = "it holds the admin key")]
-pub struct Server {
+pub struct AdminClient {
     client: reqwest::Client,
     base: String,
     admin_key: String,
@@ -58,7 +58,7 @@ struct Applied {
     miners: usize,
 }
 
-impl Server {
+impl AdminClient {
     /// A client for a network elsewhere. It uses the proxy that the environment names, if any.
     pub(super) fn remote(url: &str, admin_key: String, trust: &Trust) -> anyhow::Result<Self> {
         sn17_outbound::check_secrecy(url)?;

@@ -34,7 +34,7 @@ use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 use sn17_wire::synapse::{Axon, ProtocolTask, SUCCESS};
 
-use super::server::{Roster, Server};
+use super::server::{AdminClient, Roster};
 use step::{Lines, Step};
 
 /// The task's prompt, one that the procedural generator can draw.
@@ -86,7 +86,7 @@ pub(super) struct SmokeArgs {
 
 /// The state of a running test.
 struct Smoke {
-    server: Server,
+    server: AdminClient,
     client: reqwest::Client,
     url: String,
     axon_address: (String, u16),
@@ -154,7 +154,7 @@ impl Smoke {
             None => Generator::procedural(Quality::Intact, keypair.hotkey(), None),
         };
         Ok(Self {
-            server: Server::remote(&url, admin_key, &trust)?,
+            server: AdminClient::remote(&url, admin_key, &trust)?,
             client,
             url,
             axon_address,

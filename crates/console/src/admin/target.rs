@@ -9,7 +9,7 @@ use sn17_program::trust::TrustArgs;
 use sn17_serve::data::DataFolder;
 
 use super::Admin;
-use super::server::Server;
+use super::server::AdminClient;
 
 /// The network: the data folder on this machine, or a deployed network if a URL is given.
 #[derive(Args, Debug)]
@@ -32,7 +32,7 @@ impl Target {
             Some(url) => {
                 let key =
                     self.admin_key.context("--url needs --admin-key, or the variable SN17_ADMIN_KEY")?;
-                Ok(Admin::Server(Server::remote(&network_url(&url), key, &self.trust.read()?)?))
+                Ok(Admin::Server(AdminClient::remote(&network_url(&url), key, &self.trust.read()?)?))
             }
         }
     }

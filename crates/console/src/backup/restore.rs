@@ -8,10 +8,11 @@ use clap::Args;
 use sn17_program::runtime;
 use sn17_serve::data::{BLOBS, COPIED, DUMP, DataFolder, Finding, LEDGER, Leftovers, RESTORING};
 
-use super::check::{self, Contents};
-use super::files::{self, Listing};
+use super::check::Contents;
+use super::files::Listing;
 use super::stop::Stop;
-use super::sums::{self, Sums};
+use super::sums::Sums;
+use super::{check, files, sums};
 
 #[derive(Args, Debug)]
 pub struct RestoreArgs {

@@ -29,7 +29,7 @@ const SKETCH_CELLS: i64 = 6;
 const FEATURES: usize = 4 + SKETCH + 3;
 
 /// The weight of each feature in the vector of an image or text.
-struct MadeUp {
+struct FeatureMix {
     color: f32,
     lightness: f32,
     sketch: f32,
@@ -37,9 +37,9 @@ struct MadeUp {
 }
 
 /// Weights for comparing views with texts: the residue dominates, so that the best cosines are near 0.4.
-const TEXT_WEIGHTS: MadeUp = MadeUp { color: 0.8, lightness: 0.5, sketch: 0.3, residue: 1.45 };
+const TEXT_MIX: FeatureMix = FeatureMix { color: 0.8, lightness: 0.5, sketch: 0.3, residue: 1.45 };
 /// Weights for comparing views with pictures: no residue, so that equal pictures reach 1.
-const PICTURE_WEIGHTS: MadeUp = MadeUp { color: 1.0, lightness: 0.5, sketch: 0.6, residue: 0.0 };
+const PICTURE_MIX: FeatureMix = FeatureMix { color: 1.0, lightness: 0.5, sketch: 0.6, residue: 0.0 };
 
 /// The colour words that the text tower knows, each with its point in the colour plane (red at (1, 0), green a third of
 /// a turn further) and its lightness, which is centred on 0.
@@ -77,7 +77,7 @@ pub(super) fn clip_image() -> Vec<u8> {
     let mut graph = GraphBuilder::default();
     let pixels = graph.pixels(&GraphBuilder::input("frames"));
     let small = graph.average_pool(&pixels, 518 / SIDE_PX);
-    let features = image_features(&mut graph, &small, &TEXT_WEIGHTS);
+    let features = image_features(&mut graph, &small, &TEXT_MIX);
     let embeddings = embed(&mut graph, &features, 768);
     graph.finish(Role::ClipImage, &embeddings)
 }
@@ -90,7 +90,7 @@ pub(super) fn image_image() -> Vec<u8> {
     let unused = Value::default();
     let settings = vec![ints("axes", &[2, 3]), int("antialias", 1), text("mode", "linear")];
     let small = graph.op_with("Resize", &[&pixels, &unused, &unused, &sizes], settings);
-    let features = image_features(&mut graph, &small, &PICTURE_WEIGHTS);
+    let features = image_features(&mut graph, &small, &PICTURE_MIX);
     let embeddings = embed(&mut graph, &features, 1280);
     graph.finish(Role::ImageImage, &embeddings)
 }
@@ -108,18 +108,18 @@ pub(super) fn clip_text() -> Vec<u8> {
         let zero = graph.reduce("ReduceSum", &zeros, &[1]);
         graph.plus(&zero, 1.0)
     };
-    let scale = graph.floats(&[3], &[TEXT_WEIGHTS.color, TEXT_WEIGHTS.color, TEXT_WEIGHTS.lightness]);
+    let scale = graph.floats(&[3], &[TEXT_MIX.color, TEXT_MIX.color, TEXT_MIX.lightness]);
     let colors = graph.op("Mul", &[&colors, &scale]);
-    let sketch = graph.times(&sketch, TEXT_WEIGHTS.sketch);
+    let sketch = graph.times(&sketch, TEXT_MIX.sketch);
     let nothing = graph.times(&presence, 0.0);
-    let residue = graph.times(&presence, TEXT_WEIGHTS.residue);
+    let residue = graph.times(&presence, TEXT_MIX.residue);
     let features = graph.concat(&[&presence, &colors, &sketch, &nothing, &residue, &nothing], 1);
     let embeddings = embed(&mut graph, &features, 768);
     graph.finish(Role::ClipText, &embeddings)
 }
 
 /// The features of pictures [n, 3, 74, 74] as rows [n, [`FEATURES`]].
-fn image_features(graph: &mut GraphBuilder, small: &Value, weights: &MadeUp) -> Value {
+fn image_features(graph: &mut GraphBuilder, small: &Value, weights: &FeatureMix) -> Value {
     let mask = super::quality::foreground(graph, small);
     let coverage = graph.reduce("ReduceMean", &mask, &[1, 2, 3]);
     let presence = super::quality::presence(graph, &coverage);

@@ -2,9 +2,7 @@
 
 use sn17_core::language::{is_english, is_in_common_script};
 
-use super::Languages;
-use super::Reading;
-use super::english;
+use super::{Languages, Reading, english};
 use crate::error::ScoreError;
 use crate::scorer::{PromptRef, Scorer};
 

@@ -4,8 +4,7 @@ use std::path::Path;
 
 use sn17_core::state::ModelSet;
 
-use super::FILE_NAME;
-use super::Manifest;
+use super::{FILE_NAME, Manifest};
 use crate::advice::{BrokenLink, is_in_cache};
 
 /// For a folder without a manifest.

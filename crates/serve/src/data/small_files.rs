@@ -11,8 +11,7 @@ use sn17_program::whole_file::write_whole;
 use super::{
     ADMIN_KEY, DataFolder, Finding, HOTKEY, JUDGED_BY, METAGRAPH, RUNBOOK, SCORED_BY, SECRET, SECRET_HASH,
 };
-use crate::metagraph;
-use crate::tls;
+use crate::{metagraph, tls};
 
 /// The checksums of the files that the network was last started with, by which one is missed.
 pub(crate) const STARTED_WITH: &str = "started-with";

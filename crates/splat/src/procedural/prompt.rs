@@ -1,8 +1,8 @@
 //! Reads a prompt: which thing it asks for, and how that should look.
 
 use super::look::Look;
-use super::paint;
-use super::things::{self, Thing};
+use super::things::Thing;
+use super::{paint, things};
 
 /// Words after which the main noun has been named.
 const AFTER_NOUN: &str = ", with without on in under over at by near next beside behind for from to of and or \

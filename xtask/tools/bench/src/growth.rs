@@ -14,8 +14,8 @@ use tokio::task::JoinSet;
 use crate::connection::{Connection, Transport, request};
 use crate::contest::Size;
 use crate::miner::Miner;
-use crate::network::{self, Network, Scoring};
-use crate::{inputs, load, machine};
+use crate::network::{Network, Scoring};
+use crate::{inputs, load, machine, network};
 
 pub(crate) const NAME: &str = "growth";
 const CONNECTIONS: [usize; 2] = [256, 8000];

@@ -20,9 +20,9 @@ use sn17_wire::v1::{CreateTask, ImageSource, WrongField, read_deliveries, read_r
 
 use super::{CLIENT_ORIGIN, image};
 
-use crate::body::{self, BodyError, BodyRoom};
+use crate::body::{BodyError, BodyRoom};
 use crate::refusal::Refusal;
-use crate::{Holder, Reserved, Server};
+use crate::{Holder, Reserved, Server, body};
 
 /// Largest JSON body, the original gateway's limit for this route: 2 MiB.
 const JSON_BYTES_MAX: u64 = 2 << 20;

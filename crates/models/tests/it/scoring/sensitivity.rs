@@ -5,8 +5,8 @@ use sn17_render::{BBOX_DEFAULT, FRONT_VIEW, normalise};
 use sn17_score::PromptRef;
 use sn17_splat::procedural::{Quality, object};
 
-use super::scenes::{self, BLUE, RED};
-use super::{fixture, has_runtime, judge, synthetic_scorer};
+use super::scenes::{BLUE, RED};
+use super::{fixture, has_runtime, judge, scenes, synthetic_scorer};
 
 /// The network's threshold for a submission.
 const ACCEPTED: f64 = 0.6;

@@ -4,11 +4,11 @@ use std::sync::Arc;
 
 use serde_json::json;
 
-use crate::bare;
 use crate::connection::{Transport, request};
 use crate::contest::{Benchmark, Budget, Contest, Figure, Size};
-use crate::load::{self, Target};
+use crate::load::Target;
 use crate::network::{Network, Scoring};
+use crate::{bare, load};
 
 /// Clients that ask at once.
 const CONNECTIONS: usize = 64;

@@ -6,13 +6,13 @@ use serde_json::json;
 use tokio::runtime::Runtime;
 
 use super::get_result::{RESULT_BYTES, done};
-use crate::bare;
 use crate::connection::{Transport, request};
 use crate::contest::{Benchmark, Contest, Figure};
-use crate::load::{self, Target};
+use crate::load::Target;
 use crate::network::{Network, Scoring};
 use crate::own_process::OwnProcess;
 use crate::processors::{Part, keep_to};
+use crate::{bare, load};
 
 /// Clients at once.
 const CONNECTIONS: usize = 64;

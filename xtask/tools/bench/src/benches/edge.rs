@@ -16,11 +16,9 @@ use tokio::runtime::Runtime;
 
 use crate::connection::{Connection, Transport, request};
 use crate::contest::{Benchmark, Contest, Figure, Missing, Run, Size};
-use crate::load;
-use crate::machine;
 use crate::miner::{axon, bytes, signing};
-use crate::native_edge;
 use crate::own_process::OwnProcess;
+use crate::{load, machine, native_edge};
 
 /// Names the file that says where the Worker is and what it works on: target/aws/worker.json.
 const OUTPUTS: &str = "SN17_AWS_OUTPUTS";

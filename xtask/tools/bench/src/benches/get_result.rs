@@ -5,13 +5,13 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use serde_json::json;
 
-use crate::bare;
 use crate::connection::{Transport, request};
 use crate::contest::{Benchmark, Budget, Contest, Figure};
-use crate::load::{self, Target};
+use crate::load::Target;
 use crate::miner::Miner;
 use crate::network::{Network, Scoring};
 use crate::scratch::Scratch;
+use crate::{bare, load};
 
 /// Size of the result in bytes.
 pub(super) const RESULT_BYTES: usize = 1_500_000;

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use serde_json::json;
 
-use crate::bare;
 use crate::connection::{Transport, request};
 use crate::contest::{Benchmark, Budget, Contest, Figure};
-use crate::load::{self, Target};
+use crate::load::Target;
 use crate::network::{Network, Scoring};
 use crate::processors::{Part, keep_to};
 use crate::scratch::Scratch;
+use crate::{bare, load};
 
 /// Connections, each of which asks for a task of its own.
 const CONNECTIONS: usize = 64;

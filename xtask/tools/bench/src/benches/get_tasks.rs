@@ -11,11 +11,11 @@ use serde_json::json;
 use sn17_core::UnixMs;
 use sn17_wire::validators::{GetTasks, Proof};
 
-use crate::bare;
 use crate::connection::{Transport, request};
 use crate::contest::{Benchmark, Budget, Contest, Figure, Size};
-use crate::load::{self, Target};
-use crate::network::{self, Network, Scoring};
+use crate::load::Target;
+use crate::network::{Network, Scoring};
+use crate::{bare, load, network};
 
 /// Tasks are passed over for good only when they are older than this. Before, each request looks at them again.
 const SETTLED_AFTER: Duration = Duration::from_secs(10);

@@ -9,9 +9,8 @@ use tokio::task::JoinSet;
 
 use crate::connection::{Transport, request};
 use crate::contest::{Benchmark, Budget, Contest, Figure, Size};
-use crate::load;
-use crate::machine;
 use crate::network::{Network, Scoring};
+use crate::{load, machine};
 
 /// Connections that fill the store.
 const CONNECTIONS: usize = 128;

@@ -5,13 +5,11 @@ use std::time::Instant;
 
 use serde_json::json;
 
-use crate::bare;
 use crate::connection::Transport;
 use crate::contest::{Benchmark, Budget, Contest, Figure, Size};
-use crate::inputs;
-use crate::load;
 use crate::miner::Miner;
 use crate::network::{Network, Scoring};
+use crate::{bare, inputs, load};
 
 /// Size of the splat in bytes: a common one with a quarter of a million splats.
 const RESULT_BYTES: usize = 3_400_000;

@@ -2,10 +2,11 @@
 
 use sn17_core::policy::Policy;
 
-use super::million::{self, COPIES, STATUSES, million_tasks};
+use super::million::{COPIES, STATUSES, million_tasks};
 use super::stack::{Machine, Stack};
-use super::{Operation, VERDICT_MS, find, per_million, seconds};
-use crate::prices::{self, HOURS, READ_UNIT, S3_GET, S3_PUT, SQS_REQUEST, WRITE_UNIT};
+use super::{Operation, VERDICT_MS, find, million, per_million, seconds};
+use crate::prices;
+use crate::prices::{HOURS, READ_UNIT, S3_GET, S3_PUT, SQS_REQUEST, WRITE_UNIT};
 
 const SECS: f64 = HOURS * 3600.0;
 const DAYS: f64 = HOURS / 24.0;

@@ -14,11 +14,7 @@ use sn17_core::pull::{self, Pull};
 use sn17_core::state::{Item, Key, Neuron, Prompt, Session};
 use sn17_core::{TaskId, UnixMs};
 
-use super::Event;
-use super::World;
-use super::hotkey;
-use super::item_write;
-use super::task_row;
+use super::{Event, World, hotkey, item_write, task_row};
 use crate::hint_item::Looker;
 use crate::load::{CALL_MS, MINERS};
 use crate::meter::{Partition, strong_read};
