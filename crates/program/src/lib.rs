@@ -18,9 +18,13 @@ use anyhow::Context as _;
 
 pub use stop_signal::stop_signal;
 
-/// The async runtime that every networked command uses. Also installs the TLS library's crypto provider.
+/// The async runtime that every networked command uses.
 pub fn runtime() -> anyhow::Result<tokio::runtime::Runtime> {
-    // An error means that a provider is already installed, which is fine.
-    let _ = rustls::crypto::ring::default_provider().install_default();
+    choose_tls_library();
     tokio::runtime::Builder::new_multi_thread().enable_all().build().context("cannot start the async runtime")
+}
+
+/// Installs the crypto provider of rustls, unless there is one.
+pub fn choose_tls_library() {
+    let _ = rustls::crypto::ring::default_provider().install_default();
 }

@@ -175,7 +175,7 @@ mod tests {
 
     #[test]
     fn only_public_hosts_are_taken_from_a_list() {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        sn17_program::choose_tls_library();
         let link = GatewayLink::listed(&gateway("gateway-eu.example")).unwrap();
         assert_eq!(link.url, "https://gateway-eu.example:4443");
         assert!(link.is(&gateway("Gateway-EU.example")) && !link.is(&gateway("gateway-us.example")));

@@ -94,6 +94,7 @@ impl Server {
         config: &Config,
         before_listening: impl FnOnce() -> T,
     ) -> anyhow::Result<(Self, T)> {
+        sn17_program::choose_tls_library();
         let mut policy = config.policy;
         if config.verdicts == Verdicts::Off {
             // Nobody scores here, so no verdict can come while a miner waits.

@@ -106,7 +106,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_renewed_certificate_is_taken_up_once_both_files_are_there() {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        sn17_program::choose_tls_library();
         let (old, new) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
         // A renewal comes months later, not in the same tick of the file system's clock.
         let renew = |from: &Path, to: &Path| {

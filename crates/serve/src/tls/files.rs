@@ -163,7 +163,7 @@ mod tests {
 
     /// A certificate and its key in PEM.
     fn made() -> [String; 2] {
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        sn17_program::choose_tls_library();
         let made = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()]).unwrap();
         [made.cert.pem(), made.signing_key.serialize_pem()]
     }

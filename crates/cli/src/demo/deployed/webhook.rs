@@ -58,7 +58,7 @@ mod tests {
     #[tokio::test]
     async fn only_what_is_signed_with_the_secret_is_taken() {
         // An error means that another test has installed it.
-        let _ = rustls::crypto::ring::default_provider().install_default();
+        sn17_program::choose_tls_library();
         let receiver = Receiver::start(SECRET).await.unwrap();
         assert_eq!(send(&receiver, "whsec_b3RoZXI=").await, 400);
         assert!(receiver.taken().is_empty());
