@@ -1,6 +1,7 @@
 //! The checks that run nothing: formatter, dependency rule, unused dependencies, links, clippy, licences and advisories, and the
 //! documentation.
 
+mod circles;
 mod dependencies;
 mod links;
 
@@ -59,9 +60,10 @@ pub(crate) fn quick(workspace: &Workspace, report: &Report) {
     report.check("advisories", || deny(workspace, &["advisories"]));
 }
 
-/// The dependency rule, and that no manifest names a dependency that its package does not use.
+/// The dependency rule, that no files import each other, and that no manifest names a dependency that its package does not use.
 pub(crate) fn check_dependencies(workspace: &Workspace, report: &Report) {
     report.check("check-deps", || faults(&dependencies::check(workspace)?));
+    report.check("circles", || faults(&circles::check(workspace)?));
     report.check("unused dependencies", || {
         let mut shear = Command::new(SHEAR.programs(workspace)?.join("cargo-shear"));
         process::succeed(shear.arg("--deny-warnings").current_dir(&workspace.root), CHECK_LIMIT)

@@ -1,0 +1,137 @@
+//! No files of a crate import each other in a circle. A module may use its parents.
+//!
+//! It reads the `use` lines at the top of each file, as the formatter leaves them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+
+use fs_err as fs;
+use walkdir::WalkDir;
+
+use crate::workspace::Workspace;
+
+/// A path within a crate, without `crate`.
+type Module = Vec<String>;
+
+/// One line for each circle.
+pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
+    let mut faults = Vec::new();
+    for package in &workspace.packages {
+        let folder = package.manifest_path.with_file_name("src");
+        let mut sources = BTreeMap::new();
+        for file in WalkDir::new(&folder).into_iter().flatten() {
+            if file.path().extension().is_some_and(|ending| ending == "rs") {
+                sources
+                    .insert(module_of(file.path().strip_prefix(&folder)?), fs::read_to_string(file.path())?);
+            }
+        }
+        let fault = |circle| format!("{}: these modules import each other: {circle}", package.name);
+        faults.extend(circles(&sources).into_iter().map(fault));
+    }
+    Ok(faults)
+}
+
+fn module_of(file: &Path) -> Module {
+    let mut parts: Module =
+        file.with_extension("").iter().map(|part| part.to_string_lossy().into_owned()).collect();
+    parts.pop_if(|last| ["lib", "main", "mod"].contains(&last.as_str()));
+    parts
+}
+
+fn circles(sources: &BTreeMap<Module, String>) -> BTreeSet<String> {
+    let imported_by = |module: &Module| -> BTreeSet<&Module> {
+        let file_of = |path: String| {
+            let path = resolved(module, &path);
+            (0..=path.len()).rev().find_map(|length| Some(sources.get_key_value(&path[..length])?.0))
+        };
+        imports(&sources[module])
+            .into_iter()
+            .filter_map(file_of)
+            .filter(|file| !module.starts_with(file))
+            .collect()
+    };
+    let direct: BTreeMap<_, _> = sources.keys().map(|module| (module, imported_by(module))).collect();
+    let reached_from = |start: &Module| {
+        let (mut reached, mut open) = (BTreeSet::new(), Vec::from_iter(&direct[start]));
+        while let Some(&module) = open.pop() {
+            if reached.insert(module) {
+                open.extend(&direct[module]);
+            }
+        }
+        reached
+    };
+    let reached: BTreeMap<_, _> = sources.keys().map(|module| (module, reached_from(module))).collect();
+    let circle_of = |(module, others): (&&Module, &BTreeSet<&Module>)| {
+        let members = others.iter().filter(|other| reached[*other].contains(module));
+        members.map(|member| member.join("::")).collect::<Vec<_>>().join(", ")
+    };
+    reached.iter().map(circle_of).filter(|circle| !circle.is_empty()).collect()
+}
+
+/// A path as seen from the crate's root. That of another crate ends up below the module itself.
+fn resolved(module: &Module, path: &str) -> Module {
+    let mut whole = module.clone();
+    for part in path.split("::") {
+        match part {
+            "crate" => whole.clear(),
+            "super" => drop(whole.pop()),
+            "self" => {}
+            name => whole.push(name.to_owned()),
+        }
+    }
+    whole
+}
+
+/// The paths that a file imports outside of its tests, with their braces taken apart.
+fn imports(source: &str) -> Vec<String> {
+    let starts = ["\nuse ", "\npub use ", "\npub(crate) use ", "\npub(super) use "];
+    let trees =
+        starts.iter().flat_map(|start| source.split(start).skip(1)).filter_map(|rest| rest.split(';').next());
+    let mut paths = Vec::new();
+    for tree in trees {
+        let mut prefixes = Vec::new();
+        for piece in tree.split_inclusive(['{', '}', ',']) {
+            let name = piece.trim_end_matches(['{', '}', ',']).split_whitespace().next().unwrap_or_default();
+            if piece.ends_with('{') {
+                prefixes.push(name);
+            } else if !name.is_empty() {
+                paths.push(prefixes.concat() + name);
+            }
+            prefixes.pop_if(|_| piece.ends_with('}'));
+        }
+    }
+    paths
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn found(files: &[(&str, &str)]) -> Vec<String> {
+        let sources =
+            files.iter().map(|(file, text)| (module_of(Path::new(file)), format!("//! A file.\n{text}")));
+        circles(&sources.collect()).into_iter().collect()
+    }
+
+    #[test]
+    fn a_circle_is_found_however_its_imports_are_written() {
+        let files = [
+            ("a/mod.rs", "pub use inner::Thing;"),
+            ("a/inner.rs", "use crate::{\n    other::Name as _,\n    b::{self, Some},\n};"),
+            ("b.rs", "use super::a::Thing;"),
+            ("c.rs", "use crate::b::Some;"),
+        ];
+        assert_eq!(found(&files), ["a, a::inner, b"]);
+    }
+
+    #[test]
+    fn parents_tests_and_other_crates_make_none() {
+        let files = [
+            ("lib.rs", "use a::Thing;"),
+            ("a.rs", "use crate::Root;\nuse inner::Part;\nuse crate::b::Some;"),
+            ("a/inner.rs", "use super::Thing;"),
+            ("b.rs", "use other::a::Thing;\nmod tests {\n    use crate::a::Thing;\n}"),
+        ];
+        assert_eq!(found(&files), [""; 0]);
+    }
+}
