@@ -57,7 +57,7 @@ fn shell_blocks<'a>(lines: impl Iterator<Item = Line<'a>>) -> String {
 fn with_program_of_tests(commands: &str) -> String {
     commands
         .replace("cargo run --profile quick --", "\"${CARGO_TARGET_DIR:-target}/debug/sn17\"")
-        .replace("cargo build --profile quick --bin sn17\n", "")
+        .replace("cargo build --profile quick\n", "")
         .replace("/quick:", "/debug:")
 }
 
