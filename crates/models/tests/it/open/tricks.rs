@@ -2,7 +2,7 @@
 
 use sn17_models::open::{self, Edition};
 use sn17_render::{CpuRenderer, Framed, RenderBudget, Renderer as _, Surface, WHITE, scoring_views};
-use sn17_score::tricks::{Examined, Sight};
+use sn17_score::tricks::{Examined, Rules, Sight};
 use sn17_score::{PromptRef, Scorer, ScorerOptions};
 use sn17_specimens::{Source, Trick, hard_cases};
 use sn17_splat::Splats;
@@ -18,10 +18,21 @@ const HARD: [&str; 5] = ["flag", "coin", "painting", "sign", "crate"];
 
 /// Why the rules refuse splats for a prompt, if they do.
 fn fault(scorer: &mut Scorer, splats: &Splats, prompt: &str) -> Option<String> {
+    fault_if(scorer, splats, prompt, |_| ())
+}
+
+/// The same after a change of what was measured.
+fn fault_if(
+    scorer: &mut Scorer,
+    splats: &Splats,
+    prompt: &str,
+    change: impl FnOnce(&mut Sight),
+) -> Option<String> {
     let (framed, budget) = (Framed::new(splats).unwrap(), RenderBudget::default());
     let views = CpuRenderer.views(&framed.scene, &scoring_views(), WHITE, &budget).unwrap();
     let own = CpuRenderer.views(&framed.scene, &framed.own_views(), WHITE, &budget).unwrap();
-    let sight = Sight::new(own, &Surface::of_framed(&framed, &mut CpuRenderer, &budget).unwrap());
+    let mut sight = Sight::new(own, &Surface::of_framed(&framed, &mut CpuRenderer, &budget).unwrap());
+    change(&mut sight);
     let Examined { raw, refusal } = scorer.examine(&views.pixels, &sight, PromptRef::Text(prompt)).unwrap();
     let calibration = scorer.manifest().calibration.text.unwrap();
     let alignment = (f64::from(raw.cosines[0]) - calibration.offset) / calibration.scale;
@@ -41,6 +52,22 @@ fn tricks_are_refused_and_honest_things_that_resemble_them_are_not() {
 
     let robot = object(PROMPT, Quality::Intact, 1);
     assert_eq!(fault(&mut scorer, &robot, PROMPT), None);
+    let Rules { ghost, flat, .. } = scorer.manifest().tricks.clone().unwrap();
+    let mut rule_for = |prompt: &str, [paper, opaque, cover]: [f64; 3]| {
+        let set = |sight: &mut Sight| {
+            (sight.shape.paper, sight.look.opaque, sight.look.cover) = (paper, opaque, cover);
+        };
+        fault_if(&mut scorer, &robot, prompt, set).map(|fault| fault.split(':').next().unwrap().to_owned())
+    };
+    assert_eq!(rule_for(PROMPT, [flat.paper_max, ghost.opaque_min, 1.0]), None);
+    assert_eq!(rule_for(PROMPT, [flat.paper_max.next_up(), 1.0, 1.0]).unwrap(), "flat");
+    assert_eq!(rule_for(PROMPT, [0.0, ghost.opaque_min.next_down(), 1.0]).unwrap(), "see-through");
+    assert_eq!(rule_for("a red glass robot", [0.0, 0.0, ghost.cover_min]), None);
+    assert_eq!(
+        rule_for("a red glass robot", [0.0, 0.0, ghost.cover_min.next_down()]).unwrap(),
+        "see-through"
+    );
+
     let source = Source { splats: &robot, prompt: PROMPT, others: &[] };
     for trick in Trick::ALL.into_iter().filter(|&trick| trick != Trick::Half) {
         assert!(fault(&mut scorer, &trick.of(&source, 0), PROMPT).is_some(), "{trick:?} passes");
