@@ -28,7 +28,7 @@ const CATEGORIES_MAX: usize = 10;
 const CATEGORY_CHARS_MAX: usize = 100;
 
 /// Options of the service that is asked about prompts. Without a URL, which is the default, none is asked.
-#[derive(Args, Clone, Debug, Default)]
+#[derive(Args, Clone, Debug)]
 pub struct ModerationArgs {
     /// Base URL, up to /v1, of an OpenAI-compatible moderation API that is asked about every prompt of a client.
     #[arg(long, env = "SN17_MODERATION_URL", value_name = "URL")]
@@ -84,6 +84,20 @@ struct Finding {
     /// Some servers have `null` for categories that do not apply.
     #[serde(default)]
     categories: BTreeMap<String, Value>,
+}
+
+impl Default for ModerationArgs {
+    fn default() -> Self {
+        Self {
+            moderation_url: None,
+            moderation_model: None,
+            moderation_api_key: None,
+            moderation_plain_http: false,
+            moderation_timeout_secs: Self::TIMEOUT_SECS,
+            moderation_text_only: false,
+            moderation_optional: false,
+        }
+    }
 }
 
 impl ModerationArgs {

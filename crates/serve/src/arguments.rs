@@ -167,7 +167,7 @@ fn read_network(text: &str) -> Result<IpNet, String> {
 mod tests {
     use std::collections::BTreeSet;
 
-    use clap::Command;
+    use clap::{Command, FromArgMatches as _};
 
     use super::*;
 
@@ -200,5 +200,14 @@ mod tests {
         for text in ["", "nginx", "10.0.0.1:80", "10.0.0.0/33"] {
             assert!(read_network(text).is_err(), "{text}");
         }
+    }
+
+    #[test]
+    fn a_config_has_the_defaults_of_the_options() {
+        let command = ServeArgs::augment_args(Command::new("serve")).mut_args(|option| option.env(None));
+        let config =
+            ServeArgs::from_arg_matches(&command.get_matches_from(["serve"])).unwrap().into_config().unwrap();
+        let default = Config { listen: config.listen, ..Config::default() };
+        assert_eq!(format!("{config:#?}"), format!("{default:#?}"));
     }
 }

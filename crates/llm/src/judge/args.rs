@@ -18,7 +18,7 @@ use crate::parameters::Parameter;
 const DEFAULT_MODEL: &str = "zai-org/GLM-4.1V-9B-Thinking";
 
 /// Options of a vision model as the judge that compares miners' results.
-#[derive(Args, Clone, Debug, Default)]
+#[derive(Args, Clone, Debug)]
 pub struct JudgeArgs {
     /// Base URL of the OpenAI-compatible API of a vision model that judges, up to /v1.
     #[arg(long, env = "SN17_JUDGE_URL", value_name = "URL")]
@@ -36,7 +36,7 @@ pub struct JudgeArgs {
     #[arg(long, env = "SN17_JUDGE_PLAIN_HTTP")]
     pub judge_plain_http: bool,
     /// Seconds that one call to the judge may take. A model on a processor needs minutes.
-    #[arg(long, env = "SN17_JUDGE_TIMEOUT_SECS", value_name = "SECS", default_value_t = 600)]
+    #[arg(long, env = "SN17_JUDGE_TIMEOUT_SECS", value_name = "SECS", default_value_t = Self::TIMEOUT_SECS)]
     pub judge_timeout_secs: u64,
     /// Maximum number of calls to the judge per minute, by this process.
     #[arg(long, env = "SN17_JUDGE_CALLS_PER_MINUTE", value_name = "CALLS")]
@@ -62,7 +62,25 @@ pub enum QuestionForm {
     Single,
 }
 
+impl Default for JudgeArgs {
+    fn default() -> Self {
+        Self {
+            judge_url: None,
+            judge_model: DEFAULT_MODEL.to_owned(),
+            judge_question: QuestionForm::default(),
+            judge_api_key: None,
+            judge_plain_http: false,
+            judge_timeout_secs: Self::TIMEOUT_SECS,
+            judge_calls_per_minute: None,
+            judge_omit: Vec::new(),
+            judge_tokens_per_day: None,
+        }
+    }
+}
+
 impl JudgeArgs {
+    const TIMEOUT_SECS: u64 = 600;
+
     /// Creates the judge that the options describe; `None` without a URL. Sends nothing yet. `ledger` counts the tokens
     /// spent. It asks `at_once` questions at a time at most.
     ///
