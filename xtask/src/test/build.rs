@@ -18,6 +18,8 @@ use crate::workspace::Workspace;
 /// Clippy in place of the compiler, for cargo's variable `RUSTC_WORKSPACE_WRAPPER`. What it compiles is not optimised as
 /// well as the compiler does it, so nothing that is shipped or measured comes from it.
 pub(crate) const CLIPPY: &str = "clippy-driver";
+/// Cargo's variable for a program that runs the compiler. Ours saves CPU time; a developer's own, such as a cache, stays.
+const WRAPPER: &str = "RUSTC_WRAPPER";
 pub(crate) const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 /// The program that it drives; only where it is deployed does it drive others.
 const DRIVEN: &str = "sn17";
@@ -158,6 +160,9 @@ fn cargo_test(workspace: &Workspace, packages: Packages<'_>, lints: Lints) -> Co
         Packages::Product => command.arg("--workspace").args(without(&EDGES)).args(without(&HOSTS_ONLY)),
         Packages::Named(names) => command.args(names.iter().flat_map(|name| ["--package", name])),
     };
+    if cfg!(unix) && std::env::var_os(WRAPPER).is_none() {
+        command.env(WRAPPER, workspace.root.join(".ci/compile"));
+    }
     if lints == Lints::On {
         // What `cargo clippy` does, except that code comes out of it too, and nothing is compiled twice.
         command.env("RUSTC_WORKSPACE_WRAPPER", CLIPPY);
