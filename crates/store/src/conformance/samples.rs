@@ -12,9 +12,9 @@ use sn17_core::ledger::{Contest, DecisionId, Effect, LoadSpec, Step, Stored, Vie
 use sn17_core::policy::Policy;
 use sn17_core::prompts::shelf::{PromptBatch, PromptShelf};
 use sn17_core::state::{
-    ApiKey, Assignment, Duel, DuelNonce, DuelState, Entry, History, Holder, Item, Key, KeyHash, Matchmaker,
-    ModelSet, Origin, PastVerdict, Prompt, RatingChange, RatingPoint, Session, Side, Submission,
-    SubmissionState, Task, TaskKind, TaskState, Thumbnail, VerdictPage,
+    ApiKey, Duel, DuelNonce, DuelState, Entry, History, Holder, Item, Key, KeyHash, Matchmaker, ModelSet,
+    Origin, PastVerdict, Prompt, RatingChange, RatingPoint, Session, Side, Submission, SubmissionState, Task,
+    TaskKind, TaskState, Thumbnail, VerdictPage,
 };
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
@@ -106,13 +106,6 @@ pub fn session(cooldown_until: u64) -> Session {
         passes_at: UnixMs(0),
         cursor: None,
     }
-}
-
-/// The session of a miner that holds `task`.
-pub fn busy_session(task: TaskId, assigned_at: UnixMs) -> Session {
-    let prompt = Prompt::Text("a small wooden chair with three legs".to_owned());
-    let assignment = Assignment { task, assigned_at, kind: TaskKind::Organic, prompt };
-    Session { assignment: Some(assignment), ..session(0) }
 }
 
 /// A submission that waits for its verdict until `resend_at`.
