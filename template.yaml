@@ -7,6 +7,11 @@ Description: >-
 #
 # Nothing here is named in the source: functions learn every name from their environment. tests/it/template.rs holds
 # this file against the constants of sn17-aws and against the rule that no permission has a wildcard.
+#
+# Permissions are written out, because SAM's policy templates and AWS's managed policies have wildcards. The exceptions are
+# prefixes of keys and the few that a comment explains where they stand. X-Ray is not used, since it would need another one.
+#
+# CloudFormation names most resources, so that several stacks fit into one account. The others are named after the stack.
 
 Parameters:
   Stage:

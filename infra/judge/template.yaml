@@ -3,6 +3,9 @@ Description: >-
   The duelists of sn17, which have a vision-language model compare results. Part of template.yaml, where JudgeUrl names
   a judge. They run on Fargate in the workers' cluster and network, and need no GPU: they send pictures.
 
+# A stack of their own keeps their events, logs, permissions and alarms apart from those of the scorers. A second network
+# would be more to maintain, for the same access to the internet.
+
 Parameters:
   Stage: { Type: String, Description: "The stage, for the names people see." }
   JudgeUrl: { Type: String, Description: "Base URL of the OpenAI-compatible API that judges, up to /v1." }
