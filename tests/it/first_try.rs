@@ -1,4 +1,4 @@
-//! "A first try" of the miners' page, run as it is written but for the port.
+//! The miners' first page, run as it is written but for the port.
 
 use std::path::Path;
 use std::process::Stdio;
@@ -9,13 +9,14 @@ use tokio::process::{Child, Command};
 
 use crate::binary::{self, can_score};
 
-const PAGE: &str = include_str!("../../docs/mining.md");
+const PAGE: &str = include_str!("../../docs/first-submission.md");
 const EARNED_WITHIN: Duration = Duration::from_secs(300);
 
-/// Types a block of commands into a terminal. The last one takes the shell's place, so that it ends with the test.
+/// Types a block of commands into a terminal. The last one, which the page puts in the background, takes the shell's place, so
+/// that it ends with the test.
 fn terminal(block: &str, folder: &Path, address: &str) -> Child {
     let block = format!("set -e\n{}", block.trim().replace("127.0.0.1:4443", address));
-    let (first, last) = block.rsplit_once('\n').unwrap();
+    let (first, last) = block.strip_suffix(" &").unwrap().rsplit_once('\n').unwrap();
     let path = format!("{}:{}", binary::path().parent().unwrap().display(), std::env::var("PATH").unwrap());
     let mut shell = Command::new("sh");
     shell.args(["-c", &format!("{first}\nexec {last}")]).current_dir(folder);
@@ -28,9 +29,8 @@ async fn a_first_try_earns_something() {
     if !can_score() {
         return;
     }
-    let section = PAGE.split("\n## ").find(|section| section.starts_with("A first try")).unwrap();
     let blocks: Vec<&str> =
-        section.split("```text").skip(1).map(|block| block.split("```").next().unwrap()).collect();
+        PAGE.split("```sh").skip(1).map(|block| block.split("```").next().unwrap()).collect();
     let folder = tempfile::tempdir().unwrap();
     let address = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let earned = async {
