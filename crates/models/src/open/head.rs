@@ -2,6 +2,10 @@
 //!
 //! It was trained on splats with known damage, and its labels were computed from the amount of the damage: nobody has rated
 //! anything. So it is a filter for broken objects and no judge of taste.
+//!
+//! The first edition's layer knows low-poly objects and few generated ones, and marks detail down. The second one's, and its two
+//! layers for tricks, were trained on 3,418 views of 287 objects, with tricks as kinds of damage: low-poly models, generated
+//! ones, 48 pieces of furniture and 90 photographs made into solids. docs/models.md names their sources.
 
 use serde::Deserialize;
 

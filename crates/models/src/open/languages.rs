@@ -1,4 +1,4 @@
-//! The languages that `SigLIP` reads. docs/models.md has the measurements.
+//! The languages that `SigLIP` reads. docs/measurements.md has the figures.
 
 use sn17_score::language::{Languages, Listed};
 
