@@ -64,24 +64,28 @@ fn head(trials: &Trials) -> String {
         "\
 # Load on DynamoDB's partition keys
 
-This page is written by a test, `SN17_WRITE_DOCS=1 cargo test -p sn17-scaling scaling`, and the same test without the
-variable fails when it is out of date. `cargo run -p sn17-scaling --release -- --full` looks at the same loads for longer, prints
-this page and writes `target/report/scaling.json`.
+This page shows how many shards a very large load needs, and what it costs. `SN17_WRITE_DOCS=1 cargo test -p sn17-scaling scaling`
+writes it; with `SN17_FULL=1` instead, that test fails if the page is out of date. `cargo run -p sn17-scaling --release -- --full`
+simulates the same loads for longer, prints this page and writes `target/report/scaling.json`.
 
-A simulation in virtual time, the same on every machine. Its code is the program's own wherever that is pure: the rules' decision
-on a pull, shards and index entries, which shards a pull looks into, the processes' copies of the hints, leased quotas,
-and the units of each write and read. Modelled are: the table, whose indexes follow after {INDEX_MS} ms; calls of {CALL_MS} ms; requests that
-meet a process at random; conflicts by revision; and as many processes as requests keep busy (Little's law), each with one request
-at a time as on Lambda: {ADD_MS} ms for an add_task, {STATUS_MS} ms for a status, {PULL_MS} ms for a pull. It begins at a full hour.
+The figures come from a simulation in virtual time, which is the same on every machine and begins at a full hour. It runs the
+program's own code for the decision on a pull, for shards, [hints](adr/0010-sharded-queue.md) and quotas, and for the write and read
+request units (WRU, RRU) of each call. The rest is a model:
 
-The load: 100,000 add_task a second, four status reads for each (80 % of the clients' requests, 400,000 a second), 2,000 pulls
-a second by {MINERS} miners that may have a task each time; one API key sends a tenth of the clients' requests, {API_KEYS} others share
-the rest. What a partition takes is {PARTITION_WRITES_MAX} write and {PARTITION_READS_MAX} read request units a second. Not in the load: submissions and their
-settling (see [costs](costs.md)), whose keys are tasks and miners. A request with an `Idempotency-Key`, of
-which the load has none, writes one item more, under a partition key of its own. Rate limits are counted in process and touch no key. The outbox rides on the items: it is the table's stream, which has a shard for each partition of the table, so
-what bounds a partition bounds its shard of the stream too; here each add_task makes one record, 1,000 batches of 100 a second.
+* A call to the table takes {CALL_MS} ms, and indexes follow after {INDEX_MS} ms. Writes conflict by revision.
+* A partition takes {PARTITION_WRITES_MAX} WRU and {PARTITION_READS_MAX} RRU a second.
+* Each process serves one request at a time, as on Lambda: {ADD_MS} ms for an add_task, {STATUS_MS} ms for a status, {PULL_MS} ms for a pull.
+  There are as many processes as the requests keep busy, and each request goes to a random one.
 
-**{shards} shards** is the least power of two with which no partition key of the queues and of the calendar gets too busy.
+Each second the load has 100,000 add_task, 400,000 status reads, and 2,000 pulls by {MINERS} miners that may take a task each time. One
+API key sends a tenth of the clients' requests, and {API_KEYS} others share the rest. The load leaves out:
+
+* submissions and their verdicts (see [costs](costs.md)), whose partition keys are tasks and miners;
+* requests with an `Idempotency-Key`, which write one more item under a partition key of its own;
+* rate limits, which are counted in memory;
+* the table's stream. It has a shard for each partition, so the same limits hold for it. Each add_task makes one record.
+
+**{shards} shards** is the least power of two with which no partition key of the indexes `open` and `due` gets too busy.
 
 "
     )
@@ -89,7 +93,7 @@ what bounds a partition bounds its shard of the stream too; here each add_task m
 
 fn search(text: &mut String, trials: &Trials) {
     text.push_str(
-        "## Shards\n\nAfter ten minutes of the load as many tasks end as come: each is an entry put and an entry deleted in both \
+        "## Shards\n\nAfter ten minutes of the load as many tasks end as arrive. Each puts one entry and deletes one in both \
          indexes.\n\n| shards | WRU of the busiest shard in its busiest second | RRU | |\n| --- | --- | --- | --- |\n",
     );
     for report in &trials.search {
@@ -193,9 +197,9 @@ const fn count(number: u64) -> f64 {
 
 fn bursts(text: &mut String, trials: &Trials) {
     text.push_str(
-        "\n## More shards than the load needs\n\nTasks in bursts, and 2,000 pulls a second, which can take some 480 tasks: the queues \
-         fill and empty. With many shards each holds little, the hints lead many to the same few tasks, and pulls come \
-         away with a synthetic task while clients' tasks wait; with few shards miners meet at the same heads. Waits are in \
+        "\n## More shards than the load needs\n\nTasks arrive in bursts, and 2,000 pulls a second can take about 480 of them, so the queues \
+         fill and empty. With many shards each holds few tasks, the hints lead many pulls to the same ones, and some come \
+         away with a synthetic task while clients' tasks wait. With few shards, miners compete for the first tasks of each. Waits are in \
          milliseconds.\n\n\
          | tasks a second | shards | oldest task older than unsharded by | | wait, median and 99 % | unsharded | pulls with a \
          client's task | commits that lost a race | pulls that lost all | queries a pull | RRU/s of the busiest task |\n\
@@ -229,9 +233,9 @@ fn bursts(text: &mut String, trials: &Trials) {
 fn quotas(text: &mut String, trials: &Trials) {
     writeln!(
         text,
-        "\n## Quotas\n\nA window is counted in {PARTS} parts. A process leases what it uses in a second or some, at most a thousandth of \
-         what is left of the window, and what it does not use is lost to the window. A key that asks for its whole hourly limit of \
-         {QUOTA_LIMIT}, evenly over the hour, at processes drawn at random, and then goes on for a minute:\n\n\
+        "\n## Quotas\n\nA window is counted in {PARTS} parts. A process leases what it uses in a few seconds, at most a thousandth of \
+         what is left of the window, and what it does not use is lost to the window. Here a key uses its whole hourly limit of \
+         {QUOTA_LIMIT}, evenly over the hour, at random processes, and then asks for one more minute:\n\n\
          | processes | granted by the end of the hour | and after the minute | writes | of one part in one second, at most | |\n\
          | --- | --- | --- | --- | --- | --- |"
     )
@@ -255,8 +259,8 @@ fn quotas(text: &mut String, trials: &Trials) {
 fn idle(text: &mut String, trials: &Trials) {
     writeln!(
         text,
-        "\n## An empty network\n\n{MINERS} miners pull and each gets a synthetic task; no pull makes a query, the hints tell that nothing waits. \
-         The nonce, the reads of the session and its write are each pull's own; heads and counts are the refresh of the \
+        "\n## An empty network\n\n{MINERS} miners pull and each gets a synthetic task. No pull makes a query, since the hints say that nothing waits. \
+         Each pull writes its nonce, and reads and writes its session. The other units are for refreshing the \
          hints.\n\n| shards | a miner pulls every | queries a pull | RRU/s | of them for the hints | WRU/s | $ a day |\n\
          | --- | --- | --- | --- | --- | --- | --- |"
     )
@@ -284,33 +288,32 @@ fn idle(text: &mut String, trials: &Trials) {
 }
 
 const RACE: &str = "
-## A race that was measured
+## Contention on an emulator
 
-This section was not simulated: 64 miners, 64 processes of the ledger, race for 10,000 tasks on a real engine (dynoxide, in the
-test's process, four shards), and then for as many on the embedded store. A task goes to one miner, and to one strong one more if
-that was not strong; a miner gives its task back at once and pulls again. `crates/aws/tests/contention` has the command. On 23
-November 2026, on two cores of an AMD EPYC that compilers kept busy as well, with the SDK not optimised:
+This is a measurement, not a simulation. 64 miners, each with its own instance of the ledger, compete for 10,000 tasks in four
+shards of dynoxide, an emulator of DynamoDB. Each miner gives its task back at once and pulls again. A task goes to one miner, and
+to a strong one too if the first was not strong, so the number of assignments varies. The embedded store runs the same test.
+
+```text
+SN17_FULL=1 cargo test -p sn17-aws --test contention one_miner -- --nocapture
+```
 
 | | DynamoDB's ledger | embedded store |
 | --- | --- | --- |
 | assignments | 19,988 | 19,999 |
-| tasks with more miners than they may have, tasks lost | 0, 0 | 0, 0 |
-| pulls' commits that were refused | 40.6 % of 29,447 | none: one at a time |
+| tasks with too many miners, tasks lost | 0, 0 | 0, 0 |
+| commits of pulls that were refused | 40.6 % of 29,447 | none: one at a time |
 | commits repeated for each that took effect | 0.68 | |
-| passes' commits that were refused | 0.0 % of 20,754 | |
+| commits of tasks given back that were refused | 0.0 % of 20,754 | |
 | decisions that lost all of their eight tries | 78 | |
 | queries a pull, mean and most | 1.31, 4 | |
 | calls to the table, hints included | 284,184 | |
-| assignments a second | 17 | 1,715 |
-
-The shares are the keys' own; the pace is that machine's: the run took 20 minutes, 9 of processor time, nearly all of it in the SDK
-and the engine. Assignments differ because a task whose first miner is strong needs no second one.
 ";
 
 const FOOT: &str = "
 ## What it would take
 
-See the rows marked broken. Beside them, the load exceeds what a new account allows: 40,000 units of either kind a table, 1,000
-functions at the same time (Lambda), and a new on-demand table takes 4,000 writes and 12,000 reads at once until it has grown. The default
-policy would refuse it: a million open tasks are reached after ten seconds.
+Besides enough shards, this load needs higher quotas. An account allows a table 40,000 units of either kind a second, and Lambda
+1,000 concurrent executions, or [fewer while it is new](../infra/README.md#a-new-account). A new on-demand table takes 4,000 writes and
+12,000 reads a second until it has grown. The default policy would refuse the load too: it reaches a million open tasks in ten seconds.
 ";
