@@ -29,7 +29,7 @@ pub fn is_on_cooldown(cooldown_until: u64, now: UnixMs) -> bool {
 mod tests {
     use super::*;
 
-    /// The description's table: base 60 s, throttle 20 s.
+    /// With a cooldown of 60 s and a throttle of 20 s.
     #[test]
     fn cd_2_work_shortens_the_cooldown_up_to_the_throttle() {
         let rules = MinerRules { cooldown_secs: 60, throttle_secs: 20, ..MinerRules::default() };

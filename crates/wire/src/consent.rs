@@ -65,6 +65,7 @@ mod tests {
         assert!(DECLARATION.ends_with("to this subnet and its end users"));
     }
 
+    /// Checks SB-5.
     #[test]
     fn each_signed_part_counts() {
         let miner = Keypair::from_mini_secret(&[1; 32]);

@@ -201,6 +201,7 @@ async fn status_takes_a_good_id() {
     assert_eq!((unknown.status, unknown.text()), (200, "{\"status\":\"NoResult\"}"));
 }
 
+/// Checks TK-1.
 #[tokio::test]
 async fn a_task_without_results_fails_at_its_deadline() {
     let world = world().await;

@@ -300,6 +300,7 @@ async fn only_so_many_miners_wait_for_their_verdicts() {
     succeeded(&first.await, "Success");
 }
 
+/// Checks IN-1.
 #[tokio::test]
 async fn memory_for_submissions_is_bounded_at_its_edge() {
     const SHARE: usize = 4 << 20;
@@ -339,6 +340,7 @@ async fn memory_for_submissions_is_bounded_at_its_edge() {
     }
 }
 
+/// Checks IN-1.
 #[tokio::test]
 async fn a_body_of_unannounced_length_is_counted() {
     let mut policy = Policy::default();

@@ -233,6 +233,7 @@ async fn tk_1_a_letter_that_died_unseen_is_settled_once() {
     assert_eq!(answer.json()["cooldown_until"], world.app.now().secs() + 300);
 }
 
+/// Checks AU-1.
 #[tokio::test]
 async fn the_admin_routes_are_locked() {
     let world = world().await;

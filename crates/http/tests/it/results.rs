@@ -115,6 +115,7 @@ async fn in_1_a_key_that_reads_nothing_leaves_downloads_to_others() {
     assert_eq!(open().await.0, 200);
 }
 
+/// Checks BL-1.
 #[tokio::test]
 async fn the_best_result_comes_first_and_as_often_as_asked_for() {
     let (world, id) = succeeded().await;
@@ -238,6 +239,7 @@ async fn a_lost_result_is_a_fault_of_ours_without_details() {
     );
 }
 
+/// Checks IN-1.
 #[tokio::test]
 async fn memory_for_conversions_is_bounded_and_one_alone_always_fits() {
     let (world, id) = succeeded_with(HttpOptions { conversion_memory_bytes: 1, ..options() }).await;

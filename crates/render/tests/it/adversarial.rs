@@ -1,4 +1,4 @@
-//! Scenes that punish each shortcut a renderer can take, against the f64 reference.
+//! Scenes that punish each shortcut a renderer can take, against the f64 reference (IN-1).
 
 use sn17_render::{Camera, Frame, RenderBudget, WHITE, render};
 

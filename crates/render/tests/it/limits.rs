@@ -1,4 +1,4 @@
-//! Budgets at their edges.
+//! Budgets at their edges (IN-1).
 
 use sn17_render::{
     BBOX_DEFAULT, Camera, CpuRenderer, Gaussian, RenderBudget, RenderError, Renderer as _, Scene, WHITE,

@@ -1,4 +1,4 @@
-//! Files that lie, end early, go on too long or blow up.
+//! Files that lie, end early, go on too long or blow up (IN-1).
 
 use sn17_splat::{Field, Limits, Part, SplatError, Splats, decode, inspect, read, unpack_spz};
 

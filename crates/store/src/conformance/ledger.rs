@@ -91,7 +91,7 @@ pub async fn lost_races_end_in_conflict(harness: &mut impl Harness) {
     assert_eq!(error.kind, PortErrorKind::Conflict);
 }
 
-/// A decision that is repeated because its answer was lost takes effect once, and the repetition succeeds.
+/// A decision that is repeated because its answer was lost takes effect once, and the repetition succeeds (SB-1).
 pub async fn the_same_id_commits_once(harness: &mut impl Harness) {
     let (ledger, now, id) = (harness.ledger(), harness.now(), decision_id());
     let writes = vec![create_session(1).causing(score_effect(1))];
@@ -205,7 +205,7 @@ pub async fn a_deleted_item_starts_again(harness: &mut impl Harness) {
     assert_eq!(rev(&*ledger, now, session_key(1)).await, Some(1));
 }
 
-/// Acknowledged commits are still there after the ledger was closed and opened again.
+/// Acknowledged commits are still there after the ledger was closed and opened again (TK-1).
 pub async fn commits_survive_a_reopen(harness: &mut impl Harness) {
     let now = harness.now();
     for number in 0..20 {
@@ -260,7 +260,7 @@ async fn add_one(ledger: &dyn Ledger, now: sn17_core::UnixMs) -> bool {
     }
 }
 
-/// Effects are queued with the commit that causes them. An effect with a time is not delivered before that time.
+/// Effects are queued with the commit that causes them. An effect with a time is not delivered before that time (TK-1).
 pub async fn effects_come_with_the_commit(harness: &mut impl Harness) {
     let (ledger, queue, now) = (harness.ledger(), harness.queue(), harness.now());
     let timer = timer_effect(now.plus_secs(20));
@@ -279,7 +279,7 @@ pub async fn effects_come_with_the_commit(harness: &mut impl Harness) {
     assert_eq!(received.iter().map(|delivery| delivery.effect).collect::<Vec<_>>(), [timer]);
 }
 
-/// AU-2: a nonce is accepted once, however many callers present it at the same time.
+/// AU-2: a nonce is accepted once, however many callers present it at the same time (SB-1).
 pub async fn nonces_are_claimed_once(harness: &mut impl Harness) {
     let (ledger, now) = (harness.ledger(), harness.now());
     let nonce = Nonce { hotkey: hotkey(1), uuid: "a-b".to_owned(), nonce: 17 };

@@ -226,7 +226,7 @@ pub async fn parallel_receivers_share(harness: &mut impl Harness) {
     assert_eq!(numbers.len(), 20);
 }
 
-/// Messages, their receive counts and dead letters are still there after the queue was closed and opened again.
+/// Messages, their receive counts and dead letters are still there after the queue was closed and opened again (TK-1).
 pub async fn queues_survive_a_reopen(harness: &mut impl Harness) {
     let queue = harness.queue();
     send(&*queue, score_effect(1)).await;

@@ -150,6 +150,7 @@ async fn aborted_and_dropped_uploads_leave_no_file() {
     assert_eq!(blobs.files().len(), 0);
 }
 
+/// Checks IN-1.
 #[tokio::test]
 async fn uploads_and_reads_at_once_are_bounded() {
     let blobs =

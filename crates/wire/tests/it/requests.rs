@@ -21,6 +21,7 @@ fn verify(headers: &Headers, age_ms: i64) -> Result<VerifiedDendrite, HeaderErro
     DendriteHeaders::parse(|name| headers.get(name))?.verify(&validator(), now, &NonceWindow::default())
 }
 
+/// Checks AU-1.
 #[test]
 fn every_recorded_request_verifies() {
     for version in VERSIONS {
@@ -207,6 +208,7 @@ fn every_recorded_exchange_verifies() {
     }
 }
 
+/// Checks AU-1.
 #[test]
 fn sr25519_vectors_verify() {
     let Some(vectors) = load("sr25519-vectors.json") else {
