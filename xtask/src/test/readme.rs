@@ -1,10 +1,12 @@
-//! The commands of the README, and of the pages that a reader can follow from an empty folder, run as the reader runs them.
+//! The commands of the README, and of each reader's first page, run as the reader runs them.
 
+use std::path::Path;
 use std::process::Command;
 use std::time::Duration;
 
 use anyhow::Context;
 use fs_err as fs;
+use walkdir::WalkDir;
 
 use crate::markdown::{self, Line};
 use crate::report::Report;
@@ -16,8 +18,15 @@ const PRELUDE: &str = "set -euxo pipefail\ntrap 'kill $(jobs -p) 2>/dev/null || 
 /// Bound on all commands of a page together.
 const LIMIT: Duration = Duration::from_secs(3600);
 
-/// Pages with a section whose commands work in an empty folder, for a reader who has `sn17`.
-const SECTIONS: [(&str, &str); 2] = [("docs/api.md", "A first task"), ("docs/simulate.md", "Simulation")];
+/// Pages whose commands work in an empty folder, for a reader who has `sn17`; with a heading, only that section does.
+const IN_EMPTY_FOLDER: [(&str, Option<&str>); 4] = [
+    ("docs/first-object.md", None),
+    ("docs/first-submission.md", None),
+    ("docs/first-network.md", None),
+    ("docs/simulate.md", Some("Simulation")),
+];
+/// The contributor's first page, whose commands change a crate and test it.
+const FIRST_CHANGE: &str = "docs/first-change.md";
 
 /// Runs each page from top to bottom in a shell of its own: in the full size with the README's own build, else with the program that
 /// the tests were built with, which does what they ask for and is there already.
@@ -27,18 +36,59 @@ pub(crate) fn run(workspace: &Workspace, report: &Report) {
         let commands = if workspace.is_full { commands } else { with_program_of_tests(&commands) };
         run_commands(workspace, &commands, Command::new("bash").current_dir(&workspace.root))
     });
-    for (page, heading) in SECTIONS {
-        report.check(&format!("{page}, {heading}"), || run_section(workspace, page, heading));
+    // One after the other: they use the same port.
+    for (page, heading) in IN_EMPTY_FOLDER {
+        report.check(page, || run_in_empty_folder(workspace, page, heading));
     }
+    report.check(FIRST_CHANGE, || run_in_copy(workspace, FIRST_CHANGE));
 }
 
-fn run_section(workspace: &Workspace, page: &str, heading: &str) -> anyhow::Result<()> {
-    let commands = shell_blocks(markdown::section(&fs::read_to_string(workspace.root.join(page))?, heading));
+fn run_in_empty_folder(workspace: &Workspace, page: &str, heading: Option<&str>) -> anyhow::Result<()> {
+    let text = fs::read_to_string(workspace.root.join(page))?;
+    let commands = match heading {
+        Some(heading) => shell_blocks(markdown::section(&text, heading)),
+        None => shell_blocks(markdown::lines(&text)),
+    };
     let folder = tempfile::tempdir().context("cannot make a folder")?;
     let built = workspace.target.join(if workspace.is_full { "quick" } else { "debug" });
     let mut shell = Command::new("bash");
     shell.current_dir(folder.path()).env("PATH", tools::path_with(&[&built])?);
     run_commands(workspace, &commands, &mut shell)
+}
+
+fn run_in_copy(workspace: &Workspace, page: &str) -> anyhow::Result<()> {
+    let commands = shell_blocks(markdown::lines(&fs::read_to_string(workspace.root.join(page))?));
+    let copy = tempfile::tempdir().context("cannot make a folder")?;
+    copy_workspace(&workspace.root, copy.path())?;
+    let mut shell = Command::new("bash");
+    // In the tests' own folder cargo would wait for their build, and then replace parts of it.
+    shell.current_dir(copy.path()).env("CARGO_TARGET_DIR", workspace.target.join("first-change"));
+    run_commands(workspace, &commands, &mut shell)
+}
+
+/// Copies `crates`, which a page may change, and the files beside it. Other folders are links: they may hold gigabytes.
+fn copy_workspace(root: &Path, copy: &Path) -> anyhow::Result<()> {
+    let mut entries = WalkDir::new(root).min_depth(1).into_iter();
+    while let Some(entry) = entries.next().transpose()? {
+        let name = entry.path().strip_prefix(root)?;
+        if entry.file_type().is_dir() && name.starts_with("crates") {
+            fs::create_dir(copy.join(name))?;
+            continue;
+        }
+        if entry.file_type().is_dir() {
+            entries.skip_current_dir();
+        }
+        // With it, git would take the copy for the repository itself.
+        if name == Path::new(".git") {
+            continue;
+        }
+        if entry.file_type().is_file() {
+            fs::copy(entry.path(), copy.join(name))?;
+        } else {
+            fs::os::unix::fs::symlink(entry.path(), copy.join(name))?;
+        }
+    }
+    Ok(())
 }
 
 fn run_commands(workspace: &Workspace, commands: &str, shell: &mut Command) -> anyhow::Result<()> {
@@ -55,15 +105,52 @@ fn shell_blocks<'a>(lines: impl Iterator<Item = Line<'a>>) -> String {
 }
 
 fn with_program_of_tests(commands: &str) -> String {
-    commands
-        .replace("cargo run --profile quick --", "\"${CARGO_TARGET_DIR:-target}/debug/sn17\"")
-        .replace("cargo build --profile quick\n", "")
-        .replace("/quick:", "/debug:")
+    commands.replace("cargo run --profile quick --", "\"${CARGO_TARGET_DIR:-target}/debug/sn17\"")
 }
 
 #[cfg(test)]
 mod tests {
+    use clap::Parser as _;
+
     use super::*;
+    use crate::Arguments;
+
+    fn workspace_in(folder: &Path) -> Workspace {
+        Workspace { root: folder.into(), target: folder.join("target"), packages: Vec::new(), is_full: false }
+    }
+
+    /// The stage `hosts` runs `aws demo`. The page's other commands need an account, so they are only parsed.
+    #[test]
+    fn the_first_deployment_begins_with_the_demo_and_its_commands_parse() {
+        let page = include_str!("../../../docs/first-deployment.md");
+        assert_eq!(shell_blocks(markdown::lines(page)), "", "nothing runs these commands");
+        let code = markdown::lines(page).filter(|line| line.code.is_some());
+        let commands: Vec<&str> = code
+            .filter_map(|line| Some(line.text.split_once("cargo xtask ")?.1.split([')', '#']).next()?.trim()))
+            .collect();
+        assert_eq!(commands.first(), Some(&"aws demo"));
+        for command in commands {
+            let parsed = Arguments::try_parse_from(["xtask"].into_iter().chain(command.split_whitespace()));
+            assert!(parsed.is_ok(), "{command}: {parsed:?}");
+        }
+    }
+
+    #[test]
+    fn a_change_is_made_in_a_copy() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = |name: &str| folder.path().join(name);
+        for file in ["crates/core/lib.rs", "tests/main.rs", ".git/HEAD"] {
+            fs::create_dir_all(path(file).parent().unwrap()).unwrap();
+            fs::write(path(file), "old").unwrap();
+        }
+        let page = "```sh\ngrep old crates/core/lib.rs\ngrep old tests/main.rs\ntest ! -e .git\n\
+                    echo new | tee crates/core/lib.rs page.md\n```\n";
+        fs::write(path("page.md"), page).unwrap();
+        run_in_copy(&workspace_in(folder.path()), "page.md").unwrap();
+        let texts = ["crates/core/lib.rs", "tests/main.rs", "page.md"]
+            .map(|file| fs::read_to_string(path(file)).unwrap());
+        assert_eq!(texts, ["old", "old", page]);
+    }
 
     #[test]
     fn the_program_of_the_tests_stands_in_for_the_first_build() {
@@ -95,13 +182,9 @@ mod tests {
         let page = "## First\n```sh\ntest -z \"$(ls)\"\nsleep 100 &\nsn17 > said\n```\n```sh\ngrep runs said\n```\n\
                     ## Second\n```sh\ncat said\n```\n## Third\n```text\nfalse\n```\n";
         fs::write(folder.path().join("page.md"), page).unwrap();
-        let workspace = Workspace {
-            root: folder.path().into(),
-            target: folder.path().join("target"),
-            packages: Vec::new(),
-            is_full: false,
-        };
-        let run = |heading| run_section(&workspace, "page.md", heading);
+        let workspace = workspace_in(folder.path());
+        run_in_empty_folder(&workspace, "page.md", None).unwrap();
+        let run = |heading| run_in_empty_folder(&workspace, "page.md", Some(heading));
         run("First").unwrap();
         let said = |heading| run(heading).unwrap_err().to_string();
         assert!(said("Second").contains("said: No such file"));
