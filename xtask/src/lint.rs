@@ -1,13 +1,15 @@
-//! The checks that run nothing: formatter, dependency rule, unused dependencies, links, clippy, licences and advisories, and the
-//! documentation.
+//! The checks that run nothing: formatter, dependency rule, unused dependencies, the manual's links and length, the book,
+//! clippy, licences and advisories, and the documentation.
 
 mod circles;
 mod dependencies;
 mod links;
+mod words;
 
 use std::process::Command;
 use std::time::Duration;
 
+use crate::book;
 use crate::process::{self, BESIDE_LIMIT};
 use crate::report::{IN_FULL, Report, Skipped};
 use crate::tools::environment::Environment;
@@ -55,6 +57,8 @@ pub(crate) fn quick(workspace: &Workspace, report: &Report) {
     report.check("fmt", || process::succeed(&mut workspace.cargo(&["fmt", "--all", "--check"]), CHECK_LIMIT));
     check_dependencies(workspace, report);
     report.check("links", || faults(&links::check(workspace)?));
+    report.check("words", || faults(&words::check(&workspace.root)?));
+    report.check("book", || book::build(workspace));
     report.check("python of the engine", || check_python(workspace));
     report.check("deny", || deny(workspace, &["bans", "licenses", "sources"]));
     report.check("advisories", || deny(workspace, &["advisories"]));

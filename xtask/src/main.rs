@@ -3,13 +3,16 @@
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
 
 mod aws;
+mod book;
 mod dist;
 mod edge;
 mod fuzz;
 mod hand_over;
 mod images;
 mod lint;
+mod manual;
 mod markdown;
+mod pictures;
 mod process;
 mod report;
 mod test;
@@ -48,7 +51,7 @@ enum Command {
         /// `hosts`, `images` or `readme`.
         names: Vec<String>,
     },
-    /// Runs the formatter, the dependency rule, clippy, and the checks of links, licences and advisories.
+    /// Runs the formatter, the dependency rule, clippy, and the checks of the manual, licences and advisories.
     Lint,
     /// Does all that a change must pass: `lint`, `test --hosts` and the commands of the README and of other pages.
     Ci,
@@ -83,6 +86,18 @@ enum Command {
         /// `measure` or `train` with a folder of splats, `duels`, or `tricks`.
         #[arg(trailing_var_arg = true, allow_hyphen_values = true, required = true)]
         arguments: Vec<String>,
+    },
+    /// Builds the manual as a book with search, in target/book/html, and checks its links.
+    Book {
+        /// Show it in a browser.
+        #[arg(long)]
+        open: bool,
+    },
+    /// Makes the README's pictures in docs/pictures again, from the demo.
+    Pictures {
+        /// An `sn17` that is already built; without it, the profile `quick` is built.
+        #[arg(long, value_name = "PATH")]
+        program: Option<PathBuf>,
     },
     /// Writes a ready archive of the programs, with all that they need, and its checksum to target/dist.
     Dist(dist::DistArgs),
@@ -140,6 +155,8 @@ fn run(command: Command) -> anyhow::Result<bool> {
         Command::Fuzz { secs, names } => fuzz::run(&workspace, secs, &names),
         Command::Season { full } => hand_over::season(&workspace, full),
         Command::Quality { arguments } => hand_over::quality(&workspace, &arguments),
+        Command::Book { open } => book::run(&workspace, open).map(|()| true),
+        Command::Pictures { program } => pictures::run(&workspace, program.as_deref()).map(|()| true),
         Command::Dist(args) => dist::run(&workspace, &args),
         Command::Aws { action } => aws::run(&workspace, &action),
         Command::Edge { action } => edge::run(&workspace, &action),

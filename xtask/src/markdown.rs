@@ -35,6 +35,16 @@ pub(crate) fn section<'a>(page: &'a str, heading: &str) -> impl Iterator<Item = 
     lines.take_while(move |line| line.heading().is_none_or(|(size, _)| size > own))
 }
 
+/// Where the links of a page lead. What stands in code is no link.
+pub(crate) fn links(page: &str) -> Vec<String> {
+    let prose = lines(page).filter(|line| line.code.is_none());
+    let prose: String = prose.map(|line| format!("{}\n", line.text)).collect();
+    // Every second piece stands between two backticks.
+    let prose: String = prose.split('`').step_by(2).collect();
+    let targets = prose.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0));
+    targets.map(|target| target.split_whitespace().next().unwrap_or_default().to_owned()).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -45,6 +55,13 @@ mod tests {
     fn a_comment_in_code_is_no_heading() {
         let headings: Vec<_> = lines(PAGE).filter_map(Line::heading).collect();
         assert_eq!(headings, [(1, "Title"), (2, "One"), (3, "Part"), (2, "Two")]);
+    }
+
+    #[test]
+    fn links_are_found_in_prose_alone() {
+        let page =
+            "[a](b.md#c), `[x](y)` and [over\nlines](d \"title\")\n```text\n[x](y)\n```\n| [`e`](#f) |\n";
+        assert_eq!(links(page), ["b.md#c", "d", "#f"]);
     }
 
     #[test]

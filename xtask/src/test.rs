@@ -8,7 +8,7 @@ pub(crate) mod build;
 mod clients;
 mod language_model;
 pub(crate) mod libtest;
-mod page;
+pub(crate) mod page;
 mod program;
 mod python;
 mod readme;
@@ -43,7 +43,7 @@ pub(crate) enum Tier {
     Product,
     /// Besides it the network on every other host, and others' programs as its clients.
     Hosts,
-    /// Besides them the lints and the commands of the README.
+    /// Besides them the lints and the commands of the manual's first pages.
     Everything,
 }
 
@@ -64,7 +64,7 @@ enum Stage {
     Hosts,
     /// The container images, built and run; a part of `Hosts`.
     Images,
-    /// The commands of the README.
+    /// The commands of the README and of each reader's first page.
     Readme,
 }
 

@@ -3,6 +3,7 @@
 pub(crate) mod cache;
 pub(crate) mod debian;
 pub(crate) mod environment;
+pub(crate) mod mdbook;
 pub(crate) mod rustup;
 pub(crate) mod vulkan;
 

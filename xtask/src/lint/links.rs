@@ -4,25 +4,17 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use fs_err as fs;
-use walkdir::WalkDir;
 
-use crate::markdown;
 use crate::workspace::Workspace;
-
-/// Folders whose pages are checked, besides those at the root.
-const FOLDERS: [&str; 2] = ["docs", "infra"];
+use crate::{manual, markdown};
 
 /// A line for each link that leads nowhere.
 pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
-    let below = FOLDERS.map(|folder| WalkDir::new(workspace.root.join(folder)));
     let mut faults = Vec::new();
-    for entry in below.into_iter().chain([WalkDir::new(&workspace.root).max_depth(1)]).flatten() {
-        let page = entry?.into_path();
-        if page.extension().is_none_or(|extension| extension != "md") {
-            continue;
-        }
+    for page in manual::pages(&workspace.root)? {
+        let page = workspace.root.join(page);
         let text = fs::read_to_string(&page)?;
-        for link in links(&text) {
+        for link in markdown::links(&text) {
             if let Some(fault) = fault(&page, &link)? {
                 faults.push(format!("{}: `{link}` {fault}", workspace.relative(&page).display()));
             }
@@ -46,16 +38,6 @@ fn fault(page: &Path, link: &str) -> anyhow::Result<Option<&'static str>> {
         return Ok(None);
     }
     Ok(Some("names no heading of that page"))
-}
-
-/// Where the links of a page lead. What stands in code is no link.
-fn links(page: &str) -> Vec<String> {
-    let prose = markdown::lines(page).filter(|line| line.code.is_none());
-    let prose: String = prose.map(|line| format!("{}\n", line.text)).collect();
-    // Every second piece stands between two backticks.
-    let prose: String = prose.split('`').step_by(2).collect();
-    let targets = prose.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0));
-    targets.map(|target| target.split_whitespace().next().unwrap_or_default().to_owned()).collect()
 }
 
 /// The names by which links find the headings of a page, as GitHub makes them, and those that the page gives itself.
@@ -85,13 +67,6 @@ fn anchor(heading: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn links_are_found_in_prose_alone() {
-        let page =
-            "[a](b.md#c), `[x](y)` and [over\nlines](d \"title\")\n```text\n[x](y)\n```\n| [`e`](#f) |\n";
-        assert_eq!(links(page), ["b.md#c", "d", "#f"]);
-    }
 
     #[test]
     fn headings_have_the_names_that_github_gives_them() {

@@ -15,7 +15,7 @@ use crate::tools::{self, debian};
 use crate::workspace::Workspace;
 
 /// The folder of the tests and their packages.
-pub(super) const FOLDER: &str = "tests/page";
+pub(crate) const FOLDER: &str = "tests/page";
 /// The names of Chromium on the search path.
 const NAMES: [&str; 3] = ["chromium", "chromium-browser", "google-chrome"];
 /// Chromium, and letters for it to draw.
@@ -57,7 +57,7 @@ pub(super) fn node_tests(workspace: &Workspace, folder: &Path) -> anyhow::Result
 }
 
 /// Installs the packages of a folder, unless they are there.
-pub(super) fn install(folder: &Path) -> anyhow::Result<()> {
+pub(crate) fn install(folder: &Path) -> anyhow::Result<()> {
     let recipe = fs::read_to_string(folder.join("package.json"))?;
     let marker = folder.join(MARKER);
     if fs::read_to_string(&marker).is_ok_and(|made_from| made_from == recipe) {
@@ -68,7 +68,7 @@ pub(super) fn install(folder: &Path) -> anyhow::Result<()> {
 }
 
 /// The browser: the one that `SN17_CHROMIUM` names, an installed one, or one out of Debian's packages.
-fn chromium(workspace: &Workspace) -> anyhow::Result<PathBuf> {
+pub(crate) fn chromium(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     if let Some(named) = env::var_os("SN17_CHROMIUM") {
         return Ok(named.into());
     }

@@ -1,0 +1,49 @@
+//! `cargo xtask book`: the manual as a book with search, which mdBook builds from a copy of the pages.
+
+mod html;
+mod sources;
+
+use std::path::PathBuf;
+use std::process::{Command, Stdio};
+use std::time::Duration;
+
+use fs_err as fs;
+
+use crate::process;
+use crate::tools::mdbook;
+use crate::workspace::Workspace;
+
+const BUILD_LIMIT: Duration = Duration::from_secs(600);
+/// The program that shows a file in the user's browser.
+const OPENER: &str = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
+
+pub(crate) fn run(workspace: &Workspace, open: bool) -> anyhow::Result<()> {
+    let first_page = build(workspace)?;
+    println!("{}", first_page.display());
+    if open && let Err(error) = Command::new(OPENER).arg(&first_page).stdin(Stdio::null()).spawn() {
+        eprintln!("No browser can be opened ({OPENER}: {error}): open the file yourself.");
+    }
+    Ok(())
+}
+
+/// Builds the book anew and checks its links; the file of its first page.
+pub(crate) fn build(workspace: &Workspace) -> anyhow::Result<PathBuf> {
+    let folder = workspace.keep().join("book");
+    if folder.exists() {
+        fs::remove_dir_all(&folder)?;
+    }
+    sources::write(&workspace.root, &folder.join("src"))?;
+    fs::copy(workspace.root.join("docs/book.toml"), folder.join("book.toml"))?;
+
+    let mut mdbook = Command::new(mdbook::program(workspace)?);
+    mdbook.arg("build").arg(&folder).env("MDBOOK_LOG", "warn");
+    let finished = process::run(&mut mdbook, BUILD_LIMIT)?;
+    // It only warns of text that gets lost, such as a `<NAME>` outside backticks.
+    let is_clean = finished.is_success && finished.stderr.trim().is_empty();
+    anyhow::ensure!(is_clean, "{}\n`mdbook`: {}", finished.stderr.trim_end(), finished.ending);
+
+    let built = folder.join("html");
+    let faults = html::broken_links(&built)?;
+    anyhow::ensure!(faults.is_empty(), "in {}:\n{}", workspace.relative(&built).display(), faults.join("\n"));
+    Ok(built.join("index.html"))
+}
