@@ -36,6 +36,7 @@ mod export;
 mod format;
 mod import;
 mod limits;
+mod mesh_format;
 mod ply;
 #[cfg(any(feature = "procedural", doc))]
 pub mod procedural;
@@ -50,6 +51,7 @@ pub use export::{Conversion, Converted, Export, SOG_GENERATOR};
 pub use format::{Format, Info, decode, inspect, read, transcode_to_ply};
 pub use import::{Dialect, ImportError, Imported, LeftOut, Remark, has_plain_sizes, import};
 pub use limits::Limits;
+pub use mesh_format::MeshFormat;
 pub use ply::{Normals, encode_ply, write_ply};
 pub use records::encode_records;
 pub use splats::{SH_C0, Splats};

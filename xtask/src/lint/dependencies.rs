@@ -71,6 +71,7 @@ const RULES: &[Rule] = &[
         reach: Reach::Only(&["sn17-input-file", "sn17-picture", "sn17-splat"]),
         banned: RUNTIMES,
     },
+    Rule { package: "sn17-mesh", reach: Reach::Only(&["sn17-splat"]), banned: RUNTIMES },
     Rule { package: "sn17-wire", reach: Reach::Only(&["sn17-core"]), banned: RUNTIMES },
     Rule { package: "sn17-input-file", reach: Reach::Only(&["sn17-core", "sn17-wire"]), banned: RUNTIMES },
     Rule {
@@ -195,6 +196,7 @@ const RULES: &[Rule] = &[
             "sn17-library",
             "sn17-listen",
             "sn17-llm",
+            "sn17-mesh",
             "sn17-models",
             "sn17-outbound",
             "sn17-program",
@@ -234,6 +236,7 @@ const RULES: &[Rule] = &[
             "sn17-core",
             "sn17-environment",
             "sn17-input-file",
+            "sn17-mesh",
             "sn17-outbound",
             "sn17-picture",
             "sn17-program",

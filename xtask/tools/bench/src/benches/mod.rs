@@ -8,6 +8,7 @@ mod get_result;
 mod get_status;
 mod get_tasks;
 mod many_tasks;
+mod mesh;
 mod pull;
 mod render_cpu;
 mod render_gsplat;
@@ -20,8 +21,10 @@ mod submit;
 use crate::contest::Benchmark;
 
 /// Every measurement, in the order in which they are made.
-pub(crate) const BENCHMARKS: [Benchmark; 20] = [
+pub(crate) const BENCHMARKS: [Benchmark; 22] = [
     spz_decode::BENCHMARK,
+    mesh::BENCHMARK,
+    mesh::GROWTH,
     render_cpu::BENCHMARK,
     render_cpu::AGAINST_LIMIT,
     render_wgpu::BENCHMARK,

@@ -1,0 +1,82 @@
+//! Binary glTF 2.0 with one textured primitive and no extension.
+
+use std::io;
+
+use serde_json::json;
+
+use super::bounds;
+use crate::Mesh;
+
+// The specification's numbers.
+const FLOAT: u32 = 5126;
+const UNSIGNED_INT: u32 = 5125;
+const VERTICES: u32 = 34962;
+const INDICES: u32 = 34963;
+const LINEAR: u32 = 9729;
+const LINEAR_MIPMAP_LINEAR: u32 = 9987;
+const CLAMP_TO_EDGE: u32 = 33071;
+
+pub(super) fn encode(mesh: &Mesh) -> io::Result<Vec<u8>> {
+    let (places, normals) = (mesh.in_place(), mesh.surface.normals());
+    let mut parts: [Vec<u8>; 5] = Default::default();
+    for corner in &mesh.corners {
+        let vertex = corner.vertex as usize;
+        let numbers: [&[f32]; 3] = [places[vertex].as_ref(), normals[vertex].as_ref(), corner.uv.as_ref()];
+        for (part, numbers) in parts.iter_mut().zip(numbers) {
+            numbers.iter().for_each(|number| part.extend(number.to_le_bytes()));
+        }
+    }
+    mesh.textured.as_flattened().iter().for_each(|corner| parts[3].extend(corner.to_le_bytes()));
+    parts[4] = mesh.jpeg()?;
+
+    let mut views = Vec::new();
+    let mut offset = 0;
+    for (part, target) in
+        parts.iter().zip([Some(VERTICES), Some(VERTICES), Some(VERTICES), Some(INDICES), None])
+    {
+        let mut view = json!({ "buffer": 0, "byteOffset": offset, "byteLength": part.len() });
+        if let Some(target) = target {
+            view["target"] = target.into();
+        }
+        views.push(view);
+        offset += part.len();
+    }
+    let ((low, high), count) = (bounds(&places), mesh.corners.len());
+    let description = json!({
+        "asset": { "version": "2.0", "generator": "sn17" },
+        "scene": 0,
+        "scenes": [{ "nodes": [0] }],
+        "nodes": [{ "name": "Object", "mesh": 0 }],
+        "meshes": [{ "name": "Object", "primitives": [
+            { "attributes": { "POSITION": 0, "NORMAL": 1, "TEXCOORD_0": 2 }, "indices": 3, "material": 0 },
+        ] }],
+        // The default is metal, which looks black without an environment to mirror.
+        "materials": [{ "name": "Colours", "pbrMetallicRoughness": {
+            "baseColorTexture": { "index": 0 }, "metallicFactor": 0, "roughnessFactor": 1,
+        } }],
+        "textures": [{ "source": 0, "sampler": 0 }],
+        "samplers": [
+            { "magFilter": LINEAR, "minFilter": LINEAR_MIPMAP_LINEAR, "wrapS": CLAMP_TO_EDGE, "wrapT": CLAMP_TO_EDGE },
+        ],
+        "images": [{ "name": "Colours", "bufferView": 4, "mimeType": "image/jpeg" }],
+        "accessors": [
+            { "bufferView": 0, "componentType": FLOAT, "count": count, "type": "VEC3",
+              "min": low.to_array(), "max": high.to_array() },
+            { "bufferView": 1, "componentType": FLOAT, "count": count, "type": "VEC3" },
+            { "bufferView": 2, "componentType": FLOAT, "count": count, "type": "VEC2" },
+            { "bufferView": 3, "componentType": UNSIGNED_INT, "count": 3 * mesh.textured.len(), "type": "SCALAR" },
+        ],
+        "bufferViews": views,
+        "buffers": [{ "byteLength": offset }],
+    });
+    let chunks =
+        [chunk(b"JSON", description.to_string().into_bytes(), b' '), chunk(b"BIN\0", parts.concat(), 0)]
+            .concat();
+    Ok([b"glTF".as_slice(), &2_u32.to_le_bytes(), &(12 + chunks.len() as u32).to_le_bytes(), &chunks]
+        .concat())
+}
+
+fn chunk(kind: &[u8; 4], mut content: Vec<u8>, padding: u8) -> Vec<u8> {
+    content.resize(content.len().next_multiple_of(4), padding);
+    [(content.len() as u32).to_le_bytes().as_slice(), kind, &content].concat()
+}
