@@ -102,6 +102,17 @@ test("`-` is standard output, and `~` the home folder", options, async () => {
     assert.deepEqual(await readdir(work), []);
 });
 
+test("an ending or --mesh asks for a mesh", options, async () => {
+    const { network, work, works, refuses } = await user();
+    await works(["make", "--task", network.task, "-o", "a.stl", "--size", "50", "--triangles", "1000"]);
+    const stl = await readFile(join(work, "a.stl"));
+    assert.ok(stl.readUInt32LE(80) <= 1000 && stl.length === 84 + 50 * stl.readUInt32LE(80));
+    const { files } = JSON.parse(await works(["make", "--task", network.task, "--mesh", "--json"]));
+    assert.match(await readFile(join(work, files[0].mesh), "latin1"), /^glTF.*baseColorTexture/s);
+    await refuses(["a red robot", "--mesh", "-o", "a.ply"], /no format of meshes/);
+    await refuses(["a red robot", "--size", "50", "-o", "a.obj"], /leave out --size/);
+});
+
 test("keys and addresses are taken as they were pasted", options, async () => {
     const { network, run, works, refuses } = await user();
     const admin = (await readFile(join(network.folder, "data", "admin-key"), "utf8")).trim();

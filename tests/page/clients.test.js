@@ -88,6 +88,8 @@ test("an assistant makes an object, sees it, and saves it in its folder alone", 
     await until(async () => (await call("look_at_object", { task })).content[1]?.type === "image");
     assert.match((await call("save_object", { task, file: "robot.sog" })).content[0].text, /^saved/);
     assert.match(await readFile(join(network.folder, "robot.sog"), "latin1"), /^PK/);
+    await call("save_object", { task, file: "mesh.glb", mesh: "True" });
+    assert.match(await readFile(join(network.folder, "mesh.glb"), "latin1"), /^glTF.*baseColorTexture/s);
     for (const file of ["robot.sog", "../robot.sog", "robot.sh"]) {
         assert.ok((await call("save_object", { task, file })).isError, file);
     }

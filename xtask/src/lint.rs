@@ -33,7 +33,7 @@ const SHEAR: Environment = Environment {
     module: "sys",
 };
 
-/// The checkers of the Python that corrects the engine, and of that which calls generated clients.
+/// The checkers of the Python that corrects the engine, and of that which calls others' programs in `tests/clients`.
 const PYTHON_CHECKERS: Environment = Environment {
     name: "python-checkers",
     recipe: &[&["install", "ruff==0.17.5", "mypy==2.4.1"]],
@@ -78,7 +78,11 @@ fn check_python(workspace: &Workspace) -> anyhow::Result<()> {
     let python = PYTHON_CHECKERS.programs(workspace)?.join("python");
     for check in [&["ruff", "format", "--check"][..], &["ruff", "check"], &["mypy"]] {
         let mut command = Command::new(&python);
-        command.arg("-m").args(check).args([".", "../../tests/clients/generated.py"]);
+        command.arg("-m").args(check).args([
+            ".",
+            "../../tests/clients/generated.py",
+            "../../tests/clients/meshes.py",
+        ]);
         command.current_dir(workspace.root.join("xtask/engines"));
         process::succeed(&mut command, CHECK_LIMIT)?;
     }

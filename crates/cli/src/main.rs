@@ -186,7 +186,7 @@ mod tests {
     }
 
     /// Commands whose output is no list for people: nothing, one line, a log, a script, or JSON in any case.
-    const WITHOUT_A_LIST: [&str; 25] = [
+    const WITHOUT_A_LIST: [&str; 26] = [
         "sn17 admin export",
         "sn17 admin metagraph get",
         "sn17 admin metagraph put",
@@ -210,6 +210,7 @@ mod tests {
         "sn17 spz compress",
         "sn17 spz convert",
         "sn17 spz decompress",
+        "sn17 spz mesh",
         // It prints JSON anyway.
         "sn17 policy",
         // A show for people.

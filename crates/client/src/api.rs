@@ -10,10 +10,10 @@ use sn17_core::TaskId;
 use sn17_program::host;
 use sn17_program::proxy::{self, Proxy};
 use sn17_program::trust::{self, Trust};
-use sn17_splat::Export;
 use sn17_wire::v1::{Problem, ShareBody, Status, TaskBody, TaskResult};
 
 use super::picture::Source;
+use super::saved::Saved;
 
 /// Maximum size of an answer: eight times the largest result by the default policy.
 const ANSWER_BYTES_MAX: usize = 256 << 20;
@@ -114,9 +114,9 @@ impl Api {
     }
 
     /// A result's splats. They are converted here: the download is smaller, and every version of the network has it.
-    pub(super) async fn splats(&self, result: &TaskResult, format: Export) -> anyhow::Result<Vec<u8>> {
+    pub(super) async fn saved_as(&self, result: &TaskResult, format: Saved) -> anyhow::Result<Vec<u8>> {
         let splats = result.splats.as_ref().context("the task has not ended yet")?;
-        Ok(format.convert(self.file(&splats.spz).await?, &sn17_splat_file::own_limits())?)
+        format.encode(self.file(&splats.spz).await?)
     }
 
     fn about(&self, method: Method, id: &str, rest: &str) -> anyhow::Result<RequestBuilder> {

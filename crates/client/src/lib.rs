@@ -6,6 +6,8 @@ pub mod api;
 pub mod login;
 pub mod make;
 pub mod mcp;
+mod mesh;
 mod numbers;
 mod picture;
+mod saved;
 pub mod spz;

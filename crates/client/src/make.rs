@@ -10,14 +10,15 @@ use serde_json::{Value, json};
 use sn17_program::output::{Output, check_file, check_folder};
 use sn17_program::terminal::{print_json, printable};
 use sn17_program::{runtime, stop_signal};
-use sn17_splat::Export;
 use sn17_wire::v1::{TaskBody, TaskResult};
 
 use super::api::{Api, describe, is_open, progress};
 use super::login::AccessArgs;
 use super::picture::Source;
 use super::{numbers, picture};
-use crate::spz::{Target, format_of};
+use crate::mesh::MeshArgs;
+use crate::saved::Saved;
+use crate::spz::Target;
 
 #[derive(Args, Debug)]
 #[command(group = ArgGroup::new("wish").required(true))]
@@ -31,12 +32,17 @@ pub struct MakeArgs {
     /// Go on with this task instead of asking for a new one.
     #[arg(long, value_name = "ID", group = "wish")]
     task: Option<String>,
-    /// The file to write: .spz, .glb, .sog, .splat or .ply; `-` is standard output [default: a new .spz, named after the task].
+    /// The file to write: .spz, .glb, .sog, .splat or .ply, or a mesh as .obj, .stl, .3mf or .usdz; `-` is standard output [default: a new .spz, named after the task].
     #[arg(long, short, value_name = "FILE", value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
     out: Option<Output>,
     /// The format, where the ending does not say it.
-    #[arg(long)]
+    #[arg(long, conflicts_with_all = ["mesh", "triangles", "size"])]
     to: Option<Target>,
+    /// Save a mesh instead of splats: a textured GLB, unless the ending names another format.
+    #[arg(long)]
+    mesh: bool,
+    #[command(flatten)]
+    shape: MeshArgs,
     /// Ask so many miners, and save all their results: FILE, FILE-2 and so on [default: the best of all].
     #[arg(long, short = 'n', value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
     results: Option<u8>,
@@ -62,7 +68,7 @@ pub struct MakeArgs {
 pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
     let image = image(args)?;
     let out = args.out.as_ref().and_then(Output::file);
-    let format = format_of(args.to, out.unwrap_or(Path::new("object.spz")))?;
+    let format = Saved::of(out, args.to, args.mesh, args.shape)?;
     runtime()?.block_on(async {
         let api = args.access.api()?;
         // What can be wrong with the files is found before a task is paid for.
@@ -135,7 +141,7 @@ async fn follow(api: &Api, mut task: TaskBody) -> anyhow::Result<TaskBody> {
     Ok(task)
 }
 
-async fn finish(args: &MakeArgs, api: &Api, mut task: TaskBody, format: Export) -> anyhow::Result<()> {
+async fn finish(args: &MakeArgs, api: &Api, mut task: TaskBody, format: Saved) -> anyhow::Result<()> {
     let id: sn17_core::TaskId = task.id.parse()?;
     let named = || Output::File(format!("object-{:08x}.{}", id.0 & 0xffff_ffff, format.ending()).into());
     let first = args.out.clone().unwrap_or_else(named);
@@ -160,8 +166,8 @@ async fn finish(args: &MakeArgs, api: &Api, mut task: TaskBody, format: Export) 
 }
 
 /// Writes a result, and a picture of it.
-async fn save(api: &Api, result: &TaskResult, format: Export, file: &Output) -> anyhow::Result<Value> {
-    file.write(&api.splats(result, format).await?)?;
+async fn save(api: &Api, result: &TaskResult, format: Saved, file: &Output) -> anyhow::Result<Value> {
+    file.write(&api.saved_as(result, format).await?)?;
     let mut written = None;
     if let Some(picture) = picture_of(file).map(Output::File) {
         match api.file(&result.pictures.front).await {
@@ -172,7 +178,8 @@ async fn save(api: &Api, result: &TaskResult, format: Export, file: &Output) -> 
             Err(error) => eprintln!("no picture: {}", printable(&error.to_string())),
         }
     }
-    Ok(json!({ "splat": file.to_string(), "picture": written }))
+    let kind = if matches!(format, Saved::Mesh(..)) { "mesh" } else { "splat" };
+    Ok(json!({ kind: file.to_string(), "picture": written }))
 }
 
 /// `robot.glb.png`, since `robot.png` may be the user's own. None beside a pipe or a device.

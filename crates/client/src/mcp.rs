@@ -28,7 +28,8 @@ use sn17_wire::v1::{TaskBody, TaskResult};
 use super::api::{Api, describe, is_open, progress};
 use super::login::AccessArgs;
 use super::picture::{self, DECODED_BYTES_MAX, Source};
-use crate::spz::format_of;
+use crate::mesh::MeshArgs;
+use crate::saved::Saved;
 use folder::Folder;
 
 /// What an assistant is told of the tools.
@@ -59,7 +60,7 @@ enum Call {
     #[serde(rename = "look_at_object")]
     Look { task: String, rank: Option<usize> },
     #[serde(rename = "save_object")]
-    Save { task: String, file: PathBuf, rank: Option<usize> },
+    Save { task: String, file: PathBuf, rank: Option<usize>, mesh: Option<bool> },
     #[serde(rename = "share_object")]
     Share { task: String },
 }
@@ -97,7 +98,9 @@ impl ServerHandler for Tools {
         );
         ServerConfig::new(ServerCapabilities::builder().enable_tools().build())
             .with_server_info(Implementation::new("sn17", env!("CARGO_PKG_VERSION")))
-            .with_instructions(format!("Makes 3D objects as Gaussian splats, not as meshes. {files}"))
+            .with_instructions(format!(
+                "Makes 3D objects as Gaussian splats, and saves them as splats or as meshes. {files}"
+            ))
     }
 
     async fn list_tools(
@@ -144,7 +147,9 @@ impl Tools {
             Call::Look { task, rank } => {
                 look(&api, api.task(&task).await.context("`task`")?, rank, context).await?
             }
-            Call::Save { task, file, rank } => vec![text(&self.save(&api, &task, &file, rank).await?)],
+            Call::Save { task, file, rank, mesh } => {
+                vec![text(&self.save(&api, &task, &file, rank, mesh == Some(true)).await?)]
+            }
             Call::Share { task } => vec![text(&serde_json::to_string(&api.share(&task).await?)?)],
         };
         if !given.ignored.is_empty() {
@@ -178,17 +183,24 @@ impl Tools {
         Ok((None, Some(file.map_or(source, Source::File))))
     }
 
-    async fn save(&self, api: &Api, task: &str, file: &Path, rank: Option<usize>) -> anyhow::Result<String> {
+    async fn save(
+        &self,
+        api: &Api,
+        task: &str,
+        file: &Path,
+        rank: Option<usize>,
+        is_mesh: bool,
+    ) -> anyhow::Result<String> {
         let folder = Folder::open(self.folder.as_deref())?;
         let file = picture::path_of(file).and_then(|file| folder.inside(&file)).context("`file`")?;
-        let format = format_of(None, &file).context("`file`")?;
+        let format = Saved::of(Some(&file), None, is_mesh, MeshArgs::default()).context("`file`")?;
         let taken = || format!("cannot write {}; choose another name for `file`", file.display());
         anyhow::ensure!(!file.exists(), "{}: it exists, and no file is replaced", taken());
         let task = api.task(task).await.context("`task`")?;
         let result = ranked(&task, rank)?;
         file.parent().map(std::fs::create_dir_all).transpose().with_context(taken)?;
         check_file(&file).context("`file`")?;
-        let bytes = api.splats(result, format).await?;
+        let bytes = api.saved_as(result, format).await?;
         if let Err(error) = File::create_new(&file).with_context(taken)?.write_all(&bytes) {
             // A part of a file would keep the next call from this name.
             let _ = std::fs::remove_file(&file);

@@ -1,4 +1,4 @@
-//! `sn17 spz`: describes splat files, and converts them between formats.
+//! `sn17 spz`: describes splat files, converts them between formats, and makes meshes of them.
 
 use std::fs::File;
 use std::io::Read;
@@ -12,6 +12,8 @@ use sn17_splat::{
     Container, Export, Format, Imported, Info, Normals, SplatError, Splats, SpzDialect, encode_spz, inspect,
     write_ply,
 };
+
+use crate::mesh::{self, MeshArgs};
 
 /// Bytes of a file that are enough for its header, whatever its format.
 const HEADER_BYTES: u64 = 256 << 10;
@@ -63,6 +65,19 @@ enum SpzCommand {
         #[arg(long)]
         to: Option<Target>,
         /// Turn the object by 180° around the x axis. In most PLY files of scans y points down, in Niantic's SPZ up.
+        #[arg(long)]
+        upside_down: bool,
+    },
+    /// Make a closed, coloured mesh of a splat, for Blender, games, printers and AR.
+    Mesh {
+        /// A splat file of any kind: PLY, SPZ, .splat, .ksplat, .sog or glTF.
+        input: PathBuf,
+        /// The file to write: .glb, .obj, .stl, .3mf or .usdz; `-` is a GLB on standard output.
+        #[arg(value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
+        output: Output,
+        #[command(flatten)]
+        shape: MeshArgs,
+        /// Turn the object by 180° around the x axis. In most PLY files of scans y points down.
         #[arg(long)]
         upside_down: bool,
     },
@@ -119,7 +134,8 @@ pub(crate) fn format_of(named: Option<Target>, file: &Path) -> anyhow::Result<Ex
 pub fn run(args: &SpzArgs) -> anyhow::Result<()> {
     if let SpzCommand::Compress { input, output, .. }
     | SpzCommand::Decompress { input, output }
-    | SpzCommand::Convert { input, output, .. } = &args.command
+    | SpzCommand::Convert { input, output, .. }
+    | SpzCommand::Mesh { input, output, .. } = &args.command
     {
         output.check(Some(input))?;
     }
@@ -137,14 +153,26 @@ pub fn run(args: &SpzArgs) -> anyhow::Result<()> {
                 to.is_some() || output.file().is_some(),
                 "name the format for standard output with --to"
             );
-            let format = format_of(*to, output.file().unwrap_or(Path::new("")))?;
-            let mut splats = sn17_splat_file::read_and_tell(input)?.splats;
-            if *upside_down {
-                splats.turn_upside_down();
-            }
-            write_as(&splats, format, output)
+            let format = format_of(*to, output.file().unwrap_or(Path::new("")))
+                .map_err(|error| anyhow::anyhow!("{error}; `sn17 spz mesh` writes meshes"))?;
+            write_as(&read_turned(input, *upside_down)?, format, output)
+        }
+        SpzCommand::Mesh { input, output, shape, upside_down } => {
+            let format = mesh::mesh_format_of(output.file())?;
+            let options = shape.options(format)?;
+            let (file, triangles) = mesh::encode(read_turned(input, *upside_down)?, format, options)?;
+            output.write(&file)?;
+            output.say(&format!("{output}: {triangles} triangles, {} bytes", file.len()))
         }
     }
+}
+
+fn read_turned(input: &Path, is_upside_down: bool) -> anyhow::Result<Splats> {
+    let mut splats = sn17_splat_file::read_and_tell(input)?.splats;
+    if is_upside_down {
+        splats.turn_upside_down();
+    }
+    Ok(splats)
 }
 
 fn info(path: &Path, json: bool) -> anyhow::Result<()> {

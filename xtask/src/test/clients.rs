@@ -1,4 +1,5 @@
-//! Others' programs as clients of `sn17 serve`: generated clients, an assistant's, nginx, and an engine in a browser.
+//! Others' programs as clients of `sn17 serve`: generated clients, an assistant's, nginx, an engine in a browser, and
+//! readers of meshes.
 
 use std::env;
 use std::path::PathBuf;
@@ -30,6 +31,23 @@ const GENERATORS: Environment = Environment {
     ]],
     module: "openapi_python_client",
 };
+
+/// Readers of meshes.
+const MESH_READERS: Environment = Environment {
+    name: "mesh-readers",
+    recipe: &[&[
+        "install",
+        "trimesh==5.2.6",
+        "usd-core==26.11",
+        "lxml==6.2.1",
+        "networkx==3.6.1",
+        "pillow==13.0.0",
+    ]],
+    module: "trimesh",
+};
+/// Blender as a module, which takes 1 GB.
+const BLENDER: Environment =
+    Environment { name: "blender", recipe: &[&["install", "bpy==5.0.1"]], module: "bpy" };
 
 /// A program that the tests are told of by a variable, unless that is set already.
 struct Tool {
@@ -68,8 +86,14 @@ pub(crate) fn run(workspace: &Workspace, report: &Report) {
         return;
     }
     page::check_scripts("clients", &folder, report);
-    let python = report.check("client generators", || Ok(GENERATORS.programs(workspace)?.join("python")));
-    let mut variables = Vec::from_iter(python.map(|program| ("SN17_PYTHON", program)));
+    let pythons = [("SN17_PYTHON", GENERATORS), ("SN17_MESH_READERS", MESH_READERS)];
+    let mut variables = Vec::new();
+    for (variable, environment) in
+        pythons.into_iter().chain(workspace.is_full.then_some(("SN17_BLENDER", BLENDER)))
+    {
+        let python = report.check(environment.name, || Ok(environment.programs(workspace)?.join("python")));
+        variables.extend(python.map(|program| (variable, program)));
+    }
     for tool in TOOLS {
         let program = report.check(tool.name, || tool.program(workspace));
         variables.extend(program.map(|program| (tool.variable, program)));

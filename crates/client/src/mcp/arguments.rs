@@ -53,6 +53,10 @@ fn typed(name: &str, property: &Value, value: &Value) -> Result<Value, String> {
             Err("must be a text".into())
         };
     }
+    if property["type"] == "boolean" {
+        let truth = text.trim().to_ascii_lowercase().parse::<bool>();
+        return truth.map(Value::from).map_err(|_| "must be true or false".into());
+    }
     if name == "seed" {
         return numbers::seed(&text).map(Value::from);
     }
