@@ -663,7 +663,12 @@ Resources:
                 Effect: Allow
                 Action: s3:GetObject
                 Resource: !Sub "${Bucket.Arn}/duels/*"
-              # The pictures of results, which go with a task that its client deletes.
+              # It makes the mesh of a result when that is first asked for.
+              - Sid: Meshes
+                Effect: Allow
+                Action: [s3:AbortMultipartUpload, s3:PutObject]
+                Resource: !Sub "${Bucket.Arn}/previews/meshes/*"
+              # The pictures and meshes of results, which go with a task that its client deletes.
               - Sid: Previews
                 Effect: Allow
                 Action: [s3:DeleteObject, s3:GetObject]
@@ -982,6 +987,10 @@ Resources:
                 Effect: Allow
                 Action: s3:GetObject
                 Resource: [!Sub "${Bucket.Arn}/kept/*", !Sub "${Bucket.Arn}/previews/*", !Sub "${Bucket.Arn}/submissions/*"]
+              - Sid: MeshesToDeliver
+                Effect: Allow
+                Action: [s3:DeleteObject, s3:PutObject]
+                Resource: !Sub "${Bucket.Arn}/previews/meshes/*"
               # Batches of prompts are made of submissions, which go then.
               - Sid: Prompts
                 Effect: Allow

@@ -4,7 +4,6 @@ use std::sync::{Arc, OnceLock};
 
 use axum::Router;
 use sn17_app::{GatewayName, PromptCheck};
-use sn17_aws::native;
 use sn17_http::{
     AdminKey, Following, HttpOptions, Pictures, PlatformLimit, RateLimits, RosterSource, Routes,
 };
@@ -23,7 +22,7 @@ pub async fn gateway(started: &Started, moderation: Option<ModerationSettings>) 
     let (key_secret, admin_key) =
         tokio::try_join!(clients.key_secret(&secrets.api_key), clients.secret(&secrets.admin_key))?;
     // The sweeper sends webhooks. Here their addresses are checked, while the client can still be told.
-    let mut app = native::app(settings, clients, host, Some(key_secret))?.with_webhooks(outside.webhooks()?);
+    let mut app = started.app_for_clients(Some(key_secret))?;
     if let Some(moderation) = moderation {
         let moderator = Arc::new(Moderator::new(moderation, clients.clone(), host.clone()));
         let check = PromptCheck::new(settings.deployment()?.refused_words.clone()).asking(move |prompt| {

@@ -77,12 +77,13 @@ impl Started {
         Ok(Arc::new(native::app(&self.settings, &self.clients, &self.host, key_secret)?))
     }
 
-    /// The use cases of the function that sends clients' webhooks.
+    /// The same with what clients' files need: webhooks, deliveries and meshes.
     ///
     /// # Errors
     /// If the function's role runs no use cases.
-    pub fn app_with_webhooks(&self) -> anyhow::Result<Arc<App>> {
-        let app = native::app(&self.settings, &self.clients, &self.host, None)?;
-        Ok(Arc::new(app.with_webhooks(self.outside.webhooks()?)))
+    pub fn app_for_clients(&self, key_secret: Option<KeySecret>) -> anyhow::Result<App> {
+        let app = native::app(&self.settings, &self.clients, &self.host, key_secret)?;
+        let app = app.with_meshes(sn17_mesh::of_result, |work| drop(tokio::task::spawn_blocking(work)));
+        Ok(app.with_webhooks(self.outside.webhooks()?))
     }
 }

@@ -57,9 +57,9 @@ async function make(network, call, body) {
 }
 
 /** Every file that the task names arrives as it is. @type {(network: Network, call: Call, task: any) => Promise<void>} */
-async function checkFiles(network, call, { id, results: [{ pictures, splats }] }) {
-    const paths = Object.values({ ...pictures, ...splats });
-    assert.equal(paths.length, 11);
+async function checkFiles(network, call, { id, results: [{ pictures, splats, meshes }] }) {
+    const paths = Object.values({ ...pictures, ...splats }).concat(meshes.stl, meshes.usdz);
+    assert.equal(paths.length, 13);
     for (const path of paths) {
         const parameters = { id, number: 1, file: path.split("/").pop() };
         assert.ok((await download(network, path)).equals(await call("file", parameters)), path);

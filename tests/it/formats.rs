@@ -61,7 +61,7 @@ async fn a_usual_result_opens_in_the_viewer_and_downloads_in_every_format(host: 
 }
 
 /// A task that has ended with this result.
-async fn succeeded(server: &Server, spz: &[u8]) -> String {
+pub(crate) async fn succeeded(server: &Server, spz: &[u8]) -> String {
     let id = server.add_task("a cloud of coloured dust").await;
     let miner = server.miner(1);
     let task = miner.task(server).await;

@@ -46,6 +46,7 @@ mod in_process;
 mod judges;
 mod large_files;
 mod memory;
+mod meshes;
 mod miner;
 mod mining;
 mod operators;

@@ -13,7 +13,8 @@ const ENVIRONMENTS: [&str; 2] = ["staging", "production"];
 const SECRETS: [&str; 4] =
     ["SN17_API_KEY_SECRET", "SN17_ADMIN_KEY", "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"];
 /// Optional variables that every environment names, since they must agree with the stack's.
-const NAMED: [&str; 5] = ["SN17_SHARDS", "SN17_POLICY", "SN17_REFUSED_WORDS", "SN17_JUDGE", "SN17_STAGE"];
+const NAMED: [&str; 6] =
+    ["SN17_STACK_URL", "SN17_SHARDS", "SN17_POLICY", "SN17_REFUSED_WORDS", "SN17_JUDGE", "SN17_STAGE"];
 
 fn manifest() -> Table {
     fs::read_to_string(MANIFEST).unwrap().parse().unwrap()

@@ -1,6 +1,6 @@
 //! The files of a result, by their names in the API.
 
-use sn17_splat::Export;
+use sn17_splat::{Export, MeshFormat};
 
 use crate::pictures::Picture;
 
@@ -10,10 +10,11 @@ pub enum FileKind {
     Picture(Picture),
     /// Its splats in a format.
     Splat(Export),
+    Mesh(MeshFormat),
 }
 
 impl FileKind {
-    const ALL: [(&str, Self); 11] = [
+    const ALL: [(&str, Self); 16] = [
         ("splat.v2.spz", Self::Splat(Export::SpzV2)),
         ("splat.v4.spz", Self::Splat(Export::SpzV4)),
         ("splat.glb", Self::Splat(Export::Glb)),
@@ -22,6 +23,11 @@ impl FileKind {
         ("splat.splat", Self::Splat(Export::Records)),
         ("splat.spz", Self::Splat(Export::Network)),
         ("unpacked.spz", Self::Splat(Export::Unpacked)),
+        ("mesh.glb", Self::Mesh(MeshFormat::Glb)),
+        ("mesh.obj", Self::Mesh(MeshFormat::Obj)),
+        ("mesh.stl", Self::Mesh(MeshFormat::Stl)),
+        ("mesh.3mf", Self::Mesh(MeshFormat::ThreeMf)),
+        ("mesh.usdz", Self::Mesh(MeshFormat::Usdz)),
         ("front.png", Self::Picture(Picture::Front)),
         ("grid.png", Self::Picture(Picture::Grid)),
         ("turntable.webp", Self::Picture(Picture::Turntable)),

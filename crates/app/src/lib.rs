@@ -17,6 +17,7 @@ mod leaving;
 mod lending;
 mod library;
 mod loaded_prompt;
+mod meshes;
 mod miners;
 mod pictures;
 pub mod ports;
@@ -60,6 +61,7 @@ pub use keys::{AddKeyError, Caller, KeyLimits, KeyRow, KeySecret, NewKey};
 pub use lending::{ReceivedSplat, ReturnError};
 pub use library::{Library, LibraryIndex, Pages};
 pub use loaded_prompt::LoadedPrompt;
+pub use meshes::NoMesh;
 pub use miners::{Admission, AssignedTask, PullAnswer};
 pub use pictures::{Picture, Previews};
 pub use ports::Disposition;
@@ -132,6 +134,7 @@ pub struct App {
     cluster: cluster::Cluster,
     memory: status::Memory,
     outbox: webhooks::Outbox,
+    meshes: Option<meshes::Maker>,
     /// Average time to score a submission in this process, in milliseconds; 0 before the first one.
     pace_ms: AtomicU64,
     /// Average wait per submission ahead in the queue, in milliseconds, from requests that waited for a verdict.
@@ -169,6 +172,7 @@ impl App {
             cluster: cluster::Cluster::default(),
             memory: status::Memory::new(started),
             outbox: webhooks::Outbox::default(),
+            meshes: None,
             pace_ms: AtomicU64::new(0),
             wait_pace_ms: AtomicU64::new(scoring::PACE_UNKNOWN_MS),
         }

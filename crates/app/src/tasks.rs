@@ -8,9 +8,11 @@ use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{LoadSpec, Step, Stored, View};
 use sn17_core::state::{Item, Key, Prompt, Task, TaskResult, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs, index, task};
+use sn17_splat::MeshFormat;
 
 use crate::clients::prompt_key;
 use crate::keeping::blobs_of;
+use crate::meshes::mesh_key;
 use crate::pictures::preview_keys;
 use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
 use crate::{App, Caller};
@@ -132,7 +134,7 @@ impl App {
         Ok(true)
     }
 
-    /// Deletes a task of this caller with its prompt, its pictures and its splats; an open one is cancelled first. The proof
+    /// Deletes a task of this caller with its prompt, its pictures, splats and meshes; an open one is cancelled first. The proof
     /// of the miners' consent stays (SB-5), without the prompt. A submission that waits for its score is left to expire.
     /// False if the caller has no such task.
     ///
@@ -146,6 +148,9 @@ impl App {
         let makers = task.holders.iter().map(|holder| holder.hotkey);
         let makers: Vec<Hotkey> = makers.chain(task.loans.iter().map(|loan| loan.validator)).collect();
         let mut blobs: Vec<BlobKey> = makers.iter().flat_map(|hotkey| preview_keys(id, *hotkey)).collect();
+        for result in &task.results {
+            blobs.extend(MeshFormat::ALL.iter().map(|format| mesh_key(id, result.hotkey, *format)));
+        }
         for hotkey in makers {
             blobs.extend(self.forget_submission(id, hotkey).await?.map(BlobKey));
         }

@@ -18,6 +18,7 @@
 //! | `SN17_API_KEY_SECRET_ID`, `SN17_ADMIN_KEY_SECRET_ID` | gateway | where Secrets Manager keeps the two secrets |
 //! | `SN17_EDGE_URL` | gateway, miner, edge | optional: the edge that takes bodies above Lambda's 6 MiB; for an edge itself, the address that validators are told, unless requests name it |
 //! | `SN17_PUBLIC_URL` | gateway, edge | optional: what links begin with; unless set, an edge's `SN17_EDGE_URL`, or else the address that each client has used |
+//! | `SN17_STACK_URL` | edge | optional: the stack's own address, whose function makes the meshes that an edge cannot |
 //! | `SN17_FRONT_SECRET` | gateway, miner | optional: secret of the distribution; requests without it are refused |
 //! | `SN17_STAGE` | gateway, miner, chain, edge | name of this deployment in metrics, `local` unless set |
 //! | `SN17_API_KEY_SECRET`, `SN17_ADMIN_KEY` | edge | the two secrets themselves, at least 32 characters each |
@@ -173,6 +174,7 @@ impl Role {
                 Judge,
                 EdgeUrl,
                 PublicUrl,
+                StackUrl,
                 Stage,
             ],
         }
@@ -199,6 +201,7 @@ pub enum Variable {
     AdminKeySecretId,
     EdgeUrl,
     PublicUrl,
+    StackUrl,
     FrontSecret,
     Stage,
     ApiKeySecret,
@@ -231,6 +234,7 @@ impl Variable {
             Self::AdminKeySecretId => "SN17_ADMIN_KEY_SECRET_ID",
             Self::EdgeUrl => "SN17_EDGE_URL",
             Self::PublicUrl => "SN17_PUBLIC_URL",
+            Self::StackUrl => "SN17_STACK_URL",
             Self::FrontSecret => "SN17_FRONT_SECRET",
             Self::Stage => "SN17_STAGE",
             Self::ApiKeySecret => "SN17_API_KEY_SECRET",
@@ -259,6 +263,8 @@ pub struct Settings {
     pub edge_url: Option<String>,
     /// What links begin with, if not with the address that each client has used.
     pub public_url: Option<PublicUrl>,
+    /// Where an edge sends those who ask for a mesh that is not made yet.
+    pub stack_url: Option<PublicUrl>,
     /// The secret that the distribution adds to each request.
     pub front_secret: Option<Secret>,
     /// How AWS is reached, and the secrets themselves; only for an edge.
@@ -375,13 +381,26 @@ impl Settings {
         // Only for an edge is that its own address.
         let own_url = edge_url.as_deref().filter(|_| role == Role::Edge).and_then(PublicUrl::of_url);
         let public_url = reader.optional(Variable::PublicUrl, str::parse).or(own_url);
+        let stack_url = reader.optional(Variable::StackUrl, str::parse);
         let front_secret = reader.optional(Variable::FrontSecret, secret);
         let access = role.variables().contains(&Variable::Region).then(|| reader.access());
         let stage = reader.optional(Variable::Stage, stage).unwrap_or_else(|| STAGE_DEFAULT.to_owned());
         if !reader.faults.is_empty() {
             return Err(SettingsError(reader.faults));
         }
-        Ok(Self { role, table, queues, network, secrets, edge_url, public_url, front_secret, access, stage })
+        Ok(Self {
+            role,
+            table,
+            queues,
+            network,
+            secrets,
+            edge_url,
+            public_url,
+            stack_url,
+            front_secret,
+            access,
+            stage,
+        })
     }
 
     /// What the use cases need.

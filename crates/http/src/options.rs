@@ -59,6 +59,8 @@ pub struct HttpOptions {
     pub gateway: Option<GatewayName>,
     /// What links to this network begin with. None for the address that each client has used.
     pub public_url: Option<PublicUrl>,
+    /// The host that makes meshes, if this one makes none. Requests for one that is not made yet are redirected there.
+    pub meshes_at: Option<PublicUrl>,
     /// The version of the models that score, such as `open-2`, from when the host knows it.
     pub models_version: Arc<OnceLock<String>>,
     /// Called for every request. If it is set, the host counts the requests, and `/metrics` does not.
@@ -188,6 +190,7 @@ impl Default for HttpOptions {
             sends_zstd: true,
             gateway: None,
             public_url: None,
+            meshes_at: None,
             models_version: Arc::default(),
             observer: None,
             roster_from: RosterSource::File,

@@ -319,6 +319,7 @@ async fn app(
     let prompts = PromptBook::new(prompts, images);
     let webhooks = if config.private_webhooks { WebhookSender::anywhere() } else { WebhookSender::new() };
     let app = App::new(ports, host::host(clock), policy, validator, secret, prompts);
+    let app = app.with_meshes(sn17_mesh::of_result, |work| drop(tokio::task::spawn_blocking(work)));
     Ok(app.with_webhooks(Arc::new(webhooks?)))
 }
 

@@ -4,6 +4,7 @@ mod create;
 #[cfg(feature = "openapi")]
 mod description;
 mod extras;
+mod meshes;
 mod problem;
 mod task;
 
@@ -16,6 +17,7 @@ pub use create::{CreateTask, FieldError, ImageSource, chosen_seed, read_deliveri
 #[cfg(feature = "openapi")]
 pub use description::{BatchBody, CreateTaskBody, CreateTaskForm, TaskEvent};
 pub use extras::{DeliveryBody, ShareBody, ShareRequest, SharedResult, Storage, TryBody, WebhookState};
+pub use meshes::Meshes;
 pub use problem::{Problem, ProblemKind, WrongField};
 pub use task::{
     BatchItem, BatchReply, Comparison, Measured, Pictures, RESULT_PICTURES, Splats, Status, TaskBody,

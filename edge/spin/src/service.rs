@@ -24,8 +24,13 @@ pub(crate) async fn router() -> Result<Router, SettingsError> {
     let observer = telemetry::observer(edge.settings().stage.clone());
     let gateway = edge.settings().edge_url.as_deref().and_then(GatewayName::of_url);
     let public_url = edge.settings().public_url.clone();
-    let options =
-        HttpOptions { gateway, public_url, ..HttpOptions::edge(AdminKey::new(edge.admin_key()), observer) };
+    let meshes_at = edge.settings().stack_url.clone();
+    let options = HttpOptions {
+        gateway,
+        public_url,
+        meshes_at,
+        ..HttpOptions::edge(AdminKey::new(edge.admin_key()), observer)
+    };
     // If two requests get here at the same time, both use the router that was stored first.
     Ok(ROUTER.get_or_init(|| sn17_http::router(edge.app(), options)).clone())
 }

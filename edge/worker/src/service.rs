@@ -82,6 +82,7 @@ impl Service {
         let options = HttpOptions {
             gateway,
             public_url: edge.settings().public_url.clone(),
+            meshes_at: edge.settings().stack_url.clone(),
             ..HttpOptions::edge(AdminKey::new(edge.admin_key()), console::observer())
         };
         let router = sn17_http::router(edge.app(), options);

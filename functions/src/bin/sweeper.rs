@@ -16,7 +16,7 @@ async fn main() -> Result<(), Error> {
     init_telemetry();
     let started = Started::from_env(Role::Sweeper).await?;
     let sweeper = Arc::new(Sweeper::new(
-        started.app_with_webhooks()?,
+        started.app_for_clients(None)?.into(),
         native::queue(&started.settings, &started.clients, &started.host),
         native::blobs(&started.settings.deployment()?.bucket, &started.clients, &started.host),
         Snapshots::new(started.clients.dynamodb(), &started.settings.table),

@@ -24,7 +24,10 @@ fn edges_may_do_what_the_http_functions_may_and_no_more() {
     };
     let sweeper: BTreeSet<Permission> =
         permissions(root.properties("SweeperRole")).filter(|permission| !imports(permission)).collect();
-    let is_kept = |(action, _): &&Permission| action.starts_with("dynamodb:") || action.starts_with("s3:");
+    // No edge makes meshes. It reads and deletes them as previews.
+    let is_kept = |(action, resource): &&Permission| {
+        action.starts_with("dynamodb:") || (action.starts_with("s3:") && !resource.ends_with("/meshes/*"))
+    };
     let expected: BTreeSet<&Permission> = http.union(&sweeper).filter(is_kept).collect();
     let edge = Template::load(EDGE);
     let edges: BTreeSet<Permission> = permissions(edge.properties("Edges")).collect();

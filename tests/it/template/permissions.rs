@@ -15,6 +15,8 @@ use super::{FUNCTIONS, JUDGE, ROOT, TEMPLATES, WORKERS};
 pub(super) const BLOB_PREFIXES: [&str; 5] = ["duels/", "kept/", "previews/", "prompts/", "submissions/"];
 /// The same for what never expires.
 const LASTING_PREFIXES: [&str; 3] = ["library/", "models/", "own/"];
+/// The one kind of preview that others than scorers write.
+const MESHES_PREFIX: &str = "previews/meshes/";
 
 /// Actions for which AWS knows no resource (Service Authorization Reference, ECR and ECS), or none that is known
 /// before it exists, and what AWS's own policy for deployments allows of alarms.
@@ -290,7 +292,9 @@ fn wildcards(template: &Template, used: &mut BTreeSet<(&'static str, &'static st
 fn is_key_prefix(resource: &str) -> bool {
     let buckets = ["${Bucket.Arn}/", "arn:${AWS::Partition}:s3:::${Bucket}/"];
     let key = buckets.iter().find_map(|bucket| resource.strip_prefix(bucket)?.strip_suffix('*'));
-    key.is_some_and(|prefix| LASTING_PREFIXES.contains(&prefix) || BLOB_PREFIXES.contains(&prefix))
+    key.is_some_and(|prefix| {
+        LASTING_PREFIXES.contains(&prefix) || BLOB_PREFIXES.contains(&prefix) || prefix == MESHES_PREFIX
+    })
 }
 
 /// What a role allows, as pairs of an action and the text of what it may be done to.

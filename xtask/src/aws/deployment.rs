@@ -268,13 +268,14 @@ impl Outputs {
     }
 
     /// An edge's variables, of which what is not here keeps its default.
-    pub(crate) fn edge_variables(&self) -> [(&'static str, String); 11] {
+    pub(crate) fn edge_variables(&self) -> [(&'static str, String); 12] {
         [
             ("SN17_TABLE", self.table.clone()),
             ("SN17_BUCKET", self.bucket.clone()),
             ("SN17_VALIDATOR_HOTKEY", self.validator.clone()),
             ("SN17_POLICY", self.policy.to_string()),
             ("SN17_JUDGE", self.judge.clone()),
+            ("SN17_STACK_URL", self.url.clone()),
             ("SN17_API_KEY_SECRET", self.api_key_secret.clone()),
             ("SN17_ADMIN_KEY", self.admin_key.clone()),
             ("AWS_REGION", self.region.clone()),

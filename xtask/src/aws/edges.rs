@@ -23,8 +23,12 @@ const FROM_PARAMETERS: [(&str, &str); 4] = [
     ("SN17_POLICY", "Policy"),
     ("SN17_REFUSED_WORDS", "RefusedWords"),
 ];
-const FROM_OUTPUTS: [(&str, &str); 3] =
-    [("SN17_TABLE", "TableName"), ("SN17_BUCKET", "BucketName"), ("SN17_JUDGE", "Judge")];
+const FROM_OUTPUTS: [(&str, &str); 4] = [
+    ("SN17_TABLE", "TableName"),
+    ("SN17_BUCKET", "BucketName"),
+    ("SN17_JUDGE", "Judge"),
+    ("SN17_STACK_URL", "Url"),
+];
 const KEY_ID: &str = "AWS_ACCESS_KEY_ID";
 const KEY_SECRET: &str = "AWS_SECRET_ACCESS_KEY";
 /// Access keys that IAM gives one user.

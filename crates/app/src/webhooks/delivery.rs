@@ -8,6 +8,7 @@ use sn17_splat::{Export, Limits};
 
 use super::{WebhookOutcome, Webhooks};
 use crate::blobs::whole;
+use crate::meshes::{NoMesh, mesh_key};
 use crate::ports::{BlobKey, PortErrorKind, PortResult};
 use crate::{App, FileKind};
 
@@ -35,7 +36,7 @@ impl Drop for Memory<'_> {
 }
 
 impl App {
-    /// Tries a delivery once. None if there is no memory for it at the moment.
+    /// Tries a delivery once. None if it has to wait: for memory, or after its mesh was made.
     pub(super) async fn deliver(
         &self,
         sender: &dyn Webhooks,
@@ -49,6 +50,21 @@ impl App {
             Some((best, FileKind::Splat(format))) => {
                 let opened = self.blob_if_any(&BlobKey(best.blob.clone())).await;
                 (opened, (format != Export::Network).then_some(format))
+            }
+            Some((best, FileKind::Mesh(format))) => {
+                match self.blob_if_any(&mesh_key(id, best.hotkey, format)).await? {
+                    Some(mesh) if mesh.bytes == 0 => return failed(NoMesh::NoSurface.words()),
+                    Some(mesh) => (Ok(Some(mesh)), None),
+                    // The upload is left to the next message: both together could outlast this one's lease.
+                    None => match self.make_mesh(id, task.owner, best, format).await {
+                        Ok(Ok(()) | Err(NoMesh::Busy)) => return Ok(None),
+                        Ok(Err(reason)) => return failed(reason.words()),
+                        Err(error) => {
+                            tracing::error!(task.id = %id, %error, "a mesh cannot be made");
+                            return failed("the mesh could not be made");
+                        }
+                    },
+                }
             }
             None => (Ok(None), None),
         };

@@ -347,7 +347,7 @@ async fn every_fault_of_an_edges_variables_is_said_at_once() {
     };
     let faults = |lookup: &dyn Fn(&str) -> Option<String>| Edge::new(platform(), lookup).unwrap_err().0;
     assert_eq!(faults(&|_| None).len(), 8);
-    assert_eq!(faults(&|_| Some("\u{0}".to_owned())).len(), 17, "and nine that need not be there");
+    assert_eq!(faults(&|_| Some("\u{0}".to_owned())).len(), 18, "and ten that need not be there");
     let short = |name: &str| match name {
         "SN17_API_KEY_SECRET" | "SN17_ADMIN_KEY" => Some("hunter2".to_owned()),
         name => world.variable(name),

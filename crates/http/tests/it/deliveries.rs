@@ -98,7 +98,7 @@ async fn addresses_of_files_obey_the_rules_for_webhooks() {
         (json!({"splat.glb": long(6000)}), 202),
         (json!({"splat.glb": long(6001)}), 422),
         (json!({"splat.glb": "https://elsewhere.example/"}), 422),
-        (json!({"mesh.obj": long(30)}), 422),
+        (json!({"mesh.fbx": long(30)}), 422),
         (json!(long(30)), 422),
     ] {
         assert_eq!(world.create(&json!({"prompt": "a robot", "deliver": deliver}), &[]).await.status, status);

@@ -14,6 +14,7 @@ mod history;
 mod hosts;
 mod inputs;
 mod judge_metrics;
+mod meshes;
 mod miner;
 mod ops;
 mod outage;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use sn17_core::state::{Prompt, Task, TaskRank, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
-use super::{DeliveryBody, Problem, SharedResult, TryBody, WebhookState, timestamp};
+use super::{DeliveryBody, Meshes, Problem, SharedResult, TryBody, WebhookState, timestamp};
 use crate::ss58;
 
 /// The pictures of a result, by the names of their files.
@@ -64,6 +64,7 @@ pub struct TaskBody {
     /// Why it failed.
     pub failure: Option<String>,
     /// What miners have made so far, the best first.
+    #[serde(serialize_with = "with_meshes")]
     pub results: Vec<TaskResult>,
     /// The seed that the miners get, if the request had one.
     #[cfg_attr(feature = "openapi", schema(format = Int64))]
@@ -109,6 +110,26 @@ pub struct TaskResult {
     pub pictures: Pictures,
     /// The addresses of its splat; none while the task is open, so that nobody hands in a copy.
     pub splats: Option<Splats>,
+}
+
+impl TaskResult {
+    /// The addresses of its mesh, which the JSON of a task has as `meshes`; none while the task is open.
+    #[must_use]
+    pub fn meshes(&self) -> Option<Meshes> {
+        Some(Meshes::in_folder(self.splats.as_ref()?.spz.rsplit_once('/')?.0))
+    }
+}
+
+/// A result as it is written. [`TaskResult`] is released, and so gains no field.
+#[derive(Serialize)]
+struct WithMeshes<'a> {
+    #[serde(flatten)]
+    result: &'a TaskResult,
+    meshes: Option<Meshes>,
+}
+
+fn with_meshes<S: Serializer>(results: &[TaskResult], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(results.iter().map(|result| WithMeshes { result, meshes: result.meshes() }))
 }
 
 /// What a score was computed from.

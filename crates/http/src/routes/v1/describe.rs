@@ -1,6 +1,7 @@
 //! Makes the description of `/v1` from the code of its handlers and bodies.
 
 use utoipa::openapi::path::{Operation, ParameterBuilder, ParameterIn};
+use utoipa::openapi::schema::{ObjectBuilder, OneOfBuilder, Schema, Type};
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::openapi::{Content, Ref, RefOr, Required, ResponseBuilder};
 use utoipa::{OpenApi as _, PartialSchema as _};
@@ -47,11 +48,11 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::miners::alerts,
             super::rules::rules
         ),
-        components(schemas(sn17_wire::v1::Problem, sn17_wire::v1::WebhookBody)),
+        components(schemas(sn17_wire::v1::Meshes, sn17_wire::v1::Problem, sn17_wire::v1::WebhookBody)),
         security(("key" = [])),
         tags(
             (name = "tasks", description = "Ask for objects, and follow them"),
-            (name = "files", description = "Pictures and splats"),
+            (name = "files", description = "Pictures, splats and meshes"),
             (name = "results", description = "Share them, keep them, and have them sent"),
             (name = "account", description = "The API key"),
             (name = "miners", description = "What everybody may know of miners")
@@ -82,6 +83,13 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
     let components = api.components.get_or_insert_default();
     for_generators::join(&mut components.schemas, "CreateTaskBody", EITHER);
     for_generators::join(&mut components.schemas, "CreateTaskForm", EITHER);
+    // The one member that is no field of its struct.
+    if let Some(RefOr::T(Schema::Object(result))) = components.schemas.get_mut("TaskResult") {
+        let meshes = OneOfBuilder::new().item(ObjectBuilder::new().schema_type(Type::Null));
+        let meshes = meshes.item(Ref::from_schema_name("Meshes"));
+        let meshes = meshes.description(Some("The addresses of its mesh; none while the task is open."));
+        result.properties.insert("meshes".to_owned(), Schema::OneOf(meshes.build()).into());
+    }
     components.security_schemes.insert("key".to_owned(), SecurityScheme::Http(scheme.build()));
     api
 }

@@ -10,6 +10,7 @@ mod follow;
 #[cfg(feature = "openapi")]
 mod for_generators;
 mod manage;
+mod meshes;
 mod miners;
 mod openapi;
 mod paths;

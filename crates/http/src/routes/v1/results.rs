@@ -1,4 +1,4 @@
-//! The files of a task: its picture, and the pictures and splats of its results.
+//! The files of a task: its picture, and the pictures, splats and meshes of its results.
 
 use std::sync::Arc;
 
@@ -63,23 +63,24 @@ pub(super) async fn image(
     server.send_file(&parts, Content::Blob(picture), about, Holder::Key(caller.hash))
 }
 
-/// Fetch a picture or a splat of a result
+/// Fetch a picture, a splat or a mesh of a result
 ///
-/// The addresses are in the task. Results are numbered as they came. Splats can be fetched once the task has ended. With
-/// `direct=1` the file comes from here also where the network would send the client on to its file store.
+/// The addresses are in the task. Results are numbered as they came. Splats and meshes can be fetched once the task has ended;
+/// the first request for a mesh takes a few seconds. With `direct=1` the file comes from here also where the network would send the client on to its file store.
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::FILE, tag = "files", operation_id = "file",
     params(
         ("number" = u64, Path, description = "The result's number", example = 1),
-        ("file" = String, Path, description = "`front.png`, `grid.png`, `turntable.webp`, `splat.v2.spz`, `splat.v4.spz`, `splat.glb`, `splat.sog`, `splat.spz`, `splat.ply`, `splat.splat` or `unpacked.spz`", example = "splat.spz"),
+        ("file" = String, Path, description = "`front.png`, `grid.png`, `turntable.webp`, `splat.v2.spz`, `splat.v4.spz`, `splat.glb`, `splat.sog`, `splat.spz`, `splat.ply`, `splat.splat`, `unpacked.spz`, `mesh.glb`, `mesh.obj`, `mesh.stl`, `mesh.3mf` or `mesh.usdz`", example = "splat.spz"),
         ("direct" = Option<String>, Query, description = "`1` for no redirect"),
         ("range" = Option<String>, Header, description = "A part of the file", example = "bytes=0-99"),
     ),
     responses(
-        (status = 200, description = "The file", content(("application/octet-stream"), ("model/gltf-binary"), ("image/png"), ("image/webp"))),
-        (status = 206, description = "The part of it that was asked for", content(("application/octet-stream"), ("model/gltf-binary"), ("image/png"), ("image/webp"))),
+        (status = 200, description = "The file", content(("application/octet-stream"), ("model/gltf-binary"), ("model/obj"), ("model/stl"), ("model/3mf"), ("model/vnd.usdz+zip"), ("image/png"), ("image/webp"))),
+        (status = 206, description = "The part of it that was asked for", content(("application/octet-stream"), ("model/gltf-binary"), ("model/obj"), ("model/stl"), ("model/3mf"), ("model/vnd.usdz+zip"), ("image/png"), ("image/webp"))),
         (status = 302, description = "It is at this address in the file store, for five minutes"),
         (status = 304, description = "The client has it already"),
+        (status = 307, description = "An edge does not have this mesh yet: send the same request, with the key, to this address"),
     )
 ))]
 pub(super) async fn file(
@@ -130,12 +131,13 @@ impl Server {
             file,
             if kind == FileKind::Splat(Export::Unpacked) && self.sends_zstd(parts) { "zstd" } else { "" },
         );
-        if let Some(answer) = unchanged(parts, &tag) {
+        if let Some(answer) = unchanged(parts, &tag).filter(|_| !matches!(kind, FileKind::Mesh(_))) {
             return Ok(answer);
         }
         let mut response = match kind {
             FileKind::Picture(picture) => self.result_picture(parts, of, picture, tag).await?,
             FileKind::Splat(format) => self.result_splat(parts, of, format, tag).await?,
+            FileKind::Mesh(format) => self.result_mesh(parts, of, format).await?,
         };
         if of.result.synthetic {
             response.headers_mut().insert(SYNTHETIC, YES);
