@@ -84,6 +84,16 @@ Parameters:
     Description: >-
       What links to the network begin with, such as that of a proxy before the distribution; if empty, the address that each
       client has used.
+  NetworkName:
+    Type: String
+    Default: ""
+    MaxLength: 60
+    Description: The name that the web page and shared pages show; sn17 if empty.
+  Contact:
+    Type: String
+    Default: ""
+    MaxLength: 200
+    Description: Whom visitors of the web page ask for an API key. Email and https addresses in it become links.
   Shards:
     Type: Number
     Default: 4
@@ -303,6 +313,8 @@ Conditions:
   HasModeration: !Not [!Equals [!Ref ModerationUrl, ""]]
   HasModerationKey: !And [!Condition HasModeration, !Not [!Equals [!Ref ModerationKeySecretArn, ""]]]
   HasEdge: !Not [!Equals [!Ref EdgeUrl, ""]]
+  HasNetworkName: !Not [!Equals [!Ref NetworkName, ""]]
+  HasContact: !Not [!Equals [!Ref Contact, ""]]
   HasScorer: !Or [!Equals [!Ref Worker, Lambda], !And [!Equals [!Ref Worker, auto], !Equals [!Ref WorkerImage, ""]]]
   # Containers.
   HasWorker: !Not [!Or [!Condition HasScorer, !Equals [!Ref Worker, none]]]
@@ -607,6 +619,8 @@ Resources:
           SN17_API_KEY_SECRET_ID: !GetAtt ApiKeySecret.Id
           SN17_ADMIN_KEY_SECRET_ID: !GetAtt AdminKeySecret.Id
           SN17_PUBLIC_URL: !Ref PublicUrl
+          SN17_NETWORK_NAME: !If [HasNetworkName, !Ref NetworkName, !Ref "AWS::NoValue"]
+          SN17_CONTACT: !If [HasContact, !Ref Contact, !Ref "AWS::NoValue"]
           SN17_MODELS_VERSION: !If [KnowsModels, !Ref Models, !Ref "AWS::NoValue"]
           SN17_EDGE_URL: !If [HasEdge, !Ref EdgeUrl, !Ref "AWS::NoValue"]
           SN17_FRONT_SECRET: !If [IsBehindFront, !Sub "{{resolve:secretsmanager:${FrontSecret}}}", !Ref "AWS::NoValue"]

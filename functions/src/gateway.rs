@@ -48,6 +48,7 @@ pub async fn gateway(started: &Started, moderation: Option<ModerationSettings>) 
         // Validators return results that may be too large for a function.
         gateway: settings.edge_url.as_deref().and_then(GatewayName::of_url),
         public_url: settings.public_url.clone(),
+        network: settings.info.clone(),
         models_version: Arc::new(models_version.map_or_else(OnceLock::new, OnceLock::from)),
         observer: Some(embedded_metrics(settings.stage.clone(), move || (clock.now)().0)),
         following: Following::SHORT,

@@ -60,9 +60,9 @@ test("clients, miners and visitors get through the nginx of the docs", options, 
         const { servers } = await (await fetch(`${url}/openapi.json`)).json();
         assert.deepEqual(servers, [{ url }]);
         const links = `${Object.values(shared).join(" ")} ${page}`.match(/https?:\/\/[^\s"&]+/g) ?? [];
-        assert.equal(links.length, 7, "four in the answer, and three on the page");
+        assert.equal(links.length, 10, "four in the answer, and six on the page");
         for (const link of links) {
-            assert.ok(link.startsWith(`${url}/s/`), link);
+            assert.ok(link.startsWith(`${url}/s/`) || link.startsWith(`${url}/oembed?`), link);
             assert.equal((await fetch(link, { method: "HEAD" })).status, 200, link);
         }
     });

@@ -36,6 +36,7 @@ mod editions;
 mod first_try;
 mod folder;
 mod formats;
+mod gallery;
 #[cfg(target_os = "linux")]
 mod hang_up;
 mod history;

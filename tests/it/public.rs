@@ -131,7 +131,7 @@ async fn anybody_may_read_standings_and_duels_and_nobody_may_change_them(host: H
 
 async fn du_1_a_duel_is_shown_as_it_was_judged(host: Host) {
     let server = host.mining(0).await;
-    let (nonce, duel) = Box::pin(judged(server.deployment(), server.now_secs())).await;
+    let (nonce, duel) = judged(server.deployment(), server.now_secs()).await;
     let path = format!("/duels/{nonce}");
     let record = is_kept(&server, &path, "public, max-age=86400, immutable").await;
     assert_eq!((&record["timestamp_nonce"], &record["winner"]), (&json!(nonce), &json!(1)));

@@ -84,7 +84,7 @@ impl Outputs {
 
     /// The use cases over the deployment's table, bucket and queues, for the same.
     pub(crate) async fn app(&self) -> App {
-        self.app_of(&self.owner()).await
+        Box::pin(self.app_of(&self.owner())).await
     }
 
     fn owner(&self) -> AccessKey {

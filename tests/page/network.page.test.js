@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { after, afterEach, before, describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
-import { DESKTOP, openPage, PHONE, startBrowser } from "./browser.js";
+import { colors, DESKTOP, openPage, PHONE, startBrowser } from "./browser.js";
 import { serveAssets } from "./serve-assets.js";
 
 /** @typedef {import("playwright-core").Page} Page */
@@ -84,6 +84,26 @@ describe("the page of a running network", { skip }, () => {
         });
     }
 
+    test("a first visit shows a winner that turns, and asks for the same again", async () => {
+        const page = await openPage(browser, { viewport: { width: 640, height: 800 } });
+        const { winners } = await (await page.request.get(`${network.page}/duels/gallery`)).json();
+        // The last one is not the one that is shown first, if there are several.
+        const { prompt, uid } = winners.at(-1);
+        await page.goto(network.page);
+        const large = page.getByRole("region", { name: "An object" });
+        await large.getByRole("button", { name: "Stop turning" }).click();
+        await page.getByRole("button", { name: `${prompt} Miner ${uid} synthetic weights` }).click();
+        await large.getByRole("heading", { name: prompt }).waitFor();
+        await large.getByText("synthetic weights").waitFor();
+        await large.getByText("to turn").waitFor();
+        await until(async () => assert.ok((await colors(large.locator("canvas"))) > 1000));
+        await large.getByRole("button", { name: "Ask for this" }).click();
+        assert.equal(await page.getByLabel("What should it be?").inputValue(), prompt);
+        assert.equal(await page.getByText(PROMPT).count(), 0, "a client's prompt");
+        await expectNoBarriers(page, "a first visit");
+        await page.context().close();
+    });
+
     test("a miner's results can be read, also as CSV, and its alerts as a feed", async () => {
         const page = await open(`#/miners/${network.miner}`);
         await page.getByRole("region", { name: "Verdicts" }).getByText("Accepted").first().waitFor();
@@ -136,7 +156,7 @@ describe("the page of a running network", { skip }, () => {
     });
 
     test("the key is asked for, tried, kept in the tab and forgotten", async () => {
-        const page = await openPage(browser);
+        const page = await openPage(browser, { ...DESKTOP, reducedMotion: "reduce" });
         await page.goto(network.page);
         await page.getByRole("button", { name: "Enter key" }).click();
         const dialog = page.getByRole("dialog");
@@ -273,6 +293,7 @@ async function startNetwork() {
         });
         assert.equal(task.status, "succeeded", task.failure);
         const duel = await until(async () => (await json(`${url}/duels`)).duels[0].timestamp_nonce);
+        await until(async () => (await json(`${url}/duels/gallery`)).winners[0].duel);
         const page = await serveAssets({ network: url });
         const stopAll = () => {
             page.close();

@@ -2,12 +2,13 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import { get } from "node:https";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { before, describe, test } from "node:test";
+import { pathToFileURL } from "node:url";
 import { colors, openPage, PHONE, startBrowser } from "./browser.js";
 import { ends, READY_WITHIN_MS, skip, startNetwork, until } from "./two-miners.js";
 import { ball } from "./viewer-page.js";
@@ -30,7 +31,7 @@ describe("a shared object", { skip, timeout: 4 * READY_WITHIN_MS }, () => {
     let blog = "";
 
     before(async () => {
-        network = await startNetwork();
+        network = await startNetwork({}, ["--network-name", "Clay <Works>"]);
         const headers = { authorization: `Bearer ${network.key}`, "content-type": "application/json" };
         /** @type {(path: string, body: object) => Promise<any>} */
         const post = async (path, body) =>
@@ -138,8 +139,53 @@ describe("a shared object", { skip, timeout: 4 * READY_WITHIN_MS }, () => {
     test("is saved under the letters of its prompt", async () => {
         const { page } = await open(shared.url, WINDOW);
         const download = page.waitForEvent("download");
-        await page.getByRole("link", { name: "GLB" }).click();
+        await page.getByRole("link", { name: "GLB for engines" }).click();
         assert.equal((await download).suggestedFilename(), "grüne-kugel-ボール.glb");
+    });
+
+    test("copies its link and its HTML, fills the screen, and leads to its network", async () => {
+        const { page } = await open(shared.url, {
+            ...WINDOW,
+            permissions: ["clipboard-read", "clipboard-write"],
+        });
+        for (const [name, expected] of Object.entries({
+            "Copy link": shared.url,
+            "Copy HTML": shared.embed,
+        })) {
+            await page.getByRole("button", { name }).click();
+            await until(async () => (await page.evaluate(() => navigator.clipboard.readText())) === expected);
+        }
+        await page.getByText(/expires on \w+ \d+, \d{4}/).waitFor();
+        await page.getByRole("button", { name: "Full screen" }).click();
+        await page.waitForFunction(() => document.fullscreenElement?.tagName === "FIGURE");
+        await page.getByRole("button", { name: "Leave full screen" }).click();
+        await page.getByRole("link", { name: "Make your own" }).click();
+        await page.getByLabel("What should it be?").waitFor();
+        await page.getByRole("link", { name: "Clay <Works>" }).waitFor();
+        await page.close();
+    });
+
+    test("says why there is no mesh, after it has waited for a busy network", async () => {
+        const { page } = await open(shared.url, WINDOW);
+        /** @type {Parameters<import("playwright-core").Route["fulfill"]>[0][]} */
+        const answers = [
+            { status: 503, headers: { "retry-after": "1" } },
+            { status: 404, json: { message: "the splats have no surface" } },
+            { status: 307, headers: { location: `${blog}/mesh.glb` } },
+        ];
+        await page.route(/\/mesh\./, (route) => route.fulfill(answers.shift()));
+        await page.getByRole("link", { name: "STL" }).click();
+        await page.getByText("The splats have no surface.").waitFor();
+        await page.getByRole("button", { name: "Show mesh" }).click();
+        await page.getByText("This address cannot make meshes").waitFor();
+        await page.close();
+    });
+
+    test("works as one file, without the network", async () => {
+        const file = join(network.folder, "object.html");
+        await writeFile(file, await (await fetch(`${shared.url}/object.html`)).text());
+        const { page } = await open(pathToFileURL(file).href, { ...WINDOW, offline: true });
+        await page.close();
     });
 
     test("has links with https if it is asked for by TLS", async () => {

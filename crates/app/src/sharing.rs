@@ -2,10 +2,20 @@
 
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{Key, ShareName, Task, TaskResult};
-use sn17_core::{TaskId, sharing};
+use sn17_core::{TaskId, UnixMs, sharing};
 
 use crate::App;
 use crate::ports::PortResult;
+
+/// A public result, with its task.
+#[derive(Clone, Debug)]
+pub struct SharedResult {
+    pub id: TaskId,
+    pub task: Task,
+    pub result: TaskResult,
+    /// When the task is deleted.
+    pub expires: UnixMs,
+}
 
 impl App {
     /// Makes the result of this index public, or else the best one. False unless the task has ended and has it. The caller
@@ -20,13 +30,15 @@ impl App {
         self.change_task(id, move |view| sharing::unshare(view, id)).await
     }
 
-    /// The public result of this name, with its task.
-    pub async fn shared(&self, name: ShareName) -> PortResult<Option<(TaskId, Task, TaskResult)>> {
+    /// The public result of this name.
+    pub async fn shared(&self, name: ShareName) -> PortResult<Option<SharedResult>> {
         let read = |key| self.ports.ledger.read(self.now(), LoadSpec::keys([key]));
         let Some(id) = read(Key::Share(name)).await?.shared_task(name) else { return Ok(None) };
-        Ok(read(Key::Task(id)).await?.task(id).and_then(|(_, task)| {
+        Ok(read(Key::Task(id)).await?.task(id).and_then(|(stored, task)| {
             let shared = task.extras().shared.filter(|shared| shared.name == name)?;
-            Some((id, task.clone(), task.results.get(usize::from(shared.result))?.clone()))
+            let result = task.results.get(usize::from(shared.result))?.clone();
+            let expires = stored.expires.unwrap_or_else(|| task.expires_after(self.now(), &self.policy));
+            Some(SharedResult { id, task: task.clone(), result, expires })
         }))
     }
 }

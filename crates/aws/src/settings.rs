@@ -19,6 +19,7 @@
 //! | `SN17_EDGE_URL` | gateway, miner, edge | optional: the edge that takes bodies above Lambda's 6 MiB; for an edge itself, the address that validators are told, unless requests name it |
 //! | `SN17_PUBLIC_URL` | gateway, edge | optional: what links begin with; unless set, an edge's `SN17_EDGE_URL`, or else the address that each client has used |
 //! | `SN17_STACK_URL` | edge | optional: the stack's own address, whose function makes the meshes that an edge cannot |
+//! | `SN17_NETWORK_NAME`, `SN17_CONTACT` | gateway, edge | optional: the name that pages show, and whom visitors ask for an API key |
 //! | `SN17_FRONT_SECRET` | gateway, miner | optional: secret of the distribution; requests without it are refused |
 //! | `SN17_STAGE` | gateway, miner, chain, edge | name of this deployment in metrics, `local` unless set |
 //! | `SN17_API_KEY_SECRET`, `SN17_ADMIN_KEY` | edge | the two secrets themselves, at least 32 characters each |
@@ -36,7 +37,7 @@ mod parse;
 use std::fmt;
 use std::num::NonZero;
 
-use sn17_app::{App, Host, KeySecret, Ports, PromptBook, PromptCheck, PublicUrl};
+use sn17_app::{App, Host, KeySecret, NetworkInfo, Ports, PromptBook, PromptCheck, PublicUrl};
 use sn17_core::Hotkey;
 use sn17_core::policy::Policy;
 use sn17_wire::prompt::RefusedWords;
@@ -111,6 +112,8 @@ impl Role {
                 Judge,
                 EdgeUrl,
                 PublicUrl,
+                NetworkName,
+                Contact,
                 FrontSecret,
                 Stage,
             ],
@@ -175,6 +178,8 @@ impl Role {
                 EdgeUrl,
                 PublicUrl,
                 StackUrl,
+                NetworkName,
+                Contact,
                 Stage,
             ],
         }
@@ -202,6 +207,8 @@ pub enum Variable {
     EdgeUrl,
     PublicUrl,
     StackUrl,
+    NetworkName,
+    Contact,
     FrontSecret,
     Stage,
     ApiKeySecret,
@@ -235,6 +242,8 @@ impl Variable {
             Self::EdgeUrl => "SN17_EDGE_URL",
             Self::PublicUrl => "SN17_PUBLIC_URL",
             Self::StackUrl => "SN17_STACK_URL",
+            Self::NetworkName => "SN17_NETWORK_NAME",
+            Self::Contact => "SN17_CONTACT",
             Self::FrontSecret => "SN17_FRONT_SECRET",
             Self::Stage => "SN17_STAGE",
             Self::ApiKeySecret => "SN17_API_KEY_SECRET",
@@ -265,6 +274,8 @@ pub struct Settings {
     pub public_url: Option<PublicUrl>,
     /// Where an edge sends those who ask for a mesh that is not made yet.
     pub stack_url: Option<PublicUrl>,
+    /// What pages say about the network.
+    pub info: NetworkInfo,
     /// The secret that the distribution adds to each request.
     pub front_secret: Option<Secret>,
     /// How AWS is reached, and the secrets themselves; only for an edge.
@@ -382,6 +393,10 @@ impl Settings {
         let own_url = edge_url.as_deref().filter(|_| role == Role::Edge).and_then(PublicUrl::of_url);
         let public_url = reader.optional(Variable::PublicUrl, str::parse).or(own_url);
         let stack_url = reader.optional(Variable::StackUrl, str::parse);
+        let info = NetworkInfo {
+            name: reader.optional(Variable::NetworkName, NetworkInfo::read_name),
+            contact: reader.optional(Variable::Contact, NetworkInfo::read_contact),
+        };
         let front_secret = reader.optional(Variable::FrontSecret, secret);
         let access = role.variables().contains(&Variable::Region).then(|| reader.access());
         let stage = reader.optional(Variable::Stage, stage).unwrap_or_else(|| STAGE_DEFAULT.to_owned());
@@ -397,6 +412,7 @@ impl Settings {
             edge_url,
             public_url,
             stack_url,
+            info,
             front_secret,
             access,
             stage,

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use subtle::ConstantTimeEq as _;
 
-use sn17_app::{GatewayName, PublicUrl};
+use sn17_app::{GatewayName, NetworkInfo, PublicUrl};
 
 use crate::{Blocking, Observer};
 
@@ -61,6 +61,8 @@ pub struct HttpOptions {
     pub public_url: Option<PublicUrl>,
     /// The host that makes meshes, if this one makes none. Requests for one that is not made yet are redirected there.
     pub meshes_at: Option<PublicUrl>,
+    /// What pages say about this network.
+    pub network: NetworkInfo,
     /// The version of the models that score, such as `open-2`, from when the host knows it.
     pub models_version: Arc<OnceLock<String>>,
     /// Called for every request. If it is set, the host counts the requests, and `/metrics` does not.
@@ -191,6 +193,7 @@ impl Default for HttpOptions {
             gateway: None,
             public_url: None,
             meshes_at: None,
+            network: NetworkInfo::default(),
             models_version: Arc::default(),
             observer: None,
             roster_from: RosterSource::File,

@@ -1,6 +1,7 @@
 // Asks for keys, and shows whose API key is in use.
 
 import { json, Problem } from "./api.js";
+import { contact } from "./contact.js";
 import { aside, bar, block, button, element, fill, paragraph } from "./dom.js";
 import { count, duration } from "./format.js";
 import { changes, key } from "./key.js";
@@ -57,7 +58,10 @@ export function keyForm(accepted) {
         accepted?.();
     };
     const command = element("code", {}, "sn17 keys add --owner NAME");
-    return secretForm("API key", tryOut, KEPT, " The network's operator makes keys with ", command, ".");
+    const whom = contact();
+    const source =
+        whom.length > 0 ? ["Need one? ", ...whom] : ["The network's operator makes keys with ", command, "."];
+    return secretForm("API key", tryOut, KEPT, " ", ...source);
 }
 
 /**

@@ -8,7 +8,8 @@ import { key } from "./key.js";
  *     uid: number | null, hotkey: string, rating: number | null, best: boolean, score: number, models: string,
  *     metrics: Metrics | null, comparison: "won" | "drew" | "lost" | "copy" | null, splat_bytes: number,
  *     pictures: { front: string, grid: string, turntable: string },
- *     splats: Record<"spz_v2" | "spz_v4" | "glb" | "sog" | "ply" | "splat" | "unpacked", string> | null
+ *     splats: Record<"spz_v2" | "spz_v4" | "glb" | "sog" | "ply" | "splat" | "unpacked", string> | null,
+ *     meshes?: Record<"glb" | "obj" | "stl" | "3mf" | "usdz", string> | null
  * }} Result
  */
 /** @typedef {{ alignment: number, iqa: number, lpips: number, ssim: number }} Metrics */
@@ -23,7 +24,8 @@ import { key } from "./key.js";
  */
 /**
  * @typedef {{
- *     method?: string, body?: FormData | object, headers?: Record<string, string>, signal?: AbortSignal
+ *     method?: string, body?: FormData | object, headers?: Record<string, string>, signal?: AbortSignal,
+ *     redirect?: RequestRedirect
  * }} CallOptions
  */
 
@@ -36,10 +38,12 @@ export class Problem extends Error {
     /**
      * @param {number} status the HTTP status, or 0 if there was no answer
      * @param {string} message
+     * @param {Response} [response]
      */
-    constructor(status, message) {
+    constructor(status, message, response) {
         super(message);
         this.status = status;
+        this.response = response;
     }
 }
 
@@ -63,7 +67,11 @@ export async function call(path, { body, ...options } = {}) {
             : new Problem(0, "The network does not answer. Try again in a moment.");
     });
     if (!response.ok) {
-        throw new Problem(response.status, wordsOf(response, await response.text().catch(() => "")));
+        throw new Problem(
+            response.status,
+            wordsOf(response, await response.text().catch(() => "")),
+            response,
+        );
     }
     return response;
 }

@@ -1,7 +1,7 @@
 // The page's frame: the header, the footer, and the view that the address's fragment names.
 
 import { keyButton } from "./access.js";
-import { block, element, fill, link, paragraph } from "./dom.js";
+import { block, element, fill, link, NETWORK_NAME, paragraph } from "./dom.js";
 import { changes, takeFromAddress } from "./key.js";
 import { failure } from "./parts.js";
 
@@ -69,7 +69,7 @@ const places = [link("#/duels", "Duels"), link("#/miners", "Miners"), link("#/ap
 fill(
     header,
     element("a", { class: "skip", href: "#main", onclick: skip }, "Skip to content"),
-    element("a", { class: "brand", href: "#/" }, logo, "sn17"),
+    element("a", { class: "brand", href: "#/" }, logo, element("bdi", {}, NETWORK_NAME)),
     element("nav", { "aria-label": "Main" }, link("#/", "Create"), places),
     keyButton(),
 );

@@ -1,10 +1,10 @@
-// The first view: asks for an object by words or by a picture, and lists what this key has asked for.
+// The first view: shows objects, asks for one by words or by a picture, and lists what this key has asked for.
 
 import { askForKey, keyForm } from "./access.js";
 import { hasEnded, json, Pictures, Problem, repeat } from "./api.js";
 import { aside, block, button, element, fill, heading, section, span } from "./dom.js";
-import { latestDuels } from "./duels.js";
 import { ago, counted, size } from "./format.js";
+import { gallery } from "./gallery.js";
 import { changes, key } from "./key.js";
 import { attempts, commandBox, failure, loading, note, quoted } from "./parts.js";
 
@@ -24,13 +24,20 @@ const draft = { prompt: "", picture: /** @type {File | null} */ (null), results:
 
 /** @type {import("./app.js").View} */
 export function show(place, signal) {
-    const command = commandBox();
-    fill(
-        place,
+    const command = commandBox("Ask from a shell");
+    const { form, askFor } = askForm(signal, command.set);
+    const { large, winners } = gallery(signal, askFor);
+    const welcome = block(
+        "stack",
         heading("Describe an object. Miners build it in 3D."),
         aside("Several miners make it at once. You choose the one you like, turn it, and download it."),
-        block("compose", askForm(signal, command.set), command.node),
-        ownTasks(signal),
+    );
+    const own = ownTasks(signal);
+    fill(
+        place,
+        block("compose", welcome, large, form),
+        key.get() ? [own, winners] : [winners, own],
+        command.node,
     );
 }
 
@@ -140,7 +147,12 @@ function askForm(signal, showCommand) {
     signal.addEventListener("abort", () => URL.revokeObjectURL(preview.src));
     words.value = draft.prompt;
     choose(draft.picture);
-    return form;
+    const askFor = (/** @type {string} */ prompt) => {
+        choose(null);
+        write(prompt);
+        form.scrollIntoView({ block: "nearest" });
+    };
+    return { form, askFor };
 }
 
 /** Why a file cannot be used as a picture, or nothing. @param {File} file */
@@ -180,7 +192,7 @@ function ownTasks(signal) {
     const load = async () => {
         if (!key.get()) {
             shown = "";
-            fill(place, keyForm(), latestDuels(signal));
+            fill(place, keyForm());
             return;
         }
         try {

@@ -3,6 +3,9 @@
 /** @typedef {Node | string | number | null | undefined | false} Part */
 /** @typedef {string | number | boolean | null | undefined | ((event: any) => void)} Setting */
 
+/** The network's name, which is the page's title until a view sets one. */
+export const NETWORK_NAME = document.title;
+
 /**
  * Makes an element. A setting is an attribute, or a listener if its name begins with `on`.
  * @template {keyof HTMLElementTagNameMap} Name
@@ -81,7 +84,25 @@ export function heading(text) {
 export function rename(made, text) {
     made.textContent = text;
     made.classList.toggle("long", text.length > 60);
-    document.title = `${text} · sn17`;
+    document.title = `${text} · ${NETWORK_NAME}`;
+}
+
+/**
+ * Copies the text of an element, and says so on a button for a moment.
+ * @param {Element} source
+ * @param {Element} pressed
+ */
+export async function copyText(source, pressed) {
+    const label = pressed.getAttribute("data-label") ?? pressed.textContent ?? "";
+    pressed.setAttribute("data-label", label);
+    // Browsers allow this only on https and on this machine; elsewhere the text is selected.
+    const copied = navigator.clipboard?.writeText(source.textContent ?? "") ?? Promise.reject();
+    pressed.textContent = await copied.then(
+        () => "Copied",
+        () => "Press Ctrl+C",
+    );
+    getSelection()?.selectAllChildren(source);
+    setTimeout(() => pressed.replaceChildren(label), 2_500);
 }
 
 /**

@@ -59,20 +59,6 @@ export async function show(place, signal, nonce) {
     await load("");
 }
 
-/** The latest duels, for those who have nothing of their own to see yet. @param {AbortSignal} signal */
-export function latestDuels(signal) {
-    const list = element("ul", { class: "duel-list" });
-    const made = section("What miners have just made", list);
-    made.hidden = true;
-    const show = (/** @type {Page} */ { duels }) => {
-        list.append(...duels.map(card));
-        made.hidden = duels.length === 0;
-    };
-    // Without them the view is complete, too.
-    json("/duels?limit=3", { signal }).then(show, () => {});
-    return made;
-}
-
 /** @param {Duel} duel */
 function card(duel) {
     const pictures = span("pair", plate(duel, "left", "first-view"), plate(duel, "right", "first-view"));

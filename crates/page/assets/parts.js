@@ -1,7 +1,7 @@
 // Pieces that several views show.
 
 import { Problem } from "./api.js";
-import { bar, block, button, element, fill, paragraph, span } from "./dom.js";
+import { bar, block, button, copyText, element, fill, paragraph, span } from "./dom.js";
 import { ago } from "./format.js";
 
 /** @typedef {import("./dom.js").Part} Part */
@@ -193,23 +193,9 @@ export function verdictTable(verdicts) {
 }
 
 /** The call that the user has just made or could make, as a command to copy. */
-export function commandBox() {
-    const title = "The same as a command";
+export function commandBox(title = "The same as a command") {
     const code = element("code");
-    const copy = button(
-        "Copy",
-        async () => {
-            // Browsers allow this only on https and on this machine; elsewhere the text is selected.
-            const copied = navigator.clipboard?.writeText(code.textContent ?? "") ?? Promise.reject();
-            copy.textContent = await copied.then(
-                () => "Copied",
-                () => "Press Ctrl+C",
-            );
-            getSelection()?.selectAllChildren(code);
-            setTimeout(() => copy.replaceChildren("Copy"), 2_500);
-        },
-        "quiet",
-    );
+    const copy = button("Copy", () => copyText(code, copy), "quiet");
     const head = block("section-head", element("h2", {}, title), copy);
     const node = element(
         "section",

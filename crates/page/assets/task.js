@@ -3,7 +3,8 @@
 import { confirm, keyForm } from "./access.js";
 import { call, follow, hasEnded, json, Pictures, Problem } from "./api.js";
 import { aside, block, button, element, fill, heading, link, paragraph, rename } from "./dom.js";
-import { ago, counted, size } from "./format.js";
+import { downloads, meshOf } from "./downloads.js";
+import { ago, counted } from "./format.js";
 import { key } from "./key.js";
 import { attempts, commandBox, loading, metricBars, miner, modelsLabel, note } from "./parts.js";
 import { nameOf, Results } from "./results.js";
@@ -14,14 +15,6 @@ import { Stage } from "./stage.js";
 /** @typedef {import("./api.js").Result} Result */
 
 const STEPS = ["In line", "Being made", "First result", "Done"];
-const FORMATS = /** @type {const} */ ([
-    ["spz_v2", "SPZ", "small"],
-    ["glb", "GLB", "for engines"],
-    ["sog", "SOG", "for PlayCanvas"],
-    ["ply", "PLY", "for editors"],
-    ["spz_v4", "SPZ 4", "the newest"],
-    ["splat", ".splat", "for web viewers"],
-]);
 
 /** @type {import("./app.js").View} */
 export async function show(place, signal, id) {
@@ -62,7 +55,7 @@ export async function show(place, signal, id) {
             }
             fill(actions, actionsFor(task, update));
         }
-        stage.show(result, isOpen);
+        stage.show(result, isOpen, (path) => meshOf(task, path));
         stage.node.hidden = !isOpen && !result;
         results.show(task.results, nameOf(result));
         command.set(commandFor(task, result));
@@ -149,51 +142,20 @@ function aboutWish(task) {
  * @param {(task: Task) => void} update
  */
 function aboutResult(task, result, update) {
-    const { hotkey, uid, rating, score, models, metrics, splats, splat_bytes } = result;
+    const { hotkey, uid, rating, score, models, metrics, splats } = result;
     const value = element("strong", {}, score.toFixed(2));
     const rated = rating === null ? ". Score " : `, rated ${Math.round(rating)}. Score `;
     const maker = paragraph("By ", miner(hotkey, uid), rated, value, " ", modelsLabel(models));
     if (!splats) {
         return [maker, aside("The files can be downloaded once all miners are done.")];
     }
-    const { error, attempt } = attempts();
-    const buttons = FORMATS.map(([format, name, use]) => {
-        const onclick = attempt(() => save(splats[format], `${fileName(task)}.${format.split("_")[0]}`));
-        return element(
-            "button",
-            { type: "button", onclick },
-            element("strong", {}, name),
-            element("span", {}, use),
-        );
-    });
     return [
         maker,
-        element("h2", {}, "Download"),
-        block("downloads", buttons),
-        error,
-        aside(`The SPZ file has about ${size(splat_bytes)}.`),
+        ...downloads(task, result),
         ...sharing(task, result, update),
         metrics && element("h2", {}, "What the score is made of"),
         metrics && metricBars(metrics, true),
     ];
-}
-
-/**
- * Saves a file that needs the key.
- * @param {string} path
- * @param {string} name
- */
-async function save(path, name) {
-    // The page may not follow a redirect to another host.
-    const address = URL.createObjectURL(await (await call(`${path}?direct=1`)).blob());
-    element("a", { href: address, download: name }).click();
-    setTimeout(() => URL.revokeObjectURL(address), 60_000);
-}
-
-/** @param {Task} task */
-function fileName(task) {
-    const words = (task.prompt ?? "").toLowerCase().replace(/(?:[^\p{L}\p{M}\p{N}]\p{M}*)+/gu, "-");
-    return [...words].slice(0, 40).join("").replace(/^-|-$/g, "") || "object";
 }
 
 /**

@@ -1,6 +1,7 @@
 // Draws splats with WebGL 2: first all of them into a texture, then that texture onto the canvas.
 
 import { FOCAL_LENGTH } from "./viewer-camera.js";
+import { MESH_FRAGMENTS, MESH_VERTICES, MeshRenderer } from "./viewer-mesh.js";
 import { ROW_SPLATS } from "./viewer-scene.js";
 import {
     INSTANCE_SPLATS,
@@ -22,6 +23,10 @@ export class Renderer {
     #pictureProgram;
     #framebuffer;
     #count = 0;
+    /** @type {MeshRenderer | undefined} */
+    #mesh;
+    /** Whether the mesh is drawn in place of the splats. */
+    showsMesh = false;
 
     /** @param {HTMLCanvasElement} canvas */
     constructor(canvas) {
@@ -70,6 +75,12 @@ export class Renderer {
         gl.texImage2D(TEXTURE_2D, 0, RGBA32UI, 2 * ROW_SPLATS, rows, 0, RGBA_INTEGER, UNSIGNED_INT, texels);
     }
 
+    /** @type {MeshRenderer["set"]} */
+    setMesh(mesh, placing) {
+        this.#mesh ??= new MeshRenderer(this.#gl, link(this.#gl, MESH_VERTICES, MESH_FRAGMENTS));
+        this.#mesh.set(mesh, placing);
+    }
+
     /** @param {Uint32Array} order the indices of the splats, the farthest first, filled up to whole rows */
     setOrder(order) {
         const gl = this.#gl;
@@ -88,6 +99,9 @@ export class Renderer {
     draw(camera, width, height, { isOnWhite }) {
         const gl = this.#gl;
         this.#resize(width, height);
+        if (this.showsMesh) {
+            return this.#mesh?.draw(camera, width, height, isOnWhite ? 1 : 0);
+        }
 
         gl.bindFramebuffer(gl.FRAMEBUFFER, this.#framebuffer);
         gl.clear(gl.COLOR_BUFFER_BIT);

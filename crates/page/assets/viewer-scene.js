@@ -20,6 +20,7 @@ export const COVARIANCE_UNIT = 256;
  *     of 32 bits; in floats of 16, the covariance matrix's upper triangle, red, green, blue and opacity.
  * @property {Float32Array} centers x, y and z of each splat
  * @property {[number, number, number]} middle of the object
+ * @property {[number, number]} placing what is subtracted from the file's coordinates, and what then multiplies them
  * @property {number} radius of the ball around the middle that contains all centres
  */
 
@@ -63,6 +64,7 @@ export function makeScene(file) {
         texels,
         centers,
         middle: [(x.middle - offset) * factor, (y.middle - offset) * factor, (z.middle - offset) * factor],
+        placing: [offset, factor],
         radius: (Math.hypot(x.size, y.size, z.size) / 2) * factor,
     };
 }

@@ -16,8 +16,8 @@ export function answer({ file, forward }) {
         return { order: sortBackToFront(forward) };
     }
     scene = makeScene(new SplatFile(file));
-    const { count, texels, middle } = scene;
-    return { count, texels, middle, order: sortBackToFront(forward) };
+    const { count, texels, middle, placing } = scene;
+    return { count, texels, middle, placing, order: sortBackToFront(forward) };
 }
 
 if (!("document" in globalThis)) {

@@ -2,7 +2,7 @@
 // sandboxed frame.
 
 /** @typedef {import("./viewer-camera.js").Vector} Vector */
-/** @typedef {Pick<import("./viewer-scene.js").Scene, "count" | "texels" | "middle">} Scene */
+/** @typedef {Pick<import("./viewer-scene.js").Scene, "count" | "texels" | "middle" | "placing">} Scene */
 /** @typedef {{ file?: ArrayBuffer, forward: Vector }} Request */
 
 const SORT = new URL("viewer-sort.js", import.meta.url);

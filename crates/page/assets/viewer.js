@@ -2,6 +2,7 @@
 
 import { Camera } from "./viewer-camera.js";
 import { addControls } from "./viewer-controls.js";
+import { readMesh } from "./viewer-mesh.js";
 import { Renderer } from "./viewer-renderer.js";
 import { Sorter } from "./viewer-sorter.js";
 
@@ -34,6 +35,8 @@ export class Viewer {
     #camera = new Camera();
     /** The direction that the splats are sorted for. */
     #sortedFor = "";
+    /** @type {[number, number]} As in `Scene`. */
+    #placing = [0, 1];
     #isTurning = !matchMedia("(prefers-reduced-motion: reduce)").matches;
     #hasObject = false;
     #isVisible = true;
@@ -83,15 +86,38 @@ export class Viewer {
      */
     async show(file) {
         const { forward } = this.#camera.axes();
-        const { count, texels, middle, order } = await this.#sorter.read(file, forward);
+        const { count, texels, middle, placing, order } = await this.#sorter.read(file, forward);
         this.#renderer.setSplats(count, texels);
         this.#renderer.setOrder(order);
+        this.#renderer.showsMesh = false;
+        this.#placing = placing;
         this.#sortedFor = String(forward);
         this.#camera.objectMiddle = middle;
         this.#hasObject = true;
         this.#draw();
         this.#events.onFirstFrame?.();
         this.#drawSoon();
+    }
+
+    /**
+     * Shows the mesh of the splats in their place, from the same view.
+     *
+     * @param {ArrayBuffer} file the content of their `mesh.glb`
+     */
+    async showMesh(file) {
+        this.#renderer.setMesh(await readMesh(file), this.#placing);
+        this.#renderer.showsMesh = true;
+        this.#drawSoon();
+    }
+
+    /** Goes back from the mesh to the splats. */
+    showSplats() {
+        this.#renderer.showsMesh = false;
+        this.#drawSoon();
+    }
+
+    get showsMesh() {
+        return this.#renderer.showsMesh;
     }
 
     /** The angles in degrees and the distance, as `sn17 render` takes them. */
@@ -193,7 +219,7 @@ export class Viewer {
         this.#frameTime = time;
         // While the worker sorts, the order of an earlier view has to do.
         const isSorted = String(this.#camera.axes().forward) === this.#sortedFor;
-        if (!isSorted && !this.#sorter.isBusy) {
+        if (!isSorted && !this.showsMesh && !this.#sorter.isBusy) {
             void this.#sort().then(() => this.#drawSoon());
         }
         this.#draw();

@@ -49,19 +49,24 @@ const ASSETS: &[Asset] = assets![
     "api.js",
     "app.js",
     "chart.js",
+    "contact.js",
     "create.js",
     "dom.js",
+    "downloads.js",
     "duels.js",
+    "example.js",
     "format.js",
+    "gallery.js",
     "history.js",
     "icon.svg",
     "key.js",
+    "mesh-file.js",
     "miners.js",
     "operator.js",
     "parts.js",
     "reference.js",
     "results.js",
-    "shared-scrolling.js",
+    "shared-page.js",
     "shared.css",
     "shared.js",
     "sharing.js",
@@ -71,19 +76,25 @@ const ASSETS: &[Asset] = assets![
     "task.js",
     "viewer-camera.js",
     "viewer-controls.js",
+    "viewer-mesh.js",
     "viewer-renderer.js",
     "viewer-scene.js",
+    "viewer-scrolling.js",
     "viewer-shaders.js",
     "viewer-sort.js",
     "viewer-sorter.js",
     "viewer.js",
 ];
 
-/// The page itself, which names the others.
+/// The page itself, which names the others. Its scripts read the network's name and the contact from its head.
 #[must_use]
-pub fn index() -> &'static str {
-    static PAGE: OnceLock<String> = OnceLock::new();
-    PAGE.get_or_init(|| INDEX.replace(PLACEHOLDER, &format!("/assets/{}/", hash())))
+pub fn index(network: &str, contact: &str) -> String {
+    let [network, contact] = [network, contact].map(shared::escaped);
+    // Escaped texts have no quotes or angle brackets, so none is taken for what is replaced after it.
+    INDEX
+        .replace(PLACEHOLDER, &format!("/assets/{}/", hash()))
+        .replace(">sn17<", &format!(">{network}<"))
+        .replace(r#"name="contact" content="""#, &format!(r#"name="contact" content="{contact}""#))
 }
 
 /// The file of this name in the folder of this hash. None if there is none, or if the page is of another version.
@@ -114,7 +125,7 @@ mod tests {
     use super::*;
 
     /// The page stays small enough for a slow connection.
-    const BYTES_MAX: usize = 155_000;
+    const BYTES_MAX: usize = 183_000;
 
     #[test]
     fn every_file_is_sent() {
@@ -136,13 +147,13 @@ mod tests {
     fn the_page_names_files_that_there_are() {
         let folder = format!("/assets/{}/", hash());
         let mut named = 0;
-        for part in index().split(&folder).skip(1) {
+        for part in index("a", "").split(&folder).skip(1) {
             let name = part.split('"').next().expect("there is a first part");
             assert!(asset(hash(), name).is_some(), "{name} is missing");
             named += 1;
         }
         assert!(named >= 2, "the page names {named} files");
-        assert!(!index().contains("HASH"));
+        assert!(!index("a", "").contains("HASH"));
         assert_eq!(asset("0123456789abcdef", "app.js"), None);
     }
 

@@ -12,15 +12,36 @@ pub const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'
 pub const GONE: &str =
     "Nothing is shared at this address. Its owner may have taken it back, or it has expired.";
 
+/// Width and height of the frame that shows a public result in another page, in pixels.
+pub const FRAME_PX: u32 = 480;
+
 const UNTITLED: &str = "An object made from a picture";
-/// The files that the page offers, with their names and uses.
-const DOWNLOADS: [[&str; 3]; 5] = [
-    ["splat.v2.spz", "SPZ", "small"],
-    ["splat.glb", "GLB", "for engines"],
-    ["splat.sog", "SOG", "for PlayCanvas"],
-    ["splat.ply", "PLY", "for editors"],
-    ["object.html", "HTML", "works offline"],
+/// The files that the page offers, by what they are for: each with its name and its use.
+const DOWNLOADS: [(&str, &[[&str; 3]]); 3] = [
+    (
+        "Mesh for Blender and games",
+        &[["mesh.glb", "GLB", "with texture"], ["mesh.obj", "OBJ", "for older tools"]],
+    ),
+    (
+        "Mesh for printing and AR",
+        &[
+            ["mesh.stl", "STL", "any slicer"],
+            ["mesh.3mf", "3MF", "newer slicers"],
+            [AR_FILE, "USDZ", "AR on iPhone"],
+        ],
+    ),
+    (
+        "Splats, as the miner made them",
+        &[
+            ["splat.v2.spz", "SPZ", "small"],
+            ["splat.glb", "GLB", "for engines"],
+            ["splat.sog", "SOG", "for PlayCanvas"],
+            ["splat.ply", "PLY", "for editors"],
+            ["object.html", "HTML", "works offline"],
+        ],
+    ),
 ];
+const AR_FILE: &str = "mesh.usdz";
 
 /// A public result. Its texts may be anything.
 #[derive(Clone, Copy, Debug)]
@@ -29,6 +50,10 @@ pub struct Object<'a> {
     pub prompt: Option<&'a str>,
     /// The miner.
     pub maker: &'a str,
+    /// The network's name.
+    pub network: &'a str,
+    /// When the page is deleted, in UTC as RFC 3339 writes it.
+    pub expires: &'a str,
     /// Scheme and host of its address.
     pub origin: &'a str,
     /// The rest of it.
@@ -39,27 +64,34 @@ impl Object<'_> {
     #[must_use]
     pub fn page(&self) -> String {
         let url = [self.origin, self.path].concat();
-        let [title, path, snippet, url] =
-            [self.title(), self.path, &snippet(&url, self.prompt), &url].map(escaped);
+        let oembed = escaped(&format!("{}/oembed?url={}", self.origin, in_query(&url)));
+        let [title, network, snippet, url] =
+            [self.title(), self.network, &snippet(&url, self.prompt), &url].map(escaped);
         let head = format!(
             r#"<meta property="og:type" content="website">
+<meta property="og:site_name" content="{network}">
 <meta property="og:title" content="{title}">
 <meta property="og:description" content="A 3D object to turn, zoom and download.">
 <meta property="og:url" content="{url}">
 <meta property="og:image" content="{url}/front.png">
 <meta property="og:image:alt" content="{title}">
 <meta name="twitter:card" content="summary_large_image">
+<link rel="alternate" type="application/json+oembed" href="{oembed}&amp;format=json" title="{title}">
+<link rel="alternate" type="text/xml+oembed" href="{oembed}&amp;format=xml" title="{title}">
 {}"#,
-            linked()
+            linked("shared-page.js")
         );
-        let downloads = DOWNLOADS.map(|[file, name, fits]| {
-            format!(r#"<a href="{path}/{file}" download><b>{name}</b> {fits}</a>"#)
-        });
+        let day = self.expires.split('T').next().unwrap_or_default();
+        let [expires, day, path] = [self.expires, day, self.path].map(escaped);
         let more = format!(
-            "<h2>Download</h2><nav>{}</nav><h2>Put it into a page</h2><code>{snippet}</code>",
-            downloads.concat()
+            r#"<p>This page expires on <time datetime="{expires}">{day}</time>.</p>
+<h2>Download</h2>{}<p id="meshing" role="status" data-mesh="{path}/mesh.glb"></p>
+<h2>Pass it on</h2>
+<div class="copy"><code>{url}</code><button hidden>Copy link</button></div>
+<div class="copy"><code>{snippet}</code><button hidden>Copy HTML</button></div>"#,
+            self.downloads()
         );
-        document(self.title(), &head, &[&self.stage(), &self.about(&more)])
+        document(self.title(), &head, &[&header(self.network), &self.stage(), &self.about(&more)])
     }
 
     /// Only the object, for a frame in another page.
@@ -67,7 +99,7 @@ impl Object<'_> {
     pub fn embedded(&self) -> String {
         let [title, path] = [self.title(), self.path].map(escaped);
         let caption = format!(r#"<a class="caption" dir="auto" href="{path}" target="_blank">{title}</a>"#);
-        document(self.title(), &linked(), &[&self.stage(), &caption])
+        document(self.title(), &linked("shared.js"), &[&self.stage(), &caption])
     }
 
     /// A page that holds the viewer and this SPZ in gzip.
@@ -83,7 +115,21 @@ impl Object<'_> {
     }
 
     fn title(&self) -> &str {
-        self.prompt.unwrap_or(UNTITLED)
+        title(self.prompt)
+    }
+
+    fn downloads(&self) -> String {
+        let path = escaped(self.path);
+        let link = |[file, name, fits]: &[&str; 3]| {
+            // Safari opens a link in AR only if its first child is a picture.
+            let opening = if *file == AR_FILE { r#"rel="ar"><img alt="" hidden>"# } else { "download>" };
+            format!(r#"<a href="{path}/{file}" {opening}<b>{name}</b> {fits}</a>"#)
+        };
+        let group = |(purpose, files): (&str, &[[&str; 3]])| {
+            let links: String = files.iter().map(link).collect();
+            format!(r#"<h3>{purpose}</h3><nav aria-label="{purpose}">{links}</nav>"#)
+        };
+        DOWNLOADS.map(group).concat()
     }
 
     fn stage(&self) -> String {
@@ -94,23 +140,55 @@ impl Object<'_> {
     }
 
     fn about(&self, more: &str) -> String {
-        let [title, maker] = [self.title(), self.maker].map(escaped);
-        format!(r#"<section><h1 dir="auto">{title}</h1><p>Made by miner {maker}</p>{more}</section>"#)
+        let [title, network, maker] = [self.title(), self.network, self.maker].map(escaped);
+        format!(
+            r#"<section><h1 dir="auto">{title}</h1><p>Made on <bdi>{network}</bdi> by miner {maker}</p>{more}</section>"#
+        )
     }
+}
+
+/// What the result of this prompt is called; none stands for a picture.
+#[must_use]
+pub fn title(prompt: Option<&str>) -> &str {
+    prompt.unwrap_or(UNTITLED)
 }
 
 /// HTML that shows the public result at this URL in another page.
 #[must_use]
 pub fn snippet(url: &str, prompt: Option<&str>) -> String {
-    let [url, title] = [url, prompt.unwrap_or(UNTITLED)].map(escaped);
-    let size = r#"width="480" height="480" style="max-width:100%;border:0""#;
-    format!(r#"<iframe src="{url}/embed" title="{title}" {size} loading="lazy"></iframe>"#)
+    frame(url, prompt, FRAME_PX, FRAME_PX)
 }
 
-/// The page at an address without a result.
+/// The same in a size of so many pixels.
 #[must_use]
-pub fn gone() -> String {
-    document("Nothing here", &linked(), &["<section><h1>Nothing here</h1><p>", GONE, "</p></section>"])
+pub fn frame(url: &str, prompt: Option<&str>, width: u32, height: u32) -> String {
+    let [url, title] = [url, title(prompt)].map(escaped);
+    let size = format!(r#"width="{width}" height="{height}" style="max-width:100%;border:0""#);
+    format!(r#"<iframe src="{url}/embed" title="{title}" {size} loading="lazy" allow="fullscreen"></iframe>"#)
+}
+
+/// The page at an address without a result, on the network of this name.
+#[must_use]
+pub fn gone(network: &str) -> String {
+    let body = [&header(network), "<section><h1>Nothing here</h1><p>", GONE, "</p></section>"];
+    document("Nothing here", &linked("shared.js"), &body)
+}
+
+fn header(network: &str) -> String {
+    let (folder, network) = (hash(), escaped(network));
+    let logo = format!(r#"<img src="/assets/{folder}/icon.svg" alt="" width="28" height="28">"#);
+    format!(
+        r#"<header><a href="/">{logo}<bdi>{network}</bdi></a><a class="main" href="/">Make your own</a></header>"#
+    )
+}
+
+/// A text as the value of a query parameter.
+fn in_query(text: &str) -> String {
+    let encoded = |byte: u8| {
+        let is_plain = byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
+        if is_plain { char::from(byte).to_string() } else { format!("%{byte:02X}") }
+    };
+    text.bytes().map(encoded).collect()
 }
 
 fn document(title: &str, head: &str, body: &[&str]) -> String {
@@ -127,12 +205,12 @@ fn document(title: &str, head: &str, body: &[&str]) -> String {
     [&[start.as_str()], body, &["</main>\n</html>\n"]].concat().concat()
 }
 
-fn linked() -> String {
+fn linked(script: &str) -> String {
     let folder = hash();
     format!(
         r#"<link rel="icon" href="/assets/{folder}/icon.svg">
 <link rel="stylesheet" href="/assets/{folder}/shared.css">
-<script type="module" src="/assets/{folder}/shared.js"></script>"#
+<script type="module" src="/assets/{folder}/{script}"></script>"#
     )
 }
 
@@ -168,8 +246,21 @@ mod tests {
     #[test]
     fn texts_stay_text() {
         let markup = r#""><xmp onload='x'>&lt;/../"#;
-        let object = Object { prompt: Some(markup), maker: markup, origin: markup, path: markup };
-        for page in [object.page(), object.embedded(), object.one_file(b""), snippet(markup, Some(markup))] {
+        let object = Object {
+            prompt: Some(markup),
+            maker: markup,
+            network: markup,
+            expires: markup,
+            origin: markup,
+            path: markup,
+        };
+        let others = [
+            snippet(markup, Some(markup)),
+            gone(markup),
+            crate::index(markup, ""),
+            crate::index("a", markup),
+        ];
+        for page in [object.page(), object.embedded(), object.one_file(b"")].into_iter().chain(others) {
             assert!(!page.contains("<xmp") && !page.contains("'x'"), "{page}");
             assert!(page.contains("&quot;&gt;&lt;xmp onload=&#39;x&#39;&gt;&amp;lt;"), "{page}");
         }

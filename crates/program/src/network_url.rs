@@ -4,7 +4,7 @@ use sn17_core::typed::bare;
 use sn17_environment::trimmed;
 
 /// Routes whose paths have one part.
-const ROUTES: [&str; 23] = [
+const ROUTES: [&str; 24] = [
     "GetVersion",
     "PullTask",
     "SubmitResults",
@@ -24,6 +24,7 @@ const ROUTES: [&str; 23] = [
     "id",
     "leaderboard",
     "metrics",
+    "oembed",
     "openapi.json",
     "readyz",
     "submit",

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 use ipnet::IpNet;
-use sn17_app::PublicUrl;
+use sn17_app::{NetworkInfo, PublicUrl};
 use sn17_core::Hotkey;
 use sn17_http::RateLimits;
 use sn17_input_file::policy_file;
@@ -66,6 +66,12 @@ pub struct ServeArgs {
     /// one that it has used.
     #[arg(long, env = "SN17_PUBLIC_URL", value_name = "URL")]
     public_url: Option<PublicUrl>,
+    /// The name that the web page and shared pages show, of at most 60 characters [default: sn17].
+    #[arg(long, env = "SN17_NETWORK_NAME", value_name = "TEXT", value_parser = NetworkInfo::read_name)]
+    network_name: Option<String>,
+    /// Whom visitors of the web page ask for an API key, in at most 200 characters. Email and https addresses in it become links.
+    #[arg(long, env = "SN17_CONTACT", value_name = "TEXT", value_parser = NetworkInfo::read_contact)]
+    contact: Option<String>,
     #[command(flatten)]
     cluster: ClusterArgs,
     #[command(flatten)]
@@ -106,6 +112,7 @@ impl ServeArgs {
             prompt_image_urls: self.prompt_image_urls,
             prompt_check: self.prompt_check,
             public_url: self.public_url,
+            network: NetworkInfo { name: self.network_name, contact: self.contact },
             cluster: self.cluster,
             private_webhooks: self.private_webhooks,
             ..self.listener.into_config()

@@ -3,7 +3,7 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
-use sn17_app::PublicUrl;
+use sn17_app::{NetworkInfo, PublicUrl};
 use sn17_core::Hotkey;
 use sn17_core::policy::Policy;
 use sn17_http::{RateLimits, Routes};
@@ -42,6 +42,8 @@ pub struct Config {
     pub rate_limits: RateLimits,
     pub proxies: Proxies,
     pub public_url: Option<PublicUrl>,
+    /// The options `--network-name` and `--contact`.
+    pub network: NetworkInfo,
     pub cluster: ClusterArgs,
     pub private_webhooks: bool,
     /// Which routes are served.
@@ -81,6 +83,7 @@ impl Default for Config {
             rate_limits: RateLimits::default(),
             proxies: Proxies::default(),
             public_url: None,
+            network: NetworkInfo::default(),
             cluster: ClusterArgs::default(),
             private_webhooks: false,
             routes: Routes::All,

@@ -363,6 +363,7 @@ fn http_options(config: &Config, folder: &DataFolder) -> anyhow::Result<HttpOpti
         admin_key: AdminKey::new(folder.admin_key_or_new()?),
         roster_from,
         public_url: config.public_url.clone(),
+        network: config.network.clone(),
         fetch: Some(fetch),
         limits: config.rate_limits,
         blocking: Blocking::new(|work| drop(tokio::task::spawn_blocking(work))),

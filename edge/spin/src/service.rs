@@ -23,12 +23,11 @@ pub(crate) async fn router() -> Result<Router, SettingsError> {
     let edge = Edge::new(platform::platform(), |name| variables.get(name).cloned())?;
     let observer = telemetry::observer(edge.settings().stage.clone());
     let gateway = edge.settings().edge_url.as_deref().and_then(GatewayName::of_url);
-    let public_url = edge.settings().public_url.clone();
-    let meshes_at = edge.settings().stack_url.clone();
     let options = HttpOptions {
         gateway,
-        public_url,
-        meshes_at,
+        public_url: edge.settings().public_url.clone(),
+        meshes_at: edge.settings().stack_url.clone(),
+        network: edge.settings().info.clone(),
         ..HttpOptions::edge(AdminKey::new(edge.admin_key()), observer)
     };
     // If two requests get here at the same time, both use the router that was stored first.

@@ -83,6 +83,7 @@ impl Service {
             gateway,
             public_url: edge.settings().public_url.clone(),
             meshes_at: edge.settings().stack_url.clone(),
+            network: edge.settings().info.clone(),
             ..HttpOptions::edge(AdminKey::new(edge.admin_key()), console::observer())
         };
         let router = sn17_http::router(edge.app(), options);

@@ -49,7 +49,13 @@ pub(crate) fn names(input: &[u8]) -> bool {
 
 /// The signs that give a shared page its structure.
 fn markup_with(prompt: &str) -> String {
-    let object =
-        Object { prompt: Some(prompt), maker: "a miner", origin: "https://example.org", path: "/s/a" };
+    let object = Object {
+        prompt: Some(prompt),
+        maker: "a miner",
+        network: prompt,
+        expires: "2027-01-01T00:00:00Z",
+        origin: "https://example.org",
+        path: "/s/a",
+    };
     (object.page() + &object.embedded()).matches(['<', '>', '"']).collect()
 }

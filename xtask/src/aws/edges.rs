@@ -17,11 +17,13 @@ use crate::edge::kind::Edge;
 use crate::workspace::Workspace;
 
 /// The variables that an edge has in common with the stack, and the parameters and outputs that they come from.
-const FROM_PARAMETERS: [(&str, &str); 4] = [
+const FROM_PARAMETERS: [(&str, &str); 6] = [
     ("SN17_VALIDATOR_HOTKEY", "ValidatorHotkey"),
     ("SN17_SHARDS", "Shards"),
     ("SN17_POLICY", "Policy"),
     ("SN17_REFUSED_WORDS", "RefusedWords"),
+    ("SN17_NETWORK_NAME", "NetworkName"),
+    ("SN17_CONTACT", "Contact"),
 ];
 const FROM_OUTPUTS: [(&str, &str); 4] = [
     ("SN17_TABLE", "TableName"),

@@ -29,6 +29,8 @@ fn good(name: &str) -> Option<String> {
         "SN17_POLICY" => r#"{"tasks":{"copies":2}}"#,
         "SN17_REFUSED_WORDS" => "gun, machine gun\n枪",
         "SN17_JUDGE_URL" => "https://judge.example.org/v1",
+        "SN17_NETWORK_NAME" => "Clay Works",
+        "SN17_CONTACT" => "keys@example.org",
         "SN17_SHARDS" => "128",
         "SN17_API_KEY_SECRET" => API_KEY_SECRET,
         "SN17_ADMIN_KEY" => ADMIN_KEY,
@@ -121,6 +123,15 @@ fn links_begin_with_the_public_url_or_with_an_edges_own() {
     assert_eq!(url(Role::Edge, "").as_deref(), Some("https://edge.example.org:4443"));
     check("SN17_PUBLIC_URL", "network.example", "like https://network.example");
     check("SN17_PUBLIC_URL", "https://network.example/sn17", "has a path");
+}
+
+#[test]
+fn hosts_with_a_page_read_the_name_and_the_contact() {
+    for role in [Role::Gateway, Role::Edge] {
+        let info = Settings::from_lookup(role, good).unwrap().info;
+        assert_eq!((info.shown_name(), info.contact.as_deref()), ("Clay Works", Some("keys@example.org")));
+    }
+    check("SN17_NETWORK_NAME", &"a".repeat(61), "shorten it to 60");
 }
 
 #[test]

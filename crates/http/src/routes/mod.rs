@@ -4,9 +4,11 @@
 mod admin;
 mod client;
 mod collector;
+mod gallery;
 mod health;
 pub(crate) mod methods;
 mod miner;
+mod oembed;
 mod page;
 mod public;
 mod shared;
@@ -130,7 +132,9 @@ pub(crate) fn router(server: &Arc<Server>) -> Router<Arc<Server>> {
         (Surface::Api, has.has_clients(), v1::routes(policy)),
         (Surface::Client, has.has_clients(), validator::routes()),
         (Surface::Public, has.has_clients(), public::routes()),
+        (Surface::Public, has.has_clients(), gallery::routes()),
         (Surface::Public, has.has_clients(), shared::routes()),
+        (Surface::Public, has.has_clients(), oembed::routes()),
         (Surface::Public, has.has_collector(), collector::routes()),
     ];
     // A proxy in front may keep these to itself by their paths, so nothing but the very path leads there.

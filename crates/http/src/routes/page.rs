@@ -9,10 +9,11 @@ use axum::http::header::{
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
+use sn17_app::NetworkInfo;
 
 use super::Route;
 use super::methods::get;
-use crate::etag::is_known;
+use crate::etag::{entity_tag, is_known};
 use crate::refusal::Refusal;
 
 /// Browsers ask each time whether the page is still the same.
@@ -34,10 +35,11 @@ pub(super) fn is_wanted(headers: &HeaderMap) -> bool {
 }
 
 /// The page, or 304 if the browser has it.
-pub(super) fn answer(parts: &Parts) -> Response {
-    let tag = format!("\"{}\"", sn17_page::hash());
+pub(super) fn answer(parts: &Parts, network: &NetworkInfo) -> Response {
+    let page = sn17_page::index(network.shown_name(), network.contact.as_deref().unwrap_or_default());
+    let tag = entity_tag(page.as_bytes());
     let is_known = is_known(&parts.headers, &tag);
-    let mut response = Response::new(if is_known { Body::empty() } else { Body::from(sn17_page::index()) });
+    let mut response = Response::new(if is_known { Body::empty() } else { Body::from(page) });
     if is_known {
         *response.status_mut() = StatusCode::NOT_MODIFIED;
     }

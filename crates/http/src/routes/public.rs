@@ -26,9 +26,9 @@ use crate::{Server, holder};
 const PAGE_DUELS: usize = 20;
 /// For responses that change with every duel: they may be cached for the time of two duels of the default policy.
 /// Standings are updated every minute, on AWS every five.
-const FRESH: HeaderValue = HeaderValue::from_static("public, max-age=20");
+pub(super) const FRESH: HeaderValue = HeaderValue::from_static("public, max-age=20");
 /// For verdicts and their pictures, which never change.
-const FINAL: HeaderValue = HeaderValue::from_static("public, max-age=86400, immutable");
+pub(super) const FINAL: HeaderValue = HeaderValue::from_static("public, max-age=86400, immutable");
 /// For redirects to links, which must not be cached for longer than the links are valid.
 const LINK: HeaderValue = HeaderValue::from_static("public, max-age=60");
 const PNG: HeaderValue = HeaderValue::from_static("image/png");
@@ -125,7 +125,7 @@ async fn duel_picture(
     Ok(response)
 }
 
-fn read_nonce(text: &str) -> Result<DuelNonce, Refusal> {
+pub(super) fn read_nonce(text: &str) -> Result<DuelNonce, Refusal> {
     let nonce =
         text.parse().map_err(|_| Refusal::bad_request("query", "a duel's nonce is a whole number"))?;
     Ok(DuelNonce(nonce))
@@ -141,7 +141,7 @@ fn unknown_duel() -> Refusal {
 }
 
 /// A JSON response that caches may keep, or a 304 if the client's own copy is still good.
-fn answer(parts: &Parts, reply: &impl Serialize, cache: HeaderValue) -> Response {
+pub(super) fn answer(parts: &Parts, reply: &impl Serialize, cache: HeaderValue) -> Response {
     let body = serde_json::to_vec(reply).expect("string keys and infallible fields always serialise");
     let tag = entity_tag(&body);
     let is_known = is_known(&parts.headers, &tag);

@@ -7,12 +7,13 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_LOCATION, CONTENT_SECURITY_POLIC
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{Html, IntoResponse as _, Response};
-use sn17_app::PublicUrl;
+use sn17_app::{PublicUrl, SharedResult};
 use sn17_core::state::{Prompt, ShareName};
 use sn17_page::file_name;
 use sn17_page::shared::{self, Object};
 use sn17_splat::Export;
 use sn17_wire::ss58;
+use sn17_wire::v1::timestamp;
 
 use super::methods::get;
 use super::v1::results::FileOf;
@@ -44,29 +45,23 @@ async fn file(
     request: Request,
 ) -> Result<Response, Refusal> {
     let (parts, _) = request.into_parts();
-    let found = match ShareName::parse(name.as_bytes()) {
-        Some(name) => server.app.shared(name).await?,
-        None => None,
-    };
-    let Some((id, task, result)) = found else {
+    let network = server.options.network.shown_name();
+    let Some((_, found)) = find(&server, &name).await? else {
         let is_for_a_person = page::is_wanted(&parts.headers);
         return if is_for_a_person {
-            Ok(public((StatusCode::NOT_FOUND, Html(shared::gone())).into_response()))
+            Ok(public((StatusCode::NOT_FOUND, Html(shared::gone(network))).into_response()))
         } else {
             Err(gone())
         };
     };
-    // The picture that a client has sent stays private.
-    let prompt = if let Prompt::Text(text) = &task.prompt { Some(text.as_str()) } else { None };
-    let hotkey = ss58::encode(&task.maker(&result));
-    let maker = result.registration().map_or_else(|| hotkey.clone(), |(uid, _)| format!("{uid} ({hotkey})"));
+    let (prompt, maker, expires) = (prompt_of(&found), maker_of(&found), timestamp(found.expires));
     let (url, path) = (server.public_url(&parts), format!("/s/{name}"));
     let origin = url.as_ref().map_or("", PublicUrl::as_str);
-    let object = Object { prompt, maker: &maker, origin, path: &path };
+    let object = Object { prompt, maker: &maker, network, expires: &expires, origin, path: &path };
     let of = FileOf {
-        id,
-        task: &task,
-        result: &result,
+        id: found.id,
+        task: &found.task,
+        result: &found.result,
         name: &file_name::of_prompt(prompt.unwrap_or_default()),
         holder: holder(&parts.extensions),
     };
@@ -82,11 +77,27 @@ async fn file(
     }))
 }
 
-fn gone() -> Refusal {
+/// The public result that a name in an address stands for.
+pub(super) async fn find(server: &Server, name: &str) -> Result<Option<(ShareName, SharedResult)>, Refusal> {
+    let Some(name) = ShareName::parse(name.as_bytes()) else { return Ok(None) };
+    Ok(server.app.shared(name).await?.map(|found| (name, found)))
+}
+
+/// None for a picture: the one that a client has sent stays private.
+pub(super) fn prompt_of(found: &SharedResult) -> Option<&str> {
+    if let Prompt::Text(text) = &found.task.prompt { Some(text) } else { None }
+}
+
+pub(super) fn maker_of(SharedResult { task, result, .. }: &SharedResult) -> String {
+    let hotkey = ss58::encode(&task.maker(result));
+    result.registration().map_or_else(|| hotkey.clone(), |(uid, _)| format!("{uid} ({hotkey})"))
+}
+
+pub(super) fn gone() -> Refusal {
     Refusal::not_found("unknown_share", shared::GONE)
 }
 
-fn public(mut response: Response) -> Response {
+pub(super) fn public(mut response: Response) -> Response {
     let headers = response.headers_mut();
     headers.insert(CACHE_CONTROL, BRIEFLY);
     headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(shared::CONTENT_SECURITY_POLICY));

@@ -209,7 +209,7 @@ impl Server {
     }
 
     /// Whether the client undoes zstd by itself, and the host's platform lets it get there.
-    fn sends_zstd(&self, parts: &Parts) -> bool {
+    pub(in crate::routes) fn sends_zstd(&self, parts: &Parts) -> bool {
         let accepted = parts.headers.get_all(ACCEPT_ENCODING).iter().filter_map(|value| value.to_str().ok());
         let mut codings = accepted.flat_map(|value| value.split(','));
         self.options.sends_zstd && codings.any(|coding| coding.trim().eq_ignore_ascii_case("zstd"))

@@ -1,11 +1,12 @@
-// Lets visitors scroll past a shared object: the wheel and upright swipes are the page's until they click the object.
+// Lets visitors scroll past an object: the wheel and upright swipes are the page's until they click the object.
 
 /**
  * @param {HTMLElement} stage what is around the canvas, and hears of its events first
  * @param {HTMLCanvasElement} canvas
  * @param {(hint: string) => void} onHint told how the object can be moved, now and whenever that changes
+ * @param {AbortSignal} [signal] ends it
  */
-export function letPageScroll(stage, canvas, onHint) {
+export function letPageScroll(stage, canvas, onHint, signal) {
     let isClicked = false;
     /** @type {PointerEvent | null} Where a single finger has come down. */
     let start = null;
@@ -54,6 +55,6 @@ export function letPageScroll(stage, canvas, onHint) {
     canvas.addEventListener("click", choose(true));
     // A click elsewhere gives the page its wheel back.
     canvas.addEventListener("blur", choose(false));
-    addEventListener("resize", update);
+    addEventListener("resize", update, { signal });
     update();
 }

@@ -1,0 +1,181 @@
+//! The gallery: a few winners of duels, whose splats anybody may fetch.
+//!
+//! Prompts come again, and a miner could hand in a published splat for its prompt. So the gallery is not the latest winners:
+//! it has [`GALLERY_PLACES`] places, and a winner keeps its place for a day. Whoever copies everything gets no more objects
+//! a day than that.
+//!
+//! No splat is copied for it. One small blob says which duels have the places, and the files are those of the winners'
+//! submissions. A duel's prompt is drawn from the [`PromptBook`](crate::PromptBook), so it is never a client's.
+
+use serde::{Deserialize, Serialize};
+use sn17_core::glicko::Outcome;
+use sn17_core::ledger::{LoadSpec, Stored};
+use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Item, Key, ModelSet, Prompt};
+use sn17_core::{Hotkey, TaskId, UnixMs};
+
+use crate::App;
+use crate::blobs::{put, whole};
+use crate::pictures::Picture;
+use crate::ports::{BlobKey, BlobRead, PortResult};
+
+/// Maximum number of winners in the gallery.
+pub const GALLERY_PLACES: usize = 12;
+/// Maximum size of a splat in the gallery, in bytes: every visitor loads one without being asked.
+pub const GALLERY_SPLAT_BYTES_MAX: u64 = 8 << 20;
+/// How long a winner keeps its place, in seconds.
+const PLACE_SECS: u64 = 24 * 3600;
+/// How long its files can be fetched after it was last listed, in seconds, for pages that are still open.
+const GRACE_SECS: u64 = 600;
+/// Number of latest duels among which winners are looked for.
+const CANDIDATES: usize = 48;
+/// The blob with the places. Every host that serves the page may read and write this folder.
+const PLACES: &str = "submissions/gallery.json";
+const PLACES_BYTES_MAX: u64 = 64 << 10;
+
+/// The winner of a duel whose prompt is a text. Pictures are not published, so nobody could ask for the same again.
+#[derive(Clone, Debug)]
+pub struct Winner {
+    pub nonce: DuelNonce,
+    pub prompt: String,
+    pub hotkey: Hotkey,
+    pub uid: u16,
+    pub score: f64,
+    /// Whether synthetic model weights made the score.
+    pub synthetic: bool,
+    pub models: ModelSet,
+    /// When the duel was judged.
+    pub won: UnixMs,
+    task: TaskId,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+struct Place {
+    duel: DuelNonce,
+    until: UnixMs,
+}
+
+impl Winner {
+    fn of(nonce: DuelNonce, duel: &Duel) -> Option<Self> {
+        let (DuelState::Judged { ended, outcome, .. }, Prompt::Text(prompt)) = (&duel.state, &duel.prompt)
+        else {
+            return None;
+        };
+        let side = match outcome {
+            Outcome::Left => &duel.left,
+            Outcome::Right => &duel.right,
+            Outcome::Draw => return None,
+        };
+        let Entry::Delivered { score, synthetic, models, .. } = side.entry else { return None };
+        let (prompt, hotkey, uid) = (prompt.clone(), side.hotkey, side.uid);
+        Some(Self { nonce, prompt, hotkey, uid, score, synthetic, models, won: *ended, task: duel.task })
+    }
+
+    const fn submission(&self) -> Key {
+        Key::Submission(self.task, self.hotkey)
+    }
+}
+
+impl App {
+    /// The winners in the gallery, the latest first. Free places are given to the latest winners of other prompts.
+    pub async fn gallery(&self) -> PortResult<Vec<Winner>> {
+        let now = self.now();
+        let mut places = self.places().await?;
+        let taken: Vec<DuelNonce> =
+            places.iter().filter(|place| now < place.until).map(|place| place.duel).collect();
+        let mut winners = self.showable(self.winners_of(&taken).await?).await?;
+        let free = GALLERY_PLACES.saturating_sub(taken.len());
+        let new = if free > 0 { self.new_winners(&winners, free).await? } else { Vec::new() };
+        if !new.is_empty() {
+            let until = now.plus_secs(PLACE_SECS);
+            places.extend(new.iter().map(|winner| Place { duel: winner.nonce, until }));
+            let json = serde_json::to_vec(&places).expect("numbers always serialise");
+            // Requests at the same time choose among the same duels, so it matters little which one writes last.
+            match put(&*self.ports.blobs, &BlobKey(PLACES.to_owned()), json.into()).await {
+                Ok(()) => winners.extend(new),
+                Err(error) => tracing::warn!(%error, "cannot add winners to the gallery"),
+            }
+        }
+        winners.sort_by_key(|winner| std::cmp::Reverse(winner.nonce));
+        Ok(winners)
+    }
+
+    /// The winner of this duel, if it has a place in the gallery.
+    pub async fn gallery_winner(&self, nonce: DuelNonce) -> PortResult<Option<Winner>> {
+        if !self.places().await?.iter().any(|place| place.duel == nonce) {
+            return Ok(None);
+        }
+        Ok(self.winners_of(&[nonce]).await?.pop())
+    }
+
+    /// A winner's splat as it was submitted. None if that has expired.
+    pub async fn winner_splat(&self, winner: &Winner) -> PortResult<Option<BlobRead>> {
+        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([winner.submission()])).await?;
+        let submission = view.submission(winner.task, &winner.hotkey);
+        let Some(blob) = submission.and_then(|(_, submission)| submission.blob.clone()) else {
+            return Ok(None);
+        };
+        self.blob_if_any(&BlobKey(blob)).await
+    }
+
+    /// A picture of a winner's splat. None if there is none.
+    pub async fn winner_picture(&self, winner: &Winner, picture: Picture) -> PortResult<Option<BlobRead>> {
+        self.submission_picture(winner.task, winner.hotkey, picture).await
+    }
+
+    /// The places whose files can be fetched.
+    async fn places(&self) -> PortResult<Vec<Place>> {
+        let Some(blob) = self.blob_if_any(&BlobKey(PLACES.to_owned())).await? else { return Ok(Vec::new()) };
+        let json = whole(blob, PLACES, PLACES_BYTES_MAX, |_| true).await?;
+        // A damaged list is replaced by a new one.
+        let mut places: Vec<Place> = serde_json::from_slice(&json).unwrap_or_default();
+        let now = self.now();
+        places.retain(|place| now < place.until.plus_secs(GRACE_SECS));
+        Ok(places)
+    }
+
+    async fn winners_of(&self, duels: &[DuelNonce]) -> PortResult<Vec<Winner>> {
+        if duels.is_empty() {
+            return Ok(Vec::new());
+        }
+        let load = LoadSpec::keys(duels.iter().copied().map(Key::Duel));
+        let view = self.ports.ledger.read(self.now(), load).await?;
+        Ok(duels.iter().filter_map(|nonce| Winner::of(*nonce, view.duel(*nonce)?.1)).collect())
+    }
+
+    /// At most `count` of the latest winners, each for a prompt that no other one has.
+    async fn new_winners(&self, shown: &[Winner], count: usize) -> PortResult<Vec<Winner>> {
+        let now = self.now();
+        let since = DuelNonce(now.secs().saturating_sub(self.policy.submissions.lifetime_secs));
+        let duels = self.ports.ledger.duels(now, since, None, CANDIDATES).await?;
+        let winner = |(nonce, stored): (DuelNonce, Stored)| {
+            let Item::Duel(duel) = stored.item else { return None };
+            Winner::of(nonce, &duel).filter(|winner| shown.iter().all(|other| other.prompt != winner.prompt))
+        };
+        let mut new: Vec<Winner> = Vec::new();
+        for winner in self.showable(duels.into_iter().filter_map(winner).collect()).await? {
+            if new.len() < count && new.iter().all(|other| other.prompt != winner.prompt) {
+                new.push(winner);
+            }
+        }
+        Ok(new)
+    }
+
+    /// Those whose splats are small enough and stay for a while, and whose prompts the operator has not refused since.
+    async fn showable(&self, mut winners: Vec<Winner>) -> PortResult<Vec<Winner>> {
+        if winners.is_empty() {
+            return Ok(winners);
+        }
+        let now = self.now();
+        let view =
+            self.ports.ledger.read(now, LoadSpec::keys(winners.iter().map(Winner::submission))).await?;
+        winners.retain(|winner| {
+            let Some((stored, submission)) = view.submission(winner.task, &winner.hotkey) else {
+                return false;
+            };
+            stored.expires.is_none_or(|expires| now.plus_secs(GRACE_SECS) < expires)
+                && submission.bytes <= GALLERY_SPLAT_BYTES_MAX
+                && self.prompt_check.allows(&winner.prompt)
+        });
+        Ok(winners)
+    }
+}

@@ -1,0 +1,101 @@
+//! What pages say about their network, and oEmbed.
+
+use axum::body::Body;
+use axum::http::{Method, Request};
+use serde_json::{Value, json};
+use sn17_app::NetworkInfo;
+use sn17_core::policy::Policy;
+use sn17_http::HttpOptions;
+use sn17_wire::ss58;
+
+use crate::results::succeeded_in;
+use crate::world::{Answer, World, miner, options, world, world_with};
+
+const NAME: &str = "Clay & <Co>";
+const ESCAPED: &str = "Clay &amp; &lt;Co&gt;";
+
+async fn named() -> World {
+    let network = NetworkInfo { name: Some(NAME.to_owned()), contact: Some("Ask \"Ann\"".to_owned()) };
+    world_with(Policy::default(), HttpOptions { network, ..options() }).await
+}
+
+/// A named network, its task, and the answer to sharing that.
+async fn shared() -> (World, String, Value) {
+    let (world, id) = succeeded_in(named().await).await;
+    let share = world.act(Method::POST, &id, "/share", "").await.json();
+    (world, id, share)
+}
+
+async fn visit(world: &World, address: &str) -> Answer {
+    let request = Request::get(address).header("host", "net.example").header("accept", "text/html");
+    world.send(request.body(Body::empty()).unwrap()).await
+}
+
+#[tokio::test]
+async fn the_page_has_the_name_and_the_contact_as_text() {
+    let (plain, named) = (visit(&world().await, "/").await, visit(&named().await, "/").await);
+    assert!(plain.text().contains("<title>sn17</title>"));
+    assert!(named.text().contains(&format!("<title>{ESCAPED}</title>")));
+    assert!(named.text().contains(r#"<meta name="contact" content="Ask &quot;Ann&quot;">"#));
+    assert_ne!(plain.header("etag"), named.header("etag"), "browsers get a new name");
+}
+
+#[tokio::test]
+async fn a_shared_page_names_its_network_and_its_end() {
+    let (world, id, share) = shared().await;
+    let url = share["url"].as_str().unwrap();
+    let says = async |words: &str| visit(&world, url).await.text().contains(words);
+    let time = |of: &Value| format!("<time datetime={}>", of["expires_at"]);
+    assert!(says(ESCAPED).await && says("Make your own").await && says(&time(&share)).await);
+    let kept = world.act(Method::POST, &id, "/keep", "").await.json();
+    assert!(says(&time(&kept)).await && !says(&time(&share)).await);
+    world.act(Method::DELETE, &id, "/share", "").await;
+    assert!(says("Nothing here").await && says(ESCAPED).await && says("Make your own").await);
+}
+
+#[tokio::test]
+async fn oembed_is_discovered_and_ends_with_its_page() {
+    let (world, id, share) = shared().await;
+    let url = share["url"].as_str().unwrap();
+    let page = visit(&world, url).await;
+    let discovered = |media_type: &str| {
+        let link = page.text().split(&format!(r#"type="{media_type}+oembed" href=""#)).nth(1).unwrap();
+        link.split('"').next().unwrap().replace("&amp;", "&")
+    };
+    let endpoint = discovered("application/json");
+    assert!(endpoint.starts_with("https://net.example/oembed?url=https%3A%2F%2Fnet.example%2Fs%2F"));
+    let expected = json!({
+        "version": "1.0", "type": "rich", "title": "a robot", "html": share["embed"], "width": 480, "height": 480,
+        "author_name": format!("Miner 2 ({})", ss58::encode(&miner(2).hotkey())),
+        "provider_name": NAME, "provider_url": "https://net.example/",
+        "thumbnail_url": share["picture"], "thumbnail_width": 518, "thumbnail_height": 518,
+    });
+    assert_eq!(visit(&world, &endpoint).await.json(), expected);
+    let xml = visit(&world, &discovered("text/xml")).await;
+    assert_eq!(xml.header("content-type"), "text/xml; charset=utf-8");
+    for part in ["<oembed>", "<width>480</width>", "<html>&lt;iframe ", ESCAPED] {
+        assert!(xml.text().contains(part), "{}", xml.text());
+    }
+    world.act(Method::DELETE, &id, "/share", "").await;
+    assert_eq!(visit(&world, &endpoint).await.status, 404);
+}
+
+#[tokio::test]
+async fn oembed_keeps_to_the_size_and_refuses_what_it_cannot_answer() {
+    let (world, _, share) = shared().await;
+    let url = share["url"].as_str().unwrap();
+    let ask = async |rest: &str| visit(&world, &format!("/oembed?url={url}{rest}")).await;
+    let small = ask("&maxwidth=300&maxheight=200").await.json();
+    assert_eq!((&small["width"], &small["height"]), (&json!(300), &json!(200)));
+    assert!(small["html"].as_str().unwrap().contains(r#"width="300" height="200""#));
+    for (rest, has_thumbnail) in
+        [("&maxheight=517", false), ("&maxheight=518", true), ("/embed&maxwidth=", true)]
+    {
+        let answer = ask(rest).await.json();
+        assert_eq!((&answer["height"], answer["thumbnail_url"].is_string()), (&json!(480), has_thumbnail));
+    }
+    for (rest, status) in [("&format=yaml", 400), ("&maxwidth=wide", 400), ("x", 404), ("/front.png", 404)] {
+        assert_eq!(ask(rest).await.status, status, "{rest}");
+    }
+    assert_eq!(visit(&world, "/oembed").await.status, 400);
+}
