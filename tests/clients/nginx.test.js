@@ -59,7 +59,7 @@ test("clients, miners and visitors get through the nginx of the docs", options, 
         const page = await (await fetch(shared.url)).text();
         const { servers } = await (await fetch(`${url}/openapi.json`)).json();
         assert.deepEqual(servers, [{ url }]);
-        const links = `${Object.values(shared).join(" ")} ${page}`.match(/https?:\/\/[^\s"&]+/g) ?? [];
+        const links = `${Object.values(shared).join(" ")} ${page}`.match(/https?:\/\/[^\s"&<]+/g) ?? [];
         assert.equal(links.length, 10, "four in the answer, and six on the page");
         for (const link of links) {
             assert.ok(link.startsWith(`${url}/s/`) || link.startsWith(`${url}/oembed?`), link);
