@@ -64,7 +64,8 @@ impl Object<'_> {
     #[must_use]
     pub fn page(&self) -> String {
         let url = [self.origin, self.path].concat();
-        let oembed = escaped(&format!("{}/oembed?url={}", self.origin, in_query(&url)));
+        let in_query: String = form_urlencoded::byte_serialize(url.as_bytes()).collect();
+        let oembed = escaped(&format!("{}/oembed?url={in_query}", self.origin));
         let [title, network, snippet, url] =
             [self.title(), self.network, &snippet(&url, self.prompt), &url].map(escaped);
         let head = format!(
@@ -180,15 +181,6 @@ fn header(network: &str) -> String {
     format!(
         r#"<header><a href="/">{logo}<bdi>{network}</bdi></a><a class="main" href="/">Make your own</a></header>"#
     )
-}
-
-/// A text as the value of a query parameter.
-fn in_query(text: &str) -> String {
-    let encoded = |byte: u8| {
-        let is_plain = byte.is_ascii_alphanumeric() || b"-._~".contains(&byte);
-        if is_plain { char::from(byte).to_string() } else { format!("%{byte:02X}") }
-    };
-    text.bytes().map(encoded).collect()
 }
 
 fn document(title: &str, head: &str, body: &[&str]) -> String {
