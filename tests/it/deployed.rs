@@ -36,7 +36,7 @@ on_edges!(
 /// Whatever a function or a schedule is to do is done within this.
 const HAPPENS_WITHIN: Duration = Duration::from_secs(150);
 
-async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
+pub(crate) async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
     let started = Instant::now();
     while !condition().await {
         assert!(started.elapsed() < HAPPENS_WITHIN, "{what}");

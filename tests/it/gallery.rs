@@ -1,7 +1,5 @@
 //! What a visitor without a key is shown, on every host: the page, the gallery, and oEmbed of a shared page.
 
-use std::time::{Duration, Instant};
-
 use reqwest::Method;
 use serde_json::{Value, json};
 use sn17_core::ledger::Write;
@@ -10,6 +8,7 @@ use sn17_judge_server::{ModelServer, greener};
 use sn17_splat::{Export, Limits};
 use sn17_store::conformance::samples;
 
+use crate::deployed::until;
 use crate::deployment::Deployment;
 use crate::duels::meet;
 use crate::host::{Host, on_every_host};
@@ -18,10 +17,6 @@ use crate::payload;
 use crate::server::{Answer, Server, Setup};
 
 on_every_host!(anybody_may_turn_the_winner_of_a_duel, a_shared_page_has_oembed_until_it_is_taken_back);
-
-/// A verdict is listed within this, on a machine that has much else to do.
-const LISTED_WITHIN: Duration = Duration::from_secs(120);
-const POLL_EVERY: Duration = Duration::from_millis(200);
 
 /// A browser's request without any key.
 async fn visit(server: &Server, path: &str) -> Answer {
@@ -91,17 +86,16 @@ async fn won_in_the_table(host: Host, deployment: &Deployment, splat: &[u8]) -> 
 
 /// The miner's entry in the gallery, once it has one.
 async fn listed(server: &Server, miner: &Miner) -> Value {
-    let started = Instant::now();
-    loop {
+    let mut found = None;
+    until("the winner is in the gallery", async || {
         let gallery = visit(server, "/duels/gallery").await;
         assert_eq!(gallery.status, 200, "{}", gallery.text());
         let winners = gallery.json()["winners"].as_array().unwrap().clone();
-        if let Some(winner) = winners.into_iter().find(|winner| winner["hotkey"] == miner.address()) {
-            return winner;
-        }
-        assert!(started.elapsed() < LISTED_WITHIN, "it is not in {}", gallery.text());
-        tokio::time::sleep(POLL_EVERY).await;
-    }
+        found = winners.into_iter().find(|winner| winner["hotkey"] == miner.address());
+        found.is_some()
+    })
+    .await;
+    found.unwrap()
 }
 
 async fn a_shared_page_has_oembed_until_it_is_taken_back(host: Host) {
