@@ -19,7 +19,7 @@ const MANY: Figure = Figure { name: "mesh.1890k", unit: "s", budget: Some(Budget
 const SPLATS: usize = 270_000;
 
 fn prepare(_: Size) -> anyhow::Result<Contest> {
-    let (splats, source) = match inputs::sample("hamburger.ply")? {
+    let (splats, source) = match inputs::sample("robocop with hammer in one hand.spz")? {
         Some(bytes) => (decode(&bytes, &Limits::default())?, "the sample file"),
         None => (inputs::made(SPLATS), "made splats"),
     };
