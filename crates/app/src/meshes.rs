@@ -182,3 +182,22 @@ impl App {
         Ok(Ok(()))
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn in_1_eight_meshes_are_waited_for_by_any_number_of_requests() {
+        let make: Arc<Make> = Arc::new(|_, _, _| Ok(None));
+        let maker = Maker { make, spawn: Box::new(drop), turn: Arc::default(), wanted: Mutex::default() };
+        let keys: Vec<BlobKey> = (0..=WANTED_MAX).map(|number| BlobKey(number.to_string())).collect();
+        let enter = |number: u8| maker.enter(&keys[usize::from(number)], KeyHash([number; 32]));
+        let mut waiting: Vec<Waiting<'_>> = (0..8).map(|number| enter(number).unwrap()).collect();
+        let again = enter(7);
+        waiting.pop();
+        assert!(again.is_some() && enter(8).is_none(), "a request still waits for the eighth");
+        drop(again);
+        assert!(enter(8).is_some());
+    }
+}

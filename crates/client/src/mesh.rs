@@ -68,6 +68,13 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_mesh_may_have_as_few_as_a_hundred_triangles() {
+        let command = <MeshArgs as clap::Args>::augment_args(clap::Command::new("mesh"));
+        let is_taken = |count| command.clone().try_get_matches_from(["mesh", "--triangles", count]).is_ok();
+        assert_eq!(["99", "100"].map(is_taken), [false, true]);
+    }
+
+    #[test]
     fn a_size_is_in_millimetres_within_limits() {
         let sizes =
             ["1", "80 mm", "100000", "0.9", "100001", "nan", "8cm"].map(|text| millimetres(text).ok());

@@ -149,3 +149,24 @@ fn place(splats: &Splats, index: usize, origin: Vec3, cell: f32) -> Option<Gauss
         colour: splats.colors[index].map(|coefficient| (128.0 + 255.0 * SH_C0 * coefficient) as u8),
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// How many are left of splats that each touch all of a grid of 100³ cells, which is 1,270,000 in work.
+    fn left_of(count: usize) -> usize {
+        let (centre, variance) = (Vec3::splat(50.0), Vec3::splat(10_000.0));
+        let huge = Gaussian { centre, variance, cross: Vec3::ZERO, opacity: 1.0, colour: [0; 3] };
+        let mut cloud =
+            Cloud { gaussians: vec![huge; count], shape: [100; 3], origin: Vec3::ZERO, cell: 1.0 };
+        cloud.bound_work();
+        cloud.gaussians.len()
+    }
+
+    #[test]
+    fn in_1_large_splats_are_thinned_out_only_beyond_the_allowed_work() {
+        assert_eq!([787, 788].map(left_of), [787, 394]);
+        assert!((400..=842).contains(&left_of(100_000)));
+    }
+}

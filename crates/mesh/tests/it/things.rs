@@ -22,6 +22,17 @@ fn a_hollow_ball_with_a_small_hole_and_a_crumb_beside_it_becomes_one_solid() {
 }
 
 #[test]
+fn a_bowl_stays_empty_and_a_dome_is_closed_flat() {
+    let filled = |up: f32| {
+        let mut splats = Splats::default();
+        add_ball(&mut splats, Vec3::ZERO, 1.0, |direction| direction.y * up > 0.0);
+        Printed::of(splats, 5_000).unwrap().volume() / (BALL_VOLUME / 2.0)
+    };
+    let (bowl, dome) = (filled(-1.0), filled(1.0));
+    assert!(bowl < 0.2 && dome > 0.85, "{bowl}, {dome}");
+}
+
+#[test]
 fn two_things_side_by_side_both_stay() {
     let mut splats = ball();
     add_ball(&mut splats, Vec3::X * 4.0, 0.5, |direction| direction.y < 2.0);
