@@ -272,6 +272,9 @@ impl App {
         seed: u64,
         judge: Option<&dyn Judge>,
     ) -> PortResult<Compared> {
+        // The built-in judge would run the models on both results again, while a client waits.
+        let reuses_metrics = self.on_demand.is_some() && left.verdict.and(right.verdict).is_some();
+        let judge = judge.filter(|judge| !reuses_metrics || judge.kind() != JudgeKind::BuiltIn);
         let Some(judge) = judge else { return Ok(Ok(self.compare_metrics(left, right))) };
         let case = async {
             let prompt = self.scoring_prompt(prompt).await?;

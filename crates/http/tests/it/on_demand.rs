@@ -8,8 +8,10 @@ use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use serde_json::{Value, json};
 use sn17_app::ports::Queue as _;
-use sn17_app::{App, MemberError, Weighed};
+use sn17_app::{App, Judge, JudgeError, JudgeKind, MemberError, Question, Weighed};
+use sn17_core::judging::Answer;
 use sn17_core::ledger::QueueName;
+use sn17_core::policy::FullPolicy;
 use sn17_core::random::mix;
 
 use crate::world::{World, measured, miner, world_on_demand};
@@ -61,12 +63,25 @@ async fn submit(world: &World, number: u8, id: &str) {
     );
 }
 
+struct NeverAsked;
+
+#[async_trait::async_trait]
+impl Judge for NeverAsked {
+    async fn ask(&self, _: &Question) -> Result<Answer, JudgeError> {
+        panic!("a result is scored a second time")
+    }
+
+    fn kind(&self) -> JudgeKind {
+        JudgeKind::BuiltIn
+    }
+}
+
 /// Each verdict of the judge is committed twice.
 async fn deliver(world: &World, number: u8, id: &str, quality: f64) {
     submit(world, number, id).await;
     world.settle_next(measured(quality, false).0).await;
     while let Some(delivery) = world.store.receive(QueueName::Judging, 1, 60, 0).await.unwrap().pop() {
-        let Weighed::Found(judgement) = world.app.weigh(&delivery, None).await.unwrap() else {
+        let Weighed::Found(judgement) = world.app.weigh(&delivery, Some(&NeverAsked)).await.unwrap() else {
             panic!("no verdict")
         };
         world.app.pronounce(&judgement).await.unwrap();
@@ -137,6 +152,66 @@ async fn od_3_a_task_outlasts_a_restart_and_slow_scoring_but_not_its_miners() {
 }
 
 #[tokio::test]
+async fn od_2_hanging_generators_are_replaced_three_times() {
+    let world = present(5).await;
+    let id = ask(&world, 1).await;
+    for holders in [1, 2, 3, 4, 4] {
+        for _ in 0..5 {
+            takers(&world, 5).await;
+            world.advance(20);
+        }
+        assert_eq!(takers(&world, 5).await.len(), holders);
+        world.advance(20);
+    }
+    deliver(&world, takers(&world, 5).await[0], &id, 0.9).await;
+    assert_eq!(task(&world, &id).await["status"], "succeeded", "a result waits for no late miner");
+}
+
+#[tokio::test]
+async fn open_tasks_outlast_a_change_of_policy() {
+    let policy = |name| {
+        let mut policy = FullPolicy::named(name).unwrap();
+        policy.base.submissions.wait_secs = 0;
+        policy
+    };
+    for [before, after] in [["on-demand", "small"], ["small", "on-demand"]] {
+        let world = present(2).await.restarted(&policy(before)).await;
+        let held = ask(&world, 1).await;
+        world.advance(10);
+        assert_eq!(pull(&world, 1).await.unwrap(), held);
+        let waiting = ask(&world, 1).await;
+        let world = world.restarted(&policy(after)).await;
+        world.advance(10);
+        for (number, id) in [(1, held), (2, waiting)] {
+            assert_eq!(pull(&world, number).await.unwrap(), id, "{after}");
+            deliver(&world, number, &id, 0.9).await;
+            assert_eq!(task(&world, &id).await["status"], "succeeded", "{after}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_leaderboard_counts_a_miners_last_100_tasks() {
+    let world = present(1).await;
+    for count in 1..=101 {
+        ask(&world, 1).await;
+        deliver(&world, 1, &pull(&world, 1).await.unwrap(), if count == 1 { 0.1 } else { 0.9 }).await;
+        let work = world.app.ranking().await.unwrap().rows.remove(0).work.unwrap();
+        assert_eq!((work.tasks, work.accepted_share == Some(1.0)), (count.min(100), count > 100));
+    }
+}
+
+#[tokio::test]
+async fn the_leaderboard_is_live_for_up_to_32_miners() {
+    for (miners, shown) in [(32, 31), (33, 33)] {
+        let world = world_on_demand(miners, identity).await;
+        world.app.note_leaderboard().await.unwrap();
+        world.app.remove_member("m1").await.unwrap();
+        assert_eq!(world.app.ranking().await.unwrap().rows.len(), shown);
+    }
+}
+
+#[tokio::test]
 async fn refused_results_reach_their_client_and_their_miner_backs_off() {
     let world = present(1).await;
     for pause in [1, 1, 1, 5, 10, 20, 40, 80, 120, 120] {
@@ -204,14 +279,22 @@ async fn a_task_wakes_one_of_256_held_pulls() {
     assert!(pulls.all(async |task| task.is_none()).await);
 }
 
-/// Each generator's quality is 0.04 above the last one's, and varies by 0.04 either way.
 #[tokio::test]
 async fn a_season_orders_five_generators() {
+    for seed in 0..if std::env::var_os("SN17_FULL").is_some() { 20 } else { 2 } {
+        let ordered_after = season(seed).await;
+        println!("in the right order from task {ordered_after} on");
+        assert!(ordered_after <= 80, "{ordered_after}");
+    }
+}
+
+/// Each generator's quality is 0.04 above the last one's, and varies by 0.04 either way.
+async fn season(seed: u64) -> u64 {
     let (world, mut ordered_after) = (present(5).await, 0);
     for count in 1..=100 {
         let id = ask(&world, 4).await;
         for number in takers(&world, 5).await {
-            let noise = f64::from(mix(8 * count + u64::from(number)).to_le_bytes()[0]) / 255.0;
+            let noise = f64::from(mix(1000 * seed + 8 * count + u64::from(number)).to_le_bytes()[0]) / 255.0;
             deliver(&world, number, &id, 0.72 + 0.04 * f64::from(number) + 0.08 * noise).await;
         }
         world.advance(10);
@@ -221,6 +304,5 @@ async fn a_season_orders_five_generators() {
             ordered_after = count + 1;
         }
     }
-    println!("in the right order from task {ordered_after} on");
-    assert!(ordered_after <= 80, "{ordered_after}");
+    ordered_after
 }

@@ -14,7 +14,7 @@ use http_body_util::BodyExt as _;
 use sn17_app::ports::{Blobs, Queue as _};
 use sn17_app::{App, Host, KeyLimits, KeySecret, Ports, PromptBook, PromptCheck, Webhooks};
 use sn17_core::ledger::{Effect, QueueName};
-use sn17_core::policy::Policy;
+use sn17_core::policy::{FullPolicy, Policy};
 use sn17_core::scoring::{Metrics, score};
 use sn17_core::settle::Finding;
 use sn17_core::state::{ModelSet, Neuron};
@@ -125,7 +125,7 @@ pub(crate) async fn world_of_app(set: impl FnOnce(App) -> App) -> World {
 
 /// A network on demand with a judge, and with so many miners: `m1`, `m2` and so on.
 pub(crate) async fn world_on_demand(miners: u8, set: impl FnOnce(App) -> App) -> World {
-    let ((now, clock), mut policy) = (clock_at(NOW_MS), sn17_core::policy::FullPolicy::on_demand());
+    let ((now, clock), mut policy) = (clock_at(NOW_MS), FullPolicy::on_demand());
     policy.base.judge.enabled = true;
     let store = Embedded::memory(clock.clone(), Options::default()).unwrap();
     let ports = Ports {
@@ -223,6 +223,18 @@ impl World {
         let app = Arc::new(app);
         let router = router(Arc::clone(&app), options);
         Self { app, router, key, store, now, nonces: AtomicU64::new(0) }
+    }
+
+    /// The same ledger after a restart with another policy. Blobs are not carried over.
+    pub(crate) async fn restarted(self, policy: &FullPolicy) -> Self {
+        let (store, now) = (Arc::new(self.store.clone()), Arc::clone(&self.now));
+        let ports = Ports { ledger: store.clone(), blobs: Arc::new(MemoryBlobs::default()), queue: store };
+        let host = host(Clock::new(move || UnixMs(now.load(Ordering::SeqCst))));
+        let app = App::new(ports, host, policy.base, validator(), KeySecret([7; 32]), prompts());
+        let world = Self::of(app.with_on_demand(policy.on_demand), options(), self.key, self.store, self.now);
+        world.advance(1);
+        world.app.expect_miners().await.unwrap();
+        world
     }
 
     pub(crate) fn advance(&self, secs: u64) {
