@@ -12,6 +12,12 @@ import { key } from "./key.js";
  *     meshes?: Record<"glb" | "obj" | "stl" | "3mf" | "usdz", string> | null
  * }} Result
  */
+/**
+ * @typedef {{
+ *     hotkey: string, reason: string, synthetic: boolean, file: string,
+ *     pictures: Result["pictures"] | null, splats: Result["splats"]
+ * }} Refused
+ */
 /** @typedef {{ alignment: number, iqa: number, lpips: number, ssim: number }} Metrics */
 /**
  * A client's wish and what has become of it.
@@ -19,7 +25,8 @@ import { key } from "./key.js";
  *     id: string, url: string, status: "queued" | "running" | "succeeded" | "failed" | "cancelled",
  *     prompt: string | null, image: string | null, created_at: string, expires_at: string | null,
  *     position: number | null, miners_at_work: number, failure: string | null, results: Result[],
- *     kept: boolean, share: { url: string, result: number } | null, miner_names?: Record<string, string>
+ *     kept: boolean, share: { url: string, result: number } | null, miner_names?: Record<string, string>,
+ *     refused?: Refused[]
  * }} Task
  */
 /**

@@ -77,7 +77,7 @@ export function downloads(task, result) {
  * @param {Blob} file
  * @param {string} name
  */
-function save(file, name) {
+export function save(file, name) {
     const href = URL.createObjectURL(file);
     // Safari opens such a link in AR, if it has a picture in it.
     element("a", { href, download: name, rel: name.endsWith(".usdz") && "ar" }, element("img")).click();
@@ -85,7 +85,7 @@ function save(file, name) {
 }
 
 /** @param {Task} task */
-function fileName(task) {
+export function fileName(task) {
     const words = (task.prompt ?? "").toLowerCase().replace(/(?:[^\p{L}\p{M}\p{N}]\p{M}*)+/gu, "-");
     return [...words].slice(0, 40).join("").replace(/^-|-$/g, "") || "object";
 }

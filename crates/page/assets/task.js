@@ -7,6 +7,7 @@ import { downloads, meshOf } from "./downloads.js";
 import { ago, counted } from "./format.js";
 import { key } from "./key.js";
 import { attempts, commandBox, loading, metricBars, miner, minerNames, modelsLabel, note } from "./parts.js";
+import { refusedResults } from "./refused.js";
 import { nameOf, Results } from "./results.js";
 import { sharing } from "./sharing.js";
 import { Stage } from "./stage.js";
@@ -29,6 +30,7 @@ export async function show(place, signal, id) {
     const wish = element("img", { class: "wish", alt: "The picture that you sent", hidden: true });
     const stage = new Stage(pictures, signal);
     const command = commandBox();
+    const refused = element("section", { hidden: true });
     /** The name of the result that the user has chosen; until then the best one is shown. */
     let chosen = "";
     /** @type {Task | undefined} */
@@ -59,12 +61,16 @@ export async function show(place, signal, id) {
         stage.show(result, isOpen, (path) => meshOf(task, path));
         stage.node.hidden = !isOpen && !result;
         results.show(task.results, nameOf(result));
+        if (shown?.refused?.length !== task.refused?.length) {
+            fill(refused, refusedResults(task, pictures));
+            refused.hidden = !task.refused;
+        }
         command.set(commandFor(task, result));
         shown = task;
     };
     const side = block("stack", state, wish, about);
     const body = block("task-body", stage.node, side);
-    fill(place, block("task-head", title, actions), body, results.node, command.node);
+    fill(place, block("task-head", title, actions), body, results.node, refused, command.node);
     results.show([], chosen);
     try {
         await follow(id, update, signal);

@@ -65,6 +65,7 @@ const ASSETS: &[Asset] = assets![
     "operator.js",
     "parts.js",
     "reference.js",
+    "refused.js",
     "results.js",
     "shared-page.js",
     "shared.css",

@@ -1,0 +1,35 @@
+// The results that a network on demand has refused. Their client has paid for them, and may have them all the same.
+
+import { call } from "./api.js";
+import { aside, block, button, element, span } from "./dom.js";
+import { fileName, save } from "./downloads.js";
+import { attempts, miner, syntheticLabel } from "./parts.js";
+
+/**
+ * @param {import("./api.js").Task} task
+ * @param {import("./api.js").Pictures} pictures
+ */
+export function refusedResults(task, pictures) {
+    const cards = (task.refused ?? []).map((result) => {
+        const { error, attempt } = attempts();
+        const download = attempt(async () => {
+            const answer = await call(`${result.splats?.spz_v2 ?? result.file}?direct=1`);
+            save(await answer.blob(), `${fileName(task)}-refused.spz`);
+        });
+        const image = element("img", { alt: "" });
+        if (result.pictures) {
+            void pictures.show(image, result.pictures.front);
+        }
+        return element(
+            "li",
+            {},
+            result.pictures && block("pick plate", image, span("label", "Refused")),
+            element("h3", {}, miner(result.hotkey, null)),
+            aside(result.reason, " ", result.synthetic && syntheticLabel()),
+            button("Download anyway", download),
+            error,
+        );
+    });
+    const head = block("section-head", element("h2", {}, "Refused results"));
+    return cards.length === 0 ? [] : [head, element("ul", { class: "results" }, cards)];
+}
