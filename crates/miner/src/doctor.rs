@@ -278,6 +278,9 @@ async fn registration(link: &Link) -> (anyhow::Result<String>, anyhow::Result<St
         {
             (accepted(), Ok("registered, no task is assigned".to_owned()))
         }
+        Err(LinkError::Answer(AnswerError::Refused { status: 403, .. })) if link.is_invited => {
+            (accepted(), Err(Unregistered("the operator has removed this miner".to_owned()).into()))
+        }
         Err(LinkError::Answer(AnswerError::Refused { status: 403, message })) => {
             let hotkey = address(&link.keypair);
             let advice = format!(

@@ -225,7 +225,7 @@ struct RunArgs {
     #[arg(long, value_name = "TASKS")]
     at_once: Option<NonZeroUsize>,
     /// Make at most this number of objects for a task, each with another seed, until one passes the network's checks [default:
-    /// 3, or 1 if calls cost money].
+    /// 3, or 1 if calls cost money]. A network on demand gets the first.
     #[arg(long, value_name = "N")]
     attempts: Option<NonZeroUsize>,
     /// The models that score objects before they are submitted: `open`, `open-1`, `open-2`, `original` or a folder. `open` is

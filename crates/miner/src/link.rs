@@ -103,6 +103,7 @@ pub struct Link {
     pub(crate) keypair: Arc<Keypair>,
     /// The validator's URL, without a path.
     base: String,
+    pub(crate) is_invited: bool,
     /// After so many seconds without a request a network on demand takes the miner for absent; 0 for other networks.
     absent_secs: AtomicU64,
     client: Client,
@@ -129,7 +130,8 @@ impl Link {
         let url = reqwest::Url::parse(&link.url)?;
         let (ip, port) =
             (url.host_str().unwrap_or_default().to_owned(), url.port_or_known_default().unwrap_or_default());
-        Self::at(link.url.clone(), link.certificate, Axon { ip, port, hotkey: link.validator }, keypair)
+        let axon = Axon { ip, port, hotkey: link.validator };
+        Ok(Self { is_invited: true, ..Self::at(link.url.clone(), link.certificate, axon, keypair)? })
     }
 
     fn at(base: String, pin: Option<[u8; 32]>, axon: Axon, keypair: Arc<Keypair>) -> anyhow::Result<Self> {
@@ -147,6 +149,7 @@ impl Link {
             axon,
             keypair,
             base,
+            is_invited: false,
             absent_secs,
             client,
             uuid,

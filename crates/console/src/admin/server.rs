@@ -186,7 +186,11 @@ impl AdminClient {
             request.send().await.map_err(with_advice).context("the network's admin routes do not answer")?;
         let status = response.status();
         let body = response.bytes().await?;
-        let words = || format!("the server answered {status}: {}", String::from_utf8_lossy(&body));
+        let words = || {
+            let json: serde_json::Value = serde_json::from_slice(&body).unwrap_or_default();
+            let reason = json["message"].as_str().map_or_else(|| String::from_utf8_lossy(&body), Into::into);
+            format!("the server answered {status}: {reason}")
+        };
         anyhow::ensure!(status.is_success(), words());
         serde_json::from_slice(&body).context("the server answered something else")
     }

@@ -1,6 +1,6 @@
 //! The rules themselves.
 
-use sn17_core::policy::Policy;
+use sn17_core::policy::{FullPolicy, OnDemandRules, Policy};
 
 #[track_caller]
 fn check_broken(change: impl FnOnce(&mut Policy), expected: &str) {
@@ -248,4 +248,27 @@ fn the_documentation_lists_every_rule_with_its_default() {
         listed.sort_unstable();
         assert_eq!(listed, known, "{part}");
     }
+}
+
+#[test]
+fn the_settings_on_demand_hold_up_to_their_limits() {
+    let check = |name: &str, [last, beyond]: [u32; 2], set: fn(&mut OnDemandRules, u32)| {
+        let validate = |value| {
+            let mut rules = OnDemandRules::default();
+            rules.absent_secs = 20_000;
+            set(&mut rules, value);
+            FullPolicy::new(Policy::default(), Some(rules)).validate()
+        };
+        assert_eq!(validate(last), Ok(()));
+        assert!(validate(beyond).unwrap_err().to_string().contains(name), "{name}");
+    };
+    check("idle_secs", [1, 0], |rules, value| rules.idle_secs = value.into());
+    check("idle_secs", [3600, 3601], |rules, value| rules.idle_secs = value.into());
+    check("hold_secs", [25, 26], |rules, value| rules.hold_secs = value.into());
+    check("absent_secs", [24, 23], |rules, value| rules.absent_secs = value.into());
+    check("late_factor", [1, 0], |rules, value| rules.late_factor = value.into());
+    check("late_factor", [1000, 1001], |rules, value| rules.late_factor = value.into());
+    check("random_share", [100, 101], |rules, value| rules.random_share = f64::from(value) / 100.0);
+    check("replacements_max", [16, 17], |rules, value| rules.replacements_max = value.try_into().unwrap());
+    check("silent_secs", [31_536_000, 31_536_001], |rules, value| rules.silent_secs = value.into());
 }

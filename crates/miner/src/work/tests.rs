@@ -134,6 +134,42 @@ async fn a_generator_that_stays_away_is_an_alert() {
     assert_eq!(*alerts.lock().unwrap(), [(12, "generator_away")]);
 }
 
+#[tokio::test(start_paused = true)]
+async fn an_idle_hour_on_demand_calls_no_generator() {
+    const IDLE_SECS: u64 = 4;
+    let generating = Mock::start(|_| answer(200, "", b"")).await;
+    let generator =
+        Generator::all_of(&[generating.url()], &sn17_generator::GeneratorArgs::default()).unwrap();
+    let (pulled, mut pulls) = tokio::sync::mpsc::unbounded_channel();
+    let validator = Mock::start(move |asked| {
+        if asked.line == "POST /PullTask" {
+            pulled.send(()).unwrap();
+        }
+        let headers = "content-type: application/json\r\nbt_header_axon_status_code: 200\r\nx-sn17-absent-after: 30\r\n";
+        answer(200, headers, format!(r#"{{"cooldown_until": {}}}"#, now_secs() + IDLE_SECS).as_bytes())
+    })
+    .await;
+    let options = Options { submissions_max: None, report: Arc::new(|_, _| ()) };
+    tokio::spawn(mine(link(&validator), Arc::new(generator), options));
+    // A paused clock jumps to the next timer, which would otherwise be the timeout of a request that is under way.
+    tokio::spawn(async {
+        loop {
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+    });
+    pulls.recv().await;
+    assert!(
+        generating.asked().iter().all(|asked| asked.line.starts_with("GET")),
+        "only the check at the start"
+    );
+    let started = Instant::now();
+    while started.elapsed() < Duration::from_secs(3600) {
+        pulls.recv().await;
+    }
+    assert!(generating.asked().is_empty());
+    assert!(validator.asked().len() as u64 <= 3600 / (IDLE_SECS - 1));
+}
+
 /// The second at which the first alert comes while `work` goes on in virtual time, and the alert's kind.
 async fn first_alert(work: impl AsyncFnOnce(&dyn Fn(Event<'_>))) -> (u64, &'static str) {
     let (started, (alerted, mut alerts)) = (Instant::now(), tokio::sync::mpsc::unbounded_channel());
