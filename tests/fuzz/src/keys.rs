@@ -5,6 +5,7 @@ use sn17_chain::{ChainName, Endpoint, SpecVersions};
 use sn17_core::state::ShareName;
 use sn17_core::{TaskId, language};
 use sn17_page::shared::Object;
+use sn17_wire::members::{JoinLink, read_name};
 use sn17_wire::prompt::{self, RefusedWords};
 use sn17_wire::{sr25519, ss58, text};
 
@@ -36,7 +37,10 @@ pub(crate) fn names(input: &[u8]) -> bool {
         assert_eq!(id.to_string().parse::<TaskId>().ok(), Some(id));
     }
     let _ = (text.parse::<Endpoint>(), text.parse::<ChainName>(), text.parse::<SpecVersions>());
-    let _ = GatewayName::parse(&text);
+    let _ = (GatewayName::parse(&text), read_name(&text));
+    if let Ok(link) = text.parse::<JoinLink>() {
+        assert_eq!(link.to_string().parse(), Ok(link));
+    }
     if let Ok(words) = RefusedWords::read(&text) {
         let _ = words.find(&text);
     }

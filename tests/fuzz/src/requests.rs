@@ -6,6 +6,7 @@ use axum::body::Body;
 use axum::http::{HeaderName, HeaderValue, Request};
 use sn17_app::LoadedPrompt;
 use sn17_core::policy::{OrganicRoute, Policy};
+use sn17_wire::members::{JoinLink, JoinRequest};
 use sn17_wire::prompts::GetPrompts;
 use sn17_wire::validators::Proof;
 use sn17_wire::{ss58, synapse};
@@ -43,7 +44,7 @@ impl Target {
     async fn start() -> Self {
         let mut policy = Policy::small();
         policy.tasks.organic_route = OrganicRoute::Both;
-        let network = Network::start(policy).await;
+        let network = Network::start(policy, None).await;
         let (app, [miner, validator]) = (&network.app, &network.miners);
         let ended = network.add_task(LoadedPrompt::Image(PICTURE)).await.expect("the policy allows it");
         for _ in 0..ROUNDS_TO_A_DUEL {
@@ -64,7 +65,15 @@ impl Target {
         let json_of = |name: &str| submission[name].to_string();
         let proof = Proof::sign(validator, app.now(), [1; 32]);
         let reader = GetPrompts::sign(validator, app.now().0, [1; 32]);
+        let secret = app.invite("ann", 3600).await.expect("the name is free").secret;
+        let secret = u128::from_str_radix(&secret, 16).expect("it is hexadecimal").to_be_bytes();
+        let link = JoinLink::new(String::new(), app.validator(), "ann".to_owned(), secret);
+        let join = serde_json::json!(JoinRequest::new(&link, miner, [1; 32]));
         let words = vec![
+            ("$network", join["validator"].to_string()),
+            ("$secret", join["secret"].to_string()),
+            ("$guest", join["hotkey"].to_string()),
+            ("$joining", join["signature"].to_string()),
             ("$ended", ended.to_string()),
             ("$open", open.to_string()),
             ("$duel", duel.timestamp_nonce.to_string()),
@@ -142,10 +151,10 @@ pub(crate) fn request(input: &[u8]) -> bool {
 
 /// A network can run under every policy that passes the checks.
 pub(crate) fn policy(input: &[u8]) -> bool {
-    let policy = str::from_utf8(input).ok().and_then(|text| sn17_wire::policy::from_json(text).ok());
+    let policy = str::from_utf8(input).ok().and_then(|text| sn17_wire::policy::full_from_json(text).ok());
     let Some(policy) = policy.filter(|policy| policy.validate().is_ok()) else { return false };
     block_on(async {
-        let network = Network::start(policy).await;
+        let network = Network::start(policy.base, policy.on_demand).await;
         network.add_task(LoadedPrompt::Text("a blue table".to_owned())).await;
         for secs in [1, 100, 100, 400, 86_400] {
             network.play_round(secs).await;
