@@ -32,6 +32,8 @@ pub(crate) enum Budget {
     RatioMax(f64),
     /// At most this, in the figure's unit.
     ValueMax(f64),
+    /// At most so much above the baseline, in the figure's unit.
+    ExcessMax(f64),
 }
 
 /// How much is measured where a budget speaks of more than a quick run can afford.
@@ -111,6 +113,7 @@ impl Budget {
             Self::RatioMin(least) => ratio >= least,
             Self::RatioMax(most) => ratio <= most,
             Self::ValueMax(most) => value <= most,
+            Self::ExcessMax(most) => value - value / ratio <= most,
         }
     }
 
@@ -119,6 +122,7 @@ impl Budget {
             Self::RatioMin(least) => format!("ratio >= {least}"),
             Self::RatioMax(most) => format!("ratio <= {most}"),
             Self::ValueMax(most) => format!("<= {most} {unit}"),
+            Self::ExcessMax(most) => format!("<= baseline + {most} {unit}"),
         }
     }
 }

@@ -190,7 +190,7 @@ fn new_key(scratch: &Scratch) -> anyhow::Result<String> {
 }
 
 /// The release build of `sn17`: what the environment variable `SN17_BIN` names, else built now beside this program.
-fn binary() -> anyhow::Result<&'static Path> {
+pub(crate) fn binary() -> anyhow::Result<&'static Path> {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
     if let Some(binary) = BINARY.get() {
         return Ok(binary);

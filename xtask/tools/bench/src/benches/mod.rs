@@ -10,6 +10,7 @@ mod get_tasks;
 mod many_tasks;
 mod mesh;
 mod mesh_import;
+mod on_demand;
 mod pull;
 mod render_cpu;
 mod render_gsplat;
@@ -22,7 +23,7 @@ mod submit;
 use crate::contest::Benchmark;
 
 /// Every measurement, in the order in which they are made.
-pub(crate) const BENCHMARKS: [Benchmark; 26] = [
+pub(crate) const BENCHMARKS: [Benchmark; 29] = [
     // First, since they measure the memory of this process.
     mesh_import::GLB,
     mesh_import::PLY,
@@ -50,4 +51,7 @@ pub(crate) const BENCHMARKS: [Benchmark; 26] = [
     cluster::BENCHMARK,
     many_tasks::BENCHMARK,
     edge::BENCHMARK,
+    on_demand::SERVE,
+    on_demand::LAMBDA,
+    on_demand::BUSY,
 ];
