@@ -19,6 +19,7 @@ mod identities;
 mod libraries;
 pub(crate) mod local;
 mod models;
+mod on_demand;
 mod parameters;
 mod progress;
 mod quotas;

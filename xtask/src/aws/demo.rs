@@ -80,17 +80,14 @@ pub(super) fn run(workspace: &Workspace, arguments: &DemoArgs) -> anyhow::Result
     Ok(is_well)
 }
 
-/// The journey as tests: through the functions, and then through each edge that comes. Each has a deployment of
-/// its own, as `aws demo` has.
-pub(super) fn test(workspace: &Workspace, edges: impl IntoIterator<Item = Build>, report: &Report) {
-    for build in [None].into_iter().chain(edges.into_iter().map(Some)) {
-        let host = build.as_ref().map_or("lambda", Build::name);
-        report.check(&format!("aws demo, {host}"), || {
-            let network = Network::deploy(workspace, Progress::hidden())?;
-            let run = |journey: &mut Command| process::succeed(journey.arg("--json"), JOURNEY_LIMIT);
-            check(&network.journey(build.as_ref(), &network.local.folder().join(host), run)?)
-        });
-    }
+/// The journey as a test, through an edge or else through the functions. It has a deployment of its own, as `aws demo` has.
+pub(super) fn test(workspace: &Workspace, edge: Option<&Build>, report: &Report) {
+    let host = edge.map_or("lambda", Build::name);
+    report.check(&format!("aws demo, {host}"), || {
+        let network = Network::deploy(workspace, Progress::hidden())?;
+        let run = |journey: &mut Command| process::succeed(journey.arg("--json"), JOURNEY_LIMIT);
+        check(&network.journey(edge, &network.local.folder().join(host), run)?)
+    });
 }
 
 /// Holds what a journey has counted against what it is to show.

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use super::deployment::{Outputs, State};
 use super::engine::MINISTACK;
 use super::local::Local;
-use super::{checks, demo};
+use super::{checks, demo, on_demand};
 use crate::edge::{Build, Built};
 use crate::images::Images;
 use crate::report::{Report, Test, TestResult};
@@ -70,7 +70,10 @@ pub(crate) fn run(
             checks::new_account(workspace, report);
         });
         test_functions(workspace, programs, || images.join().expect("it reports its errors"), report);
-        demo::test(workspace, tested, report);
+        demo::test(workspace, None, report);
+        let edges: Vec<Build> =
+            tested.into_iter().inspect(|edge| demo::test(workspace, Some(edge), report)).collect();
+        on_demand::test(workspace, &edges, report);
     });
 }
 
