@@ -82,7 +82,11 @@ export async function show(place, signal, hotkey) {
     const words = isOnDemand
         ? "Ratings come from the judge's comparisons of what miners made for this network's clients."
         : "The reward follows from a miner's rating and its accepted results of the last hours.";
-    const label = element("label", { for: "search" }, isOnDemand ? "Find a miner" : "Find your hotkey or uid");
+    const label = element(
+        "label",
+        { for: "search" },
+        isOnDemand ? "Find a miner" : "Find your hotkey or uid",
+    );
     const computed = taken === null ? [] : [" Computed ", ago(taken), ". "];
     fill(
         place,
