@@ -27,6 +27,7 @@
 
 mod camera;
 mod composite;
+mod cushion;
 mod frame;
 mod framing;
 mod likeness;
@@ -48,6 +49,7 @@ mod wgpu;
 pub use camera::{Camera, FRONT_VIEW, SCORING_SIZE_PX, scoring_views};
 #[expect(deprecated, reason = "programs may still use the former names")]
 pub use camera::{JUDGE_SIZE_PX, judge_views};
+pub use cushion::Relief;
 pub use frame::{Frame, PngError};
 pub use framing::{Framed, OWN_VIEWS};
 pub use likeness::{SKETCH_VALUES, geometry_fingerprint, geometry_sketch, picture_hash, profile};
