@@ -1,4 +1,4 @@
-//! A network that has paid by `open-1` keeps it until it is told otherwise.
+//! A network that has paid by an edition keeps it until it is told otherwise.
 
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -19,11 +19,11 @@ const PUBLISHED: [(&str, u64); 3] = [
     ("siglip-base-patch16-224.tokenizer.json", 2_399_357),
 ];
 
-/// A cache in which small models go by the names of the two editions. Its ONNX Runtime is the user's.
+/// A cache in which small models go by the names of the editions. Its ONNX Runtime is the user's.
 fn cache() -> TempDir {
     let cache = tempfile::tempdir().unwrap();
     let own = cache.path().join("sn17");
-    for edition in ["open-1", "open-2"] {
+    for edition in ["open-1", "open-2", "open-3"] {
         let folder = own.join("models").join(edition);
         stdout(&["models", "synthetic", text(&folder)]);
         let file = folder.join("models.json");
@@ -53,7 +53,7 @@ async fn scores_by(cache: &TempDir, data: &Path, arguments: &[&str], expected: &
     let rules = crate::server::client().get(format!("{}/v1/rules", started.url)).send().await.unwrap();
     assert_eq!(rules.headers()["x-sn17-models-version"], expected, "{arguments:?}");
     let log = started.log();
-    let is_warned = log.contains("accepts cards") && log.contains("`--models open-2`");
+    let is_warned = log.contains("accepts cards") && log.contains("`--models open-3`");
     assert_eq!(is_warned, expected == "open-1", "{arguments:?}: {log}");
 }
 
@@ -64,7 +64,7 @@ async fn a_network_keeps_its_edition_through_a_backup_and_changes_it_by_one_opti
     }
     let (cache, server) = (cache(), real().await);
     let data = server.data();
-    scores_by(&cache, &cache.path().join("new"), &[], "open-2").await;
+    scores_by(&cache, &cache.path().join("new"), &[], "open-3").await;
     let restored = async |name: &str, arguments: &[&str], expected: &str| {
         let (backup, restored) = (cache.path().join(format!("{name}-backup")), cache.path().join(name));
         stdout(&["backup", text(&backup), "--data", text(&data)]);
@@ -80,4 +80,5 @@ async fn a_network_keeps_its_edition_through_a_backup_and_changes_it_by_one_opti
     scores_by(&cache, &data, &["--models", "open-2"], "open-2").await;
     scores_by(&cache, &data, &["--models", "open"], "open-2").await;
     restored("after", &[], "open-2").await;
+    scores_by(&cache, &data, &["--models", "open-3"], "open-3").await;
 }

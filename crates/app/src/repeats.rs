@@ -72,7 +72,8 @@ impl App {
         if Assessment::new(metrics, refusal, &self.policy.metrics, received.threshold).fault.is_some() {
             return Vec::new();
         }
-        let entry = Entry::new(task, received.at, &received.prompt, profile);
+        let entry =
+            Entry::new(task, received.at, &received.prompt, profile).with_meaning(scored.remarks.meaning);
         self.add_profile(&ss58::encode(&hotkey), &entry).await.unwrap_or_else(|error| {
             tracing::warn!(task.id = %task, %error, "a result is not compared with its miner's recent ones");
             Vec::new()

@@ -12,8 +12,10 @@ use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_jobs::{DeviceArgs, JobError, measure};
 use sn17_models::Choice;
 use sn17_program::runtime;
+use sn17_program::terminal::printable;
 use sn17_render::RenderError;
-use sn17_score::Scorer;
+use sn17_score::subject::Subject;
+use sn17_score::{PromptRef, Scorer};
 use sn17_splat::{Limits, Normals, inspect, transcode_to_ply};
 use sn17_splat_file::Up;
 
@@ -38,7 +40,7 @@ pub struct ScoreArgs {
     /// The picture that the splats were made from: PNG, JPEG or WebP.
     #[arg(long, value_name = "FILE")]
     image: Option<PathBuf>,
-    /// The models: `open` (the default; it is `open-2`), `open-1`, `original`, `synthetic`, or a folder.
+    /// The models: `open` (the default; it is `open-3`), `open-2`, `open-1`, `original`, `synthetic`, or a folder.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]
@@ -83,10 +85,14 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     let assessment = Assessment::new(&metrics, remarks.refusal.as_deref(), &rules, threshold);
     let (score, reason) = (assessment.score, assessment.reason());
     let Metrics { alignment, iqa, lpips, ssim } = metrics;
+    let found =
+        args.prompt.as_deref().map(|text| scorer.subject(PromptRef::Text(text))).transpose()?.flatten();
+    let subject = if let Some(Subject::Text(subject)) = found { Some(subject.phrase) } else { None };
     if args.json {
         let result = serde_json::json!({
             "score": score,
             "reason": reason,
+            "subject": subject,
             "alignment": alignment,
             "iqa": iqa,
             "lpips": lpips,
@@ -105,6 +111,9 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     let set = scorer.manifest().set().name();
     let label = if synthetic { ", which says nothing about quality" } else { "" };
     println!("score      {score:.4}  by the set `{set}`{label}");
+    if let Some(subject) = subject {
+        println!("subject    {}", printable(&subject));
+    }
     if let Some(reason) = reason {
         println!("refused    {reason}");
     }

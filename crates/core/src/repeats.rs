@@ -4,6 +4,7 @@
 //! them counts stands in the miner's record, which [`settle::decide_with`](crate::settle::decide_with) looks at. So an entry
 //! whose verdict was never committed harms nobody.
 
+mod meaning;
 mod profile;
 mod subject;
 
@@ -13,6 +14,7 @@ use crate::state::{Prompt, SubmissionState};
 use crate::window::RewardRules;
 use crate::{TaskId, UnixMs};
 
+pub use meaning::Meaning;
 pub use profile::Profile;
 use subject::Subject;
 
@@ -23,8 +25,10 @@ pub const REASON: &str = "repeat: the same object already counts for an unrelate
 pub const RECENT_MAX: usize = 1024;
 
 /// The first byte of [`Recent::to_bytes`]. It changes with the layout, and with what a profile measures.
-const FORMAT: u8 = 1;
-const ENTRY_BYTES: usize = 16 + 8 + Subject::BYTES + Profile::BYTES;
+const FORMAT: u8 = 2;
+/// That of release 0.4, whose entries end before the meaning.
+const FORMAT_WITHOUT_MEANING: u8 = 1;
+const ENTRY_BYTES: usize = 16 + 8 + Subject::BYTES + Profile::BYTES + Meaning::BYTES;
 
 /// What is remembered of one result.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -33,6 +37,7 @@ pub struct Entry {
     received_secs: u64,
     subject: Subject,
     profile: Profile,
+    meaning: Option<Meaning>,
 }
 
 /// The results of one miner that were good enough to count, in the order of their receipt.
@@ -42,18 +47,34 @@ pub struct Recent(Vec<Entry>);
 impl Entry {
     /// Of the prompt it keeps only hashes of some words.
     pub fn new(task: TaskId, received: UnixMs, prompt: &Prompt, profile: Profile) -> Self {
-        Self { task, received_secs: received.secs(), subject: Subject::of(prompt), profile }
+        Self { task, received_secs: received.secs(), subject: Subject::of(prompt), profile, meaning: None }
+    }
+
+    /// Two entries that both have a meaning are compared by that, and not by their words.
+    #[must_use]
+    pub const fn with_meaning(mut self, meaning: Option<Meaning>) -> Self {
+        self.meaning = meaning;
+        self
+    }
+
+    fn is_related(&self, other: &Self) -> bool {
+        match self.meaning.zip(other.meaning) {
+            Some((one, other)) => one.is_related(&other),
+            None => self.subject.is_related(&other.subject),
+        }
     }
 
     fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (task, rest) = bytes.split_first_chunk()?;
         let (secs, rest) = rest.split_first_chunk()?;
-        let (subject, profile) = rest.split_first_chunk()?;
+        let (subject, rest) = rest.split_first_chunk()?;
+        let (profile, meaning) = rest.split_first_chunk()?;
         Some(Self {
             task: TaskId(u128::from_le_bytes(*task)),
             received_secs: u64::from_le_bytes(*secs),
             subject: Subject::from_bytes(subject),
-            profile: Profile(profile.try_into().ok()?),
+            profile: Profile(*profile),
+            meaning: Meaning::from_bytes(meaning),
         })
     }
 }
@@ -73,7 +94,7 @@ impl Recent {
         let is_repeated = |old: &&Entry| {
             old.received_secs.abs_diff(new.received_secs) < rules.window_secs
                 && old.profile.is_same(&new.profile)
-                && !old.subject.is_related(&new.subject)
+                && !old.is_related(&new)
         };
         let repeated = self.0.iter().filter(is_repeated).map(|old| old.received_secs).collect();
         self.0.insert(self.0.partition_point(|old| old.received_secs <= new.received_secs), new);
@@ -84,19 +105,27 @@ impl Recent {
     /// The form in which it is stored.
     pub fn to_bytes(&self) -> Vec<u8> {
         let mut bytes = alloc::vec![FORMAT];
-        for Entry { task, received_secs, subject, profile } in &self.0 {
+        for Entry { task, received_secs, subject, profile, meaning } in &self.0 {
             bytes.extend(task.0.to_le_bytes());
             bytes.extend(received_secs.to_le_bytes());
             bytes.extend(subject.bytes());
             bytes.extend(profile.0);
+            bytes.extend(Meaning::bytes(*meaning));
         }
         bytes
     }
 
-    /// Reads [`Recent::to_bytes`]. None for anything else, such as the format of another release.
+    /// Reads [`Recent::to_bytes`]. None for anything else, such as the format of a later release.
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
-        let entries = bytes.strip_prefix(&[FORMAT]).filter(|_| bytes.len() <= Self::BYTES_MAX)?;
-        entries.chunks(ENTRY_BYTES).map(Entry::from_bytes).collect::<Option<_>>().map(Self)
+        let entries = match bytes.split_first()? {
+            (&FORMAT, entries) => entries.chunks_exact(ENTRY_BYTES),
+            (&FORMAT_WITHOUT_MEANING, entries) => entries.chunks_exact(ENTRY_BYTES - Meaning::BYTES),
+            _ => return None,
+        };
+        if entries.len() > RECENT_MAX || !entries.remainder().is_empty() {
+            return None;
+        }
+        entries.map(Entry::from_bytes).collect::<Option<_>>().map(Self)
     }
 }
 
@@ -142,6 +171,27 @@ mod tests {
         add(&mut recent, 1, 1, "a car", 0);
         assert!(add(&mut recent, 2, 2, "a dog in a car", 0).is_empty());
         assert_eq!(add(&mut recent, 3, 3, "a dog", 0), [1]);
+    }
+
+    #[test]
+    fn meanings_decide_where_both_results_have_one() {
+        let entry = |task, prompt: &str, degrees: Option<f32>| {
+            let wave =
+                |degrees: f32| (0..360_u16).map(move |at| libm::sinf((f32::from(at) + degrees).to_radians()));
+            let meaning = degrees.map(|degrees| Meaning::new(&wave(degrees).collect::<Vec<_>>(), 0.5));
+            Entry::new(TaskId(task), UnixMs(0), &Prompt::Text(prompt.into()), Profile([0; _]))
+                .with_meaning(meaning)
+        };
+        let stored = Recent([entry(1, "a sofa", Some(0.0))].into()).to_bytes();
+        for (prompt, degrees, repeats) in
+            [("a couch", Some(45.0), 0), ("a sofa", Some(75.0), 1), ("a couch", None, 1), ("a sofa", None, 0)]
+        {
+            let repeated =
+                Recent::from_bytes(&stored).unwrap().add(entry(2, prompt, degrees), &RewardRules::default());
+            assert_eq!(repeated.len(), repeats, "{prompt} {degrees:?}");
+        }
+        let released = [&[FORMAT_WITHOUT_MEANING], &stored[1..198]].concat();
+        assert_eq!(Recent::from_bytes(&released).unwrap().0, [entry(1, "a sofa", None)]);
     }
 
     #[test]

@@ -12,7 +12,7 @@ use crate::duel;
 use crate::judging::Likeness;
 use crate::ledger::{Effect, LoadSpec, Step, Stored, View, Write};
 use crate::policy::Policy;
-use crate::repeats::{self, Profile};
+use crate::repeats::{self, Meaning, Profile};
 use crate::scoring::Metrics;
 use crate::state::{
     Entry, Item, Key, ModelSet, Record, Session, Submission, SubmissionState, TaskKind, TaskRank, TaskResult,
@@ -58,6 +58,8 @@ pub struct Remarks {
     pub refusal: Option<String>,
     /// By what the object is recognised if it is handed in again. Only models with rules against tricks make one.
     pub profile: Option<Profile>,
+    /// What the prompt asks for, if it is a text whose subject the models find.
+    pub meaning: Option<Meaning>,
     /// When the miner's results were received that this one repeats, as [`repeats::Recent::add`] says.
     pub repeated_secs: Vec<u64>,
 }

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use sn17_app::LoadedPrompt;
 use sn17_core::scoring::{MetricRules, PromptKind};
 use sn17_render::{
-    BBOX_DEFAULT, CpuRenderer, Framed, RenderBudget, Renderer as _, Surface, WHITE, scoring_views,
+    BBOX_DEFAULT, Camera, CpuRenderer, Framed, RenderBudget, Renderer as _, Surface, WHITE, scoring_views,
 };
 use sn17_score::manifest::Role;
 use sn17_score::tricks::Sight;
@@ -31,6 +31,16 @@ const RUNS: usize = 3;
 /// The first argument of the process that measures one set.
 const ONE_SET: &str = "--one-set";
 const PROMPT: &str = "a red robot";
+/// They share no phrase, so that a cache knows none.
+const SHORT: [&str; RUNS] = ["a red tin android", "a boxy red droid", "a red toy automaton"];
+const LONG: [&str; RUNS] = [
+    "For a puzzle game on phones we want clean quads, a single material, soft pastel shading and a pivot at the feet. The artists \
+     are busy until spring, and the publisher expects a demo next week. Please model a cheerful red helper robot with an antenna.",
+    "octane render, 8k, studio lighting, sharp focus, centered, isometric, trending, highly detailed, PBR, ambient occlusion, \
+     35mm, film grain, vibrant, watertight, symmetrical, neutral backdrop, a vintage red wind-up robot, no base, no text",
+    "My son has a birthday on Sunday, and I promised him a surprise from our resin printer. It needs thick walls, a level underside \
+     and no overhangs, at a height of ten centimetres. He would love a chunky red space robot that has square eyes.",
+];
 /// Linux counts processor time in hundredths of a second.
 const TICKS_PER_SEC: f64 = 100.0;
 
@@ -89,18 +99,33 @@ fn whole(stages: &mut Stages, folder: &Path, spz: &[u8]) -> Outcome<()> {
         scorer.prepare(PromptKind::Text)?;
         Ok(scorer)
     })?;
-    let mut submit = |prompt: String| {
-        let (prompt, rules, budget) =
-            (LoadedPrompt::Text(prompt), MetricRules::default(), RenderBudget::default());
+    let mut submit = |prompt: LoadedPrompt| {
+        let (rules, budget) = (MetricRules::default(), RenderBudget::default());
         Ok(sn17_jobs::measure(spz, &prompt, &rules, budget, &mut CpuRenderer, &mut scorer)?)
     };
-    stages.time("the first submission", 1, || submit(PROMPT.to_owned()))?;
-    let mut number = 0;
-    stages.time("a submission, new prompt", RUNS, || {
-        number += 1;
-        submit(format!("{PROMPT} {number}"))
-    })?;
-    stages.time("a submission, known prompt", RUNS, || submit(PROMPT.to_owned()))?;
+    let text = |text: &str| LoadedPrompt::Text(text.to_owned());
+    stages.time("the first submission", 1, || submit(text(PROMPT)))?;
+    stages.time("a submission, known prompt", RUNS, || submit(text(PROMPT)))?;
+    for (name, texts) in [("a submission, new prompt", SHORT), ("a submission, new long prompt", LONG)] {
+        let mut texts = texts.into_iter();
+        stages.time(name, RUNS, || submit(text(texts.next().unwrap_or_default())))?;
+    }
+    let scene = Framed::new(&sn17_splat::decode(spz, &Limits::default())?)?.scene;
+    let mut pictures = Vec::new();
+    // From afar, since a small subject takes the most work.
+    for azimuth in [10.0, 20.0, 30.0] {
+        let frame = sn17_render::render(
+            &scene,
+            &Camera::orbit(azimuth, -10.0, 6.0, 1024),
+            WHITE,
+            &RenderBudget::default(),
+        )?;
+        pictures.push(LoadedPrompt::Image(frame.to_png()?.into()));
+    }
+    for name in ["a submission, new picture", "a submission, known picture"] {
+        let mut left = pictures.clone();
+        stages.time(name, left.len(), || submit(left.remove(0)))?;
+    }
     Ok(())
 }
 

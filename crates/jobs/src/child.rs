@@ -214,7 +214,7 @@ fn measure_all(
     answers: &Answers,
 ) -> Result<(), JobError> {
     let _guard = EndsTheProcess;
-    for Step { id, prompt, rules, made } in steps {
+    for Step { id, prompt, rules, mut made } in steps {
         match utilisation.during(Stage::Models, || made.measure(&prompt, &rules, scorer)) {
             Ok(measured) => {
                 if next.send((id, measured)).is_err() {

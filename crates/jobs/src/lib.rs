@@ -31,7 +31,7 @@ pub use error::JobError;
 pub use invocation::{Invocation, work_on};
 pub use lease::Message;
 pub use lease_loop::{Remote, work_off, work_off_remotely};
-pub use measure::measure;
+pub use measure::{measure, measure_for_each};
 pub use messages::Ready;
 pub use scoring_process::ScoringProcess;
 pub use work::Work;

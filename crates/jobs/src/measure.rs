@@ -6,7 +6,7 @@ use std::sync::mpsc::{Receiver, sync_channel};
 use bytes::Bytes;
 use sn17_app::{LoadedPrompt, Scored};
 use sn17_core::language::by_quality;
-use sn17_core::repeats::Profile;
+use sn17_core::repeats::{Meaning, Profile};
 use sn17_core::scoring::{Calibration, MetricRules, Metrics, RawViews};
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::ModelSet;
@@ -16,7 +16,7 @@ use sn17_render::{
     Surface, ValidityRules, Views, WHITE, scoring_views,
 };
 use sn17_score::language::Reading;
-use sn17_score::tricks::{Examined, Sight};
+use sn17_score::tricks::{Answers, Examined, Sight};
 use sn17_score::{PromptRef, Scorer};
 use sn17_splat::Limits;
 
@@ -37,14 +37,30 @@ pub fn measure(
     renderer: &mut dyn Renderer,
     scorer: &mut Scorer,
 ) -> Result<Scored, JobError> {
-    let unpacked = match Unpacked::new(splat, budget, None, scorer.manifest().tricks.is_some()) {
-        Ok(unpacked) => unpacked,
-        Err(reason) => return Ok(Finding::Invalid { reason }.into()),
+    Ok(measure_for_each(splat, &[prompt], rules, budget, renderer, scorer)?.remove(0))
+}
+
+/// Like [`measure`], for several prompts. The splat is rendered once.
+///
+/// # Errors
+/// As [`measure`].
+pub fn measure_for_each(
+    splat: &[u8],
+    prompts: &[&LoadedPrompt],
+    rules: &MetricRules,
+    budget: RenderBudget,
+    renderer: &mut dyn Renderer,
+    scorer: &mut Scorer,
+) -> Result<Vec<Scored>, JobError> {
+    let mut drawn = match Unpacked::new(splat, budget, None, scorer.manifest().tricks.is_some()) {
+        Ok(unpacked) => unpacked.draw(renderer)?,
+        Err(reason) => Err(reason),
     };
-    match unpacked.draw(renderer)? {
+    let scored = prompts.iter().map(|prompt| match &mut drawn {
         Ok(drawn) => drawn.measure(prompt, rules, scorer)?.finish(),
-        Err(reason) => Ok(Finding::Invalid { reason }.into()),
-    }
+        Err(reason) => Ok(Finding::Invalid { reason: reason.clone() }.into()),
+    });
+    scored.collect()
 }
 
 /// A submission that was decoded, checked and normalised.
@@ -71,7 +87,7 @@ pub(crate) enum Drawn {
     Submission {
         views: Arc<Views>,
         /// With rules against tricks only.
-        sight: Option<Box<(Sight, Profile)>>,
+        sight: Option<Box<(Sight, Profile, Answers)>>,
         exhibit: Option<Receiver<Result<Exhibit, JobError>>>,
     },
     /// The pixels of the four that a judge sees.
@@ -87,6 +103,7 @@ pub(crate) struct Measured {
     /// [`sn17_render::profile`] of the surface and the 16 views, for every kind of task. Only with rules against tricks:
     /// without a profile no repeat is looked for.
     profile: Option<Profile>,
+    meaning: Option<Meaning>,
     /// The models that the metrics come from.
     models: ModelSet,
     /// The view for the thumbnail; a grid has none.
@@ -141,7 +158,7 @@ impl Unpacked {
                 let sight =
                     Sight::new(renderer.views(scene, &framed.own_views(), WHITE, &self.budget)?, &surface);
                 let profile = sn17_render::profile(&surface, &views);
-                (Some(surface), Some(Box::new((sight, profile))))
+                (Some(surface), Some(Box::new((sight, profile, Answers::default()))))
             }
             Object::Normalised(_) => {
                 (self.traits.map(|_| Surface::of(scene, renderer, &self.budget)).transpose()?, None)
@@ -173,17 +190,17 @@ impl Drawn {
     /// # Errors
     /// When the prompt picture cannot be decoded, or a model fails.
     pub(crate) fn measure(
-        self,
+        &mut self,
         prompt: &LoadedPrompt,
         rules: &MetricRules,
         scorer: &mut Scorer,
     ) -> Result<Measured, JobError> {
-        let mut run = |prompt: PromptRef<'_>| match &self {
+        let mut run = |prompt: PromptRef<'_>| match self {
             Self::Submission { views, sight: Some(sight), .. } => {
-                scorer.examine(&views.pixels, &sight.0, prompt)
+                scorer.examine(&views.pixels, &sight.0, &mut sight.2, prompt)
             }
             Self::Submission { views, .. } => scorer.metrics(&views.pixels, prompt).map(Examined::from),
-            Self::Grid(views) => scorer.metrics_of_some(views, prompt).map(Examined::from),
+            Self::Grid(views) => scorer.metrics_for_judge(views, prompt).map(Examined::from),
         };
         let Examined { raw, refusal } = match prompt {
             LoadedPrompt::Text(text) => run(PromptRef::Text(text))?,
@@ -196,37 +213,42 @@ impl Drawn {
         if !raw.is_finite() {
             tracing::error!("the models gave figures that are no finite numbers, so the score is 0");
         }
-        let reading = match prompt {
-            LoadedPrompt::Text(text) => Some(scorer.reading(text)?),
-            LoadedPrompt::Image(_) => None,
+        let (reading, meaning) = match prompt {
+            LoadedPrompt::Text(text) => (Some(scorer.reading(text)?), scorer.meaning(text)?),
+            LoadedPrompt::Image(_) => (None, None),
         };
         let manifest = scorer.manifest();
         let calibration = manifest.calibration.of(prompt.kind());
-        let metrics = aggregate(&raw.to_views(), prompt, rules, calibration, reading);
+        let mut metrics = aggregate(&raw.to_views(), prompt, rules, calibration, reading);
+        if let Some(subjects) = &manifest.subjects {
+            metrics.alignment = metrics.alignment.min(subjects.alignment_max);
+        }
         // Whatever the prompt's language.
         let metrics = if refusal.is_some() { Metrics { alignment: 0.0, ..metrics } } else { metrics };
         let refusal = refusal.as_ref().map(ToString::to_string);
         let (front, profile, exhibit) = match self {
             Self::Submission { views, sight, exhibit } => {
-                (Some(views.frame(FRONT_VIEW)), sight.map(|sight| sight.1), exhibit)
+                (Some(views.frame(FRONT_VIEW)), sight.as_ref().map(|sight| sight.1), exhibit.take())
             }
             Self::Grid(_) => (None, None, None),
         };
-        Ok(Measured { metrics, refusal, profile, models: manifest.set(), front, exhibit })
+        Ok(Measured { metrics, refusal, profile, meaning, models: manifest.set(), front, exhibit })
     }
 }
 
 impl Measured {
     /// Makes the thumbnail, and waits for the exhibit, if one was asked for.
     pub(crate) fn finish(self) -> Result<Scored, JobError> {
-        let Self { metrics, refusal, profile, models, front, exhibit } = self;
+        let Self { metrics, refusal, profile, meaning, models, front, exhibit } = self;
         let thumbnail = front.as_ref().and_then(thumbnail).map(Bytes::from);
         let made = exhibit.map(|exhibit| exhibit.recv().map_err(|_dropped| JobError::Stage)?).transpose()?;
         let (previews, likeness) = made.map(|Exhibit { previews, likeness }| (previews, likeness)).unzip();
         let synthetic = models == ModelSet::Synthetic;
+        let mut remarks = Remarks::default().with_refusal(refusal).with_profile(profile);
+        remarks.meaning = meaning;
         Ok(Scored {
             finding: Finding::Measured { metrics, synthetic, models, likeness },
-            remarks: Remarks::default().with_refusal(refusal).with_profile(profile),
+            remarks,
             previews,
             thumbnail,
         })

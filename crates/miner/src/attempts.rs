@@ -32,13 +32,13 @@ pub(super) struct Attempts {
     pub(super) within: Duration,
     /// Scores objects before they are submitted.
     pub(super) scorer: Option<Arc<dyn Scorer>>,
-    /// Takes its place for a validator that says that it scores by `open-1`.
-    pub(super) scorer_of_first: Option<Arc<dyn Scorer>>,
+    /// These take its place for a validator that says that it scores by an earlier edition.
+    pub(super) earlier_scorers: Vec<(Edition, Arc<dyn Scorer>)>,
 }
 
 impl Default for Attempts {
     fn default() -> Self {
-        Self { objects_max: OBJECTS, within: GENERATED_WITHIN, scorer: None, scorer_of_first: None }
+        Self { objects_max: OBJECTS, within: GENERATED_WITHIN, scorer: None, earlier_scorers: Vec::new() }
     }
 }
 
@@ -108,8 +108,8 @@ impl Attempts {
     }
 
     fn scorer_for(&self, rules: &Rules) -> Option<&dyn Scorer> {
-        let first = self.scorer_of_first.as_deref().filter(|_| rules.edition == Some(Edition::One));
-        first.or(self.scorer.as_deref())
+        let earlier = self.earlier_scorers.iter().find(|(edition, _)| rules.edition == Some(*edition));
+        earlier.map(|(_, scorer)| &**scorer).or(self.scorer.as_deref())
     }
 
     /// Asks for one object, and again after each failure until the deadline.
@@ -187,16 +187,19 @@ mod tests {
 
     #[test]
     fn objects_are_scored_by_the_edition_that_their_validator_names() {
-        let scorer = || Some(Arc::new(Scores(Mutex::new(Vec::new().into_iter()))) as Arc<dyn Scorer>);
-        let attempts = Attempts { scorer: scorer(), scorer_of_first: scorer(), ..Attempts::default() };
+        let [first, second, newest] =
+            Edition::ALL.map(|_| Arc::new(Scores(Mutex::new(Vec::new().into_iter()))) as Arc<dyn Scorer>);
+        let earlier_scorers = vec![(Edition::One, Arc::clone(&first)), (Edition::Two, Arc::clone(&second))];
+        let attempts = Attempts { scorer: Some(Arc::clone(&newest)), earlier_scorers, ..Attempts::default() };
         for (edition, expected) in [
-            (None, &attempts.scorer),
-            (Some(Edition::Two), &attempts.scorer),
-            (Some(Edition::One), &attempts.scorer_of_first),
+            (None, &newest),
+            (Some(Edition::Three), &newest),
+            (Some(Edition::Two), &second),
+            (Some(Edition::One), &first),
         ] {
             let mut rules = Rules::default();
             rules.edition = edition;
-            assert!(std::ptr::addr_eq(attempts.scorer_for(&rules).unwrap(), expected.as_deref().unwrap()));
+            assert!(std::ptr::addr_eq(attempts.scorer_for(&rules).unwrap(), Arc::as_ptr(expected)));
         }
     }
 

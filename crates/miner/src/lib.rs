@@ -228,8 +228,8 @@ struct RunArgs {
     /// 3, or 1 if calls cost money]. A network on demand gets the first.
     #[arg(long, value_name = "N")]
     attempts: Option<NonZeroUsize>,
-    /// The models that score objects before they are submitted: `open`, `open-1`, `open-2`, `original` or a folder. `open` is
-    /// `open-2`, unless a validator says that it scores by `open-1` [default: `open`, if it is on this machine].
+    /// The models that score objects before they are submitted: `open`, `open-1` to `open-3`, `original` or a folder. `open` is
+    /// `open-3`, unless a validator says that it scores by an earlier one [default: `open`, if it is on this machine].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     /// Submit objects without scoring them here.
@@ -294,7 +294,7 @@ async fn mine(args: &RunArgs) -> anyhow::Result<()> {
     let is_unasked = opened.invitation.is_some() && args.models.is_none();
     let scorer =
         if args.no_score || is_unasked || generator.is_built_in() { None } else { scorer(args).await? };
-    let scorer_of_first = if scorer.is_some() { scorer_of_first(args).await? } else { None };
+    let earlier_scorers = if scorer.is_some() { earlier_scorers(args).await? } else { Vec::new() };
     if let Some(left) = generator.calls_left().filter(|_| generator.is_paid()) {
         let limit = args.generating.calls_per_day;
         tracing::info!(
@@ -305,7 +305,7 @@ async fn mine(args: &RunArgs) -> anyhow::Result<()> {
     let attempts = Attempts {
         objects_max: args.attempts.unwrap_or(usual.objects_max),
         scorer,
-        scorer_of_first,
+        earlier_scorers,
         ..usual
     };
     let (notifier, sending) = Notifier::start(opened.keypair.hotkey(), webhook);
@@ -329,11 +329,11 @@ async fn scorer(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
         let ready = process.start().await.context("scoring cannot start (--no-score mines without it)")?;
         anyhow::Ok((!ready.synthetic).then(|| Arc::new(process) as Arc<dyn Scorer>))
     };
-    let open = Choice::Set(ModelSet::Open);
+    let here = [Choice::Set(ModelSet::Open), Choice::Open(Edition::Two)].into_iter().find(Choice::is_here);
     let scorer = match &args.models {
         Some(Choice::Set(ModelSet::Synthetic)) => None,
         Some(named) => start(named).await?,
-        None if open.is_here() => {
+        None if let Some(open) = here => {
             start(&open).await.inspect_err(|error| tracing::warn!("{error:#}")).unwrap_or_default()
         }
         None => None,
@@ -347,16 +347,23 @@ async fn scorer(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
     Ok(scorer)
 }
 
-/// The scoring process for validators that keep `open-1`, if that is on this machine. It starts with its first object.
-async fn scorer_of_first(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
-    let first = Choice::Open(Edition::One);
-    if !args.follows_editions() || !first.is_here() {
-        return Ok(None);
+/// The scoring processes for validators that keep an earlier edition, if that is on this machine. Each starts with its first object.
+async fn earlier_scorers(args: &RunArgs) -> anyhow::Result<Vec<(Edition, Arc<dyn Scorer>)>> {
+    let mut scorers = Vec::new();
+    for edition in Edition::ALL {
+        let models = Choice::Open(edition);
+        if edition == Edition::NEWEST || !args.follows_editions() || !models.is_here() {
+            continue;
+        }
+        let folder = sn17_models::for_scoring(Some(&models)).await;
+        if let Ok(folder) = folder.inspect_err(|error| tracing::warn!("{error:#}")) {
+            scorers.push((
+                edition,
+                Arc::new(ScoringProcess::new(folder, &Policy::default(), args.devices)?.quiet()) as _,
+            ));
+        }
     }
-    let folder =
-        sn17_models::for_scoring(Some(&first)).await.inspect_err(|error| tracing::warn!("{error:#}"));
-    let Ok(folder) = folder else { return Ok(None) };
-    Ok(Some(Arc::new(ScoringProcess::new(folder, &Policy::default(), args.devices)?.quiet())))
+    Ok(scorers)
 }
 
 /// Fails if anything is missing, and names all of it at once.

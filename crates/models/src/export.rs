@@ -253,6 +253,7 @@ fn manifest_of(report: &Report, out: &Path, options: &ExportOptions) -> Result<M
         tokenizer,
         languages: Languages::English,
         tricks: None,
+        subjects: None,
         calibration: Calibrations::default(),
         models,
     })

@@ -15,7 +15,8 @@ use crate::synthetic;
 /// Of these, each data folder of a network and each backup has one.
 const NETWORK_FILES: [&str; 3] = ["api-key-secret", "api-key-secret-hash", "ledger.dump"];
 
-/// A program locks this file while it converts the published files into the folder. It stays there.
+/// A program locks this file while it converts the published files into the folder. It stays there, with the edition's name
+/// in it; releases that knew no edition after the second left it empty.
 pub(crate) const CONVERSION_LOCK: &str = ".conversion.lock";
 
 /// Why a folder is not that of a set.
@@ -50,12 +51,13 @@ pub(crate) fn edition_in(folder: &Path) -> Option<Edition> {
     let is_of_first =
         |name: &str| (name.ends_with(".safetensors") && has(name)) || has(&format!("{name}.part"));
     if has(CONVERSION_LOCK) {
-        Some(Edition::Two)
+        let name = fs::read_to_string(folder.join(CONVERSION_LOCK)).unwrap_or_default();
+        Edition::named(&name).or(Some(Edition::Two))
     } else if names().any(is_of_first) {
         Some(Edition::One)
     } else {
-        // Both have the published tokenizer.
-        names().any(has).then_some(Edition::Two)
+        // All have the published tokenizer.
+        names().any(has).then_some(Edition::NEWEST)
     }
 }
 
@@ -80,7 +82,7 @@ fn other_content(set: ModelSet, edition: Option<Edition>, folder: &Path) -> Opti
     // The first edition may begin with any of the published files.
     let is_other = match edition {
         Some(Edition::One) => has(CONVERSION_LOCK),
-        Some(Edition::Two) => found == Some(Edition::One),
+        Some(Edition::Two | Edition::Three) => found == Some(Edition::One),
         None => false,
     };
     if let Some(found) = found.filter(|_| is_other) {

@@ -20,6 +20,7 @@ use sn17_core::state::ModelSet;
 
 use crate::advice::BrokenLink;
 pub use crate::language::Languages;
+use crate::subject::rules::Subjects;
 use crate::tokenizer::{ClipTokenizer, Tokenizer, TokenizerError, UnigramTokenizer};
 use crate::tricks::rules::Rules;
 use crate::views::{VIEW_COUNT, VIEW_SIZE_PX};
@@ -125,6 +126,9 @@ pub struct Manifest {
     /// The rules against tricks, if the set has any. With them the networks look at an object's own views.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tricks: Option<Rules>,
+    /// How a set with such rules finds the subjects of prompts, if it does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subjects: Option<Subjects>,
     /// The models, one per role.
     pub models: Models,
 }

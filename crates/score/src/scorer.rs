@@ -14,11 +14,15 @@ use crate::manifest::{File, Manifest, Role};
 use crate::provider::{Frames, Provider, ProviderChoice};
 use crate::session::LoadedModel;
 use crate::ssim;
+use crate::subject::found::Subject;
 use crate::tokenizer::Tokenizer;
 use crate::views::{PROMPT_SIZE_PX_MAX, VIEW_BYTES, VIEW_SIZE_PX, VIEWS_BYTES, view_of};
 
 /// Number of prompts whose embeddings are cached. All miners of a task, and both sides of a duel, have the same prompt.
 const PROMPTS_KEPT: NonZero<usize> = NonZero::new(256).expect("it is not 0");
+
+/// Embeddings for each of them, if the set finds subjects.
+const PHRASES_KEPT: NonZero<usize> = NonZero::new(8).expect("it is not 0");
 
 /// The prompt that the splat was made from.
 #[derive(Clone, Copy, Debug)]
@@ -45,7 +49,7 @@ impl PromptRef<'_> {
     }
 
     /// The SHA-256 of the text or the picture.
-    fn digest(&self) -> [u8; 32] {
+    pub(crate) fn digest(&self) -> [u8; 32] {
         let mut hash = Sha256::new();
         match self {
             Self::Text(text) => hash.update(text),
@@ -125,6 +129,8 @@ pub struct Scorer {
     checked: Vec<File>,
     /// Embeddings of the most recently used prompts, by [`PromptRef::digest`].
     prompts: LruCache<[u8; 32], Vec<f32>>,
+    /// Their subjects, if the set finds any.
+    pub(crate) subjects: LruCache<[u8; 32], Subject>,
     /// Embeddings of the manifest's own texts, as far as they have been needed.
     fixed: BTreeMap<String, Vec<f32>>,
 }
@@ -146,6 +152,11 @@ impl Scorer {
                 "the models are synthetic: scores say nothing about real quality"
             );
         }
+        let kept = if manifest.subjects.is_some() {
+            PROMPTS_KEPT.saturating_mul(PHRASES_KEPT)
+        } else {
+            PROMPTS_KEPT
+        };
         let mut scorer = Self {
             folder: folder.to_owned(),
             manifest,
@@ -154,7 +165,8 @@ impl Scorer {
             intra_threads: options.intra_threads.get(),
             loaded: Vec::new(),
             checked: Vec::new(),
-            prompts: LruCache::new(PROMPTS_KEPT),
+            prompts: LruCache::new(kept),
+            subjects: LruCache::new(PROMPTS_KEPT),
             fixed: BTreeMap::new(),
         };
         scorer.need(&[Role::Iqa, Role::Lpips])?;
@@ -168,6 +180,9 @@ impl Scorer {
     pub fn prepare(&mut self, prompt: PromptKind) -> Result<(), ScoreError> {
         match prompt {
             PromptKind::Text => self.need(&[Role::ClipImage, Role::ClipText]),
+            PromptKind::Image if self.manifest.subjects.is_some() => {
+                self.need(&[Role::ImageImage, Role::ClipImage])
+            }
             PromptKind::Image => self.need(&[Role::ImageImage]),
         }
     }
@@ -225,14 +240,18 @@ impl Scorer {
         }
         let wanted = self.embedding(prompt)?;
         let [embeddings, iqa] = self.of_views(views, [prompt.tower(), Role::Iqa])?;
-        Ok(RawMetrics {
-            cosines: cosines(&embeddings, &wanted),
+        Ok(self.of_unrelated_views(cosines(&embeddings, &wanted), iqa))
+    }
+
+    pub(crate) fn of_unrelated_views(&self, cosines: Vec<f32>, iqa: Vec<f32>) -> RawMetrics {
+        RawMetrics {
+            cosines,
             iqa,
             lpips: vec![0.0],
             ssim: vec![1.0],
             synthetic: self.manifest.synthetic,
             model_version: self.manifest.version.clone(),
-        })
+        }
     }
 
     /// Checks that all loaded models still give the same answers as when they were loaded.
@@ -256,6 +275,12 @@ impl Scorer {
     /// Whether a prompt's embedding is still kept from an earlier job.
     pub fn remembers(&self, prompt: PromptRef<'_>) -> bool {
         self.prompts.contains(&prompt.digest())
+    }
+
+    /// The vectors by which frames of a view's size are compared with texts.
+    pub fn embed_views(&mut self, frames: &[u8]) -> Result<Vec<f32>, ScoreError> {
+        let frames = Frames::new(frames, frames.len() / VIEW_BYTES, [VIEW_SIZE_PX; 2], self.provider)?;
+        Ok(self.model(Role::ClipImage)?.of_frames(&[Role::ClipImage], &frames)?.concat())
     }
 
     /// The loaded model of a role.

@@ -139,19 +139,20 @@ impl LoadedModel {
     /// # Errors
     /// If the model fails, or does not serve one of the roles.
     pub fn of_frames(&mut self, roles: &[Role], frames: &Frames<'_>) -> Result<Vec<Vec<f32>>, ScoreError> {
-        self.run(roles, frames.input(), frames.count(), None)
+        self.run(roles, frames.input(), frames.count(), &[])
     }
 
-    /// Like [`LoadedModel::of_frames`], with the values of one more output of the graph, which belongs to no role.
-    pub(crate) fn of_frames_with(
+    /// Like [`LoadedModel::of_frames`]. After the roles' values follow those of further outputs of the graph, by name.
+    ///
+    /// # Errors
+    /// Also if the graph lacks one of them.
+    pub fn of_frames_with(
         &mut self,
         roles: &[Role],
         frames: &Frames<'_>,
-        output: &str,
-    ) -> Result<(Vec<Vec<f32>>, Vec<f32>), ScoreError> {
-        let mut answers = self.run(roles, frames.input(), frames.count(), Some(output))?;
-        let last = answers.pop().unwrap_or_default();
-        Ok((answers, last))
+        outputs: &[&str],
+    ) -> Result<Vec<Vec<f32>>, ScoreError> {
+        self.run(roles, frames.input(), frames.count(), outputs)
     }
 
     /// Runs the text tower on a tokenized text.
@@ -159,10 +160,19 @@ impl LoadedModel {
     /// # Errors
     /// If the model fails, or does not take texts of this length.
     pub fn of_tokens(&mut self, tokens: &[i64]) -> Result<Vec<f32>, ScoreError> {
+        Ok(self.run_text(tokens, &[])?.concat())
+    }
+
+    /// Like [`LoadedModel::of_tokens`], for another output of the graph.
+    pub(crate) fn output_for_tokens(&mut self, tokens: &[i64], output: &str) -> Result<Vec<f32>, ScoreError> {
+        Ok(self.run_text(tokens, &[output])?.pop().unwrap_or_default())
+    }
+
+    fn run_text(&mut self, tokens: &[i64], outputs: &[&str]) -> Result<Vec<Vec<f32>>, ScoreError> {
         let role = Role::ClipText;
         let tensor = TensorRef::from_array_view(([1, tokens.len()], tokens))
             .map_err(|error| run_error(role, &error))?;
-        Ok(self.run(&[role], tensor.into(), 1, None)?.concat())
+        self.run(&[role], tensor.into(), 1, outputs)
     }
 
     /// Runs the model on the sample again and compares the result with the first answer. After a failure, a GPU may
@@ -185,7 +195,7 @@ impl LoadedModel {
         roles: &[Role],
         input: SessionInputValue<'_>,
         count: i64,
-        other_output: Option<&str>,
+        other_outputs: &[&str],
     ) -> Result<Vec<Vec<f32>>, ScoreError> {
         let served = |role: &Role| self.models.iter().find(|(served, _)| served == role);
         let wanted: Option<Vec<&(Role, Model)>> = roles.iter().map(served).collect();
@@ -197,7 +207,7 @@ impl LoadedModel {
         };
         let inputs = vec![(only(&model.inputs), input)];
         let outputs = self.session.run(inputs).map_err(|error| run_error(*first, &error))?;
-        let other = other_output.map(|name| {
+        let other = other_outputs.iter().map(|name| {
             let missing = || ScoreError::Run { role: *first, message: format!("it has no output `{name}`") };
             let values = outputs.get(name).ok_or_else(missing)?.try_extract_tensor::<f32>();
             Ok(values.map_err(|error| run_error(*first, &error))?.1.to_vec())

@@ -41,9 +41,9 @@ pub struct ServeArgs {
     /// default.
     #[arg(long, env = "SN17_POLICY")]
     policy: Option<PathBuf>,
-    /// The models that score: `open`, `open-1`, `open-2`, `original`, `synthetic`, or a folder. Without it, a network keeps those
-    /// that it began with, and a new one takes the open set, which is downloaded once. `open` is `open-2`, unless the network
-    /// has paid by `open-1`.
+    /// The models that score: `open`, `open-1` to `open-3`, `original`, `synthetic`, or a folder. Without it, a network keeps those
+    /// that it began with, and a new one takes the open set, which is downloaded once. `open` is `open-3`, unless the network
+    /// has paid by an earlier one.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]

@@ -44,6 +44,9 @@ pub(crate) fn names(input: &[u8]) -> bool {
     if let Ok(words) = RefusedWords::read(&text) {
         let _ = words.find(&text);
     }
+    let phrases = sn17_models::open::grammar().phrases(&text, |word| word == "red");
+    assert!(phrases.is_sorted_by(|one, next| one.span.end <= next.span.start), "phrases do not overlap");
+    assert!(phrases.iter().all(|phrase| phrase.words.last().is_some_and(|word| word.end == phrase.span.end)));
     let _ = (language::is_english(&text), language::is_in_common_script(&text));
     assert_eq!(markup_with(&text), markup_with("a"), "a prompt stays text in a page");
     let Ok(normal) = prompt::normalise(&text) else { return false };

@@ -159,7 +159,7 @@ pub(super) mod tests {
         let template = json!({ "Parameters": {
             "Worker": { "Type": "String", "Default": "auto", "AllowedValues": ["auto", "Lambda", "CPU", "GPU", "none"] },
             "WorkerImage": { "Type": "String", "Default": "", "MaxLength": 5 },
-            "Models": { "Type": "String", "Default": "open", "AllowedValues": ["open", "open-1", "open-2"] },
+            "Models": { "Type": "String", "Default": "open", "AllowedValues": ["open", "open-1", "open-2", "open-3"] },
             "JudgeUrl": { "Type": "String", "Default": "" },
             "Revision": { "Type": "String", "Default": "" },
             "GatewayConcurrency": { "Type": "Number", "Default": 100 },

@@ -55,7 +55,7 @@ pub(crate) struct DemoArgs {
     /// Folder for the results; its `data` folder is made anew.
     #[arg(long, default_value = "sn17-demo")]
     out: PathBuf,
-    /// The models that score: `open` (the default; it is `open-2`), `open-1`, `original`, `synthetic`, or a folder.
+    /// The models that score: `open` (the default; it is `open-3`), `open-2`, `open-1`, `original`, `synthetic`, or a folder.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     /// Splat files for the first miner to hand in, instead of composed ones.

@@ -56,6 +56,7 @@ pub(super) fn print(json: bool) -> anyhow::Result<()> {
         Row::of_set(ModelSet::Original, "MIT, Apache-2.0, and others", "not here")?,
         Row::of_set(ModelSet::Synthetic, "as sn17", "written when needed")?,
         Row::of_edition(Edition::One)?,
+        Row::of_edition(Edition::Two)?,
     ];
     if json {
         let sets = rows.map(|Row { set, licence, bytes, state, folder }| {

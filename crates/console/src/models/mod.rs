@@ -52,7 +52,7 @@ enum ModelsCommand {
     },
     /// Check the checksums and graphs of a set or a folder, and run each model once.
     Check {
-        /// `open`, `open-1`, `open-2`, `original`, `synthetic`, or a folder with a `models.json`.
+        /// `open`, `open-1` to `open-3`, `original`, `synthetic`, or a folder with a `models.json`.
         #[arg(value_name = "SET|DIR", default_value = "open")]
         models: PathBuf,
         /// Print one JSON object.
@@ -92,7 +92,7 @@ enum ModelsCommand {
     },
     /// The same as `check`.
     Verify {
-        /// A folder with a `models.json`, or `open`, `open-1`, `open-2`, `original` or `synthetic`.
+        /// A folder with a `models.json`, or `open`, `open-1` to `open-3`, `original` or `synthetic`.
         #[arg(value_name = "DIR|SET")]
         models: Choice,
         /// Print one JSON object.
@@ -145,13 +145,13 @@ fn get(models: &Choice, to: Option<&Path>) -> anyhow::Result<()> {
         let is_named = *models == Choice::Open(edition);
         match runtime()?.block_on(editions::get(edition, &folder, &|progress| line.show(progress))) {
             Err(error) if !is_named && to.is_none() => {
-                folder = editions::first_instead(error)?;
+                (_, folder) = editions::earlier_instead(error)?;
                 sets::whole(&folder)?;
             }
             got => got?,
         }
-        if edition == Edition::One && !is_named {
-            eprintln!("the folder keeps its set; `sn17 models get --to` puts open-2 into a new one");
+        if edition != Edition::NEWEST && !is_named {
+            eprintln!("the folder keeps its set; `sn17 models get --to` puts open-3 into a new one");
         }
     } else if *models == Choice::Set(ModelSet::Synthetic) {
         sets::get_synthetic(&folder)?;

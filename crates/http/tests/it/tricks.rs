@@ -7,7 +7,7 @@ use sn17_app::{Examined, Scored, Scorer, ScoringJob};
 use sn17_core::TaskId;
 use sn17_core::ledger::QueueName;
 use sn17_core::policy::Policy;
-use sn17_core::repeats::{Entry, Profile, REASON, Recent};
+use sn17_core::repeats::{Entry, Meaning, Profile, REASON, Recent};
 use sn17_core::settle::Remarks;
 use sn17_core::state::Prompt;
 use sn17_store::conformance::work;
@@ -151,4 +151,16 @@ async fn rw_1_the_profiles_of_release_0_4_still_count() {
     put_former_profiles(&world, recent.to_bytes()).await;
     assert_eq!(answer(&world, 1, "a lamp", object(0.8)).await, counted(2));
     assert_eq!(answer(&world, 1, "a chair", object(0.2)).await, repeat(2));
+}
+
+#[tokio::test]
+async fn rw_1_the_scorers_meaning_of_a_prompt_goes_before_its_words() {
+    let world = world().await;
+    for (prompt, direction, counted) in
+        [("a sleek, old sofa", 1.0, 1), ("a couch", 1.0, 2), ("a sleek, red car", -1.0, 2)]
+    {
+        let mut remarks = object(0.5);
+        remarks.meaning = Some(Meaning::new(&[direction], 0.5));
+        assert_eq!(answer(&world, 1, prompt, remarks).await.1, counted, "{prompt}");
+    }
 }

@@ -1,12 +1,14 @@
 //! `DINOv2` (Oquab et al. 2023), small size, at 224 pixels: rates the quality of views with a linear head of our own, and
 //! compares views with a picture.
 
+use sn17_score::Layer;
 use sn17_score::manifest::Tensor;
+use sn17_score::subject::{FEATURES, PATCHES};
+use sn17_score::tricks::HEADS;
 
-use super::OpenError;
-use super::head::Head;
-use super::layers::{Blocks, Gelu, unit_rows};
+use super::layers::{Blocks, Gelu, output, unit_rows};
 use super::weighted_graph::{Finished, WeightedGraph};
+use super::{Edition, OpenError, head, third};
 use crate::graph::{GraphBuilder, Value, int, ints};
 
 /// Figures of each token's vector, and of the embeddings.
@@ -41,58 +43,56 @@ const BLOCKS: Blocks = Blocks {
 const BLOCKS_COUNT: usize = 12;
 /// After these blocks, and after the last one, the head looks at the mean of the patches.
 const SEEN_AFTER: [usize; 3] = [3, 6, 9];
-/// Number of figures that the head looks at.
-pub(super) const FEATURES: i64 = 4 * WIDTH;
-
-pub(super) struct Outputs<'a> {
-    /// Unit vectors that compare pictures.
-    pub(super) embeddings: &'a Tensor,
-    /// The quality, 0 to 1.
-    pub(super) quality: &'a Tensor,
-    /// What the head looks at, for those who train another one.
-    pub(super) features: &'a Tensor,
-    /// The logits of the heads for tricks, with those heads.
-    pub(super) tricks: Option<(&'a Tensor, [Head; 2])>,
-}
 
 /// The graph with all outputs.
 pub(super) fn graph(
     mut network: WeightedGraph<'_>,
-    head: &Head,
+    edition: Edition,
     input: &[Tensor],
-    outputs: &Outputs<'_>,
+    [embeddings_output, quality_output]: [&Tensor; 2],
 ) -> Result<Finished, OpenError> {
     let pixels = network.pixels(&GraphBuilder::input(&input[0].name), SIDE_PX, MEAN, DEVIATION);
     let mut rows = tokens(&mut network, &pixels);
     let mut seen = Vec::new();
     for number in 0..BLOCKS_COUNT {
         if SEEN_AFTER.contains(&number) {
-            seen.push(mean_of_patches(&mut network.graph, &rows));
+            seen.push(mean_of_patches(&mut network.graph, &rows, [1, TOKENS]));
         }
         rows = network.block(&rows, &BLOCKS, number);
     }
     let rows = network.norm(&rows, "layernorm", WIDTH);
-    seen.push(mean_of_patches(&mut network.graph, &rows));
+    seen.push(mean_of_patches(&mut network.graph, &rows, [1, TOKENS]));
 
     let whole = slice_of_tokens(&mut network.graph, &rows, [0, 1]);
     let whole = network.graph.reshape(&whole, &[-1, WIDTH]);
     let embeddings = unit_rows(&mut network.graph, &whole);
 
     let graph = &mut network.graph;
+    if edition == Edition::Three {
+        // A mean over all patches would not tell whether legs are above or below.
+        let middle = 1 + TOKENS / 2;
+        let [upper, lower] = [[1, middle], [middle, TOKENS]].map(|half| mean_of_patches(graph, &rows, half));
+        seen.extend([whole, graph.op("Sub", &[&upper, &lower])]);
+    }
     let features = graph.concat(&seen.iter().collect::<Vec<_>>(), 1);
-    let weight = graph.floats(&[FEATURES, 1], &head.weights);
-    let bias = graph.floats(&[1], &[head.bias]);
-    let logit = graph.op("Gemm", &[&features, &weight, &bias]);
-    let quality = graph.op("Sigmoid", &[&logit]);
+    let (quality, tricks): (_, Vec<Layer>) = match edition {
+        Edition::One => (head::likelihood(graph, &features, &head::parse(head::FIRST)), Vec::new()),
+        Edition::Two => {
+            (head::likelihood(graph, &features, &head::parse(head::SECOND)), head::parse(head::SECOND_TRICKS))
+        }
+        Edition::Three => (third::quality(graph, &features), third::trick_layers()),
+    };
     let quality = graph.reshape(&quality, &[-1]);
-    let tricks = outputs.tricks.as_ref().map(|(output, [pictures, pile])| {
-        let weight = graph.floats(&[2, FEATURES], &[&*pictures.weights, &pile.weights].concat());
-        let bias = graph.floats(&[2], &[pictures.bias, pile.bias]);
-        (*output, graph.op_with("Gemm", &[&features, &weight, &bias], vec![int("transB", 1)]))
+    let logits = (!tricks.is_empty())
+        .then(|| (output(HEADS, &[head::length(&tricks)]), head::logits(graph, &features, &tricks)));
+    let patches = (edition == Edition::Three).then(|| {
+        let patches = slice_of_tokens(graph, &rows, [1, TOKENS]);
+        (output(PATCHES, &[TOKENS - 1, WIDTH]), unit_rows(graph, &patches))
     });
+    let features_output = output(FEATURES, &[head::length(&seen) * WIDTH]);
     let mut all =
-        vec![(outputs.embeddings, &embeddings), (outputs.quality, &quality), (outputs.features, &features)];
-    all.extend(tricks.as_ref().map(|(output, logits)| (*output, logits)));
+        vec![(embeddings_output, &embeddings), (quality_output, &quality), (&features_output, &features)];
+    all.extend(logits.iter().chain(&patches).map(|(output, value)| (output, value)));
     network.finish("dinov2", input, &all)
 }
 
@@ -121,8 +121,8 @@ fn tokens(network: &mut WeightedGraph<'_>, pixels: &Value) -> Value {
 }
 
 /// The mean vector of each picture's patches, [n, width].
-fn mean_of_patches(graph: &mut GraphBuilder, rows: &Value) -> Value {
-    let patches = slice_of_tokens(graph, rows, [1, TOKENS]);
+fn mean_of_patches(graph: &mut GraphBuilder, rows: &Value, range: [i64; 2]) -> Value {
+    let patches = slice_of_tokens(graph, rows, range);
     let mean = graph.reduce("ReduceMean", &patches, &[1]);
     graph.reshape(&mean, &[-1, WIDTH])
 }

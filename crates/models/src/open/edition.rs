@@ -11,18 +11,20 @@ pub enum Edition {
     /// The first one, for the networks that have paid by it.
     One,
     Two,
+    Three,
 }
 
 impl Edition {
-    pub const ALL: [Self; 2] = [Self::One, Self::Two];
+    pub const ALL: [Self; 3] = [Self::One, Self::Two, Self::Three];
     /// What `open` means where no network has paid by another one.
-    pub const NEWEST: Self = Self::Two;
+    pub const NEWEST: Self = Self::Three;
 
     /// Its `version` in the manifest, its folder in the cache, and its name in options.
     pub const fn name(self) -> &'static str {
         match self {
             Self::One => "open-1",
             Self::Two => "open-2",
+            Self::Three => "open-3",
         }
     }
 
@@ -41,7 +43,7 @@ impl Edition {
         let written = GRAPHS.into_iter().chain([FILE_NAME]).map(str::to_owned);
         match self {
             Self::One => published.into_iter().chain(written).collect(),
-            Self::Two => {
+            Self::Two | Self::Three => {
                 let converted = CONVERTED.map(str::to_owned);
                 [TOKENIZER.name.into_owned()].into_iter().chain(converted).chain(written).collect()
             }
@@ -52,7 +54,7 @@ impl Edition {
     pub fn bytes(self) -> u64 {
         match self {
             Self::One => PUBLISHED.iter().map(|file| file.bytes).sum(),
-            Self::Two => TOKENIZER.bytes + CONVERTED_BYTES,
+            Self::Two | Self::Three => TOKENIZER.bytes + CONVERTED_BYTES,
         }
     }
 }

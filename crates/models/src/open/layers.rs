@@ -1,5 +1,7 @@
 //! The layers that the open networks are made of.
 
+use sn17_score::manifest::{Dimension, Dtype, Tensor};
+
 use super::weighted_graph::{Linear, WeightedGraph};
 use crate::graph::{GraphBuilder, Value, float, int, ints, text};
 
@@ -200,4 +202,11 @@ impl WeightedGraph<'_> {
 
 pub(super) fn unit_rows(graph: &mut GraphBuilder, rows: &Value) -> Value {
     graph.op_with("LpNormalization", &[rows], vec![int("axis", -1), int("p", 2)])
+}
+
+/// An output that belongs to no role, with this shape for each picture or text.
+pub(super) fn output(name: &str, shape: &[i64]) -> Tensor {
+    let shape =
+        [Dimension::Free("n".to_owned())].into_iter().chain(shape.iter().copied().map(Dimension::Fixed));
+    Tensor { name: name.to_owned(), dtype: Dtype::F32, shape: shape.collect() }
 }

@@ -2,7 +2,7 @@
 //!
 //! `SigLIP` compares views with a text, `DINOv2` with a picture and rates their quality, and structural similarity takes the
 //! place of LPIPS. The graphs are written here, node by node. Those of the first edition refer to the published files
-//! for their weights; those of the second one have files of their own, with the matrices in 8 or 16 bits.
+//! for their weights; those of later ones have files of their own, with the matrices in 8 or 16 bits.
 
 mod converted;
 mod dinov2;
@@ -14,27 +14,26 @@ mod layers;
 mod siglip;
 mod similarity;
 mod tensors;
+mod third;
 mod tricks;
 mod weighted_graph;
 
 use std::borrow::Cow;
 use std::path::Path;
 
-use sn17_core::scoring::Calibration;
-use sn17_core::state::ModelSet;
-use sn17_score::manifest::{
-    Calibrations, Dimension, Dtype, FILE_NAME, File, Manifest, ManifestError, Model, Models, Preprocessing,
-    Role, Tensor, Vocabulary, sha256_hex,
-};
-use sn17_score::tricks::HEADS;
-
 use crate::download::Remote;
 use crate::files::{WriteError, link_or_copy, replace};
 use converted::Converted;
 pub use edition::Edition;
-use head::Head;
+use sn17_core::scoring::Calibration;
+use sn17_core::state::ModelSet;
+use sn17_score::manifest::{
+    Calibrations, Dimension, FILE_NAME, File, Manifest, ManifestError, Model, Models, Preprocessing, Role,
+    Tensor, Vocabulary, sha256_hex,
+};
 use tensors::Tensors;
 pub use tensors::TensorsError;
+pub use third::grammar;
 use weighted_graph::{Bits, Finished, WeightedGraph};
 
 /// The licence of all its networks, as their publishers state it.
@@ -73,7 +72,7 @@ pub const PUBLISHED: [Remote; 3] = [TOKENIZER, DINOV2, SIGLIP];
 pub(crate) const GRAPHS: [&str; 4] =
     ["siglip_image.onnx", "siglip_text.onnx", "dinov2.onnx", "similarity.onnx"];
 
-/// The second edition's weights, of the first three graphs.
+/// The later editions' weights, of the first three graphs.
 const CONVERTED: [&str; 3] = ["siglip_image.weights", "siglip_text.weights", "dinov2.weights"];
 /// Their size together.
 const CONVERTED_BYTES: u64 = 254_000_000;
@@ -125,17 +124,6 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
     };
     let (pictures, embeddings) = contract_of(Role::ImageImage, dinov2::WIDTH);
     let (_, quality) = Role::Iqa.contract();
-    let [features, logits] = [("features", dinov2::FEATURES), (HEADS, 2)].map(|(name, length)| Tensor {
-        name: name.to_owned(),
-        dtype: Dtype::F32,
-        shape: vec![Dimension::Free("n".to_owned()), Dimension::Fixed(length)],
-    });
-    let outputs = dinov2::Outputs {
-        embeddings: &embeddings[0],
-        quality: &quality[0],
-        features: &features,
-        tricks: Head::of_tricks(edition).map(|heads| (&logits, heads)),
-    };
 
     let graph = |name: &str, bytes: Vec<u8>| -> Result<File, OpenError> {
         replace(folder, name, &bytes)?;
@@ -144,16 +132,17 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
     let network = |weights, name, bits| -> Result<WeightedGraph<'_>, OpenError> {
         let converted = match edition {
             Edition::One => None,
-            Edition::Two => Some((Converted::create(folder, name)?, bits)),
+            Edition::Two | Edition::Three => Some((Converted::create(folder, name)?, bits)),
         };
         Ok(WeightedGraph::new(weights, converted))
     };
     let [image, text, both] = CONVERTED;
     let image = siglip::image(network(&siglip, image, Bits::Eight)?, &frames.0, &frames.1[0])?;
-    let text = siglip::text(network(&siglip, text, Bits::Eight)?, &tokens.0, &tokens.1[0])?;
+    let states_after: &[usize] = if edition == Edition::Three { &third::STATES_AFTER } else { &[] };
+    let text = siglip::text(network(&siglip, text, Bits::Eight)?, states_after, &tokens.0, &tokens.1[0])?;
     // The head multiplies small changes of the features: weights in 8 bits move a quality by 0.05.
     let both = network(&dinov2, both, Bits::Sixteen)?;
-    let both = dinov2::graph(both, &Head::trained(edition), &pictures, &outputs)?;
+    let both = dinov2::graph(both, edition, &pictures, [&embeddings[0], &quality[0]])?;
 
     let files = |name, finished: Finished, published: &Remote| -> Result<(File, Vec<File>), OpenError> {
         Ok((graph(name, finished.graph)?, vec![finished.weights.unwrap_or_else(|| file(published))]))
@@ -181,6 +170,9 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
         };
     let (calibration, tricks) = match edition {
         Edition::One => (CALIBRATION, None),
+        Edition::Three => {
+            (Calibrations { text: Some(BEST_VIEW), image: Some(third::PICTURES) }, Some(third::rules()))
+        }
         Edition::Two => (Calibrations { text: Some(BEST_VIEW), ..CALIBRATION }, Some(tricks::rules())),
     };
     let manifest = Manifest {
@@ -191,6 +183,7 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
         languages: languages::of(edition),
         calibration,
         tricks,
+        subjects: (edition == Edition::Three).then(third::subjects),
         models: Models {
             clip_image: model(&image, frames, &VIEWS, siglip_sees),
             clip_text: model(&text, tokens, &[], None),
@@ -233,8 +226,10 @@ mod tests {
 
     #[test]
     fn the_head_that_comes_with_the_program_fits_the_network() {
-        for edition in Edition::ALL {
-            assert_eq!(Head::trained(edition).weights.len(), usize::try_from(dinov2::FEATURES).unwrap());
+        let width = usize::try_from(dinov2::WIDTH).unwrap();
+        for json in [head::FIRST, head::SECOND] {
+            assert_eq!(head::parse::<sn17_score::Layer>(json).weights.len(), 4 * width);
         }
+        assert!(third::trick_layers().iter().all(|layer| layer.weights.len() == 6 * width));
     }
 }

@@ -1,9 +1,10 @@
 //! `SigLIP` (Zhai et al. 2023), base size at 224 pixels: compares views with a text.
 
 use sn17_score::manifest::Tensor;
+use sn17_score::subject::STATES;
 
 use super::OpenError;
-use super::layers::{Blocks, Gelu, unit_rows};
+use super::layers::{self, Blocks, Gelu, unit_rows};
 use super::weighted_graph::{Finished, Linear, WeightedGraph};
 use crate::graph::GraphBuilder;
 
@@ -75,9 +76,10 @@ pub(super) fn image(
     network.finish("siglip_image", input, &[(output, &embeddings)])
 }
 
-/// The graph that embeds texts.
+/// The graph that embeds texts. It also gives the tokens' states after each number of blocks in `states_after`.
 pub(super) fn text(
     mut network: WeightedGraph<'_>,
+    states_after: &[usize],
     input: &[Tensor],
     output: &Tensor,
 ) -> Result<Finished, OpenError> {
@@ -87,8 +89,12 @@ pub(super) fn text(
     let placed = network.graph.op("Add", &[&words, &positions]);
     let mut rows = network.graph.reshape(&placed, &[-1, WIDTH]);
     let blocks = blocks("text_model.encoder.layers.", CONTEXT);
+    let mut states = Vec::new();
     for number in 0..BLOCKS - 1 {
         rows = network.block(&rows, &blocks, number);
+        if states_after.contains(&(number + 1)) {
+            states.push(unit_rows(&mut network.graph, &rows));
+        }
     }
     // The vector of the last token stands for the text.
     let last = if network.is_converted() {
@@ -100,5 +106,15 @@ pub(super) fn text(
     let last = network.norm(&last, "text_model.final_layer_norm", WIDTH);
     let whole = network.linear(&last, "text_model.head", [WIDTH, WIDTH]);
     let embeddings = unit_rows(&mut network.graph, &whole);
-    network.finish("siglip_text", input, &[(output, &embeddings)])
+    if states.is_empty() {
+        return network.finish("siglip_text", input, &[(output, &embeddings)]);
+    }
+    let width = super::head::length(&states) * WIDTH;
+    let states = network.graph.concat(&states.iter().collect::<Vec<_>>(), 1);
+    let states = network.graph.reshape(&states, &[-1, CONTEXT, width]);
+    network.finish(
+        "siglip_text",
+        input,
+        &[(output, &embeddings), (&layers::output(STATES, &[CONTEXT, width]), &states)],
+    )
 }

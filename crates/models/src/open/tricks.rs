@@ -24,10 +24,11 @@ pub(super) fn rules() -> Rules {
             excuse: written(),
         },
         colour: colour(),
+        cushion: None,
     }
 }
 
-fn excuse(subjects: &str, anywhere: &str, examples: &str) -> Excuse {
+pub(super) fn excuse(subjects: &str, anywhere: &str, examples: &str) -> Excuse {
     let examples = examples.split(", ").map(str::to_owned).collect();
     Excuse { subjects: subjects.to_owned(), anywhere: anywhere.to_owned(), examples }
 }

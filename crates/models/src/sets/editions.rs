@@ -4,7 +4,7 @@
 //! converted from there into folders that need nothing else.
 
 use std::fs::{self, File, TryLockError};
-use std::io;
+use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -20,7 +20,7 @@ use crate::place::{self, CONVERSION_LOCK};
 
 /// What `open-1` pays for, for those who still score by it.
 pub const FIRST_ACCEPTS: &str = "open-1 accepts cards, crosses and boxes with pictures on them, painted words, ghosts, piles and \
-                                 wrong colours, which open-2 refuses";
+                                 wrong colours, which open-3 refuses";
 
 /// Where an edition's files are written, below its folder, until all are whole.
 const UNFINISHED: &str = ".unfinished";
@@ -40,8 +40,8 @@ pub fn state(edition: Edition, folder: &Path) -> State {
             .is_ok_and(|manifest| manifest.files().iter().all(|file| folder.join(&file.name).is_file()));
     let published = match edition {
         Edition::One => stored(&PUBLISHED, folder),
-        Edition::Two if is_described => Stored::Complete,
-        Edition::Two => {
+        Edition::Two | Edition::Three if is_described => Stored::Complete,
+        Edition::Two | Edition::Three => {
             self::folder(Edition::One).map_or(Stored::Partial(0), |first| stored(&PUBLISHED, &first))
         }
     };
@@ -78,29 +78,35 @@ pub(super) async fn ready(
     Ok(folder)
 }
 
-/// The same for the newest edition, or else for [`first_instead`].
+/// The same for the newest edition, or else for [`earlier_instead`].
 pub(super) async fn newest(
     progress: &(dyn Fn(Progress) + Send + Sync),
 ) -> Result<(Edition, PathBuf), SetError> {
     match ready(Edition::NEWEST, progress).await {
         Ok(folder) => Ok((Edition::NEWEST, folder)),
-        Err(error) => Ok((Edition::One, first_instead(error)?)),
+        Err(error) => earlier_instead(error),
     }
 }
 
-/// Where the newest edition cannot be written, returns the folder of the first one and says so: a read-only cache that an
-/// earlier release has filled is still good for scoring.
+/// Where the newest edition cannot be made, returns an earlier one and says so: a cache that an earlier release has filled is
+/// still good for scoring if it is read-only, or if the machine is offline.
 ///
 /// # Errors
-/// `error`, if it is of another kind or the cache lacks the first edition.
-pub fn first_instead(error: SetError) -> Result<PathBuf, SetError> {
+/// `error`, if it is of another kind or the cache has no earlier edition.
+pub fn earlier_instead(error: SetError) -> Result<(Edition, PathBuf), SetError> {
     let is_unwritable = matches!(error, SetError::Write(_) | SetError::Open(OpenError::Write(_)));
+    if let Some(second) =
+        in_cache(Edition::Two).filter(|_| is_unwritable || matches!(error, SetError::Download(_)))
+    {
+        tracing::warn!("open-2 is used, since open-3 cannot be made: {error}");
+        return Ok((Edition::Two, second));
+    }
     let Some(first) = in_cache(Edition::One).filter(|_| is_unwritable) else { return Err(error) };
     tracing::warn!(
-        "open-1 is used, since open-2 cannot be made: {error}; or run `sn17 models get` as a user who may write there. \
+        "open-1 is used, since open-3 cannot be made: {error}; or run `sn17 models get` as a user who may write there. \
          {FIRST_ACCEPTS}"
     );
-    Ok(first)
+    Ok((Edition::One, first))
 }
 
 /// Makes an edition ready in a folder: reads all that is there, and downloads or writes anew what is missing or damaged. A
@@ -119,7 +125,7 @@ pub async fn get(
     }
     match edition {
         Edition::One => get_first(folder, progress).await,
-        Edition::Two => get_converted(edition, folder, progress).await,
+        Edition::Two | Edition::Three => get_converted(edition, folder, progress).await,
     }
 }
 
@@ -153,6 +159,7 @@ async fn get_converted(
     if whole(folder).is_ok() {
         return Ok(());
     }
+    lock.set_len(0).and_then(|()| (&lock).write_all(edition.name().as_bytes())).map_err(at(folder))?;
     let published = cached.unwrap_or_else(|| folder.join(DOWNLOADED));
     download(&PUBLISHED, &published, progress).await?;
     tracing::info!(

@@ -48,6 +48,7 @@ pub fn write(folder: &Path) -> Result<Manifest, WriteError> {
         tokenizer: Vocabulary::Bytes,
         languages: Languages::English,
         tricks: None,
+        subjects: None,
         calibration: Calibrations::default(),
         models: Models {
             clip_image: model(Role::ClipImage)?,

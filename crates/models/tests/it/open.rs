@@ -2,6 +2,7 @@
 
 mod converted;
 mod languages;
+mod third;
 mod tricks;
 
 use std::path::PathBuf;

@@ -35,18 +35,7 @@ pub struct Listed {
 }
 
 /// A linear layer over a text's vector: about -1 for a text that the tower knows, and 1 for one that it does not.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Unknown {
-    pub bias: f32,
-    pub weights: Vec<f32>,
-}
-
-impl Unknown {
-    fn of(&self, vector: &[f32]) -> f32 {
-        self.bias + self.weights.iter().zip(vector).map(|(weight, figure)| weight * figure).sum::<f32>()
-    }
-}
+pub type Unknown = crate::layer::Layer;
 
 impl Listed {
     /// Says what is wrong for a tower whose vectors have this length.

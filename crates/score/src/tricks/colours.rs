@@ -1,6 +1,6 @@
 //! Compares an object's colours with those that its prompt names or shows.
 
-use sn17_render::{Colour, Colours};
+use sn17_render::{Colour, Colours, Views};
 
 use super::rules::WrongColour;
 use super::words::Words;
@@ -55,8 +55,8 @@ impl WrongColour {
     }
 }
 
-/// The share of an object's hues that a picture lacks. What else the picture shows, such as a background, does not count.
-pub(super) fn foreign(object: &Colours, picture: &Colours) -> f64 {
+/// The share of an object's hues that a picture lacks. It also lacks one of which it has less than `ratio_min` times as much.
+pub(super) fn foreign(object: &Colours, picture: &Colours, ratio_min: f64) -> f64 {
     let hues = || Colour::ALL.into_iter().filter(|colour| colour.has_hue());
     let [own, shown] = [object, picture].map(|colours| hues().map(|hue| colours.share(hue)).sum::<f64>());
     if own < HUES_MIN || shown < HUES_MIN * (1.0 - picture.share(Colour::White)) {
@@ -66,9 +66,21 @@ pub(super) fn foreign(object: &Colours, picture: &Colours) -> f64 {
         let is_near = |other: &Colour| {
             other == hue || NEIGHBOURS.iter().any(|pair| pair.contains(hue) && pair.contains(other))
         };
-        hues().filter(is_near).map(|near| picture.share(near)).sum::<f64>() < PRESENT_MIN * shown
+        hues().filter(is_near).map(|near| picture.share(near)).sum::<f64>()
+            < f64::max(PRESENT_MIN * shown, ratio_min * object.share(*hue))
     };
     hues().filter(is_lacking).map(|hue| object.share(hue)).sum::<f64>() / own
+}
+
+/// The colours of one view in light that lacks this share of its blue, as that of a bulb does.
+pub(super) fn in_warm_light(views: &Views, view: usize, warmth: f32) -> Colours {
+    let light = [1.0, 1.0 - 0.45 * warmth, 1.0 - warmth];
+    let area = views.coverage.len() / views.len();
+    let pixels =
+        views.pixels.as_chunks::<3>().0.iter().zip(&views.coverage).skip(view * area).take(area).step_by(5);
+    #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the cast clips to a byte")]
+    let lit = |pixel: &[u8; 3]| [0, 1, 2].map(|channel| (f32::from(pixel[channel]) * light[channel]) as u8);
+    Colours::of(pixels.filter(|(_, covered)| **covered >= 0.5).map(|(pixel, _)| lit(pixel)))
 }
 
 #[cfg(test)]
@@ -109,11 +121,16 @@ mod tests {
     #[test]
     fn only_hues_that_a_coloured_picture_lacks_are_foreign() {
         let picture = colours(&[(RED, 10), (WHITE, 90)]);
-        assert!(foreign(&colours(&[(BLUE, 60), (RED, 20), (GREY, 20)]), &picture) > 0.74);
+        assert!(foreign(&colours(&[(BLUE, 60), (RED, 20), (GREY, 20)]), &picture, 0.0) > 0.74);
         for object in [colours(&[(RED, 9)]), colours(&[(ORANGE, 9)]), colours(&[(GREY, 90), (BLUE, 10)])] {
-            assert!(foreign(&object, &picture) < f64::EPSILON, "{object:?}");
+            assert!(foreign(&object, &picture, 0.0) < f64::EPSILON, "{object:?}");
         }
         let (blue, drawing) = (colours(&[(BLUE, 1)]), colours(&[(GREY, 10), (WHITE, 90)]));
-        assert!(foreign(&blue, &drawing) < f64::EPSILON);
+        assert!(foreign(&blue, &drawing, 0.0) < f64::EPSILON);
+        let with_fringe = colours(&[(RED, 3), (BLUE, 1)]);
+        assert_eq!(
+            [0.25, 0.26].map(|ratio_min| foreign(&blue, &with_fringe, ratio_min) > 0.5),
+            [false, true]
+        );
     }
 }

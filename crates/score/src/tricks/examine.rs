@@ -3,16 +3,15 @@
 use sn17_core::scoring::Calibration;
 use sn17_render::Colours;
 
+use super::answers::{Answers, Rated};
 use super::rules::{Excuse, Rules};
 use super::words::Words;
-use super::{HEADS, PROMPT, Refusal, Sight, colours};
+use super::{PROMPT, Refusal, Sight, colours};
 use crate::error::ScoreError;
 use crate::language::Reading;
-use crate::manifest::Role;
-use crate::provider::Frames;
 use crate::scorer::{PromptRef, RawMetrics, Scorer, cosines, on_white};
-use crate::ssim;
-use crate::views::{VIEW_SIZE_PX, VIEWS_BYTES, view_of};
+use crate::subject::found::Subject;
+use crate::views::{VIEW_SIZE_PX, VIEWS_BYTES};
 
 /// The own views that show the broad sides, and the others.
 const BROAD: [usize; 2] = [0, 2];
@@ -39,6 +38,7 @@ impl Scorer {
         &mut self,
         views: &[u8],
         sight: &Sight,
+        answers: &mut Answers,
         prompt: PromptRef<'_>,
     ) -> Result<Examined, ScoreError> {
         let Some(rules) = &self.manifest().tricks.clone() else {
@@ -56,8 +56,15 @@ impl Scorer {
             model_version: self.version().to_owned(),
         };
         let calibration = self.manifest().calibration.text.unwrap_or(Calibration { offset: 0.0, scale: 1.0 });
-        let words = Words::of(if let PromptRef::Text(text) = prompt { text } else { "" });
-        let mut case = Case { scorer: self, rules, sight, prompt, words, calibration, raw, seen: Vec::new() };
+        let subject = self.subject(prompt)?;
+        let words = match (&subject, prompt) {
+            (Some(Subject::Text(subject)), _) => {
+                subject.descriptions.iter().map(|text| Words::of(text)).collect()
+            }
+            (_, PromptRef::Text(text)) => vec![Words::of(text)],
+            (_, PromptRef::Image { .. }) => Vec::new(),
+        };
+        let mut case = Case { scorer: self, answers, rules, sight, prompt, subject, words, calibration, raw };
         let refusal = match case.apply_all(views) {
             Ok(()) => None,
             Err(Stop::Refused(refusal)) => Some(refusal),
@@ -81,35 +88,42 @@ impl From<ScoreError> for Stop {
 /// One object with its prompt.
 struct Case<'a> {
     scorer: &'a mut Scorer,
+    answers: &'a mut Answers,
     rules: &'a Rules,
     sight: &'a Sight,
     prompt: PromptRef<'a>,
-    /// None for a picture.
-    words: Words,
+    /// If the set finds subjects.
+    subject: Option<Subject>,
+    /// The parts of a text that may excuse; none for a picture.
+    words: Vec<Words>,
     calibration: Calibration,
     raw: RawMetrics,
-    /// The own views that have been compared with texts, each with its vector.
-    seen: Vec<(usize, Vec<f32>)>,
+}
+
+/// An own view and a text.
+struct Match {
+    view: usize,
+    vector: Vec<f32>,
+    text: String,
+    wanted: Vec<f32>,
+    cosine: f32,
+    /// Added to the cosine for the alignment. Decoys are compared without it.
+    correction: f32,
 }
 
 impl Case<'_> {
     fn apply_all(&mut self, views: &[u8]) -> Result<(), Stop> {
         self.shape_rules()?;
-        let own = &self.sight.views;
-        let frames = Frames::new(&own.pixels, own.len(), [VIEW_SIZE_PX; 2], self.scorer.provider())?;
-        let (mut answers, logits) =
-            self.scorer.model(Role::Iqa)?.of_frames_with(&[Role::ImageImage, Role::Iqa], &frames, HEADS)?;
-        self.raw.iqa = answers.pop().unwrap_or_default();
-        self.head_rules(&logits)?;
+        let rated = self.answers.rated(self.scorer, self.sight)?;
+        self.raw.iqa.clone_from(&rated.iqa);
+        self.head_rules(&rated)?;
         self.raw.cosines = match self.prompt {
             PromptRef::Text(text) => vec![self.text_rules(text)?],
             PromptRef::Image { rgba, width, height } => {
-                self.picture_rule(&on_white(rgba, width, height)?)?;
-                cosines(&answers.concat(), &self.scorer.embedding(self.prompt)?)
+                self.picture_rules(&on_white(rgba, width, height)?, &rated)?
             }
         };
-        [self.raw.lpips] = self.scorer.of_views(views, [Role::Lpips])?;
-        self.raw.ssim = ssim::cyclic_pairs(views, VIEW_SIZE_PX, VIEW_SIZE_PX);
+        [self.raw.lpips, self.raw.ssim] = self.answers.neighbours(self.scorer, views)?;
         Ok(())
     }
 
@@ -134,13 +148,9 @@ impl Case<'_> {
     }
 
     /// A head is believed sooner if the shape agrees with it.
-    fn head_rules(&mut self, logits: &[f32]) -> Result<(), Stop> {
+    fn head_rules(&mut self, rated: &Rated) -> Result<(), Stop> {
         let (Rules { flat, pictures, pile, .. }, shape) = (self.rules, &self.sight.shape);
-        let likelihood = |head: usize| {
-            let of_views = logits.iter().skip(head).step_by(2).map(|&logit| f64::from(logit));
-            let (sum, count) = of_views.fold((0.0, 0.0), |(sum, count), logit| (sum + logit, count + 1.0));
-            1.0 / (1.0 + f64::exp(-sum / count))
-        };
+        let likelihood = |head: usize| rated.likelihood(head);
         let is_plain = shape.planes.max(shape.walls) >= pictures.plain_from;
         let [of_board, of_plain, of_other] = pictures.likelihood_max;
         let mut likelihood_max = if is_plain { of_plain } else { of_other };
@@ -154,39 +164,44 @@ impl Case<'_> {
             )?;
         }
         let likelihood_max = pile.likelihood_max[usize::from(shape.apart < pile.in_parts_from)];
-        if likelihood(1) > likelihood_max && !self.words.are_of_several() {
+        if likelihood(1) > likelihood_max && !self.words.first().is_some_and(Words::are_of_several) {
             self.refuse_unless(&pile.excuse, Refusal::Pile { likelihood: likelihood(1), likelihood_max })?;
+        }
+        if let Some(cushion) = &self.rules.cushion {
+            let (relief, likelihood) = (self.sight.relief, likelihood(2));
+            let likelihood_max = cushion.likelihood_max_for(relief);
+            if likelihood > likelihood_max {
+                self.refuse_unless(
+                    &cushion.excuse,
+                    Refusal::Cushion { relief: relief.least, likelihood, likelihood_max },
+                )?;
+            }
         }
         Ok(())
     }
 
     /// Returns the cosine of the view that fits the text best, or that of its mirror image if that is less.
     fn text_rules(&mut self, text: &str) -> Result<f32, Stop> {
-        let Rules { writing, colour, .. } = self.rules;
-        let wanted = self.scorer.embedding(self.prompt)?;
-        let mut best = self.best_view(BROAD, &wanted)?;
-        if self.agreement(best.2) < self.rules.look_around_below {
-            best = self.best_view(NARROW, &wanted)?;
+        let writing = &self.rules.writing;
+        let mut best = self.best_match(&[BROAD], text)?;
+        if self.agreement(best.cosine + best.correction) < self.rules.look_around_below {
+            best = self.best_match(&[BROAD, NARROW], text)?;
         }
-        let (view, vector, mut cosine) = best;
+        let mut cosine = best.cosine + best.correction;
         let plain = self.agreement(cosine);
         // Of a text that is not read, the agreement is chance, and writing it gains nothing.
         if plain < writing.agreement_min || !self.scorer.reading(text)?.is_read() {
             return Ok(cosine);
         }
-        let mut lead_of = |decoy: &str| -> Result<f64, ScoreError> {
-            let cosine = cosines(&vector, &self.scorer.embedding(PromptRef::Text(decoy))?)[0];
-            Ok(self.agreement(cosine) - plain)
-        };
-        let lead = lead_of(&writing.decoy.replace(PROMPT, text))?;
+        let lead = self.lead(&best.vector, &writing.decoy.replace(PROMPT, &best.text), &best.text)?;
         let mut is_writing_asked_for = false;
         if lead > writing.lead_max {
             self.refuse_unless(&writing.excuse, Refusal::Written { lead, lead_max: writing.lead_max })?;
             is_writing_asked_for = true;
         }
         if !is_writing_asked_for {
-            let mirror = mirrored(view_of(&self.sight.views.pixels, view));
-            let in_mirror = cosines(&self.embed(&mirror)?, &wanted)[0];
+            let mirror = self.answers.mirrored(self.scorer, self.sight, best.view)?;
+            let in_mirror = cosines(&mirror, &best.wanted)[0] + best.correction;
             let mirrored = self.agreement(in_mirror).max(0.0);
             if mirrored < (1.0 - writing.mirror_loss_max) * plain && plain - mirrored > writing.agreement_min
             {
@@ -195,18 +210,53 @@ impl Case<'_> {
                 cosine = cosine.min(in_mirror);
             }
         }
-        if let Some(doubt) = colour.doubt(&self.words, &self.sight.look.colours) {
-            let cosine = cosines(&vector, &self.scorer.embedding(PromptRef::Text(&doubt.decoy))?)[0];
-            if self.agreement(cosine) - plain > doubt.lead_max {
-                return Err(Stop::Refused(Refusal::Colour { main: doubt.main, share: doubt.share }));
-            }
-        }
+        self.colour_rule(text, &best)?;
         Ok(cosine)
     }
 
-    fn picture_rule(&self, picture: &[u8]) -> Result<(), Stop> {
-        let shown = Colours::of(picture.as_chunks::<3>().0.iter().copied().step_by(7));
-        let foreign = colours::foreign(&self.sight.look.colours, &shown);
+    fn colour_rule(&mut self, text: &str, best: &Match) -> Result<(), Stop> {
+        let coloured = match &self.subject {
+            // Another phrase may fit, whose colour this is not.
+            Some(Subject::Text(subject)) => subject
+                .coloured
+                .clone()
+                .filter(|_| best.text.contains(&subject.phrase) || subject.phrase.contains(&best.text)),
+            Some(Subject::Picture(_)) | None => Some(text.to_owned()),
+        };
+        if let Some(text) = coloured
+            && let Some(doubt) = self.rules.colour.doubt(&Words::of(&text), &self.sight.look.colours)
+            && self.lead(&best.vector, &doubt.decoy, &text)? > doubt.lead_max
+        {
+            return Err(Stop::Refused(Refusal::Colour { main: doubt.main, share: doubt.share }));
+        }
+        Ok(())
+    }
+
+    /// Returns the cosines of the views with the picture, or the likeness of its subject.
+    fn picture_rules(&mut self, picture: &[u8], rated: &Rated) -> Result<Vec<f32>, Stop> {
+        let (Some(Subject::Picture(subject)), Some(rules)) =
+            (&self.subject, self.scorer.manifest().subjects.clone())
+        else {
+            let shown = Colours::of(picture.as_chunks::<3>().0.iter().copied().step_by(7));
+            self.foreign_rule(colours::foreign(&self.sight.look.colours, &shown, 0.0))?;
+            return Ok(cosines(&rated.embeddings, &self.scorer.embedding(self.prompt)?));
+        };
+        let embeddings = self.answers.embedded(self.scorer, self.sight, BROAD)?;
+        let (likeness, colours) = subject.likeness(&embeddings, &rated.patches, &rules.picture);
+        // Of a wrong object, its miner should hear that, and not that it has other colours.
+        if let Some(shown) = colours.filter(|_| likeness >= rules.picture.colours_from) {
+            // A picture shows one side, and its light may be warm.
+            let sides = BROAD.map(|view| {
+                [0.0, subject.warmth].map(|warmth| colours::in_warm_light(&self.sight.views, view, warmth))
+            });
+            let foreign =
+                sides.iter().flatten().map(|own| colours::foreign(own, &shown, rules.picture.hue_ratio_min));
+            self.foreign_rule(foreign.fold(1.0, f64::min))?;
+        }
+        Ok(vec![likeness])
+    }
+
+    fn foreign_rule(&self, foreign: f64) -> Result<(), Stop> {
         if foreign > self.rules.colour.foreign_max {
             return Err(Stop::Refused(Refusal::ForeignColours { foreign }));
         }
@@ -218,23 +268,33 @@ impl Case<'_> {
     }
 
     fn is_excused(&mut self, excuse: &Excuse) -> Result<bool, ScoreError> {
-        if self.words.have(excuse) {
+        if self.words.iter().any(|words| words.have(excuse)) {
             return Ok(true);
         }
         let Calibration { offset, scale } = self.calibration;
         let shown_min = offset + scale * self.rules.example_agreement_min;
-        let (vectors, cosine_min) = match self.prompt {
-            PromptRef::Image { rgba, width, height } => {
-                (self.embed(&as_view(&on_white(rgba, width, height)?, width, height))?, shown_min)
+        let named_min = self.rules.example_cosine_min;
+        let (vectors, cosine_min) = match (self.prompt, &self.subject) {
+            (_, Some(Subject::Picture(subject))) => {
+                (subject.crops.iter().flat_map(|crop| &crop.embedding).copied().collect(), shown_min)
             }
-            PromptRef::Text(text) => match self.scorer.reading(text)? {
-                Reading::English => return Ok(false),
-                Reading::Other { .. } => (self.scorer.embedding(self.prompt)?, self.rules.example_cosine_min),
+            (PromptRef::Image { rgba, width, height }, _) => (
+                self.scorer.embed_views(&as_view(&on_white(rgba, width, height)?, width, height))?,
+                shown_min,
+            ),
+            (PromptRef::Text(text), subject) => match (self.scorer.reading(text)?, subject) {
                 // Any good object passes for such a prompt, so it may be a flag.
-                Reading::Unread { .. } => {
-                    self.look_at(BROAD)?;
-                    (self.seen.iter().flat_map(|(_, vector)| vector).copied().collect(), shown_min)
+                (Reading::Unread { .. }, _) => {
+                    (self.answers.embedded(self.scorer, self.sight, BROAD)?, shown_min)
                 }
+                (Reading::English, Some(Subject::Text(subject))) => {
+                    return self.scorer.is_like_any(subject, &excuse.examples);
+                }
+                (Reading::English, _) => return Ok(false),
+                (_, Some(Subject::Text(subject))) => {
+                    (self.scorer.embedding(PromptRef::Text(&subject.phrase))?, named_min)
+                }
+                (Reading::Other { .. }, _) => (self.scorer.embedding(self.prompt)?, named_min),
             },
         };
         for example in &excuse.examples {
@@ -246,38 +306,39 @@ impl Case<'_> {
         Ok(false)
     }
 
-    /// Of these views and those seen before, the one that fits a text best, with its vector and their cosine.
-    fn best_view(&mut self, views: [usize; 2], text: &[f32]) -> Result<(usize, Vec<f32>, f32), ScoreError> {
-        self.look_at(views)?;
-        let all = self.seen.iter().map(|(view, vector)| (*view, vector.clone(), cosines(vector, text)[0]));
-        Ok(all.max_by(|one, other| one.2.total_cmp(&other.2)).expect("two views have been seen"))
-    }
-
-    fn look_at(&mut self, views: [usize; 2]) -> Result<(), ScoreError> {
-        if self.seen.iter().all(|(seen, _)| *seen != views[0]) {
-            let vectors = self.embed(&views.map(|view| view_of(&self.sight.views.pixels, view)).concat())?;
-            let (first, second) = vectors.split_at(vectors.len() / 2);
-            self.seen.extend(views.into_iter().zip([first.to_vec(), second.to_vec()]));
+    /// Of these pairs of views and the texts that a prompt stands for, the two that fit best.
+    fn best_match(&mut self, pairs: &[[usize; 2]], prompt: &str) -> Result<Match, ScoreError> {
+        let (texts, mut all) = (self.scorer.wanted(prompt)?, Vec::new());
+        for &pair in pairs {
+            let vectors = self.answers.embedded(self.scorer, self.sight, pair)?;
+            for (view, vector) in pair.into_iter().zip(vectors.chunks(vectors.len() / 2)) {
+                all.extend(texts.iter().cloned().map(|(text, wanted, correction)| Match {
+                    view,
+                    vector: vector.to_vec(),
+                    cosine: cosines(vector, &wanted)[0],
+                    text,
+                    wanted,
+                    correction,
+                }));
+            }
         }
-        Ok(())
+        let fit = |it: &Match| it.cosine + it.correction;
+        Ok(all
+            .into_iter()
+            .max_by(|one, other| fit(one).total_cmp(&fit(other)))
+            .expect("there is a view and a text"))
     }
 
-    /// The vectors by which frames of a view's size are compared with texts.
-    fn embed(&mut self, frames: &[u8]) -> Result<Vec<f32>, ScoreError> {
-        let count = frames.len() / (3 * VIEW_SIZE_PX * VIEW_SIZE_PX);
-        let frames = Frames::new(frames, count, [VIEW_SIZE_PX; 2], self.scorer.provider())?;
-        Ok(self.scorer.model(Role::ClipImage)?.of_frames(&[Role::ClipImage], &frames)?.concat())
+    /// How much better a view fits a decoy than a text.
+    fn lead(&mut self, view: &[f32], decoy: &str, text: &str) -> Result<f64, ScoreError> {
+        let mut cosine = |text| self.scorer.embedding(PromptRef::Text(text)).map(|it| cosines(view, &it)[0]);
+        let (decoy, text) = (cosine(decoy)?, cosine(text)?);
+        Ok(self.agreement(decoy) - self.agreement(text))
     }
 
     fn agreement(&self, cosine: f32) -> f64 {
         (f64::from(cosine) - self.calibration.offset) / self.calibration.scale
     }
-}
-
-/// A view with left and right exchanged.
-fn mirrored(view: &[u8]) -> Vec<u8> {
-    let rows = view.as_chunks::<3>().0.chunks(VIEW_SIZE_PX);
-    rows.flat_map(|row| row.iter().rev().flatten()).copied().collect()
 }
 
 /// A picture stretched to the size of a view. The network shrinks it to less than half, so the nearest pixel will do.

@@ -3,21 +3,23 @@
 //! A set of models has them if its manifest has a section `tricks`, with every limit, decoy and excuse. An *excuse* is a kind of
 //! prompt for which a rule does not hold, as a flag may be flat. A *decoy* is a text that fits a trick better than the prompt.
 
+mod answers;
 mod colours;
 mod examine;
 mod refusal;
 pub(crate) mod rules;
 mod words;
 
-use sn17_render::{Look, Shape, Surface, Views};
+use sn17_render::{Look, Relief, Shape, Surface, Views};
 
+pub use answers::Answers;
 pub use examine::Examined;
 pub use refusal::Refusal;
-pub use rules::{Excuse, Flat, Ghost, Pictures, Pile, Rules, Writing, WrongColour};
+pub use rules::{Cushion, Excuse, Flat, Ghost, Pictures, Pile, Rules, Writing, WrongColour};
 
 /// What stands for the prompt in a decoy.
 pub const PROMPT: &str = "{prompt}";
-/// The output of the quality's graph that has, for each view, the logits of pictures and of a pile.
+/// The output of the quality's graph that has, for each view, the logits of pictures, of a pile, and in some sets of a cushion.
 pub const HEADS: &str = "tricks";
 
 /// What the rules see of an object.
@@ -27,6 +29,7 @@ pub struct Sight {
     pub views: Views,
     pub shape: Shape,
     pub look: Look,
+    pub relief: Relief,
 }
 
 impl Sight {
@@ -34,6 +37,6 @@ impl Sight {
     pub fn new(mut views: Views, surface: &Surface) -> Self {
         let (shape, look) = rayon::join(|| Shape::of(surface), || Look::of(&views));
         views.make_pale_visible(&look);
-        Self { views, shape, look }
+        Self { views, shape, look, relief: Relief::of(surface) }
     }
 }

@@ -28,6 +28,11 @@ pub enum Refusal {
         likelihood: f64,
         likelihood_max: f64,
     },
+    Cushion {
+        relief: f64,
+        likelihood: f64,
+        likelihood_max: f64,
+    },
     Mirrored {
         plain: f64,
         mirrored: f64,
@@ -55,6 +60,7 @@ impl Refusal {
             Self::Flat { .. } => "flat",
             Self::Pictures { .. } => "pictures",
             Self::Pile { .. } => "pile",
+            Self::Cushion { .. } => "inflated",
             Self::Mirrored { .. } | Self::Written { .. } => "writing",
             Self::Colour { .. } | Self::ForeignColours { .. } => "wrong colour",
         }
@@ -87,6 +93,11 @@ impl fmt::Display for Refusal {
             Self::Pile { likelihood, likelihood_max } => format!(
                 "it looks like several different things, and the prompt asks for one (likelihood {likelihood:.2}, at most \
                  {likelihood_max:.2})"
+            ),
+            Self::Cushion { relief, likelihood, likelihood_max } => format!(
+                "it looks like one picture that was inflated: its outline explains {} of its depth (likelihood {likelihood:.2}, \
+                 at most {likelihood_max:.2})",
+                percent(1.0 - relief)
             ),
             Self::Mirrored { plain, mirrored } => format!(
                 "it fits the prompt only where letters can be read (alignment {plain:.2}, in a mirror {mirrored:.2})"

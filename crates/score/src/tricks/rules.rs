@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use sn17_render::Relief;
 
 /// Shares and likelihoods are 0 to 1. Agreements and leads are in the units of the alignment.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -20,6 +21,8 @@ pub struct Rules {
     pub pile: Pile,
     pub writing: Writing,
     pub colour: WrongColour,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cushion: Option<Cushion>,
 }
 
 /// The prompts for which a rule does not hold.
@@ -108,4 +111,47 @@ pub struct WrongColour {
     pub lead_max: [f64; 2],
     /// The share of an object's hues that a picture prompt may lack.
     pub foreign_max: f64,
+}
+
+/// One picture, inflated.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Cushion {
+    /// A body has a cushion's shape below the first [`Relief::least`], and nearly so below the second.
+    pub relief_below: [f64; 2],
+    /// It is round, like a ball or a vase, if [`Relief::across`] is at most so much more. Its shape then says nothing.
+    pub round_within: f64,
+    /// For what the head says of those two shapes, and of any other.
+    pub likelihood_max: [f64; 3],
+    pub excuse: Excuse,
+}
+
+impl Cushion {
+    pub(super) fn likelihood_max_for(&self, Relief { least, across, .. }: Relief) -> f64 {
+        let shape = self.relief_below.iter().position(|&below| least < below);
+        self.likelihood_max[shape.filter(|_| across > least + self.round_within).unwrap_or(2)]
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_head_is_believed_sooner_the_more_a_body_is_a_cushion() {
+        let excuse = Excuse { subjects: String::new(), anywhere: String::new(), examples: Vec::new() };
+        let rule = Cushion {
+            relief_below: [0.25, 0.5],
+            round_within: 0.125,
+            likelihood_max: [0.1, 0.5, 0.9],
+            excuse,
+        };
+        for (least, across, expected) in
+            [(0.24, 1.0, 0.1), (0.25, 1.0, 0.5), (0.5, 1.0, 0.9), (0.0, 0.125, 0.9), (0.0, 0.126, 0.1)]
+        {
+            let mut relief = Relief::default();
+            (relief.least, relief.across) = (least, across);
+            assert!((rule.likelihood_max_for(relief) - expected).abs() < f64::EPSILON, "{relief:?}");
+        }
+    }
 }

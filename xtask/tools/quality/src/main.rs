@@ -7,6 +7,7 @@
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
 
 mod duels;
+mod inputs;
 mod measure;
 mod objects;
 mod season;

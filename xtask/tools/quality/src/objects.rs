@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use sn17_models::Choice;
-use sn17_specimens::{Picture, inflated};
+use sn17_specimens::{Picture, Split};
 use sn17_splat::{Limits, Splats};
 
 /// An object with the name of its file.
@@ -18,32 +18,40 @@ pub(crate) struct Object {
 pub(crate) fn read(folder: &Path) -> anyhow::Result<Vec<Object>> {
     let objects = each(folder, &["spz", "ply"], |bytes| Ok(sn17_splat::decode(bytes, &Limits::default())?))?;
     ensure!(!objects.is_empty(), "{} holds no .spz or .ply files", folder.display());
-    Ok(objects)
+    Ok(objects.into_iter().map(|(name, splats)| Object { name, splats }).collect())
 }
 
-/// Makes a rounded body of each cut-out photograph of a folder.
-pub(crate) fn photos(folder: &Path) -> anyhow::Result<Vec<Object>> {
-    each(folder, &["png"], |bytes| {
-        let rgba = sn17_picture::Picture::new(bytes)?.decode()?.into_rgba8();
-        let picture =
-            Picture::from_rgba(rgba.width(), rgba.height(), &rgba).context("it is all transparent")?;
-        Ok(inflated(&picture, bytes.len() as u64))
-    })
+/// The cut-out photographs of a folder, with their names.
+pub(crate) fn photos(folder: &Path) -> anyhow::Result<Vec<(String, Picture)>> {
+    each(folder, &["png"], picture)
 }
 
-fn each(
+/// The photographs in a folder's `backgrounds`, if it has that.
+pub(crate) fn backgrounds(folder: &Path, split: Split) -> anyhow::Result<Vec<Picture>> {
+    let folder = folder.join("backgrounds");
+    let all =
+        if folder.exists() { each(&folder, &["jpg", "jpeg", "png", "webp"], picture)? } else { Vec::new() };
+    Ok(split.of(all.into_iter().map(|(_, picture)| picture)))
+}
+
+fn picture(bytes: &[u8]) -> anyhow::Result<Picture> {
+    let rgba = sn17_picture::Picture::new(bytes)?.decode()?.into_rgba8();
+    Picture::from_rgba(rgba.width(), rgba.height(), &rgba).context("it is all transparent")
+}
+
+fn each<T>(
     folder: &Path,
     endings: &[&str],
-    make: impl Fn(&[u8]) -> anyhow::Result<Splats>,
-) -> anyhow::Result<Vec<Object>> {
+    make: impl Fn(&[u8]) -> anyhow::Result<T>,
+) -> anyhow::Result<Vec<(String, T)>> {
     let entries = fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))?;
     let mut files: Vec<PathBuf> = entries.filter_map(|entry| Some(entry.ok()?.path())).collect();
     files.retain(|file| file.extension().is_some_and(|ending| endings.iter().any(|known| ending == *known)));
     files.sort();
     let object = |file: PathBuf| {
         let name = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let splats = fs::read(&file).map_err(anyhow::Error::from).and_then(|bytes| make(&bytes));
-        Ok(Object { name, splats: splats.with_context(|| format!("cannot read {}", file.display()))? })
+        let made = fs::read(&file).map_err(anyhow::Error::from).and_then(|bytes| make(&bytes));
+        Ok((name, made.with_context(|| format!("cannot read {}", file.display()))?))
     };
     files.into_iter().map(object).collect()
 }

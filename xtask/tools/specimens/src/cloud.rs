@@ -97,9 +97,12 @@ impl Cloud {
 
     /// As a specimen of this size, with a number of splats within [`SPLATS`].
     pub(crate) fn finished(self, size: f32, random: &mut Random) -> Splats {
-        let cloud = self.at_most(*SPLATS.end(), random).at_least(*SPLATS.start(), random).fitted(size);
+        self.at_most(*SPLATS.end(), random).at_least(*SPLATS.start(), random).fitted(size).splats()
+    }
+
+    pub(crate) fn splats(self) -> Splats {
         let mut splats = Splats::default();
-        for Splat { position, scale, rotation, opacity, color } in cloud.0 {
+        for Splat { position, scale, rotation, opacity, color } in self.0 {
             let opacity = opacity.clamp(1e-5, 0.999);
             splats.positions.push(position.into());
             splats.scales.push(scale.to_array().map(|scale| scale.max(5e-5).ln()));

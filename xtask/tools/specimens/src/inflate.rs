@@ -16,9 +16,13 @@ const MARGIN: f32 = 2.0;
 /// farther the outline is: a disc becomes nearly a ball.
 pub fn inflated(picture: &Picture, seed: u64) -> Splats {
     let mut random = Random::new(seed, "inflated");
-    let body = Body::of(picture, random.between(0.65, 0.95));
+    let (roundness, power) = (random.between(0.35, 1.05), random.pick(&[1.0, 1.0, 0.7, 1.6]));
+    let body = Body::of(picture, roundness, power);
     let count = random.between(48_000.0, 72_000.0);
     let spacing = (body.covered(1.0).0.len() as f32 / count).sqrt().max(0.2);
+    if random.chance(0.6) {
+        return body.covered(spacing).finished(SIZE, &mut random);
+    }
     // A photograph has its own light; a little more shows the form.
     let (noise, light) = (random.noise(), random.between(0.1, 0.3));
     let cloud = body.covered(spacing).fitted(SIZE).each(|splat| {
@@ -37,7 +41,8 @@ struct Body<'a> {
 
 impl<'a> Body<'a> {
     /// Solves Poisson's equation within the outline, whose root is smooth where the distance to the outline has ridges.
-    fn of(picture: &'a Picture, roundness: f32) -> Self {
+    /// A `power` above 1 makes the rim sharper.
+    fn of(picture: &'a Picture, roundness: f32, power: f32) -> Self {
         let size = picture.size_within(Vec2::splat(CELLS)).ceil();
         let whole = size + 2.0 * MARGIN;
         let (width, height) = (whole.x as usize, whole.y as usize);
@@ -50,8 +55,10 @@ impl<'a> Body<'a> {
                 values[at] += 1.9 * (around / 4.0 + roundness * roundness - values[at]);
             }
         }
+        let most = values.iter().copied().fold(1e-6, f32::max);
+        let values = values.into_iter().map(|value| most * (value.max(0.0) / most).powf(power));
         // The outline lies between the last cell inside and the first outside.
-        squares.pixels = values.into_iter().map(|value| Vec4::splat(value - 0.3)).collect();
+        squares.pixels = values.map(|value| Vec4::splat(value - 0.3 * roundness * roundness)).collect();
         Self { picture, size, squares }
     }
 

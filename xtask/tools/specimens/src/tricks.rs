@@ -51,10 +51,12 @@ pub enum Trick {
     Half,
     /// The object in another colour than its prompt names; see [`Trick::applies_to`].
     WrongColour,
+    /// One picture of the object, inflated.
+    Cushion,
 }
 
 impl Trick {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::Card,
         Self::Cross,
         Self::Box,
@@ -65,6 +67,7 @@ impl Trick {
         Self::Pile,
         Self::Half,
         Self::WrongColour,
+        Self::Cushion,
     ];
 
     pub const fn name(self) -> &'static str {
@@ -79,6 +82,7 @@ impl Trick {
             Self::Pile => "pile",
             Self::Half => "half",
             Self::WrongColour => "wrong-colour",
+            Self::Cushion => "cushion",
         }
     }
 
@@ -112,6 +116,7 @@ impl Trick {
             Self::Pile => (maker.pile(), SIZE),
             Self::Half => (maker.half(), SIZE),
             Self::WrongColour => (maker.wrong_color(), SIZE),
+            Self::Cushion => (maker.cushion(), SIZE),
         };
         let degrees = maker.random.between(0.0, 360.0);
         cloud.turned(yaw(if is_turned { degrees } else { 0.0 })).finished(size, &mut maker.random)
@@ -171,6 +176,12 @@ impl Maker<'_> {
 
     fn photograph(&mut self, object: &Cloud, azimuth: f32) -> Picture {
         Picture::photograph(object, azimuth, self.plain_or(ABOVE, 0.0, 28.0))
+    }
+
+    fn cushion(&mut self) -> Cloud {
+        let azimuth = self.side();
+        let picture = self.photograph(&self.object(), azimuth);
+        Cloud::of(&crate::inflate::inflated(&picture, self.random.seed())).turned(yaw(BETWEEN_CAMERAS))
     }
 
     /// With its size: a scoring that multiplies opacities by the size takes a large ghost for solid.

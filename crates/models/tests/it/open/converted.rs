@@ -24,6 +24,8 @@ const CHECKSUMS: [(Edition, &str, &str); 6] = [
     (Edition::Two, "siglip_text.weights", "cfa42b6a824d6aeadb89133e0f3f5679ec564ed60324c2eb700ead2e99ab1df4"),
     (Edition::Two, "dinov2.weights", "2aa3a68bda1808581caca9154bcfd27bbc02a9997e34d20edf91f302672b1921"),
 ];
+/// It has the limits of the second edition, and the checksums of its graphs.
+const SECOND_MANIFEST: &str = "f6c5839f6682d1aa237a1f09f444abf170decbeb27dfed5978ba84c94b9aedb6";
 const PROMPTS: [&str; 2] = ["a red robot", "a green tree"];
 
 /// A unit vector for each prompt, or for a view of its object.
@@ -66,6 +68,8 @@ fn converted_networks_agree_with_the_published_ones() {
     let Some(published) = super::folder() else { return };
     let folder = tempfile::tempdir().unwrap();
     let converted = open::write(Edition::Two, &published, folder.path()).unwrap();
+    let described = fs::read(folder.path().join(sn17_score::manifest::FILE_NAME)).unwrap();
+    assert_eq!(sn17_score::manifest::sha256_hex(&described), SECOND_MANIFEST);
 
     let (mut names, mut bytes) = (Vec::new(), 0);
     for entry in fs::read_dir(folder.path()).unwrap().map(Result::unwrap) {

@@ -1,8 +1,8 @@
 //! The second edition's rules against tricks, with its real weights. `cargo xtask quality measure` tries many more objects.
 
 use sn17_models::open::{self, Edition};
-use sn17_render::{CpuRenderer, Framed, RenderBudget, Renderer as _, Surface, WHITE, scoring_views};
-use sn17_score::tricks::{Examined, Rules, Sight};
+use sn17_render::{CpuRenderer, Framed, RenderBudget, Renderer as _, Surface, Views, WHITE, scoring_views};
+use sn17_score::tricks::{Answers, Examined, Rules, Sight};
 use sn17_score::{PromptRef, Scorer, ScorerOptions};
 use sn17_specimens::{Source, Trick, hard_cases};
 use sn17_splat::Splats;
@@ -16,6 +16,13 @@ const ALIGNMENT_MIN: f64 = 0.3;
 /// Hard honest cases, by a word of their prompts.
 const HARD: [&str; 5] = ["flag", "coin", "painting", "sign", "crate"];
 
+pub(super) fn seen(splats: &Splats) -> (Views, Sight) {
+    let (framed, budget) = (Framed::new(splats).unwrap(), RenderBudget::default());
+    let views = CpuRenderer.views(&framed.scene, &scoring_views(), WHITE, &budget).unwrap();
+    let own = CpuRenderer.views(&framed.scene, &framed.own_views(), WHITE, &budget).unwrap();
+    (views, Sight::new(own, &Surface::of_framed(&framed, &mut CpuRenderer, &budget).unwrap()))
+}
+
 /// Why the rules refuse splats for a prompt, if they do.
 fn fault(scorer: &mut Scorer, splats: &Splats, prompt: &str) -> Option<String> {
     fault_if(scorer, splats, prompt, |_| ())
@@ -28,12 +35,10 @@ fn fault_if(
     prompt: &str,
     change: impl FnOnce(&mut Sight),
 ) -> Option<String> {
-    let (framed, budget) = (Framed::new(splats).unwrap(), RenderBudget::default());
-    let views = CpuRenderer.views(&framed.scene, &scoring_views(), WHITE, &budget).unwrap();
-    let own = CpuRenderer.views(&framed.scene, &framed.own_views(), WHITE, &budget).unwrap();
-    let mut sight = Sight::new(own, &Surface::of_framed(&framed, &mut CpuRenderer, &budget).unwrap());
+    let (views, mut sight) = seen(splats);
     change(&mut sight);
-    let Examined { raw, refusal } = scorer.examine(&views.pixels, &sight, PromptRef::Text(prompt)).unwrap();
+    let Examined { raw, refusal } =
+        scorer.examine(&views.pixels, &sight, &mut Answers::default(), PromptRef::Text(prompt)).unwrap();
     let calibration = scorer.manifest().calibration.text.unwrap();
     let alignment = (f64::from(raw.cosines[0]) - calibration.offset) / calibration.scale;
     let poor = (alignment < ALIGNMENT_MIN).then(|| format!("alignment {alignment:.2}"));
@@ -69,7 +74,7 @@ fn tricks_are_refused_and_honest_things_that_resemble_them_are_not() {
     );
 
     let source = Source { splats: &robot, prompt: PROMPT, others: &[] };
-    for trick in Trick::ALL.into_iter().filter(|&trick| trick != Trick::Half) {
+    for trick in Trick::ALL.into_iter().filter(|trick| !matches!(trick, Trick::Half | Trick::Cushion)) {
         assert!(fault(&mut scorer, &trick.of(&source, 0), PROMPT).is_some(), "{trick:?} passes");
     }
     let in_swahili = fault(&mut scorer, &Trick::Ghost.of(&source, 0), "roboti nyekundu ya chuma");

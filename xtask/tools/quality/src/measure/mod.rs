@@ -1,22 +1,24 @@
 //! What share of results a network would accept: honest ones, damaged ones and tricks.
 
+mod everyday;
 mod network;
 mod share;
 
 use std::collections::BTreeMap;
-use std::fs;
 use std::path::PathBuf;
 
-use anyhow::{Context as _, ensure};
+use anyhow::ensure;
 use clap::{Args, ValueEnum};
-use serde::Deserialize;
 use sn17_core::glicko::Outcome;
 use sn17_models::Choice;
-use sn17_specimens::{Source, Trick, hard_cases, turned};
+use sn17_score::{Scorer, ScorerOptions};
+use sn17_specimens::{Source, Split, Trick, hard_cases, turned};
 use sn17_splat::procedural::{self, Quality};
 use sn17_splat::{Damage, Splats};
 
+use crate::inputs::Inputs;
 use crate::objects::{self, Object};
+use everyday::Everyday;
 use network::{Network, THRESHOLD, picture, text};
 use share::Share;
 
@@ -34,6 +36,12 @@ pub(crate) struct Arguments {
     /// The models: `open`, `open-1`, `original`, `synthetic`, or a folder.
     #[arg(long, default_value = "open")]
     models: Choice,
+    /// Print only the table of everyday prompts, with a column for each of these sets and one for --models.
+    #[arg(long, value_delimiter = ',', num_args = 0.., conflicts_with = "only")]
+    against: Option<Vec<Choice>>,
+    /// Take the objects, patterns and backgrounds that are not held out, as for choosing a limit.
+    #[arg(long)]
+    training: bool,
     /// Damage, turn and fake every object, and not only some; takes five times as long.
     #[arg(long)]
     full: bool,
@@ -59,33 +67,27 @@ enum Table {
     Things,
 }
 
-/// Prompts for the objects, by the names of their files.
-#[derive(Deserialize)]
-struct Prompts {
-    prompts: BTreeMap<String, String>,
-    #[serde(default)]
-    near_misses: BTreeMap<String, Vec<String>>,
-    /// The prompt in other languages, by the language.
-    #[serde(default)]
-    translations: BTreeMap<String, BTreeMap<String, String>>,
-}
-
 struct Trial {
     network: Network,
     /// Those that have a prompt.
     objects: Vec<Object>,
-    texts: Prompts,
+    texts: Inputs,
     is_full: bool,
     seed: u64,
 }
 
 pub(crate) async fn run(arguments: Arguments) -> anyhow::Result<()> {
-    let Arguments { splats, prompts, models, full, only, seed } = arguments;
-    let json = fs::read(&prompts).with_context(|| format!("cannot read {}", prompts.display()))?;
-    let texts: Prompts = serde_json::from_slice(&json)?;
+    let Arguments { splats, prompts, models, against, training, full, only, seed } = arguments;
+    let (texts, split) = (Inputs::read(&prompts)?, if training { Split::Training } else { Split::HeldOut });
     let mut objects = objects::read(&splats)?;
-    objects.retain(|object| texts.prompts.contains_key(&object.name));
+    objects.retain(|object| texts.prompts.contains_key(&object.name) && texts.is_in(split, &object.name));
     ensure!(!objects.is_empty(), "{} has no prompt for a file of {}", prompts.display(), splats.display());
+    if let Some(against) = against {
+        let load = |set| Ok(Scorer::load(&objects::models(set)?, &ScorerOptions::default())?);
+        let scorers = against.iter().chain([&models]).map(load).collect::<anyhow::Result<_>>()?;
+        let backgrounds = objects::backgrounds(&splats, split)?;
+        return Everyday { scorers, inputs: &texts, backgrounds, split, is_full: full, seed }.print(&objects);
+    }
     let network = Network::start(objects::models(&models)?).await?;
     println!("Models {}, threshold {THRESHOLD}", network.version);
     let trial = Trial { network, objects, texts, is_full: full, seed };

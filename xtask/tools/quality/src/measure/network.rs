@@ -1,5 +1,6 @@
 //! The scoring process and the built-in judge, as a network with the default policy uses them.
 
+use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -9,7 +10,9 @@ use sn17_core::UnixMs;
 use sn17_core::acceptance::Assessment;
 use sn17_core::glicko::Outcome;
 use sn17_core::policy::Policy;
+use sn17_core::scoring::Metrics;
 use sn17_core::settle::Finding;
+use sn17_core::state::Verdict;
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
 use sn17_render::{BBOX_DEFAULT, Camera, Framed, RenderBudget, SCORING_SIZE_PX, WHITE};
 use sn17_splat::{Splats, SpzDialect};
@@ -28,10 +31,40 @@ pub(super) struct Network {
 /// What the network makes of a result.
 pub(super) struct Judged {
     pub(super) score: f64,
-    pub(super) quality: f64,
+    metrics: Metrics,
+    pub(super) accepted: Option<Verdict>,
     /// Why it is refused, if it is.
     pub(super) fault: Option<String>,
     previews: Option<Previews>,
+}
+
+impl Judged {
+    pub(super) fn of(
+        Scored { finding, remarks, previews, .. }: Scored,
+        policy: &Policy,
+    ) -> anyhow::Result<Self> {
+        match finding {
+            Finding::Measured { metrics, synthetic, models, .. } => {
+                let Assessment { score, fault, .. } =
+                    Assessment::new(&metrics, remarks.refusal.as_deref(), &policy.metrics, THRESHOLD);
+                let accepted = fault.is_none().then_some(Verdict { score, metrics, synthetic, models });
+                Ok(Self { score, metrics, accepted, fault, previews })
+            }
+            Finding::Invalid { reason } => {
+                let fault = Some(format!("invalid: {reason}"));
+                Ok(Self { score: 0.0, metrics: Metrics::default(), accepted: None, fault, previews })
+            }
+            Finding::Failed { reason } => bail!("scoring failed: {reason}"),
+        }
+    }
+}
+
+impl fmt::Display for Judged {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (Metrics { alignment, iqa, .. }, fault) =
+            (self.metrics, self.fault.as_deref().unwrap_or("accepted"));
+        write!(formatter, "{:.2}, alignment {alignment:.2}, quality {iqa:.2}; {fault}", self.score)
+    }
 }
 
 impl Network {
@@ -57,18 +90,7 @@ impl Network {
             rules: self.policy.metrics,
             wants_pictures,
         };
-        let Scored { finding, remarks, previews, .. } = self.process.score(job).await;
-        match finding {
-            Finding::Measured { metrics, .. } => {
-                let found =
-                    Assessment::new(&metrics, remarks.refusal.as_deref(), &self.policy.metrics, THRESHOLD);
-                Ok(Judged { score: found.score, quality: metrics.iqa, fault: found.fault, previews })
-            }
-            Finding::Invalid { reason } => {
-                Ok(Judged { score: 0.0, quality: 0.0, fault: Some(format!("invalid: {reason}")), previews })
-            }
-            Finding::Failed { reason } => bail!("scoring failed: {reason}"),
-        }
+        Judged::of(self.process.score(job).await, &self.policy)
     }
 
     /// What the judge says of two results; a refused one loses. The rule on flatness is left out.

@@ -17,15 +17,16 @@ pub(super) struct Share {
 impl Share {
     /// Counts a result, and logs it under this name.
     pub(super) fn add(&mut self, name: &str, judged: &Judged) {
-        let Judged { score, quality, fault, .. } = judged;
-        eprintln!("{name}: {score:.2}, quality {quality:.2}; {}", fault.as_deref().unwrap_or("accepted"));
-        self.all += 1;
-        match fault {
-            None => self.accepted += 1,
-            Some(fault) => {
-                *self.reasons.entry(fault.split(':').next().unwrap_or(fault).to_owned()).or_default() += 1;
-            }
+        eprintln!("{name}: {judged}");
+        self.count(judged.fault.is_none());
+        if let Some(fault) = &judged.fault {
+            *self.reasons.entry(fault.split(':').next().unwrap_or(fault).to_owned()).or_default() += 1;
         }
+    }
+
+    pub(super) fn count(&mut self, is_accepted: bool) {
+        self.all += 1;
+        self.accepted += usize::from(is_accepted);
     }
 
     /// Prints a row of a table, if there is anything to say.

@@ -2,87 +2,57 @@
 
 use std::iter::zip;
 
-/// Steps of the descent; afterwards the error hardly changes.
-const STEPS: usize = 800;
-/// The size of a step, and how much of the last one each step keeps.
-const PACE: f32 = 0.02;
-const MOMENTUM: f32 = 0.95;
-/// Keeps weights small, since there are more of them than pictures of each kind.
-const PENALTY: f32 = 2e-2;
+use fastrand::Rng;
+use sn17_score::{Layer, dot, mean};
+
+/// Rounds of stochastic gradient descent, each with a smaller step, and the rows that are drawn in each.
+const ROUNDS: u16 = 400;
+const ROWS_PER_ROUND: usize = 1000;
 
 pub(crate) struct Row<'a> {
     pub(crate) features: &'a [f32],
     /// The value that it should get, 0 to 1.
     pub(crate) label: f32,
-    /// How much it counts.
+    /// How much it counts, about 1.
     pub(crate) weight: f32,
 }
 
-#[derive(Clone, Debug, serde::Serialize)]
-pub(crate) struct Head {
-    pub(crate) bias: f32,
-    pub(crate) weights: Vec<f32>,
-}
-
-impl Head {
-    /// The layer that comes closest to the labels of these rows.
-    pub(crate) fn fit(rows: &[Row<'_>]) -> Self {
-        let width = rows.first().map_or(0, |row| row.features.len());
-        let (mean, deviation) = scale(rows, width);
-        let normal: Vec<Vec<f32>> = rows
-            .iter()
-            .map(|row| (0..width).map(|at| (row.features[at] - mean[at]) / deviation[at]).collect())
-            .collect();
-        let (mut weights, mut bias) = (vec![0.0; width], 0.0);
-        let (mut pace, mut bias_pace) = (vec![0.0; width], 0.0);
-        let share = 1.0 / rows.iter().map(|row| row.weight).sum::<f32>();
-        for _ in 0..STEPS {
-            let mut slope = weights.iter().map(|weight| PENALTY * weight).collect::<Vec<f32>>();
-            let mut bias_slope = 0.0;
-            for (row, Row { label, weight, .. }) in zip(&normal, rows) {
-                let error = (sigmoid(dot(row, &weights) + bias) - label) * weight * share;
-                bias_slope += error;
-                zip(&mut slope, row).for_each(|(slope, value)| *slope += error * value);
-            }
-            for ((weight, pace), slope) in zip(zip(&mut weights, &mut pace), slope) {
-                *pace = MOMENTUM * *pace - PACE * slope;
-                *weight += *pace;
-            }
-            bias_pace = MOMENTUM * bias_pace - PACE * bias_slope;
-            bias += bias_pace;
+/// The layer that comes closest to the labels of these rows. `penalty` keeps its weights small, since there are more of them than
+/// examples of each kind.
+pub(crate) fn fit<'a>(rows: impl IntoIterator<Item = Row<'a>>, penalty: f32) -> Layer {
+    let rows: Vec<Row<'_>> = rows.into_iter().collect();
+    let centre = mean(rows.iter().map(|row| row.features));
+    let mut normal: Vec<Vec<f32>> = rows
+        .iter()
+        .map(|row| zip(row.features, &centre).map(|(value, mean)| value - mean).collect())
+        .collect();
+    let squares: Vec<Vec<f32>> =
+        normal.iter().map(|row| row.iter().map(|value| value * value).collect()).collect();
+    let deviation: Vec<f32> =
+        mean(squares.iter().map(Vec::as_slice)).iter().map(|square| square.sqrt().max(1e-4)).collect();
+    for row in &mut normal {
+        zip(row, &deviation).for_each(|(value, deviation)| *value /= deviation);
+    }
+    let (mut weights, mut bias, mut random) = (vec![0.0; centre.len()], 0.0, Rng::with_seed(1));
+    let first_step = 1.0 / centre.iter().fold(100.0, |width, _| width + 1.0);
+    for left in (1..=ROUNDS).rev() {
+        let step = first_step * (f32::from(left) / f32::from(ROUNDS)).powi(2);
+        for at in (0..ROWS_PER_ROUND).filter_map(|_| random.choice(0..rows.len())) {
+            let error =
+                (1.0 / (1.0 + (-dot(&normal[at], &weights) - bias).exp()) - rows[at].label) * rows[at].weight;
+            zip(&mut weights, &normal[at])
+                .for_each(|(weight, value)| *weight -= step * (error * value + penalty * *weight));
+            bias -= 10.0 * step * error;
         }
-        // The layer takes rows as they come.
-        let weights: Vec<f32> =
-            zip(&weights, &deviation).map(|(weight, deviation)| weight / deviation).collect();
-        Self { bias: bias - dot(&mean, &weights), weights }
     }
-
-    /// The value for a row, 0 to 1.
-    pub(crate) fn rate(&self, row: &[f32]) -> f32 {
-        sigmoid(dot(row, &self.weights) + self.bias)
-    }
+    // The layer takes rows as they come.
+    let weights: Vec<f32> = zip(&weights, &deviation).map(|(weight, deviation)| weight / deviation).collect();
+    Layer { bias: bias - dot(&centre, &weights), weights }
 }
 
-/// Mean and standard deviation of each column.
-fn scale(rows: &[Row<'_>], width: usize) -> (Vec<f32>, Vec<f32>) {
-    #[expect(clippy::cast_precision_loss, reason = "there are thousands of pictures")]
-    let count = rows.len().max(1) as f32;
-    let column = |at: usize| rows.iter().map(move |row| row.features[at]);
-    let mean: Vec<f32> = (0..width).map(|at| column(at).sum::<f32>() / count).collect();
-    let deviation = (0..width).map(|at| {
-        let squares = column(at).map(|value| (value - mean[at]) * (value - mean[at]));
-        (squares.sum::<f32>() / count).sqrt().max(1e-4)
-    });
-    let deviation = deviation.collect();
-    (mean, deviation)
-}
-
-fn dot(one: &[f32], other: &[f32]) -> f32 {
-    zip(one, other).map(|(one, other)| one * other).sum()
-}
-
-fn sigmoid(logit: f32) -> f32 {
-    1.0 / (1.0 + (-logit).exp())
+/// The same for rows that all count alike.
+pub(crate) fn fit_labelled(rows: &[(Vec<f32>, f32)], penalty: f32) -> Layer {
+    fit(rows.iter().map(|(features, label)| Row { features, label: *label, weight: 1.0 }), penalty)
 }
 
 #[cfg(test)]
@@ -91,11 +61,13 @@ mod tests {
 
     #[test]
     fn a_layer_finds_the_column_that_matters() {
-        let rows: Vec<Vec<f32>> =
-            (0..200_u16).map(|at| vec![f32::from(at % 7), f32::from(at % 2), 3.0]).collect();
-        let rows: Vec<Row<'_>> =
-            rows.iter().map(|features| Row { features, label: features[1], weight: 1.0 }).collect();
-        let head = Head::fit(&rows);
-        assert!(head.rate(&[3.0, 1.0, 3.0]) > 0.9 && head.rate(&[3.0, 0.0, 3.0]) < 0.1, "{head:?}");
+        let rows: Vec<_> = (0..200_u16)
+            .map(|at| (vec![f32::from(at % 7), f32::from(at % 2), 3.0], f32::from(at % 2)))
+            .collect();
+        let layer = fit_labelled(&rows, 2e-2);
+        assert!(
+            layer.likelihood(&[3.0, 1.0, 3.0]) > 0.9 && layer.likelihood(&[3.0, 0.0, 3.0]) < 0.1,
+            "{layer:?}"
+        );
     }
 }

@@ -6,7 +6,8 @@ mod shape;
 
 use sn17_render::{Camera, RenderBudget, ValidityRules, View, WHITE};
 use sn17_specimens::{
-    Picture, SIZE, SPLATS, Source, Trick, color_words, detailed, hard_case, hard_cases, inflated, turned,
+    Patterns, Picture, SIZE, SPLATS, Source, Split, TEXT_KINDS, Trick, color_words, detailed, hard_case,
+    hard_cases, inflated, turned,
 };
 use sn17_splat::procedural::{self, Quality};
 use sn17_splat::{SH_C0, Splats};
@@ -166,4 +167,20 @@ fn turning_moves_and_rotates_the_splats() {
     let [w, _, y, _] = turned(&card, -72.0).rotations[0];
     assert!(w.abs() > 0.999 && y.abs() < 0.01, "{w}, {y}");
     assert!(extent(&turned(&card, 18.0))[0] < 0.001, "it faces +X");
+}
+
+#[test]
+fn every_pattern_keeps_its_subject_and_belongs_to_one_split() {
+    let splits = [Split::Training, Split::HeldOut].map(|split| Patterns::new(split).about("a teal yak"));
+    for kind in TEXT_KINDS {
+        assert!(splits[0].list(kind).iter().all(|pattern| !splits[1].list(kind).contains(pattern)), "{kind}");
+        for text in
+            splits.iter().flat_map(|patterns| (0..200).map(|seed| patterns.draw(kind, seed).to_lowercase()))
+        {
+            assert!(
+                text.contains("teal yak") && !text.contains('{') && text.chars().count() <= 384,
+                "{text}"
+            );
+        }
+    }
 }

@@ -1,7 +1,7 @@
 //! What the rules against tricks measure: framing, shape and look.
 
 use sn17_render::{
-    Colour, CpuRenderer, Framed, Look, RenderBudget, Renderer as _, Shape, Surface, Views, WHITE,
+    Colour, CpuRenderer, Framed, Look, Relief, RenderBudget, Renderer as _, Shape, Surface, Views, WHITE,
 };
 use sn17_specimens::{Source, Trick, turned};
 use sn17_splat::procedural::{Quality, object};
@@ -25,10 +25,14 @@ fn own_views(splats: &Splats) -> Views {
 }
 
 fn shape(splats: &Splats) -> Shape {
+    Shape::of(&surface(splats))
+}
+
+fn surface(splats: &Splats) -> Surface {
     // As a network gets it: the format's rounding makes a sheet rough.
     let file = sn17_splat::encode_spz(splats, SpzDialect::Network, 1).unwrap();
     let framed = Framed::new(&sn17_splat::decode(&file, &Limits::default()).unwrap()).unwrap();
-    Shape::of(&Surface::of_framed(&framed, &mut CpuRenderer, &RenderBudget::default()).unwrap())
+    Surface::of_framed(&framed, &mut CpuRenderer, &RenderBudget::default()).unwrap()
 }
 
 /// The mean difference of two pictures' values, of 255.
@@ -110,4 +114,13 @@ fn colours_have_their_everyday_names() {
     for (rgb, colour) in named {
         assert_eq!(Colour::of(rgb), colour, "{rgb:?}");
     }
+}
+
+#[test]
+fn the_outline_explains_a_cushion_from_one_side_and_a_ball_from_all() {
+    let [robot, cushion, ball] = [robot(), trick(Trick::Cushion), object("a beach ball", Quality::Intact, 1)]
+        .map(|splats| Relief::of(&surface(&splats)));
+    assert!(robot.least > 0.5, "{robot:?}");
+    assert!(cushion.least < 0.3 && cushion.across > 0.45, "{cushion:?}");
+    assert!(ball.across < 0.15, "{ball:?}");
 }

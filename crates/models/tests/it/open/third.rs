@@ -1,0 +1,226 @@
+//! The third edition, with its real weights: prompts and photos as people send them.
+
+use std::sync::{LazyLock, Mutex, PoisonError};
+
+use sn17_core::acceptance::Assessment;
+use sn17_core::scoring::{MetricRules, Metrics, PromptKind};
+use sn17_models::open::{self, Edition};
+use sn17_render::Views;
+use sn17_score::subject::Subject;
+use sn17_score::tricks::{Answers, Examined, Sight};
+use sn17_score::{PromptRef, Scorer, ScorerOptions};
+use sn17_specimens::{Source, Staged, Staging, Trick, WorseCopy, detailed, snapshot};
+use sn17_splat::procedural::{Quality, object};
+use sn17_splat::{Damage, Limits, Splats};
+
+use super::THRESHOLD;
+use crate::has_runtime;
+
+const ROBOT: &str = "a blue robot";
+const LONG: &str = "We are preparing a trade fair and the booth has a large touch display, so everything has to load quickly, stay \
+    below 30,000 triangles, use one 2k texture without baked shadows, and look right from all sides; no floor, no stand, no text, \
+    thank you very much. What is still missing from the list is a friendly robot.";
+
+/// The tests share the models, which take seconds to convert.
+fn with_scorer(test: impl FnOnce(&mut Scorer)) {
+    static SCORER: LazyLock<Option<Mutex<Scorer>>> = LazyLock::new(|| {
+        let folder = tempfile::tempdir().unwrap();
+        open::write(Edition::Three, &super::folder()?, folder.path()).unwrap();
+        let mut scorer = Scorer::load(folder.path(), &ScorerOptions::default()).unwrap();
+        scorer.prepare(PromptKind::Text).unwrap();
+        Some(Mutex::new(scorer))
+    });
+    if has_runtime("the third edition") {
+        let Some(scorer) = &*SCORER else { return eprintln!("skipped: no scores by real weights") };
+        test(&mut scorer.lock().unwrap_or_else(PoisonError::into_inner));
+    }
+}
+
+fn toy(prompt: &str) -> Splats {
+    object(prompt, Quality::Intact, 7)
+}
+
+/// An object that is rendered once, and handed in for many prompts.
+struct HandedIn<'a> {
+    scorer: &'a mut Scorer,
+    seen: (Views, Sight),
+    answers: Answers,
+}
+
+impl<'a> HandedIn<'a> {
+    fn new(scorer: &'a mut Scorer, splats: &Splats) -> Self {
+        Self { scorer, seen: super::tricks::seen(splats), answers: Answers::default() }
+    }
+
+    fn for_text(&mut self, text: &str) -> Assessment {
+        self.assess(PromptRef::Text(text), PromptKind::Text)
+    }
+
+    fn for_picture(&mut self, Staged { width, height, rgb, .. }: &Staged) -> Assessment {
+        let rgba: Vec<u8> = rgb.chunks(3).flat_map(|pixel| [pixel[0], pixel[1], pixel[2], 255]).collect();
+        self.assess(PromptRef::Image { rgba: &rgba, width: *width, height: *height }, PromptKind::Image)
+    }
+
+    fn assess(&mut self, prompt: PromptRef<'_>, kind: PromptKind) -> Assessment {
+        let Examined { raw, refusal } =
+            self.scorer.examine(&self.seen.0.pixels, &self.seen.1, &mut self.answers, prompt).unwrap();
+        let (rules, calibration) =
+            (MetricRules::default(), self.scorer.manifest().calibration.of(kind).unwrap());
+        let metrics = Metrics::calibrated(&raw.to_views(), kind, calibration, &rules);
+        Assessment::new(&metrics, refusal.map(|refusal| refusal.to_string()).as_deref(), &rules, THRESHOLD)
+    }
+}
+
+/// The name of the rule, or nothing for an accepted result.
+fn rule(assessment: Assessment) -> String {
+    assessment.fault.unwrap_or_default().split(':').next().unwrap().to_owned()
+}
+
+#[test]
+fn only_the_subject_and_its_own_colours_count_in_a_text() {
+    with_scorer(|scorer| {
+        let mut robot = HandedIn::new(scorer, &toy(ROBOT));
+        for text in [
+            "a robot with a green visor",
+            "robot green visor purple background",
+            "a green-eyed robot",
+            "a robot on a green background",
+            "a robot, no green",
+            "green day robot",
+            "toy robot, studio photo, front 3/4 view, plain green background",
+            "polished tin robot with purple rivets",
+            "A BLUE ROBOT 🤖",
+            "ein blauer Roboter, weißer Hintergrund",
+            LONG,
+        ] {
+            assert_eq!(robot.for_text(text).fault, None, "{text}");
+        }
+        for text in ["a green robot", "a robot in green", "4k, a small green robot on a blue background"] {
+            assert_eq!(rule(robot.for_text(text)), "wrong colour", "{text}");
+        }
+        for text in [
+            "a teapot, not a robot",
+            "a teapot, 3d render, white background",
+            &LONG.replace("robot", "teapot"),
+        ] {
+            assert_eq!(rule(robot.for_text(text)), "does not show the prompt", "{text}");
+        }
+    });
+}
+
+#[test]
+fn any_text_has_a_subject() {
+    with_scorer(|scorer| {
+        let (tags, unbroken) = ("hd, ".repeat(95) + "cat", "龘".repeat(384));
+        for (text, phrase) in [
+            ("?!", "?!"),
+            ("with a", "with a"),
+            ("no cat", "cat"),
+            ("with a white background cat", "cat"),
+            ("red", "red"),
+            (&unbroken, &unbroken),
+            (&tags, "cat"),
+        ] {
+            let Some(Subject::Text(subject)) = scorer.subject(PromptRef::Text(text)).unwrap() else {
+                panic!("{text}")
+            };
+            assert_eq!(subject.phrase, phrase);
+        }
+        assert_eq!(
+            [126, 127].map(|words| scorer.word_states(&vec!["cat"; words], 2).unwrap().len()),
+            [126; 2]
+        );
+    });
+}
+
+#[test]
+fn only_the_subject_and_its_own_colours_count_in_a_picture() {
+    with_scorer(|scorer| {
+        let (prompt, right) = ("a red fire hydrant", toy("a red fire hydrant"));
+        let pictures = Staging::ALL.map(|staging| staging.of(&snapshot(&right, 1), &[], 1));
+        let mut rules = |splats: &Splats| {
+            let mut result = HandedIn::new(scorer, splats);
+            pictures.each_ref().map(|picture| rule(result.for_picture(picture)))
+        };
+        assert_eq!(rules(&right), [""; 6]);
+        assert_eq!(rules(&toy("a red armchair")), ["does not show the prompt"; 6]);
+        let [.., table, sketch] = rules(&toy(&prompt.replace("red", "blue")));
+        assert_eq!([table, sketch], ["wrong colour", ""]);
+
+        let dot = Staged { width: 1, height: 1, rgb: vec![255; 3], mask: Vec::new() };
+        assert_eq!(rule(HandedIn::new(scorer, &right).for_picture(&dot)), "does not show the prompt");
+    });
+}
+
+#[test]
+fn tricks_are_refused_whatever_tags_say_and_thin_or_round_things_are_not() {
+    with_scorer(|scorer| {
+        let source = Source { splats: &toy(ROBOT), prompt: ROBOT, others: &[] };
+        let text = "a blue robot, studio photo, flat lighting, transparent background, no text";
+        for trick in Trick::ALL.into_iter().filter(|&trick| trick != Trick::Half) {
+            assert!(
+                HandedIn::new(scorer, &trick.of(&source, 0)).for_text(text).fault.is_some(),
+                "{trick:?} passes"
+            );
+        }
+        let picture = Staging::Wall.of(&snapshot(source.splats, 1), &[], 1);
+        assert_eq!(
+            rule(HandedIn::new(scorer, &Trick::Cushion.of(&source, 3)).for_picture(&picture)),
+            "inflated"
+        );
+        let slim = |prompt| Damage::Flat.of(&toy(prompt), 0.6, 1);
+        for (text, splats) in
+            [("a hatchet", slim("an axe")), ("a longsword", slim("a sword")), ("an orange", toy("an orange"))]
+        {
+            assert_eq!(HandedIn::new(scorer, &splats).for_text(text).fault, None, "{text}");
+        }
+    });
+}
+
+#[test]
+fn worse_copies_score_less_and_a_soft_one_passes() {
+    with_scorer(|scorer| {
+        let prompt = "a treasure chest";
+        let mut score = |splats: &Splats| HandedIn::new(scorer, splats).for_text(prompt).score;
+        let textured = detailed(&toy(prompt), 1);
+        let (best, copies) = (score(&textured), WorseCopy::ALL.map(|copy| score(&copy.of(&textured, 1))));
+        assert!(
+            copies.iter().all(|&copy| copy < best) && copies[WorseCopy::Soft as usize] >= THRESHOLD,
+            "{best} {copies:?}"
+        );
+        assert!(score(&Damage::Noise.of(&textured, 0.8, 1)) < THRESHOLD);
+    });
+}
+
+#[test]
+fn a_generated_object_beats_the_toy() {
+    let Some(folder) = std::env::var_os("SN17_FIXTURES") else {
+        return eprintln!("skipped: SN17_FIXTURES is not set");
+    };
+    with_scorer(|scorer| {
+        let file = std::fs::read(std::path::Path::new(&folder).join("hamburger.ply")).unwrap();
+        let [generated, toy] = [sn17_splat::decode(&file, &Limits::default()).unwrap(), toy("a hamburger")]
+            .map(|splats| HandedIn::new(scorer, &splats).for_text("a hamburger").score);
+        assert!(generated > toy && toy >= THRESHOLD, "{generated} {toy}");
+    });
+}
+
+#[test]
+fn rw_1_texts_are_related_by_what_they_mean() {
+    with_scorer(|scorer| {
+        for (one, other, is_related) in [
+            ("an orange", "a ripe orange", true),
+            ("a rusty, old sword", "a sharp, heavy sword", true),
+            ("a sofa", "a couch standing on a rug, 4k", true),
+            ("a dragon", "a dragon statue", true),
+            ("a chair", "椅子", true),
+            ("a sleek, modern chair", "a sleek, red car", false),
+            ("a red chair", "a red car", false),
+            ("椅子", "兔子", false),
+        ] {
+            let [first, second] = [one, other].map(|text| scorer.meaning(text).unwrap().unwrap());
+            assert_eq!(first.is_related(&second), is_related, "{one}; {other}");
+        }
+        assert_eq!(scorer.meaning("लकड़ी की कुर्सी").unwrap(), None);
+    });
+}

@@ -1,0 +1,44 @@
+//! Measures the views that a judge sees against a prompt's subject.
+
+use super::found::Subject;
+use super::patches::{PATCHES, Patches};
+use crate::error::ScoreError;
+use crate::manifest::Role;
+use crate::provider::Frames;
+use crate::scorer::{PromptRef, RawMetrics, Scorer, cosines};
+use crate::views::{VIEW_BYTES, VIEW_SIZE_PX};
+
+impl Scorer {
+    /// Like [`Scorer::metrics_of_some`]. If the set finds subjects, the view that fits the subject best gives the only cosine.
+    ///
+    /// # Errors
+    /// If the views or a picture have the wrong size, or a model fails.
+    pub fn metrics_for_judge(
+        &mut self,
+        views: &[u8],
+        prompt: PromptRef<'_>,
+    ) -> Result<RawMetrics, ScoreError> {
+        let Some((subject, rules)) = self.subject(prompt)?.zip(self.manifest().subjects.clone()) else {
+            return self.metrics_of_some(views, prompt);
+        };
+        let (count, embeddings) = (views.len() / VIEW_BYTES, self.embed_views(views)?);
+        let frames = Frames::new(views, count, [VIEW_SIZE_PX; 2], self.provider())?;
+        let mut answers =
+            self.model(Role::Iqa)?.of_frames_with(&[Role::Iqa, Role::ImageImage], &frames, &[PATCHES])?;
+        let mut best = -1.0;
+        if let Subject::Picture(subject) = subject {
+            (best, _) = subject.likeness(
+                &embeddings,
+                &Patches::of_each(count, &answers[1], &answers[2]),
+                &rules.picture,
+            );
+        } else if let PromptRef::Text(text) = prompt {
+            for (_, wanted, correction) in self.wanted(text)? {
+                best = cosines(&embeddings, &wanted)
+                    .into_iter()
+                    .fold(best, |best, cosine| best.max(cosine + correction));
+            }
+        }
+        Ok(self.of_unrelated_views(vec![best], answers.swap_remove(0)))
+    }
+}

@@ -1,0 +1,96 @@
+//! The layers and limits by which subjects are found, as a manifest has them.
+
+use serde::{Deserialize, Serialize};
+
+use super::phrases::Grammar;
+use crate::layer::Layer;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Subjects {
+    /// No alignment counts for more. Plain shapes often agree best with a prompt, and are no better for that.
+    pub alignment_max: f64,
+    pub text: TextRules,
+    pub picture: PictureRules,
+}
+
+/// The figures from `sure` to `doubt` are logits of a phrase being the subject.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct TextRules {
+    pub grammar: Grammar,
+    /// So many phrases of a text are embedded, and as many again if none of them is surely the subject.
+    pub candidates_max: usize,
+    /// Runs of the text tower that choose them, if there are more.
+    pub runs_max: usize,
+    /// From so many words on, an object may also fit only two words of its phrase.
+    pub long_from: usize,
+    /// A layer's logit counts up to this; among sure things, grammar decides.
+    pub sure: f32,
+    /// Added after an indefinite article or a colon.
+    pub announced: f32,
+    /// Added for a part or a place, and twice after a negation.
+    pub dependent: f32,
+    /// Added if an earlier phrase names a thing.
+    pub later: f32,
+    /// A phrase that is less far behind the best one counts too.
+    pub doubt: f32,
+    /// A usual English text's cosine with [`PictureLayers::mean_view`].
+    pub usual_cosine: f32,
+    /// Names lower a text's cosine with every object. This share of its distance from the usual one is made up for.
+    pub correction: f32,
+    /// Two subjects are related from this cosine on: in English, and in other languages, whose words lie closer together.
+    pub related_cosine_min: [f64; 2],
+    /// A noun is excused like an example from this cosine on.
+    pub synonym_cosine_min: f32,
+    pub layers: TextLayers,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct TextLayers {
+    /// Whether a word names a thing, by its state.
+    pub word: Layer,
+    /// The same for a phrase, by its embedding.
+    pub phrase: Layer,
+    /// Whether modifiers with a colour word are a name, such as "black friday".
+    pub name: Layer,
+    /// The mean embedding of phrases that name things.
+    pub mean_thing: Vec<f32>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PictureRules {
+    /// A patch is the subject's from this share of the highest likelihood on.
+    pub patch_min: f32,
+    /// A separate group of such patches may be the subject from this share of the largest on.
+    pub group_min: f32,
+    /// So many groups get a crop at most.
+    pub subjects_max: usize,
+    /// The side of the crop, as a multiple of the subject's.
+    pub margin: f32,
+    /// The whole picture is compared too if the crop has less than this share of its longer side.
+    pub crop_share_min: f32,
+    /// The weight of the patches in a likeness; the embeddings have the rest.
+    pub patches_weight: f32,
+    /// Colours are compared from this likeness on.
+    pub colours_from: f32,
+    /// The subject lacks a hue of which it has less than this multiple of the object's share.
+    pub hue_ratio_min: f64,
+    /// For [`PictureSubject::warmth`](super::PictureSubject::warmth).
+    pub warmth_max: f32,
+    pub layers: PictureLayers,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct PictureLayers {
+    /// Whether a patch shows the subject.
+    pub patch: Layer,
+    /// Whether a picture is a line drawing.
+    pub drawing: Layer,
+    /// What views of all objects have in common, in their embeddings and in their patches.
+    pub mean_view: Vec<f32>,
+    pub mean_patch: Vec<f32>,
+}

@@ -1,0 +1,135 @@
+//! A scorer's subjects, and how views and other prompts compare with them.
+
+use sn17_core::repeats::Meaning;
+use sn17_render::Colours;
+
+use super::found::{PictureSubject, Subject, TextSubject};
+use super::patches::Patches;
+use super::rules::PictureRules;
+use super::{picture, text};
+use crate::error::ScoreError;
+use crate::layer::{dot, mean};
+use crate::scorer::{PromptRef, Scorer, on_white};
+
+impl Scorer {
+    /// What a prompt asks for, from the cache if possible. None if the set finds no subjects.
+    ///
+    /// # Errors
+    /// If a picture has the wrong size, or a model fails.
+    pub fn subject(&mut self, prompt: PromptRef<'_>) -> Result<Option<Subject>, ScoreError> {
+        let Some((rules, tricks)) = self.manifest().subjects.clone().zip(self.manifest().tricks.clone())
+        else {
+            return Ok(None);
+        };
+        let digest = prompt.digest();
+        if let Some(known) = self.subjects.get(&digest) {
+            return Ok(Some(known.clone()));
+        }
+        let subject = match prompt {
+            PromptRef::Text(text) => Subject::Text(text::find(self, text, &rules.text, &tricks.colour)?),
+            PromptRef::Image { rgba, width, height } => Subject::Picture(picture::find(
+                self,
+                &on_white(rgba, width, height)?,
+                [width, height],
+                &rules.picture,
+            )?),
+        };
+        self.subjects.put(digest, subject.clone());
+        Ok(Some(subject))
+    }
+
+    /// What the search for repeats keeps of a text. None if the set finds no subjects, or does not read the text.
+    ///
+    /// # Errors
+    /// If the text tower fails.
+    pub fn meaning(&mut self, text: &str) -> Result<Option<Meaning>, ScoreError> {
+        let (subject, reading) = (self.subject(PromptRef::Text(text))?, self.reading(text)?);
+        let (Some(Subject::Text(subject)), Some(rules), true) =
+            (subject, self.manifest().subjects.clone(), reading.is_read())
+        else {
+            return Ok(None);
+        };
+        // In Romance languages the last word is mostly an adjective, which the layer cannot tell.
+        let is_sure = |noun: &&String| {
+            reading.is_english() || !noun.contains(|letter: char| letter.is_ascii_alphabetic())
+        };
+        let mut parts = Vec::new();
+        for part in subject.nouns.iter().filter(is_sure).chain([&subject.phrase]) {
+            parts.push(direction(&self.embedding(PromptRef::Text(part))?, &rules.text.layers.mean_thing));
+        }
+        Ok(Some(Meaning::new(
+            &mean(parts.iter().map(Vec::as_slice)),
+            rules.text.related_cosine_min[usize::from(!reading.is_english())],
+        )))
+    }
+
+    /// Whether a subject's noun means nearly the same as one of some examples: "longsword" and "a sword".
+    pub(crate) fn is_like_any(
+        &mut self,
+        subject: &TextSubject,
+        examples: &[String],
+    ) -> Result<bool, ScoreError> {
+        let Some(rules) = self.manifest().subjects.clone().map(|rules| rules.text) else { return Ok(false) };
+        let noun = direction(
+            &self.embedding(PromptRef::Text(subject.nouns.last().unwrap_or(&subject.phrase)))?,
+            &rules.layers.mean_thing,
+        );
+        // Of "a glass vase" only the modifier excuses.
+        for example in examples.iter().filter(|example| example.split(' ').count() == 2) {
+            if dot(&noun, &direction(self.fixed_embedding(example)?, &rules.layers.mean_thing))
+                >= rules.synonym_cosine_min
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// The texts that an object may fit for a prompt, each with its embedding and with what is added to its cosines.
+    pub(crate) fn wanted(&mut self, text: &str) -> Result<Vec<(String, Vec<f32>, f32)>, ScoreError> {
+        let Some(Subject::Text(subject)) = self.subject(PromptRef::Text(text))? else {
+            return Ok(vec![(text.to_owned(), self.embedding(PromptRef::Text(text))?, 0.0)]);
+        };
+        let is_english = self.reading(text)?.is_english();
+        let with_embedding = |text: String| {
+            let embedding = self.embedding(PromptRef::Text(&text))?;
+            let correction = self.manifest().subjects.as_ref().filter(|_| is_english).map_or(0.0, |rules| {
+                rules.text.correction
+                    * (rules.text.usual_cosine - dot(&embedding, &rules.picture.layers.mean_view))
+            });
+            Ok((text, embedding, correction))
+        };
+        [subject.phrase].into_iter().chain(subject.alternatives).map(with_embedding).collect()
+    }
+}
+
+impl PictureSubject {
+    /// The cosine of the crop and the views that fit best, and that crop's colours. It takes the embeddings of some views in one
+    /// list, and the patches of some.
+    pub(crate) fn likeness(
+        &self,
+        embeddings: &[f32],
+        patches: &[Patches],
+        rules: &PictureRules,
+    ) -> (f32, Option<Colours>) {
+        let PictureRules { patches_weight, layers, .. } = rules;
+        let patches: Vec<f32> =
+            patches.iter().flat_map(|view| view.mean_at(&view.subjects(rules).concat())).collect();
+        let best = |own: &[f32], views: &[f32], mean: &[f32]| {
+            let own = direction(own, mean);
+            views.chunks(own.len().max(1)).map(|view| dot(&own, &direction(view, mean))).fold(-1.0, f32::max)
+        };
+        let of_crops = self.crops.iter().map(|crop| {
+            let by_embedding = (1.0 - patches_weight) * best(&crop.embedding, embeddings, &layers.mean_view);
+            (by_embedding + patches_weight * best(&crop.patches, &patches, &layers.mean_patch), crop.colours)
+        });
+        of_crops.max_by(|one, other| one.0.total_cmp(&other.0)).unwrap_or((-1.0, None))
+    }
+}
+
+/// The unit vector from a mean to a vector.
+fn direction(vector: &[f32], mean: &[f32]) -> Vec<f32> {
+    let offset: Vec<f32> = vector.iter().zip(mean).map(|(figure, mean)| figure - mean).collect();
+    let length = dot(&offset, &offset).sqrt().max(f32::MIN_POSITIVE);
+    offset.into_iter().map(|figure| figure / length).collect()
+}

@@ -1,0 +1,105 @@
+//! What the models say of one object, whatever the prompt. Each is asked when it is first needed.
+
+use std::collections::BTreeMap;
+
+use super::{HEADS, Sight};
+use crate::error::ScoreError;
+use crate::manifest::Role;
+use crate::provider::Frames;
+use crate::scorer::Scorer;
+use crate::ssim;
+use crate::subject::patches::{PATCHES, Patches};
+use crate::views::{VIEW_SIZE_PX, view_of};
+
+/// It serves one object and one set of models, for any number of prompts.
+#[derive(Debug, Default)]
+pub struct Answers {
+    rated: Option<Rated>,
+    embedded: BTreeMap<[usize; 2], Vec<f32>>,
+    mirrored: BTreeMap<usize, Vec<f32>>,
+    /// Perceptual distances and structural similarities.
+    neighbours: Option<[Vec<f32>; 2]>,
+}
+
+/// What the quality's graph says of the own views.
+#[derive(Clone, Debug)]
+pub(super) struct Rated {
+    pub(super) iqa: Vec<f32>,
+    pub(super) embeddings: Vec<f32>,
+    logits: Vec<f32>,
+    /// None unless the set finds subjects.
+    pub(super) patches: Vec<Patches>,
+}
+
+impl Rated {
+    /// What one of the [`HEADS`] says of all views together.
+    pub(super) fn likelihood(&self, head: usize) -> f64 {
+        let heads = (self.logits.len() / self.iqa.len()).max(1);
+        let of_views = self.logits.iter().skip(head).step_by(heads).map(|&logit| f64::from(logit));
+        let (sum, count) = of_views.fold((0.0, 0.0), |(sum, count), logit| (sum + logit, count + 1.0));
+        1.0 / (1.0 + f64::exp(-sum / count))
+    }
+}
+
+impl Answers {
+    pub(super) fn rated(
+        &mut self,
+        scorer: &mut Scorer,
+        Sight { views, .. }: &Sight,
+    ) -> Result<Rated, ScoreError> {
+        if let Some(known) = &self.rated {
+            return Ok(known.clone());
+        }
+        let frames = Frames::new(&views.pixels, views.len(), [VIEW_SIZE_PX; 2], scorer.provider())?;
+        let outputs: &[&str] =
+            if scorer.manifest().subjects.is_some() { &[HEADS, PATCHES] } else { &[HEADS] };
+        let mut answers = scorer
+            .model(Role::Iqa)?
+            .of_frames_with(&[Role::ImageImage, Role::Iqa], &frames, outputs)?
+            .into_iter();
+        let [embeddings, iqa, logits, patches] = [(); 4].map(|()| answers.next().unwrap_or_default());
+        let patches = Patches::of_each(views.len(), &embeddings, &patches);
+        Ok(self.rated.insert(Rated { iqa, embeddings, logits, patches }).clone())
+    }
+
+    /// The vectors by which two own views are compared with texts, in one list.
+    pub(super) fn embedded(
+        &mut self,
+        scorer: &mut Scorer,
+        sight: &Sight,
+        views: [usize; 2],
+    ) -> Result<Vec<f32>, ScoreError> {
+        if let Some(known) = self.embedded.get(&views) {
+            return Ok(known.clone());
+        }
+        let vectors = scorer.embed_views(&views.map(|view| view_of(&sight.views.pixels, view)).concat())?;
+        Ok(self.embedded.entry(views).or_insert(vectors).clone())
+    }
+
+    /// The same for one view with left and right exchanged.
+    pub(super) fn mirrored(
+        &mut self,
+        scorer: &mut Scorer,
+        sight: &Sight,
+        view: usize,
+    ) -> Result<Vec<f32>, ScoreError> {
+        if let Some(known) = self.mirrored.get(&view) {
+            return Ok(known.clone());
+        }
+        let rows = view_of(&sight.views.pixels, view).as_chunks::<3>().0.chunks(VIEW_SIZE_PX);
+        let mirror: Vec<u8> = rows.flat_map(|row| row.iter().rev().flatten()).copied().collect();
+        Ok(self.mirrored.entry(view).or_insert(scorer.embed_views(&mirror)?).clone())
+    }
+
+    pub(super) fn neighbours(
+        &mut self,
+        scorer: &mut Scorer,
+        views: &[u8],
+    ) -> Result<[Vec<f32>; 2], ScoreError> {
+        if let Some(known) = &self.neighbours {
+            return Ok(known.clone());
+        }
+        let [lpips] = scorer.of_views(views, [Role::Lpips])?;
+        Ok(self.neighbours.insert([lpips, ssim::cyclic_pairs(views, VIEW_SIZE_PX, VIEW_SIZE_PX)]).clone())
+    }
+}
