@@ -124,4 +124,14 @@ async fn a_shared_page_has_oembed_until_it_is_taken_back(host: Host) {
 
     assert_eq!(server.ask(Method::DELETE, &share).send().await.unwrap().status(), 204);
     assert_eq!(visit(&server, &discovered).await.status, 404);
+
+    // The operator can take it down too, and its owner cannot share it again then.
+    let shared = server.post(&share, &json!({})).await.json();
+    let name = shared["url"].as_str().unwrap().rsplit('/').next().unwrap();
+    let remove = async |name: &str| {
+        server.operate(Method::DELETE, &format!("/admin/tasks/{name}"), &Value::Null).await
+    };
+    assert_eq!(remove(name).await.json()["task"], id);
+    assert_eq!(visit(&server, &format!("/s/{name}")).await.status, 404);
+    assert_eq!([server.post(&share, &json!({})).await.status, remove(id).await.status], [404; 2]);
 }

@@ -153,10 +153,13 @@ impl App {
         if self.task_of(caller, id).await?.is_none() {
             return Ok(false);
         }
+        self.cancel_any_task(id).await.map(|()| true)
+    }
+
+    async fn cancel_any_task(&self, id: TaskId) -> PortResult<()> {
         let (now, policy) = (self.now(), self.policy);
         let decide = move |view: &_| task::cancel(view, id, now, &policy);
-        self.transact(now, LoadSpec::keys([Key::Task(id)]), decide).await?;
-        Ok(true)
+        self.transact(now, LoadSpec::keys([Key::Task(id)]), decide).await.map(drop)
     }
 
     /// Deletes a task of this caller with its prompt, its pictures, splats and meshes; an open one is cancelled first. The proof
@@ -166,10 +169,13 @@ impl App {
     /// # Errors
     /// Those of the ports. The blobs are deleted before the record, so a failed call can be repeated.
     pub async fn delete_task(&self, caller: &Caller, id: TaskId) -> PortResult<bool> {
-        if !self.cancel_task(caller, id).await? {
-            return Ok(false);
-        }
-        let Some(task) = self.task_of(caller, id).await? else { return Ok(false) };
+        Ok(self.task_of(caller, id).await?.is_some() && self.delete_any_task(id).await?)
+    }
+
+    pub(crate) async fn delete_any_task(&self, id: TaskId) -> PortResult<bool> {
+        self.cancel_any_task(id).await?;
+        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
+        let Some(task) = view.task(id).map(|(_, task)| task.clone()) else { return Ok(false) };
         let makers = task.holders.iter().map(|holder| holder.hotkey);
         let makers: Vec<Hotkey> = makers.chain(task.loans.iter().map(|loan| loan.validator)).collect();
         let mut blobs: Vec<BlobKey> = makers.iter().flat_map(|hotkey| preview_keys(id, *hotkey)).collect();

@@ -18,7 +18,7 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use futures_util::StreamExt as _;
 use serde::{Deserialize, Serialize};
-use sn17_app::{App, KeyLimits, KeyRow};
+use sn17_app::{App, KeyLimits, KeyRow, NO_SUCH_TASK, TaskOrPage};
 use sn17_program::runtime;
 use sn17_program::terminal::{print_json, printable};
 use sn17_serve::data::{DataFolder, Leftovers};
@@ -51,6 +51,14 @@ enum Action {
     },
     /// Send them all to scoring again; what has been settled stays as it is.
     Redrive {
+        #[command(flatten)]
+        network: Target,
+    },
+    /// Delete any client's task for good, with its prompt, its results and its shared page.
+    Remove {
+        /// The task's id, or the link of its shared page.
+        #[arg(value_name = "ID|LINK")]
+        task: TaskOrPage,
         #[command(flatten)]
         network: Target,
     },
@@ -98,6 +106,13 @@ pub fn run(args: AdminArgs) -> anyhow::Result<()> {
                 }
             }
             Action::Redrive { network } => println!("redriven {}", network.open(&data)?.redrive().await?),
+            Action::Remove { task, network } => {
+                let removed = match network.open(&data)? {
+                    Admin::Server(server) => server.take_down(task).await?,
+                    Admin::Store(app) => app.take_down(task).await?.context(NO_SUCH_TASK)?,
+                };
+                println!("removed task {}", printable(&removed.task));
+            }
             Action::Metagraph(args) => metagraph::run(args, &data).await?,
             Action::Export(args) => standings::export(args, &data).await?,
             Action::Restore(args) => standings::restore(args, &data).await?,

@@ -7,7 +7,7 @@ use anyhow::Context as _;
 use reqwest::StatusCode;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
-use sn17_app::{Invitation, KeyLimits, MinerList, RestoreMode};
+use sn17_app::{Invitation, KeyLimits, MinerList, RestoreMode, TakenDown, TaskOrPage};
 use sn17_core::standings::Snapshot;
 use sn17_outbound::address;
 use sn17_program::trust::{Trust, with_advice};
@@ -109,6 +109,10 @@ impl AdminClient {
 
     pub(crate) async fn remove_miner(&self, name: &str) -> anyhow::Result<()> {
         self.send::<IgnoredAny>(self.client.delete(self.url(&format!("miners/{name}")))).await.map(drop)
+    }
+
+    pub(super) async fn take_down(&self, named: TaskOrPage) -> anyhow::Result<TakenDown> {
+        self.send(self.client.delete(self.url(&format!("tasks/{named}")))).await
     }
 
     pub(super) async fn status(&self) -> anyhow::Result<Status> {

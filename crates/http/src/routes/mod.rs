@@ -146,6 +146,7 @@ pub(crate) fn router(server: &Arc<Server>) -> Router<Arc<Server>> {
         (Surface::Miner, has.has_miners(), miner::routes(policy)),
         (Surface::Operator, has_admin && has.has_clients(), admin::standings::routes()),
         (Surface::Operator, has_admin && has.has_clients(), admin::status::routes()),
+        (Surface::Operator, has_admin && has.has_clients(), admin::tasks::routes()),
         (Surface::Operator, has_admin && has.has_collector(), admin::metagraph::routes()),
         (Surface::Operator, has_admin && has.has_collector(), admin::key_routes()),
         (Surface::Operator, has_admin && has.has_collector(), admin::dump::routes()),

@@ -242,6 +242,7 @@ async fn the_admin_routes_are_locked() {
         ("GET", "/admin/keys"),
         ("POST", "/admin/keys"),
         ("DELETE", "/admin/keys/12345678"),
+        ("DELETE", "/admin/tasks/0123456789abcdef"),
         ("GET", "/admin/metagraph"),
         ("PUT", "/admin/metagraph"),
         ("GET", "/admin/status"),

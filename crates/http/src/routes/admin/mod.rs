@@ -4,6 +4,7 @@ pub(super) mod dump;
 pub(super) mod metagraph;
 pub(super) mod standings;
 pub(super) mod status;
+pub(super) mod tasks;
 
 use std::sync::Arc;
 
