@@ -77,6 +77,18 @@ Parameters:
     Default: ""
     AllowedPattern: ^(https?://[A-Za-z0-9.:/_-]+)?$
     Description: The host that takes bodies above Lambda's 6 MiB, named in the refusal of those; none if empty.
+  Domains:
+    Type: String
+    Default: ""
+    AllowedPattern: ^([a-z0-9.-]+(,[a-z0-9.-]+)*)?$
+    ConstraintDescription: must be host names in lower case, separated by commas, without spaces or a scheme
+    Description: Your own names for the network, separated by commas. They need CertificateArn.
+  CertificateArn:
+    Type: String
+    Default: ""
+    AllowedPattern: ^(arn:aws[a-z-]*:acm:us-east-1:[0-9]{12}:certificate/[a-f0-9-]+)?$
+    ConstraintDescription: must be the ARN of a certificate of ACM in us-east-1
+    Description: A certificate of ACM for all Domains. CloudFront takes only those of us-east-1, whatever the stack's region.
   PublicUrl:
     Type: String
     Default: ""
@@ -275,6 +287,11 @@ Parameters:
     Description: The processor that the functions were built for. The one that scores is always built for x86_64.
 
 Rules:
+  DomainsHaveCertificate:
+    RuleCondition: !Not [!Equals [!Ref Domains, ""]]
+    Assertions:
+      - Assert: !Not [!Equals [!Ref CertificateArn, ""]]
+        AssertDescription: Domains need CertificateArn.
   WorkerHasImage:
     RuleCondition: !Or [!Equals [!Ref Worker, CPU], !Equals [!Ref Worker, GPU]]
     Assertions:
@@ -312,6 +329,7 @@ Conditions:
   IsProd: !Equals [!Ref Stage, prod]
   HasModeration: !Not [!Equals [!Ref ModerationUrl, ""]]
   HasModerationKey: !And [!Condition HasModeration, !Not [!Equals [!Ref ModerationKeySecretArn, ""]]]
+  HasDomains: !Not [!Equals [!Ref Domains, ""]]
   HasEdge: !Not [!Equals [!Ref EdgeUrl, ""]]
   HasNetworkName: !Not [!Equals [!Ref NetworkName, ""]]
   HasContact: !Not [!Equals [!Ref Contact, ""]]
@@ -457,7 +475,8 @@ Resources:
 
   ApiKeySecret:
     Type: AWS::SecretsManager::Secret
-    DeletionPolicy: Delete
+    # A protected or restored table is of no use without it, and CloudFormation deletes secrets without a recovery period.
+    DeletionPolicy: RetainExceptOnCreate
     UpdateReplacePolicy: Retain
     Properties:
       Description: What API keys are hashed with. Lose it and every key is void.
@@ -1569,6 +1588,11 @@ Resources:
         Comment: !Sub "${AWS::StackName}: the network's routes"
         HttpVersion: http2and3
         IPV6Enabled: true
+        Aliases: !If [HasDomains, !Split [",", !Ref Domains], !Ref "AWS::NoValue"]
+        ViewerCertificate: !If
+          - HasDomains
+          - { AcmCertificateArn: !Ref CertificateArn, SslSupportMethod: sni-only, MinimumProtocolVersion: TLSv1.2_2021 }
+          - !Ref "AWS::NoValue"
         WebACLId: !If [HasWebAcl, !Ref WebAclArn, !Ref "AWS::NoValue"]
         Origins:
           - Id: gateway
@@ -1694,14 +1718,19 @@ Resources:
           } else if (EDGE) {
             message += '; ' + EDGE + ' takes larger ones';
           }
-          // Miners' routes are in camel case and answer in JSON, clients' in plain text.
-          const isMiner = /^\/[A-Z]/.test(request.uri);
-          return {
-            statusCode: 413,
-            statusDescription: 'Payload Too Large',
-            headers: { 'content-type': { value: isMiner ? 'application/json' : 'text/plain; charset=utf-8' } },
-            body: { encoding: 'text', data: isMiner ? JSON.stringify({ message: message }) : message },
-          };
+          const headers = { 'content-type': { value: 'text/plain; charset=utf-8' } };
+          // Miners' routes are in camel case.
+          if (/^\/[A-Z]/.test(request.uri)) {
+            headers['content-type'].value = 'application/json';
+            message = JSON.stringify({ message: message });
+          } else {
+            headers['access-control-allow-origin'] = { value: '*' };
+          }
+          if (/^\/+v1\//.test(request.uri)) {
+            headers['content-type'].value = 'application/problem+json';
+            message = JSON.stringify({ type: '/problems/too-large', title: 'The request is too large', status: 413, detail: message });
+          }
+          return { statusCode: 413, statusDescription: 'Payload Too Large', headers: headers, body: { encoding: 'text', data: message } };
         }
 
   # ---- Containers that score -----------------------------------------------------------------------------------------

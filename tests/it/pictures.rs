@@ -7,6 +7,7 @@ use base64::engine::general_purpose::STANDARD;
 use reqwest::Method;
 use reqwest::multipart::{Form, Part};
 use serde_json::{Value, json};
+use sn17_wire::v1::Problem;
 use tokio::net::TcpListener;
 
 use crate::host::{Host, on_embedded, on_lambda};
@@ -103,10 +104,13 @@ async fn a_photo_too_large_for_the_platform_is_refused_with_advice(host: Host) {
     ] {
         let refused = send(request).await;
         assert_eq!(refused.status, 413, "{}", refused.text());
+        let problem: Problem = serde_json::from_value(refused.json()).unwrap();
         assert!(
-            refused.text().ends_with("scale the picture down, or send its URL to /v1/tasks"),
-            "{}",
-            refused.text()
+            problem.detail.ends_with("scale the picture down, or send its URL to /v1/tasks"),
+            "{problem:?}"
         );
+        assert_eq!(problem.kind, "/problems/too-large");
+        assert_eq!(refused.headers["content-type"], "application/problem+json");
+        assert_eq!(refused.headers["access-control-allow-origin"], "*");
     }
 }

@@ -153,19 +153,31 @@ pub(super) fn run(workspace: &Workspace, arguments: &DeployArgs) -> anyhow::Resu
         url: reached.as_ref().unwrap_or(&url),
         admin_key: &stack.secret(&account, "AdminKeySecret")?,
     };
-    if arguments.no_smoke || plan.parameters.worker() == Worker::None {
+    let is_tested = !arguments.no_smoke && plan.parameters.worker() != Worker::None;
+    let tested = is_tested.then(|| sn17.smoke(access, progress)).transpose();
+    if !is_tested {
         progress.say("smoke", if arguments.no_smoke { "left out" } else { "left out, since nothing scores" });
-    } else {
-        sn17.smoke(access, progress).with_context(|| {
-            format!("{url} is deployed, but its smoke test has failed (docs/runbooks/aws.md; --no-smoke leaves it out)")
-        })?;
     }
-    println!("{}", welcome(workspace, &sn17, &url, sn17.first_key(access)?.as_deref()));
+    // Also after a failed test: miners from the chain cannot come before the edge is deployed.
+    let key =
+        sn17.first_key(access).inspect(|key| println!("{}", welcome(workspace, &sn17, &url, key.as_deref())));
     println!("operator eval \"$(cargo xtask aws env --stack {} --region {})\"", stack.name, account.region);
-    for line in lines {
+    for line in lines.into_iter().chain(reminders(&plan.parameters, &url)) {
         println!("{line}");
     }
-    Ok(())
+    tested.with_context(|| {
+        format!("{url} is deployed, but its smoke test has failed (docs/runbooks/aws.md; --no-smoke leaves it out)")
+    })?;
+    key.map(drop)
+}
+
+/// What is left for the operator to do.
+fn reminders(parameters: &Parameters, url: &str) -> impl Iterator<Item = String> {
+    let (domains, target) = (parameters.get("Domains"), url.trim_start_matches("https://"));
+    let dns = (!domains.is_empty())
+        .then(|| format!("dns      point {domains} to {target}, by CNAME or alias records"));
+    let unheard = "warning  no address gets alarms, and there is no budget: deploy with AlarmEmail=ADDRESS";
+    dns.into_iter().chain(parameters.get("AlarmEmail").is_empty().then(|| unheard.to_owned()))
 }
 
 /// `aws models`.

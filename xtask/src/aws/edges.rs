@@ -17,7 +17,8 @@ use crate::edge::kind::Edge;
 use crate::workspace::Workspace;
 
 /// The variables that an edge has in common with the stack, and the parameters and outputs that they come from.
-const FROM_PARAMETERS: [(&str, &str); 6] = [
+const FROM_PARAMETERS: [(&str, &str); 7] = [
+    ("SN17_PUBLIC_URL", "PublicUrl"),
     ("SN17_VALIDATOR_HOTKEY", "ValidatorHotkey"),
     ("SN17_SHARDS", "Shards"),
     ("SN17_POLICY", "Policy"),

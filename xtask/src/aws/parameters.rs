@@ -47,6 +47,13 @@ impl Parameters {
                 || !parameters.get("WorkerImage").is_empty(),
             "containers need WorkerImage (docs/containers.md): name it, or score in a function with Worker=Lambda"
         );
+        let certificate = parameters.get("CertificateArn");
+        let is_needed = !(parameters.get("Domains").is_empty() && certificate.is_empty());
+        anyhow::ensure!(
+            !is_needed || certificate.split(':').nth(3) == Some("us-east-1"),
+            "Domains need a CertificateArn of us-east-1, whatever the stack's region: request one with `aws acm \
+             request-certificate --region us-east-1`"
+        );
         Ok(parameters)
     }
 
@@ -159,6 +166,8 @@ pub(super) mod tests {
         let template = json!({ "Parameters": {
             "Worker": { "Type": "String", "Default": "auto", "AllowedValues": ["auto", "Lambda", "CPU", "GPU", "none"] },
             "WorkerImage": { "Type": "String", "Default": "", "MaxLength": 5 },
+            "Domains": { "Type": "String", "Default": "" },
+            "CertificateArn": { "Type": "String", "Default": "" },
             "Models": { "Type": "String", "Default": "open", "AllowedValues": ["open", "open-1", "open-2", "open-3"] },
             "JudgeUrl": { "Type": "String", "Default": "" },
             "Revision": { "Type": "String", "Default": "" },
@@ -196,5 +205,19 @@ pub(super) mod tests {
         assert!(
             parameters("", "WorkerImage=1=345 ScorerConcurrency=2 ReservedConcurrency=500 JudgeUrl=").is_ok()
         );
+    }
+
+    #[test]
+    fn domains_need_a_certificate_of_the_region_that_cloudfront_reads() {
+        let certificate = |region| format!("CertificateArn=arn:aws:acm:{region}:123456789012:certificate/1");
+        for present in [String::new(), certificate("eu-central-1")] {
+            assert!(
+                parameters(&present, "Domains=a.example")
+                    .unwrap_err()
+                    .to_string()
+                    .contains("--region us-east-1")
+            );
+        }
+        parameters(&certificate("us-east-1"), "Domains=a.example").unwrap();
     }
 }
