@@ -1,34 +1,19 @@
 //! The network on AWS: deployed to an account, or on this machine to engines in place of AWS.
 
-mod account;
-mod architecture;
 pub(crate) mod background;
 mod build;
+mod checkout;
 mod checks;
 mod demo;
-mod deploy;
 pub(crate) mod deployment;
 mod dev_build;
-mod edges;
-mod edition;
 pub(crate) mod engine;
-mod front;
 mod functions;
-mod hotkey;
 mod identities;
 mod libraries;
 pub(crate) mod local;
-mod models;
 mod on_demand;
-mod parameters;
-mod progress;
-mod quotas;
-mod revision;
 mod runtime_api;
-mod sam;
-mod sdk;
-mod sn17;
-mod stack;
 mod stage;
 
 use std::ffi::OsString;
@@ -36,14 +21,17 @@ use std::net::SocketAddr;
 
 use anyhow::Context;
 use clap::{Args, Subcommand};
+use sn17_deploy::progress::Progress;
+use sn17_deploy::source::Source;
+use sn17_deploy::target::Target;
+use sn17_deploy::{deploy, emulator_proxy, parameters};
 
 use crate::report::Report;
 use crate::test::build::{Packages, Programs};
 use crate::workspace::Workspace;
-use deploy::Build;
+use checkout::{Build, Checkout};
 use deployment::Setup;
 use local::Local;
-use progress::Progress;
 
 pub(crate) use stage::{images_alone, run as stage, run_alone as stage_alone};
 
@@ -51,13 +39,19 @@ pub(crate) use stage::{images_alone, run as stage, run_alone as stage_alone};
 #[derive(Debug, Subcommand)]
 pub(crate) enum Action {
     /// Deploys the network to an AWS account, or updates it there, and checks that it scores a task.
-    Deploy(deploy::DeployArgs),
+    Deploy {
+        #[command(flatten)]
+        arguments: Box<deploy::DeployArgs>,
+        /// Which programs are deployed.
+        #[arg(long, default_value = "shipped")]
+        build: Build,
+    },
     /// Builds the functions as they are shipped, where template.yaml looks for them.
     Build(build::BuildArgs),
     /// Uploads the scoring function's models, for a stack that was deployed by hand.
-    Models(deploy::Target),
+    Models(Target),
     /// Prints a stack's address, hotkey and admin key as variables, for `eval` in a shell.
-    Env(deploy::Target),
+    Env(Target),
     /// Starts the engines and deploys template.yaml to them; writes target/aws/outputs.json.
     Up(UpArgs),
     /// Shows the network's main job on a deployment of its own: tasks, real scores, a duel, a webhook and a trace.
@@ -106,10 +100,16 @@ pub(crate) struct UpArgs {
 pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool> {
     let local = Local::new(workspace);
     match action {
-        Action::Deploy(arguments) => deploy::run(workspace, arguments).map(|()| true),
+        Action::Deploy { arguments, build } => {
+            deploy::run(&Checkout { workspace, build: *build }, arguments).map(|()| true)
+        }
         Action::Build(arguments) => build::run(workspace, arguments).map(|()| true),
-        Action::Models(target) => deploy::upload_models(workspace, target).map(|()| true),
-        Action::Env(target) => deploy::print_variables(workspace, target).map(|()| true),
+        Action::Models(target) => {
+            let account = target.open()?;
+            let build = if account.emulator.is_some() { Build::Dev } else { Build::Done };
+            deploy::upload_models(&Checkout { workspace, build }, &account, &target.stack).map(|()| true)
+        }
+        Action::Env(target) => deploy::print_variables(target).map(|()| true),
         Action::Up(arguments) => up(workspace, &local, arguments),
         Action::Test { deploy: true } => {
             let report = Report::default();
@@ -131,13 +131,14 @@ pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool
         }
         Action::Status => local.status(),
         Action::Functions => functions::measure(workspace),
-        Action::Front { listen, engine, host } => front::run(*listen, *engine, host).map(|()| true),
+        Action::Front { listen, engine, host } => emulator_proxy::run(*listen, *engine, host).map(|()| true),
     }
 }
 
 fn up(workspace: &Workspace, local: &Local, arguments: &UpArgs) -> anyhow::Result<bool> {
     dev_build::compile(workspace)?;
-    let (sn17, progress) = (Build::Dev.sn17(workspace)?, Progress::shown());
+    let progress = Progress::shown();
+    let sn17 = Checkout::dev(workspace).sn17(progress)?;
     let policy = arguments.policy.as_deref().map(|policy| sn17.policy(policy)).transpose()?;
     let mut parameters = if arguments.for_tests { Setup::FOR_TESTS.parameters.to_vec() } else { Vec::new() };
     parameters.extend(policy.as_deref().map(|policy| ("Policy", policy)));
@@ -152,7 +153,7 @@ fn up(workspace: &Workspace, local: &Local, arguments: &UpArgs) -> anyhow::Resul
             )
         })?;
         let key = sn17.first_key(outputs.access())?;
-        println!("{}", deploy::welcome(workspace, &sn17, &outputs.url, key.as_deref()));
+        println!("{}", deploy::welcome(&sn17, &outputs.url, key.as_deref()));
     }
     println!("{}", local.advice(&outputs));
     Ok(outputs.failed().is_empty())

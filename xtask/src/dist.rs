@@ -78,7 +78,7 @@ pub(crate) fn write_container(workspace: &Workspace, sn17: &Path, context: &Path
     }
     let mut files = Files::default();
     files.add("Containerfile", fs::read(workspace.root.join(CONTAINERFILE))?);
-    onnx_runtime::add(workspace, &mut files)?;
+    onnx_runtime::add(&mut files)?;
     files.write_folder(context)?;
     fs::create_dir(context.join("bin"))?;
     strip(sn17, &context.join("bin/sn17"))
@@ -134,7 +134,7 @@ fn collect(workspace: &Workspace, programs: &Path, target: &str, out: &Path) -> 
     for (source, place) in COPIED {
         files.add(place, fs::read(workspace.root.join(source))?);
     }
-    onnx_runtime::add(workspace, &mut files)?;
+    onnx_runtime::add(&mut files)?;
     files.add("share/doc/sn17/THIRD-PARTY-LICENSES.txt", notices::of(workspace, target)?.into_bytes());
     let readme = String::from_utf8(fs::read(workspace.root.join(README))?)?;
     files.add("README.md", readme.replace("{glibc}", &files.glibc()).into_bytes());

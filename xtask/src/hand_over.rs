@@ -1,6 +1,6 @@
 //! Commands that are programs of their own, because they need the crates of the product.
 //!
-//! xtask itself depends on none of them: it must build and report when they do not.
+//! xtask itself depends only on those that deploy: it must build and report when the others do not.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

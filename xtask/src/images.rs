@@ -36,8 +36,8 @@ impl Images {
         let folder = workspace.keep().join("images");
         let buildah = report.check("images, tools and bases", || {
             let mirror = bases::mirror()?;
-            let buildah = Buildah::prepare(workspace, &folder)?;
-            bases::debian(workspace, &buildah, &mirror)?;
+            let buildah = Buildah::prepare(&folder)?;
+            bases::debian(&buildah, &mirror)?;
             if workspace.is_full {
                 bases::rust(&buildah)?;
             }

@@ -69,13 +69,13 @@ pub(crate) fn check_dependencies(workspace: &Workspace, report: &Report) {
     report.check("check-deps", || faults(&dependencies::check(workspace)?));
     report.check("circles", || faults(&circles::check(workspace)?));
     report.check("unused dependencies", || {
-        let mut shear = Command::new(SHEAR.programs(workspace)?.join("cargo-shear"));
+        let mut shear = Command::new(SHEAR.programs()?.join("cargo-shear"));
         process::succeed(shear.arg("--deny-warnings").current_dir(&workspace.root), CHECK_LIMIT)
     });
 }
 
 fn check_python(workspace: &Workspace) -> anyhow::Result<()> {
-    let python = PYTHON_CHECKERS.programs(workspace)?.join("python");
+    let python = PYTHON_CHECKERS.programs()?.join("python");
     for check in [&["ruff", "format", "--check"][..], &["ruff", "check"], &["mypy"]] {
         let mut command = Command::new(&python);
         command.arg("-m").args(check).args([
@@ -113,7 +113,7 @@ pub(crate) fn slow(workspace: &Workspace, report: &Report) {
 }
 
 fn deny(workspace: &Workspace, checks: &[&str]) -> anyhow::Result<()> {
-    let mut command = Command::new(DENY.programs(workspace)?.join("cargo-deny"));
+    let mut command = Command::new(DENY.programs()?.join("cargo-deny"));
     command.current_dir(&workspace.root).arg("check").args(checks);
     let finished = process::run(&mut command, CHECK_LIMIT)?;
     if finished.stderr.contains("failed to fetch advisory database") {

@@ -13,7 +13,6 @@ mod lint;
 mod manual;
 mod markdown;
 mod pictures;
-mod process;
 mod report;
 mod test;
 mod tools;
@@ -23,6 +22,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
+use sn17_installer::process;
 
 use crate::report::Report;
 use crate::test::Tier;

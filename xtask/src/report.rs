@@ -1,12 +1,12 @@
 //! What was checked and how it went: the lines on the screen and target/report/tests.json.
 
 use std::collections::BTreeMap;
-use std::fmt;
 use std::time::{Duration, Instant};
 
 use fs_err as fs;
 use parking_lot::Mutex;
 use serde::{Serialize, Serializer};
+pub(crate) use sn17_installer::tools::Skipped;
 
 use crate::workspace::Workspace;
 
@@ -46,18 +46,6 @@ pub(crate) struct Test {
     #[serde(rename = "seconds", serialize_with = "as_seconds", skip_serializing_if = "Option::is_none")]
     pub(crate) took: Option<Duration>,
 }
-
-/// The error of a check that cannot be tried here, with the reason. Every other error is a failure.
-#[derive(Debug)]
-pub(crate) struct Skipped(pub(crate) String);
-
-impl fmt::Display for Skipped {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.0)
-    }
-}
-
-impl std::error::Error for Skipped {}
 
 /// Collects tests as they end, from any thread.
 #[derive(Debug)]

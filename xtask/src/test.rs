@@ -234,7 +234,7 @@ fn variables(workspace: &Workspace, report: &Report) -> Variables {
     thread::scope(|scope| {
         // What is fetched comes while the compiler works.
         let fetching = scope.spawn(|| {
-            let wasmtime = report.check("wasmtime", || edge::wasmtime(workspace));
+            let wasmtime = report.check("wasmtime", edge::wasmtime);
             (wasmtime, report.check("vulkan", || vulkan::variables(workspace)))
         });
         let built = report.check("wasm programs", || wasm::build(workspace));

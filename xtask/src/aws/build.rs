@@ -7,8 +7,8 @@ use std::time::Duration;
 use anyhow::Context;
 use clap::{Args, ValueEnum};
 use fs_err as fs;
+use sn17_deploy::architecture::Architecture;
 
-use super::architecture::Architecture;
 use super::libraries::Needs;
 use crate::dist::onnx_runtime;
 use crate::tools::environment::Environment;
@@ -85,11 +85,9 @@ pub(super) fn run(workspace: &Workspace, arguments: &BuildArgs) -> anyhow::Resul
 }
 
 /// Installs what the builds need.
-pub(super) fn tools(workspace: &Workspace, architecture: Architecture) -> anyhow::Result<PathBuf> {
+pub(super) fn tools(architecture: Architecture) -> anyhow::Result<PathBuf> {
     rustup::add_target(architecture.target()).context("the functions are built with a target from rustup")?;
-    CARGO_LAMBDA
-        .programs(workspace)
-        .context("cargo-lambda cannot be installed; it takes Python 3 with venv, and PyPI")
+    CARGO_LAMBDA.programs().context("cargo-lambda cannot be installed; it takes Python 3 with venv, and PyPI")
 }
 
 impl Part {
@@ -97,7 +95,7 @@ impl Part {
         let root = &workspace.root;
         let architecture = self.architecture(architecture);
         // Zig is found by its interpreter, which must come first.
-        let path = tools::path_with(&[&tools(workspace, architecture)?])?;
+        let path = tools::path_with(&[&tools(architecture)?])?;
         let mut build = workspace.cargo(&["lambda", "build", "--locked", "--target"]);
         build.arg(format!("{}.{GLIBC}", architecture.target())).env("PATH", path);
         match self {
@@ -108,7 +106,7 @@ impl Part {
                 compile(&mut build)
             }
             Self::Scorer => {
-                let runtime = onnx_runtime::fetch(workspace, Some(WHEEL_PLATFORM))?;
+                let runtime = onnx_runtime::fetch(Some(WHEEL_PLATFORM))?;
                 let folder = emptied(root.join(SCORER_FOLDER).join(BUILT))?;
                 build.args(["--profile", "scorer", "--package", "sn17-gpu-workers", "--bin", SCORER]);
                 compile(build.args(["--flatten", SCORER, "--lambda-dir"]).arg(&folder))?;

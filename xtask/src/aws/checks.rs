@@ -9,13 +9,13 @@ use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
+use sn17_deploy::account::{self, Account, Variables};
+use sn17_deploy::stack::Stack;
+use sn17_deploy::target::STACK;
 
-use super::account::{Account, Variables};
-use super::deploy::STACK;
 use super::deployment::{ARTIFACTS, Outputs};
+use super::engine;
 use super::local::Local;
-use super::stack::Stack;
-use super::{account, engine};
 use crate::process;
 use crate::process::Finished;
 use crate::report::{IN_FULL, Report, Skipped};
@@ -107,7 +107,7 @@ impl<'a> Operator<'a> {
     }
 
     fn account(&self) -> anyhow::Result<Account> {
-        Account::open(self.workspace, self.variables.clone())
+        Account::open(self.variables.clone())
     }
 
     fn home(&self) -> &Path {

@@ -14,16 +14,17 @@ use clap::Args;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
+use sn17_deploy::account::Account;
+use sn17_deploy::progress::Progress;
+use sn17_deploy::sdk;
+use sn17_deploy::stack::resources;
+use sn17_deploy::target::STACK;
 
-use super::account::Account;
 use super::checks::NEW_ACCOUNT;
-use super::deploy::STACK;
 use super::deployment::{Outputs, Setup};
 use super::engine::FUNCTIONS_LOG;
 use super::local::Local;
-use super::progress::Progress;
-use super::stack::resources;
-use super::{dev_build, engine, sdk};
+use super::{dev_build, engine};
 use crate::edge::Build;
 use crate::edge::kind::Edge;
 use crate::process;
@@ -120,7 +121,7 @@ impl<'a> Network<'a> {
 
     /// Uploads the list, and has the sweeper take it at once: no duel is to be made before.
     fn provide_prompts(&self) -> anyhow::Result<()> {
-        let account = Account::open(self.workspace, engine::variables(&self.outputs.endpoint))?;
+        let account = Account::open(engine::variables(&self.outputs.endpoint))?;
         let prompts =
             COLOURS.map(|colour| KINDS.map(|kind| format!("a {colour} {kind} teapot\n")).concat()).concat();
         let list = json!({ "Bucket": self.outputs.bucket, "Key": "own/prompts.txt", "Body": prompts });

@@ -9,16 +9,19 @@ use anyhow::Context;
 use fs_err as fs;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use sn17_deploy::account::Account;
+use sn17_deploy::parameters::Values;
+use sn17_deploy::plan::Plan;
+use sn17_deploy::progress::Progress;
+use sn17_deploy::sdk;
+use sn17_deploy::sn17::Access;
+use sn17_deploy::source::Source;
+use sn17_deploy::stack::{Stack, resources};
+use sn17_deploy::target::STACK;
 
-use super::account::Account;
-use super::deploy::{Build, Plan, STACK};
+use super::checkout::Checkout;
 use super::engine::{self, Engine, KEY, REGION};
 use super::identities::{self, Identities, Named};
-use super::parameters::Values;
-use super::progress::Progress;
-use super::sdk;
-use super::sn17::{Access, Sn17};
-use super::stack::{Stack, resources};
 use crate::workspace::Workspace;
 
 /// The bucket that code and nested templates are uploaded to. SAM would take seconds to make its own.
@@ -113,15 +116,16 @@ pub(crate) enum State {
 
 /// Deploys the template as `aws deploy` does, with the programs that were built last.
 pub(super) fn deploy(workspace: &Workspace, engine: &Engine, setup: Setup<'_>) -> anyhow::Result<Outputs> {
-    let account = Account::open(workspace, engine::variables(&engine.endpoint()))?;
+    let account = Account::open(engine::variables(&engine.endpoint()))?;
     account.sdk.call("s3", "create_bucket", json!({ "Bucket": ARTIFACTS }))?;
     // Each execution of the scorer takes more than a gigabyte of this machine, whatever the engine's quota is.
     let named = [("ValidatorHotkey", VALIDATOR), ("EdgeUrl", EDGE_URL), ("ScorerConcurrency", "2")];
     let named = named.iter().chain(setup.parameters);
     let named: Values = named.map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
-    let mut plan = Plan::new(workspace, &account, STACK, named, Build::Dev, setup.progress)?;
+    let source = Checkout::dev(workspace);
+    let mut plan = Plan::new(&source, &account, STACK, named, setup.progress)?;
     plan.fit_quotas(false)?;
-    let stack = plan.carry_out(&Sn17::of_dev_build(workspace), Some(ARTIFACTS))?;
+    let stack = plan.carry_out(&Checkout::dev(workspace).sn17(setup.progress)?, Some(ARTIFACTS))?;
     outputs(workspace, engine, &account, &stack, parts(workspace, &account, &plan.template)?)
 }
 

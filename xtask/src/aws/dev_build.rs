@@ -50,7 +50,7 @@ pub(super) fn lay_out(workspace: &Workspace, folder: &Path, has_scorer: bool) ->
     }
     let (script, program) = (root.join(SCORER_FOLDER).join("bootstrap"), workspace.program(SCORER));
     if has_scorer {
-        let runtime = onnx_runtime::fetch(workspace, None)?;
+        let runtime = onnx_runtime::fetch(None)?;
         let archive = packed(workspace, SCORER, &[&script, &program, &runtime.library], |code| {
             fs::copy(&script, code.join("bootstrap"))?;
             let built = build::emptied(code.join(BUILT))?;

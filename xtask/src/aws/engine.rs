@@ -6,8 +6,8 @@ use std::process::Command;
 
 use anyhow::Context;
 use fs_err as fs;
+use sn17_deploy::account::Variables;
 
-use super::account::Variables;
 use super::background::Background;
 use crate::tools::environment::Environment;
 use crate::workspace::Workspace;
@@ -47,7 +47,7 @@ impl Engine {
     /// Installs the engines if need be.
     pub(super) fn prepare(workspace: &Workspace, folder: &Path) -> anyhow::Result<Self> {
         Ok(Self {
-            python: MINISTACK.programs(workspace)?.join("python"),
+            python: MINISTACK.programs()?.join("python"),
             script: workspace.root.join("xtask/engines/aws_engine.py"),
             // After the installation, during which another program could take it.
             address: free_address()?,

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use anyhow::Context;
 use fs_err as fs;
 use serde_json::json;
+use sn17_deploy::architecture::Architecture;
 
-use super::architecture::Architecture;
 use super::build::{PROFILE, Part, SCORER};
 use super::runtime_api::RuntimeApi;
 use crate::workspace::Workspace;

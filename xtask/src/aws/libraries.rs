@@ -8,8 +8,7 @@ use elf::ElfBytes;
 use elf::abi::{DT_NEEDED, EM_AARCH64, EM_X86_64};
 use elf::endian::AnyEndian;
 use fs_err as fs;
-
-use super::architecture::Architecture;
+use sn17_deploy::architecture::Architecture;
 
 /// The libraries of glibc and of GCC. The runtime is Amazon Linux 2023's minimal image, whose package manager needs
 /// libstdc++.

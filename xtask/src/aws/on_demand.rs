@@ -5,10 +5,10 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::ensure;
+use sn17_deploy::progress::Progress;
 
 use super::deployment::{Outputs, Setup};
 use super::local::Local;
-use super::progress::Progress;
 use crate::edge::Build;
 use crate::process;
 use crate::report::Report;

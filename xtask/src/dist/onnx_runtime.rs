@@ -11,7 +11,6 @@ use fs_err as fs;
 use super::files::Files;
 use crate::process;
 use crate::tools::cache;
-use crate::workspace::Workspace;
 
 /// The version that `sn17` fetches where it finds none.
 const VERSION: &str = "1.32.0";
@@ -30,8 +29,8 @@ pub(crate) struct Runtime {
 }
 
 /// Adds the library and its licences.
-pub(super) fn add(workspace: &Workspace, files: &mut Files) -> anyhow::Result<()> {
-    let Runtime { library, notices } = fetch(workspace, None)?;
+pub(super) fn add(files: &mut Files) -> anyhow::Result<()> {
+    let Runtime { library, notices } = fetch(None)?;
     let name = library.file_name().unwrap_or_default().to_string_lossy();
     files.add(&format!("{PLACE}/{name}"), fs::read(&library)?);
     for (name, file) in notices {
@@ -41,10 +40,9 @@ pub(super) fn add(workspace: &Workspace, files: &mut Files) -> anyhow::Result<()
 }
 
 /// The one for this machine, or for a platform as pip names it.
-pub(crate) fn fetch(workspace: &Workspace, platform: Option<&str>) -> anyhow::Result<Runtime> {
+pub(crate) fn fetch(platform: Option<&str>) -> anyhow::Result<Runtime> {
     let recipe = format!("{VERSION} {platform:?}");
-    let content = cache::kept(workspace, "onnxruntime", &recipe, |folder| unpack(folder, platform))?
-        .join("onnxruntime");
+    let content = cache::kept("onnxruntime", &recipe, |folder| unpack(folder, platform))?.join("onnxruntime");
     let notices = [
         ("LICENSE-onnxruntime", content.join("LICENSE")),
         ("ThirdPartyNotices-onnxruntime.txt", content.join("ThirdPartyNotices.txt")),

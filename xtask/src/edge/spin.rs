@@ -58,7 +58,7 @@ pub(super) struct Built {
 /// Builds the component as it is shipped, and compiles it for this machine.
 pub(super) fn build(workspace: &Workspace, lints: Lints) -> anyhow::Result<Built> {
     rustup::add_target(TARGET)?;
-    let programs = WASMTIME.programs(workspace)?;
+    let programs = WASMTIME.programs()?;
     let wasmtime = wasmtime(&programs)?;
     let arguments = ["build", "--quiet", "--package", PACKAGE, "--target", TARGET, "--profile", PROFILE];
     let mut command = workspace.cargo(&arguments);
@@ -128,8 +128,8 @@ fn foreign_imports(description: &str) -> impl Iterator<Item = &str> {
 }
 
 /// The host's program, for whatever else runs in it.
-pub(crate) fn runtime(workspace: &Workspace) -> anyhow::Result<PathBuf> {
-    wasmtime(&WASMTIME.programs(workspace)?)
+pub(crate) fn runtime() -> anyhow::Result<PathBuf> {
+    wasmtime(&WASMTIME.programs()?)
 }
 
 fn wasmtime(programs: &Path) -> anyhow::Result<PathBuf> {

@@ -137,14 +137,14 @@ impl Tools {
     /// Installs them if need be.
     fn prepare(workspace: &Workspace) -> anyhow::Result<Self> {
         let npm = fs::read_to_string(folder(workspace).join(NPM_FILE))?;
-        let from_npm = cache::kept(workspace, "wrangler", &npm, |root| {
+        let from_npm = cache::kept("wrangler", &npm, |root| {
             fs::write(root.join(NPM_FILE), &npm)?;
             tools::npm_install(root, BESIDE_LIMIT)?;
             let mut node = Command::new(root.join(NPM_PROGRAMS).join("node"));
             tools::step("the node that npm has installed", node.arg("--version"), BESIDE_LIMIT)?;
             Ok(())
         })?;
-        let from_cargo = cache::kept(workspace, "worker-build", &format!("{CARGO_TOOLS:?}"), |root| {
+        let from_cargo = cache::kept("worker-build", &format!("{CARGO_TOOLS:?}"), |root| {
             // The tools share some of what they are made of.
             let build = root.join("build");
             CARGO_TOOLS.into_iter().try_for_each(|tool| install_from_cargo(workspace, tool, root, &build))?;

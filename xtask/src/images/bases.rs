@@ -11,7 +11,6 @@ use super::buildah::{Buildah, LIMIT};
 use super::empty_folder;
 use crate::report::Skipped;
 use crate::tools::cache;
-use crate::workspace::Workspace;
 use crate::{process, tools};
 
 const SUITE: &str = "bookworm";
@@ -57,14 +56,14 @@ fn mirror_in(sources: &str) -> Option<&str> {
 }
 
 /// Makes Debian's image unless it is there.
-pub(super) fn debian(workspace: &Workspace, buildah: &Buildah, mirror: &str) -> anyhow::Result<()> {
+pub(super) fn debian(buildah: &Buildah, mirror: &str) -> anyhow::Result<()> {
     if buildah.has(DEBIAN) {
         return Ok(());
     }
     // Debian's packages and this machine's certificates change, so it is made anew every week.
     let week = SystemTime::UNIX_EPOCH.elapsed()?.as_secs() / (7 * 24 * 3600);
     let recipe = format!("{SUITE} {mirror} {LEFT_OUT:?} {SETTINGS:?} {week}");
-    let context = cache::kept(workspace, "debian", &recipe, |context| bootstrap(buildah, mirror, context))?;
+    let context = cache::kept("debian", &recipe, |context| bootstrap(buildah, mirror, context))?;
     buildah.build(DEBIAN, &context.join("Containerfile"), &context, &[])
 }
 

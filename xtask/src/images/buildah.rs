@@ -11,7 +11,6 @@ use fs_err as fs;
 use super::empty_folder;
 use crate::report::Skipped;
 use crate::tools::debian;
-use crate::workspace::Workspace;
 use crate::{process, tools};
 
 const PACKAGES: [&str; 3] = ["buildah", "debootstrap", "patchelf"];
@@ -29,14 +28,14 @@ pub(super) struct Buildah {
 
 impl Buildah {
     /// Fetches it if need be, and removes what a run that was cut off has left.
-    pub(super) fn prepare(workspace: &Workspace, folder: &Path) -> anyhow::Result<Self> {
+    pub(super) fn prepare(folder: &Path) -> anyhow::Result<Self> {
         if !rustix::process::geteuid().is_root() {
             return Err(Skipped("only root can build and run images in a chroot".into()).into());
         }
         let mut mount = Command::new("unshare");
         tools::step("this machine lets nobody mount", mount.args(["--mount", "true"]), LIMIT)?;
         let with = |tools: &Path| Self { folder: folder.to_owned(), tools: tools.to_owned() };
-        let buildah = with(&debian::unpacked(workspace, &PACKAGES, |tools| with(tools).link_libraries())?);
+        let buildah = with(&debian::unpacked(&PACKAGES, |tools| with(tools).link_libraries())?);
         // It refuses images without a policy on signatures, and looks for one in the home folder.
         let settings = empty_folder(folder.join("home/.config/containers"))?;
         fs::write(settings.join("policy.json"), r#"{"default":[{"type":"insecureAcceptAnything"}]}"#)?;

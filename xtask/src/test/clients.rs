@@ -91,11 +91,11 @@ pub(crate) fn run(workspace: &Workspace, report: &Report) {
     for (variable, environment) in
         pythons.into_iter().chain(workspace.is_full.then_some(("SN17_BLENDER", BLENDER)))
     {
-        let python = report.check(environment.name, || Ok(environment.programs(workspace)?.join("python")));
+        let python = report.check(environment.name, || Ok(environment.programs()?.join("python")));
         variables.extend(python.map(|program| (variable, program)));
     }
     for tool in TOOLS {
-        let program = report.check(tool.name, || tool.program(workspace));
+        let program = report.check(tool.name, || tool.program());
         variables.extend(program.map(|program| (tool.variable, program)));
     }
     libtest::run(report, "clients", "node", page::RUN_LIMIT, || {
@@ -106,12 +106,12 @@ pub(crate) fn run(workspace: &Workspace, report: &Report) {
 }
 
 impl Tool {
-    fn program(&self, workspace: &Workspace) -> anyhow::Result<PathBuf> {
+    fn program(&self) -> anyhow::Result<PathBuf> {
         let named = env::var_os(self.variable).map(PathBuf::from);
         if let Some(program) = named.or_else(|| tools::installed(self.name)) {
             return Ok(program);
         }
-        let root = debian::unpacked(workspace, &[self.package], |_| Ok(()))
+        let root = debian::unpacked(&[self.package], |_| Ok(()))
             .with_context(|| format!("no {}; `apt-get install {}` installs it", self.name, self.package))?;
         Ok(root.join(self.path))
     }

@@ -31,11 +31,11 @@ const GRADIO_4: Environment = Environment {
 
 pub(crate) fn run(workspace: &Workspace, report: &Report) {
     libtest::run(report, "generators", "python", RUN_LIMIT, || {
-        let mut python = environment::command(&SERVERS_AND_CLIENTS.programs(workspace)?.join("python"));
+        let mut python = environment::command(&SERVERS_AND_CLIENTS.programs()?.join("python"));
         python.arg(workspace.root.join("tests/generators/run.py")).envs([
             ("PYTHONPATH", workspace.root.join("tests/python")),
             ("SN17_BIN", workspace.program("sn17")),
-            ("SN17_GRADIO_4", GRADIO_4.programs(workspace)?.join("python")),
+            ("SN17_GRADIO_4", GRADIO_4.programs()?.join("python")),
         ]);
         Ok(python)
     });

@@ -39,7 +39,7 @@ pub(crate) fn run(workspace: &Workspace, programs: &Programs, report: &Report) {
     if let Some(program) = programs.suite(LANGUAGE_MODEL) {
         libtest::run(report, LANGUAGE_MODEL, HOST, RUN_LIMIT, || {
             anyhow::ensure!(workspace.is_full, Skipped(IN_FULL.into()));
-            let mut command = Command::new(SERVER.programs(workspace)?.join("python"));
+            let mut command = Command::new(SERVER.programs()?.join("python"));
             command.arg(workspace.root.join(SCRIPT));
             program.append_to(workspace, &mut command);
             command.args([LANGUAGE_MODEL_FILTER, "--test-threads", "1"]);

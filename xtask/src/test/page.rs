@@ -76,8 +76,7 @@ pub(crate) fn chromium(workspace: &Workspace) -> anyhow::Result<PathBuf> {
         return Ok(installed);
     }
     let script = workspace.root.join(FOLDER).join(UNPACKED);
-    let root =
-        debian::unpacked(workspace, &PACKAGES, |root| Ok(fs::copy(&script, root.join(UNPACKED)).map(drop)?))
-            .context("no Chromium; `apt-get install chromium` installs it")?;
+    let root = debian::unpacked(&PACKAGES, |root| Ok(fs::copy(&script, root.join(UNPACKED)).map(drop)?))
+        .context("no Chromium; `apt-get install chromium` installs it")?;
     Ok(root.join(UNPACKED))
 }

@@ -102,7 +102,7 @@ pub(crate) fn run_deployed(workspace: &Workspace, host: Host, outputs: &Path, re
 impl Script {
     fn run(&self, workspace: &Workspace, host: &str, variables: Variables, report: &Report) {
         libtest::run(report, self.suite, host, RUN_LIMIT, || {
-            let mut command = environment::command(&self.environment.programs(workspace)?.join("python"));
+            let mut command = environment::command(&self.environment.programs()?.join("python"));
             command.arg(workspace.root.join(self.path)).current_dir(&workspace.root).envs(variables);
             give_fixtures(workspace, &mut command);
             Ok(command)

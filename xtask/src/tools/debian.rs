@@ -8,21 +8,19 @@ use fs_err as fs;
 use walkdir::{DirEntry, WalkDir};
 
 use crate::tools::{self, cache};
-use crate::workspace::Workspace;
 
 const STEP_LIMIT: Duration = Duration::from_secs(900);
 
 /// The folder that has these packages, and those that they need and the system lacks, as they would be in `/`. They are
 /// fetched if need be, and then given to `finish`.
 pub(crate) fn unpacked(
-    workspace: &Workspace,
     packages: &[&str],
     finish: impl FnOnce(&Path) -> anyhow::Result<()>,
 ) -> anyhow::Result<PathBuf> {
     // What the system lacks depends on what it has.
     let recipe = format!("{packages:?} {}", fs::read_to_string("/var/lib/dpkg/status").unwrap_or_default());
     let make = |folder: &Path| fetch(folder, packages).and_then(|()| finish(&folder.join("root")));
-    Ok(cache::kept(workspace, packages[0], &recipe, make)?.join("root"))
+    Ok(cache::kept(packages[0], &recipe, make)?.join("root"))
 }
 
 /// Downloads the packages that the system lacks and unpacks them.

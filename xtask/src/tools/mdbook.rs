@@ -23,7 +23,7 @@ const STEP_LIMIT: Duration = Duration::from_secs(1800);
 
 /// The program, which is installed if need be.
 pub(crate) fn program(workspace: &Workspace) -> anyhow::Result<PathBuf> {
-    let folder = cache::kept(workspace, "mdbook", &format!("{VERSION} {OS} {ARCH}"), |folder| {
+    let folder = cache::kept("mdbook", &format!("{VERSION} {OS} {ARCH}"), |folder| {
         if (OS, ARCH) == ("linux", "x86_64") {
             return fetch(folder);
         }

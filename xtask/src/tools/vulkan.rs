@@ -28,7 +28,7 @@ pub(crate) fn variables(workspace: &Workspace) -> anyhow::Result<Variables> {
         // Whether it has a device is for the tests to find out.
         return Ok(Vec::new());
     }
-    let root = debian::unpacked(workspace, &PACKAGES, |_| Ok(()))
+    let root = debian::unpacked(&PACKAGES, |_| Ok(()))
         .context("no Vulkan driver; install mesa-vulkan-drivers and libvulkan1")?;
     let lost = || {
         Skipped(format!("{} has no {DRIVER}; delete the folder above it to fetch it again", root.display()))

@@ -9,12 +9,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, ensure};
 use fs_err as fs;
 use serde_json::{Value, json};
+use sn17_deploy::account::Account;
+use sn17_deploy::sdk::rows;
+use sn17_deploy::stack::Stack;
+use sn17_deploy::target::STACK;
 
 use super::{Operator, RUN_LIMIT};
-use crate::aws::account::Account;
-use crate::aws::deploy::STACK;
-use crate::aws::sdk::rows;
-use crate::aws::stack::Stack;
 use crate::process;
 
 const ARGUMENTS: [&str; 6] = ["--policy", "small", "--edge", "spin", "--edge", "worker"];

@@ -5,15 +5,17 @@ use std::path::Path;
 use anyhow::{Context, ensure};
 use fs_err as fs;
 use serde_json::{Value, json};
+use sn17_deploy::account::Account;
+use sn17_deploy::models::{self, MANIFEST};
+use sn17_deploy::parameters::Values;
+use sn17_deploy::plan::Plan;
+use sn17_deploy::progress::Progress;
+use sn17_deploy::stack::Stack;
+use sn17_deploy::target::STACK;
+use sn17_deploy::{revision, sdk};
 
 use super::{Operator, refused};
-use crate::aws::account::Account;
-use crate::aws::deploy::{Build, Plan, STACK};
-use crate::aws::models::{self, MANIFEST};
-use crate::aws::parameters::Values;
-use crate::aws::progress::Progress;
-use crate::aws::stack::Stack;
-use crate::aws::{revision, sdk};
+use crate::aws::checkout::Checkout;
 
 pub(super) fn without_access(operator: &Operator<'_>) -> anyhow::Result<()> {
     let without = |names: [&str; 2], words: &str| {
@@ -24,8 +26,8 @@ pub(super) fn without_access(operator: &Operator<'_>) -> anyhow::Result<()> {
 }
 
 pub(super) fn small_quota(operator: &Operator<'_>, account: &Account) -> anyhow::Result<()> {
-    let mut plan =
-        Plan::new(operator.workspace, account, STACK, Values::new(), Build::Dev, Progress::hidden())?;
+    let source = Checkout::dev(operator.workspace);
+    let mut plan = Plan::new(&source, account, STACK, Values::new(), Progress::hidden())?;
     plan.fit_quotas(false)?;
     let names = ["GatewayConcurrency", "MinerConcurrency", "ScorerConcurrency"];
     let values = names.map(|name| plan.parameters.number(name));
@@ -79,7 +81,8 @@ pub(super) fn secrets(operator: &Operator<'_>, account: &Account) -> anyhow::Res
         json!({ "Name": "judge", "SecretString": "0" }),
     )?;
     let named = Values::from([("JudgeKeySecretArn".to_owned(), sdk::text(&made, "/ARN")?)]);
-    let plan = Plan::new(operator.workspace, account, STACK, named, Build::Dev, Progress::hidden())?;
+    let source = Checkout::dev(operator.workspace);
+    let plan = Plan::new(&source, account, STACK, named, Progress::hidden())?;
     let changed = || revision::changed_secrets(account, STACK, &plan.parameters);
     ensure!(changed()?.is_empty(), "a new secret counts as changed");
     for text in ["1", "2"] {

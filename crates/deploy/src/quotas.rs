@@ -3,8 +3,8 @@
 use anyhow::Context;
 use serde_json::json;
 
-use super::account::Account;
-use super::parameters::{Parameters, Worker};
+use crate::account::Account;
+use crate::parameters::{Parameters, Worker};
 
 /// Executions that Lambda lets no function reserve.
 const UNRESERVED_MIN: u64 = 100;
@@ -36,7 +36,7 @@ const GPU_SPOT: Quota =
 
 /// Sets the open parameters to what fits the account, with `anew` also those that the stack has; what the operator should
 /// know. An error says what to ask for.
-pub(super) fn fit(account: &Account, parameters: &mut Parameters, anew: bool) -> anyhow::Result<Vec<String>> {
+pub(crate) fn fit(account: &Account, parameters: &mut Parameters, anew: bool) -> anyhow::Result<Vec<String>> {
     let settings = account.sdk.call("lambda", "get_account_settings", json!({}))?;
     let unreserved = settings["AccountLimit"]["UnreservedConcurrentExecutions"].as_u64();
     let mut notes = fit_concurrency(unreserved.context("Lambda does not tell its quota")?, parameters, anew)?;
@@ -147,7 +147,7 @@ impl Quota {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::aws::parameters::tests::parameters;
+    use crate::parameters::tests::parameters;
 
     /// What is set, or the error.
     fn fitted(unreserved: u64, present: &str, named: &str) -> String {

@@ -4,10 +4,10 @@ use anyhow::Context;
 use fs_err as fs;
 use serde_json::json;
 
-use super::account::Account;
-use super::parameters::{Parameters, Worker};
-use super::sdk::Refusal;
-use super::stack::Stack;
+use crate::account::Account;
+use crate::parameters::{Parameters, Worker};
+use crate::sdk::Refusal;
+use crate::stack::Stack;
 
 const MODELS: &str = "Models";
 /// The value that leaves it to the scorers, which write their choice to a record.
@@ -20,7 +20,7 @@ const FIRST: &str = "open-1";
 const NEWEST: &str = "open-3";
 
 /// Names the version in the parameters where it is known. `noted` is asked only of a stack whose scorers have chosen.
-pub(super) fn choose(
+pub(crate) fn choose(
     parameters: &mut Parameters,
     noted: impl FnOnce() -> anyhow::Result<Option<String>>,
 ) -> anyhow::Result<()> {
@@ -38,7 +38,7 @@ pub(super) fn choose(
 }
 
 /// What the scorers of a stack have noted, if anything.
-pub(super) fn noted(account: &Account, stack: &str) -> anyhow::Result<Option<String>> {
+pub(crate) fn noted(account: &Account, stack: &str) -> anyhow::Result<Option<String>> {
     let stack = Stack::get(account, stack)?;
     let key = json!({ "pk": { "S": RECORDS }, "sk": { "S": "only" } });
     let read = json!({ "TableName": stack.output("TableName")?, "Key": key, "ConsistentRead": true });
@@ -57,17 +57,17 @@ pub(super) fn noted(account: &Account, stack: &str) -> anyhow::Result<Option<Str
 }
 
 /// The version that the scoring function needs in the bucket.
-pub(super) fn needed(parameters: &Parameters) -> String {
+pub(crate) fn needed(parameters: &Parameters) -> String {
     Some(parameters.get(MODELS)).filter(|version| version != UNNAMED).unwrap_or_else(|| NEWEST.to_owned())
 }
 
 /// The version that belongs into the folder of the output `ModelsUri`.
-pub(super) fn of_uri(uri: &str) -> &str {
+pub(crate) fn of_uri(uri: &str) -> &str {
     uri.trim_end_matches('/').rsplit('/').next().unwrap_or_default()
 }
 
 /// What the operator of a stack that keeps the first version should know.
-pub(super) fn warning(parameters: &Parameters) -> Option<String> {
+pub(crate) fn warning(parameters: &Parameters) -> Option<String> {
     (parameters.get(MODELS) == FIRST && parameters.worker() != Worker::None).then(|| {
         format!(
             "the stack keeps {FIRST}, which accepts cards, crosses and boxes with pictures on them, painted words, ghosts, \

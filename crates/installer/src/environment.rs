@@ -4,20 +4,18 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::Duration;
 
-use crate::tools::cache;
-use crate::workspace::Workspace;
-use crate::{process, tools};
+use crate::{cache, process, tools};
 
 const INSTALL_LIMIT: Duration = Duration::from_secs(900);
 
 /// An environment and how it is made.
 #[derive(Debug)]
-pub(crate) struct Environment {
-    pub(crate) name: &'static str,
+pub struct Environment {
+    pub name: &'static str,
     /// Arguments of pip, one call a line.
-    pub(crate) recipe: &'static [&'static [&'static str]],
+    pub recipe: &'static [&'static [&'static str]],
     /// The module that must import in the end.
-    pub(crate) module: &'static str,
+    pub module: &'static str,
 }
 
 /// Installs packages in a tenth of the time that pip takes.
@@ -25,16 +23,16 @@ const UV: Environment = Environment { name: "uv", recipe: &[&["install", "uv==0.
 
 impl Environment {
     /// The folder of its programs, `python` among them; it is made if need be.
-    pub(crate) fn programs(&self, workspace: &Workspace) -> anyhow::Result<PathBuf> {
-        let uv = UV.made_with(workspace, None).ok().map(|programs| programs.join("uv"));
-        self.made_with(workspace, uv.as_deref())
+    pub fn programs(&self) -> anyhow::Result<PathBuf> {
+        let uv = UV.made_with(None).ok().map(|programs| programs.join("uv"));
+        self.made_with(uv.as_deref())
     }
 
     /// The same, with or without the quicker installer.
-    fn made_with(&self, workspace: &Workspace, uv: Option<&Path>) -> anyhow::Result<PathBuf> {
+    fn made_with(&self, uv: Option<&Path>) -> anyhow::Result<PathBuf> {
         // An environment is a link to the Python that has made it.
         let python = tools::installed("python3").and_then(|python| python.canonicalize().ok());
-        let folder = cache::kept(workspace, self.name, &format!("{:?} {python:?}", self.recipe), |folder| {
+        let folder = cache::kept(self.name, &format!("{:?} {python:?}", self.recipe), |folder| {
             make(uv, folder)?;
             for arguments in self.recipe {
                 install(uv, folder, arguments)?;
@@ -50,7 +48,7 @@ impl Environment {
 
 /// A program of an environment. Python may keep what it compiles: where the caller's variable forbids that, as in many
 /// containers, each start compiles everything that it imports, which takes longer than most of what is started here.
-pub(crate) fn command(program: &Path) -> Command {
+pub fn command(program: &Path) -> Command {
     let mut command = Command::new(program);
     command.env_remove("PYTHONDONTWRITEBYTECODE");
     command

@@ -5,17 +5,16 @@ use std::fmt;
 use clap::ValueEnum;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(super) enum Architecture {
+pub enum Architecture {
     Arm64,
     #[value(name = "x86_64")]
     X86_64,
 }
 
 impl Architecture {
-    pub(super) const OF_THIS_MACHINE: Self =
-        if cfg!(target_arch = "aarch64") { Self::Arm64 } else { Self::X86_64 };
+    pub const OF_THIS_MACHINE: Self = if cfg!(target_arch = "aarch64") { Self::Arm64 } else { Self::X86_64 };
 
-    pub(crate) const fn target(self) -> &'static str {
+    pub const fn target(self) -> &'static str {
         match self {
             Self::Arm64 => "aarch64-unknown-linux-gnu",
             Self::X86_64 => "x86_64-unknown-linux-gnu",

@@ -4,11 +4,10 @@ use std::env;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use anyhow::Context;
 use fs_err as fs;
 use sha2::{Digest as _, Sha256};
 use walkdir::WalkDir;
-
-use crate::workspace::Workspace;
 
 /// About twice what all tools take. Above it, those that were used longest ago are deleted.
 const BYTES_MAX: u64 = 8_000_000_000;
@@ -18,8 +17,7 @@ const IN_USE_FOR: Duration = Duration::from_secs(6 * 3600);
 const MARKER: &str = ".ready";
 
 /// The folder of a tool. If there is none for this `recipe`, which is all that the tool depends on, `make` fills an empty one.
-pub(crate) fn kept(
-    workspace: &Workspace,
+pub fn kept(
     name: &str,
     recipe: &str,
     make: impl FnOnce(&Path) -> anyhow::Result<()>,
@@ -30,7 +28,10 @@ pub(crate) fn kept(
         named.or_else(|| Some(env::home_dir()?.join(".cache"))).map(|cache| cache.join("sn17/tools"));
     let shared =
         shared.filter(|tools| fs::create_dir_all(tools).is_ok() && tempfile::tempfile_in(tools).is_ok());
-    kept_in(&shared.unwrap_or_else(|| workspace.keep().join("tools")), name, recipe, make)
+    // Without a home folder: in cargo's `target`, or in the unpacked archive.
+    let beside = || Some(env::current_exe().ok()?.parent()?.with_file_name("tools"));
+    let tools = shared.or_else(beside).context("there is no cache folder: set XDG_CACHE_HOME")?;
+    kept_in(&tools, name, recipe, make)
 }
 
 fn kept_in(

@@ -11,21 +11,21 @@ const INTERVAL: Duration = Duration::from_secs(15);
 
 /// Lines on standard error, each with the time since the start.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Progress {
+pub struct Progress {
     /// None if nothing is shown.
     start: Option<Instant>,
 }
 
 impl Progress {
-    pub(crate) fn shown() -> Self {
+    pub fn shown() -> Self {
         Self { start: Some(Instant::now()) }
     }
 
-    pub(crate) const fn hidden() -> Self {
+    pub const fn hidden() -> Self {
         Self { start: None }
     }
 
-    pub(super) fn say(self, step: &str, words: &str) {
+    pub fn say(self, step: &str, words: &str) {
         if let Some(start) = self.start {
             let secs = start.elapsed().as_secs();
             eprintln!("{:>2}:{:02}  {step:<8} {words}", secs / 60, secs % 60);
@@ -33,7 +33,7 @@ impl Progress {
     }
 
     /// Does long work, and says again and again what that has last put into its argument.
-    pub(super) fn during<T>(self, step: &str, first: &str, work: impl FnOnce(&Mutex<String>) -> T) -> T {
+    pub fn during<T>(self, step: &str, first: &str, work: impl FnOnce(&Mutex<String>) -> T) -> T {
         self.say(step, first);
         let state = Mutex::new(first.to_owned());
         let (working, ended) = mpsc::channel::<()>();

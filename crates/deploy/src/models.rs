@@ -9,16 +9,16 @@ use fs_err as fs;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use super::account::Account;
-use super::progress::Progress;
-use super::sdk::Refusal;
+use crate::account::Account;
+use crate::progress::Progress;
+use crate::sdk::Refusal;
 
-pub(super) const MANIFEST: &str = "models.json";
+pub const MANIFEST: &str = "models.json";
 /// The metadata of an object that holds its SHA-256. S3's own checksum of a large one depends on its parts.
 const SUM: &str = "sha256";
 
 /// Uploads to `uri` what is missing there or differs, the manifest last; the names of these files.
-pub(super) fn upload(
+pub fn upload(
     account: &Account,
     folder: &Path,
     uri: &str,
@@ -76,7 +76,7 @@ fn collect(part: &Value, named: &mut BTreeMap<String, String>) {
 }
 
 /// The SHA-256 of a file of any size.
-pub(super) fn sha256(file: &Path) -> anyhow::Result<String> {
+pub fn sha256(file: &Path) -> anyhow::Result<String> {
     let (mut file, mut hasher, mut piece) = (fs::File::open(file)?, Sha256::new(), vec![0; 1 << 20]);
     loop {
         match file.read(&mut piece)? {

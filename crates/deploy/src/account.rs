@@ -6,26 +6,25 @@ use std::process::Command;
 
 use anyhow::Context;
 use serde_json::json;
+use sn17_installer::environment::{self, Environment};
 
-use super::sdk::{self, Refusal, Sdk};
-use crate::tools::environment::{self, Environment};
-use crate::workspace::Workspace;
+use crate::sdk::{self, Refusal, Sdk};
 
 /// The SAM CLI, and with it AWS's SDK for Python. `sam.rs` relies on how this version reads parameters.
 const SAM: Environment =
     Environment { name: "sam", recipe: &[&["install", "aws-sam-cli==1.170.0"]], module: "samcli" };
 
 /// Variables that tools get besides the caller's; one without a value is taken away.
-pub(super) type Variables = Vec<(String, Option<String>)>;
+pub type Variables = Vec<(String, Option<String>)>;
 
 #[derive(Debug)]
-pub(super) struct Account {
-    pub(super) sdk: Sdk,
+pub struct Account {
+    pub sdk: Sdk,
     /// Its number.
-    pub(super) id: String,
-    pub(super) region: String,
+    pub id: String,
+    pub region: String,
     /// Where the emulator listens, if one stands in for AWS.
-    pub(super) emulator: Option<SocketAddr>,
+    pub emulator: Option<SocketAddr>,
     /// The folder of `sam` and its `python`.
     programs: PathBuf,
     variables: Variables,
@@ -33,8 +32,8 @@ pub(super) struct Account {
 
 impl Account {
     /// Installs the SAM CLI if need be, and finds out who the caller is.
-    pub(super) fn open(workspace: &Workspace, mut variables: Variables) -> anyhow::Result<Self> {
-        let programs = SAM.programs(workspace).context(
+    pub fn open(mut variables: Variables) -> anyhow::Result<Self> {
+        let programs = SAM.programs().context(
             "the SAM CLI cannot be installed; it takes Python 3.10 or later with venv as `python3`, and PyPI",
         )?;
         let named = |variables: &Variables, name: &str| {
@@ -56,18 +55,18 @@ impl Account {
     }
 
     /// The SAM CLI, for this account.
-    pub(super) fn sam(&self) -> Command {
+    pub fn sam(&self) -> Command {
         command(&self.programs.join("sam"), &self.variables)
     }
 
     /// The text of a secret of Secrets Manager.
-    pub(super) fn secret(&self, id: &str) -> anyhow::Result<String> {
+    pub fn secret(&self, id: &str) -> anyhow::Result<String> {
         let secret = self.sdk.call("secretsmanager", "get_secret_value", json!({ "SecretId": id }))?;
         sdk::text(&secret, "/SecretString")
     }
 
     /// Where the secrets of a stack lie on this machine: outside the repository, which `cargo clean` and git work on.
-    pub(super) fn secrets_folder(&self, stack: &str) -> anyhow::Result<PathBuf> {
+    pub fn secrets_folder(&self, stack: &str) -> anyhow::Result<PathBuf> {
         let named = std::env::var_os("XDG_CONFIG_HOME").map(PathBuf::from).filter(|path| path.is_absolute());
         let configuration = named.or_else(|| Some(std::env::home_dir()?.join(".config")));
         let configuration = configuration.context("there is no home folder: set XDG_CONFIG_HOME")?;
@@ -76,7 +75,7 @@ impl Account {
 }
 
 /// A program with these variables.
-pub(super) fn command(program: &Path, variables: &Variables) -> Command {
+pub fn command(program: &Path, variables: &Variables) -> Command {
     let mut command = environment::command(program);
     for (name, value) in variables {
         match value {

@@ -13,14 +13,14 @@ use anyhow::Context;
 const HEAD_BYTES_MAX: u64 = 64 << 10;
 
 /// Passes on what arrives at `listen` until the process is ended.
-pub(super) fn run(listen: SocketAddr, engine: SocketAddr, host: &str) -> anyhow::Result<()> {
+pub fn run(listen: SocketAddr, engine: SocketAddr, host: &str) -> anyhow::Result<()> {
     let listener = TcpListener::bind(listen).with_context(|| format!("cannot listen on {listen}"))?;
     serve(&listener, engine, host);
     Ok(())
 }
 
 /// The same beside other work, for the distribution with this URL; the URL under which it is reached then.
-pub(super) fn beside(engine: SocketAddr, url: &str) -> anyhow::Result<String> {
+pub fn beside(engine: SocketAddr, url: &str) -> anyhow::Result<String> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("cannot listen on this machine")?;
     let (address, host) = (listener.local_addr()?, url.trim_start_matches("https://").to_owned());
     thread::spawn(move || serve(&listener, engine, &host));

@@ -7,19 +7,19 @@ use std::time::{Duration, Instant};
 use anyhow::Context;
 use serde_json::{Value, json};
 
-use super::account::Account;
-use super::parameters::Values;
-use super::progress::Progress;
-use super::sdk::{self, Refusal};
+use crate::account::Account;
+use crate::parameters::Values;
+use crate::progress::Progress;
+use crate::sdk::{self, Refusal};
 
 /// The longest that one change of a stack is waited for: ECS gives a service up after three hours.
-pub(super) const CHANGE_LIMIT: Duration = Duration::from_secs(4 * 3600);
+pub const CHANGE_LIMIT: Duration = Duration::from_secs(4 * 3600);
 
 #[derive(Clone, Debug)]
-pub(super) struct Stack {
-    pub(super) name: String,
-    pub(super) status: String,
-    pub(super) parameters: Values,
+pub struct Stack {
+    pub name: String,
+    pub status: String,
+    pub parameters: Values,
     outputs: Values,
 }
 
@@ -37,7 +37,7 @@ enum Next {
 }
 
 impl Stack {
-    pub(super) fn find(account: &Account, name: &str) -> anyhow::Result<Option<Self>> {
+    pub fn find(account: &Account, name: &str) -> anyhow::Result<Option<Self>> {
         let is_absent = |refusal: &Refusal| refusal.message.contains("does not exist");
         let answer = match account.sdk.call("cloudformation", "describe_stacks", json!({ "StackName": name }))
         {
@@ -54,7 +54,7 @@ impl Stack {
     }
 
     /// One that must be there.
-    pub(super) fn get(account: &Account, name: &str) -> anyhow::Result<Self> {
+    pub fn get(account: &Account, name: &str) -> anyhow::Result<Self> {
         Self::find(account, name)?.with_context(|| {
             format!(
                 "there is no stack {name} in {}: check --stack and --region, or deploy it",
@@ -65,7 +65,7 @@ impl Stack {
 
     /// Waits for what an earlier run has begun, and clears away a first deployment that has failed; the stack, if it has
     /// resources then. One without the parameter `sign` is somebody else's, and is left alone.
-    pub(super) fn settle(
+    pub fn settle(
         account: &Account,
         name: &str,
         sign: Option<&str>,
@@ -93,13 +93,13 @@ impl Stack {
     }
 
     /// Only for a stack that has never had data.
-    pub(super) fn delete(&self, account: &Account, progress: Progress) -> anyhow::Result<()> {
+    pub fn delete(&self, account: &Account, progress: Progress) -> anyhow::Result<()> {
         account.sdk.call("cloudformation", "delete_stack", json!({ "StackName": self.name }))?;
         self.wait(account, progress)
     }
 
     /// Returns when its status is another one.
-    pub(super) fn wait(&self, account: &Account, progress: Progress) -> anyhow::Result<()> {
+    pub fn wait(&self, account: &Account, progress: Progress) -> anyhow::Result<()> {
         let Self { name, status, .. } = self;
         let start = Instant::now();
         progress.during("stack", &format!("waiting for {name}, which is in {status}"), |_| {
@@ -114,7 +114,7 @@ impl Stack {
         })
     }
 
-    pub(super) fn output(&self, name: &str) -> anyhow::Result<String> {
+    pub fn output(&self, name: &str) -> anyhow::Result<String> {
         let output = self.outputs.get(name).cloned();
         output.with_context(|| {
             format!("the stack {} has no output {name}: deploy this release first", self.name)
@@ -122,12 +122,12 @@ impl Stack {
     }
 
     /// The text of one of its secrets, by the logical id.
-    pub(super) fn secret(&self, account: &Account, logical_id: &str) -> anyhow::Result<String> {
+    pub fn secret(&self, account: &Account, logical_id: &str) -> anyhow::Result<String> {
         account.secret(&self.physical_id(account, logical_id)?)
     }
 
     /// The version that the alias `live` of one of its functions points to, with its variables.
-    pub(super) fn live(&self, account: &Account, function: &str) -> anyhow::Result<Value> {
+    pub fn live(&self, account: &Account, function: &str) -> anyhow::Result<Value> {
         let input = json!({ "FunctionName": self.physical_id(account, function)?, "Qualifier": "live" });
         account.sdk.call("lambda", "get_function_configuration", input)
     }
@@ -140,14 +140,14 @@ impl Stack {
 }
 
 /// The resources of a stack, by logical id.
-pub(super) fn resources(account: &Account, stack: &str) -> anyhow::Result<BTreeMap<String, Value>> {
+pub fn resources(account: &Account, stack: &str) -> anyhow::Result<BTreeMap<String, Value>> {
     let listed = account.sdk.call("cloudformation", "list_stack_resources", json!({ "StackName": stack }))?;
     let named = |row: &Value| Some((row["LogicalResourceId"].as_str()?.to_owned(), row.clone()));
     Ok(sdk::rows(&listed["StackResourceSummaries"]).filter_map(named).collect())
 }
 
 /// Pause between two looks at a stack. AWS throttles who looks often; an emulator is done in a second.
-pub(super) const fn poll_interval(account: &Account) -> Duration {
+pub const fn poll_interval(account: &Account) -> Duration {
     Duration::from_millis(if account.emulator.is_some() { 300 } else { 5000 })
 }
 

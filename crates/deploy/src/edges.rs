@@ -7,14 +7,21 @@ use anyhow::Context;
 use fs_err as fs;
 use serde_json::{Value, json};
 
-use super::account::Account;
-use super::parameters::Values;
-use super::progress::Progress;
-use super::sam::Change;
-use super::stack::Stack;
-use super::{sam, sdk};
-use crate::edge::kind::Edge;
-use crate::workspace::Workspace;
+use crate::account::Account;
+use crate::parameters::Values;
+use crate::progress::Progress;
+use crate::sam::Change;
+use crate::stack::Stack;
+use crate::{sam, sdk};
+
+/// A platform that an edge is deployed to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum Edge {
+    /// Cloudflare Workers.
+    Worker,
+    /// Spin.
+    Spin,
+}
 
 /// The variables that an edge has in common with the stack, and the parameters and outputs that they come from.
 const FROM_PARAMETERS: [(&str, &str); 7] = [
@@ -38,13 +45,13 @@ const KEY_SECRET: &str = "AWS_SECRET_ACCESS_KEY";
 const KEYS_MAX: usize = 2;
 
 /// The name of the stack of a network's edges.
-pub(super) fn stack_name(network: &Stack) -> String {
+pub fn stack_name(network: &Stack) -> String {
     format!("{}-edge", network.name)
 }
 
 /// Deploys `infra/edge` for a network.
-pub(super) fn deploy_users(
-    workspace: &Workspace,
+pub fn deploy_users(
+    root: &Path,
     account: &Account,
     network: &Stack,
     bucket: Option<&str>,
@@ -60,14 +67,14 @@ pub(super) fn deploy_users(
     }
     let parameters =
         [("Table".to_owned(), table), ("Bucket".to_owned(), network.output("BucketName")?)].into();
-    let template = &workspace.root.join("infra/edge/template.yaml");
+    let template = &root.join("infra/edge/template.yaml");
     sam::deploy(account, Change { stack: &name, template, parameters: &parameters, bucket }, progress)?;
     Stack::get(account, &name)
 }
 
 /// Writes an edge's files into `folder`; the commands that deploy it with them.
-pub(super) fn write_files(
-    workspace: &Workspace,
+pub fn write_files(
+    root: &Path,
     account: &Account,
     (network, users): (&Stack, &Stack),
     edge: Edge,
@@ -92,7 +99,7 @@ pub(super) fn write_files(
     fs::create_dir_all(folder)?;
     match edge {
         Edge::Worker => {
-            let (source, settings_file) = (workspace.root.join("edge/worker"), folder.join("wrangler.json"));
+            let (source, settings_file) = (root.join("edge/worker"), folder.join("wrangler.json"));
             let shipped: toml::Table = fs::read_to_string(source.join("wrangler.toml"))?.parse()?;
             write_secret(&settings_file, &worker_settings(json!(shipped), &source, environment, &variables))?;
             let file = folder.join("worker-secrets.json");

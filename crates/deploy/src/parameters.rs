@@ -5,24 +5,24 @@ use std::collections::BTreeMap;
 use anyhow::Context;
 use serde_json::Value;
 
-use super::sdk::rows;
+use crate::sdk::rows;
 
 /// Values by their names.
-pub(super) type Values = BTreeMap<String, String>;
+pub type Values = BTreeMap<String, String>;
 
 #[derive(Clone, Debug)]
-pub(super) struct Parameters {
+pub struct Parameters {
     /// The template's section `Parameters`.
     declared: Value,
     /// Those of the stack as it is; none for a new one.
     present: Values,
     /// What this deployment sets.
-    pub(super) set: Values,
+    pub set: Values,
 }
 
 /// What scores submissions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Worker {
+pub enum Worker {
     Lambda,
     Cpu,
     Gpu,
@@ -30,14 +30,14 @@ pub(super) enum Worker {
 }
 
 /// Reads `NAME=VALUE`; the value is all that follows the first `=`.
-pub(super) fn pair(text: &str) -> Result<(String, String), String> {
+pub fn pair(text: &str) -> Result<(String, String), String> {
     let (name, value) = text.split_once('=').ok_or("a parameter is written NAME=VALUE")?;
     Ok((name.to_owned(), value.to_owned()))
 }
 
 impl Parameters {
     /// Holds the named ones against the template. SAM would pass over one that it does not know.
-    pub(super) fn new(template: &Value, present: Values, named: Values) -> anyhow::Result<Self> {
+    pub fn new(template: &Value, present: Values, named: Values) -> anyhow::Result<Self> {
         let mut parameters = Self { declared: template["Parameters"].clone(), present, set: Values::new() };
         for (name, value) in named {
             parameters.name(&name, value)?;
@@ -58,7 +58,7 @@ impl Parameters {
     }
 
     /// Sets one that the operator has named, if the template takes it.
-    pub(super) fn name(&mut self, name: &str, value: String) -> anyhow::Result<()> {
+    pub fn name(&mut self, name: &str, value: String) -> anyhow::Result<()> {
         self.check(name, &value)?;
         self.set.insert(name.to_owned(), value);
         Ok(())
@@ -97,45 +97,45 @@ impl Parameters {
     }
 
     /// The value that the stack will have.
-    pub(super) fn get(&self, name: &str) -> String {
+    pub fn get(&self, name: &str) -> String {
         let chosen = self.set.get(name).or_else(|| self.present.get(name)).cloned();
         chosen.unwrap_or_else(|| plain(&self.declared[name]["Default"]))
     }
 
     /// All values that the stack will have.
-    pub(super) fn all(&self) -> Values {
+    pub fn all(&self) -> Values {
         let names = self.declared.as_object().into_iter().flat_map(|declared| declared.keys());
         names.map(|name| (name.clone(), self.get(name))).collect()
     }
 
-    pub(super) fn number(&self, name: &str) -> u64 {
+    pub fn number(&self, name: &str) -> u64 {
         self.get(name).parse().unwrap_or(0)
     }
 
     /// Whether neither the operator nor the stack has a value for it.
-    pub(super) fn is_open(&self, name: &str) -> bool {
+    pub fn is_open(&self, name: &str) -> bool {
         !self.set.contains_key(name) && !self.present.contains_key(name)
     }
 
     /// Sets it if it is open.
-    pub(super) fn propose(&mut self, name: &str, value: impl ToString) {
+    pub fn propose(&mut self, name: &str, value: impl ToString) {
         if self.is_open(name) {
             self.set.insert(name.to_owned(), value.to_string());
         }
     }
 
     /// Goes on as if the stack had no values for these.
-    pub(super) fn forget(&mut self, names: &[&str]) {
+    pub fn forget(&mut self, names: &[&str]) {
         self.present.retain(|name, _| !names.contains(&name.as_str()));
     }
 
     /// Those of the stack before this deployment, if it is there.
-    pub(super) fn before(&self) -> Option<Self> {
+    pub fn before(&self) -> Option<Self> {
         (!self.present.is_empty()).then(|| Self { set: Values::new(), ..self.clone() })
     }
 
     /// As the template's conditions decide it.
-    pub(super) fn worker(&self) -> Worker {
+    pub fn worker(&self) -> Worker {
         match self.get("Worker").as_str() {
             "none" => Worker::None,
             "GPU" => Worker::Gpu,
@@ -156,13 +156,13 @@ fn plain(value: &Value) -> String {
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+pub mod tests {
     use serde_json::json;
 
     use super::*;
 
     /// Those of a stack that has `present`, and of an operator who names `named`; both are pairs between spaces.
-    pub(in crate::aws) fn parameters(present: &str, named: &str) -> anyhow::Result<Parameters> {
+    pub(crate) fn parameters(present: &str, named: &str) -> anyhow::Result<Parameters> {
         let template = json!({ "Parameters": {
             "Worker": { "Type": "String", "Default": "auto", "AllowedValues": ["auto", "Lambda", "CPU", "GPU", "none"] },
             "WorkerImage": { "Type": "String", "Default": "", "MaxLength": 5 },

@@ -6,10 +6,10 @@ use anyhow::Context;
 use fs_err as fs;
 use serde_json::Value;
 
-use super::sn17::Sn17;
+use crate::sn17::Sn17;
 
 /// The address that `--hotkey` means: itself, or that of a hotkey's file.
-pub(super) fn address(given: &str) -> anyhow::Result<String> {
+pub(crate) fn address(given: &str) -> anyhow::Result<String> {
     let is_address =
         given.len() == 48 && given.starts_with('5') && given.bytes().all(|byte| byte.is_ascii_alphanumeric());
     if is_address {
@@ -24,7 +24,7 @@ pub(super) fn address(given: &str) -> anyhow::Result<String> {
 }
 
 /// The address of the hotkey in a file, which is made if it is not there; whether it was made.
-pub(super) fn own(sn17: &Sn17, file: &Path) -> anyhow::Result<(String, bool)> {
+pub(crate) fn own(sn17: &Sn17, file: &Path) -> anyhow::Result<(String, bool)> {
     let is_new = !file.exists();
     if is_new {
         fs::create_dir_all(file.parent().context("a file lies in a folder")?)?;

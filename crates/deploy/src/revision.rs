@@ -11,33 +11,27 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 use walkdir::WalkDir;
 
-use super::account::Account;
-use super::build::{FUNCTIONS_FOLDER, Part, SCORER_FOLDER};
-use super::models::sha256;
-use super::parameters::Parameters;
-use super::sdk::rows;
-use super::stack::Stack;
+use crate::account::Account;
+use crate::models::sha256;
+use crate::parameters::Parameters;
+use crate::sdk::rows;
+use crate::stack::Stack;
 
-pub(super) const REVISION: &str = "Revision";
+pub const REVISION: &str = "Revision";
 /// The transform takes so many characters into the name of a version.
 const CHARACTERS: usize = 10;
 
 /// A hash of the template, the code beside it, the parameters and the versions of secrets. A `Revision` that an operator
 /// names goes into it.
-pub(super) fn of(
-    template: &Path,
-    parts: &[Part],
-    parameters: &Parameters,
-    secrets: &[String],
-) -> anyhow::Result<String> {
+pub fn of(template: &Path, parameters: &Parameters, secrets: &[String]) -> anyhow::Result<String> {
     let mut values = parameters.all();
     values.insert(REVISION.to_owned(), parameters.set.get(REVISION).cloned().unwrap_or_default());
     let mut hasher = Sha256::new_with_prefix(serde_json::to_vec(&(values, secrets))?);
-    hasher.update(fs::read(template)?);
+    let text = fs::read_to_string(template)?;
+    hasher.update(&text);
     let root = template.parent().context("a template lies in a folder")?;
-    for part in parts {
-        let folder = root.join(if *part == Part::Scorer { SCORER_FOLDER } else { FUNCTIONS_FOLDER });
-        for entry in WalkDir::new(folder).sort_by_file_name() {
+    for code in text.lines().filter_map(|line| line.trim().strip_prefix("CodeUri: ")) {
+        for entry in WalkDir::new(root.join(code)).sort_by_file_name() {
             let entry = entry?;
             if entry.path().is_file() {
                 hasher.update(sha256(entry.path())?);
@@ -50,7 +44,7 @@ pub(super) fn of(
 /// The versions of the secrets that have been changed since they were made: functions read theirs only when they start.
 ///
 /// A first version is left out, since the stack's own secrets are not there before its first deployment.
-pub(super) fn changed_secrets(
+pub fn changed_secrets(
     account: &Account,
     stack: &str,
     parameters: &Parameters,
@@ -78,17 +72,17 @@ pub(super) fn changed_secrets(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::aws::parameters::tests::parameters;
+    use crate::parameters::tests::parameters;
 
     #[test]
     fn it_changes_with_code_template_and_values_and_with_nothing_else() {
         let root = tempfile::tempdir().unwrap();
-        let (template, folder) = (root.path().join("template.yaml"), root.path().join(FUNCTIONS_FOLDER));
+        let (template, folder) = (root.path().join("template.yaml"), root.path().join("code"));
         fs::create_dir_all(&folder).unwrap();
         let revision = |text: &str, code: &str, present: &str, named: &str| {
-            fs::write(&template, text).unwrap();
+            fs::write(&template, format!("{text}\n  CodeUri: code/")).unwrap();
             fs::write(folder.join("bootstrap"), code).unwrap();
-            of(&template, &[Part::Functions], &parameters(present, named).unwrap(), &[]).unwrap()
+            of(&template, &parameters(present, named).unwrap(), &[]).unwrap()
         };
         let first = revision("text", "code", "", "WaitingMiners=2");
         assert_eq!(

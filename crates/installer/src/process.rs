@@ -14,36 +14,36 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 const LOWEST_PRIORITY: i32 = 19;
 
 /// Bound on a program that may run [`beside`] others, which can leave it little of the processors for long.
-pub(crate) const BESIDE_LIMIT: Duration = Duration::from_secs(7200);
+pub const BESIDE_LIMIT: Duration = Duration::from_secs(7200);
 
 #[derive(Debug)]
-pub(crate) struct Finished {
+pub struct Finished {
     /// Whether it ended by itself and with status 0.
-    pub(crate) is_success: bool,
+    pub is_success: bool,
     /// How it ended, in words.
-    pub(crate) ending: String,
-    pub(crate) stdout: String,
-    pub(crate) stderr: String,
+    pub ending: String,
+    pub stdout: String,
+    pub stderr: String,
 }
 
 impl Finished {
     /// Both outputs, for messages.
-    pub(crate) fn output(&self) -> String {
+    pub fn output(&self) -> String {
         format!("{}{}", self.stdout, self.stderr)
     }
 
-    pub(crate) fn last_words(&self) -> &str {
+    pub fn last_words(&self) -> &str {
         self.stderr.trim().lines().last().unwrap_or("no reason given")
     }
 }
 
 /// Runs a program without input and collects its output; ends it when it takes longer than `limit`.
-pub(crate) fn run(command: &mut Command, limit: Duration) -> anyhow::Result<Finished> {
+pub fn run(command: &mut Command, limit: Duration) -> anyhow::Result<Finished> {
     run_with(command, limit, |_| {})
 }
 
 /// As [`run`], for a program that must succeed; its standard output.
-pub(crate) fn succeed(command: &mut Command, limit: Duration) -> anyhow::Result<String> {
+pub fn succeed(command: &mut Command, limit: Duration) -> anyhow::Result<String> {
     let finished = run(command, limit)?;
     let name = command.get_program().display();
     anyhow::ensure!(finished.is_success, "{}\n`{name}`: {}", finished.output().trim_end(), finished.ending);
@@ -51,7 +51,7 @@ pub(crate) fn succeed(command: &mut Command, limit: Duration) -> anyhow::Result<
 }
 
 /// As [`run`], and hands each line of the standard output to `on_line` as soon as it is there.
-pub(crate) fn run_with(
+pub fn run_with(
     command: &mut Command,
     limit: Duration,
     on_line: impl FnMut(&str) + Send,
@@ -83,7 +83,7 @@ pub(crate) fn run_with(
 }
 
 /// Does work beside that of the caller: its thread, and the programs that it runs, take what others leave of the processors.
-pub(crate) fn beside<'scope, T: Send + 'scope>(
+pub fn beside<'scope, T: Send + 'scope>(
     scope: &'scope Scope<'scope, '_>,
     work: impl FnOnce() -> T + Send + 'scope,
 ) -> ScopedJoinHandle<'scope, T> {

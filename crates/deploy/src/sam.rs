@@ -7,12 +7,12 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use anyhow::Context;
 use fs_err as fs;
 use serde_json::{Value, json};
+use sn17_installer::process;
 
-use super::account::Account;
-use super::parameters::Values;
-use super::progress::Progress;
-use super::stack::{self, CHANGE_LIMIT, Stack};
-use crate::process;
+use crate::account::Account;
+use crate::parameters::Values;
+use crate::progress::Progress;
+use crate::stack::{self, CHANGE_LIMIT, Stack};
 
 /// The stack that the SAM CLI makes for the bucket that it uploads to.
 const BUCKET_STACK: &str = "aws-sam-cli-managed-default";
@@ -46,13 +46,13 @@ const ADVICE: [(&str, &str); 7] = [
 
 /// What is to be deployed.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Change<'a> {
-    pub(super) stack: &'a str,
-    pub(super) template: &'a Path,
+pub struct Change<'a> {
+    pub stack: &'a str,
+    pub template: &'a Path,
     /// Those that are left out keep the stack's values, or get the template's defaults.
-    pub(super) parameters: &'a Values,
+    pub parameters: &'a Values,
     /// Where code is uploaded to; without one, SAM makes a bucket for the region.
-    pub(super) bucket: Option<&'a str>,
+    pub bucket: Option<&'a str>,
 }
 
 /// What SAM has said so far.
@@ -65,7 +65,7 @@ struct Heard {
 }
 
 /// Creates or updates the stack; whether anything has changed.
-pub(super) fn deploy(account: &Account, change: Change<'_>, progress: Progress) -> anyhow::Result<bool> {
+pub fn deploy(account: &Account, change: Change<'_>, progress: Progress) -> anyhow::Result<bool> {
     let Change { stack, template, parameters, bucket } = change;
     let folder = tempfile::tempdir().context("cannot make a temporary folder")?;
     let write = |name: &str, text: String| {

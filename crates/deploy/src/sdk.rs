@@ -15,17 +15,17 @@ use serde_json::{Value, json};
 const PROGRAM: &str = include_str!("sdk.py");
 
 #[derive(Debug)]
-pub(super) struct Sdk {
+pub struct Sdk {
     child: Child,
     pipes: Mutex<(ChildStdin, BufReader<ChildStdout>)>,
 }
 
 /// Why a call has failed.
 #[derive(Debug, Deserialize)]
-pub(super) struct Refusal {
+pub struct Refusal {
     /// AWS's code, or the name of the SDK's exception if AWS has not answered.
-    pub(super) code: String,
-    pub(super) message: String,
+    pub code: String,
+    pub message: String,
 }
 
 #[derive(Deserialize)]
@@ -39,7 +39,7 @@ enum Line {
 
 impl Sdk {
     /// Starts it with the interpreter of the SAM CLI's environment.
-    pub(super) fn start(mut python: Command) -> anyhow::Result<Self> {
+    pub fn start(mut python: Command) -> anyhow::Result<Self> {
         // Isolated, so that no file of the working folder is taken for a module.
         python.args(["-I", "-X", "utf8", "-c", PROGRAM]).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = python.spawn().context("cannot run the Python of the SAM CLI")?;
@@ -48,12 +48,12 @@ impl Sdk {
     }
 
     /// One operation, with the names of boto3; all pages of its answer. An error may be a [`Refusal`].
-    pub(super) fn call(&self, service: &str, operation: &str, input: Value) -> anyhow::Result<Value> {
+    pub fn call(&self, service: &str, operation: &str, input: Value) -> anyhow::Result<Value> {
         self.call_with(service, operation, input, |_| {})
     }
 
     /// As [`Sdk::call`], and tells `sent` how the upload of a file goes on.
-    pub(super) fn call_with(
+    pub fn call_with(
         &self,
         service: &str,
         operation: &str,
@@ -75,7 +75,7 @@ impl Sdk {
     }
 
     /// A template of CloudFormation as JSON.
-    pub(super) fn template(&self, file: &Path) -> anyhow::Result<Value> {
+    pub fn template(&self, file: &Path) -> anyhow::Result<Value> {
         self.call("local", "template", json!({ "path": file }))
     }
 }
@@ -89,7 +89,7 @@ impl Drop for Sdk {
 
 impl Refusal {
     /// The refusal that an error is, if it is one.
-    pub(super) fn of(error: &anyhow::Error) -> Option<&Self> {
+    pub fn of(error: &anyhow::Error) -> Option<&Self> {
         error.downcast_ref()
     }
 }
@@ -103,12 +103,12 @@ impl fmt::Display for Refusal {
 impl std::error::Error for Refusal {}
 
 /// The text at a JSON pointer of an answer.
-pub(super) fn text(answer: &Value, pointer: &str) -> anyhow::Result<String> {
+pub fn text(answer: &Value, pointer: &str) -> anyhow::Result<String> {
     let text = answer.pointer(pointer).and_then(Value::as_str).map(str::to_owned);
     text.with_context(|| format!("AWS's answer has no {pointer}"))
 }
 
 /// The rows of a list in an answer, which AWS may leave out if it is empty.
-pub(super) fn rows(list: &Value) -> impl Iterator<Item = &Value> {
+pub fn rows(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }

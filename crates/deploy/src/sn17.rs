@@ -7,11 +7,10 @@ use std::time::Duration;
 
 use anyhow::Context;
 use serde_json::Value;
+use sn17_installer::process;
 
-use super::progress::Progress;
-use super::sdk::rows;
-use crate::process;
-use crate::workspace::Workspace;
+use crate::progress::Progress;
+use crate::sdk::rows;
 
 const ANSWER_LIMIT: Duration = Duration::from_secs(300);
 /// More than the smoke test gives itself.
@@ -21,35 +20,31 @@ const FIRST_OWNER: &str = "first";
 const SMOKE_OWNER: &str = "smoke";
 
 #[derive(Clone, Debug)]
-pub(super) struct Sn17 {
-    pub(super) program: PathBuf,
+pub struct Sn17 {
+    pub program: PathBuf,
 }
 
 /// How an operator reaches a network.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Access<'a> {
-    pub(super) url: &'a str,
-    pub(super) admin_key: &'a str,
+pub struct Access<'a> {
+    pub url: &'a str,
+    pub admin_key: &'a str,
 }
 
 impl Sn17 {
-    pub(super) fn of_dev_build(workspace: &Workspace) -> Self {
-        Self { program: workspace.program("sn17") }
-    }
-
-    pub(super) fn new_hotkey(&self, file: &Path) -> anyhow::Result<()> {
+    pub fn new_hotkey(&self, file: &Path) -> anyhow::Result<()> {
         answer(Command::new(&self.program).args(["miner", "new-key"]).arg(file)).map(drop)
     }
 
     /// A policy by its name or file, checked, as the shortest JSON that says it.
-    pub(super) fn policy(&self, policy: &OsStr) -> anyhow::Result<String> {
+    pub fn policy(&self, policy: &OsStr) -> anyhow::Result<String> {
         let changes = answer(Command::new(&self.program).args(["policy", "--changes"]).arg(policy))?;
         Ok(serde_json::from_str::<Value>(&changes).context("`sn17 policy` prints no JSON")?.to_string())
     }
 
     /// The folder of a version of the open set in the user's cache. It is downloaded if need be, with a line that shows how far
     /// that is.
-    pub(super) fn open_models(&self, version: &str) -> anyhow::Result<PathBuf> {
+    pub fn open_models(&self, version: &str) -> anyhow::Result<PathBuf> {
         let mut get = Command::new(&self.program);
         let got =
             get.args(["models", "get", version]).stdin(Stdio::null()).stderr(Stdio::inherit()).output()?;
@@ -63,7 +58,7 @@ impl Sn17 {
     }
 
     /// Takes one task from its prompt to its scored splat.
-    pub(super) fn smoke(&self, access: Access<'_>, progress: Progress) -> anyhow::Result<()> {
+    pub fn smoke(&self, access: Access<'_>, progress: Progress) -> anyhow::Result<()> {
         let mut smoke = self.operator(access);
         smoke.args(["admin", "smoke", access.url]);
         let finished =
@@ -78,7 +73,7 @@ impl Sn17 {
     }
 
     /// Makes an API key, unless the network has one.
-    pub(super) fn first_key(&self, access: Access<'_>) -> anyhow::Result<Option<String>> {
+    pub fn first_key(&self, access: Access<'_>) -> anyhow::Result<Option<String>> {
         let keys = |arguments: &[&str]| {
             answer(self.operator(access).arg("keys").args(arguments).args(["--url", access.url]))
         };

@@ -1,0 +1,25 @@
+//! Deploys a network to AWS. The SAM CLI changes the stacks, and the Python SDK that comes with it makes all other calls.
+//!
+//! [`deploy::run`] is the whole command. The templates and programs come from a [`source::Source`].
+
+#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
+
+pub mod account;
+pub mod architecture;
+pub mod deploy;
+pub mod edges;
+mod edition;
+pub mod emulator_proxy;
+mod hotkey;
+pub mod models;
+pub mod parameters;
+pub mod plan;
+pub mod progress;
+mod quotas;
+pub mod revision;
+pub mod sam;
+pub mod sdk;
+pub mod sn17;
+pub mod source;
+pub mod stack;
+pub mod target;

@@ -1,0 +1,142 @@
+//! The deployment of the network's own stack.
+
+use std::path::Path;
+
+use anyhow::Context;
+use clap::ValueEnum;
+use fs_err as fs;
+use serde_json::{Value, json};
+
+use crate::account::Account;
+use crate::architecture::Architecture;
+use crate::parameters::{Parameters, Values, Worker};
+use crate::progress::Progress;
+use crate::revision::REVISION;
+use crate::sam::Change;
+use crate::sdk::Refusal;
+use crate::sn17::Sn17;
+use crate::source::{Code, Source};
+use crate::stack::Stack;
+use crate::{edition, hotkey, models, quotas, revision, sam};
+
+/// The parameter that every network's stack has.
+pub const HOTKEY: &str = "ValidatorHotkey";
+
+/// A deployment that has been checked, and of which nothing is built or changed yet.
+#[derive(Debug)]
+pub struct Plan<'a> {
+    source: &'a dyn Source,
+    account: &'a Account,
+    stack: &'a str,
+    progress: Progress,
+    pub template: Value,
+    pub parameters: Parameters,
+}
+
+impl<'a> Plan<'a> {
+    /// Looks at the stack and the parameters.
+    pub fn new(
+        source: &'a dyn Source,
+        account: &'a Account,
+        stack: &'a str,
+        mut named: Values,
+        progress: Progress,
+    ) -> anyhow::Result<Self> {
+        let emulator =
+            account.emulator.map(|address| format!(", in the emulator at {address}")).unwrap_or_default();
+        progress.say("account", &format!("{} in {}{emulator}", account.id, account.region));
+        if let Some(built_for) = source.architecture(account)?.map(|built_for| built_for.to_string()) {
+            anyhow::ensure!(
+                *named.entry("Architecture".to_owned()).or_insert_with(|| built_for.clone()) == built_for,
+                "these functions are built for {built_for}: leave Architecture out"
+            );
+        }
+        let template = account.sdk.template(&source.root().join("template.yaml"))?;
+        let present = Stack::settle(account, stack, Some(HOTKEY), progress)?;
+        progress.say(
+            "stack",
+            &format!("{stack} will be {}", if present.is_some() { "updated" } else { "created" }),
+        );
+        let mut parameters =
+            Parameters::new(&template, present.map(|stack| stack.parameters).unwrap_or_default(), named)?;
+        edition::choose(&mut parameters, || edition::noted(account, stack))?;
+        if let Some(warning) = edition::warning(&parameters) {
+            progress.say("models", &warning);
+        }
+        Ok(Self { source, account, stack, progress, template, parameters })
+    }
+
+    pub fn fit_quotas(&mut self, anew: bool) -> anyhow::Result<()> {
+        for note in quotas::fit(self.account, &mut self.parameters, anew)? {
+            self.progress.say("quotas", &note);
+        }
+        Ok(())
+    }
+
+    /// Takes the address of `--hotkey`. Miners know a validator by its hotkey, so that option replaces none.
+    pub(crate) fn take_hotkey(&mut self, given: Option<String>) -> anyhow::Result<()> {
+        let Some(given) = given else { return Ok(()) };
+        self.parameters.propose(HOTKEY, &given);
+        let own = self.parameters.get(HOTKEY);
+        anyhow::ensure!(
+            own == given,
+            "the stack has the hotkey {own}: leave --hotkey out, or replace it with {HOTKEY}={given}"
+        );
+        Ok(())
+    }
+
+    /// Gives a stack without a hotkey the one in `file`, which is made if need be.
+    pub(crate) fn make_hotkey(&mut self, sn17: &Sn17, file: &Path) -> anyhow::Result<()> {
+        let mut origin = String::new();
+        if self.parameters.is_open(HOTKEY) {
+            let (address, is_new) = hotkey::own(sn17, file)?;
+            self.parameters.propose(HOTKEY, address);
+            origin = format!(", {} {}: keep a copy", if is_new { "made in" } else { "from" }, file.display());
+        }
+        self.progress.say("hotkey", &format!("{}{origin}", self.parameters.get(HOTKEY)));
+        Ok(())
+    }
+
+    /// Builds, deploys, and uploads the models.
+    pub fn carry_out(&self, sn17: &Sn17, bucket: Option<&str>) -> anyhow::Result<Stack> {
+        let Self { account, stack, progress, .. } = *self;
+        let temporary = tempfile::tempdir().context("cannot make a temporary folder")?;
+        if let Some(policy) = self.parameters.set.get("Policy") {
+            // With rules that they cannot read, the functions would not start.
+            let file = temporary.path().join("Policy");
+            fs::write(&file, policy)?;
+            sn17.policy(file.as_os_str()).context("the parameter Policy is not valid")?;
+        }
+        let secrets = revision::changed_secrets(account, stack, &self.parameters)?;
+        let worker = self.parameters.worker();
+        let version = edition::needed(&self.parameters);
+        let models = (worker == Worker::Lambda).then(|| sn17.open_models(&version)).transpose()?;
+        let code = Code { architecture: self.architecture()?, has_scorer: worker == Worker::Lambda };
+        let template = &self.source.template(code, temporary.path(), progress)?;
+        if matches!(worker, Worker::Cpu | Worker::Gpu) {
+            self.provide_role_of_ecs();
+        }
+        let mut parameters = self.parameters.set.clone();
+        parameters.insert(REVISION.to_owned(), revision::of(template, &self.parameters, &secrets)?);
+        sam::deploy(account, Change { stack, template, parameters: &parameters, bucket }, progress)?;
+        let stack = Stack::get(account, stack)?;
+        if let Some(folder) = models {
+            models::upload(account, &folder, &stack.output("ModelsUri")?, progress)?;
+        }
+        Ok(stack)
+    }
+
+    /// ECS makes this role with an account's first cluster, and may then fail because the role is not ready yet.
+    fn provide_role_of_ecs(&self) {
+        let input = json!({ "AWSServiceName": "ecs.amazonaws.com" });
+        if let Err(error) = self.account.sdk.call("iam", "create_service_linked_role", input)
+            && !Refusal::of(&error).is_some_and(|refusal| refusal.message.contains("has been taken"))
+        {
+            self.progress.say("account", &format!("ECS is left to make its own role: {error:#}"));
+        }
+    }
+
+    fn architecture(&self) -> anyhow::Result<Architecture> {
+        Architecture::from_str(&self.parameters.get("Architecture"), false).map_err(anyhow::Error::msg)
+    }
+}
