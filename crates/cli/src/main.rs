@@ -15,9 +15,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 use sn17_client::{login, make, mcp, spz};
-use sn17_console::{
-    admin, backup, bench, judge, keys, miners, models, policy, prompts, redirector, render, score,
-};
+use sn17_console::{admin, backup, bench, judge, keys, miners, models, policy, prompts, render, score};
 use sn17_program::terminal;
 use sn17_score::runtime;
 use sn17_serve::signer;
@@ -66,7 +64,7 @@ enum Command {
     /// Sign a validator's requests to gateways, for `serve --gateways`.
     Signer(signer::SignerArgs),
     /// Send miners on from a fixed address to an edge that has only a name.
-    Redirector(redirector::RedirectorArgs),
+    Redirector(sn17_redirector::RedirectorArgs),
     /// Draw a splat as a picture.
     Render(render::RenderArgs),
     /// Score a splat as the network does.
@@ -129,7 +127,7 @@ fn main() -> ExitCode {
         Command::Restore(args) => backup::restore(&args),
         Command::Policy(args) => policy::run(&args),
         Command::Signer(args) => signer::run(&args),
-        Command::Redirector(args) => redirector::run(args),
+        Command::Redirector(args) => sn17_redirector::run(args),
         Command::Render(args) => render::run(&args),
         Command::Score(args) => score::run(&args),
         Command::Judge(command) => judge::run(&command),

@@ -14,6 +14,5 @@ mod picture_file;
 pub mod policy;
 pub mod prompts;
 mod proportion;
-pub mod redirector;
 pub mod render;
 pub mod score;

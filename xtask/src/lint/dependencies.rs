@@ -263,6 +263,11 @@ const RULES: &[Rule] = &[
         ]),
         banned: &["aws-*"],
     },
+    Rule {
+        package: "sn17-redirector",
+        reach: Reach::Only(&["sn17-environment", "sn17-listen", "sn17-program", "sn17-wire"]),
+        banned: &["aws-*"],
+    },
     Rule { package: "sn17-console", reach: Reach::Anything, banned: &["aws-*"] },
     // The heavy trees of the other hosts stay out of the default binary. So do two that newer versions of `half` and
     // `idna_adapter` bring for nothing that is used here, and that the first build would wait for: `cargo update -p half

@@ -5,6 +5,8 @@
 //! answers everything with `307 Temporary Redirect`, which keeps method, headers and body (RFC 9110, section 15.4.8).
 //! It verifies no signatures, and holds no keys, nonces or state: only the edge claims nonces (AU-2).
 
+#![expect(clippy::print_stdout, reason = "a command line talks to its user")]
+
 mod counters;
 mod edge;
 mod front;

@@ -1,0 +1,18 @@
+//! `sn17 redirector` as a small program of its own, which is all that the front's image holds.
+
+use clap::Parser;
+use sn17_redirector::RedirectorArgs;
+use tracing_subscriber::EnvFilter;
+
+#[derive(Debug, Parser)]
+#[command(name = "redirector", version, about)]
+struct Arguments {
+    #[command(flatten)]
+    redirector: RedirectorArgs,
+}
+
+fn main() -> anyhow::Result<()> {
+    let Arguments { redirector } = sn17_environment::parse();
+    tracing_subscriber::fmt().with_env_filter(EnvFilter::from_default_env()).with_ansi(false).init();
+    sn17_redirector::run(redirector)
+}
