@@ -41,7 +41,7 @@ pub const LICENCE: &str = "Apache-2.0";
 
 const SIGLIP: Remote = Remote {
     url: Cow::Borrowed(
-        "https://huggingface.co/google/siglip-base-patch16-224/resolve/0d9e47d1c07d90d5dd8cb58f1e2c23cd79b6fdfb/model.safetensors",
+        "https://huggingface.co/google/siglip-base-patch16-224/resolve/7fd15f0689c79d79e38b1c2e2e2370a7bf2761ed/model.safetensors",
     ),
     name: Cow::Borrowed("siglip-base-patch16-224.safetensors"),
     bytes: 812_672_320,
@@ -49,7 +49,7 @@ const SIGLIP: Remote = Remote {
 };
 const TOKENIZER: Remote = Remote {
     url: Cow::Borrowed(
-        "https://huggingface.co/google/siglip-base-patch16-224/resolve/0d9e47d1c07d90d5dd8cb58f1e2c23cd79b6fdfb/tokenizer.json",
+        "https://huggingface.co/google/siglip-base-patch16-224/resolve/7fd15f0689c79d79e38b1c2e2e2370a7bf2761ed/tokenizer.json",
     ),
     name: Cow::Borrowed("siglip-base-patch16-224.tokenizer.json"),
     bytes: 2_399_357,
