@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use lambda_runtime::Error;
 use serde_json::{Value, json};
-use sn17_app::{App, Refreshed};
+use sn17_app::{App, Mode, Refreshed};
 use sn17_aws::settings::{SettingsError, cleaned};
 use sn17_chain::{CallError, Endpoint, Metagraph, Settings};
 
@@ -71,10 +71,14 @@ impl Chain {
     /// If no node gives a credible answer, no miner is registered, or the ledger fails. The last good roster then stays
     /// in place.
     pub async fn handle(&self) -> Result<Value, Error> {
+        if self.app.switches().await?.mode == Mode::Restoring {
+            return Ok(json!({ "skipped": "the network is restoring" }));
+        }
         let mut made_at = None;
         let fetch = async |now, known| {
             let snapshot = self.metagraph.fetch(now, known).await?;
             made_at = Some(snapshot.made_at);
+            self.app.note_weights(sn17_chain::weights::validity(&snapshot, &self.app.validator())).await;
             Ok::<_, sn17_chain::Unavailable>(snapshot.roster())
         };
         let Refreshed { miners, block } = self.app.refresh_roster(fetch).await?;

@@ -7,6 +7,7 @@
 //! | `dispatch` | the table's stream | sends effects to their queues |
 //! | `sweeper` | the timers' queue, and every minute | ends what is due, repairs what was lost, makes duels, imports the operator's prompts |
 //! | `chain` | every ten minutes, if nodes of the chain are configured | asks the chain who is registered |
+//! | `weights` | every hour, if it has the hotkey | sets the leaderboard's weights on the chain |
 //!
 //! The functions only connect other crates: the use cases are in `sn17-app`, the adapters in `sn17-aws`.
 

@@ -7,7 +7,8 @@ use futures_util::future::join_all;
 use lambda_runtime::Error;
 use serde_json::Value;
 use sn17_app::ports::{PortResult, Queue as _};
-use sn17_app::{App, DeadLetterSweep};
+use sn17_app::records::ONLY;
+use sn17_app::{App, DeadLetterSweep, Mode, Switches};
 use sn17_aws::backlog::{Snapshot, Snapshots};
 use sn17_aws::blobs::{S3Blobs, UPLOAD_STALE_SECS};
 use sn17_aws::queue::{SqsQueue, effect_in};
@@ -27,6 +28,7 @@ pub struct Sweeper {
     blobs: S3Blobs,
     snapshots: Snapshots,
     own_prompts: OwnPrompts,
+    is_moderated: bool,
 }
 
 impl Sweeper {
@@ -38,7 +40,26 @@ impl Sweeper {
         snapshots: Snapshots,
         own_prompts: OwnPrompts,
     ) -> Self {
-        Self { app, queue, blobs, snapshots, own_prompts }
+        Self { app, queue, blobs, snapshots, own_prompts, is_moderated: false }
+    }
+
+    /// Tells the edges whether the gateway asks a moderation service.
+    #[must_use]
+    pub const fn with_moderation(mut self, is_moderated: bool) -> Self {
+        self.is_moderated = is_moderated;
+        self
+    }
+
+    /// The stack's mode. Also corrects the switch that tells of moderation.
+    async fn mode(&self) -> PortResult<Mode> {
+        let (mut mode, moderated) = (Mode::Running, self.is_moderated);
+        let correct = |old: Option<Switches>| {
+            let old = old.unwrap_or_default();
+            mode = old.mode;
+            (old.moderated != moderated).then_some(Switches { moderated, ..old })
+        };
+        self.app.update_record(ONLY, correct).await?;
+        Ok(mode)
     }
 
     /// Handles messages of the timers' queue, or the schedule's event. Returns which messages must be delivered again.
@@ -82,16 +103,23 @@ impl Sweeper {
     /// scoring queue for the edges. The duties run concurrently, so that one that fails or takes all the function's
     /// time does not prevent the others.
     async fn sweep(&self) -> Result<(), Error> {
+        let mut failed = Vec::new();
+        // The duties that need no table go on while that fails.
+        let mode =
+            self.mode().await.map_err(|error| failed.push(format!("switches: {error}"))).unwrap_or_default();
+        if mode >= Mode::Paused {
+            tracing::info!("not swept: the network is {}", mode.name());
+            return Ok(());
+        }
         let (overdue, letters, uploads, backlog, duels, standings, prompts) = tokio::join!(
             self.app.sweep(),
             Box::pin(self.settle_dead_letters()),
             self.blobs.abort_stale(UPLOAD_STALE_SECS),
             self.leave_backlog(),
-            self.app.make_duels(),
+            async { if mode == Mode::Running { self.app.make_duels().await } else { Ok(0) } },
             self.note_leaderboard(),
             self.app.refresh_prompts()
         );
-        let mut failed = Vec::new();
         match overdue {
             Ok(done) => tracing::info!(
                 done.tasks_ended,

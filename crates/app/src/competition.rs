@@ -160,7 +160,13 @@ impl App {
 
     /// Computes the standings from every registered miner's record and saves them.
     pub async fn note_leaderboard(&self) -> PortResult<Leaderboard> {
-        let leaderboard = self.current_leaderboard().await?;
+        let mut leaderboard = self.current_leaderboard().await?;
+        if self.on_demand.is_some() {
+            let performances =
+                crate::records::list::<sn17_core::on_demand::Performance>(&*self.ports.ledger, self.now())
+                    .await?;
+            leaderboard.synthetic |= performances.values().any(|performance| performance.synthetic);
+        }
         let noted = leaderboard.clone();
         let decide = move |view: &_| leaderboard::note(view, noted.clone());
         let load = LoadSpec::keys([Key::Leaderboard]);
@@ -183,14 +189,21 @@ impl App {
     async fn standings(&self, neurons: &[Neuron]) -> PortResult<Leaderboard> {
         let now = self.now();
         let mut whole = View::default();
-        for chunk in neurons.chunks(RECORDS_AT_ONCE) {
-            let keys: Vec<Key> = chunk.iter().map(|neuron| Key::Record(neuron.hotkey)).collect();
-            let view = self.ports.ledger.read(now, LoadSpec::keys(keys)).await?;
+        let records: Vec<Key> = neurons.iter().map(|neuron| Key::Record(neuron.hotkey)).collect();
+        self.read_into(&mut whole, &records, now).await?;
+        let histories = Leaderboard::histories(&whole, neurons, now, &self.policy);
+        self.read_into(&mut whole, &histories, now).await?;
+        Ok(Leaderboard::of(&whole, neurons, now, &self.policy))
+    }
+
+    async fn read_into(&self, whole: &mut View, keys: &[Key], now: sn17_core::UnixMs) -> PortResult<()> {
+        for chunk in keys.chunks(RECORDS_AT_ONCE) {
+            let view = self.ports.ledger.read(now, LoadSpec::keys(chunk.to_vec())).await?;
             for (key, stored) in view.items() {
                 whole.insert(*key, stored.cloned());
             }
         }
-        Ok(Leaderboard::of(&whole, neurons, now, &self.policy))
+        Ok(())
     }
 }
 

@@ -38,6 +38,7 @@ mod sharing;
 mod standings;
 mod status;
 mod submissions;
+mod switches;
 mod takedown;
 mod tasks;
 mod transact;
@@ -86,8 +87,9 @@ pub use roster::{RefreshError, Refreshed};
 pub use scoring::{Conclusion, Examined, Scored, Scorer, ScoringJob};
 pub use sharing::SharedResult;
 pub use standings::{RestoreMode, STANDINGS_PAGE_MAX, is_really_scored};
-pub use status::StatusScope;
+pub use status::{ChainWeights, FullStatus, StatusScope};
 pub use submissions::{SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission};
+pub use switches::{Mode, Switches};
 pub use takedown::{NO_SUCH_TASK, TakenDown, TaskOrPage};
 pub use tasks::TaskDetails;
 pub use upkeep::Upkeep;
@@ -151,6 +153,7 @@ pub struct App {
     lending: lending::Cursors,
     cluster: cluster::Cluster,
     memory: status::Memory,
+    switches: Option<switches::Cache>,
     outbox: webhooks::Outbox,
     meshes: Option<meshes::Maker>,
     /// Average time to score a submission in this process, in milliseconds; 0 before the first one.
@@ -192,6 +195,7 @@ impl App {
             cluster: cluster::Cluster::default(),
             memory: status::Memory::new(started),
             outbox: webhooks::Outbox::default(),
+            switches: None,
             meshes: None,
             pace_ms: AtomicU64::new(0),
             wait_pace_ms: AtomicU64::new(scoring::PACE_UNKNOWN_MS),

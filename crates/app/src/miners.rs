@@ -79,7 +79,9 @@ impl App {
         loop {
             let (reply, seed, is_withdrawn) = match &self.on_demand {
                 Some(rules) => Box::pin(self.pull_on_demand(hotkey, options, lost, rules)).await?,
-                None => self.decide_pull(hotkey, lost).await?,
+                None => {
+                    self.decide_pull(hotkey, lost, options.may_lose_results && !options.is_heartbeat).await?
+                }
             };
             let (id, prompt) = match reply {
                 PullReply::Unregistered { cooldown_until } => {
@@ -139,6 +141,7 @@ impl App {
         &self,
         hotkey: Hotkey,
         lost: Option<TaskId>,
+        replaces_overdue: bool,
     ) -> PortResult<(PullReply, Option<u32>, bool)> {
         self.turn_page().await;
         let now = self.now();
@@ -152,7 +155,10 @@ impl App {
         let synthetic_id = request.synthetic_id;
         let decide = if self.prompts.has_reserved(&hotkey) { pull::decide_scripted } else { pull::decide };
         let decide = move |view: &_| {
-            pull::with_seed(view, &hotkey, decide(view, &request, now, &policy)).map(|(reply, seed)| {
+            let overdue = pull::overdue(view, &hotkey, now, &policy).filter(|_| replaces_overdue);
+            let replacing = overdue.map(|task| Pull { lost: Some(task), ..request.clone() });
+            let request = replacing.as_ref().unwrap_or(&request);
+            pull::with_seed(view, &hotkey, decide(view, request, now, &policy)).map(|(reply, seed)| {
                 let is_withdrawn =
                     matches!(reply, PullReply::Task { id, .. } if pull::is_withdrawn(view, id));
                 (reply, seed, is_withdrawn)

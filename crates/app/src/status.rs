@@ -1,12 +1,14 @@
 //! What operators see of the network: its figures, and the last verdicts.
 
 mod notes;
+mod weights;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::Ordering;
 
 use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
 use sn17_core::ledger::{LoadSpec, QueueName};
 use sn17_core::state::{Key, Neuron, PastVerdict};
 use sn17_core::verdicts::PAGE_VERDICTS;
@@ -18,6 +20,10 @@ use sn17_wire::status::{SettledSubmission, Status};
 use crate::App;
 use crate::dead_letters::DEAD_LETTERS_MAX;
 use crate::ports::PortResult;
+use crate::records::ONLY;
+use crate::switches::Mode;
+
+pub use weights::ChainWeights;
 
 /// Number of verdicts that operators are shown.
 const VERDICTS_MAX: usize = 50;
@@ -30,6 +36,18 @@ pub enum StatusScope {
     Network,
     /// All of them. For a host where one process does everything, over a store of its own.
     Process,
+}
+
+/// The answer of `/admin/status`: the released figures, and those added since.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct FullStatus {
+    #[serde(flatten)]
+    pub figures: Status,
+    /// None while the network runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub mode: Option<Mode>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub weights: Option<ChainWeights>,
 }
 
 /// What a process remembers for its operators.
@@ -110,6 +128,11 @@ impl App {
                 ..status
             },
         })
+    }
+
+    pub async fn full_status(&self, figures: Status) -> PortResult<FullStatus> {
+        let mode = Some(self.switches().await?.mode).filter(|mode| *mode != Mode::Running);
+        Ok(FullStatus { figures, mode, weights: self.record(ONLY).await? })
     }
 
     /// How many submissions this process has settled, by their verdicts: `accepted`, `rejected`, `empty` or `failed`.

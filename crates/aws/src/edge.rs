@@ -105,6 +105,9 @@ impl Edge {
     /// # Errors
     /// Those of DynamoDB and S3; the next sweep does the rest.
     pub async fn sweep(&self) -> PortResult<Upkeep> {
+        if self.app.switches().await?.mode >= sn17_app::Mode::Paused {
+            return Ok(Upkeep::default());
+        }
         let overdue = self.app.sweep_at_most(SWEEP_ITEMS_MAX);
         let (overdue, uploads) = join(overdue, self.blobs.abort_stale(UPLOAD_STALE_SECS)).await;
         if let (Err(error), Err(_)) = (&uploads, &overdue) {

@@ -8,7 +8,7 @@ use aws_smithy_http_client::Builder;
 use aws_smithy_http_client::tls::Provider;
 use aws_smithy_http_client::tls::rustls_provider::CryptoMode;
 use sn17_app::ports::{PortError, PortErrorKind, PortResult};
-use sn17_app::{App, Host, KeySecret, Ports, sha256};
+use sn17_app::{App, Host, KeySecret, Ports};
 use sn17_core::UnixMs;
 
 use crate::blobs::{BlobOptions, S3Blobs};
@@ -55,9 +55,9 @@ impl Clients {
         Ok(output.secret_string.unwrap_or_default())
     }
 
-    /// Fetches the secret that API keys are hashed with: the SHA-256 of its text.
+    /// Fetches the secret that API keys are hashed with.
     pub async fn key_secret(&self, id: &str) -> PortResult<KeySecret> {
-        Ok(KeySecret(sha256(self.secret(id).await?.as_bytes())))
+        Ok(crate::settings::key_secret(&self.secret(id).await?))
     }
 }
 

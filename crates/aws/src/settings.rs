@@ -50,7 +50,7 @@ use parse::{
 };
 
 use access::secret;
-pub use access::{Access, Secret};
+pub use access::{Access, Secret, key_secret, key_secret_text};
 pub use parse::cleaned;
 pub use variables::{Role, Variable};
 
@@ -123,6 +123,7 @@ impl Deployment {
             .with_on_demand(self.on_demand)
             .with_library()
             .with_worker_notes()
+            .with_switches()
             .with_prompt_check(PromptCheck::new(self.refused_words.clone()))
             .with_gateways_in_ledger()
             .with_waiting_miners(self.waiting_miners)

@@ -130,7 +130,7 @@ impl Chain {
                 match (text(0)?, text(1)?) {
                     ("NeuronInfoRuntimeApi_get_neurons_lite", "0x1100") => Ok(json!(hex(&self.neurons))),
                     ("SubnetInfoRuntimeApi_get_selective_metagraph", arguments)
-                        if arguments.starts_with("0x110028") =>
+                        if arguments.starts_with("0x11002c") =>
                     {
                         Ok(json!(hex(&self.subnet)))
                     }

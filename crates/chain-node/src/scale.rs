@@ -125,6 +125,7 @@ pub fn subnet(netuid: u16, commit_reveal: bool, stakes: &[u64]) -> Vec<u8> {
             25 => Some(65_535),
             26 => Some(0),
             27 => Some(100),
+            28 => Some(5000),
             47 => Some(1),
             _ => None,
         };

@@ -18,10 +18,11 @@ const MIN_ALLOWED_WEIGHTS: u16 = 24;
 const MAX_WEIGHTS_LIMIT: u16 = 25;
 const WEIGHTS_VERSION: u16 = 26;
 const WEIGHTS_RATE_LIMIT: u16 = 27;
+const ACTIVITY_CUTOFF: u16 = 28;
 const COMMIT_REVEAL_WEIGHTS_ENABLED: u16 = 46;
 const COMMIT_REVEAL_PERIOD: u16 = 47;
 const TOTAL_STAKE: u16 = 69;
-const ASKED: [u16; 10] = [
+const ASKED: [u16; 11] = [
     NETUID,
     OWNER_HOTKEY,
     TEMPO,
@@ -29,6 +30,7 @@ const ASKED: [u16; 10] = [
     MAX_WEIGHTS_LIMIT,
     WEIGHTS_VERSION,
     WEIGHTS_RATE_LIMIT,
+    ACTIVITY_CUTOFF,
     COMMIT_REVEAL_WEIGHTS_ENABLED,
     COMMIT_REVEAL_PERIOD,
     TOTAL_STAKE,
@@ -51,6 +53,8 @@ pub struct Subnet {
     pub weights_version: u64,
     /// Minimum number of blocks between two settings of weights.
     pub weights_rate_limit: u64,
+    /// Blocks after which consensus ignores a validator's weights.
+    pub activity_cutoff: u64,
     /// Whether weights must be committed first and are revealed later.
     pub commit_reveal_weights_enabled: bool,
     /// Epochs between commit and reveal.
@@ -88,6 +92,7 @@ pub fn decode(bytes: &[u8], netuid: u16) -> Result<Subnet, DecodeError> {
         max_weights_limit: values.at(MAX_WEIGHTS_LIMIT)?.compact::<u16>("max_weights_limit")?,
         weights_version: values.at(WEIGHTS_VERSION)?.compact::<u64>("weights_version")?,
         weights_rate_limit: values.at(WEIGHTS_RATE_LIMIT)?.compact::<u64>("weights_rate_limit")?,
+        activity_cutoff: values.at(ACTIVITY_CUTOFF)?.compact::<u64>("activity_cutoff")?,
         commit_reveal_weights_enabled: values
             .at(COMMIT_REVEAL_WEIGHTS_ENABLED)?
             .fixed("commit_reveal_weights_enabled")?,

@@ -180,6 +180,13 @@ pub fn preflight(
     Ok(Plan { netuid: snapshot.netuid, uid, route, weights, version_key, block: snapshot.block })
 }
 
+/// From when this hotkey last set weights, or else registered, until consensus ignores them. None if it is not registered.
+pub fn validity(snapshot: &Snapshot, hotkey: &Hotkey) -> Option<std::ops::Range<UnixMs>> {
+    let blocks = snapshot.block.saturating_sub(snapshot.neuron(hotkey)?.last_update);
+    let set_at = UnixMs(snapshot.made_at.0.saturating_sub(blocks.saturating_mul(BLOCK_SECS * 1000)));
+    Some(set_at..set_at.plus_secs(snapshot.subnet.activity_cutoff.saturating_mul(BLOCK_SECS)))
+}
+
 /// When the chain reveals commits that are sent now: at the first block of an epoch, `commit_reveal_period` epochs from
 /// now. As in the Python SDK, further epochs are added until the key to the commits can be on the chain.
 fn read_at(snapshot: &Snapshot) -> UnixMs {

@@ -167,6 +167,10 @@ impl Api {
         };
         let mut answer = request.send().await.map_err(lost)?;
         let status = answer.status();
+        let target = answer.headers().get("location").and_then(|link| Url::parse(link.to_str().ok()?).ok());
+        let target = target
+            .map(|link| format!(" and points to {}", link.origin().ascii_serialization()))
+            .unwrap_or_default();
         let error = match sn17_outbound::read_within(&mut answer, ANSWER_BYTES_MAX).await.map_err(lost)? {
             None => anyhow::anyhow!("the answer has more than {ANSWER_BYTES_MAX} bytes"),
             Some(body) if status.is_success() => return Ok(body),
@@ -175,7 +179,7 @@ impl Api {
                     anyhow::anyhow!("{}; `sn17 login` saves another key", problem.detail)
                 }
                 Ok(problem) => anyhow::anyhow!("{}", problem.detail),
-                Err(_) => anyhow::anyhow!("{} answers {status}; check --url", self.shown),
+                Err(_) => anyhow::anyhow!("{} answers {status}{target}; check --url", self.shown),
             },
         };
         let asked = sn17_outbound::retry_after_secs(answer.headers(), SystemTime::now()).unwrap_or(0);

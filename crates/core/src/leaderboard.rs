@@ -10,13 +10,28 @@ use crate::{Hotkey, UnixMs};
 
 pub use crate::state::{Leaderboard, Standings};
 
+/// When a miner who earns now had its last synthetic result, in Unix seconds.
+fn synthetic_until(view: &View, hotkey: &Hotkey, now: UnixMs, policy: &Policy) -> Option<u64> {
+    let (_, record) = view.record(hotkey)?;
+    let earns =
+        record.accepted.accepted_secs().last()?.saturating_add(policy.rewards.window_secs) > now.secs();
+    record.last_synthetic.filter(|secs| earns && *secs > 0)
+}
+
 impl Leaderboard {
+    /// The histories that [`Self::of`] looks at if they are loaded: those of miners who earn, and have had synthetic scores.
+    pub fn histories(view: &View, neurons: &[Neuron], now: UnixMs, policy: &Policy) -> Vec<Key> {
+        let suspects =
+            neurons.iter().filter(|neuron| synthetic_until(view, &neuron.hotkey, now, policy).is_some());
+        suspects.map(|neuron| Key::History(neuron.hotkey)).collect()
+    }
+
     /// The standings of `neurons`, computed from their records in `view`. A neuron without a record is left out.
     ///
     /// Equal rewards are ordered by rating, and equal ratings by a random order that changes every day. On the
     /// original's weight curve one rank can earn up to 2.6 times as much as another, and uids must not decide that
-    /// while all miners are new. `synthetic` says whether a reward may come from synthetic scores; ratings are not
-    /// considered, because a record does not say by which models the results of its duels were scored.
+    /// while all miners are new. `synthetic` says whether a reward may come from synthetic scores, also through a rating: from a
+    /// duel in the miner's history that is no later than its last synthetic result.
     pub fn of(view: &View, neurons: &[Neuron], now: UnixMs, policy: &Policy) -> Self {
         let synthetic = neurons
             .iter()
@@ -47,7 +62,11 @@ impl Leaderboard {
         for (row, weight) in rows.iter_mut().zip(weights(&rewards, &policy.weights)) {
             row.weight = weight;
         }
-        Self { taken: now, synthetic, rows }
+        let has_synthetic_rating = |Neuron { hotkey, .. }: &Neuron| {
+            let found = view.history(hotkey).zip(synthetic_until(view, hotkey, now, policy));
+            found.is_some_and(|((_, history), secs)| history.points.iter().any(|point| point.nonce.0 <= secs))
+        };
+        Self { taken: now, synthetic: synthetic || neurons.iter().any(has_synthetic_rating), rows }
     }
 }
 
@@ -91,7 +110,7 @@ mod tests {
     use super::*;
     use crate::ledger::{DecisionId, Stored};
     use crate::policy::WeightScheme;
-    use crate::state::Record;
+    use crate::state::{DuelNonce, History, RatingPoint, Record};
 
     const START: UnixMs = UnixMs::from_secs(1_750_000_000);
 
@@ -113,6 +132,36 @@ mod tests {
         let rows = Leaderboard::of(&view, &neurons, now, &policy).rows;
         assert!(rows.is_sorted_by(|above, below| above.weight > below.weight), "{rows:?}");
         rows.iter().map(|row| row.hotkey.0[0]).collect()
+    }
+
+    #[test]
+    fn a_rating_from_synthetic_duels_marks_the_leaderboard_while_it_earns() {
+        let (policy, hotkey, now) = (Policy::default(), Hotkey([1; 32]), START.plus_secs(100_000));
+        let is_synthetic = |duel: UnixMs, result: UnixMs| {
+            let stored = |item| Some(Stored { rev: 1, decision: DecisionId(0), expires: None, item });
+            let neurons = [Neuron { uid: 0, hotkey, coldkey: None, stake: 0.0, incentive: 0.0 }];
+            let accepted = [result.secs()].into_iter().collect();
+            let record = Record { accepted, last_synthetic: Some(START.secs()), ..Record::fresh(&policy) };
+            let nonce = DuelNonce(duel.secs());
+            let point = RatingPoint {
+                nonce,
+                at: now,
+                opponent: hotkey,
+                owner: None,
+                score: 1.0,
+                rating: 1600.0,
+                deviation: 90.0,
+                moved: 100.0,
+            };
+            let mut view = View::default();
+            view.insert(Key::Record(hotkey), stored(Item::Record(record)));
+            for key in Leaderboard::histories(&view, &neurons, now, &policy) {
+                view.insert(key, stored(Item::History(History { points: [point].into() })));
+            }
+            Leaderboard::of(&view, &neurons, now, &policy).synthetic
+        };
+        assert!(is_synthetic(START, now));
+        assert!(!is_synthetic(START.plus_secs(1), now) && !is_synthetic(START, START));
     }
 
     #[test]

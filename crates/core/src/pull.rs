@@ -160,6 +160,14 @@ fn decide_among(view: &View, pull: &Pull, has_duels: bool, now: UnixMs, policy: 
     hand_out(stored, session, pull.hotkey, assignment, cursor, Vec::new())
 }
 
+/// The task of a miner that has held it beyond a client's deadline, and for longer than a refused result would have cost. So
+/// waiting for another task gains nothing.
+pub fn overdue(view: &View, hotkey: &Hotkey, now: UnixMs, policy: &Policy) -> Option<TaskId> {
+    let held = view.session(hotkey)?.1.assignment.as_ref()?;
+    let refused_secs = policy.miners.cooldown_secs.saturating_add(policy.miners.penalty_secs);
+    (now >= held.assigned_at.plus_secs(refused_secs.max(policy.tasks.deadline_secs))).then_some(held.task)
+}
+
 /// Adds the seed of a client's task to the decision on a pull.
 pub fn with_seed(view: &View, hotkey: &Hotkey, step: Step<PullReply>) -> Step<(PullReply, Option<u32>)> {
     // A miner that pulls again is answered from its session, which has no seed.

@@ -133,7 +133,14 @@ async fn admit(server: &Server, route: &Endpoint, parts: &mut Parts) -> Result<(
     if let Some(response) = answer_at_once(server, route, parts) {
         return Err(response);
     }
-    access::check(server, route.access, parts).await.map_err(Refusal::into_response)
+    access::check(server, route.access, parts).await.map_err(Refusal::into_response)?;
+    if !server.is_switched(&parts.method) {
+        return Ok(());
+    }
+    Box::pin(server.switched_answer(route.access, parts))
+        .await
+        .map_err(Refusal::into_response)?
+        .map_or(Ok(()), Err)
 }
 
 /// The answer to a preflight, and to a request that is too large, whoever has sent it.

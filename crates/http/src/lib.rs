@@ -31,6 +31,7 @@ mod refusal;
 mod reply;
 mod routes;
 mod store_link;
+mod switches;
 
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;

@@ -59,7 +59,8 @@ pub struct HttpOptions {
     pub gateway: Option<GatewayName>,
     /// What links to this network begin with. None for the address that each client has used.
     pub public_url: Option<PublicUrl>,
-    /// The host that makes meshes, if this one makes none. Requests for one that is not made yet are redirected there.
+    /// The host that makes meshes, if this one makes none. Requests for one that is not made yet are redirected there,
+    /// and so are tasks that it has to moderate.
     pub meshes_at: Option<PublicUrl>,
     /// What pages say about this network.
     pub network: NetworkInfo,

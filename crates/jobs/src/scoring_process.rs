@@ -126,8 +126,11 @@ impl ScoringProcess {
         }
         // A terminal sends Ctrl-C to its whole process group. A group of its own lets the child finish the jobs in
         // flight. If the parent is killed outright, the child still exits, since its input ends.
+        // Lambda has no terminal, and its sandbox may refuse the call.
         #[cfg(unix)]
-        command.process_group(0);
+        if std::env::var_os("AWS_LAMBDA_RUNTIME_API").is_none() {
+            command.process_group(0);
+        }
         let mut child = command.spawn().map_err(JobError::Start)?;
         let input = child.stdin.take().expect("its input is piped");
         let output = child.stdout.take().expect("its output is piped");

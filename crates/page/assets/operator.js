@@ -12,6 +12,7 @@ import { facts, loading, miner, note, table, verdictTable, wordsOf } from "./par
  *     version: string, uptime_secs?: number, open_tasks: number, scoring?: number, judging?: number,
  *     dead_letters?: number, miners: number, active_miners?: number, scoring_ms?: number,
  *     verdicts?: import("./parts.js").Verdict[], judge_trouble?: { kind: string, message: string },
+ *     mode?: string, weights?: { set_at: number, expire_at: number },
  *     errors?: { route: string, reason: string, status: number, count: number, last: number }[]
  * }} Status
  */
@@ -51,7 +52,7 @@ export async function show(place, signal) {
             /** @type {{ task: string, hotkey: string }[]} */
             const letters = status.dead_letters ? await ask("/admin/dead-letters") : [];
             const uptime = status.uptime_secs === undefined ? "" : `, up for ${duration(status.uptime_secs)}`;
-            state.textContent = `Version ${status.version}${uptime}. Refreshed every few seconds.`;
+            state.textContent = `Version ${status.version}${uptime}.${notices(status)} Refreshed every few seconds.`;
             const lists = [refused(status), deadLetters(letters), verdicts(status)];
             fill(content, trouble(status), figures(status), ...lists);
         } catch (error) {
@@ -63,6 +64,18 @@ export async function show(place, signal) {
         }
         return content.isConnected;
     });
+}
+
+/** @param {Status} status */
+function notices({ mode, weights }) {
+    const stopped = mode ? ` The network is ${mode}.` : "";
+    if (!weights) {
+        return stopped;
+    }
+    const now = Math.floor(Date.now() / 1000);
+    const age = duration(Math.max(0, now - weights.set_at));
+    const expired = now > weights.expire_at ? " and have expired" : "";
+    return `${stopped} The weights on the chain are ${age} old${expired}.`;
 }
 
 /** @param {Status} status */

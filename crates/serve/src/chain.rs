@@ -97,8 +97,11 @@ impl Chain {
     /// in place.
     pub(crate) async fn follow(self, app: Arc<App>) {
         loop {
-            let fetch =
-                async |now, known| self.metagraph.fetch(now, known).await.map(|snapshot| snapshot.roster());
+            let fetch = async |now, known| {
+                let snapshot = self.metagraph.fetch(now, known).await?;
+                app.note_weights(sn17_chain::weights::validity(&snapshot, &app.validator())).await;
+                Ok::<_, sn17_chain::Unavailable>(snapshot.roster())
+            };
             let pause = match app.refresh_roster(fetch).await {
                 Ok(Refreshed { miners, block }) => {
                     tracing::info!(miners, block = block.map(|block| block.number), "metagraph applied");

@@ -27,7 +27,7 @@ const PIECE_BYTES: usize = 1 << 20;
 /// Maximum size of a key or a value in bytes, far above that of any item.
 const PART_BYTES_MAX: u32 = 64 << 20;
 /// Each row is written once and none is read, so a small cache does.
-const CACHE_BYTES: u64 = 8 << 20;
+pub(crate) const CACHE_BYTES: u64 = 8 << 20;
 
 impl Embedded {
     /// The store as of its last commit. Further commits go on meanwhile, if the store is durable.
@@ -89,7 +89,7 @@ pub fn read_dump(mut dump: impl Read, mut visit: impl FnMut(Key, Stored)) -> Por
 }
 
 /// `send` returns false when nobody takes the pieces any more.
-fn write(rows: &dyn Rows, send: impl Fn(Vec<u8>) -> bool) -> PortResult<()> {
+pub(crate) fn write(rows: &dyn Rows, mut send: impl FnMut(Vec<u8>) -> bool) -> PortResult<()> {
     let mut piece = [MAGIC, &[FORMAT]].concat();
     try_scan(&*rows.snapshot(), &[0], &[u8::MAX], |row, value| {
         if row != [Table::Filler as u8] {
@@ -134,7 +134,7 @@ pub fn load_dump(mut dump: impl Read, folder: &Path) -> Result<(), OpenError> {
     commit(page)
 }
 
-fn described(error: &io::Error) -> String {
+pub(crate) fn described(error: &io::Error) -> String {
     if error.kind() == io::ErrorKind::UnexpectedEof {
         "its end is missing".to_owned()
     } else {
@@ -143,7 +143,7 @@ fn described(error: &io::Error) -> String {
 }
 
 /// Returns the format.
-fn read_head(dump: &mut impl Read) -> io::Result<u8> {
+pub(crate) fn read_head(dump: &mut impl Read) -> io::Result<u8> {
     let mut head = [0; MAGIC.len() + 1];
     dump.read_exact(&mut head)?;
     match head {
@@ -155,7 +155,7 @@ fn read_head(dump: &mut impl Read) -> io::Result<u8> {
     }
 }
 
-fn read_row(dump: &mut impl Read) -> io::Result<Option<(Vec<u8>, Vec<u8>)>> {
+pub(crate) fn read_row(dump: &mut impl Read) -> io::Result<Option<(Vec<u8>, Vec<u8>)>> {
     let mut lengths = [[0; 4]; 2];
     dump.read_exact(lengths.as_flattened_mut())?;
     let [row, value] = lengths.map(u32::from_le_bytes);

@@ -29,6 +29,7 @@ mod rows;
 pub mod stepped;
 mod sweep;
 mod transact;
+pub mod transfer;
 mod verify;
 mod waiting;
 mod watchdog;

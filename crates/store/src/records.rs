@@ -11,15 +11,15 @@ use crate::codec::{decode, encode, expiry_row, record_row};
 use crate::rows::{Rows, try_scan};
 use crate::writer::Batch;
 
-const NEVER: UnixMs = UnixMs(u64::MAX);
+pub(crate) const NEVER: UnixMs = UnixMs(u64::MAX);
 
 /// It begins like the value of a counter, with the expiry and a number. So the sweep of release 0.4 can remove it too, and
 /// the store's format stays the same.
 #[derive(Serialize, Deserialize)]
-struct Value {
-    expires: UnixMs,
-    rev: u64,
-    json: String,
+pub(crate) struct Value {
+    pub(crate) expires: UnixMs,
+    pub(crate) rev: u64,
+    pub(crate) json: String,
 }
 
 pub(crate) fn read(

@@ -43,6 +43,11 @@ pub fn hotkey(file: &Path) -> Result<Keypair, HotkeyError> {
     key_of(file, &content).map_err(|source| HotkeyError::Unusable { file: file.to_owned(), source })
 }
 
+/// The key in the content of a hotkey file that has no password.
+pub fn unencrypted(content: &[u8]) -> Result<Keypair, KeyfileError> {
+    keyfile::parse(content)
+}
+
 fn key_of(file: &Path, content: &[u8]) -> Result<Keypair, KeyfileError> {
     if content.len() as u64 > FILE_BYTES_MAX {
         return Err(KeyfileError::TooLarge { bytes_max: FILE_BYTES_MAX });

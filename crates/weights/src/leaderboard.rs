@@ -98,7 +98,10 @@ async fn fetch(base: &Endpoint) -> anyhow::Result<Vec<u8>> {
 
 impl Board {
     fn parse(bytes: &[u8], now: UnixMs) -> anyhow::Result<Self> {
-        let reply: LeaderboardReply = serde_json::from_slice(bytes).context("that is no leaderboard")?;
+        Self::of(serde_json::from_slice(bytes).context("that is no leaderboard")?, now)
+    }
+
+    pub(crate) fn of(reply: LeaderboardReply, now: UnixMs) -> anyhow::Result<Self> {
         let taken = reply.taken.context("the network has no standings yet")?;
         let age_secs = Duration::from_millis(now.0).as_secs_f64() - taken;
         let is_recent = age_secs.abs() <= AGE_SECS_MAX;

@@ -4,12 +4,6 @@
 //! Without `--send`, every run is a dry run: it reads the chain's state from one node and checks it for consistency,
 //! prints what would be sent, and asks the runtime whether it would accept it.
 
-mod inputs;
-mod leaderboard;
-mod output;
-mod set;
-mod timelock;
-
 use std::io::{self, Write as _};
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -21,10 +15,8 @@ use sn17_chain::extrinsic::Call;
 use sn17_chain::sending::{Mode, Sender};
 use sn17_chain::{Axon, Endpoint, Metagraph, Settings, SpecVersions};
 use sn17_core::UnixMs;
+use sn17_weights::{SetArgs, print};
 use sn17_wire::ss58;
-
-use output::print;
-use set::SetArgs;
 
 /// The protocol number that every SDK writes in an axon.
 const AXON_PROTOCOL: u8 = 4;

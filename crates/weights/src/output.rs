@@ -6,7 +6,7 @@ use std::io::{self, ErrorKind, Write as _};
 use anyhow::Context as _;
 
 /// Prints a text. That nobody reads it any more, as in `sn17-weights … | head`, is no error: a call is still sent.
-pub(crate) fn print(text: impl Display) -> anyhow::Result<()> {
+pub fn print(text: impl Display) -> anyhow::Result<()> {
     match write!(io::stdout(), "{text}") {
         Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(()),
         written => written.context("cannot write to standard output"),

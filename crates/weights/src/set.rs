@@ -16,7 +16,7 @@ use crate::{inputs, timelock};
 
 /// Which weights, and how they are sent.
 #[derive(Args, Debug)]
-pub(crate) struct SetArgs {
+pub struct SetArgs {
     /// `[{"uid": 3, "weight": 0.5}]`; only the proportions matter.
     #[arg(required_unless_present = "leaderboard", conflicts_with = "leaderboard")]
     weights: Option<PathBuf>,
@@ -41,7 +41,7 @@ impl SetArgs {
     /// # Errors
     /// If the input cannot be read, if the chain would reject the weights, if it could not use the reveal round, or if
     /// scores from synthetic models would be sent.
-    pub(crate) async fn call(
+    pub async fn call(
         &self,
         snapshot: &Snapshot,
         hotkey: &Hotkey,
@@ -69,7 +69,7 @@ impl SetArgs {
 }
 
 /// Builds the call of a plan. Timelocked weights are revealed at `reveal_round`, or else at the last round possible.
-fn call_of(plan: &Plan, reveal_round: Option<u64>, now: UnixMs) -> anyhow::Result<Call> {
+pub(crate) fn call_of(plan: &Plan, reveal_round: Option<u64>, now: UnixMs) -> anyhow::Result<Call> {
     match &plan.route {
         Route::Set => {
             anyhow::ensure!(reveal_round.is_none(), "the subnet takes weights as they are, and no commits");

@@ -15,13 +15,14 @@ use sn17_functions::{OwnPrompts, Started, Sweeper, init_telemetry};
 async fn main() -> Result<(), Error> {
     init_telemetry();
     let started = Started::from_env(Role::Sweeper).await?;
-    let sweeper = Arc::new(Sweeper::new(
+    let sweeper = Sweeper::new(
         started.app_for_clients(None)?.into(),
         native::queue(&started.settings, &started.clients, &started.host),
         native::blobs(&started.settings.deployment()?.bucket, &started.clients, &started.host),
         Snapshots::new(started.clients.dynamodb(), &started.settings.table),
         OwnPrompts::new(started.settings.deployment()?.refused_words.clone(), started.outside.outbound()?),
-    ));
+    );
+    let sweeper = Arc::new(sweeper.with_moderation(std::env::var_os("SN17_MODERATED").is_some()));
     lambda_runtime::run(service_fn(move |event: LambdaEvent<Value>| {
         let sweeper = Arc::clone(&sweeper);
         // The future holds the state of all duties at once, which is too large for the stack.

@@ -24,6 +24,8 @@ pub struct PullOptions {
     pub is_heartbeat: bool,
     /// How long the sender waits for the answer.
     pub timeout_secs: u64,
+    /// Whether the platform refuses large results before this host sees them, so that a task may never be answered.
+    pub may_lose_results: bool,
 }
 
 /// The reply, the task's seed, and whether the task is withdrawn.

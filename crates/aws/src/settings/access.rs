@@ -58,10 +58,23 @@ impl<F: Fn(&str) -> Option<String>> Reader<F> {
             region,
             endpoint: self.optional(Variable::EndpointUrl, url),
             credentials: Credentials::new(key_id, key, token, None, "settings"),
-            key_secret: KeySecret(sha256(api_key.reveal().as_bytes())),
+            key_secret: key_secret(api_key.reveal()),
             admin_key,
         }
     }
+}
+
+/// Marks a text of `ApiKeySecret` that holds the bytes themselves, as a restored one must.
+const BYTES_PREFIX: &str = "sn17-bytes:";
+
+/// The secret that a text of `ApiKeySecret` stands for: its SHA-256, unless it comes from [`key_secret_text`].
+pub fn key_secret(text: &str) -> KeySecret {
+    let bytes = text.strip_prefix(BYTES_PREFIX).and_then(|digits| hex::decode(digits).ok()?.try_into().ok());
+    KeySecret(bytes.unwrap_or_else(|| sha256(text.as_bytes())))
+}
+
+pub fn key_secret_text(secret: &KeySecret) -> String {
+    format!("{BYTES_PREFIX}{}", hex::encode(secret.0))
 }
 
 pub(super) fn secret(text: &str) -> Result<Secret, String> {

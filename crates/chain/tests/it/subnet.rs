@@ -16,6 +16,7 @@ fn what_is_asked_for_is_read() {
         max_weights_limit: 65_535,
         weights_version: 0,
         weights_rate_limit: 100,
+        activity_cutoff: 5000,
         commit_reveal_weights_enabled: true,
         commit_reveal_period: 1,
         stakes_rao: vec![5, 12_345_678_901_234, u64::MAX],
@@ -26,7 +27,7 @@ fn what_is_asked_for_is_read() {
 #[test]
 fn the_question_names_subnet_and_values() {
     // The subnet, the number of values in compact form, and each of them, little-endian.
-    assert_eq!(hex::encode(arguments(17)), "110028000005000800180019001a001b002e002f004500");
+    assert_eq!(hex::encode(arguments(17)), "11002c000005000800180019001a001b001c002e002f004500");
 }
 
 #[test]

@@ -13,7 +13,6 @@ use sn17_outbound::address;
 use sn17_program::trust::{Trust, with_advice};
 use sn17_wire::metagraph::{Metagraph, NeuronEntry};
 use sn17_wire::standings::{RestoreReply, RestoreRow, Standings};
-use sn17_wire::status::Status;
 
 use super::{DeadLetter, ListedKey};
 
@@ -115,7 +114,7 @@ impl AdminClient {
         self.send(self.client.delete(self.url(&format!("tasks/{named}")))).await
     }
 
-    pub(super) async fn status(&self) -> anyhow::Result<Status> {
+    pub(super) async fn status(&self) -> anyhow::Result<sn17_app::FullStatus> {
         self.send(self.client.get(self.url("status"))).await
     }
 

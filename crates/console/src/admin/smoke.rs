@@ -192,6 +192,13 @@ impl Smoke {
         let response = self.client.get(format!("{}/readyz", self.url)).send().await.map_err(with_advice)?;
         let (status, words) = (response.status(), response.text().await?);
         anyhow::ensure!(status.is_success(), "{status}: {words}");
+        // An empty streamed answer is reported to hang on Lambda.
+        let preflight = self.client.request(reqwest::Method::OPTIONS, format!("{}/v1/tasks", self.url));
+        let answered =
+            async { preflight.header("access-control-request-method", "POST").send().await?.bytes().await };
+        answered
+            .await
+            .context("a CORS preflight gets no answer, so pages of other origins cannot call the API")?;
         Ok(((), "ready".to_owned()))
     }
 

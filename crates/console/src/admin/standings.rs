@@ -95,6 +95,11 @@ pub(super) async fn restore(args: RestoreArgs, data: &Path) -> anyhow::Result<()
     if !json {
         println!("standings of validator {} at {}", ss58::encode(&snapshot.validator), snapshot.taken.secs());
     }
+    if snapshot.miners.iter().any(|miner| miner.record.last_synthetic > Some(0)) {
+        eprintln!(
+            "warning: synthetic models have scored these miners; no weights are set while that counts (docs/operations.md#weights)"
+        );
+    }
     let mode = args.target.mode();
     let admin = args.target.network.open(data)?;
     let rows = admin.restore_standings(&snapshot, mode).await?;

@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use clap::Args;
-use sn17_app::StatusScope;
+use sn17_app::{ChainWeights, FullStatus, StatusScope};
 use sn17_program::host::SystemClock;
 use sn17_program::terminal::{print_json, printable};
 use sn17_wire::status::{SettledSubmission, Status};
@@ -25,18 +25,25 @@ pub(super) async fn run(args: StatusArgs, data: &Path) -> anyhow::Result<()> {
     if args.json {
         return print_json(&status);
     }
-    print!("{}", text(&status, SystemClock::default().now().secs()));
+    let now = SystemClock::default().now().secs();
+    if let Some(mode) = status.mode {
+        println!("{:<24} {}", "mode", mode.name());
+    }
+    if let Some(weights) = status.weights {
+        println!("{:<24} {}", "weights on the chain", age(weights, now));
+    }
+    print!("{}", text(&status.figures, now));
     Ok(())
 }
 
 impl Admin {
-    async fn status(&self) -> anyhow::Result<Status> {
+    async fn status(&self) -> anyhow::Result<FullStatus> {
         match self {
             Self::Server(server) => server.status().await,
             // No server runs, so nobody has been up or has settled anything.
             Self::Store(app) => {
                 let status = app.network_status(StatusScope::Process).await?;
-                Ok(Status { uptime_secs: None, verdicts: None, ..status })
+                Ok(app.full_status(Status { uptime_secs: None, verdicts: None, ..status }).await?)
             }
         }
     }
@@ -92,6 +99,14 @@ fn text(status: &Status, now: u64) -> String {
     text
 }
 
+fn age(weights: ChainWeights, now: u64) -> String {
+    let age = span(now.saturating_sub(weights.set_at));
+    match weights.expire_at.checked_sub(now) {
+        Some(left) => format!("{age} old, expire in {}", span(left)),
+        None => format!("{age} old and EXPIRED: they pay nobody (docs/operations.md#weights)"),
+    }
+}
+
 /// A time in its two largest units.
 fn span(secs: u64) -> String {
     let [days, hours, minutes] = [secs / 86_400, secs / 3600 % 24, secs / 60 % 60];
@@ -111,6 +126,13 @@ mod tests {
     fn a_span_has_its_two_largest_units() {
         let spans = [0, 59, 60, 3599, 3600, 86_399, 86_400, 1_000_000].map(span);
         assert_eq!(spans, ["0s", "59s", "1m 0s", "59m 59s", "1h 0m", "23h 59m", "1d 0h", "11d 13h"]);
+    }
+
+    #[test]
+    fn weights_have_an_age_and_an_end() {
+        let weights = ChainWeights { set_at: 100, expire_at: 60_100, seen_at: 200 };
+        assert_eq!(age(weights, 3700), "1h 0m old, expire in 15h 40m");
+        assert!(age(weights, 60_101).starts_with("16h 40m old and EXPIRED"));
     }
 
     #[test]

@@ -50,7 +50,10 @@ pub fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
     }
     contents.items = Some(stop.explain(fill(data, backup, &sums, &stop), left)?);
     contents.print(args.json, &findings, [(); 2].map(|()| format!("{data_shown} is restored")))?;
-    eprintln!("next: sn17 serve --data {data_shown}");
+    // The backup of a stack has its policy.
+    let policy = Some(data.join("policy.json")).filter(|file| file.is_file());
+    let policy = policy.map(|file| format!(" --policy {}", file.display())).unwrap_or_default();
+    eprintln!("next: sn17 serve --data {data_shown}{policy}");
     Ok(())
 }
 
@@ -113,7 +116,12 @@ fn fill(data: &Path, backup: &Path, sums: &Sums, stop: &Stop) -> anyhow::Result<
     let filled = File::open(data).and_then(|data| data.sync_all()).map_err(Into::into);
     let filled = filled.and_then(|()| copy_all(data, backup, sums, draft.path(), stop));
     if filled.is_err() {
-        for path in COPIED.map(|name| data.join(name)) {
+        for path in COPIED
+            .into_iter()
+            .map(Path::new)
+            .chain(sums.0.keys().map(PathBuf::as_path))
+            .map(|name| data.join(name))
+        {
             // The first error says more.
             let _ = fs::remove_dir_all(&path).or_else(|_| fs::remove_file(&path));
         }

@@ -180,3 +180,16 @@ async fn an_observer_is_told_the_request_and_its_task() {
     let tasks: Vec<_> = told.iter().map(|served| served.task.map(|task| task.to_string())).collect();
     assert_eq!(tasks, vec![Some(id.to_string()); 6], "{told:?}");
 }
+
+#[tokio::test]
+async fn as_1_a_task_is_replaced_in_the_end_only_where_the_platform_may_have_refused_its_result() {
+    for body_limit in [None, Some(PlatformLimit { bytes_max: 1 << 20, edge: None })] {
+        let is_limited = body_limit.is_some();
+        let world = world_with(Policy::default(), HttpOptions { body_limit, ..options() }).await;
+        let (first, _) = world.pull(&miner(1)).await;
+        world.advance(899);
+        assert_eq!(world.pull(&miner(1)).await.0, first);
+        world.advance(1);
+        assert_eq!(world.pull(&miner(1)).await.0 != first, is_limited);
+    }
+}

@@ -35,6 +35,7 @@ mod rules;
 mod socket;
 mod standings;
 mod status;
+mod switches;
 mod tricks;
 mod v1;
 mod validators;

@@ -24,5 +24,6 @@ async fn status(State(server): State<Arc<Server>>) -> Result<Response, Refusal> 
     let is_alone = server.metrics.counts_requests();
     let scope = if is_alone { StatusScope::Process } else { StatusScope::Network };
     let errors = is_alone.then(|| server.metrics.recent_errors().list(server.app.now()));
-    Ok(json(&Status { errors, ..server.app.network_status(scope).await? }))
+    let figures = Status { errors, ..server.app.network_status(scope).await? };
+    Ok(json(&server.app.full_status(figures).await?))
 }

@@ -49,7 +49,8 @@ async fn pull_task(
     Known(caller): Known<VerifiedDendrite>,
     request: Request,
 ) -> Result<Response, Refusal> {
-    let options = pull_options(&caller, request.headers());
+    let may_lose_results = server.options.body_limit.is_some();
+    let options = PullOptions { may_lose_results, ..pull_options(&caller, request.headers()) };
     server.admit(&caller, request).await?;
     let policy = server.app.policy();
     let mut room = None;

@@ -1,0 +1,80 @@
+//! A stack that is paused, and the edges of one that moderates.
+
+use axum::body::Body;
+use axum::http::Request;
+use sn17_app::records::ONLY;
+use sn17_app::{App, Mode, Switches};
+use sn17_http::{HttpOptions, Routes};
+
+use crate::world::{ADMIN_KEY, Answer, World, miner, options, world_of_app};
+
+async fn switch(world: &World, mode: Mode, moderated: bool) {
+    world.app.update_record(ONLY, |_| Some(Switches { mode, moderated })).await.unwrap();
+    world.advance(Switches::CACHE_SECS);
+}
+
+async fn add(world: &World, path: &str) -> Answer {
+    let request =
+        Request::post(path).header("x-api-key", &world.key).header("content-type", "application/json");
+    world.send(request.body(r#"{"prompt":"a red robot"}"#.into()).unwrap()).await
+}
+
+#[tokio::test]
+async fn each_mode_stops_more_and_none_stops_reading() {
+    let world = world_of_app(App::with_switches).await;
+    let task = world.task("a green boat").await;
+    for (mode, expected) in [
+        (Mode::Draining, [503, 200, 404, 200]),
+        (Mode::Paused, [503, 503, 404, 200]),
+        (Mode::Restoring, [503, 503, 503, 200]),
+        (Mode::Running, [200, 200, 404, 200]),
+    ] {
+        switch(&world, mode, false).await;
+        let revoke = Request::delete("/admin/keys/ffffffff").header("x-admin-key", ADMIN_KEY);
+        let answers = [
+            add(&world, "/add_task").await,
+            world.send_synapse(world.pull_request(&miner(1))).await,
+            world.send(revoke.body(Body::empty()).unwrap()).await,
+            world.get(&format!("/v1/tasks/{task}")).await,
+        ];
+        assert_eq!(answers.each_ref().map(|answer| answer.status), expected, "{mode:?}");
+        assert!(
+            answers
+                .iter()
+                .all(|answer| answer.status != 503 || answer.text().contains("has paused this network"))
+        );
+    }
+    assert_eq!(world.pull(&miner(1)).await.0, task.to_string());
+}
+
+#[tokio::test]
+async fn an_edge_takes_no_task_that_the_stack_would_moderate() {
+    let mut world = world_of_app(App::with_switches).await;
+    let (stack, app) = (world.router.clone(), world.app.clone());
+    let edge = |meshes_at| {
+        sn17_http::router(app.clone(), HttpOptions { routes: Routes::Edge, meshes_at, ..options() })
+    };
+    switch(&world, Mode::Running, true).await;
+    world.router = edge("https://stack.example".parse().ok());
+    for (path, meant) in [
+        ("/add_task/", "/add_task"),
+        ("//v1/tasks?wait=5", "/v1/tasks?wait=5"),
+        ("/v1/tasks/batch", "/v1/tasks/batch"),
+    ] {
+        let answer = add(&world, path).await;
+        assert_eq!(
+            (answer.status, answer.header("location")),
+            (307, &*format!("https://stack.example{meant}"))
+        );
+    }
+    let page = world.send(Request::get("/").header("accept", "text/html").body(Body::empty()).unwrap()).await;
+    assert_eq!(
+        (page.header("location"), world.get("/v1/tasks").await.status),
+        ("https://stack.example/", 200)
+    );
+    world.router = edge(None);
+    assert_eq!(add(&world, "/v1/tasks").await.status, 403);
+    assert_eq!(app.ports().ledger.open_tasks().await.unwrap(), 0);
+    world.router = stack;
+    assert_eq!(add(&world, "/add_task").await.status, 200);
+}

@@ -1,0 +1,50 @@
+//! The Lambda function that sets the leaderboard's weights on the chain every hour. No other one may read the hotkey.
+
+use anyhow::Context;
+use lambda_runtime::{Error, LambdaEvent, service_fn};
+use serde_json::{Value, json};
+use sn17_app::Mode;
+use sn17_aws::settings::Role;
+use sn17_functions::{Started, chain_settings, init_telemetry};
+use sn17_weights::Unattended;
+use sn17_wire::leaderboard::LeaderboardReply;
+
+#[tokio::main]
+async fn main() -> Result<(), Error> {
+    init_telemetry();
+    let started = &Started::from_env(Role::Chain).await?;
+    lambda_runtime::run(service_fn(async |_: LambdaEvent<Value>| {
+        Box::pin(set_weights(started))
+            .await
+            .map_err(|error| Error::from(format!("no weights were set: {error:#}")))
+    }))
+    .await
+}
+
+async fn set_weights(started: &Started) -> anyhow::Result<Value> {
+    let variable = |name: &str| std::env::var(name).with_context(|| format!("{name} is not set"));
+    let app = started.app(None)?;
+    let mode = app.switches().await?.mode;
+    if mode >= Mode::Paused {
+        return Ok(json!({ "skipped": format!("the network is {}", mode.name()) }));
+    }
+    let file = started.clients.any_secret(&variable("SN17_HOTKEY_SECRET_ID")?).await?;
+    let keypair = sn17_wallet::unencrypted(file.as_bytes())
+        .context("put an unencrypted hotkey file into the secret of WeightsHotkeySecretArn")?;
+    anyhow::ensure!(
+        keypair.hotkey() == app.validator(),
+        "the secret holds the hotkey {}: put that of ValidatorHotkey there",
+        sn17_wallet::address(&keypair)
+    );
+    let setter = Unattended {
+        nodes: chain_settings(|name| variable(name).ok())?,
+        version_key: variable("SN17_VERSION_KEY")?.parse().context("WeightsVersionKey is no whole number")?,
+        keypair,
+    };
+    let leaderboard = app.leaderboard().await?.context("the network has no standings yet")?;
+    let Some(extrinsic) = setter.set(LeaderboardReply::of(&leaderboard), app.now()).await? else {
+        return Ok(json!({ "skipped": "the chain takes no new weights yet" }));
+    };
+    tracing::info!(extrinsic, "weights sent");
+    Ok(json!({ "sent": extrinsic }))
+}
