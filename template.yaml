@@ -3,7 +3,7 @@ Transform: AWS::Serverless-2016-10-31
 Description: >-
   sn17: the 404-GEN network (Bittensor subnet 17) on Lambda, DynamoDB, S3 and SQS.
 
-# `cargo xtask aws deploy` builds and deploys this, and uploads the models. infra/README.md also has the way by hand.
+# `sn17-aws deploy` deploys this, and uploads the models. infra/README.md also has the way by hand.
 #
 # Nothing here is named in the source: functions learn every name from their environment. tests/it/template.rs holds
 # this file against the constants of sn17-aws and against the rule that no permission has a wildcard.
@@ -92,7 +92,7 @@ Parameters:
   PublicUrl:
     Type: String
     Default: ""
-    AllowedPattern: ^(https?://[A-Za-z0-9.-]{1,253}(:[1-5]?[0-9]{1,4})?/?)?$
+    AllowedPattern: ^(https?://[A-Za-z0-9.-]{1,253}(:([1-5]?[0-9]{1,4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}))?/?)?$
     Description: >-
       What links to the network begin with, such as that of a proxy before the distribution; if empty, the address that each
       client has used.
@@ -194,7 +194,8 @@ Parameters:
     Default: ""
     # A provider's key may be part of a URL.
     NoEcho: true
-    AllowedPattern: ^(none|https://[^,\s]+(,https://[^,\s]+)*)?$
+    # Loopback is for an emulator.
+    AllowedPattern: ^(none|http://127\.0\.0\.1:[0-9]+|https://[^,\s]+(,https://[^,\s]+)*)?$
     Description: >-
       Nodes of the subtensor chain that say who is registered, separated by commas, the preferred one first. If empty,
       or none (sam deploy --guided takes no empty answer here), nothing asks the chain, and operators upload the metagraph.
@@ -209,6 +210,18 @@ Parameters:
     Default: 425-499
     AllowedPattern: ^([0-9]+(-[0-9]+)?|any)$
     Description: Versions of the chain's runtime that are known, or any. Newer ones are read with a warning, older ones are not.
+  WeightsHotkeySecretArn:
+    Type: String
+    Default: ""
+    AllowedPattern: ^(arn:aws[a-z-]*:secretsmanager:[a-z0-9-]+:[0-9]{12}:secret:[A-Za-z0-9/_+=.@-]+)?$
+    Description: >-
+      The secret of Secrets Manager whose text is the validator's unencrypted hotkey file. With it and Subtensor, a function
+      sets weights every hour. `sn17-aws deploy --weights` makes it.
+  WeightsVersionKey:
+    Type: Number
+    Default: 0
+    MinValue: 0
+    Description: The version key that these weights carry, if the subnet asks for one.
   AlarmEmail:
     Type: String
     Default: ""
@@ -223,7 +236,7 @@ Parameters:
     Default: ""
     AllowedPattern: ^[A-Za-z0-9]{0,10}$
     Description: >-
-      Anything new lets every function publish a version; `cargo xtask aws deploy` sets it. By hand it is needed where only
+      Anything new lets every function publish a version; `sn17-aws deploy` sets it. By hand it is needed where only
       parameters change, because the transform does not see their values, and the alias keeps the environment of its version.
   RollBack:
     Type: String
@@ -260,7 +273,7 @@ Parameters:
     MaxValue: 1000
     Description: >-
       Miners that may wait for their verdicts at once; the others are told that theirs is pending. With 0 any number may,
-      unless the function scores and MinerConcurrency is 0: then 4 may, since each takes an execution that scoring needs.
+      unless the function scores and MinerConcurrency is 0: then 2 may, since each takes an execution that scoring needs.
   FunctionUrls:
     Type: String
     Default: distribution
@@ -275,6 +288,12 @@ Parameters:
     Description: >-
       Dollars a month. AlarmEmail is told when the account has spent four fifths of it, and when it is going to spend more;
       0 for no budget.
+  BudgetInStack:
+    Type: String
+    Default: "true"
+    AllowedValues: ["false", "true"]
+    Description: >-
+      false in regions whose CloudFormation has no budgets. `sn17-aws deploy` sets it there, and makes the budget itself.
   WebAclArn:
     Type: String
     Default: ""
@@ -292,6 +311,11 @@ Rules:
     Assertions:
       - Assert: !Not [!Equals [!Ref CertificateArn, ""]]
         AssertDescription: Domains need CertificateArn.
+  WeightsHaveChain:
+    RuleCondition: !Not [!Equals [!Ref WeightsHotkeySecretArn, ""]]
+    Assertions:
+      - Assert: !Not [!Or [!Equals [!Ref Subtensor, ""], !Equals [!Ref Subtensor, none]]]
+        AssertDescription: Weights need a node of the chain in Subtensor.
   WorkerHasImage:
     RuleCondition: !Or [!Equals [!Ref Worker, CPU], !Equals [!Ref Worker, GPU]]
     Assertions:
@@ -350,6 +374,7 @@ Conditions:
   HasCallLimit: !Not [!Equals [!Ref JudgeCallsPerMinute, "0"]]
   HasTokenLimit: !Not [!Equals [!Ref JudgeTokensPerDay, "0"]]
   HasChain: !Not [!Or [!Equals [!Ref Subtensor, ""], !Equals [!Ref Subtensor, none]]]
+  HasWeights: !Not [!Equals [!Ref WeightsHotkeySecretArn, ""]]
   HasAlarmEmail: !Not [!Equals [!Ref AlarmEmail, ""]]
   HasReserve: !Not [!Equals [!Ref ReservedConcurrency, "0"]]
   HasGatewayLimit: !Not [!Equals [!Ref GatewayConcurrency, "0"]]
@@ -357,7 +382,7 @@ Conditions:
   CanMinersStarveScorer: !And [!Condition HasScorer, !Not [!Condition HasMinerLimit], !Equals [!Ref WaitingMiners, "0"]]
   RollsBack: !Equals [!Ref RollBack, on-alarms]
   IsBehindFront: !Equals [!Ref FunctionUrls, distribution]
-  HasBudget: !And [!Condition HasAlarmEmail, !Not [!Equals [!Ref MonthlyBudget, "0"]]]
+  HasBudget: !And [!Condition HasAlarmEmail, !Not [!Equals [!Ref MonthlyBudget, "0"]], !Equals [!Ref BudgetInStack, "true"]]
   HasWebAcl: !Not [!Equals [!Ref WebAclArn, ""]]
 
 Globals:
@@ -434,17 +459,20 @@ Resources:
         BlockPublicPolicy: true
         IgnorePublicAcls: true
         RestrictPublicBuckets: true
+      VersioningConfiguration: { Status: Enabled }
       LifecycleConfiguration:
         Rules:
           # A blob outlives the item that names it: submissions are kept 48 h, and a day is S3's grain (BL-1).
-          - { Id: submissions, Status: Enabled, Prefix: submissions/, ExpirationInDays: 3 }
-          - { Id: prompts, Status: Enabled, Prefix: prompts/, ExpirationInDays: 3 }
-          - { Id: previews, Status: Enabled, Prefix: previews/, ExpirationInDays: 3 }
+          - { Id: submissions, Status: Enabled, Prefix: submissions/, ExpirationInDays: 3, NoncurrentVersionExpiration: { NoncurrentDays: 1 } }
+          - { Id: prompts, Status: Enabled, Prefix: prompts/, ExpirationInDays: 3, NoncurrentVersionExpiration: { NoncurrentDays: 1 } }
+          - { Id: previews, Status: Enabled, Prefix: previews/, ExpirationInDays: 3, NoncurrentVersionExpiration: { NoncurrentDays: 1 } }
           # The records of judged duels and their pictures, which are kept 30 days (the policy's duels.lifetime_secs).
           - { Id: duels, Status: Enabled, Prefix: duels/, ExpirationInDays: 31 }
           # What clients keep, until the start of the day after the last of the policy's tasks.kept_days.
           - { Id: kept, Status: Enabled, Prefix: kept/, ExpirationInDays: 367 }
           # The operator's prompts and pictures never expire: own/, and library/, which the sweeper makes of it.
+          # Deleted files stay as long as the table's history. For the short-lived ones above that would multiply the storage.
+          - { Id: versions, Status: Enabled, NoncurrentVersionExpiration: { NoncurrentDays: 35 }, ExpiredObjectDeleteMarker: true }
           # The sweeper aborts stale uploads within minutes; this is the net under it.
           - Id: unfinished
             Status: Enabled
@@ -761,7 +789,7 @@ Resources:
           SN17_REFUSED_WORDS: !Ref RefusedWords
           SN17_JUDGE_URL: !Ref JudgeUrl
           SN17_JUDGE: !If [HasJudgeModel, model, !If [HasBuiltInJudge, built-in, none]]
-          SN17_WAITING_MINERS: !If [CanMinersStarveScorer, "4", !Ref WaitingMiners]
+          SN17_WAITING_MINERS: !If [CanMinersStarveScorer, "2", !Ref WaitingMiners]
           SN17_VALIDATOR_HOTKEY: !Ref ValidatorHotkey
           SN17_EDGE_URL: !If [HasEdge, !Ref EdgeUrl, !Ref "AWS::NoValue"]
           SN17_FRONT_SECRET: !If [IsBehindFront, !Sub "{{resolve:secretsmanager:${FrontSecret}}}", !Ref "AWS::NoValue"]
@@ -947,6 +975,8 @@ Resources:
           SN17_JUDGE_URL: !Ref JudgeUrl
           SN17_JUDGE: !If [HasJudgeModel, model, !If [HasBuiltInJudge, built-in, none]]
           SN17_VALIDATOR_HOTKEY: !Ref ValidatorHotkey
+          # It tells the edges, which then send tasks to the gateway.
+          SN17_MODERATED: !If [HasModeration, "true", !Ref "AWS::NoValue"]
       Events:
         Timers:
           Type: SQS
@@ -1265,7 +1295,7 @@ Resources:
     Type: AWS::CloudWatch::Alarm
     Condition: HasScorer
     Properties:
-      AlarmDescription: Nothing is scored; `cargo xtask aws deploy` uploads the models. docs/runbooks/aws.md#models-missing
+      AlarmDescription: Nothing is scored; `sn17-aws deploy` uploads the models. docs/runbooks/aws.md#models-missing
       Namespace: !Sub "sn17/${AWS::StackName}"
       MetricName: ModelsMissing
       Statistic: Sum
@@ -1392,6 +1422,118 @@ Resources:
             Version: "2012-10-17"
             Statement:
               - { Effect: Allow, Action: lambda:InvokeFunction, Resource: !Ref Chain.Alias }
+
+  OldWeights:
+    Type: AWS::Logs::MetricFilter
+    Condition: HasChain
+    Properties:
+      LogGroupName: !Ref ChainLogs
+      FilterPattern: '{ $.message = "the weights on the chain are old" }'
+      MetricTransformations:
+        - { MetricNamespace: !Sub "sn17/${AWS::StackName}", MetricName: WeightsOld, MetricValue: "1", Unit: Count }
+
+  # It watches the chain, and so also weights that another machine sets.
+  WeightsOld:
+    Type: AWS::CloudWatch::Alarm
+    Condition: HasChain
+    Properties:
+      AlarmDescription: Half of the time is over after which the chain ignores our weights. docs/runbooks/aws.md#weights-old
+      Namespace: !Sub "sn17/${AWS::StackName}"
+      MetricName: WeightsOld
+      Statistic: Sum
+      Period: 1800
+      EvaluationPeriods: 1
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: notBreaching
+      AlarmActions: [!Ref Alarms]
+      OKActions: [!Ref Alarms]
+
+  # ---- weights: pays the miners, where the hotkey is in a secret -----------------------------------------------------
+
+  Weights:
+    Type: AWS::Serverless::Function
+    Condition: HasWeights
+    Metadata: { SkipBuild: true }
+    Properties:
+      CodeUri: target/lambda/weights/
+      AutoPublishCodeSha256: !Ref Revision
+      Description: Sets the leaderboard's weights on the chain.
+      Role: !GetAtt WeightsRole.Arn
+      Architectures: [!Ref Architecture]
+      # No canary, as for chain. It asks the same nodes, and then sends to them.
+      MemorySize: 256
+      Timeout: 300
+      LoggingConfig: { LogGroup: !Ref WeightsLogs }
+      Environment:
+        Variables:
+          SN17_BUCKET: !Ref Bucket
+          SN17_VALIDATOR_HOTKEY: !Ref ValidatorHotkey
+          SN17_SUBTENSOR: !Ref Subtensor
+          SN17_NETUID: !Ref Netuid
+          SN17_SPEC_VERSIONS: !Ref SpecVersions
+          SN17_HOTKEY_SECRET_ID: !Ref WeightsHotkeySecretArn
+          SN17_VERSION_KEY: !Ref WeightsVersionKey
+      EventInvokeConfig: { MaximumRetryAttempts: 2, MaximumEventAgeInSeconds: 1800 }
+      Events:
+        EveryHour:
+          Type: ScheduleV2
+          Properties:
+            Name: !Sub "${AWS::StackName}-weights"
+            # Once in each epoch of 360 blocks, which lasts 72 minutes.
+            ScheduleExpression: rate(60 minutes)
+            RoleArn: !GetAtt WeightsScheduleRole.Arn
+            RetryPolicy: { MaximumRetryAttempts: 2, MaximumEventAgeInSeconds: 300 }
+
+  WeightsLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: HasWeights
+    DeletionPolicy: Delete
+    UpdateReplacePolicy: Delete
+    Properties: { RetentionInDays: !Ref LogRetentionDays }
+
+  WeightsRole:
+    Type: AWS::IAM::Role
+    Condition: HasWeights
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole }
+      Policies:
+        - PolicyName: weights
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              - Sid: Leaderboard
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt Table.Arn
+                Condition:
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["X#leaderboard", "Z#switches"] }
+              - { Sid: Hotkey, Effect: Allow, Action: secretsmanager:GetSecretValue, Resource: !Ref WeightsHotkeySecretArn }
+              - Sid: Logs
+                Effect: Allow
+                Action: [logs:CreateLogStream, logs:PutLogEvents]
+                Resource: !GetAtt WeightsLogs.Arn
+
+  WeightsScheduleRole:
+    Type: AWS::IAM::Role
+    Condition: HasWeights
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Principal: { Service: scheduler.amazonaws.com }
+            Action: sts:AssumeRole
+            Condition: { StringEquals: { "aws:SourceAccount": !Ref "AWS::AccountId" } }
+      Policies:
+        - PolicyName: invoke-weights
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              - { Effect: Allow, Action: lambda:InvokeFunction, Resource: !Ref Weights.Alias }
 
   # ---- Deployments ---------------------------------------------------------------------------------------------------
 
@@ -1532,19 +1674,15 @@ Resources:
     Condition: HasAlarmEmail
     Properties: { TopicArn: !Ref Alarms, Protocol: email, Endpoint: !Ref AlarmEmail }
 
-  Budget:
-    Type: AWS::Budgets::Budget
+  # Nested, since a type that a region lacks may fail a template even under a false condition.
+  BudgetStack:
+    Type: AWS::CloudFormation::Stack
     Condition: HasBudget
+    DeletionPolicy: Delete
+    UpdateReplacePolicy: Delete
     Properties:
-      Budget:
-        BudgetType: COST
-        TimeUnit: MONTHLY
-        BudgetLimit: { Amount: !Ref MonthlyBudget, Unit: USD }
-      NotificationsWithSubscribers:
-        - Notification: { NotificationType: ACTUAL, ComparisonOperator: GREATER_THAN, Threshold: 80 }
-          Subscribers: [{ SubscriptionType: EMAIL, Address: !Ref AlarmEmail }]
-        - Notification: { NotificationType: FORECASTED, ComparisonOperator: GREATER_THAN, Threshold: 100 }
-          Subscribers: [{ SubscriptionType: EMAIL, Address: !Ref AlarmEmail }]
+      TemplateURL: infra/budget/template.yaml
+      Parameters: { AlarmEmail: !Ref AlarmEmail, MonthlyBudget: !Ref MonthlyBudget }
 
   Observability:
     Type: AWS::CloudFormation::Stack
@@ -1646,6 +1784,48 @@ Resources:
             ViewerProtocolPolicy: allow-all
             AllowedMethods: [GET, HEAD, OPTIONS]
             CachePolicyId: !Ref PageFiles
+          # Shared pages, the gallery and the standings, which are the same for everybody.
+          - PathPattern: /s/*
+            TargetOriginId: gateway
+            ViewerProtocolPolicy: allow-all
+            AllowedMethods: [GET, HEAD, OPTIONS, PUT, PATCH, POST, DELETE]
+            CachePolicyId: !Ref PublicPages
+            OriginRequestPolicyId: b689b0a8-53d0-40ab-baf2-68738e2966ac
+            FunctionAssociations:
+              - { EventType: viewer-request, FunctionARN: !GetAtt BodyLimit.FunctionARN }
+          - PathPattern: /duels*
+            TargetOriginId: gateway
+            ViewerProtocolPolicy: allow-all
+            AllowedMethods: [GET, HEAD, OPTIONS, PUT, PATCH, POST, DELETE]
+            CachePolicyId: !Ref PublicPages
+            OriginRequestPolicyId: b689b0a8-53d0-40ab-baf2-68738e2966ac
+            FunctionAssociations:
+              - { EventType: viewer-request, FunctionARN: !GetAtt BodyLimit.FunctionARN }
+          - PathPattern: /leaderboard*
+            TargetOriginId: gateway
+            ViewerProtocolPolicy: allow-all
+            AllowedMethods: [GET, HEAD, OPTIONS, PUT, PATCH, POST, DELETE]
+            CachePolicyId: !Ref PublicPages
+            OriginRequestPolicyId: b689b0a8-53d0-40ab-baf2-68738e2966ac
+            FunctionAssociations:
+              - { EventType: viewer-request, FunctionARN: !GetAtt BodyLimit.FunctionARN }
+          - PathPattern: /oembed
+            TargetOriginId: gateway
+            ViewerProtocolPolicy: allow-all
+            AllowedMethods: [GET, HEAD, OPTIONS, PUT, PATCH, POST, DELETE]
+            CachePolicyId: !Ref PublicPages
+            OriginRequestPolicyId: b689b0a8-53d0-40ab-baf2-68738e2966ac
+            FunctionAssociations:
+              - { EventType: viewer-request, FunctionARN: !GetAtt BodyLimit.FunctionARN }
+          # Others could read an admin key that is sent in the clear.
+          - PathPattern: /admin/*
+            TargetOriginId: gateway
+            ViewerProtocolPolicy: https-only
+            AllowedMethods: [GET, HEAD, OPTIONS, PUT, PATCH, POST, DELETE]
+            CachePolicyId: 4135ea2d-6df8-44a3-9df3-4b5a84be39ad
+            OriginRequestPolicyId: b689b0a8-53d0-40ab-baf2-68738e2966ac
+            FunctionAssociations:
+              - { EventType: viewer-request, FunctionARN: !GetAtt BodyLimit.FunctionARN }
           - PathPattern: /PullTask
             TargetOriginId: miner
             ViewerProtocolPolicy: allow-all
@@ -1686,6 +1866,23 @@ Resources:
           CookiesConfig: { CookieBehavior: none }
           HeadersConfig: { HeaderBehavior: none }
           QueryStringsConfig: { QueryStringBehavior: none }
+
+  # For a minute at most, so that a page that is taken down is soon gone. Links in pages depend on these headers.
+  PublicPages:
+    Type: AWS::CloudFront::CachePolicy
+    Properties:
+      CachePolicyConfig:
+        Name: !Sub "${AWS::StackName}-public-pages-${AWS::Region}"
+        MinTTL: 0
+        DefaultTTL: 0
+        MaxTTL: 60
+        ParametersInCacheKeyAndForwardedToOrigin:
+          EnableAcceptEncodingGzip: false
+          CookiesConfig: { CookieBehavior: none }
+          HeadersConfig:
+            HeaderBehavior: whitelist
+            Headers: [forwarded, x-forwarded-host, x-forwarded-port, x-sn17-host]
+          QueryStringsConfig: { QueryStringBehavior: all }
 
   # Lambda refuses a body above 6 MiB in words that help nobody. This says so first, and who takes it.
   BodyLimit:

@@ -3,7 +3,7 @@ Description: >-
   Who the edges of sn17 are to AWS. Cloudflare Workers and Spin have no roles of their own, so each has a user without a
   password, in a group that may do with the network's table and bucket what the HTTP functions may, and nothing else.
 
-# `cargo xtask aws deploy --edge` deploys this. By hand, with the outputs TableName and BucketName of the network's stack:
+# `sn17-aws deploy --edge` deploys this. By hand, with the outputs TableName and BucketName of the network's stack:
 #
 #   aws cloudformation deploy --stack-name sn17-edge --template-file infra/edge/template.yaml \
 #     --capabilities CAPABILITY_IAM --parameter-overrides Table=TABLE_NAME Bucket=BUCKET_NAME

@@ -20,7 +20,7 @@ Parameters:
   Image:
     Type: String
     AllowedPattern: ^[0-9]{12}\.dkr\.ecr\.[a-z0-9-]+\.amazonaws\.com/[a-z0-9._/-]+[:@][A-Za-z0-9._:-]+$
-    Description: The image of infra/front/Containerfile in ECR (arm64), with tag or digest.
+    Description: The redirector's image in ECR (arm64), with tag or digest. `sn17-aws deploy --front` pushes it.
   Network:
     Type: AWS::EC2::VPC::Id
     Description: A network with two public subnets; an account's default one will do.
@@ -36,6 +36,11 @@ Parameters:
     MinValue: 2
     MaxValue: 20
     Description: Containers. One of them takes thousands of redirects a second; two outlive a zone.
+  DeletionProtection:
+    Type: String
+    Default: "true"
+    AllowedValues: ["false", "true"]
+    Description: Whether the load balancer is protected. Say false in the first deployment, so that a failed one can roll back.
   AlarmTopic:
     Type: String
     AllowedPattern: ^arn:aws[a-z-]*:sns:.+$
@@ -51,7 +56,7 @@ Resources:
 
   AddressA:
     Type: AWS::EC2::EIP
-    DeletionPolicy: Retain
+    DeletionPolicy: RetainExceptOnCreate
     UpdateReplacePolicy: Retain
     Properties:
       Domain: vpc
@@ -59,7 +64,7 @@ Resources:
 
   AddressB:
     Type: AWS::EC2::EIP
-    DeletionPolicy: Retain
+    DeletionPolicy: RetainExceptOnCreate
     UpdateReplacePolicy: Retain
     Properties:
       Domain: vpc
@@ -83,7 +88,7 @@ Resources:
         - { SubnetId: !Ref SubnetA, AllocationId: !GetAtt AddressA.AllocationId }
         - { SubnetId: !Ref SubnetB, AllocationId: !GetAtt AddressB.AllocationId }
       LoadBalancerAttributes:
-        - { Key: deletion_protection.enabled, Value: "true" }
+        - { Key: deletion_protection.enabled, Value: !Ref DeletionProtection }
         # Either address reaches the containers of both zones.
         - { Key: load_balancing.cross_zone.enabled, Value: "true" }
 

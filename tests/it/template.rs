@@ -29,16 +29,17 @@ const JUDGE: &str = "infra/judge/template.yaml";
 const OBSERVABILITY: &str = "infra/observability/template.yaml";
 const FRONT: &str = "infra/front/template.yaml";
 const EDGE: &str = "infra/edge/template.yaml";
-const TEMPLATES: [&str; 6] = [ROOT, WORKERS, JUDGE, OBSERVABILITY, FRONT, EDGE];
+const TEMPLATES: [&str; 7] = [ROOT, WORKERS, JUDGE, OBSERVABILITY, FRONT, EDGE, "infra/budget/template.yaml"];
 
 /// Each function and whose environment it reads.
-const FUNCTIONS: [(&str, Role); 6] = [
+const FUNCTIONS: [(&str, Role); 7] = [
     ("Gateway", Role::Gateway),
     ("Miner", Role::Miner),
     ("Dispatch", Role::Dispatch),
     ("Sweeper", Role::Sweeper),
     ("Scorer", Role::Scorer),
     ("Chain", Role::Chain),
+    ("Weights", Role::Chain),
 ];
 /// What the gateway reads besides.
 const GATEWAY_VARIABLES: [&str; 7] = [
@@ -143,9 +144,17 @@ fn environments_are_what_the_settings_read() {
             "Chain" => &CHAIN_VARIABLES,
             "Gateway" => &GATEWAY_VARIABLES,
             "Scorer" => &SCORER_VARIABLES,
+            "Sweeper" => &["SN17_MODERATED"],
+            "Weights" => &[&CHAIN_VARIABLES[..], &["SN17_HOTKEY_SECRET_ID", "SN17_VERSION_KEY"]].concat(),
             _ => &[],
         };
-        assert_eq!(given, expected(role, &[own, &["RUST_LOG", "SN17_STAGE"]].concat()), "{function}");
+        let mut read = expected(role, &[own, &["RUST_LOG", "SN17_STAGE"]].concat());
+        // It decides nothing, and so needs no rules.
+        read.retain(|name| {
+            function != "Weights"
+                || !["SN17_JUDGE", "SN17_JUDGE_URL", "SN17_POLICY", "SN17_SHARDS"].contains(&&**name)
+        });
+        assert_eq!(given, read, "{function}");
     }
     let own = [
         "AWS_REGION",
@@ -203,7 +212,7 @@ fn functions_are_isolated_watched_and_deployed_gradually() {
         assert_eq!(template.properties(&logs)["RetentionInDays"], json!({ "Ref": "LogRetentionDays" }));
 
         let deployment = &properties["DeploymentPreference"];
-        if ["Chain", "Scorer"].contains(&function) {
+        if ["Chain", "Scorer", "Weights"].contains(&function) {
             assert!(deployment.is_null(), "the template says why {function} has no canary");
             continue;
         }

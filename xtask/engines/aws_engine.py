@@ -5,16 +5,22 @@ ministack's own variables it reads:
 
 - `LAMBDA_ACCOUNT_CONCURRENCY`: executions that the account has at once;
 - `LAMBDA_ACCOUNT_MEMORY_MB`: the most memory that a function may have;
-- `LAMBDA_LOG_FILE`: a file that gets what all functions log.
+- `LAMBDA_ARM64_RUNNER`: the shell's words that run a program for arm64, such as qemu-user's;
+- `LAMBDA_LOG_FILE`: a file that gets what all functions log;
+- `THROTTLE_BULK_CALLS`: throttle scans and batches, and answer in small pages.
 """
 
 from ministack import app
 
 from corrections import (
     account,
+    arm64,
+    bulk_calls,
     chains,
     generated_secrets,
     groups,
+    image_layers,
+    inert_resources,
     instances,
     large_bodies,
     permissions,
@@ -28,9 +34,13 @@ from corrections import (
 if __name__ == "__main__":
     for correction in (
         account,
+        arm64,
+        bulk_calls,
         chains,
         generated_secrets,
         groups,
+        image_layers,
+        inert_resources,
         instances,
         large_bodies,
         permissions,

@@ -2,7 +2,7 @@
 
 pub(crate) mod background;
 mod build;
-mod checkout;
+pub(crate) mod checkout;
 mod checks;
 mod demo;
 pub(crate) mod deployment;
@@ -13,24 +13,22 @@ mod identities;
 mod libraries;
 pub(crate) mod local;
 mod on_demand;
+mod release;
 mod runtime_api;
 mod stage;
+mod up;
 
 use std::ffi::OsString;
 use std::net::SocketAddr;
 
-use anyhow::Context;
 use clap::{Args, Subcommand};
-use sn17_deploy::progress::Progress;
-use sn17_deploy::source::Source;
 use sn17_deploy::target::Target;
-use sn17_deploy::{deploy, emulator_proxy, parameters};
+use sn17_deploy::{deploy, emulator_proxy};
 
 use crate::report::Report;
 use crate::test::build::{Packages, Programs};
 use crate::workspace::Workspace;
 use checkout::{Build, Checkout};
-use deployment::Setup;
 use local::Local;
 
 pub(crate) use stage::{images_alone, run as stage, run_alone as stage_alone};
@@ -51,9 +49,25 @@ pub(crate) enum Action {
     /// Uploads the scoring function's models, for a stack that was deployed by hand.
     Models(Target),
     /// Prints a stack's address, hotkey and admin key as variables, for `eval` in a shell.
-    Env(Target),
-    /// Starts the engines and deploys template.yaml to them; writes target/aws/outputs.json.
-    Up(UpArgs),
+    Env {
+        #[command(flatten)]
+        target: Target,
+        /// Those of the emulated network of `aws up`, as also if `AWS_ENDPOINT_URL` names its emulator.
+        #[arg(long)]
+        local: bool,
+    },
+    /// Runs `sn17-aws pause`.
+    Pause(Forwarded),
+    /// Runs `sn17-aws resume`.
+    Resume(Forwarded),
+    /// Runs `sn17-aws backup`.
+    Backup(Forwarded),
+    /// Builds the functions, and runs `sn17-aws restore`.
+    Restore(Forwarded),
+    /// Runs `sn17-aws delete`.
+    Delete(Forwarded),
+    /// Starts the engines and deploys template.yaml to them, or updates what runs; writes target/aws/outputs.json.
+    Up(up::UpArgs),
     /// Shows the network's main job on a deployment of its own: tasks, real scores, a duel, a webhook and a trace.
     Demo(demo::DemoArgs),
     /// Runs the stage of the tests that needs a deployment, with one of its own.
@@ -84,22 +98,27 @@ pub(crate) enum Action {
 }
 
 #[derive(Args, Debug)]
-pub(crate) struct UpArgs {
-    /// Deploy what the black-box tests need: nothing that scores, and rules with short times.
-    #[arg(long)]
-    for_tests: bool,
-    /// The network's rules: `default`, `small` (for two to ten miners), `on-demand` or a JSON file.
-    #[arg(long, value_name = "NAME|FILE")]
-    policy: Option<OsString>,
-    /// Parameters of template.yaml.
-    #[arg(value_name = "NAME=VALUE", value_parser = parameters::pair)]
-    parameters: Vec<(String, String)>,
+pub(crate) struct Forwarded {
+    /// Which programs are used; before all other arguments.
+    #[arg(long, default_value = "shipped")]
+    build: Build,
+    /// As docs/options.md lists them.
+    #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+    arguments: Vec<OsString>,
 }
 
 /// Does it; whether everything is as it should be.
 pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool> {
     let local = Local::new(workspace);
+    let forward = |command, given: &Forwarded| {
+        Checkout { workspace, build: given.build }.forward(command, &given.arguments)
+    };
     match action {
+        Action::Pause(given) => forward("pause", given),
+        Action::Resume(given) => forward("resume", given),
+        Action::Backup(given) => forward("backup", given),
+        Action::Restore(given) => forward("restore", given),
+        Action::Delete(given) => forward("delete", given),
         Action::Deploy { arguments, build } => {
             deploy::run(&Checkout { workspace, build: *build }, arguments).map(|()| true)
         }
@@ -109,8 +128,10 @@ pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool
             let build = if account.emulator.is_some() { Build::Dev } else { Build::Done };
             deploy::upload_models(&Checkout { workspace, build }, &account, &target.stack).map(|()| true)
         }
-        Action::Env(target) => deploy::print_variables(target).map(|()| true),
-        Action::Up(arguments) => up(workspace, &local, arguments),
+        Action::Env { target, local: is_local } => {
+            up::print_variables(&local, target, *is_local).map(|()| true)
+        }
+        Action::Up(arguments) => up::run(workspace, &local, arguments),
         Action::Test { deploy: true } => {
             let report = Report::default();
             dev_build::compile(workspace)?;
@@ -133,28 +154,4 @@ pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool
         Action::Functions => functions::measure(workspace),
         Action::Front { listen, engine, host } => emulator_proxy::run(*listen, *engine, host).map(|()| true),
     }
-}
-
-fn up(workspace: &Workspace, local: &Local, arguments: &UpArgs) -> anyhow::Result<bool> {
-    dev_build::compile(workspace)?;
-    let progress = Progress::shown();
-    let sn17 = Checkout::dev(workspace).sn17(progress)?;
-    let policy = arguments.policy.as_deref().map(|policy| sn17.policy(policy)).transpose()?;
-    let mut parameters = if arguments.for_tests { Setup::FOR_TESTS.parameters.to_vec() } else { Vec::new() };
-    parameters.extend(policy.as_deref().map(|policy| ("Policy", policy)));
-    parameters.extend(arguments.parameters.iter().map(|(name, value)| (name.as_str(), value.as_str())));
-    let outputs = local.deploy(workspace, Setup { parameters: &parameters, engine: &[], progress })?;
-    println!("{}", outputs.table());
-    if outputs.scoring == "Lambda" {
-        sn17.smoke(outputs.access(), progress).with_context(|| {
-            format!(
-                "the smoke test has failed; the network still runs, with its logs in {}",
-                local.folder.display()
-            )
-        })?;
-        let key = sn17.first_key(outputs.access())?;
-        println!("{}", deploy::welcome(&sn17, &outputs.url, key.as_deref()));
-    }
-    println!("{}", local.advice(&outputs));
-    Ok(outputs.failed().is_empty())
 }

@@ -10,20 +10,29 @@ use std::time::Duration;
 
 use anyhow::Context;
 use fs_err as fs;
+use sn17_deploy::progress::Progress;
+use walkdir::WalkDir;
 
+use crate::aws::checkout::{Build, Checkout};
+use crate::edge::kind::Edge;
 use crate::process;
+use crate::test::build::Lints;
 use crate::workspace::Workspace;
 use files::Files;
 
 /// The programs, by package and name.
-const PROGRAMS: [(&str, &str); 2] = [("sn17-cli", "sn17"), ("sn17-weights", "sn17-weights")];
+const PROGRAMS: [(&str, &str); 3] =
+    [("sn17-cli", "sn17"), ("sn17-weights", "sn17-weights"), ("sn17-aws-cli", AWS)];
+const AWS: &str = "sn17-aws";
 /// Files of the repository and their places in the archive. Its folders `bin`, `lib` and `share` are those of `/usr/local`,
 /// so that whoever copies them there has everything where the system looks for it.
-const COPIED: [(&str, &str); 4] = [
+const COPIED: [(&str, &str); 6] = [
     ("LICENSE-APACHE", "LICENSE-APACHE"),
     ("LICENSE-MIT", "LICENSE-MIT"),
     ("infra/host/serve.env", "share/doc/sn17/serve.env"),
     ("infra/host/sn17.service", "lib/systemd/system/sn17.service"),
+    ("infra/host/sn17-weights.service", "lib/systemd/system/sn17-weights.service"),
+    ("infra/host/sn17-weights.timer", "lib/systemd/system/sn17-weights.timer"),
 ];
 /// The archive's own README. In it, `{glibc}` stands for the version that the programs need.
 const README: &str = "infra/host/archive.md";
@@ -42,7 +51,8 @@ pub(crate) struct DistArgs {
     /// Also write the folder that a container image is built from, target/dist/container.
     #[arg(long)]
     container: bool,
-    /// Take the finished programs of this folder instead of building them.
+    /// Take the finished programs of this folder instead of building them. If `sn17-aws` is among them, the functions and edges
+    /// are taken as they were last built.
     #[arg(long, value_name = "DIR")]
     programs: Option<PathBuf>,
 }
@@ -57,7 +67,11 @@ pub(crate) fn run(workspace: &Workspace, args: &DistArgs) -> anyhow::Result<bool
     let out = workspace.keep().join("dist");
     fs::create_dir_all(&out)?;
 
-    let files = collect(workspace, &programs, &target, &out)?;
+    let mut files = collect(workspace, &programs, &target, &out)?;
+    if programs.join(AWS).is_file() {
+        let build = if args.programs.is_some() { Build::Done } else { Build::Shipped };
+        add_deployment(Checkout { workspace, build }, &out, &mut files)?;
+    }
     let name = format!("sn17-{}-{target}", env!("CARGO_PKG_VERSION"));
     let archive = out.join(format!("{name}.tar.gz"));
     let sums = files.write_archive(&name, &archive)?;
@@ -69,6 +83,24 @@ pub(crate) fn run(workspace: &Workspace, args: &DistArgs) -> anyhow::Result<bool
         println!("{}", workspace.relative(&context).display());
     }
     Ok(true)
+}
+
+/// Adds what `sn17-aws` deploys.
+fn add_deployment(checkout: Checkout<'_>, out: &Path, files: &mut Files) -> anyhow::Result<()> {
+    if checkout.build == Build::Shipped {
+        [Edge::Worker, Edge::Spin]
+            .into_iter()
+            .try_for_each(|edge| edge.build(checkout.workspace, Lints::Off).map(drop))?;
+    }
+    let root = tempfile::tempdir_in(out)?;
+    checkout.write_release(root.path(), Progress::shown())?;
+    for entry in WalkDir::new(&root) {
+        let path = entry?.into_path();
+        if path.is_file() {
+            files.add(&path.strip_prefix(&root)?.to_string_lossy(), fs::read(&path)?);
+        }
+    }
+    Ok(())
 }
 
 /// Writes the folder that the image of this `sn17` is built from.
@@ -107,7 +139,9 @@ fn collect(workspace: &Workspace, programs: &Path, target: &str, out: &Path) -> 
     }
     let manual = scratch.join("man1");
     fs::create_dir_all(&manual)?;
-    for (_, program) in PROGRAMS {
+    for (_, program) in
+        PROGRAMS.into_iter().filter(|(_, program)| *program != AWS || programs.join(AWS).is_file())
+    {
         let stripped = scratch.join(program);
         strip(&programs.join(program), &stripped)?;
         files.add_program(&format!("bin/{program}"), fs::read(&stripped)?);

@@ -30,7 +30,7 @@ use crate::tools::{Variables, vulkan};
 use crate::workspace::Workspace;
 use crate::{aws, edge, lint, process};
 use build::{Lints, Packages, Programs};
-use suites::{ADAPTERS, BLACK_BOX};
+use suites::{ADAPTERS, BLACK_BOX, OPERATING};
 
 const ALLOWED_SKIPS: &str = ".ci/allowed-skips";
 
@@ -127,7 +127,7 @@ fn test_packages(
 ) {
     for program in programs.each() {
         // The adapters' tests run once, with the engines.
-        let is_with_hosts = program.suite == ADAPTERS && tier >= Tier::Hosts;
+        let is_with_hosts = [ADAPTERS, OPERATING].contains(&program.suite.as_str()) && tier >= Tier::Hosts;
         if program.suite != BLACK_BOX && !is_with_hosts {
             program::run(workspace, &program, variables, report);
         }

@@ -8,6 +8,7 @@ use anyhow::Context;
 use serde_json::json;
 use sn17_installer::environment::{self, Environment};
 
+use crate::progress::Progress;
 use crate::sdk::{self, Refusal, Sdk};
 
 /// The SAM CLI, and with it AWS's SDK for Python. `sam.rs` relies on how this version reads parameters.
@@ -57,6 +58,36 @@ impl Account {
     /// The SAM CLI, for this account.
     pub fn sam(&self) -> Command {
         command(&self.programs.join("sam"), &self.variables)
+    }
+
+    /// ECS makes this role with an account's first cluster, and may then fail because the role is not ready yet.
+    pub(crate) fn provide_role_of_ecs(&self, progress: Progress) {
+        let input = json!({ "AWSServiceName": "ecs.amazonaws.com" });
+        if let Err(error) = self.sdk.call("iam", "create_service_linked_role", input)
+            && !Refusal::of(&error).is_some_and(|refusal| refusal.message.contains("has been taken"))
+        {
+            progress.say("account", &format!("ECS is left to make its own role: {error:#}"));
+        }
+    }
+
+    /// Whether the region's CloudFormation is known to lack a type of resource.
+    pub(crate) fn lacks(&self, kind: &str) -> bool {
+        let input = json!({ "Type": "RESOURCE", "TypeName": kind });
+        self.sdk
+            .call_unless("TypeNotFoundException", "cloudformation", "describe_type", input)
+            .is_ok_and(|found| found.is_null())
+    }
+
+    /// Gives a secret a new version, unless it has this text.
+    pub fn set_secret(&self, id: &str, text: &str) -> anyhow::Result<()> {
+        if self.secret(id)? != text {
+            self.sdk.call(
+                "secretsmanager",
+                "put_secret_value",
+                json!({ "SecretId": id, "SecretString": text }),
+            )?;
+        }
+        Ok(())
     }
 
     /// The text of a secret of Secrets Manager.

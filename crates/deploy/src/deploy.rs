@@ -3,7 +3,7 @@
 //! It keeps no state of its own. Each step looks at what is there, so a run that was broken off is completed by the next.
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use clap::Args;
@@ -11,14 +11,14 @@ use serde_json::json;
 
 use crate::account::Account;
 use crate::edges::Edge;
-use crate::parameters::{Parameters, Values, Worker};
+use crate::parameters::{HOTKEY_SECRET, Values, Worker};
 use crate::plan::{HOTKEY, Plan};
 use crate::progress::Progress;
 use crate::sn17::{Access, Sn17};
 use crate::source::Source;
-use crate::stack::Stack;
+use crate::stack::{self, Stack};
 use crate::target::Target;
-use crate::{edges, edition, emulator_proxy, hotkey, models, parameters};
+use crate::{budget, edges, edition, emulator_proxy, front, hotkey, models, parameters, quotas};
 
 /// Where the sweeper looks for the operator's list of prompts, in the bucket.
 const PROMPTS: &str = "own/prompts.txt";
@@ -26,7 +26,7 @@ const PROMPTS: &str = "own/prompts.txt";
 #[derive(Args, Debug)]
 pub struct DeployArgs {
     #[command(flatten)]
-    target: Target,
+    pub target: Target,
     /// Parameters of template.yaml. Those that are not named keep the stack's values.
     #[arg(value_name = "NAME=VALUE", value_parser = parameters::pair)]
     parameters: Vec<(String, String)>,
@@ -42,100 +42,228 @@ pub struct DeployArgs {
     /// Also make the access key of this edge, and the files of its variables; may be given twice.
     #[arg(long = "edge", value_name = "EDGE")]
     edges: Vec<Edge>,
+    /// Also deploy the fixed address that unmodified miners need.
+    #[arg(long)]
+    front: bool,
+    /// Two public subnets for a new front, if not those of the default VPC.
+    #[arg(long, value_name = "A,B", value_delimiter = ',', requires = "front")]
+    subnets: Vec<String>,
+    /// Upload the hotkey to Secrets Manager, and set weights on the chain every hour.
+    #[arg(long)]
+    weights: bool,
     /// Choose the parameters of concurrency anew, as for a new stack: after the account's quota has been raised.
     #[arg(long)]
     fit_quota: bool,
     /// The bucket that SAM uploads the code to, if not one of its own making.
     #[arg(long, value_name = "NAME")]
     s3_bucket: Option<String>,
-    /// Leave out the smoke test, which fails while the registered miners do not work.
+    /// Skip the smoke test.
     #[arg(long)]
-    no_smoke: bool,
+    pub no_smoke: bool,
+}
+
+/// Stacks that are deployed, and not tested yet.
+#[derive(Debug)]
+pub struct Deployed {
+    pub stack: Stack,
+    sn17: Sn17,
+    /// Why there is no smoke test.
+    untested: Option<&'static str>,
+    /// What the operator is told in the end.
+    lines: Vec<String>,
 }
 
 /// `aws deploy`.
 pub fn run(source: &dyn Source, arguments: &DeployArgs) -> anyhow::Result<()> {
-    let target = &arguments.target;
-    let (progress, bucket) = (Progress::shown(), arguments.s3_bucket.as_deref());
-    let hotkey = arguments.hotkey.as_deref().map(hotkey::address).transpose()?;
-    if let Some(file) = &arguments.prompts {
-        anyhow::ensure!(file.is_file(), "--prompts {} is no file", file.display());
-    }
-    let named: Values = arguments.parameters.iter().cloned().collect();
-    anyhow::ensure!(
-        arguments.policy.is_none() || !named.contains_key("Policy"),
-        "give --policy or Policy=…, not both"
-    );
-    let account =
-        progress.during("tools", "SAM CLI, which is installed at its first use", |_| target.open())?;
-    let mut plan = Plan::new(source, &account, &target.stack, named, progress)?;
-    plan.fit_quotas(arguments.fit_quota)?;
-    plan.take_hotkey(hotkey)?;
-    let sn17 = source.sn17(progress)?;
-    let folder = account.secrets_folder(&target.stack)?;
-    plan.make_hotkey(&sn17, &folder.join("hotkey"))?;
-    if let Some(policy) = &arguments.policy {
-        plan.parameters.name("Policy", sn17.policy(policy)?)?;
-    }
-    let stack = plan.carry_out(&sn17, bucket)?;
-    if let Some(file) = &arguments.prompts {
-        let list = json!({ "Filename": file, "Bucket": stack.output("BucketName")?, "Key": PROMPTS });
-        account.sdk.call("s3", "upload_file", list)?;
-        progress.say("prompts", "uploaded; the sweeper checks them within a minute, and logs what it finds");
+    let progress = Progress::shown();
+    let account = progress
+        .during("tools", "SAM CLI, which is installed at its first use", |_| arguments.target.open())?;
+    arguments.apply(source, &account, Values::new(), progress)?.conclude(&account, progress)
+}
+
+impl DeployArgs {
+    /// Deploys all stacks. `preset` has parameters that count unless the operator names them.
+    pub fn apply(
+        &self,
+        source: &dyn Source,
+        account: &Account,
+        preset: Values,
+        progress: Progress,
+    ) -> anyhow::Result<Deployed> {
+        let (name, bucket) = (&self.target.stack, self.s3_bucket.as_deref());
+        let hotkey = self.hotkey.as_deref().map(hotkey::address).transpose()?;
+        let mut plan = Plan::new(source, account, name, self.named(preset)?, progress)?;
+        anyhow::ensure!(
+            !self.weights || plan.parameters.has_chain(),
+            "--weights needs a node of the chain: add Subtensor=URL"
+        );
+        plan.fit_quotas(self.fit_quota)?;
+        plan.take_hotkey(hotkey)?;
+        let front = self.front.then(|| front::place(account, name, &self.subnets, progress)).transpose()?;
+        let (sn17, own_hotkey) = (source.sn17(progress)?, account.secrets_folder(name)?.join("hotkey"));
+        plan.make_hotkey(&sn17, &own_hotkey)?;
+        let hotkey_file =
+            self.hotkey.as_deref().map(Path::new).filter(|file| file.is_file()).unwrap_or(&own_hotkey);
+        if let Some(policy) = &self.policy {
+            plan.parameters.name("Policy", sn17.policy(policy)?)?;
+        }
+        if self.weights {
+            let secret = hotkey::upload(account, name, hotkey_file, &plan.parameters.get(HOTKEY))?;
+            plan.parameters.name(HOTKEY_SECRET, secret)?;
+        }
+        let stack = plan.carry_out(&sn17, bucket)?;
+        if let Some(file) = &self.prompts {
+            upload_prompts(account, &stack, file, progress)?;
+        }
+        let mut lines = vec![format!(
+            "operator eval \"$({} env --stack {name} --region {})\"",
+            source.command(),
+            account.region
+        )];
+        lines.extend(self.deploy_edges(source, account, &stack, progress)?);
+        if let Some(place) = front {
+            let address = front::deploy(source, account, &stack, place, bucket, progress)?;
+            let file = if hotkey_file.is_file() { hotkey_file } else { Path::new("FILE") };
+            lines.push(format!(
+                "front    {address}:4443; publish it once: sn17-weights --endpoint NODE --netuid {} --hotkey '{}' --send serve-axon --ip {address} --port 4443",
+                stack.parameter("Netuid"),
+                file.display()
+            ));
+        }
+        lines.push(format!(
+            "costs    the caps allow ${:.0} a month for the functions' time, without requests, traffic and containers; `{} pause --hard` stops it",
+            budget::ceiling(&plan.template, &plan.parameters, quotas::unreserved(account)?),
+            source.command()
+        ));
+        lines.extend(reminders(account, &stack)?);
+        let unscored = (plan.parameters.worker() == Worker::None).then_some("nothing scores");
+        Ok(Deployed { stack, sn17, untested: self.no_smoke.then_some("not wanted").or(unscored), lines })
     }
 
-    let mut lines = Vec::new();
-    if !arguments.edges.is_empty() {
-        let users = edges::deploy_users(source.root(), &account, &stack, bucket, progress)?;
-        for edge in &arguments.edges {
-            let command = edges::write_files(source.root(), &account, (&stack, &users), *edge, &folder)?;
-            lines.push(format!("edge     {command}"));
+    fn named(&self, mut preset: Values) -> anyhow::Result<Values> {
+        if let Some(file) = &self.prompts {
+            anyhow::ensure!(file.is_file(), "--prompts {} is no file", file.display());
         }
-    } else if Stack::find(&account, &edges::stack_name(&stack))?.is_some() {
-        lines.push("edge     not updated: add --edge worker or --edge spin".to_owned());
-    }
-    let url = stack.output("Url")?;
-    // An emulator's distribution has a name that no DNS knows.
-    let reached = account.emulator.map(|emulator| emulator_proxy::beside(emulator, &url)).transpose()?;
-    if reached.is_some() {
-        lines.push(
-            "note     this address is an emulator's; only `cargo xtask aws up` gives one that can be reached"
-                .to_owned(),
+        anyhow::ensure!(
+            self.policy.is_none() || self.parameters.iter().all(|(name, _)| name != "Policy"),
+            "give --policy or Policy=…, not both"
         );
+        preset.retain(|name, _| name != HOTKEY || self.hotkey.is_none());
+        preset.extend(self.parameters.iter().cloned());
+        Ok(preset)
     }
-    let access = Access {
-        url: reached.as_ref().unwrap_or(&url),
-        admin_key: &stack.secret(&account, "AdminKeySecret")?,
-    };
-    let is_tested = !arguments.no_smoke && plan.parameters.worker() != Worker::None;
-    let tested = is_tested.then(|| sn17.smoke(access, progress)).transpose();
-    if !is_tested {
-        progress.say("smoke", if arguments.no_smoke { "left out" } else { "left out, since nothing scores" });
+
+    fn deploy_edges(
+        &self,
+        source: &dyn Source,
+        account: &Account,
+        stack: &Stack,
+        progress: Progress,
+    ) -> anyhow::Result<Vec<String>> {
+        // The sweeper tells the edges of it, and they are not to wait for its next minute.
+        if !stack.parameter("ModerationUrl").is_empty()
+            && let Err(error) = stack.invoke(account, "Sweeper")
+        {
+            progress.say("warning", &format!("edges may not know of the moderation yet: {error:#}"));
+        }
+        if self.edges.is_empty() {
+            let users = Stack::find(account, &edges::stack_name(stack))?;
+            return Ok(Vec::from_iter(
+                users.map(|_| "edge     not updated: add --edge worker or --edge spin".to_owned()),
+            ));
+        }
+        let users = edges::deploy_users(source.root(), account, stack, self.s3_bucket.as_deref(), progress)?;
+        let folder = account.secrets_folder(&stack.name)?;
+        let line = |edge: &Edge| {
+            Ok(format!(
+                "edge     {}",
+                edges::write_files(source.root(), account, (stack, &users), *edge, &folder)?
+            ))
+        };
+        self.edges.iter().map(line).collect()
     }
-    // Also after a failed test: miners from the chain cannot come before the edge is deployed.
-    let key = sn17.first_key(access).inspect(|key| println!("{}", welcome(&sn17, &url, key.as_deref())));
-    println!(
-        "operator eval \"$({} env --stack {} --region {})\"",
-        source.command(),
-        stack.name,
-        account.region
-    );
-    for line in lines.into_iter().chain(reminders(&plan.parameters, &url)) {
-        println!("{line}");
+}
+
+impl Deployed {
+    /// Runs the smoke test, makes a first API key, and prints what the operator needs.
+    pub fn conclude(self, account: &Account, progress: Progress) -> anyhow::Result<()> {
+        let Self { stack, sn17, untested, lines } = self;
+        let url = stack.output("Url")?;
+        // An emulator's distribution has a name that no DNS knows.
+        let reached = account.emulator.map(|emulator| emulator_proxy::beside(emulator, &url)).transpose()?;
+        let access = Access {
+            url: reached.as_ref().unwrap_or(&url),
+            admin_key: &stack.secret(account, "AdminKeySecret")?,
+        };
+        let gateway = json!({ "FunctionName": stack.physical_id(account, "Gateway")? });
+        let is_stopped = account.sdk.call("lambda", "get_function_concurrency", gateway)?["ReservedConcurrentExecutions"]
+            == 0;
+        let untested =
+            is_stopped.then_some("the network is paused").or(untested).or_else(|| sn17.obstacle(access));
+        untested.inspect(|reason| progress.say("smoke", &format!("skipped: {reason}")));
+        let tested = untested.is_none().then(|| sn17.smoke(access, progress)).transpose();
+        // Also after a failed test: miners from the chain cannot come before the edge is deployed.
+        let key = if is_stopped { Ok(None) } else { sn17.first_key(access) };
+        let key = key.inspect(|key| println!("{}", welcome(&sn17, &url, key.as_deref())));
+        println!("{}", lines.join("\n"));
+        tested.with_context(|| {
+            format!(
+                "{url} is deployed, but its smoke test has failed (docs/runbooks/aws.md; --no-smoke skips it)"
+            )
+        })?;
+        key.map(drop)
     }
-    tested.with_context(|| {
-        format!("{url} is deployed, but its smoke test has failed (docs/runbooks/aws.md; --no-smoke leaves it out)")
-    })?;
-    key.map(drop)
+}
+
+pub fn upload_prompts(
+    account: &Account,
+    stack: &Stack,
+    file: &Path,
+    progress: Progress,
+) -> anyhow::Result<()> {
+    let list = json!({ "Filename": file, "Bucket": stack.output("BucketName")?, "Key": PROMPTS });
+    account.sdk.call("s3", "upload_file", list)?;
+    progress.say("prompts", "uploaded; the sweeper checks them within a minute, and logs what it finds");
+    Ok(())
 }
 
 /// What is left for the operator to do.
-fn reminders(parameters: &Parameters, url: &str) -> impl Iterator<Item = String> {
-    let (domains, target) = (parameters.get("Domains"), url.trim_start_matches("https://"));
-    let dns = (!domains.is_empty())
-        .then(|| format!("dns      point {domains} to {target}, by CNAME or alias records"));
-    let unheard = "warning  no address gets alarms, and there is no budget: deploy with AlarmEmail=ADDRESS";
-    dns.into_iter().chain(parameters.get("AlarmEmail").is_empty().then(|| unheard.to_owned()))
+fn reminders(account: &Account, stack: &Stack) -> anyhow::Result<Vec<String>> {
+    let (domains, url, resources) =
+        (stack.parameter("Domains"), stack.output("Url")?, stack::resources(account, &stack.name)?);
+    let topic = json!({ "TopicArn": stack.output("AlarmTopicArn")? });
+    let subscriptions = account.sdk.call("sns", "list_subscriptions_by_topic", topic).unwrap_or_default();
+    let is_confirmed =
+        |row: &serde_json::Value| row["SubscriptionArn"].as_str().is_some_and(|arn| arn.starts_with("arn:"));
+    let (is_heard, email) =
+        (crate::sdk::rows(&subscriptions["Subscriptions"]).any(is_confirmed), stack.parameter("AlarmEmail"));
+    let all = [
+        (
+            !domains.is_empty(),
+            &*format!(
+                "dns      point {domains} to {}, by CNAME or alias records",
+                url.trim_start_matches("https://")
+            ),
+        ),
+        (
+            !is_heard && email.is_empty(),
+            "warning  nobody gets alarms, and there is no budget: deploy with AlarmEmail=ADDRESS",
+        ),
+        (
+            !is_heard && !email.is_empty(),
+            &format!("warning  nobody gets alarms until {email} confirms AWS's email"),
+        ),
+        (
+            resources.contains_key("Chain") && !resources.contains_key("Weights"),
+            "warning  this stack sets no weights: add --weights, unless another machine does",
+        ),
+        (
+            account.emulator.is_some(),
+            "note     this address is an emulator's; only `cargo xtask aws up` gives one that can be reached",
+        ),
+    ]
+    .map(|(applies, line)| applies.then(|| line.to_owned()));
+    Ok(all.into_iter().flatten().collect())
 }
 
 /// `aws models`.
@@ -151,10 +279,16 @@ pub fn print_variables(target: &Target) -> anyhow::Result<()> {
     let stack = Stack::get(&account, &target.stack)?;
     let admin_key = stack.secret(&account, "AdminKeySecret")?;
     let hotkey = stack.parameters.get(HOTKEY).context("the stack is no network of sn17")?;
-    println!("export SN17_URL={}", stack.output("Url")?);
-    println!("export SN17_VALIDATOR_HOTKEY={hotkey}");
-    println!("export SN17_ADMIN_KEY='{}'", admin_key.replace('\'', r"'\''"));
+    print!("{}", variables(Access { url: &stack.output("Url")?, admin_key: &admin_key }, hotkey));
     Ok(())
+}
+
+/// The lines that tell a shell how an operator reaches a network.
+pub fn variables(Access { url, admin_key }: Access<'_>, hotkey: &str) -> String {
+    let admin_key = admin_key.replace('\'', r"'\''");
+    format!(
+        "export SN17_URL={url}\nexport SN17_VALIDATOR_HOTKEY={hotkey}\nexport SN17_ADMIN_KEY='{admin_key}'\n"
+    )
 }
 
 /// The lines with which a client begins.

@@ -96,17 +96,32 @@ pub fn write_files(
     let is_prod = network.parameters.get("Stage").is_some_and(|stage| stage == "prod");
     let environment = if is_prod { "production" } else { "staging" };
     variables.insert("SN17_STAGE".to_owned(), environment.to_owned());
+    let edge_url = network.parameter("EdgeUrl");
     fs::create_dir_all(folder)?;
     match edge {
         Edge::Worker => {
             let (source, settings_file) = (root.join("edge/worker"), folder.join("wrangler.json"));
             let shipped: toml::Table = fs::read_to_string(source.join("wrangler.toml"))?.parse()?;
-            write_secret(&settings_file, &worker_settings(json!(shipped), &source, environment, &variables))?;
+            let mut settings = worker_settings(json!(shipped), &source, environment, &variables);
+            let own_name = format!("{}-{}-edge", network.name.to_lowercase(), account.region);
+            address_worker(
+                &mut settings["env"][environment],
+                &read_json(&settings_file)["env"][environment],
+                &own_name,
+                edge_url,
+            );
+            if is_built(&source)
+                && let Some(settings) = settings.as_object_mut()
+            {
+                settings.remove("build");
+            }
+            write_secret(&settings_file, &settings)?;
             let file = folder.join("worker-secrets.json");
             secrets.extend(access_key(account, &users.output("WorkerUser")?, &file)?);
             write_secret(&file, &json!(secrets))?;
             Ok(format!(
-                "cd edge/worker && npx wrangler deploy --config {} --env {environment} --secrets-file {}",
+                "cd '{}' && npx wrangler deploy --config '{}' --env {environment} --secrets-file '{}'",
+                source.display(),
                 settings_file.display(),
                 file.display()
             ))
@@ -114,10 +129,43 @@ pub fn write_files(
         Edge::Spin => {
             let file = folder.join("spin.json");
             secrets.extend(access_key(account, &users.output("SpinUser")?, &file)?);
+            // The operator may have added it, for a second edge.
+            variables.extend(
+                read_json(&file)["sn17_edge_url"]
+                    .as_str()
+                    .map(|url| ("SN17_EDGE_URL".to_owned(), url.to_owned())),
+            );
             let all = variables.into_iter().chain(secrets).map(|(name, value)| (name.to_lowercase(), value));
             write_secret(&file, &Value::from_iter(all))?;
-            Ok(format!("cd edge/spin && spin up --build --variable @{}", file.display()))
+            let source = root.join("edge/spin");
+            let start = if is_built(&source) {
+                "spin up"
+            } else {
+                "rustup target add wasm32-wasip2 && spin up --build"
+            };
+            Ok(format!("cd '{}' && {start} --variable '@{}'", source.display(), file.display()))
         }
+    }
+}
+
+/// A release archive has the edges built, and no source.
+fn is_built(edge: &Path) -> bool {
+    !edge.join("Cargo.toml").exists()
+}
+
+fn read_json(file: &Path) -> Value {
+    fs::read(file).ok().and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default()
+}
+
+/// Gives a Worker its name and address. A Cloudflare account has one Worker of each name, and an `earlier` one keeps its own.
+fn address_worker(environment: &mut Value, earlier: &Value, name: &str, edge_url: &str) {
+    environment["name"] = json!(earlier["name"].as_str().unwrap_or(name));
+    if environment["workers_dev"] == true || environment.get("routes").is_some() {
+        return;
+    }
+    match edge_url.split('/').nth(2).filter(|host| !host.ends_with(".workers.dev")) {
+        Some(host) => environment["routes"] = json!([{ "pattern": host, "custom_domain": true }]),
+        None => environment["workers_dev"] = json!(true),
     }
 }
 
@@ -187,6 +235,21 @@ mod tests {
         assert_eq!(production["vars"]["SN17_POLICY"], r#"{"a": 1}"#);
         assert_eq!(production["triggers"], json!(shipped)["env"]["production"]["triggers"]);
         assert!(settings["env"].get("staging").is_none());
+    }
+
+    #[test]
+    fn a_worker_has_its_own_name_and_an_address() {
+        let addressed = |earlier, url| {
+            let mut environment = json!({ "name": "sn17-edge" });
+            address_worker(&mut environment, &earlier, "own", url);
+            environment
+        };
+        let routes = json!([{ "pattern": "edge.example", "custom_domain": true }]);
+        assert_eq!(
+            addressed(Value::Null, "https://edge.example/"),
+            json!({ "name": "own", "routes": routes })
+        );
+        assert_eq!(addressed(json!({ "name": "old" }), ""), json!({ "name": "old", "workers_dev": true }));
     }
 
     #[test]

@@ -38,7 +38,7 @@ pub(crate) fn choose(
 }
 
 /// What the scorers of a stack have noted, if anything.
-pub(crate) fn noted(account: &Account, stack: &str) -> anyhow::Result<Option<String>> {
+pub fn noted(account: &Account, stack: &str) -> anyhow::Result<Option<String>> {
     let stack = Stack::get(account, stack)?;
     let key = json!({ "pk": { "S": RECORDS }, "sk": { "S": "only" } });
     let read = json!({ "TableName": stack.output("TableName")?, "Key": key, "ConsistentRead": true });

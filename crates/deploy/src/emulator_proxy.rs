@@ -1,7 +1,8 @@
 //! What makes the deployed network one plain address: passes requests on under the distribution's host name.
 //!
 //! The engine tells deployments apart by the header `host`, which an unmodified miner cannot be told to send: it is given
-//! an address and a port. Nothing else is changed on the way, except that a connection takes one request.
+//! an address and a port. Nothing else is changed on the way, except that a connection takes one request, and that
+//! admin requests count as HTTPS unless they say otherwise: they stay on this machine.
 
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -71,6 +72,11 @@ fn read_head(client: &mut impl BufRead) -> io::Result<Vec<u8>> {
 fn with_host(head: &[u8], host: &str) -> Vec<u8> {
     let mut lines = head.split_inclusive(|byte| *byte == b'\n');
     let mut rewritten = lines.next().unwrap_or_default().to_vec();
+    let is_admin =
+        rewritten.split(|byte| *byte == b' ').nth(1).is_some_and(|path| path.starts_with(b"/admin/"));
+    if is_admin && !lines.clone().any(|line| line.to_ascii_lowercase().starts_with(b"x-forwarded-proto:")) {
+        rewritten.extend(b"x-forwarded-proto: https\r\n");
+    }
     rewritten.extend(format!("host: {host}\r\nconnection: close\r\n").bytes());
     let is_replaced = |line: &[u8]| {
         let name = line.split(|byte| *byte == b':').next().unwrap_or_default();

@@ -1,11 +1,13 @@
-//! The validator's hotkey of a deployment. The stack gets only its address.
+//! The validator's hotkey of a deployment. The stack gets only its address, unless it sets weights.
 
 use std::path::Path;
 
 use anyhow::Context;
 use fs_err as fs;
-use serde_json::Value;
+use serde_json::{Value, json};
 
+use crate::account::Account;
+use crate::sdk;
 use crate::sn17::Sn17;
 
 /// The address that `--hotkey` means: itself, or that of a hotkey's file.
@@ -31,6 +33,24 @@ pub(crate) fn own(sn17: &Sn17, file: &Path) -> anyhow::Result<(String, bool)> {
         sn17.new_hotkey(file)?;
     }
     Ok((in_file(file)?, is_new))
+}
+
+/// Puts the file of the hotkey `address` into Secrets Manager; the secret's ARN.
+pub(crate) fn upload(account: &Account, stack: &str, file: &Path, address: &str) -> anyhow::Result<String> {
+    let content: Value =
+        fs::read(file).ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+    let has_secret =
+        ["secretSeed", "secretPhrase", "privateKey"].iter().any(|name| content[name].is_string());
+    anyhow::ensure!(
+        has_secret && content["ss58Address"] == address,
+        "--weights needs the unencrypted file of the hotkey {address}, which {} is not: name it with --hotkey FILE",
+        file.display()
+    );
+    // With the address in its name, no other hotkey replaces it.
+    let name = format!("sn17/{stack}/hotkey/{address}");
+    let secret = json!({ "Name": name, "SecretString": content.to_string() });
+    account.sdk.call_unless("ResourceExistsException", "secretsmanager", "create_secret", secret)?;
+    sdk::text(&account.sdk.call("secretsmanager", "describe_secret", json!({ "SecretId": name }))?, "/ARN")
 }
 
 fn in_file(file: &Path) -> anyhow::Result<String> {

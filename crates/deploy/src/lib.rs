@@ -6,16 +6,21 @@
 
 pub mod account;
 pub mod architecture;
+mod budget;
+pub mod delete;
 pub mod deploy;
 pub mod edges;
-mod edition;
+pub mod edition;
 pub mod emulator_proxy;
+mod front;
 mod hotkey;
+mod image;
 pub mod models;
 pub mod parameters;
 pub mod plan;
 pub mod progress;
 mod quotas;
+pub mod release;
 pub mod revision;
 pub mod sam;
 pub mod sdk;

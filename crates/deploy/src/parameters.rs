@@ -7,6 +7,9 @@ use serde_json::Value;
 
 use crate::sdk::rows;
 
+/// The parameter with which a stack sets weights.
+pub(crate) const HOTKEY_SECRET: &str = "WeightsHotkeySecretArn";
+
 /// Values by their names.
 pub type Values = BTreeMap<String, String>;
 
@@ -54,7 +57,16 @@ impl Parameters {
             "Domains need a CertificateArn of us-east-1, whatever the stack's region: request one with `aws acm \
              request-certificate --region us-east-1`"
         );
+        anyhow::ensure!(
+            parameters.get(HOTKEY_SECRET).is_empty() || parameters.has_chain(),
+            "weights need a node of the chain: add Subtensor=URL, or stop setting them with {HOTKEY_SECRET}="
+        );
         Ok(parameters)
+    }
+
+    /// CloudFormation hides the stack's own value, which then counts as a node.
+    pub(crate) fn has_chain(&self) -> bool {
+        !matches!(self.get("Subtensor").as_str(), "" | "none")
     }
 
     /// Sets one that the operator has named, if the template takes it.

@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::Context;
 use clap::ValueEnum;
 use fs_err as fs;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::account::Account;
 use crate::architecture::Architecture;
@@ -13,11 +13,10 @@ use crate::parameters::{Parameters, Values, Worker};
 use crate::progress::Progress;
 use crate::revision::REVISION;
 use crate::sam::Change;
-use crate::sdk::Refusal;
 use crate::sn17::Sn17;
 use crate::source::{Code, Source};
 use crate::stack::Stack;
-use crate::{edition, hotkey, models, quotas, revision, sam};
+use crate::{budget, edition, hotkey, models, quotas, revision, sam};
 
 /// The parameter that every network's stack has.
 pub const HOTKEY: &str = "ValidatorHotkey";
@@ -52,11 +51,23 @@ impl<'a> Plan<'a> {
             );
         }
         let template = account.sdk.template(&source.root().join("template.yaml"))?;
+        anyhow::ensure!(
+            !account.lacks("AWS::Lambda::Url"),
+            "CloudFormation cannot make function URLs in {}: choose another region, such as us-east-1 or eu-central-1",
+            account.region
+        );
+        if account.lacks("AWS::Budgets::Budget") {
+            named.insert(budget::IN_STACK.to_owned(), "false".to_owned());
+        }
         let present = Stack::settle(account, stack, Some(HOTKEY), progress)?;
         progress.say(
             "stack",
             &format!("{stack} will be {}", if present.is_some() { "updated" } else { "created" }),
         );
+        // Lambda may refuse to publish the version of a failed update once more.
+        if let Some(failed) = present.as_ref().filter(|stack| stack.status == "UPDATE_ROLLBACK_COMPLETE") {
+            named.entry(REVISION.to_owned()).or_insert_with(|| failed.updated.clone());
+        }
         let mut parameters =
             Parameters::new(&template, present.map(|stack| stack.parameters).unwrap_or_default(), named)?;
         edition::choose(&mut parameters, || edition::noted(account, stack))?;
@@ -114,26 +125,21 @@ impl<'a> Plan<'a> {
         let code = Code { architecture: self.architecture()?, has_scorer: worker == Worker::Lambda };
         let template = &self.source.template(code, temporary.path(), progress)?;
         if matches!(worker, Worker::Cpu | Worker::Gpu) {
-            self.provide_role_of_ecs();
+            account.provide_role_of_ecs(progress);
         }
         let mut parameters = self.parameters.set.clone();
         parameters.insert(REVISION.to_owned(), revision::of(template, &self.parameters, &secrets)?);
         sam::deploy(account, Change { stack, template, parameters: &parameters, bucket }, progress)?;
         let stack = Stack::get(account, stack)?;
+        let is_prod = |parameters: &Parameters| parameters.get("Stage") == "prod";
+        if is_prod(&self.parameters) || self.parameters.before().as_ref().is_some_and(is_prod) {
+            stack.protect(account, is_prod(&self.parameters))?;
+        }
+        budget::apply(account, &stack.name, &self.parameters)?;
         if let Some(folder) = models {
             models::upload(account, &folder, &stack.output("ModelsUri")?, progress)?;
         }
         Ok(stack)
-    }
-
-    /// ECS makes this role with an account's first cluster, and may then fail because the role is not ready yet.
-    fn provide_role_of_ecs(&self) {
-        let input = json!({ "AWSServiceName": "ecs.amazonaws.com" });
-        if let Err(error) = self.account.sdk.call("iam", "create_service_linked_role", input)
-            && !Refusal::of(&error).is_some_and(|refusal| refusal.message.contains("has been taken"))
-        {
-            self.progress.say("account", &format!("ECS is left to make its own role: {error:#}"));
-        }
     }
 
     fn architecture(&self) -> anyhow::Result<Architecture> {

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 
 /// A long step says after this how far it is.
-const INTERVAL: Duration = Duration::from_secs(15);
+const INTERVAL: Duration = Duration::from_secs(10);
 
 /// Lines on standard error, each with the time since the start.
 #[derive(Clone, Copy, Debug)]

@@ -13,7 +13,9 @@ const FOR_EFFECTS: u64 = 2;
 /// What a large account gets as `ScorerConcurrency`: some four submissions a second.
 const SCORERS_PROPOSED_MAX: u64 = 16;
 /// Miners that the template lets wait where they share their executions with the scorer, unless `WaitingMiners` is set.
-const WAITING_MINERS: u64 = 4;
+const WAITING_MINERS: u64 = 2;
+/// Executions of a shared pool that are then left to `gateway`.
+const FOR_GATEWAY: u64 = 2;
 /// The parameters that depend on Lambda's concurrency.
 const FITTED: [&str; 3] = ["GatewayConcurrency", "MinerConcurrency", "ScorerConcurrency"];
 /// Processors of one container worker, on Fargate and on the smallest instance with a GPU.
@@ -37,9 +39,7 @@ const GPU_SPOT: Quota =
 /// Sets the open parameters to what fits the account, with `anew` also those that the stack has; what the operator should
 /// know. An error says what to ask for.
 pub(crate) fn fit(account: &Account, parameters: &mut Parameters, anew: bool) -> anyhow::Result<Vec<String>> {
-    let settings = account.sdk.call("lambda", "get_account_settings", json!({}))?;
-    let unreserved = settings["AccountLimit"]["UnreservedConcurrentExecutions"].as_u64();
-    let mut notes = fit_concurrency(unreserved.context("Lambda does not tell its quota")?, parameters, anew)?;
+    let mut notes = fit_concurrency(unreserved(account)?, parameters, anew)?;
     let quotas: &[Quota] = match parameters.worker() {
         Worker::Cpu => &[FARGATE],
         Worker::Gpu => &[GPU, GPU_SPOT],
@@ -52,6 +52,14 @@ pub(crate) fn fit(account: &Account, parameters: &mut Parameters, anew: bool) ->
         notes.push(quota.check(answer["Quota"]["Value"].as_f64(), is_running)?);
     }
     Ok(notes)
+}
+
+/// Executions that no function of the account has reserved.
+pub(crate) fn unreserved(account: &Account) -> anyhow::Result<u64> {
+    let settings = account.sdk.call("lambda", "get_account_settings", json!({}))?;
+    settings["AccountLimit"]["UnreservedConcurrentExecutions"]
+        .as_u64()
+        .context("Lambda does not tell its quota")
 }
 
 /// Executions that a stack reserves.
@@ -114,7 +122,7 @@ fn shared_needed(parameters: &Parameters) -> u64 {
         return 0;
     }
     let waiting = match (parameters.number("MinerConcurrency"), parameters.number("WaitingMiners")) {
-        (0, 0) => WAITING_MINERS,
+        (0, 0) => WAITING_MINERS + FOR_GATEWAY,
         (0, named) => named,
         _ => 0,
     };

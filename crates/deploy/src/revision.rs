@@ -51,7 +51,8 @@ pub fn changed_secrets(
 ) -> anyhow::Result<Vec<String>> {
     let mut ids = ["JudgeKeySecretArn", "ModerationKeySecretArn"].map(|name| parameters.get(name)).to_vec();
     if parameters.before().is_some() {
-        ids.push(Stack::get(account, stack)?.output("AdminKeySecretArn")?);
+        let stack = Stack::get(account, stack)?;
+        ids.extend([stack.output("AdminKeySecretArn")?, stack.physical_id(account, "ApiKeySecret")?]);
     }
     let mut current = Vec::new();
     for id in ids.iter().filter(|id| !id.is_empty()) {

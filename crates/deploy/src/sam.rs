@@ -17,7 +17,8 @@ use crate::stack::{self, CHANGE_LIMIT, Stack};
 /// The stack that the SAM CLI makes for the bucket that it uploads to.
 const BUCKET_STACK: &str = "aws-sam-cli-managed-default";
 /// Words in AWS's reasons, and what to do about them.
-const ADVICE: [(&str, &str); 7] = [
+const ADVICE: [(&str, &str); 8] = [
+    ("KMS validation error", "AWS is still making this account's key for DynamoDB: wait a minute"),
     (
         "must be verified before you can add new CloudFront",
         "AWS has not verified this account for CloudFront yet: ask for that in a free case of the kind \"Account and \

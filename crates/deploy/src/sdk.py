@@ -1,4 +1,4 @@
-"""AWS's SDK for xtask: one request a line on standard input, one answer a line on standard output, all JSON.
+"""AWS's SDK for deployments: one request a line on standard input, one answer a line on standard output, all JSON.
 
 It runs in the environment of the SAM CLI, so both find the same credentials and endpoints. A request names a
 `service`, an `operation` and its `input` as boto3 does. Its answer has `output` or `error`; lines with `sent` may come
@@ -45,8 +45,15 @@ def read_template(path: str) -> object:
 
 
 def answer(service: str, operation: str, given: dict[str, Any]) -> object:
+    if (service, operation) == ("local", "credentials"):
+        return shared_session().get_credentials().get_frozen_credentials()._asdict()
     if service == "local":
         return read_template(**given) if operation == "template" else shared_session().region_name
+    if operation == "upload_layer_part":
+        given["layerPartBlob"] = bytes.fromhex(given["layerPartBlob"])
+    if operation == "invoke":
+        invoked = client(service).invoke(**given)
+        return invoked | {"Payload": json.loads(invoked["Payload"].read() or "null")}
     if operation == "upload_file":
         return client(service).upload_file(**given, Callback=lambda count: say(sent=count))
     # boto3 adds `download_file` to the operations of S3, and `can_paginate` does not know it.

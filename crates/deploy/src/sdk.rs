@@ -52,6 +52,20 @@ impl Sdk {
         self.call_with(service, operation, input, |_| {})
     }
 
+    /// As [`Sdk::call`], but a refusal with this code is the answer null.
+    pub fn call_unless(
+        &self,
+        code: &str,
+        service: &str,
+        operation: &str,
+        input: Value,
+    ) -> anyhow::Result<Value> {
+        match self.call(service, operation, input) {
+            Err(error) if Refusal::of(&error).is_some_and(|refusal| refusal.code == code) => Ok(Value::Null),
+            answer => answer,
+        }
+    }
+
     /// As [`Sdk::call`], and tells `sent` how the upload of a file goes on.
     pub fn call_with(
         &self,

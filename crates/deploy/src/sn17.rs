@@ -16,8 +16,8 @@ const ANSWER_LIMIT: Duration = Duration::from_secs(300);
 /// More than the smoke test gives itself.
 const SMOKE_LIMIT: Duration = Duration::from_secs(1200);
 /// The owner of the first API key, and that of the smoke test's, which a run that was broken off may leave.
-const FIRST_OWNER: &str = "first";
-const SMOKE_OWNER: &str = "smoke";
+pub const FIRST_OWNER: &str = "first";
+pub const SMOKE_OWNER: &str = "smoke";
 
 #[derive(Clone, Debug)]
 pub struct Sn17 {
@@ -70,6 +70,17 @@ impl Sn17 {
             })?;
         anyhow::ensure!(finished.is_success, "{}", reason(&finished.stderr));
         Ok(())
+    }
+
+    /// Why the smoke test's task would get no result, if that is known.
+    pub fn obstacle(&self, access: Access<'_>) -> Option<&'static str> {
+        let status = answer(self.operator(access).args(["status", "--json", "--url", access.url])).ok()?;
+        let status: Value = serde_json::from_str(&status).ok()?;
+        let is_idle = status["miners"] != 0 && status["active_miners"] == 0;
+        status
+            .get("mode")
+            .map(|_| "the network is paused")
+            .or(is_idle.then_some("no registered miner is active"))
     }
 
     /// Makes an API key, unless the network has one.

@@ -27,6 +27,9 @@ pub trait Source: std::fmt::Debug {
 
     fn sn17(&self, progress: Progress) -> anyhow::Result<Sn17>;
 
+    /// The front's program, linked statically for arm64.
+    fn redirector(&self, progress: Progress) -> anyhow::Result<PathBuf>;
+
     /// A `template.yaml` whose functions are where it names them. It may be written to `temporary`.
     fn template(&self, code: Code, temporary: &Path, progress: Progress) -> anyhow::Result<PathBuf>;
 }

@@ -21,6 +21,8 @@ pub struct Stack {
     pub status: String,
     pub parameters: Values,
     outputs: Values,
+    is_protected: bool,
+    pub(crate) updated: String,
 }
 
 /// What a status means for whoever wants to deploy.
@@ -50,6 +52,8 @@ impl Stack {
             status: sdk::text(stack, "/StackStatus")?,
             parameters: pairs(&stack["Parameters"], "ParameterKey", "ParameterValue"),
             outputs: pairs(&stack["Outputs"], "OutputKey", "OutputValue"),
+            is_protected: stack["EnableTerminationProtection"] == true,
+            updated: stack["LastUpdatedTime"].to_string(),
         }))
     }
 
@@ -114,6 +118,32 @@ impl Stack {
         })
     }
 
+    /// Switches termination protection on or off.
+    pub(crate) fn protect(&self, account: &Account, is_on: bool) -> anyhow::Result<()> {
+        if self.is_protected != is_on {
+            let input = json!({ "StackName": self.name, "EnableTerminationProtection": is_on });
+            account.sdk.call("cloudformation", "update_termination_protection", input)?;
+        }
+        Ok(())
+    }
+
+    /// Calls one of its scheduled functions now; its answer.
+    pub fn invoke(&self, account: &Account, function: &str) -> anyhow::Result<Value> {
+        let input = json!({ "FunctionName": self.physical_id(account, function)?, "Qualifier": "live", "Payload": "{}" });
+        let mut answer = account.sdk.call("lambda", "invoke", input)?;
+        let reason = answer["Payload"]["errorMessage"].as_str().unwrap_or("see its log");
+        anyhow::ensure!(
+            answer.get("FunctionError").is_none(),
+            "the function {function} has failed: {reason}"
+        );
+        Ok(answer["Payload"].take())
+    }
+
+    /// Empty if its template has no such parameter.
+    pub fn parameter(&self, name: &str) -> &str {
+        self.parameters.get(name).map_or("", String::as_str)
+    }
+
     pub fn output(&self, name: &str) -> anyhow::Result<String> {
         let output = self.outputs.get(name).cloned();
         output.with_context(|| {
@@ -132,7 +162,7 @@ impl Stack {
         account.sdk.call("lambda", "get_function_configuration", input)
     }
 
-    fn physical_id(&self, account: &Account, logical_id: &str) -> anyhow::Result<String> {
+    pub fn physical_id(&self, account: &Account, logical_id: &str) -> anyhow::Result<String> {
         let input = json!({ "StackName": self.name, "LogicalResourceId": logical_id });
         let resource = account.sdk.call("cloudformation", "describe_stack_resource", input)?;
         sdk::text(&resource, "/StackResourceDetail/PhysicalResourceId")

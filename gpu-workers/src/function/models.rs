@@ -22,8 +22,7 @@ use crate::edition;
 pub const AGAIN_SECS: u64 = 60;
 /// The message of the log line that an alarm of the template counts.
 pub const NO_MODELS: &str = "the scoring function has no models";
-const ADVICE: &str =
-    "Run `cargo xtask aws deploy`, which uploads them. Submissions and duels wait meanwhile.";
+const ADVICE: &str = "Run `sn17-aws deploy`, which uploads them. Submissions and duels wait meanwhile.";
 
 /// A scorer and the built-in judge over one scoring process, whose models come from the bucket.
 #[derive(Debug)]

@@ -47,6 +47,19 @@ fn the_pages_files_are_cached_and_nothing_that_is_private_or_an_error() {
 }
 
 #[test]
+fn public_pages_are_cached_for_a_minute_by_the_host_in_their_links() {
+    let template = Template::load(ROOT);
+    let policy = &template.properties("PublicPages")["CachePolicyConfig"];
+    assert_eq!([&policy["MinTTL"], &policy["DefaultTTL"], &policy["MaxTTL"]], [0, 0, 60]);
+    let key = &policy["ParametersInCacheKeyAndForwardedToOrigin"];
+    assert_eq!(
+        key["HeadersConfig"]["Headers"],
+        json!(["forwarded", "x-forwarded-host", "x-forwarded-port", "x-sn17-host"])
+    );
+    assert_eq!(key["QueryStringsConfig"]["QueryStringBehavior"], "all");
+}
+
+#[test]
 fn requests_reach_the_function_that_answers_them() {
     let template = Template::load(ROOT);
     let distribution = &template.properties("Distribution")["DistributionConfig"];
@@ -60,11 +73,19 @@ fn requests_reach_the_function_that_answers_them() {
     assert_eq!(distribution["DefaultCacheBehavior"]["TargetOriginId"], "gateway");
     for behaviour in behaviours.iter().chain([&distribution["DefaultCacheBehavior"]]) {
         // Miners speak plain HTTP.
-        assert_eq!(behaviour["ViewerProtocolPolicy"], "allow-all");
+        let path = behaviour["PathPattern"].as_str().unwrap_or_default();
+        assert_eq!(
+            behaviour["ViewerProtocolPolicy"],
+            if path == "/admin/*" { "https-only" } else { "allow-all" }
+        );
         if behaviour["PathPattern"] == PAGE_FILES {
             continue;
         }
-        assert_eq!(behaviour["CachePolicyId"], CACHING_DISABLED);
+        let is_public = ["/s/*", "/duels*", "/leaderboard*", "/oembed"].contains(&path);
+        assert_eq!(
+            behaviour["CachePolicyId"],
+            if is_public { json!({ "Ref": "PublicPages" }) } else { json!(CACHING_DISABLED) }
+        );
         assert_eq!(
             behaviour["FunctionAssociations"],
             json!([{ "EventType": "viewer-request", "FunctionARN": { "Fn::GetAtt": ["BodyLimit", "FunctionARN"] } }])

@@ -57,7 +57,7 @@ fn the_front_keeps_its_address_and_port() {
     for (id, address) in template.of_type("AWS::EC2::EIP") {
         assert_eq!(
             (&address["DeletionPolicy"], &address["UpdateReplacePolicy"]),
-            (&json!("Retain"), &json!("Retain")),
+            (&json!("RetainExceptOnCreate"), &json!("Retain")),
             "{id}"
         );
     }

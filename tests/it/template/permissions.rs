@@ -235,6 +235,10 @@ fn secrets_and_calendars_are_for_those_who_need_them() {
         holders("secretsmanager:GetSecretValue", json!({ "Ref": "ModerationKeySecretArn" })),
         ["Gateway"]
     );
+    assert_eq!(
+        holders("secretsmanager:GetSecretValue", json!({ "Ref": "WeightsHotkeySecretArn" })),
+        ["Weights"]
+    );
     assert_eq!(holders("dynamodb:Query", sub("${Table.Arn}/index/due")), ["Sweeper"]);
     assert_eq!(holders("dynamodb:PutItem", arn("Table")), ["Gateway", "Miner", "Sweeper", "Scorer", "Chain"]);
     // Only operators remove keys, only they and the chain remove miners, and only clients' tasks have quotas.

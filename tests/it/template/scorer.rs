@@ -77,8 +77,8 @@ fn waiting_miners_leave_executions_to_their_verdicts() {
     };
     let unreserved = ("MinerConcurrency", "0");
     let scorers = 2 * template.parameter("ScorerConcurrency")["Default"].as_u64().unwrap();
-    // One each for dispatch and the sweeper.
-    assert!((1..=NEW_ACCOUNT - scorers - 2).contains(&waiting(&[unreserved])));
+    // One each for dispatch and the sweeper, and two for the gateway.
+    assert!((1..=NEW_ACCOUNT - scorers - 4).contains(&waiting(&[unreserved])));
     assert_eq!([waiting(&[]), waiting(&[unreserved, IMAGE])], [0, 0]);
     assert_eq!(waiting(&[unreserved, ("WaitingMiners", "40")]), 40);
 }

@@ -17,7 +17,7 @@ use crate::workspace::Workspace;
 use crate::{process, tools};
 
 /// The programs of the package `sn17-functions`.
-pub(super) const FUNCTIONS: [&str; 5] = ["gateway", "miner", "dispatch", "sweeper", "chain"];
+pub(super) const FUNCTIONS: [&str; 6] = ["gateway", "miner", "dispatch", "sweeper", "chain", "weights"];
 /// The program of the scoring function.
 pub(super) const SCORER: &str = "scorer";
 /// The folder of their folders, from the template's.
@@ -55,7 +55,7 @@ pub(crate) struct BuildArgs {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(super) enum Part {
-    /// The five functions that serve requests and keep time.
+    /// All functions but the scorer.
     Functions,
     /// The function that scores and judges, with ONNX Runtime.
     Scorer,
@@ -82,6 +82,23 @@ pub(super) fn run(workspace: &Workspace, arguments: &BuildArgs) -> anyhow::Resul
         }
     }
     Ok(())
+}
+
+/// A function's folder, from the template's.
+pub(super) fn code_folder(function: &str) -> String {
+    if function == SCORER { SCORER_FOLDER.to_owned() } else { format!("{FUNCTIONS_FOLDER}/{function}") }
+}
+
+/// Builds the front's program. With musl it needs no other file in its image.
+pub(super) fn redirector(workspace: &Workspace) -> anyhow::Result<PathBuf> {
+    const TARGET: &str = "aarch64-unknown-linux-musl";
+    rustup::add_target(TARGET)?;
+    let folder = workspace.keep().join("front");
+    let mut build =
+        workspace.cargo(&["lambda", "build", "--locked", "--target", TARGET, "--profile", PROFILE]);
+    build.args(["--package", "sn17-redirector", "--lambda-dir"]).arg(&folder);
+    compile(build.env("PATH", tools::path_with(&[&tools(Architecture::Arm64)?])?))?;
+    Ok(folder.join("redirector/bootstrap"))
 }
 
 /// Installs what the builds need.

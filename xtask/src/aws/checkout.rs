@@ -1,6 +1,8 @@
 //! This clone of the repository as the source of a deployment.
 
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use clap::ValueEnum;
 use sn17_deploy::account::Account;
@@ -10,7 +12,7 @@ use sn17_deploy::sn17::Sn17;
 use sn17_deploy::source::{Code, Source};
 
 use super::build::{self, Part};
-use super::dev_build;
+use super::{dev_build, release};
 use crate::workspace::Workspace;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -32,6 +34,45 @@ pub(crate) struct Checkout<'a> {
 impl<'a> Checkout<'a> {
     pub(super) const fn dev(workspace: &'a Workspace) -> Self {
         Self { workspace, build: Build::Dev }
+    }
+
+    /// Writes all that `sn17-aws` deploys, into the folder above that program's own.
+    pub(crate) fn write_release(self, root: &Path, progress: Progress) -> anyhow::Result<()> {
+        let (workspace, folder) = (self.workspace, &build::emptied(root.join(sn17_deploy::release::FOLDER))?);
+        let architecture = Architecture::Arm64;
+        self.template(Code { architecture, has_scorer: true }, folder, progress)?;
+        if self.build != Build::Dev {
+            let write_zip = |function: &str, zip: &Path| {
+                release::zip(&workspace.root.join(build::code_folder(function)), zip, 9)
+            };
+            release::lay_out(workspace, folder, architecture, write_zip)?;
+        }
+        release::add_front_and_edges(workspace, folder, &self.redirector(progress)?)
+    }
+
+    /// Runs a command of `sn17-aws`, which needs AWS's SDK; whether it has succeeded.
+    pub(super) fn forward(self, command: &str, arguments: &[OsString]) -> anyhow::Result<bool> {
+        let (workspace, progress) = (self.workspace, Progress::shown());
+        let sn17 = if self.build == Build::Dev {
+            self.sn17(progress)?
+        } else {
+            build::compile(&mut workspace.cargo(&[
+                "build",
+                "--profile",
+                "quick",
+                "--package",
+                "sn17-aws-cli",
+            ]))?;
+            Self { build: Build::Done, ..self }.sn17(progress)?
+        };
+        if command == "restore" {
+            self.write_release(&workspace.target, progress)?;
+        }
+        Ok(Command::new(sn17.program.with_file_name("sn17-aws"))
+            .arg(command)
+            .args(arguments)
+            .status()?
+            .success())
     }
 }
 
@@ -68,6 +109,14 @@ impl Source for Checkout<'_> {
         // The README's own build, which an operator is likely to have.
         build::compile(&mut workspace.cargo(&["build", "--profile", "quick", "--package", "sn17-cli"]))?;
         Ok(Sn17 { program: workspace.target.join("quick/sn17") })
+    }
+
+    fn redirector(&self, progress: Progress) -> anyhow::Result<PathBuf> {
+        if self.build == Build::Dev {
+            return Ok(self.workspace.program("redirector"));
+        }
+        progress.say("build", "the redirector");
+        build::redirector(self.workspace)
     }
 
     fn template(&self, code: Code, temporary: &Path, progress: Progress) -> anyhow::Result<PathBuf> {

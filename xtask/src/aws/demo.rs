@@ -15,6 +15,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use sn17_deploy::account::Account;
+use sn17_deploy::architecture::Architecture;
 use sn17_deploy::progress::Progress;
 use sn17_deploy::sdk;
 use sn17_deploy::stack::resources;
@@ -24,12 +25,14 @@ use super::checks::NEW_ACCOUNT;
 use super::deployment::{Outputs, Setup};
 use super::engine::FUNCTIONS_LOG;
 use super::local::Local;
-use super::{dev_build, engine};
+use super::{checkout, dev_build, engine};
 use crate::edge::Build;
 use crate::edge::kind::Edge;
 use crate::process;
 use crate::report::Report;
+use crate::report::{IN_FULL, Skipped};
 use crate::test::build::Lints;
+use crate::tools::debian;
 use crate::workspace::Workspace;
 
 /// Short cooldowns, tasks that wait for both miners however slow the machine is, and a duel at the next matchmaking. The
@@ -48,6 +51,9 @@ pub(crate) struct DemoArgs {
     /// Let clients and miners use this edge in place of the functions.
     #[arg(long)]
     edge: Option<Edge>,
+    /// Which functions are deployed. Shipped ones for arm64 run under Debian's qemu-user.
+    #[arg(long, default_value = "dev")]
+    build: checkout::Build,
     /// Folder for the results.
     #[arg(long, value_name = "DIR", default_value = "sn17-demo")]
     out: PathBuf,
@@ -70,7 +76,7 @@ pub(super) fn run(workspace: &Workspace, arguments: &DemoArgs) -> anyhow::Result
     for signal in [SIGHUP, SIGINT, SIGTERM] {
         signal_hook::flag::register(signal, Arc::clone(&is_stopped)).context("cannot listen for signals")?;
     }
-    let network = Network::deploy(workspace, progress)?;
+    let network = Network::deploy(workspace, arguments.build, progress)?;
     let is_well = network.journey(build.as_ref(), &arguments.out, |journey| {
         journey.args(arguments.open.then_some("--open")).args(arguments.json.then_some("--json"));
         run_until(journey, &is_stopped)
@@ -84,11 +90,40 @@ pub(super) fn run(workspace: &Workspace, arguments: &DemoArgs) -> anyhow::Result
 /// The journey as a test, through an edge or else through the functions. It has a deployment of its own, as `aws demo` has.
 pub(super) fn test(workspace: &Workspace, edge: Option<&Build>, report: &Report) {
     let host = edge.map_or("lambda", Build::name);
-    report.check(&format!("aws demo, {host}"), || {
-        let network = Network::deploy(workspace, Progress::hidden())?;
-        let run = |journey: &mut Command| process::succeed(journey.arg("--json"), JOURNEY_LIMIT);
-        check(&network.journey(edge, &network.local.folder().join(host), run)?)
+    report.check(&format!("aws demo, {host}"), || play(workspace, checkout::Build::Dev, edge, host));
+}
+
+/// The journey on the functions as they are shipped.
+pub(super) fn test_shipped(workspace: &Workspace, report: &Report) {
+    report.check("aws demo, shipped zips", || {
+        anyhow::ensure!(workspace.is_full, Skipped(IN_FULL.to_owned()));
+        play(workspace, checkout::Build::Shipped, None, "shipped")
     });
+}
+
+fn play(
+    workspace: &Workspace,
+    build: checkout::Build,
+    edge: Option<&Build>,
+    name: &str,
+) -> anyhow::Result<()> {
+    let network = Network::deploy(workspace, build, Progress::hidden())?;
+    let run = |journey: &mut Command| process::succeed(journey.arg("--json"), JOURNEY_LIMIT);
+    check(&network.journey(edge, &network.local.folder().join(name), run)?)
+}
+
+/// The words before a program for arm64 with which a shell runs it.
+fn qemu() -> anyhow::Result<String> {
+    let paths = ["usr/bin/qemu-aarch64-static", "usr/aarch64-linux-gnu/lib/libc.so.6"];
+    let root = if paths.iter().all(|path| Path::new("/").join(path).exists()) {
+        PathBuf::from("/")
+    } else {
+        debian::unpacked(&["qemu-user-static", "libc6-arm64-cross"], |_| Ok(()))?
+    };
+    let [program, libc] =
+        paths.map(|path| if root.join(path).exists() { root.join(path) } else { Path::new("/").join(path) });
+    // Lambda's Graviton2.
+    Ok(format!("'{}' -cpu neoverse-n1 -L '{}'", program.display(), libc.with_file_name("..").display()))
 }
 
 /// Holds what a journey has counted against what it is to show.
@@ -110,9 +145,16 @@ struct Network<'a> {
 }
 
 impl<'a> Network<'a> {
-    fn deploy(workspace: &'a Workspace, progress: Progress) -> anyhow::Result<Self> {
+    fn deploy(workspace: &'a Workspace, build: checkout::Build, progress: Progress) -> anyhow::Result<Self> {
         let local = Local::named(workspace, "aws-demo");
-        let setup = Setup { parameters: &[("Policy", POLICY)], engine: &NEW_ACCOUNT, progress };
+        let is_foreign =
+            build != checkout::Build::Dev && Architecture::OF_THIS_MACHINE != Architecture::Arm64;
+        let qemu = is_foreign.then(qemu).transpose()?;
+        let engine = &Vec::from_iter(
+            NEW_ACCOUNT.into_iter().chain(qemu.as_deref().map(|qemu| ("LAMBDA_ARM64_RUNNER", qemu))),
+        );
+        let setup =
+            Setup { parameters: &[("Policy", POLICY)], engine, progress, build, has_local_links: false };
         let network = Self { outputs: local.deploy(workspace, setup)?, workspace, local };
         progress.say("prompts", "the operator's list goes into the bucket");
         network.provide_prompts()?;

@@ -1,7 +1,7 @@
 //! From the shipped template to a network that runs, and what came of each of its parts.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::path::Path;
 use std::process::Command;
 
@@ -19,7 +19,7 @@ use sn17_deploy::source::Source;
 use sn17_deploy::stack::{Stack, resources};
 use sn17_deploy::target::STACK;
 
-use super::checkout::Checkout;
+use super::checkout::{Build, Checkout};
 use super::engine::{self, Engine, KEY, REGION};
 use super::identities::{self, Identities, Named};
 use crate::workspace::Workspace;
@@ -42,6 +42,9 @@ pub(crate) struct Setup<'a> {
     /// Variables of the engine, which functions inherit.
     pub(crate) engine: &'a [(&'a str, &'a str)],
     pub(crate) progress: Progress,
+    pub(crate) build: Build,
+    /// Whether links name the address on this machine, and not the distribution.
+    pub(crate) has_local_links: bool,
 }
 
 impl Setup<'_> {
@@ -50,6 +53,8 @@ impl Setup<'_> {
         parameters: &[("Worker", "none"), ("Policy", POLICY)],
         engine: &[],
         progress: Progress::hidden(),
+        build: Build::Dev,
+        has_local_links: false,
     };
 }
 
@@ -82,7 +87,7 @@ pub(crate) struct Outputs {
     /// What API keys are hashed with.
     api_key_secret: String,
     admin_key: String,
-    validator: String,
+    pub(super) validator: String,
     edge_url: String,
     policy: Value,
     /// Who judges duels: `built-in`, `model` or `none`.
@@ -115,18 +120,29 @@ pub(crate) enum State {
 }
 
 /// Deploys the template as `aws deploy` does, with the programs that were built last.
-pub(super) fn deploy(workspace: &Workspace, engine: &Engine, setup: Setup<'_>) -> anyhow::Result<Outputs> {
-    let account = Account::open(engine::variables(&engine.endpoint()))?;
+pub(super) fn deploy(
+    workspace: &Workspace,
+    endpoint: &str,
+    running: Option<&Outputs>,
+    setup: Setup<'_>,
+) -> anyhow::Result<Outputs> {
+    let account = Account::open(engine::variables(endpoint))?;
     account.sdk.call("s3", "create_bucket", json!({ "Bucket": ARTIFACTS }))?;
     // Each execution of the scorer takes more than a gigabyte of this machine, whatever the engine's quota is.
     let named = [("ValidatorHotkey", VALIDATOR), ("EdgeUrl", EDGE_URL), ("ScorerConcurrency", "2")];
-    let named = named.iter().chain(setup.parameters);
+    // Held during the deployment, so that no other program takes the address.
+    let reserved = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("cannot listen on this machine")?;
+    let url = running.map_or(format!("http://{}", reserved.local_addr()?), |running| running.url.clone());
+    let links = setup.has_local_links.then_some(("PublicUrl", url.as_str()));
+    let named = named.iter().chain(&links).filter(|_| running.is_none()).chain(setup.parameters);
     let named: Values = named.map(|(name, value)| ((*name).to_owned(), (*value).to_owned())).collect();
-    let source = Checkout::dev(workspace);
+    let source = Checkout { workspace, build: setup.build };
     let mut plan = Plan::new(&source, &account, STACK, named, setup.progress)?;
     plan.fit_quotas(false)?;
     let stack = plan.carry_out(&Checkout::dev(workspace).sn17(setup.progress)?, Some(ARTIFACTS))?;
-    outputs(workspace, engine, &account, &stack, parts(workspace, &account, &plan.template)?)
+    let (parts, identities) =
+        (parts(workspace, &account, &plan.template)?, running.map(|running| running.identities.clone()));
+    outputs(workspace, (endpoint, url), &account, &stack, parts, identities)
 }
 
 /// What became of every logical id of the template and of those nested in it.
@@ -169,7 +185,7 @@ fn logical_ids(template: &Value) -> impl Iterator<Item = (&String, &Value)> {
 fn listed(prefix: &str, template: &Value, created: &BTreeMap<String, Value>) -> Vec<Part> {
     let part = |(id, resource): (&String, &Value)| {
         let (state, reason) = match created.get(id) {
-            Some(row) if row["ResourceStatus"] == "CREATE_COMPLETE" => (State::Created, None),
+            Some(row) if is_complete(row) => (State::Created, None),
             Some(row) => (State::Failed, Some(words(row))),
             None => match resource["Condition"].as_str() {
                 Some(condition) => (State::LeftOut, Some(format!("the condition {condition} is false"))),
@@ -183,7 +199,7 @@ fn listed(prefix: &str, template: &Value, created: &BTreeMap<String, Value>) -> 
     // What the transform makes of a function: its URL, versions, permissions, event sources and schedules.
     let is_derived = |id: &String| template["Resources"].get(id).is_none();
     for (id, row) in created.iter().filter(|(id, _)| is_derived(id)) {
-        let is_created = row["ResourceStatus"] == "CREATE_COMPLETE";
+        let is_created = is_complete(row);
         parts.push(Part {
             logical_id: format!("{prefix}{id}"),
             kind: row["ResourceType"].as_str().unwrap_or_default().to_owned(),
@@ -192,6 +208,10 @@ fn listed(prefix: &str, template: &Value, created: &BTreeMap<String, Value>) -> 
         });
     }
     parts
+}
+
+fn is_complete(row: &Value) -> bool {
+    matches!(row["ResourceStatus"].as_str(), Some("CREATE_COMPLETE" | "UPDATE_COMPLETE"))
 }
 
 /// What the engine says of a part that it did not create.
@@ -203,17 +223,18 @@ fn words(row: &Value) -> String {
 /// What the stack says of itself.
 fn outputs(
     workspace: &Workspace,
-    engine: &Engine,
+    (endpoint, url): (&str, String),
     account: &Account,
     stack: &Stack,
     parts: Vec<Part>,
+    identities: Option<Identities>,
 ) -> anyhow::Result<Outputs> {
     let output = |name: &str| stack.output(name);
     let parameter = |name: &str| stack.parameters.get(name).cloned().unwrap_or_default();
     let function_url = |name: &str| -> anyhow::Result<String> {
         let url = output(name)?;
         let id = url.trim_start_matches("https://").split('.').next().unwrap_or_default();
-        Ok(format!("{}/_aws/lambda-url/{id}", engine.endpoint()))
+        Ok(format!("{endpoint}/_aws/lambda-url/{id}"))
     };
     let secret = |logical_id: &str| stack.secret(account, logical_id);
     let front_secret =
@@ -226,12 +247,12 @@ fn outputs(
         scoring_queue_url: &scoring_queue_url,
         judging_queue_url: &judging_queue_url,
     };
-    let identities = identities::create(workspace, account, named)?;
+    let identities = identities.map_or_else(|| identities::create(workspace, account, named), Ok)?;
     Ok(Outputs {
         host: "lambda".to_owned(),
-        url: format!("http://{}", engine::free_address()?),
+        url,
         distribution: output("Url")?.trim_start_matches("https://").to_owned(),
-        endpoint: engine.endpoint(),
+        endpoint: endpoint.to_owned(),
         region: REGION.to_owned(),
         key: KEY.to_owned(),
         identities,

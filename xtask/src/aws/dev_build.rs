@@ -10,61 +10,44 @@ use std::time::Duration;
 use anyhow::Context;
 use fs_err as fs;
 use parking_lot::Mutex;
+use sn17_deploy::architecture::Architecture;
 
-use super::build::{self, BUILT, FUNCTIONS, FUNCTIONS_FOLDER, SCORER, SCORER_FOLDER};
+use super::build::{self, BUILT, SCORER, SCORER_FOLDER};
+use super::release;
 use crate::dist::onnx_runtime;
 use crate::process;
 use crate::workspace::Workspace;
 
 const PACK_LIMIT: Duration = Duration::from_secs(900);
-/// Packs the working folder into the file that is its argument, with the quickest compression.
-const ZIP: &str = "import pathlib, sys, zipfile
-with zipfile.ZipFile(sys.argv[1], 'w', zipfile.ZIP_DEFLATED, compresslevel=1) as archive:
-    for file in sorted(pathlib.Path().rglob('*')):
-        if file.is_file():
-            archive.write(file)";
 
-/// Builds the functions, the scorer and `sn17`. The tests' build has made them already.
+/// Builds the functions, the scorer and the operator's programs. The tests' build has made them already.
 pub(crate) fn compile(workspace: &Workspace) -> anyhow::Result<()> {
     let mut cargo = workspace.cargo(&["build", "--bins", "--package", "sn17-functions"]);
+    cargo.args(["--package", "sn17-aws-cli", "--package", "sn17-redirector"]);
     build::compile(cargo.args(["--package", "sn17-gpu-workers", "--package", "sn17-cli"]))
 }
 
 /// Fills a folder with the template and all that it names, from what was built last; the template.
 pub(super) fn lay_out(workspace: &Workspace, folder: &Path, has_scorer: bool) -> anyhow::Result<PathBuf> {
-    let root = &workspace.root;
-    let mut text = fs::read_to_string(root.join("template.yaml"))?;
-    fs::os::unix::fs::symlink(root.join("infra"), folder.join("infra"))?;
-    let mut provide = |place: &str, archive: PathBuf| {
-        fs::copy(archive, build::emptied(folder.join(place))?.join("code.zip"))?;
-        let line = format!("CodeUri: {place}/");
-        anyhow::ensure!(text.contains(&line), "template.yaml has no `{line}`");
-        text = text.replace(&line, &format!("{line}code.zip"));
-        Ok(())
-    };
-    for function in FUNCTIONS {
+    let script = workspace.root.join(SCORER_FOLDER).join("bootstrap");
+    let add_script = |code: &Path| Ok(fs::copy(&script, code.join("bootstrap")).map(drop)?);
+    release::lay_out(workspace, folder, Architecture::OF_THIS_MACHINE, |function, zip| {
         let program = workspace.program(function);
-        let archive =
-            packed(workspace, function, &[&program], |code| strip(&program, &code.join("bootstrap")))?;
-        provide(&format!("{FUNCTIONS_FOLDER}/{function}"), archive)?;
-    }
-    let (script, program) = (root.join(SCORER_FOLDER).join("bootstrap"), workspace.program(SCORER));
-    if has_scorer {
-        let runtime = onnx_runtime::fetch(None)?;
-        let archive = packed(workspace, SCORER, &[&script, &program, &runtime.library], |code| {
-            fs::copy(&script, code.join("bootstrap"))?;
-            let built = build::emptied(code.join(BUILT))?;
-            strip(&program, &built.join(SCORER))?;
-            build::add_runtime(&runtime, &built)
-        })?;
-        provide(SCORER_FOLDER, archive)?;
-    } else {
-        // SAM wants the folder even for a stack that leaves the function out.
-        fs::copy(&script, build::emptied(folder.join(SCORER_FOLDER))?.join("bootstrap"))?;
-    }
-    let template = folder.join("template.yaml");
-    fs::write(&template, text)?;
-    Ok(template)
+        let archive = if function != SCORER {
+            packed(workspace, function, &[&program], |code| strip(&program, &code.join("bootstrap")))?
+        } else if has_scorer {
+            let runtime = onnx_runtime::fetch(None)?;
+            packed(workspace, SCORER, &[&script, &program, &runtime.library], |code| {
+                let built = build::emptied(code.join(BUILT))?;
+                strip(&program, &built.join(SCORER))?;
+                build::add_runtime(&runtime, &built).and_then(|()| add_script(code))
+            })?
+        } else {
+            // SAM wants code even for a stack that leaves the function out.
+            packed(workspace, "no-scorer", &[&script], add_script)?
+        };
+        Ok(fs::copy(archive, zip).map(drop)?)
+    })
 }
 
 /// The archive of what `fill` puts into a folder. It is made anew if one of the sources is newer.
@@ -87,7 +70,7 @@ fn packed(
     let temporary = tempfile::tempdir_in(&folder).context("cannot make a temporary folder")?;
     let (code, partial) = (build::emptied(temporary.path().join("code"))?, temporary.path().join("code.zip"));
     fill(&code)?;
-    process::succeed(Command::new("python3").args(["-c", ZIP]).arg(&partial).current_dir(code), PACK_LIMIT)?;
+    release::zip(&code, &partial, 1)?;
     fs::rename(&partial, &archive)?;
     Ok(archive)
 }

@@ -40,12 +40,24 @@ impl Local {
     /// Deploys the network anew, with the programs that the tests' build or [`dev_build::compile`] has made.
     pub(crate) fn deploy(&self, workspace: &Workspace, setup: Setup<'_>) -> anyhow::Result<Outputs> {
         let deploy = |engine: &Engine| {
-            let outputs = deployment::deploy(workspace, engine, setup)?;
+            let outputs = deployment::deploy(workspace, &engine.endpoint(), None, setup)?;
             self.front.start(&mut outputs.front(engine)?, outputs.address()?, "/healthz")?;
             outputs.write(&self.outputs_file())?;
             Ok(outputs)
         };
         self.start(workspace, setup.engine, deploy)
+    }
+
+    /// Updates the network that runs, which keeps its data and its address.
+    pub(crate) fn update(
+        &self,
+        workspace: &Workspace,
+        running: &Outputs,
+        setup: Setup<'_>,
+    ) -> anyhow::Result<Outputs> {
+        let outputs = deployment::deploy(workspace, &running.endpoint, Some(running), setup)?;
+        outputs.write(&self.outputs_file())?;
+        Ok(outputs)
     }
 
     /// Starts the engines and deploys nothing; their address.

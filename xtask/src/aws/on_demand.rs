@@ -5,7 +5,6 @@ use std::thread;
 use std::time::Duration;
 
 use anyhow::ensure;
-use sn17_deploy::progress::Progress;
 
 use super::deployment::{Outputs, Setup};
 use super::local::Local;
@@ -21,7 +20,7 @@ const COMMAND_LIMIT: Duration = Duration::from_secs(600);
 /// Through the functions, and then through each edge.
 pub(super) fn test(workspace: &Workspace, edges: &[Build], report: &Report) {
     let local = Local::named(workspace, "aws-on-demand");
-    let setup = Setup { parameters: &[("Policy", POLICY)], engine: &[], progress: Progress::hidden() };
+    let setup = Setup { parameters: &[("Policy", POLICY)], ..Setup::FOR_TESTS };
     let Some(outputs) = report.check("on demand, deployment", || local.deploy(workspace, setup)) else {
         return;
     };

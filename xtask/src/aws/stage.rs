@@ -4,15 +4,20 @@ use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use fs_err as fs;
+use sn17_deploy::progress::Progress;
+
+use super::checkout::Checkout;
 use super::deployment::{Outputs, State};
 use super::engine::MINISTACK;
 use super::local::Local;
+use super::{build, engine};
 use super::{checks, demo, on_demand};
 use crate::edge::{Build, Built};
 use crate::images::Images;
 use crate::report::{Report, Test, TestResult};
 use crate::test::build::Programs;
-use crate::test::suites::{ADAPTERS, BLACK_BOX, Host};
+use crate::test::suites::{ADAPTERS, BLACK_BOX, Host, OPERATING};
 use crate::test::{black_box, libtest};
 use crate::tools::environment;
 use crate::workspace::Workspace;
@@ -68,12 +73,14 @@ pub(crate) fn run(
             // The other tests rely on the engine holding functions to these.
             test_in_python(workspace, "limits of lambda", "limits.py", report);
             checks::new_account(workspace, report);
+            test_operating(workspace, programs, report);
         });
         test_functions(workspace, programs, || images.join().expect("it reports its errors"), report);
         demo::test(workspace, None, report);
         let edges: Vec<Build> =
             tested.into_iter().inspect(|edge| demo::test(workspace, Some(edge), report)).collect();
         on_demand::test(workspace, &edges, report);
+        demo::test_shipped(workspace, report);
     });
 }
 
@@ -111,6 +118,32 @@ fn test_adapters(workspace: &Workspace, programs: &Programs, report: &Report) {
     if endpoint.is_some() {
         report.check("aws engines, down", || local.down());
     }
+}
+
+/// Tests `sn17-aws` in a folder like the unpacked archive, against an engine that throttles it.
+fn test_operating(workspace: &Workspace, programs: &Programs, report: &Report) {
+    let Some(program) = programs.suite(OPERATING) else { return };
+    let local = Local::named(workspace, "aws-operating");
+    libtest::run(report, &program.suite, HOST, RUN_LIMIT, || {
+        let endpoint =
+            local.start(workspace, &[("THROTTLE_BULK_CALLS", "true")], |engine| Ok(engine.endpoint()))?;
+        let release = local.folder().join("release");
+        let bin = build::emptied(release.join("bin"))?;
+        for name in ["sn17", "sn17-aws"] {
+            fs::copy(workspace.program(name), bin.join(name))?;
+        }
+        Checkout::dev(workspace).write_release(&release, Progress::hidden())?;
+        let mut command = program.command(workspace);
+        for (name, value) in engine::variables(&endpoint) {
+            match value {
+                Some(value) => command.env(name, value),
+                None => command.env_remove(name),
+            };
+        }
+        command.env("SN17_RELEASE", release).env("RUST_TEST_THREADS", "3");
+        Ok(command)
+    });
+    report.check("aws operating, down", || local.down());
 }
 
 fn test_in_python(workspace: &Workspace, suite: &str, script: &str, report: &Report) {

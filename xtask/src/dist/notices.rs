@@ -65,6 +65,16 @@ fn compiled_in(workspace: &Workspace, target: &str) -> anyhow::Result<BTreeSet<S
     let mut tree =
         workspace.cargo(&["tree", "--locked", "--edges", "normal", "--prefix", "none", "--target", target]);
     tree.args(PROGRAMS.iter().flat_map(|(package, _)| ["--package", package]));
+    tree.args([
+        "--package",
+        "sn17-functions",
+        "--package",
+        "sn17-gpu-workers",
+        "--package",
+        "sn17-edge-spin",
+        "--package",
+        "sn17-edge-worker",
+    ]);
     let tree = process::succeed(&mut tree, ASK_LIMIT)?;
     Ok(tree.lines().map(|line| line.split(' ').take(2).collect::<Vec<_>>().join(" ")).collect())
 }

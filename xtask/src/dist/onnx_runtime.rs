@@ -11,6 +11,7 @@ use fs_err as fs;
 use super::files::Files;
 use crate::process;
 use crate::tools::cache;
+use crate::tools::environment::Environment;
 
 /// The version that `sn17` fetches where it finds none.
 const VERSION: &str = "1.32.0";
@@ -52,7 +53,9 @@ pub(crate) fn fetch(platform: Option<&str>) -> anyhow::Result<Runtime> {
 
 /// Fetches the wheel, and unpacks it.
 fn unpack(folder: &Path, platform: Option<&str>) -> anyhow::Result<()> {
-    let mut download = Command::new("python3");
+    // Debian's python3-venv has a pip for environments, and none for the system.
+    let pip = Environment { name: "pip", recipe: &[], module: "pip" };
+    let mut download = Command::new(pip.programs()?.join("python"));
     download.args(["-m", "pip", "download", "--quiet", "--no-deps", "--only-binary=:all:"]);
     download.args(["--python-version", WHEEL_PYTHON, "--dest"]).arg(folder);
     download.args(platform.iter().flat_map(|platform| ["--platform", platform]));
@@ -65,7 +68,7 @@ fn python(command: &mut Command) -> anyhow::Result<()> {
     let finished = process::run(command, FETCH_LIMIT)?;
     anyhow::ensure!(
         finished.is_success,
-        "ONNX Runtime cannot be fetched; it takes Python 3 with pip: {}",
+        "ONNX Runtime cannot be fetched; it takes Python 3 with venv, and PyPI: {}",
         finished.last_words()
     );
     Ok(())

@@ -286,6 +286,11 @@ const RULES: &[Rule] = &[
     Rule { package: "sn17-edge-worker", reach: Reach::Only(ON_AWS), banned: AT_AN_EDGE },
     Rule { package: "sn17-edge-spin", reach: Reach::Only(ON_AWS), banned: AT_AN_EDGE },
     Rule { package: "sn17-gpu-workers", reach: Reach::Anything, banned: &["fjall", "sn17-http", "worker"] },
+    Rule {
+        package: "sn17-aws-cli",
+        reach: Reach::Only(&["sn17-app", "sn17-aws", "sn17-core", "sn17-deploy", "sn17-store"]),
+        banned: &["aws-lc-rs", "openssl"],
+    },
     Rule { package: "sn17-tests", reach: Reach::Anything, banned: ANYTHING },
     Rule { package: "sn17-bench", reach: Reach::Anything, banned: ANYTHING },
     Rule { package: "sn17-faults", reach: Reach::Anything, banned: ANYTHING },

@@ -25,14 +25,25 @@ pub(crate) const BUILD_LIMIT: Duration = Duration::from_secs(3600);
 const DRIVEN: &str = "sn17";
 /// The programs that are deployed, or run beside a deployment. The adapters' tests are ready only when these are there, so
 /// that whoever has those and the black-box suite need not wait for the rest of the build.
-const DEPLOYED: [&str; 8] =
-    ["chain", "dispatch", "duelist", "gateway", "miner", "scorer", "scripted_worker", "sweeper"];
+const DEPLOYED: [&str; 10] = [
+    "chain",
+    "dispatch",
+    "duelist",
+    "gateway",
+    "miner",
+    "redirector",
+    "scorer",
+    "scripted_worker",
+    "sweeper",
+    "weights",
+];
 /// The packages that compile for WASM alone and have no tests of their own: whoever runs them builds them.
 const EDGES: [&str; 2] = ["sn17-edge-spin", "sn17-edge-worker"];
 /// The packages that are left to `--hosts` and CI: the adapters of AWS and what runs there, the measurements, and fuzzing, which
 /// takes minutes and seldom finds anything new.
-const HOSTS_ONLY: [&str; 7] = [
+const HOSTS_ONLY: [&str; 8] = [
     "sn17-aws",
+    "sn17-aws-cli",
     "sn17-bench",
     "sn17-functions",
     "sn17-fuzz",

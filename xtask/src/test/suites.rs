@@ -5,6 +5,8 @@ pub(crate) const BLACK_BOX: &str = "tests/it";
 
 /// The tests of AWS's adapters.
 pub(crate) const ADAPTERS: &str = "aws/it";
+/// The tests of `sn17-aws`.
+pub(crate) const OPERATING: &str = "aws-cli/it";
 
 /// What serves a deployed network. The tests that need it lie in modules of its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

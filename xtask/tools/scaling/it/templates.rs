@@ -49,6 +49,7 @@ pub(crate) fn stacks() -> Stacks {
         fargate: root(containers("CPU")),
         gpu: root(containers("GPU")),
         with_chain: root(json!({ "Subtensor": "a node" })),
+        with_weights: root(json!({ "Subtensor": "a node", "WeightsHotkeySecretArn": "a secret" })),
         with_model: root(
             json!({ "WorkerImage": "an image", "JudgeUrl": "a model", "JudgeImage": "an image" }),
         ),
@@ -91,9 +92,15 @@ impl Deployed {
                 "AWS::ElasticLoadBalancingV2::LoadBalancer" => stack.load_balancers += 1.0,
                 "AWS::Logs::LogGroup" => stack.log_days = self.number(&properties["RetentionInDays"]),
                 "AWS::S3::Bucket" => {
-                    for rule in list(&properties["LifecycleConfiguration"]["Rules"]) {
+                    let rules = list(&properties["LifecycleConfiguration"]["Rules"]);
+                    let version_days =
+                        |rule: &Value| rule["NoncurrentVersionExpiration"]["NoncurrentDays"].as_f64();
+                    let usual = rules.iter().filter(|rule| rule["Prefix"].is_null()).find_map(version_days);
+                    for rule in rules {
                         if let Some(days) = rule["ExpirationInDays"].as_f64() {
-                            stack.blob_days.insert(self.text(&rule["Prefix"]), days);
+                            // An expired blob stays as a version, until the midnight after that one's last day.
+                            let version = version_days(rule).or(usual).map_or(0.0, |days| days + 1.0);
+                            stack.blob_days.insert(self.text(&rule["Prefix"]), days + version);
                         }
                     }
                 }

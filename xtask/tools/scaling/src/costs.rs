@@ -79,7 +79,7 @@ fn whole(number: f64) -> String {
 
 /// The page.
 pub fn document(operations: &[Operation], stacks: &Stacks) -> String {
-    let Stacks { lambda, fargate, gpu, with_chain, with_model, front } = stacks;
+    let Stacks { lambda, fargate, gpu, with_chain, with_weights, with_model, front } = stacks;
     let loads = [0, 10, 256].map(Traffic::of);
     let [idle, _, full] = loads;
     let by_load = |what, of: &dyn Fn(Traffic) -> f64| row(what, loads.map(|traffic| whole(of(traffic))));
@@ -107,6 +107,7 @@ pub fn document(operations: &[Operation], stacks: &Stacks) -> String {
         containers = full.containers(),
         bill = bill(operations, lambda, loads),
         chain = month(with_chain, full) - month(lambda, full),
+        weights = month(with_weights, full) - month(with_chain, full),
         idle_miner = idle_miner(operations, lambda),
         front = month::front(front),
         model_wait = lambda.function("Scorer").busy(full.pairs()),

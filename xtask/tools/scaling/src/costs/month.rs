@@ -120,7 +120,10 @@ pub(super) fn lines(operations: &[Operation], stack: &Stack, traffic: Traffic) -
         ("schedules: the sweep each minute, the standings".to_owned(), schedules(operations, stack, traffic)),
         ("metrics".to_owned(), metrics(stack, traffic)),
         ("logs, with the lines of [traces](tracing.md)".to_owned(), logs(stack, traffic)),
-        ("storage: blobs, models, the table and its backup".to_owned(), storage(stack, traffic)),
+        (
+            "storage: blobs and their versions, models, the table and its backup".to_owned(),
+            storage(stack, traffic),
+        ),
         ("CloudFront: requests, uploads and downloads".to_owned(), cloudfront(traffic)),
         ("clients' tasks, [as below](#a-million-tasks), and their comparisons".to_owned(), tasks),
         ("synthetic tasks".to_owned(), synthetic),
@@ -150,7 +153,15 @@ fn schedules(operations: &[Operation], stack: &Stack, traffic: Traffic) -> f64 {
         .functions
         .get("Chain")
         .map_or(0.0, |chain| chain.scheduled * (chain.invoked(CHAIN_SECS) + READ_UNIT.of(traffic.miners)));
+    // It reads the chain too, and has the hotkey's secret, which no template makes.
+    let weights = stack.functions.get("Weights").map_or(0.0, |weights| {
+        weights.scheduled * weights.invoked(2.0 * CHAIN_SECS) + prices::SECRET.of(1.0)
+    });
+    // Each sweep reads the switches, and so does each request of a miner at most.
+    let switches = READ_UNIT.of(sweeper.scheduled + 2.0 * traffic.results);
     sweeper.scheduled * (a_sweep + sweeper.invoked(SWEEP_SECS))
+        + weights
+        + switches
         + chain
         + prices::SCHEDULED.of(scheduled(stack))
 }
@@ -254,6 +265,8 @@ pub fn idle_miner(operations: &[Operation], stack: &Stack) -> f64 {
     let (pulls, log_gb) =
         (SECS / seconds(OnDemandRules::default().idle_secs * 1000), LINE_GB + INVOCATION_LINES_GB);
     let a_pull = (per_million(operations, "pull on demand, nothing waits") + million::miner(stack)[0]) / 1e6
+        // The switches.
+        + READ_UNIT.of(1.0)
         + prices::FRONT_REQUEST.of(1.0)
         + prices::DOWNLOADED.of(ANSWER_GB)
         + prices::LOG_WRITTEN.of(log_gb)

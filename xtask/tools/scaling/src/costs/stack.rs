@@ -58,6 +58,8 @@ pub struct Stacks {
     pub gpu: Stack,
     /// `lambda`, asking the chain.
     pub with_chain: Stack,
+    /// That, setting weights.
+    pub with_weights: Stack,
     /// `fargate` with a vision model.
     pub with_model: Stack,
     pub front: Stack,

@@ -1,0 +1,59 @@
+//! `sn17-aws delete`.
+
+use std::io::{IsTerminal, stdin};
+use std::path::PathBuf;
+
+use anyhow::Context;
+use clap::Args;
+use sn17_deploy::release::Release;
+use sn17_deploy::source::Source;
+use sn17_deploy::target::Target;
+
+use crate::backup::Network;
+use crate::cloud::Cloud;
+use crate::pause;
+use crate::table::Table;
+
+#[derive(Args, Debug)]
+pub(crate) struct DeleteArgs {
+    #[command(flatten)]
+    target: Target,
+    /// Pause the stack and back it up into this folder first. Unless the backup is whole, nothing is deleted.
+    #[arg(long, value_name = "DIR")]
+    backup: Option<PathBuf>,
+    /// Seconds to wait for open tasks before that backup.
+    #[arg(long, value_name = "SECONDS", default_value_t = pause::WAIT_SECS)]
+    wait: u64,
+    /// Delete without a backup.
+    #[arg(long, conflicts_with = "backup")]
+    no_backup: bool,
+    /// Do not ask for the stack's name.
+    #[arg(long)]
+    yes: bool,
+}
+
+pub(crate) fn run(release: &Release, arguments: &DeleteArgs) -> anyhow::Result<()> {
+    let (cloud, name) = (&Cloud::open(&arguments.target)?, &arguments.target.stack);
+    let stack = &cloud.network(name)?;
+    anyhow::ensure!(
+        arguments.backup.is_some() || arguments.no_backup,
+        "{name} is not deleted: add --backup DIR to keep its keys, results and ratings, or --no-backup"
+    );
+    if !arguments.yes {
+        anyhow::ensure!(stdin().is_terminal(), "{name} is not deleted: without a terminal, add --yes");
+        eprint!(
+            "This deletes {name} of the account {} in {}. Type its name: ",
+            cloud.account.id, cloud.account.region
+        );
+        let typed = stdin().lines().next().transpose()?.unwrap_or_default();
+        anyhow::ensure!(typed.trim() == name, "{name} is not deleted: that is another name");
+    }
+    if let Some(folder) = &arguments.backup {
+        pause::check_release(stack)?;
+        let (network, sn17) = (Network::of(cloud, stack)?, release.sn17(cloud.progress)?);
+        let draft = network.draft(folder)?;
+        pause::begin(cloud, &Table::new(cloud, stack.output("TableName")?), arguments.wait)?;
+        network.back_up(&sn17, draft).with_context(|| format!("{name} is paused, and not deleted"))?;
+    }
+    sn17_deploy::delete::run(&cloud.account, stack, cloud.progress)
+}

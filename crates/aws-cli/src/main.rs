@@ -1,0 +1,88 @@
+//! `sn17-aws` runs a network's stack on AWS, with the operator's credentials.
+//!
+//! It is a program of its own so that `sn17` builds without AWS's SDK. Deploying is in `sn17-deploy`.
+
+#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
+
+mod backup;
+mod bucket;
+mod cloud;
+mod delete;
+mod folder;
+mod pause;
+mod restore;
+mod table;
+
+use std::process::ExitCode;
+
+use clap::{Parser, Subcommand};
+use sn17_deploy::deploy::{self, DeployArgs};
+use sn17_deploy::release::Release;
+use sn17_deploy::target::Target;
+
+#[derive(Debug, Parser)]
+#[command(name = "sn17-aws", version, about = "Deploy and operate a network on AWS")]
+#[command(
+    after_help = "Credentials come from AWS_PROFILE or AWS_ACCESS_KEY_ID, as for AWS's own tools.\nIf a command is interrupted, run it again."
+)]
+struct Arguments {
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// Create or update a stack, and check that it scores a task.
+    Deploy(DeployArgs),
+    /// Print a stack's address, hotkey and admin key as variables, for `eval` in a shell.
+    Env(Target),
+    /// Upload the scoring function's models, for a stack that was deployed by hand.
+    Models(Target),
+    /// Finish open tasks, then refuse all changes and stop the schedules.
+    Pause(pause::PauseArgs),
+    /// End a pause.
+    Resume(Target),
+    /// Copy a stack into a folder, in the format of `sn17 backup`.
+    Backup(backup::BackupArgs),
+    /// Deploy a new or empty stack, and fill it from a backup of either host.
+    Restore(restore::RestoreArgs),
+    /// Delete a stack with its front and its edges' users, and list what remains.
+    Delete(delete::DeleteArgs),
+}
+
+fn main() -> ExitCode {
+    let Err(error) = run(Arguments::parse().command) else { return ExitCode::SUCCESS };
+    eprintln!("error: {error:#}");
+    ExitCode::FAILURE
+}
+
+fn run(command: Command) -> anyhow::Result<()> {
+    let release = &Release::installed()?;
+    match command {
+        Command::Deploy(arguments) => deploy::run(release, &arguments),
+        Command::Env(target) => deploy::print_variables(&target),
+        Command::Models(target) => deploy::upload_models(release, &target.open()?, &target.stack),
+        Command::Pause(arguments) => pause::run(&arguments),
+        Command::Resume(target) => pause::resume(&target),
+        Command::Backup(arguments) => backup::run(release, &arguments),
+        Command::Restore(arguments) => restore::run(release, arguments),
+        Command::Delete(arguments) => delete::run(release, &arguments),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory as _;
+
+    use super::Arguments;
+
+    #[test]
+    fn released_command_lines_are_still_taken() {
+        sn17_surface::check_program(Arguments::command());
+    }
+
+    #[test]
+    fn the_options_page_says_what_is_taken() {
+        sn17_surface::check_page(Arguments::command());
+    }
+}

@@ -1,0 +1,260 @@
+//! `sn17-aws restore`. The stack refuses all writes until it is complete, and a record says how far that is.
+
+use std::collections::BTreeSet;
+use std::io::BufReader;
+use std::path::{Path, PathBuf};
+
+use anyhow::Context;
+use clap::Args;
+use fs_err as fs;
+use serde::{Deserialize, Serialize};
+use sn17_app::records::Record;
+use sn17_app::{KeySecret, Mode};
+use sn17_aws::native;
+use sn17_aws::queue::{QueueUrls, SqsQueue};
+use sn17_aws::settings::key_secret_text;
+use sn17_core::state::{Item, Key};
+use sn17_deploy::deploy::DeployArgs;
+use sn17_deploy::parameters::Values;
+use sn17_deploy::progress::Progress;
+use sn17_deploy::release::Release;
+use sn17_deploy::sn17::{FIRST_OWNER, SMOKE_OWNER};
+use sn17_deploy::source::Source;
+use sn17_deploy::stack::Stack;
+use sn17_deploy::{models, plan};
+use sn17_store::transfer::{self, Entry};
+
+use crate::bucket::Bucket;
+use crate::cloud::Cloud;
+use crate::folder::{self, ADMIN_KEY, BLOBS, DUMP, HOTKEY, POLICY, SCORED_BY, SECRET, SUMS};
+use crate::pause;
+use crate::table::Table;
+
+/// Entries between two checkpoints.
+const PAGE_ENTRIES: usize = 400;
+/// The functions take no shorter admin key.
+const ADMIN_KEY_CHARS_MIN: usize = 32;
+
+#[derive(Args, Debug)]
+pub(crate) struct RestoreArgs {
+    /// A folder that `sn17 backup` or `sn17-aws backup` has made.
+    backup: PathBuf,
+    #[command(flatten)]
+    deploy: DeployArgs,
+}
+
+#[derive(Clone, Serialize, Deserialize)]
+struct Checkpoint {
+    /// The SHA-256 of the backup's checksums.
+    backup: String,
+    /// So many entries of its dump are in the table.
+    entries: usize,
+    /// What their index entries were derived with.
+    shards: u16,
+}
+
+impl Record for Checkpoint {
+    const KIND: &'static str = "restore";
+}
+
+pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: RestoreArgs) -> anyhow::Result<()> {
+    // The miners are still at the old address.
+    deploy.no_smoke = true;
+    let cloud = &Cloud::open(&deploy.target)?;
+    let (account, progress, name, shown) =
+        (&*cloud.account, cloud.progress, &deploy.target.stack, backup.display());
+    let checked =
+        folder::check(&release.sn17(progress)?, &backup, progress).context("nothing is restored")?;
+    eprint!("{}", checked.faults);
+    let (id, preset) = (models::sha256(&backup.join(SUMS))?, parameters(&backup, progress)?);
+    let stack = match Stack::settle(account, name, Some(plan::HOTKEY), progress)? {
+        Some(stack) => stack,
+        None => deploy.apply(release, account, preset.clone(), progress)?.stack,
+    };
+    let table = &Table::new(cloud, stack.output("TableName")?);
+    let (mode, earlier) = (table.mode()?, table.record::<Checkpoint>()?);
+    if mode != Mode::Restoring && earlier.as_ref().is_some_and(|earlier| earlier.backup == id) {
+        println!("{name} is restored from {shown} already, at {}", stack.output("Url")?);
+        return Ok(());
+    }
+    if mode != Mode::Restoring {
+        claim(cloud, &stack, table)?;
+    }
+    let finish = || {
+        set_secrets(cloud, &stack, &backup)?;
+        // Functions read secrets only when a new version starts.
+        let deployed = deploy.apply(release, account, preset, progress)?;
+        let start =
+            Checkpoint { backup: id, entries: 0, shards: deployed.stack.parameter("Shards").parse()? };
+        let earlier =
+            earlier.filter(|earlier| (&earlier.backup, earlier.shards) == (&start.backup, start.shards));
+        Bucket::new(cloud, stack.output("BucketName")?).upload(&backup.join(BLOBS), &blobs(&backup)?)?;
+        fill(table, &backup, earlier.unwrap_or(start), progress)?;
+        progress
+            .during("queues", "sending the pending messages", |_| send_messages(cloud, &stack, &backup))?;
+        pause::end(cloud, &deployed.stack, table)?;
+        anyhow::Ok(deployed)
+    };
+    let deployed =
+        finish().with_context(|| format!("{name} is not restored yet; the same command continues"))?;
+    println!(
+        "{name} is restored from {shown}{}: {}",
+        if checked.is_whole { "" } else { ", without its lost files" },
+        checked.size
+    );
+    deployed.conclude(account, progress)
+}
+
+/// Stops all writes to a stack that is empty.
+fn claim(cloud: &Cloud, stack: &Stack, table: &Table<'_>) -> anyhow::Result<()> {
+    let check = || {
+        ensure_empty(table).with_context(|| {
+            format!("{} is not changed; restore into a new stack, with another --stack", stack.name)
+        })
+    };
+    check()?;
+    pause::check_release(stack)?;
+    cloud.progress.say("stack", "it is empty; the backup's API keys replace an unused first one");
+    let before = table.mode()?;
+    table.set_mode(Mode::Paused)?;
+    // A client may have come in between.
+    check().or_else(|error| table.set_mode(before).and(Err(error)))?;
+    table.set_mode(Mode::Restoring)
+}
+
+/// What a deployment leaves does not count: an unused first key, the smoke test's task, and the chain's miners without results.
+fn ensure_empty(table: &Table<'_>) -> anyhow::Result<()> {
+    let (mut first_keys, mut used_keys) = (BTreeSet::new(), BTreeSet::new());
+    table.read(|entries| {
+        for entry in entries {
+            let found = match entry {
+                Entry::Item(key, stored) => match (key, stored.item) {
+                    (Key::ApiKey(hash), Item::ApiKey(api_key)) if api_key.owner == FIRST_OWNER => {
+                        first_keys.insert(hash);
+                        None
+                    }
+                    (_, Item::ApiKey(api_key)) if api_key.owner != SMOKE_OWNER => Some("API keys"),
+                    (_, Item::Task(task)) => {
+                        used_keys.insert(task.owner);
+                        task.extras().kept.map(|_| "kept tasks")
+                    }
+                    (_, Item::Roster(roster)) if roster.block.is_none() && !roster.neurons.is_empty() => {
+                        Some("miners")
+                    }
+                    (_, Item::Record(record))
+                        if record.duels > 0 || !record.accepted.accepted_secs().is_empty() =>
+                    {
+                        Some("standings")
+                    }
+                    (Key::Duel(_), _) => Some("duels"),
+                    (Key::Share(_), _) => Some("shared pages"),
+                    _ => None,
+                },
+                Entry::Record { kind, .. } => (kind == "member").then_some("invitations"),
+                Entry::Message(_) => None,
+            };
+            found.map_or(Ok(()), |found| Err(anyhow::anyhow!("it has {found}")))?;
+        }
+        Ok(())
+    })?;
+    anyhow::ensure!(first_keys.is_disjoint(&used_keys), "it has tasks");
+    Ok(())
+}
+
+/// The parameters that belong to the network, and not to its host.
+fn parameters(backup: &Path, progress: Progress) -> anyhow::Result<Values> {
+    let models = match small_file(backup, SCORED_BY)?.as_deref() {
+        Some("open") => Some("open-1".to_owned()),
+        Some(name) if matches!(name.strip_prefix("open-").map(str::parse::<u8>), Some(Ok(_))) => {
+            Some(name.to_owned())
+        }
+        _ => {
+            progress.say("models", "the backup names no open models, so the stack's own will score; synthetic scores set no weights");
+            None
+        }
+    };
+    let policy = small_file(backup, POLICY)?;
+    if policy.is_none() {
+        progress.say("policy", "the backup has none: unless --policy names it, the stack's own counts");
+    }
+    let all = [("Models", models), ("Policy", policy), (plan::HOTKEY, small_file(backup, HOTKEY)?)];
+    Ok(all.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect())
+}
+
+fn set_secrets(cloud: &Cloud, stack: &Stack, backup: &Path) -> anyhow::Result<()> {
+    let set = |id, text: &str| cloud.account.set_secret(&stack.physical_id(&cloud.account, id)?, text);
+    let secret = small_file(backup, SECRET)?.and_then(|digits| hex::decode(digits).ok()?.try_into().ok());
+    set(
+        "ApiKeySecret",
+        &key_secret_text(&KeySecret(secret.with_context(|| format!("{SECRET} is not 64 hex digits"))?)),
+    )?;
+    let Some(admin_key) =
+        small_file(backup, ADMIN_KEY)?.filter(|key| key.chars().count() >= ADMIN_KEY_CHARS_MIN)
+    else {
+        cloud
+            .progress
+            .say("secrets", "the stack keeps its admin key: the backup has none that is long enough");
+        return Ok(());
+    };
+    set("AdminKeySecret", &admin_key)
+}
+
+fn fill(table: &Table<'_>, backup: &Path, mut done: Checkpoint, progress: Progress) -> anyhow::Result<()> {
+    if done.entries == 0 {
+        table.update(|_| done.clone())?;
+        table.clear()?;
+    }
+    let all = entries(backup)?.try_fold(0, |count, entry| entry.map(|_| count + 1))?;
+    let mut left = entries(backup)?.skip(done.entries);
+    progress.during("table", &format!("writing {} of {all} entries", all - done.entries), |state| {
+        while let Some(page) = next_page(&mut left)? {
+            table.write(&page, done.shards)?;
+            done.entries += page.len();
+            table.update(|_| done.clone())?;
+            *state.lock() = format!("{} of {all} entries are written", done.entries);
+        }
+        Ok(())
+    })
+}
+
+fn send_messages(cloud: &Cloud, stack: &Stack, backup: &Path) -> anyhow::Result<()> {
+    let [scoring, timers, judging] =
+        ["Scoring", "Timers", "Judging"].map(|queue| stack.output(&format!("{queue}QueueUrl")));
+    let urls = QueueUrls {
+        scoring: scoring?,
+        timers: Some(timers?),
+        judging: Some(judging?),
+        ..QueueUrls::default()
+    };
+    let (queue, mut left) = (SqsQueue::new(cloud.clients().sqs(), urls, native::host()), entries(backup)?);
+    while let Some(page) = next_page(&mut left)? {
+        let effects: Vec<_> = page
+            .into_iter()
+            .filter_map(|entry| if let Entry::Message(effect) = entry { Some(effect) } else { None })
+            .collect();
+        cloud.runtime.block_on(queue.send_all(&effects)).into_iter().collect::<Result<(), _>>()?;
+    }
+    Ok(())
+}
+
+fn entries(backup: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<Entry>>> {
+    Ok(transfer::entries(BufReader::new(fs::File::open(backup.join(DUMP))?))?
+        .map(|entry| entry.context(DUMP)))
+}
+
+fn next_page(entries: impl Iterator<Item = anyhow::Result<Entry>>) -> anyhow::Result<Option<Vec<Entry>>> {
+    let page: Vec<Entry> = entries.take(PAGE_ENTRIES).collect::<anyhow::Result<_>>()?;
+    Ok(Some(page).filter(|page| !page.is_empty()))
+}
+
+/// The blobs that have a checksum.
+fn blobs(backup: &Path) -> anyhow::Result<Vec<String>> {
+    let name = |line: &str| Some(line.split_once("  ")?.1.strip_prefix(BLOBS)?.strip_prefix('/')?.to_owned());
+    Ok(fs::read_to_string(backup.join(SUMS))?.lines().filter_map(name).collect())
+}
+
+fn small_file(backup: &Path, name: &str) -> anyhow::Result<Option<String>> {
+    let file = backup.join(name);
+    let text = file.exists().then(|| fs::read_to_string(file)).transpose()?;
+    Ok(text.map(|text| text.trim_start_matches('\u{feff}').trim().to_owned()))
+}

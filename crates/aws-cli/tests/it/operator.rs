@@ -1,0 +1,133 @@
+//! Somebody with the release's programs, an empty folder and the emulator's credentials.
+
+use std::io::{BufRead, BufReader};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+
+use serde_json::json;
+use sn17_deploy::account::Account;
+use sn17_deploy::emulator_proxy;
+use sn17_deploy::stack::Stack;
+
+use crate::network::Network;
+
+pub(crate) struct Operator {
+    pub(crate) account: Account,
+    release: PathBuf,
+    home: tempfile::TempDir,
+    stack: &'static str,
+}
+
+impl Operator {
+    pub(crate) fn of(stack: &'static str, region: &str) -> Option<Self> {
+        let Some(release) = std::env::var_os("SN17_RELEASE") else {
+            eprintln!("skipped: SN17_RELEASE is not set");
+            return None;
+        };
+        assert!(
+            std::env::var("AWS_ENDPOINT_URL").unwrap().starts_with("http://127.0.0.1:"),
+            "only for an emulator"
+        );
+        let account = Account::open(vec![("AWS_REGION".to_owned(), Some(region.to_owned()))]).unwrap();
+        let bucket = json!({ "Bucket": format!("{stack}-code"), "CreateBucketConfiguration": { "LocationConstraint": region } });
+        account.sdk.call("s3", "create_bucket", bucket).unwrap();
+        Some(Self { account, release: release.into(), home: tempfile::tempdir().unwrap(), stack })
+    }
+
+    /// The same with the files of a release in the folder.
+    pub(crate) fn with_released(self, name: &str) -> Option<Self> {
+        let Some(fixtures) = std::env::var_os("SN17_FIXTURES") else {
+            eprintln!("skipped: SN17_FIXTURES is not set");
+            return None;
+        };
+        let file =
+            std::fs::File::open(Path::new(&fixtures).join(format!("released/{name}.tar.zst"))).unwrap();
+        let mut archive = tar::Archive::new(zstd::Decoder::new(file).unwrap());
+        archive.set_preserve_mtime(false);
+        archive.unpack(&self.home).unwrap();
+        Some(self)
+    }
+
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.home.path().join(name)
+    }
+
+    pub(crate) fn read(&self, name: &str) -> String {
+        std::fs::read_to_string(self.path(name)).unwrap()
+    }
+
+    /// A command line. Those of `sn17-aws` get the operator's stack.
+    pub(crate) fn command(&self, line: &str) -> Command {
+        let words: Vec<&str> = line.split_whitespace().collect();
+        let mut command = Command::new(self.release.join("bin").join(words[0]));
+        command.args(&words[1..]).current_dir(&self.home).stdin(Stdio::null());
+        command.env("XDG_CONFIG_HOME", self.home.path()).env("AWS_REGION", &self.account.region);
+        if let ["sn17-aws", action, ..] = words[..] {
+            command.args(["--stack", self.stack]);
+            command.args(
+                matches!(action, "deploy" | "restore").then(|| format!("--s3-bucket={}-code", self.stack)),
+            );
+        }
+        command
+    }
+
+    #[track_caller]
+    pub(crate) fn succeeds(&self, line: &str, words: &str) -> String {
+        self.ends(line, true, words)
+    }
+
+    #[track_caller]
+    pub(crate) fn fails(&self, line: &str, words: &str) {
+        self.ends(line, false, words);
+    }
+
+    #[track_caller]
+    fn ends(&self, line: &str, is_success: bool, words: &str) -> String {
+        let output = self.command(line).output().unwrap();
+        let said = String::from_utf8([output.stderr, output.stdout].concat()).unwrap();
+        assert!(
+            output.status.success() == is_success && said.contains(words),
+            "{line}: {}, expected `{words}` in:\n{said}",
+            output.status
+        );
+        said
+    }
+
+    /// Kills a command as soon as it has said these words.
+    #[track_caller]
+    pub(crate) fn kills(&self, line: &str, words: &str) {
+        let mut child = self.command(line).stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+        let (mut lines, mut said) = (BufReader::new(child.stderr.take().unwrap()), String::new());
+        while !said.contains(words) && lines.read_line(&mut said).unwrap() > 0 {}
+        child.kill().unwrap();
+        child.wait().unwrap();
+        assert!(said.contains(words), "{line} has not come to `{words}`:\n{said}");
+    }
+
+    pub(crate) fn stack(&self) -> Stack {
+        Stack::get(&self.account, self.stack).unwrap()
+    }
+
+    pub(crate) fn deployed(&self) -> Network {
+        let stack = self.stack();
+        let url =
+            emulator_proxy::beside(self.account.emulator.unwrap(), &stack.output("Url").unwrap()).unwrap();
+        Network { url, admin_key: stack.secret(&self.account, "AdminKeySecret").unwrap(), process: None }
+    }
+
+    pub(crate) fn serve(&self, data: &str) -> Network {
+        let mut serve = self.command(&format!(
+            "sn17 serve --data {data} --listen 127.0.0.1:0 --policy policy.json --no-worker"
+        ));
+        let mut process = serve.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
+        let mut lines = BufReader::new(process.stdout.as_mut().unwrap()).lines().map(Result::unwrap);
+        let url = lines.find_map(|line| {
+            line.split_whitespace().find(|word| word.starts_with("http://")).map(str::to_owned)
+        });
+        Network {
+            process: Some(process),
+            url: url.expect("`serve` starts"),
+            admin_key: self.read(&format!("{data}/admin-key")).trim().to_owned(),
+        }
+    }
+}
