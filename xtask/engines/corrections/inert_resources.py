@@ -1,4 +1,4 @@
-"""Types of resources that `prod` and the front have, and which ministack's CloudFormation does not know.
+"""Types of resources that `prod` and the front have, and which ministack's CloudFormation cannot create.
 
 They are checked for their required properties and for their region, and do nothing: no traffic is shifted or routed.
 """
@@ -17,6 +17,7 @@ REQUIRED = {
     "AWS::CodeDeploy::DeploymentGroup": {"ApplicationName", "ServiceRoleArn"},
     "AWS::EC2::EIP": set(),
     "AWS::EC2::SecurityGroupEgress": {"GroupId", "IpProtocol"},
+    "AWS::ECS::Service": {"TaskDefinition"},
 }
 # Two examples from the regional schemas of cfn-lint 1.58.
 LACKING = {"eu-north-1": {"AWS::Budgets::Budget"}, "eu-central-2": {"AWS::Budgets::Budget", "AWS::Lambda::Url"}}
@@ -54,4 +55,4 @@ def update(kind: str, name: str, _old: object, wanted: dict[str, Any], _stack: s
         raise ValueError(f"Unrecognized resource types: [{kind}]")
     if missing := REQUIRED[kind] - wanted.keys():
         raise ValueError(f"{kind} requires {sorted(missing)}")
-    return name, {"AllocationId": f"eipalloc-{name.replace('.', '')}"} if kind == "AWS::EC2::EIP" else {}
+    return name, {"AllocationId": f"eipalloc-{name.replace('.', '')}"} if kind == "AWS::EC2::EIP" else {"Name": name}

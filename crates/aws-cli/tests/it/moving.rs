@@ -143,11 +143,13 @@ fn the_released_table_is_backed_up_for_serve_and_a_deleted_file_comes_back() {
     operator.succeeds("sn17 restore whole --data data", "is restored");
     verify_indexes(&operator, "data");
     let served = operator.serve("data");
-    assert_eq!(OF_TABLE.visit(&served)["ratings"], json!([1_662.236_729_916_490_7, 1_337.763_270_083_509_3]));
+    let ratings = &OF_TABLE.visit(&served)["ratings"];
+    assert_eq!(ratings[0]["rating"], 1_662.236_729_916_490_7);
+    assert_eq!(ratings[1]["rating"], 1_337.763_270_083_509_3);
     assert!(String::from_utf8_lossy(&served.get("/duels/gallery", "")).contains("a blue glazed teapot"));
     assert_eq!(operator.read("data/scored-by"), "open-2\n");
 
-    let kept = names.iter().find(|name| name.starts_with("kept/") && name.ends_with(".spz")).unwrap();
+    let kept = names.iter().find(|name| name.starts_with("kept/") && name.ends_with("/1")).unwrap();
     sdk.call("s3", "delete_object", json!({ "Bucket": bucket, "Key": kept })).unwrap();
     operator.fails("sn17-aws delete --backup lacking --wait 0 --yes", &format!("{kept} is missing"));
     operator.succeeds(

@@ -45,9 +45,10 @@ fn it_has_names_and_a_front_pays_its_miners_and_is_deleted_on_purpose_only() {
     );
     let said = operator.succeeds(&deploy, "point eu.example.org,us.example.org to");
     let (stack, front) = (operator.stack(), Stack::get(account, "production-front").unwrap());
+    let dollars = if stack.parameter("Architecture") == "arm64" { 8681 } else { 10_852 };
     assert!(
         said.contains(&format!("--ip {}", front.output("AddressToPublish").unwrap()))
-            && said.contains("the caps allow $8681"),
+            && said.contains(&format!("the caps allow ${dollars}")),
         "{said}"
     );
     assert_eq!(
@@ -55,7 +56,7 @@ fn it_has_names_and_a_front_pays_its_miners_and_is_deleted_on_purpose_only() {
         [&*stack.output("Url").unwrap(), "true"]
     );
     let budgets = || {
-        account.sdk.call("budgets", "describe_budgets", json!({ "AccountId": account.id })).unwrap()["Budgets"][0].take()
+        account.sdk.call("budgets", "describe_budgets", json!({ "AccountId": account.id })).unwrap()["Budgets"][0].clone()
     };
     assert_eq!(budgets()["BudgetName"], "production-eu-north-1");
     let switches = json!({ "TableName": stack.output("TableName").unwrap(), "Key": { "pk": { "S": "Z#switches" }, "sk": { "S": "only" } } });
@@ -88,7 +89,8 @@ fn check_weights(operator: &Operator, stack: &Stack, node: &FakeNode) {
         stack.invoke(&operator.account, function).map_err(|error| error.to_string())
     };
     let fails = |words: &str| {
-        assert!(invoke("Weights").inspect_err(|error| assert!(error.contains(words), "{error}")).is_err())
+        let error = invoke("Weights").unwrap_err();
+        assert!(error.contains(words), "{error}");
     };
     assert_eq!(invoke("Chain").unwrap()["miners"], 2);
     let weights = &operator.deployed().json("/admin/status", "")["weights"];
