@@ -1225,7 +1225,7 @@ Resources:
                 Resource: !GetAtt Table.Arn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: ["Z#counter", "Z#performance", "Z#profiles", "Z#scored-by", "Z#worker-note"]
+                    dynamodb:LeadingKeys: ["Z#counter", "Z#originals", "Z#performance", "Z#profiles", "Z#scored-by", "Z#worker-note"]
               - Sid: PresentMiners
                 Effect: Allow
                 Action: dynamodb:Query
@@ -1474,6 +1474,8 @@ Resources:
           SN17_SPEC_VERSIONS: !Ref SpecVersions
           SN17_HOTKEY_SECRET_ID: !Ref WeightsHotkeySecretArn
           SN17_VERSION_KEY: !Ref WeightsVersionKey
+          SN17_JUDGE_URL: !Ref JudgeUrl
+          SN17_JUDGE: !If [HasJudgeModel, model, !If [HasBuiltInJudge, built-in, none]]
       EventInvokeConfig: { MaximumRetryAttempts: 2, MaximumEventAgeInSeconds: 1800 }
       Events:
         EveryHour:
@@ -1712,6 +1714,7 @@ Resources:
           - ""
           - - !Sub "${GatewayLogs},${MinerLogs},${DispatchLogs},${SweeperLogs}"
             - !If [HasChain, !Sub ",${ChainLogs}", ""]
+            - !If [HasWeights, !Sub ",${WeightsLogs}", ""]
             - !If [HasScorer, !Sub ",${ScorerLogs}", ""]
             - !If [HasWorker, !Sub ",${WorkerStack.Outputs.LogGroup}", ""]
             - !If [HasJudge, !Sub ",${JudgeStack.Outputs.LogGroup}", ""]

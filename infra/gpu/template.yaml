@@ -308,7 +308,7 @@ Resources:
                 Resource: !Ref TableArn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: ["Z#performance", "Z#profiles", "Z#scored-by", "Z#worker-note"]
+                    dynamodb:LeadingKeys: ["Z#originals", "Z#performance", "Z#profiles", "Z#scored-by", "Z#worker-note"]
               - Sid: PresentMiners
                 Effect: Allow
                 Action: dynamodb:Query
