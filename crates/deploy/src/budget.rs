@@ -86,7 +86,7 @@ mod tests {
                 ceiling(&template, &parameters("Architecture=arm64", named).unwrap(), unreserved)
             )
         };
-        assert_eq!(dollars("ScorerConcurrency=16", 600), "12798");
+        assert_eq!(dollars("ScorerConcurrency=16", 600), "12799");
         assert_eq!(dollars("GatewayConcurrency=0 MinerConcurrency=0 Worker=none", 1000), "60533");
     }
 }

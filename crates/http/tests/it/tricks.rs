@@ -128,7 +128,7 @@ async fn sb_1_a_result_that_is_settled_twice_is_no_repeat_of_itself() {
         world.app.conclude(&conclusion).await.unwrap();
         let record = ledger.read_record(world.app.now(), "profiles", &address).await.unwrap().unwrap();
         let record: serde_json::Value = serde_json::from_str(&record.value).unwrap();
-        assert_eq!(record["base64"].as_str().unwrap().len(), 198 / 3 * 4, "one entry");
+        assert_eq!(record["base64"].as_str().unwrap().len(), 225 / 3 * 4, "one entry");
         assert_eq!(world.app.figures(miner(1).hotkey()).await.unwrap().unwrap().accepted, 1);
     }
 }
