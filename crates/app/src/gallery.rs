@@ -46,6 +46,8 @@ pub struct Winner {
     /// When the duel was judged.
     pub won: UnixMs,
     task: TaskId,
+    /// Of its splat, once the submission has been read.
+    sha256: Option<[u8; 32]>,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -71,7 +73,18 @@ impl Winner {
         };
         let Entry::Delivered { score, synthetic, models, .. } = side.entry else { return None };
         let (prompt, hotkey, uid) = (prompt.clone(), side.hotkey, side.uid);
-        Some(Self { nonce, prompt, hotkey, uid, score, synthetic, models, won: *ended, task: duel.task })
+        Some(Self {
+            nonce,
+            prompt,
+            hotkey,
+            uid,
+            score,
+            synthetic,
+            models,
+            won: *ended,
+            task: duel.task,
+            sha256: None,
+        })
     }
 
     const fn submission(&self) -> Key {
@@ -113,7 +126,7 @@ impl App {
         if !self.places().await?.1.iter().any(|place| place.duel == nonce) {
             return Ok(None);
         }
-        Ok(self.winners_of(&[nonce]).await?.pop())
+        Ok(self.winners_of(&[nonce]).await?.pop().filter(|winner| self.prompt_check.allows(&winner.prompt)))
     }
 
     /// A winner's splat as it was submitted. None if that has expired.
@@ -154,7 +167,7 @@ impl App {
         Ok(duels.iter().filter_map(|nonce| Winner::of(*nonce, view.duel(*nonce)?.1)).collect())
     }
 
-    /// At most `count` of the latest winners, each for a prompt that no other one has.
+    /// At most `count` of the latest winners, each with a prompt and a file that no other one has.
     async fn new_winners(&self, shown: &[Winner], count: usize) -> PortResult<Vec<Winner>> {
         let now = self.now();
         let since = DuelNonce(now.secs().saturating_sub(self.policy.submissions.lifetime_secs));
@@ -165,7 +178,12 @@ impl App {
         };
         let mut new: Vec<Winner> = Vec::new();
         for winner in self.showable(duels.into_iter().filter_map(winner).collect()).await? {
-            if new.len() < count && new.iter().all(|other| other.prompt != winner.prompt) {
+            if new.len() < count
+                && new
+                    .iter()
+                    .chain(shown)
+                    .all(|other| other.prompt != winner.prompt && other.sha256 != winner.sha256)
+            {
                 new.push(winner);
             }
         }
@@ -180,10 +198,11 @@ impl App {
         let now = self.now();
         let view =
             self.ports.ledger.read(now, LoadSpec::keys(winners.iter().map(Winner::submission))).await?;
-        winners.retain(|winner| {
+        winners.retain_mut(|winner| {
             let Some((stored, submission)) = view.submission(winner.task, &winner.hotkey) else {
                 return false;
             };
+            winner.sha256 = Some(submission.sha256);
             stored.expires.is_none_or(|expires| now.plus_secs(GRACE_SECS) < expires)
                 && submission.bytes <= GALLERY_SPLAT_BYTES_MAX
                 && self.prompt_check.allows(&winner.prompt)

@@ -57,6 +57,7 @@ async fn fought(world: &World, prompt: &str, change: impl FnOnce(&mut Duel, &mut
         Entry::Delivered { score: 0.75, sha256: [1; 32], synthetic: true, models: ModelSet::Synthetic };
     (duel.left.entry, duel.right.entry) = (entry.clone(), entry);
     let mut submission = samples::submission(now, now.plus_secs(9 * DAY_SECS));
+    submission.sha256 = sn17_app::sha256(&now.0.to_le_bytes());
     change(&mut duel, &mut submission);
     let mut writes = vec![Write::create(Key::Duel(DuelNonce(now.secs())), Item::Duel(duel.clone()), None)];
     for (side, x) in duel.sides().into_iter().zip([1.0, 2.0]) {
@@ -125,6 +126,25 @@ async fn only_winners_of_allowed_texts_with_small_splats_are_shown() {
     for nonce in hidden {
         assert_eq!(splats(&world, nonce).await.status, 404);
     }
+}
+
+#[tokio::test]
+async fn one_file_is_shown_once_however_often_it_wins() {
+    let world = world().await;
+    for prompt in ["a taxi", "a yellow taxi", "a cab"] {
+        fought(&world, prompt, |_, submission| submission.sha256 = [7; 32]).await;
+        assert_eq!(prompts(&world).await, ["a taxi"]);
+    }
+}
+
+#[tokio::test]
+async fn the_files_of_a_winner_go_when_its_prompt_is_refused() {
+    let world =
+        world_checking(PromptCheck::new(RefusedWords::read("gun").unwrap()), PromptBook::default()).await;
+    let nonce = won(&world, "a gun").await;
+    let places = format!(r#"[{{"duel":{nonce},"until":{}}}]"#, world.app.now().plus_secs(HOUR_SECS).0);
+    put_blob(&world, "submissions/gallery.json".to_owned(), places.into_bytes()).await;
+    assert_eq!(splats(&world, nonce).await.status, 404);
 }
 
 #[tokio::test]
