@@ -26,6 +26,10 @@ struct Seen {
 
 impl RecentErrors {
     pub(crate) fn note(&self, route: &'static str, refusal: &Refusal, now: UnixMs) {
+        // That is how a healthy miner learns at its start that it is registered. The metrics still count it.
+        if refusal.reason == "no_task" {
+            return;
+        }
         let minute = now.secs() / 60;
         let mut minutes = self.0.lock();
         if minutes.back().is_none_or(|(last, _)| *last < minute) {
