@@ -8,6 +8,7 @@ mod gltf;
 mod harmonics;
 mod memory;
 mod mesh;
+mod original;
 mod sog;
 mod sphere;
 mod srgb;
@@ -27,6 +28,7 @@ pub use fit::fit;
 pub use given::{encode_for_network, read_and_tell, read_for_network, read_upright_and_tell};
 pub use memory::limits as own_limits;
 pub use mesh::BadMesh;
+pub use original::{splats_of_glb, upright_glb};
 pub use up::{Up, UpAxes};
 
 /// What a file holds.

@@ -65,7 +65,7 @@ impl TryFrom<String> for Up {
 }
 
 impl Up {
-    fn rotation(self) -> Quat {
+    pub(crate) fn rotation(self) -> Quat {
         match self {
             Self::X => Quat::from_rotation_z(FRAC_PI_2),
             Self::MinusX => Quat::from_rotation_z(-FRAC_PI_2),

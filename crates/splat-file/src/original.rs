@@ -1,0 +1,71 @@
+//! A generator's own GLB, which goes to clients as it is.
+
+use std::borrow::Cow;
+use std::io::Cursor;
+
+use ::gltf::Glb;
+use anyhow::{Context as _, bail, ensure};
+use serde_json::{Value, json};
+use sn17_splat::{Dialect, Limits, Splats};
+
+use crate::up::Up;
+
+/// Parsed JSON takes up to 32 times its size. That of a generated mesh has some kilobytes.
+const JSON_BYTES_MAX: usize = 8 << 20;
+
+/// The file with y up. It is unchanged if it has that already.
+pub fn upright_glb(file: &[u8], up: Up) -> anyhow::Result<Vec<u8>> {
+    let (glb, mut document) = self_contained(file)?;
+    if up == Up::Y {
+        return Ok(file.to_vec());
+    }
+    let roots = format!("/scenes/{}/nodes", document["scene"].as_u64().unwrap_or(0));
+    let number = document["nodes"].as_array().map_or(0, Vec::len);
+    let children =
+        std::mem::replace(document.pointer_mut(&roots).context("it has no scene")?, json!([number]));
+    let root = json!({ "rotation": up.rotation().to_array(), "children": children });
+    document["nodes"].as_array_mut().context("it has no nodes")?.push(root);
+    Ok(Glb { json: Cow::Owned(serde_json::to_vec(&document)?), ..glb }.to_vec()?)
+}
+
+/// The splats of a mesh that needs no other file.
+pub fn splats_of_glb(file: &[u8]) -> anyhow::Result<Splats> {
+    self_contained(file)?;
+    let imported =
+        crate::import(Cursor::new(file), &Limits { compressed_bytes_max: 256 << 20, ..Limits::default() })?;
+    ensure!(imported.dialect == Dialect::Mesh, "it holds splats, not a mesh");
+    Ok(imported.splats)
+}
+
+fn self_contained(file: &[u8]) -> anyhow::Result<(Glb<'_>, Value)> {
+    let &[b'g', b'l', b'T', b'F', _, _, _, _, a, b, c, d, ..] = file else {
+        bail!("it is no GLB; export it as binary glTF")
+    };
+    let length = u32::from_le_bytes([a, b, c, d]) as usize;
+    ensure!(
+        length == file.len(),
+        "its header says {length} bytes, and it has {}; export it again",
+        file.len()
+    );
+    let glb = Glb::from_slice(file).context("it is damaged; export it again")?;
+    ensure!(
+        glb.json.len() <= JSON_BYTES_MAX,
+        "its JSON has over {JSON_BYTES_MAX} bytes; export it with its data in the binary chunk"
+    );
+    let document = serde_json::from_slice(&glb.json).context("its JSON is damaged; export it again")?;
+    ensure!(
+        !names_a_file(&document),
+        "it names a file or an address outside of itself; export it with everything embedded"
+    );
+    Ok((glb, document))
+}
+
+/// Extensions have URIs too, so every member is looked at but `extras`, which no reader follows.
+fn names_a_file(value: &Value) -> bool {
+    value.as_array().into_iter().flatten().any(names_a_file)
+        || value.as_object().into_iter().flatten().any(|(name, value)| match name.as_str() {
+            "uri" => !value.is_null() && !value.as_str().is_some_and(|uri| uri.starts_with("data:")),
+            "extras" => false,
+            _ => names_a_file(value),
+        })
+}
