@@ -45,6 +45,7 @@ pub mod matchmaking;
 pub mod members;
 pub mod miner;
 pub mod on_demand;
+pub mod originals;
 pub mod policy;
 pub mod prompts;
 pub mod pull;
