@@ -187,6 +187,16 @@ impl<'a> Picture<'a> {
         Ok(encoded(image, profile, frame.bytes_max)?.into())
     }
 
+    /// A JPEG of this size with the whole picture in its middle, on white.
+    pub fn on_white(&self, width: u32, height: u32) -> Result<Vec<u8>, PictureError> {
+        let picture = scaled(self.decode_as_stored()?, width.min(height)).into_rgb8();
+        let mut card = image::RgbImage::from_pixel(width, height, image::Rgb([u8::MAX; 3]));
+        let [left, top] =
+            [width - picture.width(), height - picture.height()].map(|free| i64::from(free / 2));
+        image::imageops::replace(&mut card, &picture, left, top);
+        Ok(encoded(card.into(), None, usize::MAX)?)
+    }
+
     fn pixels(&self, alloc_bytes_max: Option<u64>) -> Result<Pixels, PictureError> {
         if self.format == ImageFormat::Png && png::has_cut_palette(self.bytes) {
             return Err(self.broken("its palette ends within a colour").into());
