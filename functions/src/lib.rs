@@ -84,7 +84,9 @@ impl Started {
     /// If the function's role runs no use cases.
     pub fn app_for_clients(&self, key_secret: Option<KeySecret>) -> anyhow::Result<App> {
         let app = native::app(&self.settings, &self.clients, &self.host, key_secret)?;
-        let app = app.with_meshes(sn17_mesh::of_result, |work| drop(tokio::task::spawn_blocking(work)));
+        let app = app.with_meshes(sn17_mesh::stored::surface, sn17_mesh::stored::file, |work| {
+            tokio::task::spawn_blocking(|| tokio::runtime::Handle::current().block_on(work));
+        });
         Ok(app.with_webhooks(self.outside.webhooks()?))
     }
 }

@@ -13,6 +13,10 @@ pub struct Timed<S>(pub Arc<S>);
 
 #[async_trait]
 impl<S: Scorer> Scorer for Timed<S> {
+    async fn check_original(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
+        self.0.check_original(glb, splat).await
+    }
+
     async fn score(&self, job: ScoringJob) -> Scored {
         let begun = Instant::now();
         let splat_bytes = job.splat.len();

@@ -139,7 +139,7 @@ describe("a shared object", { skip, timeout: 4 * READY_WITHIN_MS }, () => {
     test("is saved under the letters of its prompt", async () => {
         const { page } = await open(shared.url, WINDOW);
         const download = page.waitForEvent("download");
-        await page.getByRole("link", { name: "GLB for engines" }).click();
+        await page.getByRole("link", { name: "GLB for splat viewers" }).click();
         assert.equal((await download).suggestedFilename(), "grüne-kugel-ボール.glb");
     });
 
@@ -192,7 +192,7 @@ describe("a shared object", { skip, timeout: 4 * READY_WITHIN_MS }, () => {
         const address = shared.url.replace("http:", "https:");
         const ca = await readFile(join(network.folder, "data", "tls", "certificate.pem"));
         const [answer] = await once(get(address, { ca, servername: "localhost" }), "response");
-        assert.ok((await text(answer)).includes(`content="${address}/front.png"`));
+        assert.ok((await text(answer)).includes(`content="${address}/card.jpg"`));
     });
 });
 

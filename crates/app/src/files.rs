@@ -11,10 +11,12 @@ pub enum FileKind {
     /// Its splats in a format.
     Splat(Export),
     Mesh(MeshFormat),
+    /// Its generator's own mesh.
+    Original,
 }
 
 impl FileKind {
-    const ALL: [(&str, Self); 16] = [
+    const ALL: [(&str, Self); 18] = [
         ("splat.v2.spz", Self::Splat(Export::SpzV2)),
         ("splat.v4.spz", Self::Splat(Export::SpzV4)),
         ("splat.glb", Self::Splat(Export::Glb)),
@@ -28,6 +30,8 @@ impl FileKind {
         ("mesh.stl", Self::Mesh(MeshFormat::Stl)),
         ("mesh.3mf", Self::Mesh(MeshFormat::ThreeMf)),
         ("mesh.usdz", Self::Mesh(MeshFormat::Usdz)),
+        ("mesh.zip", Self::Mesh(MeshFormat::ObjZip)),
+        ("original.glb", Self::Original),
         ("front.png", Self::Picture(Picture::Front)),
         ("grid.png", Self::Picture(Picture::Grid)),
         ("turntable.webp", Self::Picture(Picture::Turntable)),

@@ -1,12 +1,13 @@
 //! Keeps a task and its files beyond the usual time.
 
-use sn17_core::TaskId;
 use sn17_core::keeping::{self, NotKept};
 use sn17_core::ledger::{LoadSpec, View};
-use sn17_core::state::{Key, Prompt, Task};
+use sn17_core::state::{Key, KeyHash, Prompt, Task};
+use sn17_core::{Hotkey, TaskId};
 use sn17_wire::v1::Storage;
 
 use crate::blobs::copy;
+use crate::originals::kept_original_key;
 use crate::pictures::{Picture, kept_key};
 use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::{App, Caller};
@@ -20,18 +21,45 @@ impl App {
     /// # Errors
     /// Those of the ports; the call can be repeated.
     pub async fn keep_task(&self, caller: &Caller, id: TaskId) -> PortResult<Result<(), NotKept>> {
+        let kept = self.keep_files(caller.hash, id).await?;
+        if kept.is_ok() {
+            self.keep_late_originals(caller.hash, id).await?;
+        }
+        Ok(kept)
+    }
+
+    /// Adds the originals that have passed their check since the task's files were copied, if the storage has room.
+    pub(crate) async fn keep_late_originals(&self, owner: KeyHash, id: TaskId) -> PortResult<()> {
+        if !self.original_blobs(id).await?.is_empty()
+            && let Err(reason) = self.keep_files(owner, id).await?
+        {
+            tracing::warn!(task.id = %id, %reason, "a generator's mesh is not kept with its task");
+        }
+        Ok(())
+    }
+
+    async fn keep_files(&self, owner: KeyHash, id: TaskId) -> PortResult<Result<(), NotKept>> {
         let (now, rules) = (self.now(), self.policy.tasks);
-        let view =
-            self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id), Key::Storage(caller.hash)])).await?;
+        let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id), Key::Storage(owner)])).await?;
         let Some((stored, task)) = view.task(id) else { return Ok(Err(NotKept::NoResult)) };
-        let splat_bytes = task.results.iter().map(|result| result.bytes).sum();
-        let checked = keeping::check(&view, task, splat_bytes, now, &rules);
-        if checked.is_err() || stored.expires >= Some(keeping::until(now, &rules)) {
+        let mut originals = self.originals(id, task).await?;
+        originals.retain(|_, original| original.is_ready);
+        let sizes = task
+            .results
+            .iter()
+            .map(|result| result.bytes)
+            .chain(originals.values().map(|original| original.bytes));
+        let (checked, until) =
+            (keeping::check(&view, task, sizes.sum(), now, &rules), keeping::until(now, &rules));
+        if checked.is_err()
+            || stored.expires >= Some(until) && originals.values().all(|original| original.is_kept)
+        {
             return Ok(checked);
         }
         // What is kept already is copied onto itself, which makes it new for the store.
         let renamed = keeping::renamed(id, task);
-        let (copies, bytes) = (blobs_of(&renamed), self.copy_files(id, task, &renamed).await?);
+        let originals = Vec::from_iter(originals.into_keys());
+        let (copies, bytes) = (blobs_of(&renamed), self.copy_files(id, task, &renamed, &originals).await?);
         let decide = move |view: &View| {
             let was_kept = view.task(id).is_some_and(|(_, task)| task.extras().kept.is_some());
             keeping::keep(view, id, bytes, now, &rules).map(|kept| (kept, was_kept))
@@ -40,15 +68,28 @@ impl App {
         if kept.is_err() && !was_kept {
             self.delete_blobs(&copies).await?;
         }
+        for hotkey in originals.into_iter().filter(|_| kept.is_ok()) {
+            self.note_original_kept(id, hotkey, until).await?;
+        }
         Ok(kept)
     }
 
     /// Copies what a client can fetch of a task to the blobs that `kept` names. Returns the number of bytes.
-    async fn copy_files(&self, id: TaskId, task: &Task, kept: &Task) -> PortResult<u64> {
+    async fn copy_files(
+        &self,
+        id: TaskId,
+        task: &Task,
+        kept: &Task,
+        originals: &[Hotkey],
+    ) -> PortResult<u64> {
         let mut bytes = 0;
         for (result, kept) in task.results.iter().zip(&kept.results) {
             let splat = self.blob_if_any(&BlobKey(result.blob.clone())).await?;
             bytes += self.copy_if_any(splat, Some(BlobKey(kept.blob.clone()))).await?;
+            if originals.contains(&result.hotkey) {
+                let original = self.result_original(id, task, result).await?.map(|(_, blob)| blob);
+                bytes += self.copy_if_any(original, kept_original_key(kept)).await?;
+            }
             for picture in PICTURES {
                 let from = self.result_picture(id, result, picture).await?;
                 bytes += self.copy_if_any(from, kept_key(kept, picture)).await?;
@@ -73,11 +114,12 @@ impl App {
     }
 }
 
-/// The blobs of a task's prompt and splats, and of its pictures if it is kept.
+/// The blobs of a task's prompt and splats, and of its pictures and originals if it is kept.
 pub(crate) fn blobs_of(task: &Task) -> Vec<BlobKey> {
     let mut blobs = Vec::from_iter(prompt_blob(task));
     for result in &task.results {
         blobs.push(BlobKey(result.blob.clone()));
+        blobs.extend(kept_original_key(result));
         blobs.extend(PICTURES.into_iter().filter_map(|picture| kept_key(result, picture)));
     }
     blobs

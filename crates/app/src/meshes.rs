@@ -2,28 +2,34 @@
 //!
 //! The store deletes that folder by age, so a task that is kept for longer may have its mesh made again.
 
+mod choices;
+
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
 
 use futures_channel::oneshot;
+use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
+use sn17_core::TaskId;
 use sn17_core::fairness::may_take;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{Key, KeyHash, Task, TaskResult};
-use sn17_core::{Hotkey, TaskId};
-use sn17_splat::{Limits, MeshFormat};
-use sn17_wire::ss58;
+use sn17_splat::{Limits, MeshFormat, MeshOptions};
 
 use crate::App;
 use crate::blobs::{put, whole};
 use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
+pub use choices::MeshRequest;
 
 /// Meshes that a process makes or has waiting. It makes one at a time, in some 300 MB.
 const WANTED_MAX: usize = 8;
+/// A surface of 200,000 triangles has about 10 MB.
+const SURFACE_BYTES_MAX: u64 = 64 << 20;
 
-type Work = Box<dyn FnOnce() + Send>;
-type Make = dyn Fn(&[u8], &Limits, MeshFormat) -> Result<Option<Vec<u8>>, String> + Send + Sync;
+type Work = BoxFuture<'static, ()>;
+type MakeSurface = dyn Fn(&[u8], &Limits, MeshOptions) -> PortResult<Vec<u8>> + Send + Sync;
+type Encode = dyn Fn(&[u8], MeshFormat, MeshOptions) -> PortResult<Vec<u8>> + Send + Sync;
 
 /// Why a result's mesh is not given out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,6 +44,7 @@ pub enum NoMesh {
     NoSurface,
     /// The task was deleted while the request waited.
     Deleted,
+    TooManyChoices,
 }
 
 impl NoMesh {
@@ -49,9 +56,12 @@ impl NoMesh {
                 "this host makes no meshes: ask the network's main address, or fetch splat.spz and run `sn17 spz mesh`"
             }
             Self::Deleted => "the task has been deleted",
+            Self::TooManyChoices => {
+                "too many variants of this mesh have been made: leave out `triangles`, `size` and `origin`, or fetch splat.spz and run `sn17 spz mesh`"
+            }
             Self::Busy => "too many meshes are being made",
             Self::NoSurface => {
-                "this result has no mesh, since its splats form no surface: fetch it as splat.glb"
+                "this result has no mesh, since its splats form no surface within so many triangles: fetch it as splat.glb"
             }
         }
     }
@@ -59,7 +69,8 @@ impl NoMesh {
 
 /// How this process makes meshes.
 pub(crate) struct Maker {
-    make: Arc<Make>,
+    surface: Arc<MakeSurface>,
+    encode: Arc<Encode>,
     spawn: Box<dyn Fn(Work) + Send + Sync>,
     /// Held while a mesh is made and stored.
     turn: Arc<futures_util::lock::Mutex<()>>,
@@ -98,23 +109,24 @@ impl Drop for Waiting<'_> {
     }
 }
 
-/// The blob of a mesh. It is empty if the result has no surface, so that this is found out once.
-pub(crate) fn mesh_key(task: TaskId, hotkey: Hotkey, format: MeshFormat) -> BlobKey {
-    BlobKey(format!("previews/meshes/{task}.{}.{}", ss58::encode(&hotkey), format.ending()))
+fn failed(reason: impl Display) -> PortError {
+    PortError::new(PortErrorKind::Corrupt, format!("cannot make a mesh: {reason}"))
 }
 
 impl App {
-    /// Makes meshes with `make`, which returns None for splats without a surface. It computes for seconds, so `spawn` must run
-    /// it on a thread that serves no requests. A process without this gives out the meshes that others have made.
+    /// Makes a `surface` once, empty for splats that have none, and `encode`s every file from it. That takes seconds, so `spawn` must
+    /// poll the work on a thread that serves no requests. A process without this gives out the meshes that others have made.
     #[must_use]
     pub fn with_meshes<E: Display + 'static>(
         mut self,
-        make: impl Fn(&[u8], &Limits, MeshFormat) -> Result<Option<Vec<u8>>, E> + Send + Sync + 'static,
+        surface: impl Fn(&[u8], &Limits, MeshOptions) -> Result<Vec<u8>, E> + Send + Sync + 'static,
+        encode: impl Fn(&[u8], MeshFormat, MeshOptions) -> Result<Vec<u8>, E> + Send + Sync + 'static,
         spawn: impl Fn(Work) + Send + Sync + 'static,
     ) -> Self {
         self.meshes = Some(Maker {
-            make: Arc::new(move |spz, limits, format| {
-                make(spz, limits, format).map_err(|error| error.to_string())
+            surface: Arc::new(move |spz, limits, options| surface(spz, limits, options).map_err(failed)),
+            encode: Arc::new(move |surface, format, options| {
+                encode(surface, format, options).map_err(failed)
             }),
             spawn: Box::new(spawn),
             turn: Arc::default(),
@@ -129,15 +141,15 @@ impl App {
         id: TaskId,
         task: &Task,
         result: &TaskResult,
-        format: MeshFormat,
+        request: MeshRequest,
     ) -> PortResult<Result<BlobRead, NoMesh>> {
         if self.withholds_files(task) {
             return Ok(Err(NoMesh::NotEnded));
         }
-        let key = mesh_key(id, result.hotkey, format);
+        let key = request.file_key(id, result.hotkey);
         let mesh = match self.blob_if_any(&key).await? {
             Some(mesh) => mesh,
-            None => match self.make_mesh(id, task.owner, result, format).await? {
+            None => match self.make_mesh(id, task.owner, result, request).await? {
                 Ok(()) => self.ports.blobs.get(&key).await?,
                 Err(reason) => return Ok(Err(reason)),
             },
@@ -151,35 +163,52 @@ impl App {
         id: TaskId,
         owner: KeyHash,
         result: &TaskResult,
-        format: MeshFormat,
+        request: MeshRequest,
     ) -> PortResult<Result<(), NoMesh>> {
-        let key = mesh_key(id, result.hotkey, format);
+        let key = request.file_key(id, result.hotkey);
         let Some(maker) = &self.meshes else { return Ok(Err(NoMesh::NotMadeHere)) };
         let Some(_waiting) = maker.enter(&key, owner) else { return Ok(Err(NoMesh::Busy)) };
         let turn = Arc::clone(&maker.turn).lock_owned().await;
         if self.blob_if_any(&key).await?.is_some() {
             return Ok(Ok(()));
         }
-        let blobs = &*self.ports.blobs;
-        blobs.check_room().await?;
-        let Some(splat) = self.blob_if_any(&BlobKey(result.blob.clone())).await? else {
-            return Ok(Err(NoMesh::Deleted));
-        };
-        let spz = whole(splat, &result.blob, self.policy.submissions.splat_bytes_max, |_| true).await?;
-        let (make, limits, (sender, receiver)) =
-            (Arc::clone(&maker.make), self.splat_limits(), oneshot::channel());
-        // The work keeps the turn, because it goes on if the client disconnects.
-        (maker.spawn)(Box::new(move || drop(sender.send((make(&spz, &limits, format), turn)))));
-        let failed = |reason: String| {
-            PortError::new(PortErrorKind::Corrupt, format!("cannot make {}: {reason}", key.0))
-        };
-        let (made, _turn) = receiver.await.map_err(|_| failed("its thread has panicked".to_owned()))?;
-        put(blobs, &key, made.map_err(failed)?.unwrap_or_default().into()).await?;
-        if self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?.task(id).is_none() {
-            blobs.delete(&key).await?;
-            return Ok(Err(NoMesh::Deleted));
+        self.ports.blobs.check_room().await?;
+        if !self.count_choice(id, result.hotkey, request).await? {
+            return Ok(Err(NoMesh::TooManyChoices));
         }
-        Ok(Ok(()))
+        let surface_key = request.surface_key(id, result.hotkey);
+        let (source, is_surface) = if let Some(surface) = self.blob_if_any(&surface_key).await? {
+            (whole(surface, &surface_key.0, SURFACE_BYTES_MAX, |_| true).await?, true)
+        } else if let Some(splat) = self.blob_if_any(&BlobKey(result.blob.clone())).await? {
+            (whole(splat, &result.blob, self.policy.submissions.splat_bytes_max, |_| true).await?, false)
+        } else {
+            return Ok(Err(NoMesh::Deleted));
+        };
+        let (make, encode) = (Arc::clone(&maker.surface), Arc::clone(&maker.encode));
+        let (ports, limits, now, key) = (self.ports.clone(), self.splat_limits(), self.now(), key.clone());
+        // The work keeps the turn and stores its result, because it goes on if the client disconnects.
+        let work = async move {
+            let (_turn, blobs, mut surface) = (turn, &*ports.blobs, source);
+            if !is_surface {
+                surface = make(&surface, &limits, request.options)?.into();
+                put(blobs, &surface_key, surface.clone()).await?;
+            }
+            let file = if surface.is_empty() {
+                Vec::new()
+            } else {
+                encode(&surface, request.format, request.options)?
+            };
+            put(blobs, &key, file.into()).await?;
+            if ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?.task(id).is_none() {
+                blobs.delete(&key).await?;
+                blobs.delete(&surface_key).await?;
+                return Ok(Err(NoMesh::Deleted));
+            }
+            Ok(Ok(()))
+        };
+        let (sender, receiver) = oneshot::channel();
+        (maker.spawn)(Box::pin(async move { drop(sender.send(work.await)) }));
+        receiver.await.map_err(|_| failed("its thread has panicked"))?
     }
 }
 
@@ -189,8 +218,13 @@ mod tests {
 
     #[test]
     fn in_1_eight_meshes_are_waited_for_by_any_number_of_requests() {
-        let make: Arc<Make> = Arc::new(|_, _, _| Ok(None));
-        let maker = Maker { make, spawn: Box::new(drop), turn: Arc::default(), wanted: Mutex::default() };
+        let maker = Maker {
+            surface: Arc::new(|_, _, _| Ok(Vec::new())),
+            encode: Arc::new(|_, _, _| Ok(Vec::new())),
+            spawn: Box::new(drop),
+            turn: Arc::default(),
+            wanted: Mutex::default(),
+        };
         let keys: Vec<BlobKey> = (0..=WANTED_MAX).map(|number| BlobKey(number.to_string())).collect();
         let enter = |number: u8| maker.enter(&keys[usize::from(number)], KeyHash([number; 32]));
         let mut waiting: Vec<Waiting<'_>> = (0..8).map(|number| enter(number).unwrap()).collect();

@@ -244,6 +244,16 @@ pub trait Blobs: Send + Sync {
     async fn presign(&self, _key: &BlobKey, _valid_secs: u32, _filename: &str) -> PortResult<Option<String>> {
         Ok(None)
     }
+
+    /// The same for a `PUT` of exactly so many bytes, with `if-none-match: *`.
+    async fn presign_upload(
+        &self,
+        _key: &BlobKey,
+        _valid_secs: u32,
+        _bytes: u64,
+    ) -> PortResult<Option<String>> {
+        Ok(None)
+    }
 }
 
 /// A message leased to a consumer.

@@ -65,6 +65,11 @@ pub trait Scorer: Send + Sync {
     /// ([`Finding::Invalid`]) from a failure that the miner did not cause ([`Finding::Failed`]).
     async fn score(&self, job: ScoringJob) -> Scored;
 
+    /// Whether a miner's file is a self-contained GLB that looks like its splat. The error is for the miner.
+    async fn check_original(&self, _glb: &[u8], _splat: &[u8]) -> Result<(), String> {
+        Err("this network's scorer checks no meshes".to_owned())
+    }
+
     /// Gets ready for a job. If it cannot, such as for lack of models, it returns the seconds after which to ask again. The
     /// submission then keeps all its attempts.
     async fn get_ready(&self) -> Result<(), u64> {
@@ -104,7 +109,7 @@ impl App {
         };
         let began = self.now();
         let Some((job, received)) = self.scoring_job(task, hotkey).await? else {
-            return Ok(Examined::Over(Disposition::Done));
+            return Ok(Examined::Over(self.check_original(task, hotkey, scorer).await?));
         };
         if let Err(secs) = scorer.get_ready().await {
             return Ok(Examined::Over(Disposition::PutOff(secs)));

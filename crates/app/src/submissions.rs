@@ -131,6 +131,16 @@ impl App {
 }
 
 impl TakenSubmission<'_> {
+    /// Notes that the generator's own mesh will follow, and returns the ticket for it. That is before the verdict, which may end
+    /// the task, so that its client knows to wait. None unless the task is a client's.
+    pub async fn announce_original(&self, bytes: Option<u64>) -> Option<String> {
+        let SubmitReply::Taken { submission, .. } = &self.reply else { return None };
+        let bytes = bytes.filter(|_| submission.kind == sn17_core::state::TaskKind::Organic)?;
+        let announced =
+            self.app.announce_original(self.fields.task_id.parse().ok()?, self.caller.hotkey(), bytes).await;
+        announced.inspect_err(|error| tracing::warn!(%error, "cannot note a generator's mesh")).ok()?
+    }
+
     /// Waits for the verdict within limits, then answers.
     ///
     /// # Errors

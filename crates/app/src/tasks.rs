@@ -8,12 +8,11 @@ use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{LoadSpec, Step, Stored, View};
 use sn17_core::state::{Item, Key, Prompt, Task, TaskResult, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs, index, task};
-use sn17_splat::MeshFormat;
 
 use crate::clients::prompt_key;
 use crate::keeping::blobs_of;
-use crate::meshes::mesh_key;
 use crate::on_demand::Refused;
+use crate::originals::OriginalOffer;
 use crate::pictures::preview_keys;
 use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
 use crate::{App, Caller};
@@ -39,6 +38,8 @@ pub struct TaskDetails {
     pub refused: Vec<Refused>,
     /// The same.
     pub miner_names: BTreeMap<Hotkey, String>,
+    /// Empty in lists.
+    pub originals: BTreeMap<Hotkey, OriginalOffer>,
 }
 
 impl App {
@@ -88,7 +89,7 @@ impl App {
         // A task that has ended by the clock alone says already what is about to be written.
         let has_ended = task.state != TaskState::Open;
         let expires = expires.or_else(|| has_ended.then(|| task.expires_after(now, &self.policy)));
-        let (withholds_files, (verdicts, refused, miner_names)) =
+        let (withholds_files, (verdicts, refused, miner_names, originals)) =
             (self.withholds_files(&task), Default::default());
         Ok(Some(TaskDetails {
             id,
@@ -100,6 +101,7 @@ impl App {
             withholds_files,
             refused,
             miner_names,
+            originals,
         }))
     }
 
@@ -112,7 +114,8 @@ impl App {
             miner_names = self.miner_names().await?;
             miner_names.retain(|hotkey, _| details.task.has_holder(hotkey));
         }
-        Ok(Some(TaskDetails { verdicts, refused, miner_names, ..details }))
+        let originals = self.originals(details.id, &details.task).await?;
+        Ok(Some(TaskDetails { verdicts, refused, miner_names, originals, ..details }))
     }
 
     pub(crate) async fn verdicts(
@@ -180,9 +183,10 @@ impl App {
         let makers: Vec<Hotkey> = makers.chain(task.loans.iter().map(|loan| loan.validator)).collect();
         let mut blobs: Vec<BlobKey> = makers.iter().flat_map(|hotkey| preview_keys(id, *hotkey)).collect();
         let refused = self.refused_results(id, &task).await?;
-        for result in task.results.iter().chain(refused.iter().map(|refused| &refused.result)) {
-            blobs.extend(MeshFormat::ALL.iter().map(|format| mesh_key(id, result.hotkey, *format)));
-        }
+        let results = task.results.iter().chain(refused.iter().map(|refused| &refused.result));
+        let meshed: Vec<Hotkey> = results.map(|result| result.hotkey).collect();
+        blobs.extend(self.mesh_blobs(id, &meshed).await?);
+        blobs.extend(self.original_blobs(id).await?);
         for hotkey in makers {
             blobs.extend(self.forget_submission(id, hotkey).await?.map(BlobKey));
         }

@@ -7,7 +7,7 @@
 //! | `finish` | one `PutObject` up to 5 MiB, else one `UploadPart` and one `CompleteMultipartUpload` |
 //! | `abort` | one `AbortMultipartUpload` if there were parts |
 //! | `get`, `delete` | one `GetObject`, one `DeleteObject` |
-//! | `presign` | none: the link is signed here |
+//! | `presign`, `presign_upload` | none: the link is signed here |
 //!
 //! The role must be allowed `s3:ListBucket` beside the objects: without it S3 answers 403 for an object that does
 //! not exist, which is an error of another kind than `NotFound`.
@@ -246,14 +246,30 @@ impl Blobs for S3Blobs {
     async fn presign(&self, key: &BlobKey, valid_secs: u32, filename: &str) -> PortResult<Option<String>> {
         let name = object_key(key)?;
         let doing = format!("make a link to blob `{name}`");
-        let now = SystemTime::UNIX_EPOCH + Duration::from_millis((self.host.now)().0);
-        let valid = Duration::from_secs(valid_secs.clamp(1, LINK_SECS_MAX).into());
-        let config = PresigningConfig::builder().start_time(now).expires_in(valid).build();
-        let config = config.map_err(|error| broken(PortErrorKind::Corrupt, &doing, &error.to_string()))?;
+        let config = self.presigning(valid_secs, &doing)?;
         let request = self.objects.client.get_object().bucket(&self.objects.bucket).key(name);
         let request = request.response_content_disposition(attachment(filename));
         let signed = request.presigned(config).await.map_err(|error| port_error(&doing, &error))?;
         Ok(Some(signed.uri().to_owned()))
+    }
+
+    async fn presign_upload(&self, key: &BlobKey, valid_secs: u32, bytes: u64) -> PortResult<Option<String>> {
+        let name = object_key(key)?;
+        let doing = format!("make an upload link for blob `{name}`");
+        let request = self.objects.client.put_object().bucket(&self.objects.bucket).key(name);
+        // Both headers are signed. Without the second, each repetition would store another version.
+        let request = request.content_length(bytes.cast_signed()).if_none_match("*");
+        let signed = request.presigned(self.presigning(valid_secs, &doing)?).await;
+        Ok(Some(signed.map_err(|error| port_error(&doing, &error))?.uri().to_owned()))
+    }
+}
+
+impl S3Blobs {
+    fn presigning(&self, valid_secs: u32, doing: &str) -> PortResult<PresigningConfig> {
+        let now = SystemTime::UNIX_EPOCH + Duration::from_millis((self.host.now)().0);
+        let valid = Duration::from_secs(valid_secs.clamp(1, LINK_SECS_MAX).into());
+        let config = PresigningConfig::builder().start_time(now).expires_in(valid).build();
+        config.map_err(|error| broken(PortErrorKind::Corrupt, doing, &error.to_string()))
     }
 }
 

@@ -14,9 +14,12 @@ use sn17_wire::v1::{Problem, ShareBody, Status, TaskBody, TaskReply, TaskResult}
 
 use super::picture::Source;
 use super::saved::Saved;
+use crate::mesh::Files;
 
 /// Maximum size of an answer: eight times the largest result by the default policy.
 const ANSWER_BYTES_MAX: usize = 256 << 20;
+/// How many seconds a generator's own mesh is waited for. Assistants give up on a call after a minute.
+const ORIGINAL_POLLS: u32 = 40;
 /// The longest time without a byte from the server.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 /// Seconds before each further try, which together outlast a restart.
@@ -113,10 +116,50 @@ impl Api {
         self.send_often(self.request(Method::GET, &format!("{path}?direct=1"))?, 0).await
     }
 
-    /// A result's splats. They are converted here: the download is smaller, and every version of the network has it.
-    pub(super) async fn saved_as(&self, result: &TaskResult, format: Saved) -> anyhow::Result<Vec<u8>> {
+    /// A result as it is saved under `path`. Splats are converted here: the download is smaller, and every version of the network
+    /// has it.
+    pub(super) async fn saved_as(
+        &self,
+        task: &TaskReply,
+        result: &TaskResult,
+        format: Saved,
+        path: Option<&std::path::Path>,
+    ) -> anyhow::Result<Files> {
         let splats = result.splats.as_ref().context("the task has not ended yet")?;
-        format.encode(self.file(&splats.spz).await?)
+        if format.prefers_original() && task.originals.contains_key(&result.hotkey) {
+            match self.original(task, &result.hotkey).await {
+                Ok(main) => {
+                    let note =
+                        "this is the generator's own mesh; choose triangles or a size for a closed one";
+                    return Ok(Files { main, note: Some(note.to_owned()), ..Files::default() });
+                }
+                Err(error) => eprintln!(
+                    "making a mesh of the splats: {}",
+                    sn17_program::terminal::printable(&error.to_string())
+                ),
+            }
+        }
+        format.encode(self.file(&splats.spz).await?, path)
+    }
+
+    /// A generator's own mesh, which its miner sends after the task may have ended.
+    async fn original(&self, task: &TaskReply, hotkey: &str) -> anyhow::Result<Vec<u8>> {
+        let mut original = task.originals.get(hotkey).cloned();
+        for polls in 0..ORIGINAL_POLLS {
+            let offered = original.context("the generator's own mesh was refused")?;
+            if offered.ready {
+                return self.file(&offered.glb).await;
+            }
+            if polls == 0 {
+                eprintln!("waiting for the generator's own mesh");
+            }
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            original = self.task(&task.id).await?.originals.remove(hotkey);
+        }
+        anyhow::bail!(
+            "the generator's own mesh has not arrived; `sn17 make --task {} --mesh` asks again",
+            task.id
+        )
     }
 
     fn about(&self, method: Method, id: &str, rest: &str) -> anyhow::Result<RequestBuilder> {

@@ -36,9 +36,9 @@ pub struct MakeArgs {
     #[arg(long, short, value_name = "FILE", value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
     out: Option<Output>,
     /// The format, where the ending does not say it.
-    #[arg(long, conflicts_with_all = ["mesh", "triangles", "size"])]
+    #[arg(long, conflicts_with_all = ["mesh", "triangles", "size", "origin"])]
     to: Option<Target>,
-    /// Save a mesh instead of splats: a textured GLB, unless the ending names another format.
+    /// Save a mesh instead of splats: a textured GLB, the generator's own if there is one, unless the extension names another format.
     #[arg(long)]
     mesh: bool,
     #[command(flatten)]
@@ -163,7 +163,7 @@ async fn save_refused(args: &MakeArgs, api: &Api, task: &TaskReply, format: Save
         task.id
     );
     let file = first_output(args, task, format)?;
-    file.write(&format.encode(api.file(&best.file).await?)?)?;
+    format.encode(api.file(&best.file).await?, file.file())?.write(&file)?;
     file.say(&printable(&format!("{file}  REFUSED: {}", best.reason)))
 }
 
@@ -173,7 +173,7 @@ async fn finish(args: &MakeArgs, api: &Api, mut task: TaskReply, format: Saved) 
     let mut files = Vec::new();
     for (rank, result) in (1..=args.results.unwrap_or(1)).zip(&task.results) {
         let file = numbered(&first, rank);
-        files.push(save(api, result, format, &file).await?);
+        files.push(save(api, &task, result, format, &file).await?);
         say(format!("{file}  {}", describe(&task, result)))?;
     }
     if args.keep {
@@ -190,8 +190,14 @@ async fn finish(args: &MakeArgs, api: &Api, mut task: TaskReply, format: Saved) 
 }
 
 /// Writes a result, and a picture of it.
-async fn save(api: &Api, result: &TaskResult, format: Saved, file: &Output) -> anyhow::Result<Value> {
-    file.write(&api.saved_as(result, format).await?)?;
+async fn save(
+    api: &Api,
+    task: &TaskReply,
+    result: &TaskResult,
+    format: Saved,
+    file: &Output,
+) -> anyhow::Result<Value> {
+    api.saved_as(task, result, format, file.file()).await?.write(file)?;
     let mut written = None;
     if let Some(picture) = picture_of(file).map(Output::File) {
         match api.file(&result.pictures.front).await {

@@ -28,7 +28,7 @@ use sn17_wire::v1::{TaskReply, TaskResult};
 use super::api::{Api, describe, is_open, progress};
 use super::login::AccessArgs;
 use super::picture::{self, DECODED_BYTES_MAX, Source};
-use crate::mesh::MeshArgs;
+use crate::mesh::{Files, MeshArgs};
 use crate::saved::Saved;
 use folder::Folder;
 
@@ -60,7 +60,14 @@ enum Call {
     #[serde(rename = "look_at_object")]
     Look { task: String, rank: Option<usize> },
     #[serde(rename = "save_object")]
-    Save { task: String, file: PathBuf, rank: Option<usize>, mesh: Option<bool> },
+    Save {
+        task: String,
+        file: PathBuf,
+        rank: Option<usize>,
+        mesh: Option<bool>,
+        #[serde(flatten)]
+        shape: MeshArgs,
+    },
     #[serde(rename = "share_object")]
     Share { task: String },
 }
@@ -147,8 +154,8 @@ impl Tools {
             Call::Look { task, rank } => {
                 look(&api, api.task(&task).await.context("`task`")?, rank, context).await?
             }
-            Call::Save { task, file, rank, mesh } => {
-                vec![text(&self.save(&api, &task, &file, rank, mesh == Some(true)).await?)]
+            Call::Save { task, file, rank, mesh, shape } => {
+                vec![text(&self.save(&api, &task, &file, rank, mesh == Some(true), shape).await?)]
             }
             Call::Share { task } => vec![text(&serde_json::to_string(&api.share(&task).await?)?)],
         };
@@ -190,23 +197,34 @@ impl Tools {
         file: &Path,
         rank: Option<usize>,
         is_mesh: bool,
+        shape: MeshArgs,
     ) -> anyhow::Result<String> {
         let folder = Folder::open(self.folder.as_deref())?;
         let file = picture::path_of(file).and_then(|file| folder.inside(&file)).context("`file`")?;
-        let format = Saved::of(Some(&file), None, is_mesh, MeshArgs::default()).context("`file`")?;
+        let format = Saved::of(Some(&file), None, is_mesh, shape).context("`file`")?;
         let taken = || format!("cannot write {}; choose another name for `file`", file.display());
         anyhow::ensure!(!file.exists(), "{}: it exists, and no file is replaced", taken());
         let task = api.task(task).await.context("`task`")?;
         let result = ranked(&task, rank)?;
         file.parent().map(std::fs::create_dir_all).transpose().with_context(taken)?;
         check_file(&file).context("`file`")?;
-        let bytes = api.saved_as(result, format).await?;
-        if let Err(error) = File::create_new(&file).with_context(taken)?.write_all(&bytes) {
-            // A part of a file would keep the next call from this name.
-            let _ = std::fs::remove_file(&file);
-            return Err(error).with_context(|| format!("cannot write {}", file.display()));
+        let Files { main, beside, note } = api.saved_as(&task, result, format, Some(&file)).await?;
+        anyhow::ensure!(
+            beside.iter().all(|(path, _)| !path.exists()),
+            "{}: its material or texture exists",
+            taken()
+        );
+        let mut lines = Vec::new();
+        for (file, bytes) in [(file.clone(), main)].into_iter().chain(beside) {
+            if let Err(error) = File::create_new(&file).with_context(taken)?.write_all(&bytes) {
+                // A part of a file would keep the next call from this name.
+                let _ = std::fs::remove_file(&file);
+                return Err(error).with_context(|| format!("cannot write {}", file.display()));
+            }
+            lines.push(format!("saved {}, {} bytes", file.display(), bytes.len()));
         }
-        Ok(format!("saved {}, {} bytes", file.display(), bytes.len()))
+        lines.extend(note);
+        Ok(lines.join("\n"))
     }
 }
 

@@ -1,41 +1,74 @@
 //! Meshes on the command line: their options and formats.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use sn17_mesh::{Mesh, Options, SIZE_DEFAULT_MM, TRIANGLES_DEFAULT, TRIANGLES_MIN};
+use sn17_mesh::{Mesh, Options, TRIANGLES_DEFAULT, TRIANGLES_MIN};
+use sn17_program::output::Output;
 use sn17_splat::{MeshFormat, Splats};
 
-/// From a grain of rice to a house.
-const SIZES_MM: std::ops::RangeInclusive<f32> = 1.0..=100_000.0;
-
 /// What a mesh is to be like.
-#[derive(Clone, Copy, Debug, Default, PartialEq, clap::Args)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, clap::Args, serde::Deserialize)]
 pub(crate) struct MeshArgs {
     /// The most triangles that a mesh may have, from 100 [default: 50000].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(i64::from(TRIANGLES_MIN)..))]
     pub(crate) triangles: Option<u32>,
-    /// The longest side of an STL, 3MF or USDZ, in millimetres [default: 100].
+    /// The mesh's longest side in millimetres; it then stands on the origin [default: 100 for STL, 3MF and USDZ].
     #[arg(long, value_name = "MM", value_parser = millimetres)]
     pub(crate) size: Option<f32>,
+    /// Where a GLB or an OBJ has its origin [default: as the splats].
+    #[arg(long)]
+    pub(crate) origin: Option<Origin>,
 }
 
-impl MeshArgs {
-    pub(crate) fn options(self, format: MeshFormat) -> anyhow::Result<Options> {
-        anyhow::ensure!(
-            self.size.is_none() || format.has_size(),
-            "a .{} has the size of its splats: leave out --size, or write .stl, .3mf or .usdz",
-            format.ending()
-        );
-        let options = Options::default().with_triangles_max(self.triangles.unwrap_or(TRIANGLES_DEFAULT));
-        Ok(options.with_size_mm(self.size.unwrap_or(SIZE_DEFAULT_MM)))
+#[derive(Clone, Copy, Debug, PartialEq, clap::ValueEnum, serde::Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Origin {
+    /// Under its middle, so that it stands on a floor.
+    Base,
+}
+
+/// A file to save, and what goes with it.
+#[derive(Debug, Default)]
+pub(crate) struct Files {
+    pub(crate) main: Vec<u8>,
+    /// An OBJ's material and texture.
+    pub(crate) beside: Vec<(PathBuf, Vec<u8>)>,
+    /// What the user should know.
+    pub(crate) note: Option<String>,
+}
+
+impl Files {
+    pub(crate) fn write(&self, output: &Output) -> anyhow::Result<()> {
+        for (path, bytes) in &self.beside {
+            Output::File(path.clone()).write(bytes)?;
+        }
+        if let Some(note) = &self.note {
+            eprintln!("{note}");
+        }
+        output.write(&self.main)
     }
 }
 
-fn millimetres(text: &str) -> Result<f32, String> {
-    let size =
-        text.trim().trim_end_matches("mm").trim_end().parse().ok().filter(|size| SIZES_MM.contains(size));
-    size.ok_or_else(|| format!("give millimetres from {} to {}", SIZES_MM.start(), SIZES_MM.end()))
+impl MeshArgs {
+    pub(crate) fn options(self) -> Options {
+        let mut options = Options::default().with_triangles_max(self.triangles.unwrap_or(TRIANGLES_DEFAULT));
+        (options.size_mm, options.on_base) = (self.size, self.origin.is_some());
+        options
+    }
+}
+
+pub(crate) fn millimetres(text: &str) -> Result<f32, String> {
+    let size = text
+        .trim()
+        .trim_end_matches("mm")
+        .trim_end()
+        .parse()
+        .ok()
+        .filter(|size| Options::SIZES_MM.contains(size));
+    size.ok_or_else(|| {
+        format!("give millimetres from {} to {}", Options::SIZES_MM.start(), Options::SIZES_MM.end())
+    })
 }
 
 /// The format of a mesh by its file's ending. Standard output gets GLB.
@@ -58,9 +91,29 @@ pub(crate) fn encode(
     splats: Splats,
     format: MeshFormat,
     options: Options,
-) -> anyhow::Result<(Vec<u8>, usize)> {
-    let mesh = Mesh::of(splats, options).context("cannot make a mesh")?;
-    Ok((mesh.encode(format)?, mesh.triangle_count()))
+    file: Option<&Path>,
+) -> anyhow::Result<(Files, usize)> {
+    let mesh = Mesh::for_format(splats, options, format).context("cannot make a mesh")?;
+    let (main, beside) = match file.filter(|_| format == MeshFormat::Obj) {
+        Some(file) => {
+            // `robot.obj.jpg`, since `robot.jpg` may be the user's own. In an OBJ, a space or `#` would end the name.
+            let stem = file
+                .file_name()
+                .unwrap_or_default()
+                .to_string_lossy()
+                .replace(|letter: char| letter.is_whitespace() || letter == '#', "_");
+            let [(_, obj), beside @ ..] = mesh.obj_files(&stem)?;
+            (
+                obj,
+                beside
+                    .map(|(extension, bytes)| (file.with_file_name(format!("{stem}.{extension}")), bytes))
+                    .into(),
+            )
+        }
+        None => (mesh.encode(format)?, Vec::new()),
+    };
+    let note = mesh.warning().map(|warning| format!("warning: {warning}"));
+    Ok((Files { main, beside, note }, mesh.triangle_count()))
 }
 
 #[cfg(test)]
@@ -77,7 +130,7 @@ mod tests {
     #[test]
     fn a_size_is_in_millimetres_within_limits() {
         let sizes =
-            ["1", "80 mm", "100000", "0.9", "100001", "nan", "8cm"].map(|text| millimetres(text).ok());
+            ["1", "80 mm", "100000", "0.9", "1000001", "nan", "8cm"].map(|text| millimetres(text).ok());
         assert_eq!(sizes, [Some(1.0), Some(80.0), Some(100_000.0), None, None, None, None]);
     }
 }

@@ -2,17 +2,16 @@
 
 use std::path::Path;
 
-use sn17_mesh::Options;
 use sn17_splat::{Export, MeshFormat};
 
-use crate::mesh::{MeshArgs, by_ending, encode, mesh_format_of};
+use crate::mesh::{Files, MeshArgs, by_ending, encode, mesh_format_of};
 use crate::spz::{Target, format_of};
 
 /// What a result is saved as.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) enum Saved {
     Splats(Export),
-    Mesh(MeshFormat, Options),
+    Mesh(MeshFormat, MeshArgs),
 }
 
 impl Saved {
@@ -26,12 +25,17 @@ impl Saved {
         let has_mesh_ending = file.and_then(by_ending).is_some_and(|format| format != MeshFormat::Glb);
         if named.is_none() && (is_mesh || has_mesh_ending || mesh != MeshArgs::default()) {
             let format = mesh_format_of(file)?;
-            return Ok(Self::Mesh(format, mesh.options(format)?));
+            return Ok(Self::Mesh(format, mesh));
         }
         let format = format_of(named, file.unwrap_or(Path::new("object.spz")));
         format
             .map(Self::Splats)
             .map_err(|error| anyhow::anyhow!("{error}; for a mesh in .obj, .stl, .3mf or .usdz"))
+    }
+
+    /// Whether a generator's own mesh meets the wish.
+    pub(crate) fn prefers_original(self) -> bool {
+        self == Self::Mesh(MeshFormat::Glb, MeshArgs::default())
     }
 
     pub(crate) fn ending(self) -> &'static str {
@@ -42,11 +46,13 @@ impl Saved {
     }
 
     /// The file, from a result as its miner sent it. Making it here works with every host, and for every size.
-    pub(crate) fn encode(self, spz: Vec<u8>) -> anyhow::Result<Vec<u8>> {
+    pub(crate) fn encode(self, spz: Vec<u8>, file: Option<&Path>) -> anyhow::Result<Files> {
         let limits = sn17_splat_file::own_limits();
         match self {
-            Self::Splats(format) => Ok(format.convert(spz, &limits)?),
-            Self::Mesh(format, options) => Ok(encode(sn17_splat::decode(&spz, &limits)?, format, options)?.0),
+            Self::Splats(format) => Ok(Files { main: format.convert(spz, &limits)?, ..Files::default() }),
+            Self::Mesh(format, shape) => {
+                Ok(encode(sn17_splat::decode(&spz, &limits)?, format, shape.options(), file)?.0)
+            }
         }
     }
 }
@@ -61,25 +67,19 @@ mod tests {
 
     #[test]
     fn a_glb_holds_splats_unless_a_mesh_is_asked_for() {
-        let (plain, usual) = (MeshArgs::default(), Options::default());
+        let plain = MeshArgs::default();
         assert_eq!(saved("a.glb", false, plain), Ok(Saved::Splats(Export::Glb)));
-        assert_eq!(saved("a.glb", true, plain), Ok(Saved::Mesh(MeshFormat::Glb, usual)));
-        assert_eq!(saved("A.STL", false, plain), Ok(Saved::Mesh(MeshFormat::Stl, usual)));
-        let few = MeshArgs { triangles: Some(500), size: None };
-        assert_eq!(
-            saved("a.glb", false, few),
-            Ok(Saved::Mesh(MeshFormat::Glb, usual.with_triangles_max(500)))
-        );
+        assert_eq!(saved("a.glb", true, plain), Ok(Saved::Mesh(MeshFormat::Glb, plain)));
+        assert_eq!(saved("A.STL", false, plain), Ok(Saved::Mesh(MeshFormat::Stl, plain)));
+        let few = MeshArgs { triangles: Some(500), ..plain };
+        assert_eq!(saved("a.glb", false, few), Ok(Saved::Mesh(MeshFormat::Glb, few)));
         assert_eq!(
             Saved::of(Some(Path::new("a.stl")), Some(Target::Ply), false, plain).unwrap(),
             Saved::Splats(Export::Ply)
         );
         assert!(saved("a.ply", true, plain).unwrap_err().contains("no format of meshes"));
         assert!(saved("a.fbx", false, plain).unwrap_err().contains(".usdz"));
-        assert!(
-            saved("a.obj", false, MeshArgs { triangles: None, size: Some(50.0) })
-                .unwrap_err()
-                .contains("--size")
-        );
+        assert!(saved("a.glb", true, plain).unwrap().prefers_original());
+        assert!(!saved("a.glb", true, few).unwrap().prefers_original());
     }
 }

@@ -166,10 +166,10 @@ pub fn run(args: &SpzArgs) -> anyhow::Result<()> {
         }
         SpzCommand::Mesh { input, output, shape, upside_down, up } => {
             let format = mesh::mesh_format_of(output.file())?;
-            let options = shape.options(format)?;
-            let (file, triangles) = mesh::encode(read_turned(input, *upside_down, *up)?, format, options)?;
-            output.write(&file)?;
-            output.say(&format!("{output}: {triangles} triangles, {} bytes", file.len()))
+            let (files, triangles) =
+                mesh::encode(read_turned(input, *upside_down, *up)?, format, shape.options(), output.file())?;
+            files.write(output)?;
+            output.say(&format!("{output}: {triangles} triangles, {} bytes", files.main.len()))
         }
     }
 }

@@ -28,7 +28,8 @@ use sn17_splat::{Container, Format};
 use crate::devices::DeviceArgs;
 use crate::error::{JobError, in_one_line};
 use crate::measure::{Drawn, Measured, Unpacked};
-use crate::messages::{JobHeader, Ready, read_exactly, read_line, write_answer, write_line};
+use crate::messages::{AnswerHeader, JobHeader, Ready, read_exactly, read_line, write_answer, write_line};
+use crate::original::check_original;
 use crate::utilisation::{Stage, Utilisation};
 
 /// The command-line arguments of the scoring process.
@@ -109,7 +110,7 @@ pub fn run(args: &ChildArgs) -> Result<(), JobError> {
             scope.spawn(|| measure_all(to_measure, finish, &mut scorer, &utilisation, &answers)),
             scope.spawn(|| finish_all(to_finish, &utilisation, &answers)),
         ];
-        let read = read_jobs(unpack, measure_grid, &answers);
+        let read = read_jobs(unpack, measure_grid, &args.devices.render_budget(args.splats_max), &answers);
         for stage in stages {
             stage.join().map_err(|_panic| JobError::Stage)??;
         }
@@ -132,12 +133,26 @@ impl Drop for EndsTheProcess {
 fn read_jobs(
     next: SyncSender<Job>,
     models: SyncSender<Step<Drawn>>,
+    budget: &RenderBudget,
     answers: &Answers,
 ) -> Result<(), JobError> {
     let mut input = BufReader::new(io::stdin().lock());
     while let Some(header) = read_line::<JobHeader>(&mut input)? {
         let splat = read_exactly(&mut input, header.splat_bytes)?;
         let prompt = read_exactly(&mut input, header.prompt_bytes)?;
+        if header.is_original {
+            // A reader's panic at a miner's file must not fail the other miners' jobs.
+            let checked = std::panic::catch_unwind(|| check_original(&prompt, &splat, budget));
+            let reason =
+                checked.unwrap_or_else(|_panic| Err("it is damaged; export it again".to_owned())).err();
+            let answer = AnswerHeader {
+                id: header.id,
+                finding: reason.map(|reason| Finding::Invalid { reason }),
+                ..AnswerHeader::default()
+            };
+            answers.write(|output| write_line(output, &answer))?;
+            continue;
+        }
         let prompt = if header.is_image {
             LoadedPrompt::Image(Bytes::from(prompt))
         } else {

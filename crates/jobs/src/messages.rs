@@ -33,6 +33,9 @@ pub(crate) struct JobHeader {
     pub(crate) is_grid: bool,
     /// Length of the prompt in bytes.
     pub(crate) prompt_bytes: u64,
+    /// Whether a mesh comes in place of a prompt, to be compared with the splat.
+    #[serde(default)]
+    pub(crate) is_original: bool,
     /// Whether the prompt is a picture.
     pub(crate) is_image: bool,
     pub(crate) rules: MetricRules,
@@ -41,11 +44,12 @@ pub(crate) struct JobHeader {
 }
 
 /// The header of an answer. Answers may arrive in any order.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct AnswerHeader {
     /// The id of the job that it answers.
     pub(crate) id: u64,
-    pub(crate) finding: Finding,
+    /// None for a mesh that has passed its check.
+    pub(crate) finding: Option<Finding>,
     pub(crate) remarks: Remarks,
     /// The lengths of the pictures that follow, if any do: front view, duel's grid, neutral grid, turntable.
     pub(crate) pictures: Option<[u64; 4]>,
@@ -61,7 +65,13 @@ pub(crate) fn write_answer(output: &mut impl Write, id: u64, scored: Scored) -> 
     let lengths = pictures.as_ref().map(|pictures| pictures.each_ref().map(|picture| picture.len() as u64));
     write_line(
         output,
-        &AnswerHeader { id, finding, remarks, pictures: lengths, thumbnail: thumbnail.map(Vec::from) },
+        &AnswerHeader {
+            id,
+            finding: Some(finding),
+            remarks,
+            pictures: lengths,
+            thumbnail: thumbnail.map(Vec::from),
+        },
     )?;
     for picture in pictures.iter().flatten() {
         output.write_all(picture)?;
@@ -120,7 +130,7 @@ mod tests {
             write_answer(&mut output, 7, scored).unwrap();
             let mut input = output.as_slice();
             let header = read_line::<AnswerHeader>(&mut input).unwrap().unwrap();
-            assert_eq!((header.id, &header.finding, header.pictures), (7, &finding, lengths));
+            assert_eq!((header.id, header.finding.as_ref(), header.pictures), (7, Some(&finding), lengths));
             assert_eq!((header.thumbnail, header.remarks), (Some(vec![5; 5]), remarks));
             for length in lengths.into_iter().flatten() {
                 let found = read_exactly(&mut input, length).unwrap();

@@ -64,7 +64,7 @@ struct HandedOver {
     waiting: Arc<Waiting>,
     /// How long to wait for the answer.
     within: Duration,
-    answer: oneshot::Receiver<Scored>,
+    answer: oneshot::Receiver<Option<Scored>>,
 }
 
 /// The callers that wait for answers; `None` once the process has stopped answering.
@@ -72,7 +72,7 @@ struct HandedOver {
 struct Waiting(BlockingMutex<Option<Listeners>>);
 
 /// Senders for the waiting callers, by job id.
-type Listeners = HashMap<u64, oneshot::Sender<Scored>>;
+type Listeners = HashMap<u64, oneshot::Sender<Option<Scored>>>;
 
 impl ScoringProcess {
     /// Prepares this program's subcommand `worker` with the models of a folder. [`ScoringProcess::start`] or the first job
@@ -158,6 +158,7 @@ impl ScoringProcess {
             id: self.next_id.fetch_add(1, Ordering::Relaxed),
             splat_bytes: splat.len() as u64,
             is_grid: false,
+            is_original: false,
             prompt_bytes: bytes_of(prompt).len() as u64,
             is_image: matches!(prompt, LoadedPrompt::Image(_)),
             rules,
@@ -166,6 +167,10 @@ impl ScoringProcess {
     }
 
     async fn run(&self, header: &JobHeader, payloads: [&[u8]; 2]) -> Result<Scored, JobError> {
+        Ok(self.ask(header, payloads).await?.ok_or_else(|| io::Error::other("an answer has no finding"))?)
+    }
+
+    async fn ask(&self, header: &JobHeader, payloads: [&[u8]; 2]) -> Result<Option<Scored>, JobError> {
         let HandedOver { waiting, within, answer } = self.hand_over(header, payloads).await?;
         let Ok(answer) = tokio::time::timeout(within, answer).await else {
             // The process hangs, so all of its jobs are lost.
@@ -210,6 +215,17 @@ impl ScoringProcess {
 
 #[async_trait]
 impl Scorer for ScoringProcess {
+    async fn check_original(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
+        let header = self.header(splat, &LoadedPrompt::Text(String::new()), MetricRules::default());
+        let header = JobHeader { is_original: true, prompt_bytes: glb.len() as u64, ..header };
+        match self.ask(&header, [splat, glb]).await {
+            Ok(None) => Ok(()),
+            Ok(Some(Scored { finding: Finding::Invalid { reason }, .. })) => Err(reason),
+            // Not tried again, since the file may be what has ended the process.
+            Ok(Some(_)) | Err(_) => Err("the scoring process has failed while checking it".to_owned()),
+        }
+    }
+
     async fn score(&self, job: ScoringJob) -> Scored {
         let sketch_salt = job.wants_pictures.then_some(sketch_salt(job.task));
         let header = JobHeader { sketch_salt, ..self.header(&job.splat, &job.prompt, job.rules) };
@@ -245,14 +261,14 @@ impl Waiting {
     }
 
     /// Adds a job and returns how many are now in flight.
-    fn add(&self, id: u64, tell: oneshot::Sender<Scored>) -> Result<u32, JobError> {
+    fn add(&self, id: u64, tell: oneshot::Sender<Option<Scored>>) -> Result<u32, JobError> {
         let mut waiting = self.0.lock();
         let waiting = waiting.as_mut().ok_or_else(ended)?;
         waiting.insert(id, tell);
         Ok(u32::try_from(waiting.len()).unwrap_or(u32::MAX))
     }
 
-    fn tell(&self, id: u64, scored: Scored) {
+    fn tell(&self, id: u64, scored: Option<Scored>) {
         let tell = self.0.lock().as_mut().and_then(|waiting| waiting.remove(&id));
         if let Some(tell) = tell {
             // The receiver is gone if the job was given back to the queue.
@@ -283,7 +299,7 @@ impl Answers {
         }
     }
 
-    async fn answer(&mut self) -> Result<(u64, Scored), JobError> {
+    async fn answer(&mut self) -> Result<(u64, Option<Scored>), JobError> {
         let AnswerHeader { id, finding, remarks, pictures, thumbnail } = self.line().await?;
         let previews = match pictures {
             None => None,
@@ -294,7 +310,15 @@ impl Answers {
                 turntable: self.payload(turntable).await?,
             }),
         };
-        Ok((id, Scored { finding, remarks, previews, thumbnail: thumbnail.map(Bytes::from) }))
+        Ok((
+            id,
+            finding.map(|finding| Scored {
+                finding,
+                remarks,
+                previews,
+                thumbnail: thumbnail.map(Bytes::from),
+            }),
+        ))
     }
 
     async fn line<T: for<'de> serde::Deserialize<'de>>(&mut self) -> Result<T, JobError> {

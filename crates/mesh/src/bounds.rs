@@ -57,21 +57,45 @@ fn radius(spots: &[Spot], middle: Vec3) -> f32 {
     let near = quantile(spots.iter().map(distance), 0.25);
     let size = quantile(spots.iter().filter(|spot| distance(spot) <= near).map(|spot| spot.size), 0.5);
     let start = near.max(2.0 * size);
+    // By area, since a thin part may be a few larger splats.
+    let area = |spot: &Spot| f64::from((spot.size / size).min(SIZE_RATIO_MAX)).powi(2);
+    let is_alike = |spot: &Spot| spot.size <= SIZE_RATIO_MAX * size;
     let mut radius = start;
     while radius < RADIUS_RATIO_MAX * start && radius.is_finite() {
-        let (mut adjoining, mut alike) = (0, 0);
+        let (mut adjoining, mut alike) = (0.0, 0.0);
         for spot in spots {
             let ratio = distance(spot) / radius;
-            adjoining += usize::from(ratio > 1.0 && ratio <= 1.5);
+            let weight = if is_alike(spot) { area(spot).max(1.0) } else { 1.0 };
+            adjoining += if ratio > 1.0 && ratio <= 1.5 { weight } else { 0.0 };
             // A second part of the object has splats of the same size. Those of a sky are larger.
-            alike += usize::from(ratio > 1.0 && ratio <= 6.0 && spot.size <= SIZE_RATIO_MAX * size);
+            alike += if ratio > 1.0 && ratio <= 6.0 && is_alike(spot) { weight } else { 0.0 };
         }
         radius *= 1.5;
-        if adjoining * 2_000 < spots.len() && alike * 50 < spots.len() {
+        let all = spots.len() as f64;
+        if adjoining * 2_000.0 < all && alike * 50.0 < all && !is_crossed(spots, middle, radius / 1.5..radius)
+        {
             break;
         }
     }
     radius
+}
+
+/// Whether a chain of touching splats leads through a shell around the middle, as a stick does. The shell has few splats.
+fn is_crossed(spots: &[Spot], middle: Vec3, shell: std::ops::Range<f32>) -> bool {
+    let reach = |spot: &Spot| (2.0 * spot.size).min((shell.end - shell.start) / 4.0);
+    let distance = |spot: &Spot| spot.centre.distance(middle);
+    let inside = spots.iter().filter(|spot| shell.contains(&distance(spot)));
+    let (mut reached, mut others): (Vec<&Spot>, Vec<&Spot>) =
+        inside.partition(|spot| distance(spot) - 2.0 * reach(spot) <= shell.start);
+    while let Some(spot) = reached.pop() {
+        if distance(spot) + 2.0 * reach(spot) >= shell.end {
+            return true;
+        }
+        reached.extend(
+            others.extract_if(.., |other| other.centre.distance(spot.centre) <= reach(spot) + reach(other)),
+        );
+    }
+    false
 }
 
 /// The value that this share of the others lies below. There is at least one.

@@ -11,8 +11,9 @@ pub(crate) const MARGIN: usize = 5;
 pub(crate) const REACH: f32 = 3.0;
 /// Cell faces on the object's box. This bounds the grid at 6 million cells, and gives flat objects a finer one.
 const BOX_FACES_MAX: f32 = 170_000.0;
-/// A mesh of few triangles gets a coarser grid, whose thicker walls survive being simplified.
-const BOX_FACES_PER_TRIANGLE: f32 = 20.0;
+/// A mesh of few triangles gets a coarser grid, whose thicker walls survive being simplified. Thin parts fade in a very coarse one.
+const BOX_FACES_PER_TRIANGLE: f32 = 10.0;
+const BOX_FACES_MIN: f32 = 70_000.0;
 /// Cells along the longest side.
 const SIDE_MAX: f32 = 448.0;
 /// Large splats have no detail that needs a fine grid, but they get at least this many.
@@ -57,7 +58,7 @@ impl Cloud {
         splats.sh = Vec::new();
         let Bounds { low, high, usual_size } = Bounds::of(&splats)?;
         let (sides, longest) = (high - low, (high - low).max_element());
-        let faces = (BOX_FACES_PER_TRIANGLE * triangles_max as f32).min(BOX_FACES_MAX);
+        let faces = (BOX_FACES_MIN + BOX_FACES_PER_TRIANGLE * triangles_max as f32).min(BOX_FACES_MAX);
         let cell = (longest * (2.0 * pairs(sides / longest) / faces).sqrt())
             .max(longest / SIDE_MAX)
             .max((usual_size / 1.5).min(longest / SIDE_MIN));

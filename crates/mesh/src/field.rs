@@ -40,6 +40,21 @@ impl Field {
         Self { shape: cloud.shape, values }
     }
 
+    /// The share of the splats' area that is neither in the filled object nor close to it.
+    pub(crate) fn loss(&self, cloud: &Cloud) -> f32 {
+        let (mut lost, mut all) = (0.0, f32::MIN_POSITIVE);
+        for gaussian in cloud.gaussians.iter().step_by(cloud.gaussians.len() / 20_000 + 1) {
+            let area = (pairs(gaussian.variance) - gaussian.cross.length_squared()).max(0.0).sqrt();
+            let steps =
+                Vec3::AXES.into_iter().flat_map(|axis| [-2.0, -1.0, 0.0, 1.0, 2.0].map(|cells| axis * cells));
+            let is_lost = steps.map(|step| self.at(gaussian.centre + step)).all(|value| value < OPAQUE);
+            // Faint splats count for more than they hide, as they do for the eye.
+            let weight = area * gaussian.opacity.sqrt();
+            (lost, all) = (lost + if is_lost { weight } else { 0.0 }, all + weight);
+        }
+        lost / all
+    }
+
     /// The value between the points.
     pub(crate) fn at(&self, place: Vec3) -> f32 {
         let [width, height, depth] = self.shape;

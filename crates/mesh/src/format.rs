@@ -1,25 +1,32 @@
 //! The files of a mesh.
 
+mod base;
 mod glb;
-mod obj;
+pub(crate) mod obj;
 mod printing;
 mod usdz;
 
-use std::io;
+use std::io::{self, Cursor, Write as _};
 
-use glam::Vec3;
-use image::codecs::jpeg::JpegEncoder;
+use glam::{Vec2, Vec3};
+use image::DynamicImage;
+use image::codecs::jpeg::JpegDecoder;
 use sn17_splat::MeshFormat;
+use zip::write::SimpleFileOptions;
+use zip::{CompressionMethod, ZipWriter};
 
-use crate::Mesh;
-
-const JPEG_QUALITY: u8 = 90;
+use crate::atlas::SIDE;
+use crate::{Mesh, Options};
 
 pub(crate) fn encode(mesh: &Mesh, format: MeshFormat) -> io::Result<Vec<u8>> {
     match format {
-        MeshFormat::Glb => glb::encode(mesh),
-        MeshFormat::Obj => obj::encode(mesh),
         MeshFormat::Stl => printing::stl(mesh),
+        _ if mesh.jpeg.is_empty() => Err(io::Error::other("it was made without a texture")),
+        MeshFormat::Glb => Ok(glb::encode(mesh)),
+        MeshFormat::Obj => obj::encode(mesh, None),
+        MeshFormat::ObjZip => compressed(
+            obj::files(mesh, "object")?.map(|(extension, file)| (format!("object.{extension}"), file)),
+        ),
         MeshFormat::ThreeMf => printing::three_mf(mesh),
         MeshFormat::Usdz => usdz::encode(mesh),
         _ => Err(io::ErrorKind::Unsupported.into()),
@@ -27,27 +34,63 @@ pub(crate) fn encode(mesh: &Mesh, format: MeshFormat) -> io::Result<Vec<u8>> {
 }
 
 impl Mesh {
-    /// The vertices where the splats were.
-    fn in_place(&self) -> Vec<Vec3> {
-        self.surface.vertices.iter().map(|vertex| self.origin + *vertex * self.cell).collect()
+    /// The vertices for formats that need no size: where the splats were, or in metres.
+    fn placed(&self) -> Vec<Vec3> {
+        let vertices = &self.surface.vertices;
+        let (low, high) = bounds(vertices);
+        match self.options.size_mm {
+            Some(size_mm) => standing(vertices, size_mm / 1000.0),
+            None if self.options.on_base => standing(vertices, (high - low).max_element() * self.cell),
+            None => vertices.iter().map(|vertex| self.origin + *vertex * self.cell).collect(),
+        }
     }
 
-    /// The vertices in millimetres, standing on the origin with y up; and the size of their box.
-    fn standing(&self) -> (Vec<Vec3>, Vec3) {
-        let (low, high) = bounds(&self.surface.vertices);
-        let (foot, scale) = (low.midpoint(high).with_y(low.y), self.size_mm / (high - low).max_element());
-        (self.surface.vertices.iter().map(|vertex| (*vertex - foot) * scale).collect(), (high - low) * scale)
+    fn size_mm(&self) -> f32 {
+        self.options.size_mm.unwrap_or(Options::SIZE_DEFAULT_MM)
     }
 
-    fn jpeg(&self) -> io::Result<Vec<u8>> {
-        let mut file = Vec::new();
-        JpegEncoder::new_with_quality(&mut file, JPEG_QUALITY)
-            .encode_image(&self.texture)
-            .map_err(io::Error::other)?;
-        Ok(file)
+    /// For each vertex the mean of the texture near it, from 0 to 1.
+    fn vertex_colours(&self) -> io::Result<Vec<Vec3>> {
+        let texture = JpegDecoder::new(Cursor::new(&self.jpeg))
+            .and_then(DynamicImage::from_decoder)
+            .map_err(io::Error::other)?
+            .into_rgb8();
+        let mut sums = vec![(Vec3::ZERO, 0.0); self.surface.vertices.len()];
+        for triangle in &self.atlas.triangles {
+            let corners = triangle.map(|corner| self.atlas.corners[corner as usize]);
+            let middle = corners.iter().map(|corner| Vec2::from(corner.uv)).sum::<Vec2>() / 3.0;
+            for corner in corners {
+                let [x, y] = Vec2::from(corner.uv)
+                    .lerp(middle, 0.3)
+                    .to_array()
+                    .map(|at| ((at * SIDE as f32) as u32).min(SIDE - 1));
+                let (sum, full) = &mut sums[corner.vertex as usize];
+                (*sum, *full) = (*sum + Vec3::from(texture.get_pixel(x, y).0.map(f32::from)), *full + 255.0);
+            }
+        }
+        Ok(sums.into_iter().map(|(sum, full)| sum / full).collect())
     }
+}
+
+/// The points with this longest side, standing on the origin with y up.
+fn standing(points: &[Vec3], size: f32) -> Vec<Vec3> {
+    let (low, high) = bounds(points);
+    let (foot, scale) = (low.midpoint(high).with_y(low.y), size / (high - low).max_element());
+    points.iter().map(|point| (*point - foot) * scale).collect()
 }
 
 fn bounds(points: &[Vec3]) -> (Vec3, Vec3) {
     points.iter().fold((Vec3::MAX, Vec3::MIN), |(low, high), point| (low.min(*point), high.max(*point)))
+}
+
+fn compressed(files: [(String, Vec<u8>); 3]) -> io::Result<Vec<u8>> {
+    let options = SimpleFileOptions::default()
+        .compression_method(CompressionMethod::Deflated)
+        .compression_level(Some(3));
+    let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
+    for (name, content) in files {
+        archive.start_file(name, options)?;
+        archive.write_all(&content)?;
+    }
+    Ok(archive.finish()?.into_inner())
 }

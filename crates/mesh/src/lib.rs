@@ -4,10 +4,10 @@
 //! | --- | --- |
 //! | finds the object among the splats, and lays a grid over it | `bounds`, `cloud` |
 //! | sums the splats' opacities in that grid | `field` |
-//! | fills what cannot be reached or seen from outside | `solid`, `sight` |
+//! | fills what cannot be reached or seen from outside | `solid`, `sight`, `gaps` |
 //! | takes the surface of that | `surface` |
-//! | simplifies it, and keeps it closed | `simplify`, `manifold`, `parts` |
-//! | unfolds it into a texture, and paints that with the splats | `atlas`, `paint` |
+//! | simplifies it, and keeps it closed and connected | `simplify`, `collapse`, `manifold`, `parts` |
+//! | unwraps it into a texture, and paints that with the splats | `normals`, `charts`, `atlas`, `paint` |
 //!
 //! The same splats give the same mesh with any number of threads.
 //!
@@ -33,61 +33,39 @@
 
 mod atlas;
 mod bounds;
+mod charts;
 mod cloud;
+mod collapse;
 mod field;
 mod format;
+mod gaps;
 mod manifold;
+mod normals;
 mod paint;
 mod parts;
 mod sight;
 mod simplify;
 mod solid;
+pub mod stored;
 mod surface;
 
 use glam::Vec3;
-use image::RgbImage;
-use sn17_splat::{Limits, MeshFormat, SplatError, Splats};
+pub use sn17_splat::MeshOptions as Options;
+use sn17_splat::{MeshFormat, SplatError, Splats};
 
-use atlas::{Atlas, Corner};
+use atlas::Atlas;
 use cloud::Cloud;
 use field::Field;
 use surface::Surface;
 
 /// The triangles that a mesh has at most, unless another number is asked for.
-pub const TRIANGLES_DEFAULT: u32 = 50_000;
+pub const TRIANGLES_DEFAULT: u32 = Options::DEFAULT.triangles;
 /// The fewest triangles that can be asked for.
-pub const TRIANGLES_MIN: u32 = 100;
-/// The longest side of an object that is printed or put into a room, unless another size is asked for.
-pub const SIZE_DEFAULT_MM: f32 = 100.0;
+pub const TRIANGLES_MIN: u32 = *Options::TRIANGLES.start();
 /// How often a coarser grid is tried if a surface is too tangled. The last one has a tenth of the cells along each side.
 const COARSER_MAX: usize = 7;
-
-/// What a mesh is to be like.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Options {
-    triangles_max: u32,
-    size_mm: f32,
-}
-
-impl Default for Options {
-    fn default() -> Self {
-        Self { triangles_max: TRIANGLES_DEFAULT, size_mm: SIZE_DEFAULT_MM }
-    }
-}
-
-impl Options {
-    /// With at most so many triangles. A number below [`TRIANGLES_MIN`] counts as that.
-    #[must_use]
-    pub fn with_triangles_max(self, triangles_max: u32) -> Self {
-        Self { triangles_max: triangles_max.max(TRIANGLES_MIN), ..self }
-    }
-
-    /// With this longest side in the formats that [have a size](MeshFormat::has_size).
-    #[must_use]
-    pub fn with_size_mm(self, size_mm: f32) -> Self {
-        Self { size_mm, ..self }
-    }
-}
+/// From this share of the splats' area on, what a mesh lacks is worth a warning.
+const LOSS_TOLD: f32 = 0.15;
 
 /// Why there is no mesh.
 #[derive(Debug, thiserror::Error)]
@@ -117,11 +95,12 @@ pub struct Mesh {
     /// Where the grid begins among the splats, and the edge of a cell there.
     origin: Vec3,
     cell: f32,
-    size_mm: f32,
-    corners: Vec<Corner>,
-    /// The surface's triangles again, as indexes of `corners`.
-    textured: Vec<[u32; 3]>,
-    texture: RgbImage,
+    /// The share of the splats' area that is not part of it.
+    loss: f32,
+    options: Options,
+    /// Both are empty in a mesh for STL.
+    atlas: Atlas,
+    jpeg: Vec<u8>,
 }
 
 impl Mesh {
@@ -130,26 +109,33 @@ impl Mesh {
     /// # Errors
     /// If they have no surface, or it needs more triangles.
     pub fn of(splats: Splats, options: Options) -> Result<Self, MeshError> {
+        Self::for_format(splats, options, MeshFormat::Glb)
+    }
+
+    /// The same for one format only: STL needs no texture.
+    pub fn for_format(splats: Splats, options: Options, format: MeshFormat) -> Result<Self, MeshError> {
         splats.check()?;
-        let mut cloud = Cloud::of(splats, options.triangles_max).ok_or(MeshError::NoSurface)?;
-        let surface = closed_surface(&mut cloud, options.triangles_max)?;
-        let atlas = Atlas::of(&surface, cloud.shape);
-        let texture = paint::texture(&cloud, &atlas);
-        let (origin, cell, size_mm) = (cloud.origin, cloud.cell, options.size_mm);
-        Ok(Self {
-            surface,
-            origin,
-            cell,
-            size_mm,
-            corners: atlas.corners,
-            textured: atlas.triangles,
-            texture,
-        })
+        let mut cloud = Cloud::of(splats, options.triangles).ok_or(MeshError::NoSurface)?;
+        let (surface, loss) = closed_surface(&mut cloud, options.triangles)?;
+        let (mut atlas, mut jpeg) = (Atlas::default(), Vec::new());
+        if format != MeshFormat::Stl {
+            atlas = Atlas::of(&surface)?;
+            jpeg = paint::jpeg(&cloud, &surface, &atlas)?;
+        }
+        Ok(Self { surface, origin: cloud.origin, cell: cloud.cell, loss, options, atlas, jpeg })
     }
 
     #[must_use]
     pub fn triangle_count(&self) -> usize {
-        self.textured.len()
+        self.surface.triangles.len()
+    }
+
+    /// What its user should know.
+    #[must_use]
+    pub fn warning(&self) -> Option<String> {
+        (self.loss >= LOSS_TOLD).then(|| {
+            format!("{:.0} % of the object is translucent, like glass or smoke, and is missing from the mesh; the splat has it", 100.0 * self.loss)
+        })
     }
 
     /// The mesh as a file.
@@ -159,33 +145,28 @@ impl Mesh {
     pub fn encode(&self, format: MeshFormat) -> Result<Vec<u8>, MeshError> {
         Ok(format::encode(self, format)?)
     }
-}
 
-/// The usual mesh of a stored result, as a file. None if the result has no surface.
-///
-/// # Errors
-/// If the result is damaged.
-pub fn of_result(spz: &[u8], limits: &Limits, format: MeshFormat) -> Result<Option<Vec<u8>>, MeshError> {
-    match Mesh::of(sn17_splat::decode(spz, limits)?, Options::default()) {
-        Err(MeshError::NoSurface | MeshError::TooFewTriangles(_)) => Ok(None),
-        mesh => mesh?.encode(format).map(Some),
+    /// An OBJ, its material and its texture, each with its extension. They refer to each other by `stem`, which has no spaces.
+    pub fn obj_files(&self, stem: &str) -> Result<[(&'static str, Vec<u8>); 3], MeshError> {
+        Ok(format::obj::files(self, stem)?)
     }
 }
 
-/// The cloud's surface within so many triangles. A coarser grid closes the holes and gaps that keep it from getting there.
-fn closed_surface(cloud: &mut Cloud, triangles_max: u32) -> Result<Surface, MeshError> {
+/// The cloud's surface within so many triangles, and the share of the cloud that it lacks. A coarser grid closes the holes and gaps
+/// that keep it from getting there.
+fn closed_surface(cloud: &mut Cloud, triangles_max: u32) -> Result<(Surface, f32), MeshError> {
     for _ in 0..=COARSER_MAX {
         let mut field = Field::of(cloud);
         solid::fill(&mut field);
-        let fine = Surface::of(&field);
+        let (fine, loss) = rayon::join(|| Surface::of(&field, triangles_max), || field.loss(cloud));
         drop(field);
         if let Some(mut fine) = fine {
-            parts::drop_crumbs(&mut fine);
-            if fine.triangles.is_empty() {
+            let parts = parts::drop_crumbs(&mut fine);
+            if parts == 0 {
                 return Err(MeshError::NoSurface);
             }
-            if let Some(surface) = simplify::within(fine, triangles_max as usize) {
-                return Ok(surface);
+            if let Some(surface) = simplify::within(fine, parts, triangles_max as usize) {
+                return Ok((surface, loss));
             }
         }
         cloud.coarsen(std::f32::consts::SQRT_2);

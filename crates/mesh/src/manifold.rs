@@ -8,8 +8,8 @@ use crate::surface::Surface;
 /// How far a vertex that was doubled moves towards its neighbours. Readers would join vertices at the same place again.
 const APART: f32 = 0.05;
 
-/// None if the surface has a hole.
-pub(crate) fn mend(surface: &mut Surface) -> Option<()> {
+/// Returns the vertex that each added one is a copy of; none if the surface has a hole.
+pub(crate) fn mend(surface: &mut Surface) -> Option<Vec<usize>> {
     drop_folds(&mut surface.triangles);
     let mut twins = vec![0; 3 * surface.triangles.len()];
     for edge in by_edge(&surface.triangles).chunk_by(is_same_edge) {
@@ -21,27 +21,18 @@ pub(crate) fn mend(surface: &mut Surface) -> Option<()> {
             (twins[one.number as usize], twins[other.number as usize]) = (other.number, one.number);
         }
     }
-    let mut is_doubled = vec![false; surface.vertices.len()];
+    let (first_added, mut originals) = (surface.vertices.len(), Vec::new());
     loop {
-        split_fans(surface, &twins, &mut is_doubled);
+        split_fans(surface, &twins, &mut originals);
         if !exchange_twins(surface, &mut twins) {
             break;
         }
     }
     let surroundings = surface.surroundings();
-    for vertex in (0..is_doubled.len()).filter(|vertex| is_doubled[*vertex]) {
+    for vertex in originals.iter().copied().chain(first_added..surface.vertices.len()) {
         surface.vertices[vertex] = surface.vertices[vertex].lerp(surroundings[vertex], APART);
     }
-    Some(())
-}
-
-/// The side that runs the other way along the same edge, for each side of a manifold.
-pub(crate) fn twins(triangles: &[[u32; 3]]) -> Vec<u32> {
-    let mut twins = vec![0; 3 * triangles.len()];
-    for [one, other] in by_edge(triangles).as_chunks().0 {
-        (twins[one.number as usize], twins[other.number as usize]) = (other.number, one.number);
-    }
-    twins
+    Some(originals)
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -92,7 +83,7 @@ fn drop_folds(triangles: &mut Vec<[u32; 3]>) {
 }
 
 /// Gives each fan of triangles a vertex of its own.
-fn split_fans(surface: &mut Surface, twins: &[u32], is_doubled: &mut Vec<bool>) {
+fn split_fans(surface: &mut Surface, twins: &[u32], originals: &mut Vec<usize>) {
     let corners = surface.triangles.as_flattened_mut();
     let (mut is_seen, mut has_fan) = (vec![false; corners.len()], vec![false; surface.vertices.len()]);
     for first in 0..corners.len() {
@@ -101,8 +92,7 @@ fn split_fans(surface: &mut Surface, twins: &[u32], is_doubled: &mut Vec<bool>) 
         }
         let mut vertex = corners[first] as usize;
         if std::mem::replace(&mut has_fan[vertex], true) {
-            is_doubled[vertex] = true;
-            is_doubled.push(true);
+            originals.push(vertex);
             surface.vertices.push(surface.vertices[vertex]);
             vertex = surface.vertices.len() - 1;
         }

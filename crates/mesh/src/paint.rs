@@ -1,15 +1,22 @@
-//! Paints the texture: each texel gets what the splats near its point of the surface look like from its chart's side.
+//! Paints the texture: each texel gets what the splats near its point of the surface look like from the sides that it faces.
 //!
 //! Splats are summed in a few slices of depth around the surface, which are blended from front to back. That needs no
 //! sorting, and treats splats that lie in one plane alike, as the mean over all directions of view does.
 
+mod samples;
+
+use std::io;
+
 use glam::{Vec3, Vec4};
-use image::RgbImage;
+use image::ExtendedColorType;
+use image::codecs::jpeg::JpegEncoder;
 use rayon::prelude::*;
 
-use crate::atlas::{Atlas, Sample, View};
+use crate::atlas::{Atlas, SIDE};
 use crate::cloud::{Cloud, Gaussian, REACH, bell};
 use crate::field::within;
+use crate::surface::Surface;
+use samples::{Sample, View};
 
 const SLICES: usize = 6;
 /// Cells from one slice to the next.
@@ -20,39 +27,50 @@ const FRONT: f32 = 2.0;
 const BLOCK: f32 = 4.0;
 /// The variance in texels that is added to each splat, so that none falls between them.
 const BLUR: f32 = 0.3;
-const NONE: u32 = u32::MAX;
+/// Bins along a cell, by which samples are found.
+const BINS: f32 = 1.5;
+/// Triangles with a larger mean area in cells lie further from the splats, so their slices are deeper.
+const CLOSE_AREA: f32 = 40.0;
+const JPEG_QUALITY: u8 = 92;
 
-pub(crate) fn texture(cloud: &Cloud, atlas: &Atlas) -> RgbImage {
-    let painted: Vec<Vec<Option<[u8; 3]>>> = (0..View::ALL.len())
-        .into_par_iter()
-        .map(|view| {
-            let mut canvas = Canvas::new(View::ALL[view], &atlas.samples[view], cloud.shape, atlas.density);
-            cloud.gaussians.iter().for_each(|gaussian| canvas.add(gaussian));
-            canvas.slices.iter().map(blend).collect()
-        })
-        .collect();
-    let [width, height] = atlas.size;
-    let mut texels = vec![None; width as usize * height as usize];
-    for (sample, colour) in atlas.samples.iter().flatten().zip(painted.into_iter().flatten()) {
-        let index = usize::from(sample.texel[1]) * width as usize + usize::from(sample.texel[0]);
-        if let Some(texel) = texels.get_mut(index) {
-            *texel = colour;
-        }
-    }
-    spread(&mut texels, width as usize);
-    let bytes = texels.iter().flat_map(|texel| texel.unwrap_or([128; 3])).collect();
-    RgbImage::from_raw(width, height, bytes).expect("there is a colour for each texel")
+pub(crate) fn jpeg(cloud: &Cloud, surface: &Surface, atlas: &Atlas) -> io::Result<Vec<u8>> {
+    let (area, count) = (surface.area(), (SIDE * SIDE) as usize);
+    let (blur, depth) =
+        (BLUR * area / count as f32, (area / surface.triangles.len() as f32 / CLOSE_AREA).sqrt().max(1.0));
+    let paint = |(view, samples)| {
+        let mut canvas = Canvas::new(view, samples, cloud.shape, blur, depth);
+        cloud.gaussians.iter().for_each(|gaussian| canvas.add(gaussian));
+        let weighted =
+            |(sample, slices): (&Sample, _)| (sample.texel, (blend(slices) * sample.weight()).to_array());
+        canvas.samples.iter().zip(&canvas.slices).map(weighted).collect::<Vec<_>>()
+    };
+    let painted: Vec<_> = View::ALL.into_par_iter().zip(samples::of(surface, atlas)).map(paint).collect();
+    let mut sums = vec![Vec4::ZERO; count];
+    painted.into_iter().flatten().for_each(|(texel, colour)| sums[texel as usize] += Vec4::from(colour));
+    let colour = |sum: Vec4| {
+        (sum.w > 1e-3).then(|| (sum.truncate() / sum.w).to_array().map(|channel| (channel + 0.5) as u8))
+    };
+    let mut texels: Vec<_> = sums.into_iter().map(colour).collect();
+    spread(&mut texels, SIDE as usize);
+    let (bytes, mut file): (Vec<u8>, _) =
+        (texels.iter().flat_map(|texel| texel.unwrap_or([128; 3])).collect(), Vec::new());
+    JpegEncoder::new_with_quality(&mut file, JPEG_QUALITY)
+        .encode(&bytes, SIDE, SIDE, ExtendedColorType::Rgb8)
+        .map_err(io::Error::other)?;
+    Ok(file)
 }
 
 /// The samples of one view while they are painted.
-struct Canvas<'a> {
+struct Canvas {
     view: View,
-    density: f32,
-    samples: &'a [Sample],
-    pixels: [usize; 2],
-    /// The first sample of each pixel, and the next one of the same pixel for each sample.
-    first: Vec<u32>,
-    next: Vec<u32>,
+    /// In square cells.
+    blur: f32,
+    /// How many times deeper than usual the slices are.
+    depth: f32,
+    /// Bin by bin, and where each bin's begin.
+    samples: Vec<Sample>,
+    starts: Vec<u32>,
+    bins: [usize; 2],
     /// Whether each block has samples near it; across, down, and along the axis of sight.
     is_needed: Vec<bool>,
     blocks: [usize; 3],
@@ -60,33 +78,29 @@ struct Canvas<'a> {
     slices: Vec<[Vec4; SLICES]>,
 }
 
-impl<'a> Canvas<'a> {
-    fn new(view: View, samples: &'a [Sample], shape: [usize; 3], density: f32) -> Self {
-        let pixels = view.pixels(shape, density);
-        let blocks = view.axes.map(|axis| (shape[axis] as f32 / BLOCK) as usize + 1);
-        let mut canvas = Self {
-            view,
-            density,
-            samples,
-            pixels,
-            first: vec![NONE; pixels[0] * pixels[1]],
-            next: vec![NONE; samples.len()],
-            is_needed: vec![false; blocks.iter().product()],
-            blocks,
-            slices: vec![[Vec4::ZERO; SLICES]; samples.len()],
+impl Canvas {
+    fn new(view: View, unsorted: Vec<Sample>, shape: [usize; 3], blur: f32, depth: f32) -> Self {
+        let bins = [0, 1].map(|axis| (shape[view.axes[axis]] as f32 * BINS) as usize + 1);
+        let bin = |sample: &Sample| {
+            let [x, y] = [0, 1].map(|axis| ((sample.place[axis] * BINS + 0.5) as usize).min(bins[axis] - 1));
+            y * bins[0] + x
         };
-        for (number, sample) in samples.iter().enumerate() {
-            let [x, y] = sample.pixel.map(usize::from);
-            if x >= pixels[0] || y >= pixels[1] {
-                continue;
-            }
-            canvas.next[number] = std::mem::replace(&mut canvas.first[y * pixels[0] + x], number as u32);
-            let half = SLICE * SLICES as f32 / 2.0;
-            let middle = Vec3::new(x as f32 / density, y as f32 / density, sample.depth - FRONT + half);
-            let [across, down, along] = canvas.blocks_near(middle, Vec3::new(0.0, 0.0, half));
-            for block in along {
-                canvas.is_needed[(across.start * blocks[1] + down.start) * blocks[2] + block] = true;
-            }
+        let blocks = view.axes.map(|axis| (shape[axis] as f32 / BLOCK) as usize + 1);
+        let mut starts = vec![0; bins[0] * bins[1] + 2];
+        unsorted.iter().for_each(|sample| starts[bin(sample) + 2] += 1);
+        (1..starts.len()).for_each(|at| starts[at] += starts[at - 1]);
+        let (is_needed, slices) =
+            (vec![false; blocks.iter().product()], vec![[Vec4::ZERO; SLICES]; unsorted.len()]);
+        let mut canvas =
+            Self { view, blur, depth, samples: unsorted.clone(), starts, bins, is_needed, blocks, slices };
+        let half = SLICE * SLICES as f32 / 2.0;
+        for sample in unsorted {
+            let next = &mut canvas.starts[bin(&sample) + 1];
+            canvas.samples[*next as usize] = sample;
+            *next += 1;
+            let [across, down, along] =
+                canvas.blocks_near(sample.place + Vec3::Z * (half - FRONT) * depth, Vec3::Z * half * depth);
+            canvas.is_needed[(across.start * blocks[1] + down.start) * blocks[2]..][along].fill(true);
         }
         canvas
     }
@@ -105,7 +119,7 @@ impl<'a> Canvas<'a> {
     fn add(&mut self, gaussian: &Gaussian) {
         let [across, down, along] = self.view.axes;
         let centre = self.view.turn(gaussian.centre);
-        let blur = BLUR / (self.density * self.density);
+        let blur = self.blur;
         let (xx, yy, zz) =
             (gaussian.variance[across] + blur, gaussian.variance[down] + blur, gaussian.variance[along]);
         let reach = (REACH - 0.5) * Vec3::new(xx.sqrt(), yy.sqrt(), zz.sqrt());
@@ -128,42 +142,36 @@ impl<'a> Canvas<'a> {
         let (slope_x, slope_y) = (xz * of_xx + yz * of_xy, xz * of_xy + yz * of_yy);
         let thickness = 1.5 * (zz - slope_x * xz - slope_y * yz).max(0.0).sqrt();
         let [red, green, blue] = gaussian.colour.map(f32::from);
-        let (colour, step) = (Vec4::new(red, green, blue, 1.0), 1.0 / self.density);
-        for y in within(centre.y * self.density, reach.y * self.density, &(0..self.pixels[1])) {
-            let dy = y as f32 * step - centre.y;
-            let (middle, rest) = (dy * xy / yy, (REACH - 0.5).powi(2) - dy * dy / yy);
-            let half = (rest.max(0.0) / of_xx).sqrt() * self.density;
-            for x in within((centre.x + middle) * self.density, half, &(0..self.pixels[0])) {
-                let mut number = self.first[y * self.pixels[0] + x];
-                let dx = x as f32 * step - centre.x;
-                let depth = centre.z + slope_x * dx + slope_y * dy;
-                while number != NONE {
-                    let sample = &self.samples[number as usize];
-                    let behind = depth - sample.depth;
-                    let slice = ((behind - thickness) * sample.cosine + FRONT) * (1.0 / SLICE);
-                    if slice < SLICES as f32 && (behind + thickness) * sample.cosine > -FRONT {
-                        let alpha =
-                            gaussian.opacity * bell((of_xx * dx + 2.0 * of_xy * dy) * dx + of_yy * dy * dy);
-                        // About `-ln(1 - alpha)`.
-                        let optical_depth = alpha * (1.0 + 2.0 * alpha * alpha);
-                        self.slices[number as usize][slice as usize] += colour * optical_depth;
-                    }
-                    number = self.next[number as usize];
+        let (colour, per_cell) = (Vec4::new(red, green, blue, 1.0), 1.0 / self.depth);
+        let [columns, rows] =
+            [0, 1].map(|axis| within(centre[axis] * BINS, reach[axis] * BINS + 0.4, &(0..self.bins[axis])));
+        for row in rows.filter(|_| !columns.is_empty()) {
+            let [start, end] =
+                [columns.start, columns.end].map(|column| self.starts[row * self.bins[0] + column] as usize);
+            for (sample, slices) in self.samples[start..end].iter().zip(&mut self.slices[start..end]) {
+                let Vec3 { x: dx, y: dy, z: dz } = sample.place - centre;
+                let (behind, scale) = (slope_x * dx + slope_y * dy - dz, sample.cosine * per_cell);
+                let slice = ((behind - thickness) * scale + FRONT) * (1.0 / SLICE);
+                if slice < SLICES as f32 && (behind + thickness) * scale > -FRONT {
+                    let alpha =
+                        gaussian.opacity * bell((of_xx * dx + 2.0 * of_xy * dy) * dx + of_yy * dy * dy);
+                    // About `-ln(1 - alpha)`.
+                    slices[slice as u32 as usize] += colour * (alpha * (1.0 + 2.0 * alpha * alpha));
                 }
             }
         }
     }
 }
 
-/// What is seen of these slices, as if they were opaque together. None if they are empty.
-fn blend(slices: &[Vec4; SLICES]) -> Option<[u8; 3]> {
+/// What is seen of these slices: the colour times the opacity, and the opacity.
+fn blend(slices: &[Vec4; SLICES]) -> Vec4 {
     let (mut seen, mut through) = (Vec4::ZERO, 1.0);
     for slice in slices.iter().filter(|slice| slice.w > 1e-6) {
         let alpha = 1.0 - (-slice.w).exp();
         seen += *slice * (through * alpha / slice.w);
         through *= 1.0 - alpha;
     }
-    (seen.w > 0.01).then(|| (seen.truncate() / seen.w).to_array().map(|channel| (channel + 0.5) as u8))
+    seen
 }
 
 /// Gives each texel without a colour that of the nearest one with a colour.

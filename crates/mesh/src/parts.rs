@@ -5,8 +5,8 @@ use crate::surface::Surface;
 /// A part with less than this share of the largest one's area is a crumb.
 const CRUMB_SHARE: f32 = 0.01;
 
-/// Keeps the parts that enclose something and are not tiny, and only the vertices that those use.
-pub(crate) fn drop_crumbs(surface: &mut Surface) {
+/// Keeps the parts that enclose something and are not tiny, and only the vertices that those use. Returns their number.
+pub(crate) fn drop_crumbs(surface: &mut Surface) -> usize {
     let mut parents: Vec<u32> = (0..surface.vertices.len() as u32).collect();
     for &[a, b, c] in &surface.triangles {
         let first = root(&mut parents, a);
@@ -25,11 +25,10 @@ pub(crate) fn drop_crumbs(surface: &mut Surface) {
     }
     let encloses = |(area, volume): (f32, f64)| volume > 1e-3 * f64::from(area);
     let largest = sums.iter().filter(|sum| encloses(**sum)).map(|sum| sum.0).fold(0.0, f32::max);
-    surface.triangles.retain(|triangle| {
-        let sum = sums[root(&mut parents, triangle[0])];
-        encloses(sum) && sum.0 >= CRUMB_SHARE * largest
-    });
+    let is_kept = |sum: (f32, f64)| encloses(sum) && sum.0 >= CRUMB_SHARE * largest;
+    surface.triangles.retain(|triangle| is_kept(sums[root(&mut parents, triangle[0])]));
     drop_unused(surface);
+    sums.into_iter().filter(|sum| is_kept(*sum)).count()
 }
 
 fn root(parents: &mut [u32], vertex: u32) -> usize {

@@ -35,8 +35,10 @@ pub(crate) fn fill(field: &mut Field) {
     );
     let mut cells: Vec<Cell> =
         is_air.iter().map(|air| if *air == 0 { Cell::Wall } else { Cell::Inside }).collect();
+    let (walls, mut beside) = (front.clone(), Vec::new());
     for _ in 0..THICKENING {
         front = grow(&mut cells, &front, strides, Cell::Inside, |_| Cell::NearWall);
+        beside.extend(&front);
     }
     for (cell, is_open) in cells.iter_mut().zip(open) {
         *cell = if *cell == Cell::Inside && is_open { Cell::Open } else { *cell };
@@ -51,6 +53,10 @@ pub(crate) fn fill(field: &mut Field) {
     front.retain(|index| (strides[2]..cells.len() - strides[2]).contains(&(*index as usize)));
     for _ in 0..THICKENING + GAP_DEPTH {
         front = grow(&mut cells, &front, strides, Cell::NearWall, |from| from);
+    }
+    beside.retain(|index| cells[*index as usize] != Cell::Outside);
+    for index in crate::gaps::seen_through(&walls, &beside, field.shape) {
+        cells[index as usize] = Cell::Outside;
     }
     for (value, cell) in field.values.iter_mut().zip(cells) {
         if !matches!(cell, Cell::Outside | Cell::Wall) {

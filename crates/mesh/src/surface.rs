@@ -13,6 +13,8 @@ const SINK_STEPS: usize = 6;
 const SINK_STEP: f32 = 0.25;
 /// The share of that way that it goes. The rest keeps the two sides of a thin wall apart.
 const SINK_SHARE: f32 = 0.6;
+/// With fewer triangles it goes less far, since large ones would cut through the other side.
+const SINK_TRIANGLES: f32 = 8_000.0;
 
 /// Triangles that are counter-clockwise from outside. Each edge is used equally often in both directions.
 #[derive(Debug, Default)]
@@ -21,12 +23,25 @@ pub(crate) struct Surface {
     pub(crate) triangles: Vec<[u32; 3]>,
 }
 
+/// The triangles around each vertex.
+pub(crate) struct Fans {
+    starts: Vec<u32>,
+    triangles: Vec<u32>,
+}
+
+impl Fans {
+    pub(crate) fn of(&self, vertex: u32) -> impl Iterator<Item = usize> + Clone {
+        let [start, end] = [vertex, vertex + 1].map(|at| self.starts[at as usize] as usize);
+        self.triangles[start..end].iter().map(|triangle| *triangle as usize)
+    }
+}
+
 impl Surface {
     /// None if it has too many triangles.
-    pub(crate) fn of(field: &Field) -> Option<Self> {
+    pub(crate) fn of(field: &Field, triangles_max: u32) -> Option<Self> {
         let mut surface = nets(field)?;
         surface.smooth();
-        surface.sink(field);
+        surface.sink(field, SINK_SHARE * (triangles_max as f32 / SINK_TRIANGLES).min(1.0));
         surface.smooth();
         Some(surface)
     }
@@ -52,6 +67,24 @@ impl Surface {
         sums.into_iter().map(|sum| sum.normalize_or(Vec3::Y)).collect()
     }
 
+    pub(crate) fn area(&self) -> f32 {
+        self.triangles.iter().map(|triangle| self.facing(*triangle).length() / 2.0).sum()
+    }
+
+    pub(crate) fn fans(&self) -> Fans {
+        let corners = self.triangles.as_flattened();
+        let mut starts = vec![0_u32; self.vertices.len() + 2];
+        corners.iter().for_each(|vertex| starts[*vertex as usize + 2] += 1);
+        (1..starts.len()).for_each(|at| starts[at] += starts[at - 1]);
+        let mut triangles = vec![0; corners.len()];
+        for (corner, vertex) in corners.iter().enumerate() {
+            let next = &mut starts[*vertex as usize + 1];
+            triangles[*next as usize] = corner as u32 / 3;
+            *next += 1;
+        }
+        Fans { starts, triangles }
+    }
+
     /// The mean of each vertex's neighbours.
     pub(crate) fn surroundings(&self) -> Vec<Vec3> {
         let mut sums = vec![(Vec3::ZERO, 0.0_f32); self.vertices.len()];
@@ -73,7 +106,7 @@ impl Surface {
     }
 
     /// The field's walls are about two cells thick, however thin the splats are. This moves their surface towards the splats.
-    fn sink(&mut self, field: &Field) {
+    fn sink(&mut self, field: &Field, share: f32) {
         let normals = self.normals();
         self.vertices.par_iter_mut().zip(normals).for_each(|(vertex, normal)| {
             let (mut depth, mut value) = (0.0, field.at(*vertex));
@@ -84,7 +117,7 @@ impl Surface {
                 }
                 (depth, value) = (depth + SINK_STEP, deeper);
             }
-            *vertex -= normal * (SINK_SHARE * depth);
+            *vertex -= normal * (share * depth);
         });
     }
 }

@@ -148,5 +148,6 @@ function openDialog(title, ...parts) {
     const dialog = element("dialog", { "aria-label": title, onclose }, head, ...parts);
     document.body.append(dialog);
     dialog.showModal();
+    dialog.querySelector("input")?.focus();
     return dialog;
 }

@@ -9,7 +9,7 @@ import { key } from "./key.js";
  *     metrics: Metrics | null, comparison: "won" | "drew" | "lost" | "copy" | null, splat_bytes: number,
  *     pictures: { front: string, grid: string, turntable: string },
  *     splats: Record<"spz_v2" | "spz_v4" | "glb" | "sog" | "ply" | "splat" | "unpacked", string> | null,
- *     meshes?: Record<"glb" | "obj" | "stl" | "3mf" | "usdz", string> | null
+ *     meshes?: Record<"glb" | "zip" | "stl" | "3mf" | "usdz", string> | null
  * }} Result
  */
 /**
@@ -26,6 +26,7 @@ import { key } from "./key.js";
  *     prompt: string | null, image: string | null, created_at: string, expires_at: string | null,
  *     position: number | null, miners_at_work: number, failure: string | null, results: Result[],
  *     kept: boolean, share: { url: string, result: number } | null, miner_names?: Record<string, string>,
+ *     originals?: Record<string, { glb: string }>,
  *     refused?: Refused[]
  * }} Task
  */

@@ -14,7 +14,7 @@ const PICTURE_TYPES = ["image/png", "image/jpeg", "image/webp"];
 /** The network's limit for a picture. Some hosts have a lower one, and say so. */
 const PICTURE_BYTES_MAX = 20 * 2 ** 20;
 const PROMPT_CHARS_MAX = 384;
-const RESULTS_MAX = 4;
+const RESULTS_MAX = Number(document.querySelector('meta[name="results"]')?.getAttribute("content"));
 const HINT = "Describe it, or drop a picture here";
 const EXAMPLES = ["a red wooden robot", "a striped lighthouse"];
 const REFRESH_MS = 5_000;

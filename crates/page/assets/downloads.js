@@ -4,17 +4,19 @@ import { call } from "./api.js";
 import { aside, block, element, span } from "./dom.js";
 import { size } from "./format.js";
 import { fetchMesh, MAKING } from "./mesh-file.js";
+import { meshChoices } from "./mesh-tools.js";
 import { attempts } from "./parts.js";
 
 /** @typedef {import("./api.js").Task} Task */
 
 /** Each file with its field in the API, its name and its use. */
 const GROUPS = /** @type {const} */ ([
+    ["Mesh, as its generator made it", "original", ["glb", "GLB", "with materials"]],
     [
         "Mesh for Blender and games",
         "meshes",
         ["glb", "GLB", "with texture"],
-        ["obj", "OBJ", "for older tools"],
+        ["zip", "OBJ", "zipped with texture"],
     ],
     [
         "Mesh for printing and AR",
@@ -27,7 +29,7 @@ const GROUPS = /** @type {const} */ ([
         "Splats, as the miner made them",
         "splats",
         ["spz_v2", "SPZ", "small"],
-        ["glb", "GLB", "for engines"],
+        ["glb", "GLB", "for splat viewers"],
         ["sog", "SOG", "for PlayCanvas"],
         ["ply", "PLY", "for editors"],
         ["spz_v4", "SPZ 4", "the newest"],
@@ -35,14 +37,18 @@ const GROUPS = /** @type {const} */ ([
     ],
 ]);
 
+/** One for all results and tasks, so that what was typed stays. */
+const choices = meshChoices();
+
 /**
  * Fetches a mesh of one of the task's results.
  * @param {Task} task
  * @param {string} path
+ * @param {Record<string, string>} [chosen] by default only the triangles, so that it lies where its splats do
  */
-export function meshOf(task, path) {
+export function meshOf(task, path, chosen = { triangles: choices.read()?.triangles ?? "" }) {
     const command = `sn17 make --task ${task.id} --mesh -o object.glb`;
-    return fetchMesh(path, `This address cannot make meshes: fetch it with “${command}”.`);
+    return fetchMesh(path, chosen, `This address cannot make meshes: fetch it with “${command}”.`);
 }
 
 /**
@@ -52,22 +58,36 @@ export function meshOf(task, path) {
 export function downloads(task, result) {
     const { error, attempt } = attempts();
     const status = element("p", { class: "soft", role: "status" });
-    /** @type {(path: string, isMesh: boolean, format: string) => Promise<void>} */
-    const download = async (path, isMesh, format) => {
-        status.textContent = isMesh ? MAKING : "";
-        // The page may not follow a redirect to another host.
-        const asked = isMesh ? meshOf(task, path) : call(`${path}?direct=1`);
-        const file = await (await asked.finally(() => status.replaceChildren())).blob();
-        save(file, `${fileName(task)}.${format.split("_")[0]}`);
+    /** @type {(path: string, field: string, format: string) => Promise<void>} */
+    const download = async (path, field, format) => {
+        const isOurs = field === "meshes";
+        const chosen = isOurs ? choices.read() : {};
+        if (chosen) {
+            status.textContent = isOurs ? MAKING : "";
+            // The page may not follow a redirect to another host.
+            const asked = isOurs ? meshOf(task, path, chosen) : call(`${path}?direct=1`);
+            const file = await (await asked.finally(() => status.replaceChildren())).blob();
+            const rank = task.results.indexOf(result) + 1;
+            const kind = { meshes: "mesh", original: "original" }[field] ?? (format === "spz_v4" && "v4");
+            const parts = [
+                fileName(task),
+                rank > 1 && rank,
+                kind,
+                chosen.triangles,
+                chosen.size && `${chosen.size}mm`,
+            ];
+            save(file, `${parts.filter(Boolean).join("-")}.${format.split("_")[0]}`);
+        }
     };
+    const original = task.originals?.[result.hotkey];
     const groups = GROUPS.flatMap(([purpose, field, ...files]) => {
         /** @type {Record<string, string> | null | undefined} */
-        const paths = result[field];
+        const paths = field === "original" ? original : result[field];
         const buttons = files.map(([format, name, use]) => {
-            const onclick = attempt(() => download(paths?.[format] ?? "", field === "meshes", format));
+            const onclick = attempt(() => download(paths?.[format] ?? "", field, format));
             return element("button", { type: "button", onclick }, element("strong", {}, name), span("", use));
         });
-        return paths ? [element("h3", {}, purpose), ...buttons] : [];
+        return paths ? [field === "splats" && choices.node, element("h3", {}, purpose), ...buttons] : [];
     });
     const note = aside(`The SPZ file has about ${size(result.splat_bytes)}.`);
     return [element("h2", {}, "Download"), block("downloads", groups), status, error, note];

@@ -12,13 +12,17 @@ export class MadeElsewhere extends Problem {}
 
 /**
  * @param {string} path
+ * @param {Record<string, string>} chosen its triangles and size
  * @param {string} advice a sentence that says where to get the mesh if this host cannot make it
  * @param {import("./api.js").CallOptions} [options]
  */
-export async function fetchMesh(path, advice, options) {
+export async function fetchMesh(path, chosen, advice, options) {
+    const query = new URLSearchParams(
+        Object.entries({ direct: "1", ...chosen }).filter(([, value]) => value),
+    );
     for (let tries = 1; ; tries++) {
         try {
-            return await call(`${path}?direct=1`, { ...options, redirect: "manual" });
+            return await call(`${path}?${query}`, { ...options, redirect: "manual" });
         } catch (error) {
             if (error instanceof Problem && error.response?.type === "opaqueredirect") {
                 throw new MadeElsewhere(0, advice);

@@ -33,6 +33,8 @@ export class Results {
         this.results = [];
         this.chosen = "";
         this.list = element("ul", { class: "results" });
+        /** Small pictures for the place above the viewer. */
+        this.strip = element("div", { class: "strip", role: "group", "aria-label": "Results" });
         this.turn = button("", () => this.draw(!this.isTurning), "quiet");
         const head = block("section-head", element("h2", {}, "What the miners made"), this.turn);
         this.node = element("section", {}, head, this.list);
@@ -47,6 +49,23 @@ export class Results {
         this.results = results;
         this.chosen = chosen;
         this.draw(this.isTurning);
+        const focused = this.strip.querySelector(":focus")?.getAttribute("value");
+        const small = results.map((result, index) => {
+            const [value, image] = [nameOf(result), element("img", { alt: `Result ${index + 1}` })];
+            void this.pictures.show(image, value);
+            return element(
+                "button",
+                {
+                    class: "plate",
+                    value,
+                    "aria-current": `${value === chosen}`,
+                    onclick: () => this.choose(value),
+                },
+                image,
+            );
+        });
+        fill(this.strip, small.length > 1 && small);
+        small.find((one) => one.value === focused)?.focus({ preventScroll: true });
     }
 
     /** @param {boolean} isTurning whether the pictures turn */

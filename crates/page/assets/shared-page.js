@@ -3,10 +3,21 @@
 import { Problem } from "./api.js";
 import { copyText } from "./dom.js";
 import { fetchMesh, MAKING, MadeElsewhere } from "./mesh-file.js";
+import { meshChoices, meshLooks } from "./mesh-tools.js";
 import { addTool, shown } from "./shared.js";
 
 const ELSEWHERE = "This address cannot make meshes: download the GLB mesh once, and it can be shown here.";
 const status = /** @type {HTMLElement} */ (document.getElementById("meshing"));
+const choices = meshChoices();
+document.querySelector('nav:has([rel="ar"])')?.after(choices.node);
+// Also for AR, and for a link that is copied.
+choices.node.addEventListener("input", () => {
+    for (const link of document.querySelectorAll("a")) {
+        if (link.pathname.includes("/mesh.")) {
+            link.search = String(new URLSearchParams(choices.typed()));
+        }
+    }
+});
 
 for (const time of document.querySelectorAll("time")) {
     time.textContent = new Date(time.dateTime).toLocaleString("en", {
@@ -24,13 +35,15 @@ for (const button of document.querySelectorAll(".copy button")) {
 for (const link of document.querySelectorAll('a[download][href*="/mesh."]')) {
     const path = link.getAttribute("href") ?? "";
     const download = async () => {
-        await fetchMesh(path, ELSEWHERE, { headers: { range: "bytes=0-0" } }).catch((error) => {
-            // A link may follow the redirect.
-            if (!(error instanceof MadeElsewhere)) {
-                throw error;
-            }
-        });
-        Object.assign(document.createElement("a"), { href: path, download: "" }).click();
+        await fetchMesh(path, choices.typed(), ELSEWHERE, { headers: { range: "bytes=0-0" } }).catch(
+            (error) => {
+                // A link may follow the redirect.
+                if (!(error instanceof MadeElsewhere)) {
+                    throw error;
+                }
+            },
+        );
+        Object.assign(document.createElement("a"), { href: link.getAttribute("href"), download: "" }).click();
     };
     link.addEventListener("click", (event) => {
         event.preventDefault();
@@ -40,14 +53,16 @@ for (const link of document.querySelectorAll('a[download][href*="/mesh."]')) {
 
 const viewer = await shown;
 if (viewer) {
-    /** @type {ArrayBuffer | undefined} */
-    let mesh;
+    const looks = document.createElement("li");
     const toggle = async () => {
         if (viewer.showsMesh) {
+            looks.remove();
             return viewer.showSplats();
         }
-        mesh ??= await (await fetchMesh(status.dataset.mesh ?? "", ELSEWHERE)).arrayBuffer();
-        await viewer.showMesh(mesh);
+        const mesh = await fetchMesh(status.dataset.mesh ?? "", { ...choices.typed(), size: "" }, ELSEWHERE);
+        await viewer.showMesh(await mesh.arrayBuffer());
+        looks.replaceChildren(...meshLooks(viewer));
+        button.parentElement?.after(looks);
     };
     const button = addTool("Show mesh", async () => {
         button.textContent = "Loading…";

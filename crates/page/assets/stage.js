@@ -4,6 +4,7 @@
 import { call, Problem } from "./api.js";
 import { block, button, element } from "./dom.js";
 import { MAKING } from "./mesh-file.js";
+import { meshLooks } from "./mesh-tools.js";
 import { shortAddress } from "./parts.js";
 import { Viewer } from "./viewer.js";
 import { letPageScroll } from "./viewer-scrolling.js";
@@ -130,7 +131,7 @@ export class Stage {
             hint = error instanceof Problem ? error.message : "The mesh cannot be shown here.";
         }
         if (this.isShowing(name)) {
-            this.hint.textContent = hint;
+            this.hint.replaceChildren(...(this.viewer?.showsMesh ? meshLooks(this.viewer) : [hint]));
             this.kind.textContent = this.viewer?.showsMesh ? "Show splats" : "Show mesh";
         }
     }

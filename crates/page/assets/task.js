@@ -68,6 +68,7 @@ export async function show(place, signal, id) {
         command.set(commandFor(task, result));
         shown = task;
     };
+    stage.node.prepend(results.strip);
     const side = block("stack", state, wish, about);
     const body = block("task-body", stage.node, side);
     fill(place, block("task-head", title, actions), body, results.node, refused, command.node);

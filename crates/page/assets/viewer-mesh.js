@@ -13,9 +13,12 @@ uniform vec2 lens;
 // The offset and the factor that have placed the splats.
 uniform vec2 placing;
 out vec2 place;
+out vec3 seen;
+out vec3 corner;
 
 void main() {
-    vec3 seen = vec4((position - placing.x) * placing.y, 1) * camera;
+    corner = mat3(1)[gl_VertexID % 3];
+    seen = vec4((position - placing.x) * placing.y, 1) * camera;
     place = uv;
     gl_Position = vec4(seen.xy * lens, seen.z - 0.1, seen.z);
 }`;
@@ -23,11 +26,18 @@ void main() {
 export const MESH_FRAGMENTS = `#version 300 es
 precision highp float;
 uniform sampler2D colors;
+uniform int look;
 in vec2 place;
+in vec3 seen;
+in vec3 corner;
 out vec4 color;
 
 void main() {
-    color = vec4(texture(colors, place).rgb, 1);
+    vec3 normal = normalize(cross(dFdx(seen), dFdy(seen)));
+    vec3 pixels = corner / fwidth(corner);
+    float wire = look == 2 ? clamp(0.5 + 1.2 * min(pixels.x, min(pixels.y, pixels.z)), 0.0, 1.0) : 1.0;
+    float grey = wire * (0.35 + 0.5 * abs(dot(normal, vec3(0.3, 0.5, 0.8))));
+    color = vec4(look == 0 ? texture(colors, place).rgb : vec3(grey), 1);
 }`;
 
 /** The texture unit after those of the splats. */
@@ -72,7 +82,7 @@ export class MeshRenderer {
         this.#gl = gl;
         this.#program = program;
         this.#vertices = gl.createVertexArray();
-        this.#buffers = [gl.createBuffer(), gl.createBuffer(), gl.createBuffer()];
+        this.#buffers = [gl.createBuffer(), gl.createBuffer()];
         this.#framebuffer = gl.createFramebuffer();
         this.#targets = [
             { buffer: gl.createRenderbuffer(), format: gl.RGBA8, place: gl.COLOR_ATTACHMENT0 },
@@ -90,15 +100,19 @@ export class MeshRenderer {
      */
     set({ positions, uvs, indices, texture }, placing) {
         const gl = this.#gl;
+        const corners = new Uint32Array(indices.slice().buffer);
         gl.bindVertexArray(this.#vertices);
-        for (const [index, data] of [positions, uvs, indices].entries()) {
-            const target = data === indices ? gl.ELEMENT_ARRAY_BUFFER : gl.ARRAY_BUFFER;
-            gl.bindBuffer(target, this.#buffers[index] ?? null);
-            gl.bufferData(target, data, gl.STATIC_DRAW);
-            if (data !== indices) {
-                gl.enableVertexAttribArray(index);
-                gl.vertexAttribPointer(index, data === positions ? 3 : 2, gl.FLOAT, false, 0, 0);
+        // Without indices, so that the shader knows each triangle's edges.
+        for (const [index, data] of [positions, uvs].entries()) {
+            const bytes = data === positions ? 12 : 8;
+            const each = new Uint8Array(bytes * corners.length);
+            for (const [at, corner] of corners.entries()) {
+                each.set(data.subarray(bytes * corner, bytes * (corner + 1)), bytes * at);
             }
+            gl.bindBuffer(gl.ARRAY_BUFFER, this.#buffers[index] ?? null);
+            gl.bufferData(gl.ARRAY_BUFFER, each, gl.STATIC_DRAW);
+            gl.enableVertexAttribArray(index);
+            gl.vertexAttribPointer(index, bytes / 4, gl.FLOAT, false, 0, 0);
         }
         gl.bindVertexArray(null);
         gl.activeTexture(gl.TEXTURE0 + COLORS);
@@ -113,8 +127,9 @@ export class MeshRenderer {
      * @param {number} width pixels
      * @param {number} height pixels
      * @param {number} white 1 for white around the object, 0 for the page
+     * @param {number} look as in `Viewer.setMeshLook`
      */
-    draw(camera, width, height, white) {
+    draw(camera, width, height, white, look) {
         const gl = this.#gl;
         gl.bindFramebuffer(gl.FRAMEBUFFER, this.#framebuffer);
         if (this.#size !== `${width} ${height}`) {
@@ -133,7 +148,8 @@ export class MeshRenderer {
         gl.uniform2f(gl.getUniformLocation(this.#program, "lens"), lens / width, -lens / height);
         gl.enable(gl.DEPTH_TEST);
         gl.bindVertexArray(this.#vertices);
-        gl.drawElements(gl.TRIANGLES, this.#corners, gl.UNSIGNED_INT, 0);
+        gl.uniform1i(gl.getUniformLocation(this.#program, "look"), look);
+        gl.drawArrays(gl.TRIANGLES, 0, this.#corners);
         gl.bindVertexArray(null);
         gl.disable(gl.DEPTH_TEST);
         gl.bindFramebuffer(gl.DRAW_FRAMEBUFFER, null);

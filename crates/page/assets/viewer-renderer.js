@@ -27,6 +27,7 @@ export class Renderer {
     #mesh;
     /** Whether the mesh is drawn in place of the splats. */
     showsMesh = false;
+    meshLook = 0;
 
     /** @param {HTMLCanvasElement} canvas */
     constructor(canvas) {
@@ -100,7 +101,7 @@ export class Renderer {
         const gl = this.#gl;
         this.#resize(width, height);
         if (this.showsMesh) {
-            return this.#mesh?.draw(camera, width, height, isOnWhite ? 1 : 0);
+            return this.#mesh?.draw(camera, width, height, isOnWhite ? 1 : 0, this.meshLook);
         }
 
         gl.bindFramebuffer(gl.FRAMEBUFFER, this.#framebuffer);

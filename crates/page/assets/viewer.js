@@ -28,6 +28,8 @@ const LABEL = "The object in 3D. Arrow keys turn it, plus and minus zoom, F show
  * itself until somebody moves it, or not at all if the user prefers reduced motion.
  */
 export class Viewer {
+    /** Of the mesh that was shown last. */
+    triangles = 0;
     #canvas;
     #events;
     #renderer;
@@ -105,8 +107,16 @@ export class Viewer {
      * @param {ArrayBuffer} file the content of their `mesh.glb`
      */
     async showMesh(file) {
-        this.#renderer.setMesh(await readMesh(file), this.#placing);
+        const mesh = await readMesh(file);
+        this.triangles = mesh.indices.length / 12;
+        this.#renderer.setMesh(mesh, this.#placing);
         this.#renderer.showsMesh = true;
+        this.setMeshLook(0);
+    }
+
+    /** @param {number} look 0 textured, 1 untextured, 2 wireframe */
+    setMeshLook(look) {
+        this.#renderer.meshLook = look;
         this.#drawSoon();
     }
 

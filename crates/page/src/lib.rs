@@ -61,6 +61,7 @@ const ASSETS: &[Asset] = assets![
     "icon.svg",
     "key.js",
     "mesh-file.js",
+    "mesh-tools.js",
     "miners.js",
     "operator.js",
     "parts.js",
@@ -87,13 +88,14 @@ const ASSETS: &[Asset] = assets![
     "viewer.js",
 ];
 
-/// The page itself, which names the others. Its scripts read the network's name and the contact from its head.
+/// The page itself, which names the others. Its scripts read the network's name, the contact and the most results of a task from its head.
 #[must_use]
-pub fn index(network: &str, contact: &str) -> String {
+pub fn index(network: &str, contact: &str, results_max: u8) -> String {
     let [network, contact] = [network, contact].map(shared::escaped);
     // Escaped texts have no quotes or angle brackets, so none is taken for what is replaced after it.
     INDEX
         .replace(PLACEHOLDER, &format!("/assets/{}/", hash()))
+        .replace(r#"name="results" content="4""#, &format!(r#"name="results" content="{results_max}""#))
         .replace(">sn17<", &format!(">{network}<"))
         .replace(r#"name="contact" content="""#, &format!(r#"name="contact" content="{contact}""#))
 }
@@ -126,7 +128,7 @@ mod tests {
     use super::*;
 
     /// The page stays small enough for a slow connection.
-    const BYTES_MAX: usize = 183_000;
+    const BYTES_MAX: usize = 192_000;
 
     #[test]
     fn every_file_is_sent() {
@@ -148,13 +150,13 @@ mod tests {
     fn the_page_names_files_that_there_are() {
         let folder = format!("/assets/{}/", hash());
         let mut named = 0;
-        for part in index("a", "").split(&folder).skip(1) {
+        for part in index("a", "", 4).split(&folder).skip(1) {
             let name = part.split('"').next().expect("there is a first part");
             assert!(asset(hash(), name).is_some(), "{name} is missing");
             named += 1;
         }
         assert!(named >= 2, "the page names {named} files");
-        assert!(!index("a", "").contains("HASH"));
+        assert!(!index("a", "", 4).contains("HASH"));
         assert_eq!(asset("0123456789abcdef", "app.js"), None);
     }
 

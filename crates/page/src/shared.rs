@@ -17,10 +17,11 @@ pub const FRAME_PX: u32 = 480;
 
 const UNTITLED: &str = "An object made from a picture";
 /// The files that the page offers, by what they are for: each with its name and its use.
-const DOWNLOADS: [(&str, &[[&str; 3]]); 3] = [
+const DOWNLOADS: [(&str, &[[&str; 3]]); 4] = [
+    ("Mesh, as its generator made it", &[["original.glb", "GLB", "with materials"]]),
     (
         "Mesh for Blender and games",
-        &[["mesh.glb", "GLB", "with texture"], ["mesh.obj", "OBJ", "for older tools"]],
+        &[["mesh.glb", "GLB", "with texture"], ["mesh.zip", "OBJ", "zipped with texture"]],
     ),
     (
         "Mesh for printing and AR",
@@ -34,7 +35,7 @@ const DOWNLOADS: [(&str, &[[&str; 3]]); 3] = [
         "Splats, as the miner made them",
         &[
             ["splat.v2.spz", "SPZ", "small"],
-            ["splat.glb", "GLB", "for engines"],
+            ["splat.glb", "GLB", "for splat viewers"],
             ["splat.sog", "SOG", "for PlayCanvas"],
             ["splat.ply", "PLY", "for editors"],
             ["object.html", "HTML", "works offline"],
@@ -62,7 +63,7 @@ pub struct Object<'a> {
 
 impl Object<'_> {
     #[must_use]
-    pub fn page(&self) -> String {
+    pub fn page(&self, has_original: bool) -> String {
         let url = [self.origin, self.path].concat();
         let in_query: String = form_urlencoded::byte_serialize(url.as_bytes()).collect();
         let oembed = escaped(&format!("{}/oembed?url={in_query}", self.origin));
@@ -74,7 +75,7 @@ impl Object<'_> {
 <meta property="og:title" content="{title}">
 <meta property="og:description" content="A 3D object to turn, zoom and download.">
 <meta property="og:url" content="{url}">
-<meta property="og:image" content="{url}/front.png">
+<meta property="og:image" content="{url}/card.jpg">
 <meta property="og:image:alt" content="{title}">
 <meta name="twitter:card" content="summary_large_image">
 <link rel="alternate" type="application/json+oembed" href="{oembed}&amp;format=json" title="{title}">
@@ -90,7 +91,7 @@ impl Object<'_> {
 <h2>Pass it on</h2>
 <div class="copy"><code>{url}</code><button hidden>Copy link</button></div>
 <div class="copy"><code>{snippet}</code><button hidden>Copy HTML</button></div>"#,
-            self.downloads()
+            self.downloads(has_original)
         );
         document(self.title(), &head, &[&header(self.network), &self.stage(), &self.about(&more)])
     }
@@ -119,7 +120,7 @@ impl Object<'_> {
         title(self.prompt)
     }
 
-    fn downloads(&self) -> String {
+    fn downloads(&self, has_original: bool) -> String {
         let path = escaped(self.path);
         let link = |[file, name, fits]: &[&str; 3]| {
             // Safari opens a link in AR only if its first child is a picture.
@@ -130,7 +131,7 @@ impl Object<'_> {
             let links: String = files.iter().map(link).collect();
             format!(r#"<h3>{purpose}</h3><nav aria-label="{purpose}">{links}</nav>"#)
         };
-        DOWNLOADS.map(group).concat()
+        DOWNLOADS.map(group)[usize::from(!has_original)..].concat()
     }
 
     fn stage(&self) -> String {
@@ -249,10 +250,10 @@ mod tests {
         let others = [
             snippet(markup, Some(markup)),
             gone(markup),
-            crate::index(markup, ""),
-            crate::index("a", markup),
+            crate::index(markup, "", 4),
+            crate::index("a", markup, 4),
         ];
-        for page in [object.page(), object.embedded(), object.one_file(b"")].into_iter().chain(others) {
+        for page in [object.page(true), object.embedded(), object.one_file(b"")].into_iter().chain(others) {
             assert!(!page.contains("<xmp") && !page.contains("'x'"), "{page}");
             assert!(page.contains("&quot;&gt;&lt;xmp onload=&#39;x&#39;&gt;&amp;lt;"), "{page}");
         }

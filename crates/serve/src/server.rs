@@ -329,7 +329,9 @@ async fn app(
     let prompts = PromptBook::new(prompts, images);
     let webhooks = if config.private_webhooks { WebhookSender::anywhere() } else { WebhookSender::new() };
     let app = App::new(ports, host::host(clock), policy, validator, secret, prompts);
-    let app = app.with_meshes(sn17_mesh::of_result, |work| drop(tokio::task::spawn_blocking(work)));
+    let app = app.with_meshes(sn17_mesh::stored::surface, sn17_mesh::stored::file, |work| {
+        tokio::task::spawn_blocking(|| tokio::runtime::Handle::current().block_on(work));
+    });
     Ok(app.with_on_demand(config.on_demand).with_held_pulls().with_webhooks(Arc::new(webhooks?)))
 }
 

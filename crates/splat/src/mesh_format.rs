@@ -14,11 +14,13 @@ pub enum MeshFormat {
     ThreeMf,
     /// USDZ with a texture, for AR.
     Usdz,
+    /// A ZIP archive of an OBJ with its material and texture.
+    ObjZip,
 }
 
 impl MeshFormat {
     /// Every format.
-    pub const ALL: &[Self] = &[Self::Glb, Self::Obj, Self::Stl, Self::ThreeMf, Self::Usdz];
+    pub const ALL: &[Self] = &[Self::Glb, Self::Obj, Self::Stl, Self::ThreeMf, Self::Usdz, Self::ObjZip];
 
     /// The ending of its files, without the dot.
     pub const fn ending(self) -> &'static str {
@@ -28,6 +30,7 @@ impl MeshFormat {
             Self::Stl => "stl",
             Self::ThreeMf => "3mf",
             Self::Usdz => "usdz",
+            Self::ObjZip => "zip",
         }
     }
 
@@ -44,10 +47,11 @@ impl MeshFormat {
             Self::Stl => "model/stl",
             Self::ThreeMf => "model/3mf",
             Self::Usdz => "model/vnd.usdz+zip",
+            Self::ObjZip => "application/zip",
         }
     }
 
-    /// Whether the object has a real size in it, and stands on its base. In the others it is where the splats are.
+    /// Whether the object always has a real size in it, and stands on its base. In the others it is where the splats are by default.
     pub const fn has_size(self) -> bool {
         matches!(self, Self::Stl | Self::ThreeMf | Self::Usdz)
     }

@@ -16,8 +16,10 @@ use crate::names::{Name, meant};
 use crate::prompt;
 use crate::text;
 
-/// The only supported model, which makes splats. Clients of any other model expect a mesh.
+/// The default model, whose result is splats.
 pub const MODEL: &str = "404-3dgs";
+/// The models whose result is a mesh in GLB.
+pub const MESH_MODELS: [&str; 2] = ["404-mesh", "404-mesh-v2"];
 /// The failure reason that is sent when none is known.
 pub const UNKNOWN_FAILURE: &str = "Unknown failure";
 
@@ -168,7 +170,7 @@ pub enum FormField {
     Model,
     /// The seed, see [`read_seed`].
     Seed,
-    /// Settings for the models of newer gateways. The one model here has none, so they are ignored.
+    /// Settings for the models of newer gateways. They are ignored.
     ModelParams,
 }
 
@@ -215,6 +217,11 @@ impl AddTaskJson {
     /// [`ClientError`] if the body is no JSON object, has a picture, or an invalid value; also if it has another field in
     /// place of the prompt.
     pub fn parse(body: &[u8]) -> Result<Self, ClientError> {
+        Ok(Self::parse_with_model(body)?.0)
+    }
+
+    /// The same, with the model if one is named.
+    pub fn parse_with_model(body: &[u8]) -> Result<(Self, Option<String>), ClientError> {
         let object: serde_json::Map<String, serde_json::Value> = read_json(body)?;
         let mut in_place_of_prompt = None;
         let unknown = object.iter().filter(|(name, _)| !matches!(name.as_str(), "prompt" | "model" | "seed"));
@@ -229,14 +236,14 @@ impl AddTaskJson {
         }
         let members: AddTaskMembers = serde_json::from_value(object.into())
             .map_err(|error| ClientError::InvalidJson(error.to_string()))?;
-        if let Some(model) = members.model {
-            check_model(&model)?;
+        if let Some(model) = &members.model {
+            check_model(model)?;
         }
         let seed = members.seed.map(|number| chosen_seed_of(&number.into())).transpose()?;
         let seed = seed.map(|seed| seed.map_or(-1, u32::cast_signed));
         match (&members.prompt, in_place_of_prompt) {
             (None, Some(error)) => Err(error),
-            (_, _) => Ok(Self { prompt: members.prompt, seed }),
+            (_, _) => Ok((Self { prompt: members.prompt, seed }, members.model)),
         }
     }
 }
@@ -287,12 +294,16 @@ fn explained(text: &str, error: &serde_json::Error) -> String {
     }
 }
 
-/// Checks that the requested model is [`MODEL`].
+/// Checks that the requested model is [`MODEL`] or one of [`MESH_MODELS`].
 ///
 /// # Errors
 /// [`ClientError::Model`] for any other.
 pub fn check_model(model: &str) -> Result<(), ClientError> {
-    if model == MODEL { Ok(()) } else { Err(ClientError::Model(repeated(model))) }
+    if model == MODEL || MESH_MODELS.contains(&model) {
+        Ok(())
+    } else {
+        Err(ClientError::Model(repeated(model)))
+    }
 }
 
 /// Parses a seed: a whole number from -2^63 to 2^64 - 1, which becomes the signed number with the same lowest 32 bits.

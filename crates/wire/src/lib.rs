@@ -30,6 +30,7 @@ pub mod leaderboard;
 pub mod members;
 pub mod metagraph;
 pub mod names;
+pub mod originals;
 pub mod policy;
 pub mod prompt;
 pub mod prompts;

@@ -18,7 +18,7 @@ pub use create::{CreateTask, FieldError, ImageSource, chosen_seed, read_deliveri
 #[cfg(feature = "openapi")]
 pub use description::{BatchBody, CreateTaskBody, CreateTaskForm, TaskEvent};
 pub use extras::{DeliveryBody, ShareBody, ShareRequest, SharedResult, Storage, TryBody, WebhookState};
-pub use meshes::Meshes;
+pub use meshes::{Meshes, Original};
 pub use problem::{Problem, ProblemKind, WrongField};
 pub use reply::{RefusedResult, TaskReply};
 pub use task::{

@@ -110,6 +110,10 @@ impl Scorer for Models {
         self.process().await.map(drop).ok_or(AGAIN_SECS)
     }
 
+    async fn check_original(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
+        self.process().await.ok_or(NO_MODELS)?.check_original(glb, splat).await
+    }
+
     async fn score(&self, job: ScoringJob) -> Scored {
         match self.process().await {
             Some(process) => process.score(job).await,

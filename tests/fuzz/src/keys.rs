@@ -64,5 +64,5 @@ fn markup_with(prompt: &str) -> String {
         origin: "https://example.org",
         path: "/s/a",
     };
-    (object.page() + &object.embedded()).matches(['<', '>', '"']).collect()
+    (object.page(true) + &object.embedded()).matches(['<', '>', '"']).collect()
 }

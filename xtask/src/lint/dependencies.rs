@@ -146,6 +146,7 @@ const RULES: &[Rule] = &[
             "sn17-render",
             "sn17-score",
             "sn17-splat",
+            "sn17-splat-file",
         ]),
         banned: &["axum", "aws-*"],
     },

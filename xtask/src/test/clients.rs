@@ -98,6 +98,11 @@ pub(crate) fn run(workspace: &Workspace, report: &Report) {
         let program = report.check(tool.name, || tool.program());
         variables.extend(program.map(|program| (tool.variable, program)));
     }
+    if workspace.is_full {
+        let installed =
+            || tools::installed("prusa-slicer").context("`apt-get install prusa-slicer` installs it");
+        variables.extend(report.check("PrusaSlicer", installed).map(|program| ("SN17_SLICER", program)));
+    }
     libtest::run(report, "clients", "node", page::RUN_LIMIT, || {
         let mut command = page::node_tests(workspace, &folder)?;
         command.envs(variables);

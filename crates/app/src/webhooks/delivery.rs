@@ -8,7 +8,7 @@ use sn17_splat::{Export, Limits};
 
 use super::{WebhookOutcome, Webhooks};
 use crate::blobs::whole;
-use crate::meshes::{NoMesh, mesh_key};
+use crate::meshes::{MeshRequest, NoMesh};
 use crate::ports::{BlobKey, PortErrorKind, PortResult};
 use crate::{App, FileKind};
 
@@ -36,7 +36,7 @@ impl Drop for Memory<'_> {
 }
 
 impl App {
-    /// Tries a delivery once. None if it has to wait: for memory, or after its mesh was made.
+    /// Tries a delivery once. None if it has to wait: for memory, for an original, or after its mesh was made.
     pub(super) async fn deliver(
         &self,
         sender: &dyn Webhooks,
@@ -51,12 +51,24 @@ impl App {
                 let opened = self.blob_if_any(&BlobKey(best.blob.clone())).await;
                 (opened, (format != Export::Network).then_some(format))
             }
+            Some((best, FileKind::Original)) => {
+                if self
+                    .originals(id, task)
+                    .await?
+                    .get(&best.hotkey)
+                    .is_some_and(|original| !original.is_ready)
+                {
+                    return Ok(None);
+                }
+                (Ok(self.result_original(id, task, best).await?.map(|(_, blob)| blob)), None)
+            }
             Some((best, FileKind::Mesh(format))) => {
-                match self.blob_if_any(&mesh_key(id, best.hotkey, format)).await? {
+                let request = MeshRequest::default_as(format);
+                match self.blob_if_any(&request.file_key(id, best.hotkey)).await? {
                     Some(mesh) if mesh.bytes == 0 => return failed(NoMesh::NoSurface.words()),
                     Some(mesh) => (Ok(Some(mesh)), None),
                     // The upload is left to the next message: both together could outlast this one's lease.
-                    None => match self.make_mesh(id, task.owner, best, format).await {
+                    None => match self.make_mesh(id, task.owner, best, request).await {
                         Ok(Ok(()) | Err(NoMesh::Busy)) => return Ok(None),
                         Ok(Err(reason)) => return failed(reason.words()),
                         Err(error) => {

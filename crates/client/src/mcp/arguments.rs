@@ -61,6 +61,9 @@ fn typed(name: &str, property: &Value, value: &Value) -> Result<Value, String> {
         return numbers::seed(&text).map(Value::from);
     }
     let bound = |name: &str| i128::from(property[name].as_i64().unwrap_or_default());
+    if property["type"] == "number" {
+        return crate::mesh::millimetres(&text).map(Value::from).map_err(|rule| format!("is wrong: {rule}"));
+    }
     let number = numbers::whole(&text, bound("minimum")..=bound("maximum"))?;
     serde_json::to_value(number).map_err(|error| error.to_string())
 }

@@ -10,6 +10,7 @@ mod members;
 pub(crate) mod methods;
 mod miner;
 mod oembed;
+mod originals;
 mod page;
 mod public;
 mod shared;
@@ -142,6 +143,7 @@ pub(crate) fn router(server: &Arc<Server>) -> Router<Arc<Server>> {
     let guarded = [
         (Surface::Client, has.has_collector(), health::metrics_routes()),
         (Surface::Public, has.has_clients(), members::guest_routes()),
+        (Surface::Public, has.has_clients(), originals::routes()),
         (Surface::Operator, has_admin && has.has_clients(), members::operator_routes()),
         (Surface::Miner, has.has_miners(), miner::routes(policy)),
         (Surface::Operator, has_admin && has.has_clients(), admin::standings::routes()),

@@ -12,14 +12,11 @@ use sn17_page::shared::{self, FRAME_PX, escaped};
 
 use super::Route;
 use super::methods::get;
-use super::shared::{find, gone, maker_of, prompt_of, public};
+use super::shared::{FRONT_PX, find, gone, maker_of, prompt_of, public};
 use crate::Server;
 use crate::address::VARIES;
 use crate::refusal::Refusal;
 use crate::reply::{json, parameter};
-
-/// Width and height of `front.png`: `sn17_render::SCORING_SIZE_PX`.
-const THUMBNAIL_PX: u32 = 518;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![Route::public("/oembed", get(oembed))]
@@ -43,24 +40,26 @@ async fn oembed(State(server): State<Arc<Server>>, request: Request) -> Result<R
     let origin = server.public_url(&parts);
     let origin = origin.as_ref().map_or("", PublicUrl::as_str);
     let (url, prompt) = (format!("{origin}/s/{name}"), prompt_of(&found));
-    let (width, height) = (FRAME_PX.min(width_max), FRAME_PX.min(height_max));
-    let mut reply = json!({
+    let [side, thumbnail_side] = [FRAME_PX, FRONT_PX].map(|side| side.min(width_max).min(height_max));
+    let thumbnail = if thumbnail_side == FRONT_PX {
+        "front.png"
+    } else {
+        &format!("thumbnail.jpg?width={thumbnail_side}")
+    };
+    let reply = json!({
         "version": "1.0",
         "type": "rich",
         "title": shared::title(prompt),
         "author_name": format!("Miner {}", maker_of(&found)),
         "provider_name": server.options.network.shown_name(),
         "provider_url": format!("{origin}/"),
-        "html": shared::frame(&url, prompt, width, height),
-        "width": width,
-        "height": height,
+        "html": shared::frame(&url, prompt, side, side),
+        "width": side,
+        "height": side,
+        "thumbnail_url": format!("{url}/{thumbnail}"),
+        "thumbnail_width": thumbnail_side,
+        "thumbnail_height": thumbnail_side,
     });
-    // The limits hold for the thumbnail too.
-    if THUMBNAIL_PX <= width_max.min(height_max) {
-        reply["thumbnail_url"] = format!("{url}/front.png").into();
-        reply["thumbnail_width"] = THUMBNAIL_PX.into();
-        reply["thumbnail_height"] = THUMBNAIL_PX.into();
-    }
     let response = if is_xml { xml(&reply) } else { json(&reply) };
     Ok(public(([(VARY, VARIES)], response).into_response()))
 }

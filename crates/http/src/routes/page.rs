@@ -35,8 +35,9 @@ pub(super) fn is_wanted(headers: &HeaderMap) -> bool {
 }
 
 /// The page, or 304 if the browser has it.
-pub(super) fn answer(parts: &Parts, network: &NetworkInfo) -> Response {
-    let page = sn17_page::index(network.shown_name(), network.contact.as_deref().unwrap_or_default());
+pub(super) fn answer(parts: &Parts, network: &NetworkInfo, results_max: u8) -> Response {
+    let page =
+        sn17_page::index(network.shown_name(), network.contact.as_deref().unwrap_or_default(), results_max);
     let tag = entity_tag(page.as_bytes());
     let is_known = is_known(&parts.headers, &tag);
     let mut response = Response::new(if is_known { Body::empty() } else { Body::from(page) });

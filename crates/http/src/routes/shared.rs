@@ -7,7 +7,8 @@ use axum::http::header::{CACHE_CONTROL, CONTENT_LOCATION, CONTENT_SECURITY_POLIC
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{Html, IntoResponse as _, Response};
-use sn17_app::{PublicUrl, SharedResult};
+use futures_util::TryStreamExt as _;
+use sn17_app::{Picture, PublicUrl, SharedResult};
 use sn17_core::state::{Prompt, ShareName};
 use sn17_page::file_name;
 use sn17_page::shared::{self, Object};
@@ -22,10 +23,16 @@ use crate::address::VARIES;
 use crate::conversion::Content;
 use crate::file::About;
 use crate::refusal::Refusal;
+use crate::reply::parameter;
 use crate::{Server, holder};
 
 /// What is taken back is gone from caches within a minute.
 const BRIEFLY: HeaderValue = HeaderValue::from_static("public, max-age=50, must-revalidate");
+
+/// Width and height of `front.png`: `sn17_render::SCORING_SIZE_PX`.
+pub(super) const FRONT_PX: u32 = 518;
+/// Memory for scaling that picture.
+const CARD_MEMORY_BYTES: usize = 8 << 20;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![Route::public("/s/{name}", get(own_page)), Route::public("/s/{name}/{file}", get(file))]
@@ -69,9 +76,26 @@ async fn file(
         "" => {
             // The task's page shows this address for passing on.
             let location = [(CONTENT_LOCATION, [origin, &path].concat())];
-            ([(VARY, VARIES)], location, Html(object.page())).into_response()
+            (
+                [(VARY, VARIES)],
+                location,
+                Html(object.page(
+                    server.app.originals(found.id, &found.task).await?.contains_key(&found.result.hotkey),
+                )),
+            )
+                .into_response()
         }
         "embed" => Html(object.embedded()).into_response(),
+        "card.jpg" => server.card(&parts, of, 2 * FRONT_PX, FRONT_PX).await?,
+        "thumbnail.jpg" => {
+            let side = parameter(&parts, "width")
+                .and_then(|width| width.parse().ok())
+                .filter(|side| (1..=FRONT_PX).contains(side));
+            let side = side.ok_or_else(|| {
+                Refusal::bad_request("query", format!("width must be 1 to {FRONT_PX} pixels"))
+            })?;
+            server.card(&parts, of, side, side).await?
+        }
         "object.html" => server.one_file(&parts, of, &object).await?,
         file => server.result_file(&parts, of, file).await?,
     }))
@@ -108,6 +132,29 @@ pub(super) fn public(mut response: Response) -> Response {
 }
 
 impl Server {
+    /// The front view in the size that a chat or a blog shows.
+    async fn card(
+        &self,
+        parts: &Parts,
+        of: FileOf<'_>,
+        width: u32,
+        height: u32,
+    ) -> Result<Response, Refusal> {
+        let none = || Refusal::not_found("no_picture", "no picture was made of this result");
+        let memory = self.conversions.take(of.holder, CARD_MEMORY_BYTES);
+        let memory = memory.map_err(|shortage| {
+            Refusal::short_of(shortage, "conversion_memory", "too many pictures are being made", 1)
+        })?;
+        let front = self.app.result_picture(of.id, of.result, Picture::Front).await?.ok_or_else(none)?;
+        let front = front.stream.try_collect::<Vec<_>>().await?.concat();
+        let make =
+            move || Some((sn17_picture::Picture::new(&front).ok()?.on_white(width, height).ok()?, memory));
+        let (card, memory) = self.options.blocking.run(make).await?.ok_or_else(none)?;
+        let about =
+            About { media_type: "image/jpeg", tag: of.tag("card.jpg", &width.to_string()), filename: None };
+        self.send_file(parts, Content::Memory(card.into(), memory), about, of.holder)
+    }
+
     /// The page with the splats in it. In base64 they are still smaller than what their conversion has reserved.
     async fn one_file(
         &self,

@@ -97,9 +97,9 @@ async fn every_body_error_of_add_task_has_its_text() {
             "Bad request: Prompt contains invalid characters: character 3 is U+0007, a control character",
         ),
         (
-            json("{\"prompt\":\"a robot\",\"model\":\"404-mesh\"}"),
+            json("{\"prompt\":\"a robot\",\"model\":\"404-voxel\"}"),
             400,
-            "Bad request: Unsupported model '404-mesh'. Supported models: [\"404-3dgs\"]",
+            "Bad request: Unsupported model '404-voxel'. Supported models: [\"404-3dgs\", \"404-mesh\", \"404-mesh-v2\"]",
         ),
         (
             text(&[("prompt", "ab")]),
@@ -128,9 +128,9 @@ async fn every_body_error_of_add_task_has_its_text() {
              or -1 for any",
         ),
         (
-            text(&[("prompt", "a robot"), ("model", "404-mesh")]),
+            text(&[("prompt", "a robot"), ("model", "404-voxel")]),
             400,
-            "Bad request: Unsupported model '404-mesh'. Supported models: [\"404-3dgs\"]",
+            "Bad request: Unsupported model '404-voxel'. Supported models: [\"404-3dgs\", \"404-mesh\", \"404-mesh-v2\"]",
         ),
         (text(&[]), 400, "Bad request: Must provide either prompt or image"),
         (both, 400, "Bad request: Cannot provide both prompt and image. Choose one."),

@@ -38,7 +38,7 @@ async fn a_shared_result_is_public_until_it_is_taken_back() {
     let url = world.share(&id, "").await;
     assert_eq!(url.strip_prefix("https://net.example/s/").map(str::len), Some(16));
     let page = world.as_stranger(&url, "").await;
-    assert!(page.text().contains(&format!(r#"<meta property="og:image" content="{url}/front.png">"#)));
+    assert!(page.text().contains(&format!(r#"<meta property="og:image" content="{url}/card.jpg">"#)));
     assert!(page.text().contains("a robot") && !page.text().contains(&id));
     assert!(!page.header("content-security-policy").contains("frame-ancestors"));
     for file in ["", "/embed", "/object.html", "/splat.glb"] {

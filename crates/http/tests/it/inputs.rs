@@ -87,8 +87,8 @@ async fn json_fields_that_mean_nothing_here_are_ignored() {
 #[tokio::test]
 async fn a_plug_in_that_wants_a_mesh_learns_which_model_there_is() {
     let mesh =
-        [("prompt", &b"a red robot"[..]), ("model_params", b"{\"faces\": 9}"), ("model", b"404-mesh-v2")];
-    let text = "Bad request: Unsupported model '404-mesh-v2'. Supported models: [\"404-3dgs\"]";
+        [("prompt", &b"a red robot"[..]), ("model_params", b"{\"faces\": 9}"), ("model", b"404-voxel")];
+    let text = "Bad request: Unsupported model '404-voxel'. Supported models: [\"404-3dgs\", \"404-mesh\", \"404-mesh-v2\"]";
     assert_eq!(refused(FORM, &form(&mesh)).await, text);
     assert_eq!(prompt_of(FORM, &form(&mesh[..2])).await, "a red robot");
 }

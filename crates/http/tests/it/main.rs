@@ -20,6 +20,7 @@ mod meshes;
 mod miner;
 mod on_demand;
 mod ops;
+mod originals;
 mod outage;
 mod pages;
 mod pasted;

@@ -12,29 +12,38 @@ use sn17_http::HttpOptions;
 use sn17_wire::ss58;
 
 use crate::results::spz;
-use crate::world::{Answer, World, measured, miner, options, world_of_app, world_with};
+use crate::world::{Answer, FORM, World, form, measured, miner, options, world_of_app, world_with};
 
-type Work = Box<dyn FnOnce() + Send>;
+type Work = futures_util::future::BoxFuture<'static, ()>;
 
 /// Makes meshes that are their format's ending, but none as OBJ. It can hold its work back.
 #[derive(Default)]
 struct Maker {
     made: Mutex<Vec<&'static str>>,
+    /// The triangles of each surface.
+    surfaces: Mutex<Vec<u32>>,
     held: Mutex<Option<Vec<Work>>>,
     delivered: Mutex<Vec<Vec<u8>>>,
 }
 
 impl Maker {
     fn serve(self: &Arc<Self>, app: App) -> App {
-        let (making, spawning) = (Arc::clone(self), Arc::clone(self));
+        let [shaping, making, spawning] = [self; 3].map(Arc::clone);
         app.with_webhooks(Arc::clone(self) as _).with_meshes(
-            move |_, _, format| {
+            move |_, _, options| {
+                shaping.surfaces.lock().unwrap().push(options.triangles);
+                Ok::<_, String>(options.triangles.to_string().into())
+            },
+            move |surface, format, options| {
                 making.made.lock().unwrap().push(format.ending());
-                Ok::<_, String>((format.ending() != "obj").then(|| format.ending().into()))
+                Ok(match options.size_mm {
+                    Some(size) => format!("{} at {size}", String::from_utf8_lossy(surface)).into(),
+                    None => format.ending().replace("obj", "").into(),
+                })
             },
             move |work| match &mut *spawning.held.lock().unwrap() {
                 Some(held) => held.push(work),
-                None => work(),
+                None => drop(tokio::spawn(work)),
             },
         )
     }
@@ -51,7 +60,7 @@ impl Maker {
     }
 
     fn go_on(&self) {
-        self.held.lock().unwrap().take().unwrap().into_iter().for_each(|work| work());
+        self.held.lock().unwrap().take().unwrap().into_iter().map(tokio::spawn).for_each(drop);
     }
 
     fn made(&self) -> String {
@@ -121,6 +130,94 @@ async fn a_mesh_is_made_once_and_goes_with_its_task() {
     assert!(is_stored(&world, &id).await);
     world.act(Method::DELETE, &id, "", "").await;
     assert!(!is_stored(&world, &id).await && world.get(&shared).await.status == 404);
+}
+
+#[tokio::test]
+async fn choices_are_met_from_one_surface_or_refused() {
+    let (world, maker, id) = with_a_result().await;
+    for (file, text) in [
+        ("glb", "glb"),
+        ("3mf?origin=base", "3mf"),
+        ("stl?size=60", "50000 at 60"),
+        ("stl?triangles=2000&size=60", "2000 at 60"),
+        ("glb?triangles=2000&size=7.5mm", "2000 at 7.5"),
+    ] {
+        assert_eq!(ask(&world, &path(&id, file)).await.text(), text);
+    }
+    assert_eq!(*maker.surfaces.lock().unwrap(), [50_000, 2_000]);
+    for query in [
+        "triangles=0",
+        "triangles=-5",
+        "triangles=99999999999",
+        "size=0",
+        "size=-1",
+        "size=NaN",
+        "size=1e30",
+        "origin=top",
+        "faces=500",
+    ] {
+        let refused = ask(&world, &path(&id, &format!("stl?{query}"))).await;
+        assert!(refused.status == 422 && refused.text().contains(&query[..4]), "{query}: {}", refused.text());
+    }
+    let keys = ["2000.surface", "50000.surface", "2000-60-false.stl"];
+    let keys =
+        keys.map(|name| BlobKey(format!("previews/meshes/{id}.{}.{name}", ss58::encode(&miner(1).hotkey()))));
+    for is_stored in [true, false] {
+        for key in &keys {
+            assert_eq!(world.app.ports().blobs.get(key).await.is_ok(), is_stored, "{key:?}");
+        }
+        world.act(Method::DELETE, &id, "", "").await;
+    }
+}
+
+#[tokio::test]
+async fn a_shared_link_makes_twelve_variants_and_takes_none_from_the_client() {
+    let (world, maker, id) = with_a_result().await;
+    let share = world.act(Method::POST, &id, "/share", "").await.json();
+    let shared = format!("/s/{}/mesh.stl", share["url"].as_str().unwrap().rsplit('/').next().unwrap());
+    for triangles in (1000..1020).chain([1000, 50_000]) {
+        let expected = if (1012..1020).contains(&triangles) { 429 } else { 200 };
+        assert_eq!(
+            world.get(&format!("{shared}?triangles={triangles}")).await.status,
+            expected,
+            "{triangles}"
+        );
+    }
+    assert_eq!(maker.surfaces.lock().unwrap().len(), 13);
+    assert_eq!(ask(&world, &path(&id, "stl?triangles=1019")).await.status, 200);
+}
+
+#[tokio::test]
+async fn a_mesh_is_stored_though_its_client_has_hung_up() {
+    let (world, maker, id) = with_a_result().await;
+    maker.hold();
+    let glb = path(&id, "glb");
+    tokio::select! {
+        _ = ask(&world, &glb) => panic!("the work is held back"),
+        () = maker.has_work() => maker.go_on(),
+    }
+    assert_eq!((ask(&world, &glb).await.text(), maker.made().as_str()), ("glb", "glb"));
+}
+
+#[tokio::test]
+async fn the_plug_ins_get_a_glb_in_their_mesh_modes() {
+    let unity = form(&[
+        ("model", b"404-mesh-v2"),
+        ("model_params", br#"{"face_count":500000}"#),
+        ("seed", b"42"),
+        ("prompt", b"a robot"),
+    ]);
+    for (media_type, body) in
+        [("application/json", br#"{"prompt":"a robot","model":"404-mesh"}"#.to_vec()), (FORM, unity)]
+    {
+        let world = world_of_app(|app| Arc::new(Maker::default()).serve(app)).await;
+        let id = world.add(media_type, body).await.json()["id"].as_str().unwrap().to_owned();
+        world.deliver(&miner(1), &spz(1.0), measured(0.9, false).0).await;
+        world.advance(600);
+        let mesh = world.get(&format!("/get_result?id={id}")).await;
+        assert_eq!((mesh.text(), &mesh.header("content-disposition")[..10]), ("glb", "attachment"));
+        assert_eq!(world.get(&format!("/get_result?id={id}&format=spz")).await.body, spz(1.0));
+    }
 }
 
 #[tokio::test]

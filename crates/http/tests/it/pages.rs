@@ -86,13 +86,12 @@ async fn oembed_keeps_to_the_size_and_refuses_what_it_cannot_answer() {
     let url = share["url"].as_str().unwrap();
     let ask = async |rest: &str| visit(&world, &format!("/oembed?url={url}{rest}")).await;
     let small = ask("&maxwidth=300&maxheight=200").await.json();
-    assert_eq!((&small["width"], &small["height"]), (&json!(300), &json!(200)));
-    assert!(small["html"].as_str().unwrap().contains(r#"width="300" height="200""#));
-    for (rest, has_thumbnail) in
-        [("&maxheight=517", false), ("&maxheight=518", true), ("/embed&maxwidth=", true)]
-    {
+    assert_eq!((&small["width"], &small["height"]), (&json!(200), &json!(200)));
+    assert!(small["html"].as_str().unwrap().contains(r#"width="200" height="200""#));
+    assert_eq!(small["thumbnail_url"], format!("{url}/thumbnail.jpg?width=200"));
+    for (rest, side) in [("&maxheight=517", 517), ("&maxheight=518", 518), ("/embed&maxwidth=", 518)] {
         let answer = ask(rest).await.json();
-        assert_eq!((&answer["height"], answer["thumbnail_url"].is_string()), (&json!(480), has_thumbnail));
+        assert_eq!((&answer["height"], &answer["thumbnail_width"]), (&json!(480), &json!(side)));
     }
     for (rest, status) in [("&format=yaml", 400), ("&maxwidth=wide", 400), ("x", 404), ("/front.png", 404)] {
         assert_eq!(ask(rest).await.status, status, "{rest}");

@@ -1,7 +1,5 @@
 //! Binary glTF 2.0 with one textured primitive and no extension.
 
-use std::io;
-
 use serde_json::json;
 
 use super::bounds;
@@ -16,18 +14,18 @@ const LINEAR: u32 = 9729;
 const LINEAR_MIPMAP_LINEAR: u32 = 9987;
 const CLAMP_TO_EDGE: u32 = 33071;
 
-pub(super) fn encode(mesh: &Mesh) -> io::Result<Vec<u8>> {
-    let (places, normals) = (mesh.in_place(), mesh.surface.normals());
+pub(super) fn encode(mesh: &Mesh) -> Vec<u8> {
+    let places = mesh.placed();
     let mut parts: [Vec<u8>; 5] = Default::default();
-    for corner in &mesh.corners {
+    for corner in &mesh.atlas.corners {
         let vertex = corner.vertex as usize;
-        let numbers: [&[f32]; 3] = [places[vertex].as_ref(), normals[vertex].as_ref(), corner.uv.as_ref()];
+        let numbers: [&[f32]; 3] = [places[vertex].as_ref(), &corner.normal, &corner.uv];
         for (part, numbers) in parts.iter_mut().zip(numbers) {
             numbers.iter().for_each(|number| part.extend(number.to_le_bytes()));
         }
     }
-    mesh.textured.as_flattened().iter().for_each(|corner| parts[3].extend(corner.to_le_bytes()));
-    parts[4] = mesh.jpeg()?;
+    mesh.atlas.triangles.as_flattened().iter().for_each(|corner| parts[3].extend(corner.to_le_bytes()));
+    parts[4].clone_from(&mesh.jpeg);
 
     let mut views = Vec::new();
     let mut offset = 0;
@@ -41,8 +39,8 @@ pub(super) fn encode(mesh: &Mesh) -> io::Result<Vec<u8>> {
         views.push(view);
         offset += part.len();
     }
-    let ((low, high), count) = (bounds(&places), mesh.corners.len());
-    let description = json!({
+    let ((low, high), count) = (bounds(&places), mesh.atlas.corners.len());
+    let mut description = json!({
         "asset": { "version": "2.0", "generator": "sn17" },
         "scene": 0,
         "scenes": [{ "nodes": [0] }],
@@ -64,16 +62,18 @@ pub(super) fn encode(mesh: &Mesh) -> io::Result<Vec<u8>> {
               "min": low.to_array(), "max": high.to_array() },
             { "bufferView": 1, "componentType": FLOAT, "count": count, "type": "VEC3" },
             { "bufferView": 2, "componentType": FLOAT, "count": count, "type": "VEC2" },
-            { "bufferView": 3, "componentType": UNSIGNED_INT, "count": 3 * mesh.textured.len(), "type": "SCALAR" },
+            { "bufferView": 3, "componentType": UNSIGNED_INT, "count": 3 * mesh.atlas.triangles.len(), "type": "SCALAR" },
         ],
         "bufferViews": views,
         "buffers": [{ "byteLength": offset }],
     });
+    if let Some(warning) = mesh.warning() {
+        description["asset"]["extras"] = json!({ "warning": warning });
+    }
     let chunks =
         [chunk(b"JSON", description.to_string().into_bytes(), b' '), chunk(b"BIN\0", parts.concat(), 0)]
             .concat();
-    Ok([b"glTF".as_slice(), &2_u32.to_le_bytes(), &(12 + chunks.len() as u32).to_le_bytes(), &chunks]
-        .concat())
+    [b"glTF".as_slice(), &2_u32.to_le_bytes(), &(12 + chunks.len() as u32).to_le_bytes(), &chunks].concat()
 }
 
 fn chunk(kind: &[u8; 4], mut content: Vec<u8>, padding: u8) -> Vec<u8> {

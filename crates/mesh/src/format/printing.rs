@@ -1,12 +1,11 @@
 //! STL and 3MF, for slicers: in millimetres, with z up, standing on the bed.
 
-use std::io::{self, BufWriter, Cursor, Write as _};
+use std::io::{self, Write as _};
 
 use glam::Vec3;
 use stl_io::{Triangle, Vector};
-use zip::write::SimpleFileOptions;
-use zip::{CompressionMethod, ZipWriter};
 
+use super::{base, bounds, compressed, standing};
 use crate::Mesh;
 
 const CONTENT_TYPES: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
@@ -19,8 +18,11 @@ const RELATIONSHIPS: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
 <Relationship Id="model" Target="/3D/3dmodel.model" Type="http://schemas.microsoft.com/3dmanufacturing/2013/01/3dmodel"/>
 </Relationships>"#;
 const MODEL_START: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
-<model unit="millimeter" xml:lang="en" xmlns="http://schemas.microsoft.com/3dmanufacturing/core/2015/02">
-<resources><object id="1" type="model" name="Object"><mesh><vertices>"#;
+<model unit="millimeter" xml:lang="en" xmlns="http://schemas.microsoft.com/3dmanufacturing/core/2015/02"
+ xmlns:m="http://schemas.microsoft.com/3dmanufacturing/material/2015/02">
+<resources><m:colorgroup id="2">"#;
+const OBJECT_START: &str =
+    r#"</m:colorgroup><object id="1" type="model" name="Object" pid="2" pindex="0"><mesh><vertices>"#;
 const MODEL_END: &str =
     r#"</triangles></mesh></object></resources><build><item objectid="1"/></build></model>"#;
 
@@ -36,30 +38,32 @@ pub(super) fn stl(mesh: &Mesh) -> io::Result<Vec<u8>> {
 }
 
 pub(super) fn three_mf(mesh: &Mesh) -> io::Result<Vec<u8>> {
-    let options = SimpleFileOptions::default().compression_method(CompressionMethod::Stored);
-    let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
-    for (name, content) in [("[Content_Types].xml", CONTENT_TYPES), ("_rels/.rels", RELATIONSHIPS)] {
-        archive.start_file(name, options)?;
-        archive.write_all(content.as_bytes())?;
+    let mut model = format!("{MODEL_START}\n").into_bytes();
+    for colour in mesh.vertex_colours()? {
+        let [red, green, blue] = colour.to_array().map(|channel| (255.0 * channel + 0.5) as u8);
+        writeln!(model, r##"<m:color color="#{red:02X}{green:02X}{blue:02X}"/>"##)?;
     }
-    archive.start_file("3D/3dmodel.model", options)?;
-    let mut model = BufWriter::new(&mut archive);
-    writeln!(model, "{MODEL_START}")?;
+    writeln!(model, "{OBJECT_START}")?;
     for Vec3 { x, y, z } in on_bed(mesh) {
         writeln!(model, r#"<vertex x="{x}" y="{y}" z="{z}"/>"#)?;
     }
     writeln!(model, "</vertices><triangles>")?;
     for [a, b, c] in &mesh.surface.triangles {
-        writeln!(model, r#"<triangle v1="{a}" v2="{b}" v3="{c}"/>"#)?;
+        writeln!(model, r#"<triangle v1="{a}" v2="{b}" v3="{c}" pid="2" p1="{a}" p2="{b}" p3="{c}"/>"#)?;
     }
     writeln!(model, "{MODEL_END}")?;
-    model.into_inner().map_err(io::IntoInnerError::into_error)?;
-    Ok(archive.finish()?.into_inner())
+    let files = [
+        ("[Content_Types].xml", CONTENT_TYPES.into()),
+        ("_rels/.rels", RELATIONSHIPS.into()),
+        ("3D/3dmodel.model", model),
+    ];
+    compressed(files.map(|(name, content)| (name.to_owned(), content)))
 }
 
 /// The object's front faces -y, as in a slicer. 3MF wants no coordinate below 0.
 fn on_bed(mesh: &Mesh) -> Vec<Vec3> {
-    let (vertices, size) = mesh.standing();
-    let turned = |Vec3 { x, y, z }| Vec3::new(x + size.x / 2.0, size.z / 2.0 - z, y).max(Vec3::ZERO);
+    let vertices = standing(&base::levelled(&mesh.surface), mesh.size_mm());
+    let (low, high) = bounds(&vertices);
+    let turned = |Vec3 { x, y, z }| Vec3::new(x - low.x, high.z - z, y).max(Vec3::ZERO);
     vertices.into_iter().map(turned).collect()
 }

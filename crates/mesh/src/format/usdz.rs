@@ -7,7 +7,7 @@ use glam::Vec3;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, ZipWriter};
 
-use super::bounds;
+use super::{bounds, standing};
 use crate::Mesh;
 
 /// Readers map the files straight from the archive, so the format asks for this.
@@ -18,7 +18,7 @@ pub(super) fn encode(mesh: &Mesh) -> io::Result<Vec<u8>> {
     let options =
         SimpleFileOptions::default().compression_method(CompressionMethod::Stored).with_alignment(ALIGNMENT);
     let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
-    for (name, content) in [("object.usda", layer(mesh).into_bytes()), (TEXTURE, mesh.jpeg()?)] {
+    for (name, content) in [("object.usda", layer(mesh).into_bytes()), (TEXTURE, mesh.jpeg.clone())] {
         archive.start_file(name, options)?;
         archive.write_all(&content)?;
     }
@@ -28,18 +28,25 @@ pub(super) fn encode(mesh: &Mesh) -> io::Result<Vec<u8>> {
 /// Laid out as USD itself writes it, since three.js reads it line by line.
 fn layer(mesh: &Mesh) -> String {
     // In metres, since not every reader heeds `metersPerUnit`.
-    let vertices: Vec<Vec3> = mesh.standing().0.iter().map(|vertex| vertex / 1000.0).collect();
+    let vertices = standing(&mesh.surface.vertices, mesh.size_mm() / 1000.0);
     let point = |Vec3 { x, y, z }| format!("({x},{y},{z})");
     let extent = list(<[Vec3; 2]>::from(bounds(&vertices)).map(point));
     let points = list(vertices.into_iter().map(point));
-    let normals =
-        list(mesh.surface.normals().iter().map(|Vec3 { x, y, z }| format!("({x:.3},{y:.3},{z:.3})")));
-    let counts = list(mesh.textured.iter().map(|_| 3));
+    let normals = list(
+        mesh.atlas
+            .triangles
+            .as_flattened()
+            .iter()
+            .map(|corner| mesh.atlas.corners[*corner as usize].normal)
+            .map(|[x, y, z]| format!("({x:.3},{y:.3},{z:.3})")),
+    );
+    let counts = list(mesh.atlas.triangles.iter().map(|_| 3));
     let (indices, corners) =
-        (list(mesh.surface.triangles.as_flattened()), list(mesh.textured.as_flattened()));
+        (list(mesh.surface.triangles.as_flattened()), list(mesh.atlas.triangles.as_flattened()));
     // USD counts from the lower left corner.
-    let uvs =
-        list(mesh.corners.iter().map(|corner| format!("({:.5},{:.5})", corner.uv.x, 1.0 - corner.uv.y)));
+    let uvs = list(
+        mesh.atlas.corners.iter().map(|corner| format!("({:.5},{:.5})", corner.uv[0], 1.0 - corner.uv[1])),
+    );
     format!(
         r#"#usda 1.0
 (
@@ -61,7 +68,7 @@ def Xform "Object" (
         int[] faceVertexIndices = [{indices}]
         point3f[] points = [{points}]
         normal3f[] normals = [{normals}] (
-            interpolation = "vertex"
+            interpolation = "faceVarying"
         )
         texCoord2f[] primvars:st = [{uvs}] (
             interpolation = "faceVarying"

@@ -6,3 +6,4 @@ mod odd_splats;
 mod printed;
 mod shapes;
 mod things;
+mod uses;

@@ -4,7 +4,7 @@ use std::fmt;
 
 use sn17_core::TaskId;
 
-use super::MODEL;
+use super::{MESH_MODELS, MODEL};
 use crate::prompt::WrongCharacter;
 
 /// How a picture is sent.
@@ -206,7 +206,10 @@ impl ClientError {
             Self::ImageTooTall { pixels, pixels_max } => {
                 format!("Image too tall: {pixels} pixels (maximum is {pixels_max} pixels)")
             }
-            Self::Model(what) => format!("Unsupported model '{what}'. Supported models: [\"{MODEL}\"]"),
+            Self::Model(what) => format!(
+                "Unsupported model '{what}'. Supported models: {:?}",
+                [&[MODEL][..], &MESH_MODELS].concat()
+            ),
             Self::Seed(what) => format!("Invalid seed value: {what}"),
             Self::MissingTaskId => "Missing task ID".to_owned(),
             Self::MisnamedTaskId(what) => format!("Missing task ID: its parameter is `id`, not `{what}`"),

@@ -18,12 +18,35 @@ pub struct Meshes {
     pub three_mf: String,
     /// USDZ with a texture, for AR.
     pub usdz: String,
+    /// A ZIP archive of an OBJ with its material and texture.
+    #[serde(default)]
+    pub zip: String,
+}
+
+/// The mesh that a result's generator has made itself, with its materials.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct Original {
+    /// Its address.
+    pub glb: String,
+    /// Its size.
+    pub bytes: u64,
+    /// False while it is being sent and checked. It may still be refused then.
+    pub ready: bool,
+}
+
+impl Original {
+    /// That of the result with this number, of the task at this address.
+    pub fn new(task_url: &str, number: usize, bytes: u64, ready: bool) -> Self {
+        Self { glb: format!("{task_url}/results/{number}/original.glb"), bytes, ready }
+    }
 }
 
 impl Meshes {
     pub(super) fn in_folder(folder: &str) -> Self {
-        let [glb, obj, stl, three_mf, usdz] =
-            ["glb", "obj", "stl", "3mf", "usdz"].map(|ending| format!("{folder}/mesh.{ending}"));
-        Self { glb, obj, stl, three_mf, usdz }
+        let [glb, obj, stl, three_mf, usdz, zip] =
+            ["glb", "obj", "stl", "3mf", "usdz", "zip"].map(|ending| format!("{folder}/mesh.{ending}"));
+        Self { glb, obj, stl, three_mf, usdz, zip }
     }
 }

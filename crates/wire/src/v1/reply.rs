@@ -1,4 +1,4 @@
-//! A task with the members that only a network on demand sends.
+//! A task with the members that its frozen body has no place for.
 
 use std::collections::BTreeMap;
 use std::ops::Deref;
@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use sn17_core::Hotkey;
 use sn17_core::state::{Task, Verdict};
 
+use super::meshes::Original;
 use super::task::{Pictures, Splats, TaskBody};
 use crate::ss58;
 
@@ -23,6 +24,9 @@ pub struct TaskReply {
     /// The names of the task's miners, by hotkey.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub miner_names: BTreeMap<String, String>,
+    /// The generators' own meshes, by the hotkeys of their results.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub originals: BTreeMap<String, Original>,
 }
 
 /// A result that the network has refused, and that its client may fetch all the same.
@@ -49,7 +53,7 @@ pub struct RefusedResult {
 impl TaskReply {
     /// A reply with nothing added.
     pub const fn new(body: TaskBody) -> Self {
-        Self { body, refused: Vec::new(), miner_names: BTreeMap::new() }
+        Self { body, refused: Vec::new(), miner_names: BTreeMap::new(), originals: BTreeMap::new() }
     }
 
     /// Gives the addresses of splats also while the task is open.

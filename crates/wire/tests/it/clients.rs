@@ -77,9 +77,9 @@ fn json_requests_have_three_fields_and_others_are_ignored() {
         check(parse(&format!(r#"{{"{name}": "a robot"}}"#)), 400, &text);
     }
     check(
-        parse(r#"{"model":"404-mesh"}"#),
+        parse(r#"{"model":"404-voxel"}"#),
         400,
-        "Bad request: Unsupported model '404-mesh'. Supported models: [\"404-3dgs\"]",
+        "Bad request: Unsupported model '404-voxel'. Supported models: [\"404-3dgs\", \"404-mesh\", \"404-mesh-v2\"]",
     );
     for body in [
         "",

@@ -20,7 +20,7 @@ pub(super) fn of(files: Vec<BlobRead>) -> BlobRead {
     let chunks = stream::try_unfold(Some(archive), |archive| async move {
         match archive {
             None => Ok(None),
-            Some(archive) => archive.advance().await.map(Some),
+            Some(archive) => Box::pin(archive.advance()).await.map(Some),
         }
     });
     BlobRead { bytes, stream: chunks.boxed() }

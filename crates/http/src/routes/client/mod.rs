@@ -85,10 +85,14 @@ async fn add_task(
     request: Request,
 ) -> Result<Response, Refusal> {
     let (parts, body) = request.into_parts();
+    let mut model = None;
     // The memory of the prompt is held until the task is stored.
     let (task, _share) =
-        prompt::read(&server, &parts, body, Holder::Key(caller.hash), Fields::Original).await?;
+        prompt::read(&server, &parts, body, Holder::Key(caller.hash), Fields::Original, &mut model).await?;
     let id = server.app.add_task(&caller, task).await?;
+    if model.is_some_and(|model| sn17_wire::client::MESH_MODELS.contains(&model.as_str())) {
+        server.app.set_mesh_mode(id).await?;
+    }
     if let Ok(name) = server.own_name(&parts) {
         server.app.enter_cluster(&name).await;
     }

@@ -51,13 +51,14 @@ pub(in crate::routes) fn body_bytes_max(rules: &TaskRules) -> u64 {
     JSON_BYTES_MAX.max(image::bytes_max_anywhere(rules) as u64 + FORM_EXTRA_BYTES)
 }
 
-/// Reads and checks the prompt of a request. Returns it with the memory reserved for it.
+/// Reads and checks the prompt of a request. Returns it with the memory reserved for it, and sets `model` if one is named.
 pub(in crate::routes) async fn read(
     server: &Server,
     parts: &Parts,
     body: Body,
     sender: Holder,
     fields: Fields,
+    model: &mut Option<String>,
 ) -> Result<(AddTask, Reserved), Refusal> {
     let (rules, headers) = (&server.app.policy().tasks, &parts.headers);
     let encoding = headers.get(CONTENT_ENCODING).map_or("identity", |value| value.to_str().unwrap_or("?"));
@@ -69,7 +70,7 @@ pub(in crate::routes) async fn read(
     let media_type = content_type.split(';').next().unwrap_or_default().trim();
     let (task, mut share) = if media_type.eq_ignore_ascii_case("application/json") {
         match fields {
-            Fields::Original => server.read_original_json(headers, body, sender).await?,
+            Fields::Original => server.read_original_json(headers, body, sender, model).await?,
             Fields::V1 => server.read_v1_json(headers, body, sender).await?,
         }
     } else if media_type.eq_ignore_ascii_case("multipart/form-data") {
@@ -77,7 +78,7 @@ pub(in crate::routes) async fn read(
         let image_bytes_max = image::bytes_max(&server.options, rules);
         let form_bytes_max = image_bytes_max as u64 + FORM_EXTRA_BYTES;
         let mut room = FormRoom::take(server, headers, form_bytes_max, sender)?;
-        (read_form(boundary, body, &mut room, image_bytes_max, fields).await?, room.share)
+        (read_form(boundary, body, &mut room, image_bytes_max, fields, model).await?, room.share)
     } else {
         return Err(unsupported("content-type must be application/json or multipart/form-data"));
     };
@@ -118,11 +119,12 @@ async fn read_form(
     room: &mut FormRoom,
     image_bytes_max: usize,
     fields: Fields,
+    model: &mut Option<String>,
 ) -> Result<CreateTask, Refusal> {
     let constraints = Constraints::new().size_limit(SizeLimit::new().whole_stream(room.bytes_max));
     let mut form = Multipart::with_constraints(body.into_data_stream(), boundary, constraints);
     let (mut prompt, mut image, mut results, mut webhook) = (None, None, None, None);
-    let (mut model, mut seed, mut deliveries) = (None, None, None);
+    let (mut seed, mut deliveries) = (None, None);
     while let Some(field) = form.next_field().await.map_err(form_error)? {
         if fields == Fields::V1 && field.name() == Some("results") {
             once(&mut results, read_results(&read_text(field).await?)?, "results")?;
@@ -140,7 +142,7 @@ async fn read_form(
         match FormField::of(field.name())? {
             FormField::Prompt => once(&mut prompt, read_text(field).await?, "prompt")?,
             FormField::Image => once(&mut image, read_image(field, room, image_bytes_max).await?, "image")?,
-            FormField::Model => once(&mut model, read_text(field).await?, "model")?,
+            FormField::Model => once(model, read_text(field).await?, "model")?,
             FormField::Seed => once(&mut seed, read_text(field).await?, "seed")?,
             FormField::ModelParams if fields == Fields::V1 => {
                 return Err(Refusal::field(WrongField::new("model_params", "there is no such field")));
@@ -149,7 +151,7 @@ async fn read_form(
         }
     }
     if let Some(model) = model {
-        check_model(&model)?;
+        check_model(model)?;
     }
     let seed = seed.as_deref().map(read_chosen_seed).transpose()?.flatten();
     let extras = Extras { seed, deliveries: deliveries.unwrap_or_default(), ..Extras::default() };
@@ -162,13 +164,15 @@ impl Server {
         headers: &HeaderMap,
         body: Body,
         sender: Holder,
+        model: &mut Option<String>,
     ) -> Result<(CreateTask, Reserved), Refusal> {
         let body = body::read_within(headers, body, JSON_BYTES_MAX, &self.prompts, sender).await;
         let body = body.map_err(|error| match error {
             BodyError::TooLarge { bytes_max } => ClientError::JsonTooLarge { bytes_max }.into(),
             BodyError::NoMemory(_) | BodyError::Broken => Refusal::from(error),
         })?;
-        let fields = AddTaskJson::parse(&body.bytes)?;
+        let (fields, named) = AddTaskJson::parse_with_model(&body.bytes)?;
+        *model = named;
         let seed = match fields.seed {
             // Only -1 itself stands for any, not every number with its lowest bits.
             Some(-1) => {

@@ -1,4 +1,4 @@
-//! `get_result`: the best result as SPZ or PLY, or all of them in an archive.
+//! `get_result`: the best result as SPZ, PLY or GLB, or all of them in an archive.
 
 use std::sync::Arc;
 
@@ -33,6 +33,7 @@ pub(super) async fn get_result(
     let id = task_id(&parts)?;
     check_names(&parts, &["all", "format", "compress", "direct"])?;
     let (format, compress) = (parameter(&parts, "format"), parameter(&parts, "compress"));
+    let names_format = format.is_some() || compress.is_some();
     let format = ResultFormat::of_query(format.as_deref(), compress.as_deref())?;
     let wants_all = read_all(parameter(&parts, "all").as_deref());
     let wants_direct = read_direct(parameter(&parts, "direct").as_deref())?;
@@ -46,6 +47,10 @@ pub(super) async fn get_result(
                 state.failure().filter(|reason| !reason.is_empty()).unwrap_or(UNKNOWN_FAILURE).to_owned();
             return Err(ClientError::NoSuccess { id, reason }.into());
         }
+    }
+    if !names_format && !wants_all && server.app.has_mesh_mode(id).await? {
+        let result = *task.readable_results(server.app.now()).first().ok_or(ClientError::NoResults(id))?;
+        return server.best_glb(&parts, id, &task, result).await;
     }
     // A link is signed for GET; a HEAD of it would be refused by the store.
     let may_redirect = parts.method == Method::GET && !wants_direct && !wants_all;

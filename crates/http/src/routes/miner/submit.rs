@@ -10,6 +10,7 @@ use sn17_app::{SubmitAnswer, SubmitError, SubmitOutcome};
 use sn17_core::Hotkey;
 use sn17_core::state::{SubmissionState, Verdict};
 use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
+use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
 use sn17_wire::ss58;
 use sn17_wire::synapse::{Feedback, SUCCESS, SubmitResultsReply};
 
@@ -35,6 +36,8 @@ pub(super) async fn submit_results(
 ) -> Result<Response, Refusal> {
     let ip = remote_ip(request.extensions());
     let hotkey = caller.hotkey();
+    let original_bytes =
+        request.headers().get(BYTES_HEADER).and_then(|bytes| bytes.to_str().ok()?.parse().ok());
     let mut shortage = None;
     let reserve = || {
         server.count_synapse(hotkey);
@@ -53,7 +56,9 @@ pub(super) async fn submit_results(
         server.count_synapse(hotkey);
     }
     let refuse = |error| refusal_of(error, &hotkey, ip);
-    let answer = taken.map_err(refuse)?.answer().await.map_err(refuse)?;
+    let taken = taken.map_err(refuse)?;
+    let ticket = taken.announce_original(original_bytes).await;
+    let answer = taken.answer().await.map_err(refuse)?;
     let label = VerdictLabel(verdict_label(&answer.outcome));
     let message = status_message(&answer.outcome);
     let scored = verdict(&answer.outcome).copied();
@@ -61,6 +66,9 @@ pub(super) async fn submit_results(
     let reply = reply_of(answer, server.app.policy().submissions.upstream_feedback);
     let mut response = respond(reply.render(&caller, &message));
     response.extensions_mut().insert(label);
+    if let Some(ticket) = ticket.and_then(|ticket| HeaderValue::try_from(ticket).ok()) {
+        response.headers_mut().insert(TICKET_HEADER, ticket);
+    }
     if let Some(Verdict { synthetic, models, .. }) = scored {
         response.headers_mut().insert(MODELS, HeaderValue::from_static(models.name()));
         if synthetic {

@@ -55,7 +55,7 @@ pub(super) async fn create(
     let id = {
         // The memory of the prompt is held until the task is stored.
         let (task, _share) =
-            prompt::read(&server, &parts, body, Holder::Key(caller.hash), Fields::V1).await?;
+            prompt::read(&server, &parts, body, Holder::Key(caller.hash), Fields::V1, &mut None).await?;
         accept(&server, &caller, AddTask { repeat_key, ..task }).await?
     };
     if let Ok(name) = server.own_name(&parts) {

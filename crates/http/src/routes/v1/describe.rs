@@ -49,7 +49,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::miners::alerts,
             super::rules::rules
         ),
-        components(schemas(sn17_wire::v1::Meshes, sn17_wire::v1::Problem, sn17_wire::v1::RefusedResult, sn17_wire::v1::WebhookBody)),
+        components(schemas(sn17_wire::v1::Meshes, sn17_wire::v1::Original, sn17_wire::v1::Problem, sn17_wire::v1::RefusedResult, sn17_wire::v1::WebhookBody)),
         security(("key" = [])),
         tags(
             (name = "tasks", description = "Ask for objects, and follow them"),
@@ -93,6 +93,10 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         let names = names.description(Some(
             "Its miners' names, by hotkey. Only from a network on demand, and not in lists.",
         ));
+        let originals = ObjectBuilder::new().additional_properties(Some(Ref::from_schema_name("Original")));
+        let originals = originals
+            .description(Some("The generators' own meshes, by the hotkeys of their results. Not in lists."));
+        task.properties.insert("originals".to_owned(), originals.into());
         task.properties
             .extend([("refused".to_owned(), refused.into()), ("miner_names".to_owned(), names.into())]);
     }

@@ -132,6 +132,12 @@ fn body_of(details: &TaskDetails) -> TaskReply {
     }
     reply.miner_names =
         details.miner_names.iter().map(|(hotkey, name)| (ss58::encode(hotkey), name.clone())).collect();
+    for (number, result) in (1..).zip(&task.results) {
+        if let Some(offer) = details.originals.get(&result.hotkey) {
+            let original = sn17_wire::v1::Original::new(&reply.url, number, offer.bytes, offer.is_ready);
+            reply.originals.insert(ss58::encode(&result.hotkey), original);
+        }
+    }
     reply
 }
 

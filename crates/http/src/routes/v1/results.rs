@@ -71,13 +71,16 @@ pub(super) async fn image(
     get, path = super::paths::FILE, tag = "files", operation_id = "file",
     params(
         ("number" = u64, Path, description = "The result's number", example = 1),
-        ("file" = String, Path, description = "`front.png`, `grid.png`, `turntable.webp`, `splat.v2.spz`, `splat.v4.spz`, `splat.glb`, `splat.sog`, `splat.spz`, `splat.ply`, `splat.splat`, `unpacked.spz`, `mesh.glb`, `mesh.obj`, `mesh.stl`, `mesh.3mf` or `mesh.usdz`", example = "splat.spz"),
+        ("file" = String, Path, description = "`front.png`, `grid.png`, `turntable.webp`, `splat.v2.spz`, `splat.v4.spz`, `splat.glb`, `splat.sog`, `splat.spz`, `splat.ply`, `splat.splat`, `unpacked.spz`, `mesh.glb`, `mesh.obj`, `mesh.stl`, `mesh.3mf`, `mesh.usdz`, `mesh.zip` or `original.glb`", example = "splat.spz"),
+        ("triangles" = Option<u32>, Query, description = "For `mesh.*`: the most triangles, 50,000 by default", minimum = 100, maximum = 200_000),
+        ("size" = Option<f32>, Query, description = "For `mesh.*`: the longest side in millimetres", minimum = 1, maximum = 1_000_000),
+        ("origin" = Option<String>, Query, description = "For `mesh.*`: `base` puts the origin under the object", pattern = "^base$"),
         ("direct" = Option<String>, Query, description = "`1` for no redirect"),
         ("range" = Option<String>, Header, description = "A part of the file", example = "bytes=0-99"),
     ),
     responses(
-        (status = 200, description = "The file", content(("application/octet-stream"), ("model/gltf-binary"), ("model/obj"), ("model/stl"), ("model/3mf"), ("model/vnd.usdz+zip"), ("image/png"), ("image/webp"))),
-        (status = 206, description = "The part of it that was asked for", content(("application/octet-stream"), ("model/gltf-binary"), ("model/obj"), ("model/stl"), ("model/3mf"), ("model/vnd.usdz+zip"), ("image/png"), ("image/webp"))),
+        (status = 200, description = "The file", content(("application/octet-stream"), ("model/gltf-binary"), ("model/obj"), ("model/stl"), ("model/3mf"), ("model/vnd.usdz+zip"), ("application/zip"), ("image/png"), ("image/webp"))),
+        (status = 206, description = "The part of it that was asked for", content(("application/octet-stream"), ("model/gltf-binary"), ("model/obj"), ("model/stl"), ("model/3mf"), ("model/vnd.usdz+zip"), ("application/zip"), ("image/png"), ("image/webp"))),
         (status = 302, description = "It is at this address in the file store, for five minutes"),
         (status = 304, description = "The client has it already"),
         (status = 307, description = "An edge does not have this mesh yet: send the same request, with the key, to this address"),
@@ -111,7 +114,7 @@ pub(super) async fn file(
         ("direct" = Option<String>, Query, description = "`1` for no redirect"),
     ),
     responses(
-        (status = 200, description = "The file", content(("application/octet-stream"), ("model/gltf-binary"), ("model/obj"), ("model/stl"), ("model/3mf"), ("model/vnd.usdz+zip"), ("image/png"), ("image/webp"))),
+        (status = 200, description = "The file", content(("application/octet-stream"), ("model/gltf-binary"), ("model/obj"), ("model/stl"), ("model/3mf"), ("model/vnd.usdz+zip"), ("application/zip"), ("image/png"), ("image/webp"))),
         (status = 302, description = "It is at this address in the file store, for five minutes"),
         (status = 304, description = "The client has it already"),
         (status = 307, description = "An edge does not have this mesh yet: send the same request, with the key, to this address"),
@@ -183,6 +186,10 @@ impl Server {
             FileKind::Picture(picture) => self.result_picture(parts, of, picture, tag).await?,
             FileKind::Splat(format) => self.result_splat(parts, of, format, tag).await?,
             FileKind::Mesh(format) => self.result_mesh(parts, of, format).await?,
+            FileKind::Original => self.result_original(parts, of).await?.ok_or_else(|| {
+                let message = "the generator's own mesh has not arrived, and takes no `triangles`, `size` or `origin`: fetch mesh.glb";
+                Refusal::not_found("no_original", message)
+            })?,
         };
         if of.result.synthetic {
             response.headers_mut().insert(SYNTHETIC, YES);

@@ -1,0 +1,101 @@
+//! The blobs of meshes, and the limit on those with a chosen number of triangles, size or origin.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_splat::{MeshFormat, MeshOptions};
+use sn17_wire::ss58;
+
+use crate::App;
+use crate::ports::{BlobKey, PortResult};
+use crate::records::{self, Record};
+
+/// Files with choices that are made of one task for its client, and apart from those for all visitors of its shared page.
+const FILES_MAX: [usize; 2] = [48, 12];
+/// Longer than any store keeps a mesh.
+const NOTED_SECS: u64 = 4 * 24 * 3600;
+
+#[derive(Clone, Copy, Debug)]
+pub struct MeshRequest {
+    pub format: MeshFormat,
+    pub options: MeshOptions,
+    /// Whether it comes through a shared link.
+    pub is_public: bool,
+}
+
+/// The names of a task's blobs with choices.
+#[derive(Default, Serialize, Deserialize)]
+struct Choices {
+    /// As in [`FILES_MAX`].
+    files: [BTreeSet<String>; 2],
+    surfaces: BTreeSet<String>,
+    until: Option<UnixMs>,
+}
+
+impl Record for Choices {
+    const KIND: &'static str = "mesh-choices";
+
+    fn expires(&self) -> Option<UnixMs> {
+        self.until
+    }
+}
+
+fn key(task: TaskId, hotkey: Hotkey, rest: &str) -> BlobKey {
+    BlobKey(format!("previews/meshes/{task}.{}.{rest}", ss58::encode(&hotkey)))
+}
+
+impl MeshRequest {
+    pub const fn default_as(format: MeshFormat) -> Self {
+        Self { format, options: MeshOptions::DEFAULT, is_public: false }
+    }
+
+    /// The blob is empty if the result has no surface, so that this is found out once.
+    pub fn file_key(self, task: TaskId, hotkey: Hotkey) -> BlobKey {
+        let (MeshOptions { triangles, size_mm, on_base, .. }, extension) =
+            (self.options, self.format.ending());
+        if self.options == MeshOptions::DEFAULT {
+            return key(task, hotkey, extension);
+        }
+        key(task, hotkey, &format!("{triangles}-{}-{on_base}.{extension}", size_mm.unwrap_or(0.0)))
+    }
+
+    pub(super) fn surface_key(self, task: TaskId, hotkey: Hotkey) -> BlobKey {
+        key(task, hotkey, &format!("{}.surface", self.options.triangles))
+    }
+}
+
+impl App {
+    /// Counts a file that is about to be made. False if it is one too many.
+    pub(super) async fn count_choice(
+        &self,
+        task: TaskId,
+        hotkey: Hotkey,
+        request: MeshRequest,
+    ) -> PortResult<bool> {
+        let (now, who) = (self.now(), usize::from(request.is_public));
+        let add = |choices: Option<Choices>| {
+            let mut choices =
+                Choices { until: Some(now.plus_secs(NOTED_SECS)), ..choices.unwrap_or_default() };
+            choices.files[who].insert(request.file_key(task, hotkey).0);
+            choices.surfaces.insert(request.surface_key(task, hotkey).0);
+            (choices.files[who].len() <= FILES_MAX[who]).then_some(choices)
+        };
+        Ok(request.options == MeshOptions::DEFAULT
+            || records::update(&*self.ports.ledger, now, &task.to_string(), add).await?)
+    }
+
+    /// Every blob that the meshes of these miners' results may have.
+    pub(crate) async fn mesh_blobs(&self, task: TaskId, miners: &[Hotkey]) -> PortResult<Vec<BlobKey>> {
+        let found = records::read::<Choices>(&*self.ports.ledger, self.now(), &task.to_string()).await?;
+        let Choices { files, surfaces, .. } = found.map(|found| found.value).unwrap_or_default();
+        let mut blobs: Vec<BlobKey> = files.into_iter().flatten().chain(surfaces).map(BlobKey).collect();
+        for &hotkey in miners {
+            blobs.push(MeshRequest::default_as(MeshFormat::Glb).surface_key(task, hotkey));
+            blobs.extend(
+                MeshFormat::ALL.iter().map(|format| MeshRequest::default_as(*format).file_key(task, hotkey)),
+            );
+        }
+        Ok(blobs)
+    }
+}

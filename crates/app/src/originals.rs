@@ -1,0 +1,90 @@
+//! Generators' own meshes as clients get them. `originals::receiving` takes them from miners.
+
+mod receiving;
+mod record;
+
+use std::collections::BTreeMap;
+
+use sn17_core::state::{Key, Task, TaskResult};
+use sn17_core::{Hotkey, TaskId, UnixMs};
+
+use crate::App;
+use crate::ports::{BlobKey, BlobRead, PortResult};
+pub use receiving::OriginalError;
+pub(crate) use record::kept_original_key;
+use record::{Stage, checked_key, upload_key};
+
+/// How long a request waits for an original that is on its way. With the making of our own mesh after that, it still ends
+/// within the 30 s of a CDN.
+const WAIT_SECS: u64 = 12;
+const POLL_MS: u64 = 400;
+
+#[derive(Clone, Copy, Debug)]
+pub struct OriginalOffer {
+    pub bytes: u64,
+    /// Whether it has arrived and passed its check.
+    pub is_ready: bool,
+    pub(crate) is_kept: bool,
+}
+
+impl App {
+    /// The originals of a task's results that are ready or on their way, by miner.
+    pub async fn originals(&self, id: TaskId, task: &Task) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
+        if task.results.is_empty() || self.withholds_files(task) {
+            return Ok(BTreeMap::new());
+        }
+        let mut all = self.stored_originals(id).await?;
+        all.retain(|one| {
+            !matches!(one.stage, Stage::Refused(_))
+                && task.results.iter().any(|result| result.hotkey == one.hotkey)
+        });
+        let offers = all.iter().map(|one| {
+            let is_kept = one.stage == Stage::Kept;
+            (
+                one.hotkey,
+                OriginalOffer { bytes: one.bytes, is_ready: is_kept || one.stage == Stage::Checked, is_kept },
+            )
+        });
+        Ok(offers.collect())
+    }
+
+    /// A result's original, after a short wait if it is on its way.
+    pub async fn result_original(
+        &self,
+        id: TaskId,
+        task: &Task,
+        result: &TaskResult,
+    ) -> PortResult<Option<(BlobKey, BlobRead)>> {
+        let until = self.now().plus_secs(WAIT_SECS);
+        while let Some(offer) = self.originals(id, task).await?.remove(&result.hotkey) {
+            if offer.is_ready {
+                let key = kept_original_key(result)
+                    .filter(|_| offer.is_kept)
+                    .unwrap_or_else(|| checked_key(id, result.hotkey));
+                return Ok(self.blob_if_any(&key).await?.map(|blob| (key, blob)));
+            }
+            if self.now() >= until {
+                break;
+            }
+            // No revision is that high: the ledger is this crate's only timer.
+            self.ports.ledger.watch(&Key::Task(id), u64::MAX, UnixMs(self.now().0 + POLL_MS)).await?;
+        }
+        Ok(None)
+    }
+
+    /// Notes that a miner's original was copied beside its kept splat.
+    pub(crate) async fn note_original_kept(
+        &self,
+        id: TaskId,
+        hotkey: Hotkey,
+        until: UnixMs,
+    ) -> PortResult<()> {
+        self.advance_original(id, hotkey, &[Stage::Checked, Stage::Kept], Stage::Kept, until).await
+    }
+
+    /// The blobs that a task's originals may have outside of the folder `kept`.
+    pub(crate) async fn original_blobs(&self, id: TaskId) -> PortResult<Vec<BlobKey>> {
+        let all = self.stored_originals(id).await?;
+        Ok(all.iter().flat_map(|one| [upload_key(id, one.hotkey), checked_key(id, one.hotkey)]).collect())
+    }
+}

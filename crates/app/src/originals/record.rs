@@ -1,0 +1,77 @@
+//! The record and the blobs of a task's originals.
+
+use serde::{Deserialize, Serialize};
+use sn17_core::state::TaskResult;
+use sn17_core::{Hotkey, TaskId, UnixMs, keeping};
+use sn17_wire::ss58;
+
+use crate::App;
+use crate::ports::{BlobKey, PortResult};
+use crate::records::{self, Record};
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Original {
+    pub(super) hotkey: Hotkey,
+    pub(super) bytes: u64,
+    pub(super) ticket_sha256: [u8; 32],
+    pub(super) stage: Stage,
+    pub(super) until: UnixMs,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) enum Stage {
+    Announced,
+    Uploaded,
+    Checked,
+    Kept,
+    Refused(String),
+}
+
+/// By task.
+impl Record for Vec<Original> {
+    const KIND: &'static str = "originals";
+
+    fn expires(&self) -> Option<UnixMs> {
+        self.iter().map(|original| original.until).max()
+    }
+}
+
+/// Where a miner writes. Nothing is served from here, since the miner could replace it after its check.
+pub(super) fn upload_key(task: TaskId, hotkey: Hotkey) -> BlobKey {
+    BlobKey(format!("submissions/{task}.{}.glb", ss58::encode(&hotkey)))
+}
+
+pub(super) fn checked_key(task: TaskId, hotkey: Hotkey) -> BlobKey {
+    BlobKey(format!("previews/{task}/{}.original.glb", ss58::encode(&hotkey)))
+}
+
+/// None if the result is not kept.
+pub(crate) fn kept_original_key(result: &TaskResult) -> Option<BlobKey> {
+    result.blob.starts_with(keeping::FOLDER).then(|| BlobKey(format!("{}.original.glb", result.blob)))
+}
+
+impl App {
+    pub(super) async fn stored_originals(&self, task: TaskId) -> PortResult<Vec<Original>> {
+        let now = self.now();
+        let found = records::read::<Vec<Original>>(&*self.ports.ledger, now, &task.to_string()).await?;
+        Ok(found.into_iter().flat_map(|found| found.value).filter(|original| now < original.until).collect())
+    }
+
+    /// Changes nothing unless the original is in one of the stages `from`.
+    pub(super) async fn advance_original(
+        &self,
+        task: TaskId,
+        hotkey: Hotkey,
+        from: &[Stage],
+        to: Stage,
+        until: UnixMs,
+    ) -> PortResult<()> {
+        let change = |all: Option<Vec<Original>>| {
+            let mut all = all?;
+            let own = all.iter_mut().find(|one| one.hotkey == hotkey && from.contains(&one.stage))?;
+            (own.stage, own.until) = (to.clone(), until);
+            Some(all)
+        };
+        records::update(&*self.ports.ledger, self.now(), &task.to_string(), change).await.map(drop)
+    }
+}

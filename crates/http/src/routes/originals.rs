@@ -1,0 +1,70 @@
+//! `/originals/{task}`, where a miner sends its generator's own mesh.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, Request, State};
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use axum::response::Response;
+use sn17_app::OriginalError;
+use sn17_core::TaskId;
+use sn17_core::originals::BYTES_MAX;
+use sn17_wire::originals::{Next, TICKET_HEADER};
+
+use super::Route;
+use super::methods::post;
+use crate::options::Routes;
+use crate::refusal::Refusal;
+use crate::reply::json;
+use crate::{Holder, Server};
+
+/// The transport's buffer, and what a blob store buffers before it writes.
+const UPLOAD_MEMORY_BYTES: usize = 4 << 20;
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![Route::public("/originals/{task}", post(next).put(upload)).with_body(BYTES_MAX)]
+}
+
+async fn next(
+    State(server): State<Arc<Server>>,
+    Path(task): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let (parts, _) = request.into_parts();
+    // An edge has no access to the scoring queue.
+    if server.options.routes == Routes::Edge {
+        return server.to_mesh_host(&parts);
+    }
+    let (task, ticket) = credentials(&task, &parts)?;
+    Ok(json(&server.app.next_for_original(task, ticket).await?))
+}
+
+async fn upload(
+    State(server): State<Arc<Server>>,
+    Path(task): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let (parts, body) = request.into_parts();
+    let (task, ticket) = credentials(&task, &parts)?;
+    let reserve = |hotkey| server.uploads.take(Holder::Miner(hotkey), UPLOAD_MEMORY_BYTES).ok();
+    server.app.receive_original(task, ticket, body.into_data_stream(), reserve).await?;
+    Ok(json(&Next::Wait))
+}
+
+fn credentials<'a>(task: &str, parts: &'a Parts) -> Result<(TaskId, &'a str), OriginalError> {
+    let ticket = parts.headers.get(TICKET_HEADER).and_then(|ticket| ticket.to_str().ok());
+    task.parse().ok().zip(ticket).ok_or(OriginalError::Ticket)
+}
+
+impl From<OriginalError> for Refusal {
+    fn from(error: OriginalError) -> Self {
+        let (status, reason) = match error {
+            OriginalError::Port(error) => return error.into(),
+            OriginalError::Ticket => (StatusCode::FORBIDDEN, "ticket"),
+            OriginalError::Refused(_) => (StatusCode::UNPROCESSABLE_ENTITY, "original_refused"),
+            OriginalError::NotExpected => (StatusCode::CONFLICT, "original_not_expected"),
+            OriginalError::Length(_) => (StatusCode::BAD_REQUEST, "original_length"),
+        };
+        Self::new(status, reason, error.to_string())
+    }
+}

@@ -1,0 +1,142 @@
+//! A generator's own mesh between its miner and the client. `sn17-jobs` tests the check itself.
+
+use axum::body::Body;
+use axum::http::{Method, Request};
+use futures_util::future::join;
+use serde_json::{Value, json};
+use sn17_app::ports::BlobKey;
+use sn17_app::{Scored, Scorer, ScoringJob};
+use sn17_core::ledger::QueueName;
+use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
+use sn17_wire::ss58;
+
+use crate::results::spz;
+use crate::world::{Answer, World, measured, miner, world};
+
+struct OnlyRobots;
+
+#[async_trait::async_trait]
+impl Scorer for OnlyRobots {
+    async fn score(&self, _: ScoringJob) -> Scored {
+        panic!("nothing is scored twice")
+    }
+
+    async fn check_original(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
+        assert_eq!(splat, spz(1.0));
+        if glb == b"robot" { Ok(()) } else { Err("it is no robot".to_owned()) }
+    }
+}
+
+struct Announced {
+    world: World,
+    id: String,
+    ticket: String,
+}
+
+impl Announced {
+    async fn of(bytes: u64, metric: f64) -> Self {
+        let world = world().await;
+        world.create(&json!({ "prompt": "a robot", "results": 1 }), &[]).await;
+        Self::in_world(world, bytes, metric).await
+    }
+
+    async fn in_world(world: World, bytes: u64, metric: f64) -> Self {
+        let (id, prompt) = world.pull(&miner(1)).await;
+        let mut request = world.submit_request(&miner(1), &id, &prompt, &spz(1.0));
+        request.headers.push((BYTES_HEADER, bytes.to_string()));
+        let (answer, ()) =
+            join(world.send_synapse(request), world.settle_next(measured(metric, false).0)).await;
+        world.fire_timers().await;
+        Self { ticket: answer.header(TICKET_HEADER).to_owned(), world, id }
+    }
+
+    async fn send(&self, method: Method, body: &'static str) -> Answer {
+        let request = Request::builder().method(method).uri(format!("/originals/{}", self.id));
+        self.world.send(request.header(TICKET_HEADER, &self.ticket).body(Body::from(body)).unwrap()).await
+    }
+
+    /// The last answer to the miner.
+    async fn hand_in(&self, glb: &'static str) -> Value {
+        assert_eq!(self.send(Method::POST, "").await.json(), json!({ "next": "upload", "url": null }));
+        assert_eq!(self.send(Method::PUT, glb).await.status, 200);
+        assert_eq!(self.send(Method::POST, "").await.json()["next"], "wait");
+        assert_eq!(self.offer().await["ready"], false);
+        for delivery in self.world.app.ports().queue.receive(QueueName::Scoring, 10, 60, 0).await.unwrap() {
+            self.world.app.examine(&delivery, &OnlyRobots).await.unwrap();
+        }
+        self.send(Method::POST, "").await.json()
+    }
+
+    async fn act(&self, method: Method, rest: &str) -> Answer {
+        self.world.act(method, &self.id, rest, "").await
+    }
+
+    async fn offer(&self) -> Value {
+        self.act(Method::GET, "").await.json()["originals"][ss58::encode(&miner(1).hotkey())].clone()
+    }
+}
+
+#[tokio::test]
+async fn it_is_offered_kept_shared_and_deleted_with_its_task() {
+    for is_kept_first in [false, true] {
+        let sent = Announced::of(5, 0.9).await;
+        let (world, id, hotkey) = (&sent.world, &sent.id, ss58::encode(&miner(1).hotkey()));
+        assert!(!is_kept_first || sent.act(Method::POST, "/keep").await.status == 200);
+        assert_eq!(sent.hand_in("robot").await["next"], "done");
+        assert!(is_kept_first || sent.act(Method::POST, "/keep").await.status == 200);
+        world.advance(10 * 24 * 3600);
+
+        assert_eq!(world.get(sent.offer().await["glb"].as_str().unwrap()).await.text(), "robot");
+        assert_eq!(world.get("/v1/usage").await.json()["storage"]["used_bytes"], spz(1.0).len() + 5);
+        let share = sent.act(Method::POST, "/share").await.json();
+        let page = format!("/s/{}", share["url"].as_str().unwrap().rsplit('/').next().unwrap());
+        assert!(world.get(&page).await.text().contains("/original.glb"));
+        assert_eq!(world.get(&format!("{page}/original.glb")).await.text(), "robot");
+        for is_stored in [true, false] {
+            for name in [format!("kept/{id}/1.original.glb"), format!("previews/{id}/{hotkey}.original.glb")]
+            {
+                assert_eq!(world.app.ports().blobs.get(&BlobKey(name)).await.is_ok(), is_stored);
+            }
+            sent.act(Method::DELETE, "").await;
+        }
+    }
+}
+
+#[tokio::test]
+async fn an_upload_needs_its_own_ticket_and_length_and_counts_once() {
+    let mut sent = Announced::of(5, 0.9).await;
+    let own = std::mem::replace(&mut sent.ticket, "another's".to_owned());
+    assert_eq!(sent.send(Method::PUT, "robot").await.status, 403);
+    sent.ticket = own;
+    for body in ["rob", "robots"] {
+        assert!(sent.send(Method::PUT, body).await.text().contains("5 bytes"));
+    }
+    sent.hand_in("robot").await;
+    assert_eq!(sent.send(Method::PUT, "chair").await.status, 409);
+    assert_eq!(sent.act(Method::GET, "/results/1/original.glb").await.text(), "robot");
+}
+
+#[tokio::test]
+async fn what_is_refused_or_never_sent_is_not_offered() {
+    let other = Announced::of(5, 0.9).await;
+    other.hand_in("chair").await;
+    let abandoned = Announced::of(5, 0.9).await;
+    abandoned.world.advance(600);
+    for (sent, words) in [
+        (other, "it is no robot"),
+        (abandoned, "has expired"),
+        (Announced::of((64 << 20) + 1, 0.9).await, "67108864 are taken"),
+        (Announced::of(5, 0.1).await, "not among the task's results"),
+    ] {
+        assert!(sent.send(Method::POST, "").await.text().contains(words), "{words}");
+        assert!(
+            sent.offer().await.is_null()
+                && sent.act(Method::GET, "/results/1/original.glb").await.status == 404
+        );
+    }
+}
+
+#[tokio::test]
+async fn none_is_wanted_for_a_synthetic_task() {
+    assert_eq!(Announced::in_world(world().await, 5, 0.9).await.ticket, "");
+}

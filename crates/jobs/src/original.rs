@@ -1,0 +1,95 @@
+//! Compares a generator's own mesh with the splat that was scored, from six sides.
+
+use std::error::Error;
+
+use sn17_core::originals::check_likeness;
+use sn17_render::{BBOX_DEFAULT, Camera, CpuRenderer, RenderBudget, Renderer as _, Views, WHITE};
+use sn17_splat::{Limits, Splats};
+
+/// Azimuth and elevation of each view, in degrees.
+const SIDES: [(f32, f32); 6] =
+    [(0.0, 35.0), (60.0, -35.0), (120.0, 35.0), (180.0, -35.0), (240.0, 35.0), (300.0, -35.0)];
+const DISTANCE: f32 = 2.5;
+/// Coarse, since a miner may have thinned the splat.
+const SIZE_PX: u32 = 96;
+/// A reader's error may quote the file.
+const REASON_CHARS_MAX: usize = 300;
+
+/// The error is for the miner.
+pub fn check_original(glb: &[u8], splat: &[u8], budget: &RenderBudget) -> Result<(), String> {
+    compare(glb, splat, budget).map_err(|error| error.to_string().chars().take(REASON_CHARS_MAX).collect())
+}
+
+fn compare(glb: &[u8], splat: &[u8], budget: &RenderBudget) -> Result<(), Box<dyn Error>> {
+    let mesh = sn17_splat_file::splats_of_glb(glb).map_err(|error| format!("{error:#}"))?;
+    let mesh = views(&mesh, &RenderBudget::default())?;
+    let limits = Limits::default().with_splats_max(u32::try_from(budget.splats_max).unwrap_or(u32::MAX));
+    let splat = views(&sn17_splat::decode(splat, &limits)?, budget)?;
+    let (mut both, mut either, mut difference) = (0.0, 0.0, 0.0);
+    for (pixel, (one, other)) in mesh.coverage.iter().zip(&splat.coverage).enumerate() {
+        let channels = (3 * pixel..3 * pixel + 3).map(|at| mesh.pixels[at].abs_diff(splat.pixels[at]));
+        difference += one.min(*other) * f32::from(channels.max().unwrap_or(0)) / 255.0;
+        (both, either) = (both + one.min(*other), either + one.max(*other));
+    }
+    Ok(check_likeness(both / either, difference / both)?)
+}
+
+/// Centred by its bounding box, which does not depend on where the splats are dense.
+fn views(splats: &Splats, budget: &RenderBudget) -> Result<Views, Box<dyn Error>> {
+    let mut scene = sn17_render::normalise(splats, BBOX_DEFAULT)?;
+    let centre = [0, 1, 2].map(|axis| {
+        let along = scene.gaussians.iter().map(|gaussian| gaussian.mean[axis]);
+        along.clone().fold(f32::MAX, f32::min).midpoint(along.fold(f32::MIN, f32::max))
+    });
+    for (gaussian, logit) in scene.gaussians.iter_mut().zip(&splats.opacities) {
+        gaussian.mean = [0, 1, 2].map(|axis| gaussian.mean[axis] - centre[axis]);
+        // `normalise` scales opacities with the size, as the original validator does.
+        gaussian.opacity = 1.0 / (1.0 + (-logit).exp());
+    }
+    let cameras = SIDES.map(|(azimuth, elevation)| Camera::orbit(azimuth, elevation, DISTANCE, SIZE_PX));
+    Ok(CpuRenderer.views(&scene, &cameras, WHITE, budget)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use sn17_mesh::{Mesh, Options};
+    use sn17_splat::MeshFormat;
+    use sn17_splat::procedural::{Quality, object};
+    use sn17_splat_file::{Up, encode_for_network, splats_of_glb, upright_glb};
+
+    use super::*;
+
+    fn glb_of(prompt: &str) -> Vec<u8> {
+        let mesh = Mesh::of(object(prompt, Quality::Intact, 1), Options::default().with_triangles_max(1000));
+        mesh.unwrap().encode(MeshFormat::Glb).unwrap()
+    }
+
+    #[test]
+    fn only_the_whole_and_self_contained_mesh_of_a_splat_passes() {
+        let (robot, budget) = (glb_of("a red robot"), RenderBudget::default());
+        let mut splats = splats_of_glb(&robot).unwrap();
+        let splat = encode_for_network(&splats).unwrap();
+        let lying = upright_glb(&robot, Up::Z).unwrap();
+        assert_eq!(check_original(&upright_glb(&lying, Up::MinusZ).unwrap(), &splat, &budget), Ok(()));
+
+        let mut linking = robot.clone();
+        let at = linking.windows(10).position(|bytes| bytes == br#""mimeType""#).unwrap();
+        linking[at..at + 10].copy_from_slice(br#""uri"     "#);
+        for (glb, words) in [
+            (&glb_of("a red chair")[..], "the shape"),
+            (&lying, "the shape"),
+            (&robot[..robot.len() / 2], "its header says"),
+            (&linking, "outside of itself"),
+            (&splat, "no GLB"),
+        ] {
+            let reason = check_original(glb, &splat, &budget).unwrap_err();
+            assert!(reason.contains(words), "{reason}");
+        }
+        splats.colors.iter_mut().for_each(|colour| colour.reverse());
+        assert!(
+            check_original(&robot, &encode_for_network(&splats).unwrap(), &budget)
+                .unwrap_err()
+                .contains("the colours")
+        );
+    }
+}

@@ -1,0 +1,24 @@
+//! How a miner sends its generator's own mesh. `docs/meshes.md` describes the exchange.
+
+use serde::{Deserialize, Serialize};
+
+/// The header of a submission that announces an original, by its size in bytes.
+pub const BYTES_HEADER: &str = "x-sn17-original-bytes";
+/// The header with the secret that allows the upload: in the submission's answer, and in requests to `/originals/{task}`.
+pub const TICKET_HEADER: &str = "x-sn17-ticket";
+
+/// The answer to `POST /originals/{task}`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "next", rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Next {
+    /// The splat is being scored, or the mesh checked: ask again.
+    Wait,
+    /// `PUT` the file with `if-none-match: *`, and ask again.
+    Upload {
+        /// A presigned URL; none for the address that was asked.
+        url: Option<String>,
+    },
+    /// The client is offered the mesh.
+    Done,
+}
