@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use sn17_cleanup::Scratch;
 use sn17_input_file::read_within;
-use sn17_splat::{Container, Format, Limits};
-use sn17_splat_file::{Up, UpAxes, encode_for_network, import_upright};
+use sn17_splat::{Container, Dialect, Format, Limits};
+use sn17_splat_file::{Up, UpAxes, encode_for_network, import_upright, upright_glb};
 
 /// Maximum size of an answer: 2 million splats with all their harmonics have half as much as PLY.
 pub(super) const ANSWER_BYTES_MAX: usize = 1 << 30;
@@ -26,6 +26,8 @@ pub(crate) const EXTENSIONS: [&str; 8] = ["spz", "splat", "ksplat", "sog", "glb"
 pub struct Made {
     /// In the network's format.
     pub spz: Vec<u8>,
+    /// The mesh that this was made of, if that is a self-contained GLB.
+    pub original: Option<Vec<u8>>,
     /// From the request to the answer's last byte.
     pub took: Duration,
 }
@@ -54,10 +56,11 @@ impl Answer {
     }
 
     pub(crate) async fn convert(self, up: UpAxes, took: Duration) -> anyhow::Result<Made> {
-        let spz = tokio::task::spawn_blocking(move || upright_splat(&self.file, self.folder.as_deref(), up))
-            .await??;
+        let (spz, original) =
+            tokio::task::spawn_blocking(move || upright_splat(&self.file, self.folder.as_deref(), up))
+                .await??;
         drop(self.scratch);
-        Ok(Made { spz, took })
+        Ok(Made { spz, original, took })
     }
 }
 
@@ -69,23 +72,32 @@ pub(crate) fn rank_by_extension(name: &str) -> Option<usize> {
 
 /// Converts any splat file or mesh to the network's SPZ format. A file that has this format already is returned unchanged.
 pub fn network_splat(bytes: &[u8]) -> anyhow::Result<Vec<u8>> {
-    upright_splat(bytes, None, UpAxes::default())
+    Ok(upright_splat(bytes, None, UpAxes::default())?.0)
 }
 
-fn upright_splat(bytes: &[u8], folder: Option<&Path>, up: UpAxes) -> anyhow::Result<Vec<u8>> {
+fn upright_splat(
+    bytes: &[u8],
+    folder: Option<&Path>,
+    up: UpAxes,
+) -> anyhow::Result<(Vec<u8>, Option<Vec<u8>>)> {
     let bytes = without_log(bytes);
     let is_upright = matches!(up.splats, None | Some(Up::Y));
     if is_upright
         && sn17_splat::inspect(bytes).is_ok_and(|info| info.format == Format::Spz(Container::Network))
     {
-        return Ok(bytes.to_vec());
+        return Ok((bytes.to_vec(), None));
     }
     let limits = Limits { compressed_bytes_max: ANSWER_BYTES_MAX as u64, ..Limits::default() };
     let (imported, notes) = import_upright(Cursor::new(bytes), folder, &limits, up)?;
     for note in notes {
         tracing::warn!("{note}");
     }
-    Ok(encode_for_network(&imported.splats)?)
+    let original = (imported.dialect == Dialect::Mesh && bytes.starts_with(b"glTF")).then(|| {
+        let glb = upright_glb(bytes, up.meshes.unwrap_or(Up::Y));
+        glb.inspect_err(|error| tracing::warn!("clients will not get the generator's own mesh: {error:#}"))
+            .ok()
+    });
+    Ok((encode_for_network(&imported.splats)?, original.flatten()))
 }
 
 /// The file after the lines that a generator, or a library in it, has printed to the same stream. Progress bars end theirs

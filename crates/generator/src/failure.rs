@@ -22,7 +22,7 @@ impl fmt::Display for OtherKindOnly {
 /// Asking again for the same task would fail in the same way, or pay twice.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub struct Permanent(pub(crate) String);
+pub struct Permanent(pub String);
 
 impl Permanent {
     pub(crate) fn of(error: impl fmt::Display) -> anyhow::Error {

@@ -260,7 +260,7 @@ async fn composed(
     let (task, started) = (task.clone(), Instant::now());
     let encoded = move || make(&task).map(|splats| encode_for_network(&splats)).transpose();
     let spz = tokio::task::spawn_blocking(encoded).await??;
-    Ok(spz.map(|spz| Made { spz, took: started.elapsed() }))
+    Ok(spz.map(|spz| Made { spz, original: None, took: started.elapsed() }))
 }
 
 #[cfg(test)]

@@ -58,11 +58,12 @@ impl Attempts {
         report: &impl Fn(Event<'_>),
     ) -> Ending {
         let deadline = Instant::now() + self.within;
-        let mut flawed: Vec<(Vec<u8>, Flaw)> = Vec::new();
+        let mut flawed: Vec<(Made, Flaw)> = Vec::new();
         let mut task = task.clone();
         let mut why = "the network would refuse what was made".to_owned();
         let without_object = loop {
-            let Made { spz, took } = match self.one(generator, &task, deadline, rules, report).await {
+            let Made { spz, original, took } = match self.one(generator, &task, deadline, rules, report).await
+            {
                 Ok(Some(made)) => made,
                 Ok(None) => {
                     why = generator.why_nothing(task.kind).to_owned();
@@ -76,21 +77,21 @@ impl Attempts {
             };
             let spz = precheck::fitted(spz, &rules.submissions).await;
             if generator.is_built_in() || rules.is_on_demand {
-                return Ending::Object(spz);
+                return Ending::Object(spz, original);
             }
-            if flawed.iter().any(|(earlier, _)| *earlier == spz) {
+            if flawed.iter().any(|(earlier, _)| earlier.spz == spz) {
                 report(Event::Failed("the generator makes the same object of another seed".to_owned()));
                 break Ending::Failed;
             }
             let Err(flaw) = precheck::examine(&spz, &task, rules, self.scorer_for(rules)).await else {
-                return Ending::Object(spz);
+                return Ending::Object(spz, original);
             };
             let goes_on = generator.may_differ()
                 && flawed.len() + 1 < self.objects_max.get()
                 && Instant::now() + took < deadline;
             let next = if goes_on { "; trying another seed" } else { "" };
             report(Event::Failed(format!("{}{next}", flaw.reason)));
-            flawed.push((spz, flaw));
+            flawed.push((Made { spz, original, took }, flaw));
             if !goes_on {
                 break Ending::Failed;
             }
@@ -99,9 +100,9 @@ impl Attempts {
             task.seed = Some(task.seed.map_or(u32::from_le_bytes([a, b, c, 0]), |seed| seed.wrapping_add(1)));
         };
         let refused = flawed.last().map(|(_, flaw)| Ending::Refused(flaw.reason.clone()));
-        let worthy = flawed.into_iter().filter_map(|(spz, flaw)| Some((spz, flaw.worth?)));
+        let worthy = flawed.into_iter().filter_map(|(made, flaw)| Some((made, flaw.worth?)));
         if let Some((best, _)) = worthy.max_by(|one, other| one.1.total_cmp(&other.1)) {
-            return Ending::Object(best);
+            return Ending::Object(best.spz, best.original);
         }
         report(Event::Failed(format!("passing on the task with an empty result: {why}")));
         refused.unwrap_or(without_object)
@@ -182,7 +183,7 @@ mod tests {
     }
 
     fn submitted(splats: Splats) -> Ending {
-        Ending::Object(network_splat(&encode_ply(&splats).unwrap()).unwrap())
+        Ending::Object(network_splat(&encode_ply(&splats).unwrap()).unwrap(), None)
     }
 
     #[test]

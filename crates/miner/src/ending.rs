@@ -3,7 +3,8 @@
 /// What the attempts at a task have come to. All but an object are submitted as an empty result.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Ending {
-    Object(Vec<u8>),
+    /// The splat, and the generator's own mesh.
+    Object(Vec<u8>, Option<Vec<u8>>),
     /// The generator does not make such things.
     Passed,
     /// The network would refuse all that was made; the reason for the last object.

@@ -12,6 +12,7 @@ mod guest;
 pub mod link;
 mod network;
 mod notify;
+mod original;
 pub mod precheck;
 mod rules;
 mod sample;

@@ -14,6 +14,7 @@ use sn17_program::host::{self, SystemClock};
 use sn17_program::proxy::{self, Proxy};
 use sn17_wire::dendrite::proof_to_query;
 use sn17_wire::members::{JoinLink, JoinRequest};
+use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::{
     self, AnswerError, Axon, DendriteRequest, Feedback, PromptKind, PullTaskReply, Signing, Submission,
@@ -93,6 +94,8 @@ pub struct MinerFeedback {
     /// When the next pull is allowed, in Unix seconds.
     pub cooldown_until: u64,
     pub message: String,
+    /// Allows the upload of the generator's own mesh, if the network wants that.
+    pub(crate) ticket: Option<String>,
 }
 
 /// A miner's connection to one validator. Like a dendrite of bittensor's SDK, it keeps the same uuid and sends
@@ -102,11 +105,11 @@ pub struct Link {
     pub(crate) axon: Axon,
     pub(crate) keypair: Arc<Keypair>,
     /// The validator's URL, without a path.
-    base: String,
+    pub(crate) base: String,
     pub(crate) is_invited: bool,
     /// After so many seconds without a request a network on demand takes the miner for absent; 0 for other networks.
     absent_secs: AtomicU64,
-    client: Client,
+    pub(crate) client: Client,
     uuid: String,
     nonce: AtomicU64,
     /// The proxy that requests to the validator go through.
@@ -230,6 +233,17 @@ impl Link {
         prompt: &str,
         results: &[u8],
     ) -> Result<MinerFeedback, LinkError> {
+        self.submit_with(task_id, prompt, results, None).await
+    }
+
+    /// The same, announcing the generator's own mesh. Validators that know nothing of those ignore it.
+    pub(crate) async fn submit_with(
+        &self,
+        task_id: &str,
+        prompt: &str,
+        results: &[u8],
+        original_bytes: Option<usize>,
+    ) -> Result<MinerFeedback, LinkError> {
         let submission = Submission {
             task_id,
             prompt,
@@ -238,11 +252,16 @@ impl Link {
             timeout_secs: SUBMIT_TIMEOUT_SECS,
             randomness: host::random_secret(),
         };
-        let build = |signing: &Signing<'_>| synapse::submit_results(&self.axon, signing, &submission);
+        let build = |signing: &Signing<'_>| {
+            let mut request = synapse::submit_results(&self.axon, signing, &submission);
+            request.headers.extend(original_bytes.map(|bytes| (BYTES_HEADER, bytes.to_string())));
+            request
+        };
         let (status, headers, body) = self.ask(build, ANSWER_WITHIN).await?;
         let lookup = |name: &str| headers.get(name).map(HeaderValue::as_bytes);
         let (feedback, cooldown_until, message) = synapse::parse_submit_results(status, lookup, &body)?;
-        Ok(MinerFeedback { feedback, cooldown_until, message })
+        let ticket = headers.get(TICKET_HEADER).and_then(|ticket| ticket.to_str().ok()).map(str::to_owned);
+        Ok(MinerFeedback { feedback, cooldown_until, message, ticket })
     }
 
     /// Whole seconds by which the validator's clock is ahead of ours; `None` if it does not send its time.

@@ -49,7 +49,7 @@ pub(super) async fn sample(generator: &Generator, picture: &Path) -> anyhow::Res
         made => (made, "a text"),
     };
     generator.release(TASK, None).await;
-    let Made { spz, took } =
+    let Made { spz, took, .. } =
         made?.context("the generator runs, but its answer is empty, which passes on a task")?;
     let spz = precheck::fitted(spz, &SubmissionRules::default()).await;
     let splats = sn17_splat::decode(&spz, &Limits::default())?;

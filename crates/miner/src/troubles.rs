@@ -66,7 +66,7 @@ pub(super) struct Unregistered(pub(super) String);
 /// Notes what became of a task. A generator that passes on what it does not make is in no trouble.
 pub(super) fn note(watch: &mut Watch, ending: &Ending, answer: &MinerFeedback) -> Option<Alert> {
     watch.note_outcome(match ending {
-        Ending::Object(_) => outcome(answer)?,
+        Ending::Object(..) => outcome(answer)?,
         Ending::Refused(reason) => Outcome::Refused(reason),
         Ending::Failed => Outcome::Empty,
         Ending::Passed => return None,
@@ -105,7 +105,8 @@ mod tests {
             ("Success; verdict pending", false, 0.0, None),
         ] {
             let feedback = Some(Feedback { validation_failed, task_fidelity_score, ..Feedback::default() });
-            let answer = MinerFeedback { feedback, cooldown_until: 0, message: message.to_owned() };
+            let answer =
+                MinerFeedback { feedback, cooldown_until: 0, message: message.to_owned(), ticket: None };
             assert_eq!(outcome(&answer), expected, "{message}");
         }
     }

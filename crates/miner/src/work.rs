@@ -8,7 +8,7 @@ use sn17_core::alerts::{Alert, IN_A_ROW, Watch};
 use sn17_core::policy::SubmissionRules;
 use sn17_wire::ss58;
 use sn17_wire::synapse::{AnswerError, ProtocolTask, PullTaskReply};
-use tokio::sync::{Semaphore, SemaphorePermit, watch};
+use tokio::sync::{Semaphore, SemaphorePermit, mpsc, watch};
 use tokio::time::Instant;
 
 use super::attempts::Attempts;
@@ -16,7 +16,7 @@ use super::link::{Link, LinkError, MinerFeedback, Pulled, now_secs};
 use super::rules::Rules;
 use super::troubles::{Outage, Trouble, Unregistered};
 use super::wanted::{Gone, send_heartbeats, until_gone};
-use super::{doctor, precheck, troubles};
+use super::{doctor, original, precheck, troubles};
 use crate::ending::Ending;
 use crate::events::{Event, Observer};
 use sn17_generator::Generator;
@@ -93,6 +93,21 @@ pub(super) async fn mine_when_checked(place: &Place, link: &Link, generator: &Ge
 /// current task.
 pub(super) async fn mine_at(place: &Place, link: &Link, generator: &Generator, options: &Options) {
     let report = |event: Event<'_>| (options.report)(link, event);
+    let (originals, waiting) = mpsc::channel(original::WAITING_MAX);
+    tokio::join!(
+        Box::pin(take_tasks(place, link, generator, options, originals)),
+        original::hand_in_all(link, waiting, &report)
+    );
+}
+
+async fn take_tasks(
+    place: &Place,
+    link: &Link,
+    generator: &Generator,
+    options: &Options,
+    originals: mpsc::Sender<original::Original>,
+) {
+    let report = |event: Event<'_>| (options.report)(link, event);
     let (mut rules, mut watch) = (Rules::default(), Watch::default());
     let mut rules_due = Instant::now();
     let mut answered = 0;
@@ -154,9 +169,18 @@ pub(super) async fn mine_at(place: &Place, link: &Link, generator: &Generator, o
                         // Only now, since until here a restart or a refusal would bring the same task again.
                         generator.release(&prefix, None).await;
                         answered += 1;
+
                         let pause = pause(answer.cooldown_until, now_secs());
                         tell(troubles::note(&mut watch, &ending, &answer), &report);
                         tell(watch.note_cooldown(pause.as_secs()), &report);
+                        if let (Ending::Object(_, Some(glb)), Some(ticket)) = (ending, answer.ticket)
+                            && originals.try_send(original::Original { task: task.id, ticket, glb }).is_err()
+                        {
+                            report(Event::Failed(
+                                "the generator's own mesh is not sent, since too many wait for their upload"
+                                    .to_owned(),
+                            ));
+                        }
                         (pause, false)
                     }
                     Err(error) => (back_off(&error, &report), true),
@@ -274,8 +298,12 @@ async fn submit(
     report: &impl Fn(Event<'_>),
 ) -> Result<MinerFeedback, LinkError> {
     loop {
-        let results = if let Ending::Object(spz) = ending { &spz[..] } else { &[] };
-        let error = match send(link, task, results, report).await {
+        let (results, original) = if let Ending::Object(spz, original) = &*ending {
+            (&spz[..], original.as_ref())
+        } else {
+            (&[][..], None)
+        };
+        let error = match send(link, task, results, original.map(Vec::len), report).await {
             Err(error) if !results.is_empty() && (error.is_too_large() || error.is_cut_off()) => error,
             answer => return answer.inspect(|verdict| report(Event::Answered(task, verdict))),
         };
@@ -290,7 +318,8 @@ async fn submit(
             "{reason}; {}",
             if is_smaller { "sending a smaller one" } else { "skipping the task" }
         )));
-        *ending = if is_smaller { Ending::Object(thinned) } else { Ending::Refused(reason) };
+        *ending =
+            if is_smaller { Ending::Object(thinned, original.cloned()) } else { Ending::Refused(reason) };
     }
 }
 
@@ -299,11 +328,12 @@ async fn send(
     link: &Link,
     task: &ProtocolTask,
     results: &[u8],
+    original_bytes: Option<usize>,
     report: &impl Fn(Event<'_>),
 ) -> Result<MinerFeedback, LinkError> {
     let cut_off = AtomicU32::new(0);
     let once = || async {
-        let answer = link.submit(&task.id, &task.prompt, results).await;
+        let answer = link.submit_with(&task.id, &task.prompt, results, original_bytes).await;
         let is_cut_off = !results.is_empty() && answer.as_ref().is_err_and(LinkError::is_cut_off);
         if !(is_cut_off && link.clock_skew_secs().await.is_ok()) {
             cut_off.store(0, Ordering::Relaxed);

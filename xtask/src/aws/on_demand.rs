@@ -1,10 +1,11 @@
-//! Tests the policy `on-demand` on a deployment: a guest joins, answers a client, and is removed.
+//! Tests the policy `on-demand` on a deployment: a guest joins, answers a client with a splat and with a mesh, and is removed.
 
 use std::process::Command;
 use std::thread;
 use std::time::Duration;
 
 use anyhow::ensure;
+use fs_err as fs;
 
 use super::deployment::{Outputs, Setup};
 use super::local::Local;
@@ -43,13 +44,13 @@ fn visit(workspace: &Workspace, network: &Outputs) -> anyhow::Result<()> {
     };
     let succeed = |arguments: &[&str]| process::succeed(&mut sn17(arguments), COMMAND_LIMIT);
     let key = succeed(&["keys", "add", "--owner", "client", "--url", url])?;
-    let make = |expected: &str| {
+    let make = |options: &[&str], expected: &str| {
         let mut make = sn17(&["make", "a red wooden robot", "--url", url]);
-        let said = process::run(make.env("SN17_KEY", key.trim()), COMMAND_LIMIT)?.output();
+        let said = process::run(make.args(options).env("SN17_KEY", key.trim()), COMMAND_LIMIT)?.output();
         ensure!(said.contains(expected), "no `{expected}` in:\n{said}");
         Ok(())
     };
-    make("no miner is present")?;
+    make(&[], "no miner is present")?;
 
     let link = succeed(&["invite", "Zoë", "--url", url])?;
     let mine =
@@ -57,9 +58,17 @@ fn visit(workspace: &Workspace, network: &Outputs) -> anyhow::Result<()> {
     mine("0")?;
     thread::scope(|scope| {
         let miner = scope.spawn(|| mine("1"));
-        make("by miner Zoë")?;
+        make(&["--triangles", "2000", "-o", "meshes/robot.glb"], "by miner Zoë")?;
         miner.join().expect("it returns its errors")
     })?;
+    thread::scope(|scope| {
+        let miner =
+            scope.spawn(|| succeed(&["miner", "--join", &link, "--splats", "meshes", "--submissions", "1"]));
+        make(&["--mesh", "--keep", "-o", "fetched.glb"], "this is the generator's own mesh")?;
+        miner.join().expect("it returns its errors")
+    })?;
+    let [sent, fetched] = ["meshes/robot.glb", "fetched.glb"].map(|name| fs::read(home.path().join(name)));
+    ensure!(sent? == fetched?, "the generator's mesh has changed on its way");
     succeed(&["miners", "remove", "Zoë", "--url", url])?;
     ensure!(
         mine("0").is_err_and(|error| error.to_string().contains("removed its miner")),

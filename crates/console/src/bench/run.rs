@@ -215,7 +215,7 @@ impl Run<'_> {
 
     async fn examine(
         &self,
-        Made { spz, took }: Made,
+        Made { spz, took, .. }: Made,
         prompt: &Prompt,
         mut row: Row,
         folder: &Folder,

@@ -72,10 +72,10 @@ async fn a_result_that_is_too_large_is_thinned_or_skipped() {
             id: "1".into(),
             prompt: "a lamp".into(),
         };
-        let mut ending = Ending::Object(lamp.clone());
+        let mut ending = Ending::Object(lamp.clone(), None);
         submit(&link(&validator), &task, &mut ending, &SubmissionRules::default(), &|_| ()).await.unwrap();
         let sent = validator.asked().pop().unwrap().body.len();
-        assert_eq!([matches!(ending, Ending::Object(_)), sent > body_bytes_max / 2], [arrives; 2], "{sent}");
+        assert_eq!([matches!(ending, Ending::Object(..)), sent > body_bytes_max / 2], [arrives; 2], "{sent}");
     }
 }
 
@@ -140,7 +140,7 @@ async fn an_idle_hour_on_demand_calls_no_generator() {
     let generating = Mock::start(|_| answer(200, "", b"")).await;
     let generator =
         Generator::all_of(&[generating.url()], &sn17_generator::GeneratorArgs::default()).unwrap();
-    let (pulled, mut pulls) = tokio::sync::mpsc::unbounded_channel();
+    let (pulled, mut pulls) = mpsc::unbounded_channel();
     let validator = Mock::start(move |asked| {
         if asked.line == "POST /PullTask" {
             pulled.send(()).unwrap();
@@ -172,7 +172,7 @@ async fn an_idle_hour_on_demand_calls_no_generator() {
 
 /// The second at which the first alert comes while `work` goes on in virtual time, and the alert's kind.
 async fn first_alert(work: impl AsyncFnOnce(&dyn Fn(Event<'_>))) -> (u64, &'static str) {
-    let (started, (alerted, mut alerts)) = (Instant::now(), tokio::sync::mpsc::unbounded_channel());
+    let (started, (alerted, mut alerts)) = (Instant::now(), mpsc::unbounded_channel());
     let report = |event: Event<'_>| {
         if let Event::Alert(alert) = event {
             alerted.send((started.elapsed().as_secs(), alert.kind())).unwrap();
