@@ -14,6 +14,10 @@ use crate::{charts, normals};
 pub(crate) const SIDE: u32 = 1024;
 /// Texels around each chart that repeat its rim, so that filters take no colour from another chart.
 const PADDING: u32 = 2;
+/// If charts fill less of the texture, they are long or branched, as on a plant, and are cut smaller.
+const USED_MIN: f32 = 0.52;
+/// Their reach then, as a share of the root of the surface's area.
+const SHORT_REACH: f32 = 0.1;
 
 /// A vertex with one normal, in one chart.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -45,10 +49,27 @@ fn without_wrinkles(surface: &Surface) -> Surface {
 
 impl Atlas {
     pub(crate) fn of(surface: &Surface) -> io::Result<Self> {
+        let whole = Self::within(surface, f32::MAX)?;
+        if whole.used() >= USED_MIN {
+            return Ok(whole);
+        }
+        let cut = Self::within(surface, SHORT_REACH * surface.area().sqrt())?;
+        Ok(if cut.used() > whole.used() { cut } else { whole })
+    }
+
+    fn used(&self) -> f32 {
+        let corners = self
+            .triangles
+            .iter()
+            .map(|triangle| triangle.map(|corner| Vec2::from(self.corners[corner as usize].uv)));
+        corners.map(|[a, b, c]| (b - a).perp_dot(c - a).abs() / 2.0).sum()
+    }
+
+    fn within(surface: &Surface, reach: f32) -> io::Result<Self> {
         let smooth = without_wrinkles(surface);
         let (mut vertices, mut positions, mut uvs) = (Vec::new(), Vec::new(), Vec::new());
         let (mut indices, mut known) = (Vec::new(), BTreeMap::new());
-        for (triangle, (chart, projected)) in smooth.triangles.iter().zip(charts::of(&smooth)) {
+        for (triangle, (chart, projected)) in smooth.triangles.iter().zip(charts::of(&smooth, reach)) {
             indices.extend(triangle.iter().zip(projected).map(|(&vertex, uv)| {
                 *known.entry((chart, vertex)).or_insert_with(|| {
                     positions.push(smooth.vertices[vertex as usize].to_array());

@@ -26,10 +26,12 @@ struct Charts<'a> {
     /// The triangles that a chart has, or had, in each square of its plane.
     squares: FxHashMap<(usize, IVec2), Vec<usize>>,
     square_side: f32,
+    /// The largest distance between a chart's first triangle and another.
+    reach: f32,
 }
 
 /// For each triangle, its chart and its corners in that chart's plane.
-pub(crate) fn of(surface: &Surface) -> Vec<(usize, [Vec2; 3])> {
+pub(crate) fn of(surface: &Surface, reach: f32) -> Vec<(usize, [Vec2; 3])> {
     let (normals, areas): (Vec<Vec3>, Vec<f32>) =
         surface.triangles.iter().map(|triangle| surface.facing(*triangle).normalize_and_length()).unzip();
     let mut order = Vec::from_iter(0..areas.len());
@@ -42,6 +44,7 @@ pub(crate) fn of(surface: &Surface) -> Vec<(usize, [Vec2; 3])> {
         normals,
         seeds: vec![None; count],
         projected: vec![[Vec2::ZERO; 3]; count],
+        reach,
         squares: FxHashMap::default(),
         square_side: 2.0 * (area / count as f32).sqrt().max(1.0),
     };
@@ -74,11 +77,14 @@ fn separates([a, b, c]: [Vec2; 3], other: [Vec2; 3]) -> bool {
 }
 
 impl Charts<'_> {
-    /// False if the triangle would cover a part of the chart.
+    /// False if the triangle is out of the chart's reach, or would cover a part of it.
     fn add(&mut self, triangle: usize, seed: usize) -> bool {
         let (across, up) = self.normals[seed].any_orthonormal_pair();
         let corners = self.surface.corners(self.surface.triangles[triangle]);
         let own @ [a, b, c] = corners.map(|corner| Vec2::new(corner.dot(across), corner.dot(up)));
+        if triangle != seed && a.distance(self.projected[seed][0]) > self.reach {
+            return false;
+        }
         let [low, high] =
             [a.min(b).min(c), a.max(b).max(c)].map(|end| (end / self.square_side).floor().as_ivec2());
         let squares = (low.x..=high.x).flat_map(|x| (low.y..=high.y).map(move |y| (seed, IVec2::new(x, y))));
