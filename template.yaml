@@ -1474,8 +1474,6 @@ Resources:
           SN17_SPEC_VERSIONS: !Ref SpecVersions
           SN17_HOTKEY_SECRET_ID: !Ref WeightsHotkeySecretArn
           SN17_VERSION_KEY: !Ref WeightsVersionKey
-          SN17_JUDGE_URL: !Ref JudgeUrl
-          SN17_JUDGE: !If [HasJudgeModel, model, !If [HasBuiltInJudge, built-in, none]]
       EventInvokeConfig: { MaximumRetryAttempts: 2, MaximumEventAgeInSeconds: 1800 }
       Events:
         EveryHour:

@@ -14,7 +14,7 @@ fn every_program_is_told_of_the_same_judge() {
     let (url, judge) = (json!({ "Ref": "JudgeUrl" }), &root.section("Outputs")["Judge"]["Value"]);
     for (function, role) in FUNCTIONS {
         let told = root.properties(function)["Environment"]["Variables"].get("SN17_JUDGE_URL");
-        let decides = role.variables().contains(&Variable::JudgeUrl);
+        let decides = function != "Weights" && role.variables().contains(&Variable::JudgeUrl);
         assert_eq!(told, decides.then_some(&url), "{function}");
         let told = root.properties(function)["Environment"]["Variables"].get("SN17_JUDGE");
         assert_eq!(told, decides.then_some(judge), "{function}");
