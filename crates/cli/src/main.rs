@@ -193,7 +193,7 @@ mod tests {
     }
 
     /// Commands whose output is no list for people: nothing, one line, a log, a script, or JSON in any case.
-    const WITHOUT_A_LIST: [&str; 29] = [
+    const WITHOUT_A_LIST: [&str; 30] = [
         "sn17 invite",
         "sn17 miners add",
         "sn17 miners remove",
@@ -201,6 +201,7 @@ mod tests {
         "sn17 admin metagraph get",
         "sn17 admin metagraph put",
         "sn17 admin redrive",
+        "sn17 admin remove",
         "sn17 completions",
         "sn17 keys add",
         "sn17 keys revoke",

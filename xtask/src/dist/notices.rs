@@ -115,8 +115,8 @@ mod tests {
             .collect();
         let has = |name: &str| names.iter().any(|named| named.starts_with(&format!("{name} ")));
         assert!(has("tokio") && has("axum") && has("schnorrkel"), "{names:?}");
-        // The first is for tests alone, the others are for other hosts.
-        assert!(!has("proptest") && !has("worker") && !has("lambda_http"), "{names:?}");
+        // The archive holds the functions, and nothing that is for tests alone.
+        assert!(has("lambda_http") && !has("proptest"), "{names:?}");
         assert!(text.contains("Permission is hereby granted"));
     }
 }

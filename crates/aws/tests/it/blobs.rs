@@ -343,6 +343,14 @@ async fn check_links(blobs: &S3Blobs, client: Client, bucket: &str) {
     let (status, ..) = download(&link.replace("a.ply?", "b.ply?")).await;
     assert_eq!(status, 403);
 
+    // A checksum in the link would be that of an empty body, and S3 would refuse every file.
+    let upload = blobs.presign_upload(&key("results/b.glb"), 60, 7).await.unwrap().unwrap();
+    assert!(
+        upload.contains("SignedHeaders=content-length%3Bhost%3Bif-none-match&")
+            && !upload.contains("checksum"),
+        "{upload}"
+    );
+
     let yesterday = self::blobs(client, bucket, host_off_by(-24 * 3600));
     let link = yesterday.presign(&key("results/a.ply"), 23 * 3600, "a.ply").await.unwrap().unwrap();
     assert_eq!(download(&link).await.0, 403);
