@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DESKTOP, openPage, startBrowser } from "./browser.js";
-import { ends, READY_WITHIN_MS, skip, startNetwork } from "./two-miners.js";
+import { ends, READY_WITHIN_MS, skip, startNetwork, until } from "./two-miners.js";
 import { ball } from "./viewer-page.js";
 
 /**
@@ -19,8 +19,14 @@ async function firstOfTwoResults(threshold) {
     page.setDefaultTimeout(READY_WITHIN_MS);
     await page.goto(`${network.url}/#key=${network.key}`);
     await page.getByLabel("What should it be?").fill("a lantern");
+    // A task that finds no miner ends at once.
+    const asked = Promise.all([network.startMiner(0), network.startMiner(1)]);
+    await until(async () => {
+        const { rows } = await (await fetch(`${network.url}/leaderboard`)).json();
+        return rows.filter((/** @type {{ present: boolean }} */ row) => row.present).length === 2;
+    });
     await page.getByRole("button", { name: "Make it" }).click();
-    const [first, second] = [await network.startMiner(0), await network.startMiner(1)];
+    const [first, second] = await asked;
     ends.push(() => second(Buffer.alloc(0)));
     first(ball(8000, [0.01, 0.05]));
     return page;

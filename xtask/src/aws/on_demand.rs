@@ -14,8 +14,8 @@ use crate::process;
 use crate::report::Report;
 use crate::workspace::Workspace;
 
-/// No miner seems absent, however slow the machine is.
-const POLICY: &str = r#"{"on_demand":{"absent_secs":300}}"#;
+/// No miner seems absent, not even before its first pull, however slow the machine is.
+const POLICY: &str = r#"{"on_demand":{"absent_secs":300,"reserve_secs":120}}"#;
 const COMMAND_LIMIT: Duration = Duration::from_secs(600);
 
 /// Through the functions, and then through each edge.
