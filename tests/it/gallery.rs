@@ -30,7 +30,12 @@ async fn hand_in(server: &Server, miner: &Miner, task: &Task, splat: &[u8]) {
 }
 
 async fn anybody_may_turn_the_winner_of_a_duel(host: Host) {
-    let splat = payload::robot();
+    // The hosts' runs share a table, and the gallery shows a file once.
+    let mut robot = sn17_splat::decode(&payload::robot(), &Limits::default()).unwrap();
+    for (colour, byte) in robot.colors.iter_mut().zip(std::process::id().to_le_bytes()) {
+        *colour = [byte >> 4, byte & 15, 0].map(|digit| f32::from(digit) / 16.0);
+    }
+    let splat = payload::encoded(&robot);
     let judge = ModelServer::start(([127, 0, 0, 1], 0).into(), None, greener).await.unwrap();
     let (server, task) = match host.deployment() {
         Some(deployment) => won_in_the_table(host, deployment, &splat).await,
