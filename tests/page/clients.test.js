@@ -54,7 +54,7 @@ test(
         await page.goto(shared.url);
         const preview = (name) => page.locator(`meta[property="og:${name}"]`).getAttribute("content");
         assert.deepEqual([await page.locator("h1").innerText(), await preview("title")], [PROMPT, PROMPT]);
-        assert.equal((await fetch(await preview("image"))).headers.get("content-type"), "image/png");
+        assert.equal((await fetch(await preview("image"))).headers.get("content-type"), "image/jpeg");
         await shows(page);
 
         await page.goto(
