@@ -39,7 +39,7 @@ const GLIBC: &str = "2.34";
 /// pip's name of the wheel that ONNX Runtime is taken from.
 const WHEEL_PLATFORM: &str = "manylinux_2_28_x86_64";
 /// Budgets for the archives, in bytes.
-const ZIP_BYTES_MAX: u64 = 6_000_000;
+const ZIP_BYTES_MAX: u64 = 8_000_000;
 const SCORER_ZIP_BYTES_MAX: u64 = 50_000_000;
 const ZIP_LIMIT: Duration = Duration::from_secs(300);
 
