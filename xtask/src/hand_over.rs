@@ -11,7 +11,7 @@ use crate::report::Skipped;
 use crate::tools::vulkan;
 use crate::workspace::Workspace;
 
-/// Runs the measurements of `xtask/tools/bench` in a release build.
+/// Runs the measurements of `tools/bench` in a release build.
 pub(crate) fn bench(workspace: &Workspace, full: bool, names: &[String]) -> anyhow::Result<bool> {
     let mut command = workspace.cargo(&["run", "--release", "--quiet", "--package", "sn17-bench", "--"]);
     command.arg("--report").arg(workspace.keep().join("report/bench.json")).args(names);
@@ -29,7 +29,7 @@ pub(crate) fn bench(workspace: &Workspace, full: bool, names: &[String]) -> anyh
     succeed(&mut command)
 }
 
-/// Plays the seasons of `xtask/tools/season` in a release build.
+/// Plays the seasons of `tools/season` in a release build.
 pub(crate) fn season(workspace: &Workspace, full: bool) -> anyhow::Result<bool> {
     let mut command = workspace.cargo(&["run", "--release", "--quiet", "--package", "sn17-season", "--"]);
     command.arg("--report").arg(workspace.keep().join("report"));
@@ -44,7 +44,7 @@ pub(crate) fn quality(workspace: &Workspace, arguments: &[String]) -> anyhow::Re
     succeed(command.args(arguments))
 }
 
-/// Runs a generator of `xtask/tools/golden`.
+/// Runs a generator of `tools/golden`.
 pub(crate) fn golden(workspace: &Workspace, what: &str, folder: &Path) -> anyhow::Result<bool> {
     let folder = absolute(folder)?;
     let mut command = workspace.cargo(&["run", "--quiet", "--package", "sn17-golden", "--", what]);

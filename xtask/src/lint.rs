@@ -84,7 +84,7 @@ fn check_python(workspace: &Workspace) -> anyhow::Result<()> {
             "../../tests/clients/meshes.py",
             "../../tests/generators",
         ]);
-        command.current_dir(workspace.root.join("xtask/engines"));
+        command.current_dir(workspace.root.join("tools/aws-emulator"));
         process::succeed(&mut command, CHECK_LIMIT)?;
     }
     Ok(())

@@ -48,7 +48,7 @@ impl Engine {
     pub(super) fn prepare(workspace: &Workspace, folder: &Path) -> anyhow::Result<Self> {
         Ok(Self {
             python: MINISTACK.programs()?.join("python"),
-            script: workspace.root.join("xtask/engines/aws_engine.py"),
+            script: workspace.root.join("tools/aws-emulator/aws_engine.py"),
             // After the installation, during which another program could take it.
             address: free_address()?,
             temporary: folder.join("temporary"),

@@ -149,7 +149,7 @@ fn test_operating(workspace: &Workspace, programs: &Programs, report: &Report) {
 fn test_in_python(workspace: &Workspace, suite: &str, script: &str, report: &Report) {
     libtest::run(report, suite, HOST, RUN_LIMIT, || {
         let mut python = environment::command(&MINISTACK.programs()?.join("python"));
-        python.arg(format!("xtask/engines/tests/{script}")).env("PYTHONPATH", "tests/python");
+        python.arg(format!("tools/aws-emulator/tests/{script}")).env("PYTHONPATH", "tests/python");
         python.current_dir(&workspace.root);
         Ok(python)
     });

@@ -147,9 +147,9 @@ mod tests {
 
     #[test]
     fn the_committed_files_are_what_this_program_writes() {
-        assert!(list() == include_str!("../../../../crates/core/tests/data/prompts.txt"), "the list differs");
+        assert!(list() == include_str!("../../../crates/core/tests/data/prompts.txt"), "the list differs");
         assert!(
-            corpus() == include_str!("../../../../crates/core/tests/data/raw-lines.tsv"),
+            corpus() == include_str!("../../../crates/core/tests/data/raw-lines.tsv"),
             "the corpus differs"
         );
     }

@@ -11,7 +11,7 @@ use crate::templates::stacks;
 
 /// Compares a document with what it should say, or writes it where `SN17_WRITE_DOCS` is set.
 fn check(name: &str, expected: &str) {
-    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../../docs").join(name);
+    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs").join(name);
     if std::env::var_os("SN17_WRITE_DOCS").is_some() {
         fs::write(&path, expected).expect("the document can be written");
     }

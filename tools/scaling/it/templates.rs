@@ -42,7 +42,7 @@ pub(crate) fn stacks() -> Stacks {
         Deployed { template: Template::load(file), parameters }.count(&mut stack);
         stack
     };
-    let root = |parameters| stack("../../template.yaml", parameters);
+    let root = |parameters| stack("../template.yaml", parameters);
     let containers = |worker| json!({ "Worker": worker, "WorkerImage": "an image", "Judge": "built-in" });
     Stacks {
         lambda: root(json!({})),
@@ -53,7 +53,7 @@ pub(crate) fn stacks() -> Stacks {
         with_model: root(
             json!({ "WorkerImage": "an image", "JudgeUrl": "a model", "JudgeImage": "an image" }),
         ),
-        front: stack("../../infra/front/template.yaml", json!({})),
+        front: stack("../infra/front/template.yaml", json!({})),
     }
 }
 
@@ -73,7 +73,7 @@ impl Deployed {
             match self.template.kind(id) {
                 "AWS::CloudFormation::Stack" => {
                     let template =
-                        Template::load(&format!("../../{}", self.text(&properties["TemplateURL"])));
+                        Template::load(&format!("../{}", self.text(&properties["TemplateURL"])));
                     let given: BTreeMap<&String, String> = entries(&properties["Parameters"])
                         .map(|(name, value)| (name, self.text(value)))
                         .collect();
