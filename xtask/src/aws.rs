@@ -1,20 +1,17 @@
 //! The network on AWS: deployed to an account, or on this machine to engines in place of AWS.
 
-pub(crate) mod background;
 mod build;
 pub(crate) mod checkout;
 mod checks;
 mod demo;
 pub(crate) mod deployment;
 mod dev_build;
-pub(crate) mod engine;
 mod functions;
 mod identities;
 mod libraries;
 pub(crate) mod local;
 mod on_demand;
 mod release;
-mod runtime_api;
 mod stage;
 mod up;
 

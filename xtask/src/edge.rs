@@ -15,8 +15,8 @@ use std::time::{Duration, Instant};
 use anyhow::Context;
 use clap::{Subcommand, ValueEnum};
 use fs_err as fs;
+use sn17_aws_emulator::background::Background;
 
-use crate::aws::background::Background;
 use crate::aws::deployment::Outputs;
 use crate::aws::local::Local;
 use crate::report::Report;

@@ -72,8 +72,7 @@ impl Deployed {
             let properties = &resource["Properties"];
             match self.template.kind(id) {
                 "AWS::CloudFormation::Stack" => {
-                    let template =
-                        Template::load(&format!("../{}", self.text(&properties["TemplateURL"])));
+                    let template = Template::load(&format!("../{}", self.text(&properties["TemplateURL"])));
                     let given: BTreeMap<&String, String> = entries(&properties["Parameters"])
                         .map(|(name, value)| (name, self.text(value)))
                         .collect();

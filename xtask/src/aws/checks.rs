@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
+use sn17_aws_emulator::engine;
 use sn17_deploy::account::{self, Account, Variables};
 use sn17_deploy::stack::Stack;
 use sn17_deploy::target::STACK;
 
 use super::deployment::{ARTIFACTS, Outputs};
-use super::engine;
 use super::local::Local;
 use crate::process;
 use crate::process::Finished;

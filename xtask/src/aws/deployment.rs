@@ -9,6 +9,7 @@ use anyhow::Context;
 use fs_err as fs;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use sn17_aws_emulator::engine::{self, Engine, KEY, REGION};
 use sn17_deploy::account::Account;
 use sn17_deploy::parameters::Values;
 use sn17_deploy::plan::Plan;
@@ -20,7 +21,6 @@ use sn17_deploy::stack::{Stack, resources};
 use sn17_deploy::target::STACK;
 
 use super::checkout::{Build, Checkout};
-use super::engine::{self, Engine, KEY, REGION};
 use super::identities::{self, Identities, Named};
 use crate::workspace::Workspace;
 

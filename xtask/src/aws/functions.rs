@@ -7,10 +7,11 @@ use std::time::{Duration, Instant};
 use anyhow::Context;
 use fs_err as fs;
 use serde_json::json;
+use sn17_aws_emulator::engine;
+use sn17_aws_emulator::runtime_api::RuntimeApi;
 use sn17_deploy::architecture::Architecture;
 
 use super::build::{PROFILE, Part, SCORER};
-use super::runtime_api::RuntimeApi;
 use crate::workspace::Workspace;
 
 /// The processor that they are shipped for, as the template's default says.
@@ -92,9 +93,9 @@ fn environment(address: &str) -> Vec<(&'static str, String)> {
         ("AWS_LAMBDA_FUNCTION_NAME", "measured"),
         ("AWS_LAMBDA_FUNCTION_VERSION", "1"),
         ("AWS_LAMBDA_FUNCTION_MEMORY_SIZE", "512"),
-        ("AWS_REGION", super::engine::REGION),
-        ("AWS_ACCESS_KEY_ID", super::engine::KEY),
-        ("AWS_SECRET_ACCESS_KEY", super::engine::KEY),
+        ("AWS_REGION", engine::REGION),
+        ("AWS_ACCESS_KEY_ID", engine::KEY),
+        ("AWS_SECRET_ACCESS_KEY", engine::KEY),
         ("SN17_TABLE", "table"),
         ("SN17_BUCKET", "bucket"),
         // Alice, the well-known development key of Substrate.

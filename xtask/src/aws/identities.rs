@@ -3,12 +3,12 @@
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
+use sn17_aws_emulator::engine::REGION;
 use sn17_deploy::account::Account;
 use sn17_deploy::progress::Progress;
 use sn17_deploy::sdk;
 use sn17_deploy::stack::Stack;
 
-use super::engine::REGION;
 use crate::workspace::Workspace;
 
 const STACK: &str = "sn17-identities";

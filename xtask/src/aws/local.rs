@@ -3,11 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use fs_err as fs;
+use sn17_aws_emulator::background::Background;
+use sn17_aws_emulator::engine::Engine;
 
-use super::background::Background;
 use super::deployment::Setup;
 use super::deployment::{self, Outputs};
-use super::engine::Engine;
 use crate::workspace::Workspace;
 
 /// What runs here and where its files are.
@@ -74,7 +74,7 @@ impl Local {
     ) -> anyhow::Result<T> {
         self.down()?;
         fs::create_dir_all(&self.folder)?;
-        let engine = Engine::prepare(workspace, &self.folder)?;
+        let engine = Engine::prepare(&workspace.root, &self.folder)?;
         let done = engine.start(&self.engine, variables).and_then(|()| then(&engine));
         if done.is_err() {
             self.down()?;

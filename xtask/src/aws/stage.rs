@@ -5,13 +5,14 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use fs_err as fs;
+use sn17_aws_emulator::engine;
+use sn17_aws_emulator::engine::MINISTACK;
 use sn17_deploy::progress::Progress;
 
+use super::build;
 use super::checkout::Checkout;
 use super::deployment::{Outputs, State};
-use super::engine::MINISTACK;
 use super::local::Local;
-use super::{build, engine};
 use super::{checks, demo, on_demand};
 use crate::edge::{Build, Built};
 use crate::images::Images;

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::Args;
+use sn17_aws_emulator::engine;
 use sn17_deploy::account::Account;
 use sn17_deploy::progress::Progress;
 use sn17_deploy::source::Source;
@@ -14,8 +15,8 @@ use sn17_deploy::{deploy, parameters};
 
 use super::checkout::Checkout;
 use super::deployment::Setup;
+use super::dev_build;
 use super::local::Local;
-use super::{dev_build, engine};
 use crate::workspace::Workspace;
 
 #[derive(Args, Debug)]

@@ -9,11 +9,11 @@ use anyhow::Context;
 use flate2::Compression;
 use flate2::read::GzEncoder;
 use fs_err::{self as fs, File};
+use sn17_aws_emulator::background::Background;
+use sn17_aws_emulator::engine::free_address;
 
 use super::{Size, clippy};
-use crate::aws::background::Background;
 use crate::aws::deployment::Outputs;
-use crate::aws::engine::free_address;
 use crate::process::BESIDE_LIMIT;
 use crate::test::build::Lints;
 use crate::tools::environment::Environment;

@@ -6,11 +6,11 @@ use std::process::Command;
 use anyhow::Context;
 use fs_err as fs;
 use serde_json::{Value, json};
+use sn17_aws_emulator::background::Background;
+use sn17_aws_emulator::engine::free_address;
 
 use super::{Size, clippy};
-use crate::aws::background::Background;
 use crate::aws::deployment::Outputs;
-use crate::aws::engine::free_address;
 use crate::process::BESIDE_LIMIT;
 use crate::test::build::Lints;
 use crate::tools::{cache, rustup};

@@ -313,7 +313,16 @@ const RULES: &[Rule] = &[
     Rule { package: "sn17-surface", reach: Reach::Only(&[]), banned: ANYTHING },
     Rule { package: "sn17-wasm-vectors", reach: Reach::Anything, banned: ANYTHING },
     // It builds everything else, so it cannot wait for it.
-    Rule { package: "xtask", reach: Reach::Only(&["sn17-deploy", "sn17-installer"]), banned: ANYTHING },
+    Rule {
+        package: "xtask",
+        reach: Reach::Only(&["sn17-aws-emulator", "sn17-deploy", "sn17-installer"]),
+        banned: ANYTHING,
+    },
+    Rule {
+        package: "sn17-aws-emulator",
+        reach: Reach::Only(&["sn17-deploy", "sn17-installer"]),
+        banned: RUNTIMES,
+    },
     Rule { package: "sn17-deploy", reach: Reach::Only(&["sn17-installer"]), banned: RUNTIMES },
     Rule { package: "sn17-installer", reach: Reach::Only(&[]), banned: RUNTIMES },
 ];

@@ -11,13 +11,13 @@ const NEXT: &str = "/runtime/invocation/next";
 
 /// A listening runtime interface. It hands out no work.
 #[derive(Debug)]
-pub(super) struct RuntimeApi {
+pub struct RuntimeApi {
     address: SocketAddr,
     asked: Receiver<Instant>,
 }
 
 impl RuntimeApi {
-    pub(super) fn start() -> anyhow::Result<Self> {
+    pub fn start() -> anyhow::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let address = listener.local_addr()?;
         let (ask, asked) = mpsc::channel();
@@ -31,12 +31,12 @@ impl RuntimeApi {
         Ok(Self { address, asked })
     }
 
-    pub(super) const fn address(&self) -> SocketAddr {
+    pub const fn address(&self) -> SocketAddr {
         self.address
     }
 
     /// When the function asked for work; none if it does not within `limit`.
-    pub(super) fn asked_for_work(&self, limit: Duration) -> Option<Instant> {
+    pub fn asked_for_work(&self, limit: Duration) -> Option<Instant> {
         self.asked.recv_timeout(limit).ok()
     }
 }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context;
 use fs_err::{self as fs, File};
 
-use crate::process;
+use sn17_installer::process;
 
 /// A server answers within this after its start, on a machine that is busy.
 const READY_WITHIN: Duration = Duration::from_secs(180);
@@ -23,7 +23,7 @@ const ASK_LIMIT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 #[derive(Debug)]
-pub(crate) struct Background {
+pub struct Background {
     /// Holds the process id.
     file: PathBuf,
     /// What the process's command line holds: a process id may belong to somebody else by now.
@@ -32,13 +32,13 @@ pub(crate) struct Background {
 
 impl Background {
     /// The program that `NAME.pid` in `folder` knows.
-    pub(crate) fn new(folder: &Path, name: &str, sign: &'static str) -> Self {
+    pub fn new(folder: &Path, name: &str, sign: &'static str) -> Self {
         Self { file: folder.join(format!("{name}.pid")), sign }
     }
 
     /// Starts a server in a process group of its own, with both outputs in a file beside the one of its process id, and
     /// waits until it answers a GET with 200.
-    pub(crate) fn start(&self, command: &mut Command, address: SocketAddr, path: &str) -> anyhow::Result<()> {
+    pub fn start(&self, command: &mut Command, address: SocketAddr, path: &str) -> anyhow::Result<()> {
         let log = self.log();
         let output = File::create(&log)?;
         let errors = output.try_clone()?;
@@ -66,18 +66,18 @@ impl Background {
     }
 
     /// Its process id, if it runs.
-    pub(crate) fn running(&self) -> anyhow::Result<Option<u32>> {
+    pub fn running(&self) -> anyhow::Result<Option<u32>> {
         let Ok(text) = fs::read_to_string(&self.file) else { return Ok(None) };
         let Ok(pid) = text.trim().parse() else { return Ok(None) };
         Ok(self.is_running(pid)?.then_some(pid))
     }
 
-    pub(crate) fn log(&self) -> PathBuf {
+    pub fn log(&self) -> PathBuf {
         self.file.with_extension("log")
     }
 
     /// Ends it and whatever it has started; whether it ran.
-    pub(crate) fn stop(&self) -> anyhow::Result<bool> {
+    pub fn stop(&self) -> anyhow::Result<bool> {
         let Some(pid) = self.running()? else {
             let _ = fs::remove_file(&self.file);
             return Ok(false);

@@ -8,12 +8,11 @@ use anyhow::Context;
 use fs_err as fs;
 use sn17_deploy::account::Variables;
 
-use super::background::Background;
-use crate::tools::environment::Environment;
-use crate::workspace::Workspace;
+use crate::background::Background;
+use sn17_installer::environment::Environment;
 
 /// The engines' versions: what is known of them was found out with these.
-pub(super) const MINISTACK: Environment = Environment {
+pub const MINISTACK: Environment = Environment {
     name: "ministack",
     recipe: &[&[
         "install",
@@ -26,15 +25,15 @@ pub(super) const MINISTACK: Environment = Environment {
 };
 
 /// Where everything is said to be.
-pub(super) const REGION: &str = "us-east-1";
+pub const REGION: &str = "us-east-1";
 /// The account's own key, which may do everything. The engine takes any; with one that is no account's number it takes its default account.
-pub(super) const KEY: &str = "test";
+pub const KEY: &str = "test";
 /// The file beside the engine's log that gets what the functions log.
-pub(super) const FUNCTIONS_LOG: &str = "functions.log";
+pub const FUNCTIONS_LOG: &str = "functions.log";
 
 #[derive(Debug)]
-pub(crate) struct Engine {
-    pub(super) address: SocketAddr,
+pub struct Engine {
+    pub address: SocketAddr,
     /// Runs ministack.
     python: PathBuf,
     /// Its start.
@@ -45,10 +44,10 @@ pub(crate) struct Engine {
 
 impl Engine {
     /// Installs the engines if need be.
-    pub(super) fn prepare(workspace: &Workspace, folder: &Path) -> anyhow::Result<Self> {
+    pub fn prepare(repository: &Path, folder: &Path) -> anyhow::Result<Self> {
         Ok(Self {
             python: MINISTACK.programs()?.join("python"),
-            script: workspace.root.join("tools/aws-emulator/aws_engine.py"),
+            script: repository.join("tools/aws-emulator/aws_engine.py"),
             // After the installation, during which another program could take it.
             address: free_address()?,
             temporary: folder.join("temporary"),
@@ -56,12 +55,12 @@ impl Engine {
     }
 
     /// Where the SDKs find it.
-    pub(super) fn endpoint(&self) -> String {
+    pub fn endpoint(&self) -> String {
         format!("http://{}", self.address)
     }
 
     /// Starts ministack with further variables, which functions inherit, and waits until it answers.
-    pub(super) fn start(&self, background: &Background, variables: &[(&str, &str)]) -> anyhow::Result<()> {
+    pub fn start(&self, background: &Background, variables: &[(&str, &str)]) -> anyhow::Result<()> {
         if self.temporary.exists() {
             fs::remove_dir_all(&self.temporary)?;
         }
@@ -107,7 +106,7 @@ fn access(endpoint: &str) -> [(&'static str, &str); 6] {
 }
 
 /// The same for tools that run in the caller's environment: nothing is left there that leads to a real account.
-pub(super) fn variables(endpoint: &str) -> Variables {
+pub fn variables(endpoint: &str) -> Variables {
     let names = std::env::vars_os().filter_map(|(name, _)| name.into_string().ok());
     let removed = names.filter(|name| name.starts_with("AWS_")).map(|name| (name, None));
     let others = [
@@ -121,7 +120,7 @@ pub(super) fn variables(endpoint: &str) -> Variables {
 }
 
 /// An address of this machine alone that nobody listens on.
-pub(crate) fn free_address() -> anyhow::Result<SocketAddr> {
+pub fn free_address() -> anyhow::Result<SocketAddr> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("cannot listen on this machine")?;
     listener.local_addr().context("cannot tell an address")
 }
