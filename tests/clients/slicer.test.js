@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { test } from "node:test";
 import { PROGRAM, skip } from "../page/two-miners.js";
 
@@ -15,24 +15,31 @@ const LAYER_MM = 0.2;
 /** Less is a dot, which comes loose. */
 const AREA_MIN_MM2 = 30;
 
-const lacking =
-    (!slicer && "PrusaSlicer is large; --full does it") ||
-    (!existsSync(OBJECTS) && "SN17_FIXTURES is not set");
+const lacking = !slicer && "PrusaSlicer is large; --full does it";
 
 test("the first layer of each print is its base", { skip: skip || lacking }, (context) => {
     const folder = mkdtempSync(join(tmpdir(), "sn17-slicer-"));
     context.after(() => rmSync(folder, { recursive: true }));
     const [stl, gcode] = [join(folder, "a.stl"), join(folder, "a.gcode")];
     const settings = `--export-gcode --first-layer-height ${LAYER_MM} --skirts 0 --fill-density 0 --use-volumetric-e --retract-length 0`;
-    const tooSmall = NAMES.filter((name) => {
-        execFileSync(PROGRAM, ["spz", "mesh", join(OBJECTS, `${name}.spz`), stl]);
+    const samples = existsSync(OBJECTS) ? NAMES.map((name) => join(OBJECTS, `${name}.spz`)) : [];
+    const tooSmall = [ownChair(folder), ...samples].filter((file) => {
+        execFileSync(PROGRAM, ["spz", "mesh", file, stl]);
         execFileSync(slicer, [...settings.split(" "), "--datadir", folder, "--output", gcode, stl]);
         const area = extruded(readFileSync(gcode, "utf8").split(";LAYER_CHANGE")[1] ?? "") / LAYER_MM;
-        context.diagnostic(`${name}: ${area.toFixed(0)} mm²`);
+        context.diagnostic(`${basename(file)}: ${area.toFixed(0)} mm²`);
         return area < AREA_MIN_MM2;
     });
     assert.deepEqual(tooSmall, []);
 });
+
+/** @param {string} folder */
+function ownChair(folder) {
+    writeFileSync(join(folder, "prompts.txt"), "a wooden chair");
+    const bench = "bench --generator builtin:procedural --prompts prompts.txt --models synthetic -o report";
+    execFileSync(PROGRAM, bench.split(" "), { cwd: folder });
+    return join(folder, "report/objects/0001.spz");
+}
 
 /** In mm³. The count starts anew after each `G92`. @param {string} layer */
 function extruded(layer) {

@@ -182,12 +182,7 @@ async fn a_node_may_be_down_at_the_start() {
 
 #[tokio::test]
 async fn the_recorded_metagraph_is_applied() {
-    let Some(folder) = std::env::var_os("SN17_FIXTURES") else {
-        eprintln!("skipped: SN17_FIXTURES is not set");
-        return;
-    };
-    let path = std::path::Path::new(&folder).join("bittensor/chain.json");
-    let recording: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+    let recording = sn17_fixtures::bittensor("chain.json");
     let bytes = |text: &Value| {
         let digits = text.as_str().unwrap().trim_start_matches("0x");
         let pairs = (0..digits.len()).step_by(2).map(|at| u8::from_str_radix(&digits[at..at + 2], 16));

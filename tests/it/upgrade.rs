@@ -7,7 +7,6 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -68,13 +67,13 @@ const FORMAT_6: Release = Release {
 
 #[tokio::test]
 async fn tk_1_a_data_folder_of_format_6_is_served() {
-    let Some(mut server) = stopped_over(&FORMAT_6).await else { return };
+    let mut server = stopped_over(&FORMAT_6).await;
     assert_format_6_is_served(&mut server).await;
 }
 
 #[tokio::test]
 async fn tk_1_a_backup_of_format_6_is_restored() {
-    let Some(mut server) = stopped_over(&FORMAT_6).await else { return };
+    let mut server = stopped_over(&FORMAT_6).await;
     let (data, backup) = (server.data(), server.data().with_file_name("backup"));
     fs::remove_dir_all(&data).unwrap();
     assert!(binary::stdout(&["restore", backup.to_str().unwrap(), "--dry-run"]).contains("is whole"));
@@ -90,7 +89,7 @@ async fn tk_1_the_data_folder_of_803c31f_is_served() {
     );
     let release =
         Release { commit: "803c31f", format: 6, api_key: "e1383139-fac0-4af8-a88d-0127f3bd0da0", finished };
-    let Some(mut server) = stopped_over(&release).await else { return };
+    let mut server = stopped_over(&release).await;
     server.restart().await;
     let added = server.add_task("a robot that moves house").await;
     server.restart().await;
@@ -101,7 +100,7 @@ async fn tk_1_the_data_folder_of_803c31f_is_served() {
 /// That release did not count them.
 #[tokio::test]
 async fn tk_1_a_data_folder_of_format_6_misses_the_commits_of_its_journal() {
-    let Some(server) = stopped_over(&FORMAT_6).await else { return };
+    let server = stopped_over(&FORMAT_6).await;
     let (data, backup) = (server.data(), server.data().with_file_name("monday"));
     let back_up = ["backup", backup.to_str().unwrap(), "--data", data.to_str().unwrap()];
     let journal = data.join("ledger/0.jnl");
@@ -126,28 +125,21 @@ async fn assert_format_6_is_served(server: &mut Server) {
     assert_eq!(server.get("/duels").await.json()["duels"][0]["timestamp_nonce"], 1_798_332_468);
 }
 
-/// A killed network whose data folder is that of the release. None without the archives.
-async fn stopped_over(release: &Release) -> Option<Server> {
-    let Some(fixtures) = std::env::var_os("SN17_FIXTURES") else {
-        eprintln!("skipped: SN17_FIXTURES is not set");
-        return None;
-    };
+/// A killed network whose data folder is that of the release.
+async fn stopped_over(release: &Release) -> Server {
     let arguments = ["--no-worker", "--rate-limits", "none"].map(str::to_owned).to_vec();
     let mut server =
         Server::start(Setup { policy: serde_json::json!({}), arguments, ..Setup::spawned() }).await;
     server.kill();
     let data = server.data();
     fs::remove_dir_all(&data).unwrap();
-    unpack(
-        &Path::new(&fixtures).join(format!("released/{}.tar.zst", release.commit)),
-        data.parent().unwrap(),
-    );
+    sn17_fixtures::unpack_released(release.commit, data.parent().unwrap());
     server.api_key = release.api_key.to_owned();
-    Some(server)
+    server
 }
 
 async fn upgrade(release: Release) {
-    let Some(mut server) = stopped_over(&release).await else { return };
+    let mut server = stopped_over(&release).await;
     let old = std::env::var_os("SN17_RELEASED").map(|folder| Path::new(&folder).join(release.commit));
     let data = server.data();
     let clients = Clients::start(&server);
@@ -242,13 +234,6 @@ async fn until(is_so: impl Fn() -> bool) {
         assert!(started.elapsed() < WITHIN, "it does not come to that");
         tokio::time::sleep(Duration::from_millis(1)).await;
     }
-}
-
-/// Files get new times, since old blobs are swept.
-fn unpack(archive: &Path, folder: &Path) {
-    let mut tar = Command::new("tar").arg("-xmoC").arg(folder).stdin(Stdio::piped()).spawn().unwrap();
-    zstd::stream::copy_decode(fs::File::open(archive).unwrap(), tar.stdin.take().unwrap()).unwrap();
-    assert!(tar.wait().unwrap().success());
 }
 
 fn files(folder: &Path) -> BTreeMap<PathBuf, Vec<u8>> {

@@ -47,10 +47,6 @@ def run_embedded(runner: Runner, binary: str, fixtures: Path | None) -> None:
     with tempfile.TemporaryDirectory(prefix="sn17-python-") as folder:
         server = process(binary, Path(folder), simulate=True, policy={"on_demand": {"hold_secs": 1}})
         run_with_server(runner, scenarios.ON_DEMAND, server, Path(folder), fixtures)
-    if fixtures is None:
-        for test in scenarios.SCORED:
-            runner.ignore(test.__name__, "SN17_FIXTURES is not set")
-        return
     with tempfile.TemporaryDirectory(prefix="sn17-python-") as folder:
         server = process(binary, Path(folder), simulate=False)
         run_with_server(runner, scenarios.SCORED, server, Path(folder), fixtures)

@@ -2,6 +2,8 @@
 
 import asyncio
 import base64
+import subprocess
+import tempfile
 import time
 from math import isclose
 from pathlib import Path
@@ -313,9 +315,20 @@ async def image_task_goes_from_client_to_client(network: Network) -> None:
     assert server.result(key, task) == SPLAT
 
 
+def robot(network: Network) -> bytes:
+    """The original's sample, or else a procedural robot."""
+    if network.fixtures is not None:
+        return (network.fixtures / ROBOCOP_FILE).read_bytes()
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "prompts.txt").write_text("a robot")
+        bench = "bench --generator builtin:procedural --prompts prompts.txt --models synthetic --out report"
+        subprocess.run([network.server.binary, *bench.split()], cwd=folder, check=True, capture_output=True)
+        return Path(folder, "report/objects/0001.spz").read_bytes()
+
+
 async def robocop_is_scored_within_the_timeout(network: Network) -> None:
     server, one = network.server, network.miner()
-    splat = (network.fixtures / ROBOCOP_FILE).read_bytes()
+    splat = robot(network)
     key = server.api_key()
     task = server.ask_in_words(key, ROBOCOP_PROMPT)
     asked_for = []
@@ -339,7 +352,7 @@ async def robocop_is_scored_within_the_timeout(network: Network) -> None:
 
 async def splat_that_breaks_off_is_refused(network: Network) -> None:
     one = network.miner()
-    splat = (network.fixtures / ROBOCOP_FILE).read_bytes()
+    splat = robot(network)
     _, answer, assigned = await pull_and_submit(one, splat[: len(splat) // 2])
     assert_success(answer, "Rejected: ")
     assert answer.feedback.validation_failed is True

@@ -295,6 +295,7 @@ const RULES: &[Rule] = &[
     Rule { package: "sn17-tests", reach: Reach::Anything, banned: ANYTHING },
     Rule { package: "sn17-bench", reach: Reach::Anything, banned: ANYTHING },
     Rule { package: "sn17-faults", reach: Reach::Anything, banned: ANYTHING },
+    Rule { package: "sn17-fixtures", reach: Reach::Only(&[]), banned: ANYTHING },
     Rule { package: "sn17-fuzz", reach: Reach::Anything, banned: ANYTHING },
     Rule { package: "sn17-golden", reach: Reach::Anything, banned: ANYTHING },
     // It answers out of storage keys that it does not make itself.

@@ -62,8 +62,7 @@ impl Client {
 
 #[test]
 fn a_released_folder_moves_to_a_stack_and_back_though_each_step_is_killed() {
-    let Some(operator) =
-        Operator::of("moved", "us-west-2").and_then(|operator| operator.with_released("803c31f"))
+    let Some(operator) = Operator::of("moved", "us-west-2").map(|operator| operator.with_released("803c31f"))
     else {
         return;
     };
@@ -110,7 +109,7 @@ fn a_released_folder_moves_to_a_stack_and_back_though_each_step_is_killed() {
 #[test]
 fn the_released_table_is_backed_up_for_serve_and_a_deleted_file_comes_back() {
     let Some(operator) =
-        Operator::of("released", "eu-central-1").and_then(|operator| operator.with_released("803c31f-aws"))
+        Operator::of("released", "eu-central-1").map(|operator| operator.with_released("803c31f-aws"))
     else {
         return;
     };

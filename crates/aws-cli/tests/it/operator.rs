@@ -1,7 +1,7 @@
 //! Somebody with the release's programs, an empty folder and the emulator's credentials.
 
 use std::io::{BufRead, BufReader};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use serde_json::json;
@@ -35,17 +35,9 @@ impl Operator {
     }
 
     /// The same with the files of a release in the folder.
-    pub(crate) fn with_released(self, name: &str) -> Option<Self> {
-        let Some(fixtures) = std::env::var_os("SN17_FIXTURES") else {
-            eprintln!("skipped: SN17_FIXTURES is not set");
-            return None;
-        };
-        let file =
-            std::fs::File::open(Path::new(&fixtures).join(format!("released/{name}.tar.zst"))).unwrap();
-        let mut archive = tar::Archive::new(zstd::Decoder::new(file).unwrap());
-        archive.set_preserve_mtime(false);
-        archive.unpack(&self.home).unwrap();
-        Some(self)
+    pub(crate) fn with_released(self, name: &str) -> Self {
+        sn17_fixtures::unpack_released(name, self.home.path());
+        self
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {

@@ -1,6 +1,6 @@
 //! The table and the bucket that a release has written, served by this version.
 
-use std::fs::{self, File};
+use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -34,13 +34,8 @@ const NOW: UnixMs = UnixMs(1_798_510_720_000);
 
 #[tokio::test]
 async fn the_table_of_803c31f_opens_whole() {
-    let Some(fixtures) = std::env::var_os("SN17_FIXTURES") else {
-        eprintln!("skipped: SN17_FIXTURES is not set");
-        return;
-    };
     let (root, s3) = (tempfile::tempdir().unwrap(), Strict::start().await);
-    let archive = File::open(Path::new(&fixtures).join("released/803c31f-aws.tar.zst")).unwrap();
-    tar::Archive::new(zstd::Decoder::new(archive).unwrap()).unpack(&root).unwrap();
+    sn17_fixtures::unpack_released("803c31f-aws", root.path());
     let router = loaded(root.path(), &s3).await;
     let get = async |path: &str| send(&router, Request::get(path), Vec::new()).await;
 

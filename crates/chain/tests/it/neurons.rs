@@ -11,7 +11,7 @@ use crate::fixtures;
 
 #[test]
 fn the_recorded_sample_decodes_as_by_another_implementation() {
-    let Some(recording) = fixtures::chain() else { return };
+    let recording = fixtures::chain();
     let neurons = decode(&fixtures::bytes(&recording["neurons_lite_vec_scale_hex"]), 17).unwrap();
     let expected = recording["neurons_lite_expected"].as_array().unwrap();
     assert_eq!(neurons.len(), expected.len());

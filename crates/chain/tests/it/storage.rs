@@ -6,7 +6,7 @@ use crate::fixtures;
 
 #[test]
 fn the_prefixes_are_the_recorded_ones() {
-    let Some(recording) = fixtures::chain() else { return };
+    let recording = fixtures::chain();
     let prefixes = recording["storage_prefix"].as_object().unwrap();
     assert!(prefixes.len() >= 12);
     for (name, prefix) in prefixes {
@@ -16,7 +16,7 @@ fn the_prefixes_are_the_recorded_ones() {
 
 #[test]
 fn the_keys_are_the_recorded_ones() {
-    let Some(recording) = fixtures::chain() else { return };
+    let recording = fixtures::chain();
     let keys = &recording["keys_netuid17"];
     let recorded = |name: &str| fixtures::bytes(&keys[name]);
     assert_eq!(storage::hotkey_at(17, 0), recorded("Keys(17,0)"));

@@ -370,13 +370,8 @@ async fn a_body_of_unannounced_length_is_counted() {
 
 #[tokio::test]
 async fn recorded_requests_of_real_miners_are_served() {
-    let Some(folder) = std::env::var_os("SN17_FIXTURES") else {
-        eprintln!("skipped: SN17_FIXTURES is not set");
-        return;
-    };
     for version in ["7.4.0", "8.5.2", "9.9.0", "9.12.2", "10.5.0"] {
-        let path = std::path::Path::new(&folder).join(format!("bittensor/pull-request-bt{version}.json"));
-        let recorded: serde_json::Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+        let recorded = sn17_fixtures::bittensor(&format!("pull-request-bt{version}.json"));
         let (headers, body) = recording(&recorded);
         let nonce = headers.iter().find(|(name, _)| name == "bt_header_dendrite_nonce").unwrap().1.clone();
         let sent_ms = nonce.parse::<u64>().unwrap() / 1_000_000;

@@ -1,8 +1,5 @@
 //! Data folders that released versions have written, opened by this one.
 
-use std::fs::File;
-use std::path::Path;
-use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use axum::body::Body;
@@ -32,20 +29,10 @@ const OPEN: &str = "01a2922e-9c0c-70b2-8e66-0ccde20c07c4";
 /// When it had been stopped, in Unix milliseconds. What it stored does not last for ever.
 const STOPPED_MS: u64 = 1_797_748_920_000;
 
-/// Unpacks an archive with new file times.
-fn unpack(archive: &Path, folder: &Path) {
-    let mut command = Command::new("tar");
-    command.arg("-xmC").arg(folder).stdin(Stdio::piped());
-    let mut tar = command.spawn().unwrap();
-    zstd::stream::copy_decode(File::open(archive).unwrap(), tar.stdin.take().unwrap()).unwrap();
-    assert!(tar.wait().unwrap().success());
-}
-
-/// The network of a released data folder, when it had been stopped, and its unpacked files. None without the archives.
-async fn open(archive: &str, key: &str, stopped_ms: u64) -> Option<(World, TempDir)> {
-    let fixtures = std::env::var_os("SN17_FIXTURES")?;
+/// The network of a released data folder, when it had been stopped, and its unpacked files.
+async fn open(release: &str, key: &str, stopped_ms: u64) -> (World, TempDir) {
     let root = tempfile::tempdir().unwrap();
-    unpack(&Path::new(&fixtures).join("released").join(archive), root.path());
+    sn17_fixtures::unpack_released(release, root.path());
     let read = |file: &str| std::fs::read_to_string(root.path().join(file)).unwrap();
 
     let (now, clock) = clock_at(stopped_ms);
@@ -59,15 +46,12 @@ async fn open(archive: &str, key: &str, stopped_ms: u64) -> Option<(World, TempD
     let validator = ss58::decode(read("data/validator-hotkey").trim()).unwrap();
     let secret = hex::decode(read("data/api-key-secret").trim()).unwrap().try_into().unwrap();
     let app = App::new(ports, host(clock), policy, validator, KeySecret(secret), PromptBook::default());
-    Some((World::of(app, options(), key.to_owned(), store, now), root))
+    (World::of(app, options(), key.to_owned(), store, now), root)
 }
 
 #[tokio::test]
 async fn a_data_folder_of_format_2_opens_whole() {
-    let Some((world, root)) = open("b20ec55.tar.zst", KEY, STOPPED_MS).await else {
-        eprintln!("skipped: SN17_FIXTURES is not set");
-        return;
-    };
+    let (world, root) = open("b20ec55", KEY, STOPPED_MS).await;
     for (task, hash) in FINISHED {
         let status = world.get(&format!("/get_status?id={task}")).await;
         assert_eq!((status.status, &status.json()["status"]), (200, &json!("Success")));
@@ -104,10 +88,7 @@ async fn a_data_folder_of_format_2_opens_whole() {
 #[tokio::test]
 async fn a_data_folder_of_format_4_opens_whole() {
     let (key, stopped_ms) = ("608f954a-e599-4d90-a183-971645dbfd5d", 1_797_947_390_000);
-    let Some((world, _root)) = open("cd46578.tar.zst", key, stopped_ms).await else {
-        eprintln!("skipped: SN17_FIXTURES is not set");
-        return;
-    };
+    let (world, _root) = open("cd46578", key, stopped_ms).await;
     for (task, hash) in [
         (
             "01a29e01-ce93-7dfa-9e1b-11cc323290e5",
@@ -155,10 +136,7 @@ async fn a_data_folder_of_format_4_opens_whole() {
 #[tokio::test]
 async fn a_data_folder_of_format_6_opens_whole() {
     let (key, stopped_ms) = ("a1f0b3aa-3792-41eb-b76a-dbb7e0dbef67", 1_798_332_750_000);
-    let Some((world, _root)) = open("201e722.tar.zst", key, stopped_ms).await else {
-        eprintln!("skipped: SN17_FIXTURES is not set");
-        return;
-    };
+    let (world, _root) = open("201e722", key, stopped_ms).await;
     let kept = world.get("/v1/tasks/01a2b4f6-24d5-7475-9866-57e5b00290be").await.json();
     assert_eq!(
         (&kept["status"], &kept["seed"], &kept["kept"]),
@@ -182,10 +160,7 @@ async fn a_data_folder_of_format_6_opens_whole() {
 #[tokio::test]
 async fn the_data_folder_of_803c31f_opens_whole() {
     let (key, stopped_ms) = ("e1383139-fac0-4af8-a88d-0127f3bd0da0", 1_798_508_725_000);
-    let Some((world, _root)) = open("803c31f.tar.zst", key, stopped_ms).await else {
-        eprintln!("skipped: SN17_FIXTURES is not set");
-        return;
-    };
+    let (world, _root) = open("803c31f", key, stopped_ms).await;
     let kept = world.get("/v1/tasks/01a2bf77-19b2-729e-839d-6afd9237ae02").await.json();
     assert_eq!((&kept["prompt"], &kept["kept"]), (&json!("a green cactus"), &json!(true)));
     let open = world.get("/v1/tasks/01a2bf78-463f-7c11-9a33-41cfe14329b4").await.json();

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Limits, Splats, decode};
 
 /// Path of a sample file, or `None` after saying that the test is skipped.
@@ -16,4 +17,15 @@ pub(crate) fn path(name: &str) -> Option<PathBuf> {
 pub(crate) fn splats(name: &str) -> Option<Splats> {
     let bytes = std::fs::read(path(name)?).unwrap();
     Some(decode(&bytes, &Limits::default()).unwrap())
+}
+
+/// The generated objects by their names; none without the sample files.
+pub(crate) fn generated() -> impl Iterator<Item = (&'static str, Splats)> {
+    let names = ["hamburger.ply", "robocop with hammer in one hand.spz"].into_iter();
+    names.filter(|_| std::env::var_os("SN17_FIXTURES").is_some()).map(|name| (name, splats(name).unwrap()))
+}
+
+/// An object of our own, then the generated ones.
+pub(crate) fn objects() -> impl Iterator<Item = (&'static str, Splats)> {
+    std::iter::once(("our hamburger", object("a hamburger", Quality::Intact, 1))).chain(generated())
 }

@@ -37,13 +37,12 @@ fn hamburger_matches_the_original_picture_on_a_device_too() {
 
 #[test]
 fn first_and_last_judge_view_are_the_same_picture() {
-    let Some(splats) = fixtures::splats("hamburger.ply") else {
-        return;
-    };
-    let scene = normalise(&splats, BBOX_DEFAULT).unwrap();
-    let frames = render_views(&scene, &scoring_views(), &RenderBudget::default()).unwrap();
-    assert_eq!(frames[0], frames[15], "0° and 360°");
-    assert_ne!(frames[0], frames[1], "0° and 24°");
+    for (_, splats) in fixtures::objects().take(2) {
+        let scene = normalise(&splats, BBOX_DEFAULT).unwrap();
+        let frames = render_views(&scene, &scoring_views(), &RenderBudget::default()).unwrap();
+        assert_eq!(frames[0], frames[15], "0° and 360°");
+        assert_ne!(frames[0], frames[1], "0° and 24°");
+    }
 }
 
 struct Difference {

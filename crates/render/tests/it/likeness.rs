@@ -88,11 +88,9 @@ fn copies_are_found() {
 fn noise_is_told_from_another_shape() {
     let mut names: Vec<String> = OBJECTS.iter().map(ToString::to_string).collect();
     let mut objects: Vec<Splats> = OBJECTS.iter().map(|prompt| object(prompt, Quality::Intact, 1)).collect();
-    for name in ["hamburger.ply", "robocop with hammer in one hand.spz"] {
-        if let Some(splats) = fixtures::splats(name) {
-            names.push(name.to_owned());
-            objects.push(splats);
-        }
+    for (name, splats) in fixtures::generated() {
+        names.push(name.to_owned());
+        objects.push(splats);
     }
     let likenesses: Vec<Likeness> = objects.iter().map(likeness).collect();
     let (mut most, mut nearest) = ((0.0, String::new()), (64, String::new()));

@@ -66,8 +66,7 @@ fn real_splats_need_a_tenth_of_the_budget() {
         overdraw_max: overdraw_max / 10,
         ..RenderBudget::default()
     };
-    for name in ["hamburger.ply", "robocop with hammer in one hand.spz"] {
-        let Some(splats) = fixtures::splats(name) else { return };
+    for (name, splats) in fixtures::objects() {
         let scene = normalise(&splats, BBOX_DEFAULT).unwrap();
         for camera in &scoring_views()[..4] {
             assert_eq!(render(&scene, camera, WHITE, &budget).err(), None, "{name}");

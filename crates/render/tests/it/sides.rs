@@ -48,10 +48,7 @@ fn colours_and_emptiness_do_not_matter() {
 
 #[test]
 fn sample_objects_are_deep() {
-    for name in ["hamburger.ply", "robocop with hammer in one hand.spz"] {
-        let Some(splats) = fixtures::splats(name) else {
-            return;
-        };
+    for (name, splats) in fixtures::objects() {
         let full = normalise(&splats, BBOX_DEFAULT).unwrap();
         let (whole, half) = (depth(&full), depth(&front_half(&full)));
         eprintln!("{name}: whole {whole:.3}, half {half:.3}");

@@ -203,14 +203,13 @@ fn the_budget_is_that_of_the_reference_and_the_next_scene_is_sound() {
     assert!(psnr_db(&views, &CpuRenderer.views(scene, &cameras, WHITE, &default).unwrap()) >= 70.0);
 }
 
-/// Two views of one here, every view of both with `SN17_FULL=1`.
+/// Two views of two objects here, every view of all with `SN17_FULL=1`.
 #[test]
 fn real_splats_look_as_they_do_by_the_reference() {
     let Some(mut device) = renderer() else { return };
     let is_full = std::env::var_os("SN17_FULL").is_some();
-    let (samples, views) = if is_full { (2, 16) } else { (1, 2) };
-    for name in ["hamburger.ply", "robocop with hammer in one hand.spz"].into_iter().take(samples) {
-        let Some(splats) = fixtures::splats(name) else { return };
+    let (samples, views) = if is_full { (3, 16) } else { (2, 2) };
+    for (name, splats) in fixtures::objects().take(samples) {
         let scene = normalise(&splats, BBOX_DEFAULT).unwrap();
         let cameras = &scoring_views()[..views];
         let budget = RenderBudget::default();

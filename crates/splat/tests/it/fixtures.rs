@@ -1,8 +1,9 @@
-//! The two sample splats of the original network, when they are at hand.
+//! Whole objects: one of our own, and the two samples of the original network when they are at hand.
 
 use std::fs;
 use std::path::PathBuf;
 
+use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{
     Container, Format, Limits, SplatError, Splats, SpzDialect, decode, encode_ply, encode_spz, inspect,
 };
@@ -16,8 +17,22 @@ fn fixture(name: &str) -> Option<Vec<u8>> {
     Some(fs::read(PathBuf::from(folder).join(name)).expect("the fixture can be read"))
 }
 
+const ROBOCOP: &str = "robocop with hammer in one hand.spz";
+
 fn robocop() -> Option<Vec<u8>> {
-    fixture("robocop with hammer in one hand.spz")
+    fixture(ROBOCOP)
+}
+
+/// A file of our own in the sample's format, then the sample if it is at hand; each with its number of splats.
+fn ours_and(sample: &str, count: usize) -> impl Iterator<Item = (Vec<u8>, usize)> {
+    let splats = object("a red wooden robot", Quality::Intact, 1);
+    let ours = if sample.ends_with(".ply") {
+        encode_ply(&splats)
+    } else {
+        encode_spz(&splats, SpzDialect::Network, 1)
+    };
+    let sample = std::env::var_os("SN17_FIXTURES").and_then(|_| fixture(sample));
+    std::iter::once((ours.expect("encodes"), splats.len())).chain(sample.map(|bytes| (bytes, count)))
 }
 
 #[track_caller]
@@ -46,50 +61,53 @@ fn robocop_decodes_to_the_originals_values() {
 }
 
 #[test]
-fn robocops_header_is_known_from_its_first_block() {
-    let Some(bytes) = robocop() else { return };
-    let info = inspect(&bytes[..(128 << 10) + 32]).expect("inspects");
-    assert_eq!(info.format, Format::Spz(Container::Network));
-    assert_eq!((info.version, info.splats, info.fractional_bits), (2, 267_776, 12));
-    assert_eq!(info.packed_bytes, 19 * 267_776);
-    assert_eq!(info.decoded_bytes, 56 * 267_776);
+fn a_header_is_known_from_the_first_block() {
+    for (bytes, count) in ours_and(ROBOCOP, 267_776) {
+        let count = count as u64;
+        let info = inspect(&bytes[..(128 << 10) + 32]).expect("inspects");
+        assert_eq!(info.format, Format::Spz(Container::Network));
+        assert_eq!((info.version, info.splats, info.fractional_bits), (2, count, 12));
+        assert_eq!(info.packed_bytes, 19 * count);
+        assert_eq!(info.decoded_bytes, 56 * count);
+    }
 }
 
 #[test]
-fn robocop_is_stable_after_one_cycle() {
-    let Some(bytes) = robocop() else { return };
-    let original = zstd::bulk::decompress(&bytes, 6 << 20).expect("inflates");
-    assert_eq!(original.len(), 16 + 19 * 267_776);
-    let first = unpacked(&decode(&bytes, &Limits::default()).expect("decodes"));
-    assert!(first[..16] == original[..16], "the same header");
-    let again = encode_spz(&decode(&bytes, &Limits::default()).expect("decodes"), SpzDialect::Network, 1)
-        .expect("encodes");
-    let second = unpacked(&decode(&again, &Limits::default()).expect("decodes"));
-    assert!(first == second, "decode and encode of a re-encoded file change nothing");
+fn a_file_is_stable_after_one_cycle() {
+    for (bytes, count) in ours_and(ROBOCOP, 267_776) {
+        let original = zstd::bulk::decompress(&bytes, 6 << 20).expect("inflates");
+        assert_eq!(original.len(), 16 + 19 * count);
+        let first = unpacked(&decode(&bytes, &Limits::default()).expect("decodes"));
+        assert!(first[..16] == original[..16], "the same header");
+        let again = encode_spz(&decode(&bytes, &Limits::default()).expect("decodes"), SpzDialect::Network, 1)
+            .expect("encodes");
+        let second = unpacked(&decode(&again, &Limits::default()).expect("decodes"));
+        assert!(first == second, "decode and encode of a re-encoded file change nothing");
+    }
 }
 
 #[test]
-fn robocop_becomes_a_ply_of_the_known_size() {
-    let Some(bytes) = robocop() else { return };
-    let splats = decode(&bytes, &Limits::default()).expect("decodes");
-    let ply = encode_ply(&splats).expect("encodes");
-    assert_eq!(ply.len(), 14_995_818);
-    assert!(decode(&ply, &Limits::default()).expect("decodes") == splats, "PLY keeps every bit");
+fn a_file_becomes_a_ply_of_the_known_size() {
+    for (bytes, count) in ours_and(ROBOCOP, 267_776) {
+        let splats = decode(&bytes, &Limits::default()).expect("decodes");
+        let ply = encode_ply(&splats).expect("encodes");
+        assert_eq!(ply.len(), 356 + count.to_string().len() + 56 * count);
+        assert!(decode(&ply, &Limits::default()).expect("decodes") == splats, "PLY keeps every bit");
+    }
 }
 
 #[test]
-fn hamburger_survives_both_dialects() {
-    let Some(bytes) = fixture("hamburger.ply") else {
-        return;
-    };
-    let splats = decode(&bytes, &Limits::default()).expect("decodes");
-    assert_eq!(splats.len(), 52_709);
-    for dialect in [SpzDialect::Network, SpzDialect::NianticV3] {
-        let packed = encode_spz(&splats, dialect, dialect.default_level()).expect("encodes");
-        let back = decode(&packed, &Limits::default()).expect("decodes");
-        for (before, after) in splats.positions.iter().zip(&back.positions) {
-            for (before, after) in before.iter().zip(after) {
-                assert!((before - after).abs() <= 0.5 / 4096.0, "{before} became {after} in {dialect:?}");
+fn a_ply_survives_both_dialects() {
+    for (bytes, count) in ours_and("hamburger.ply", 52_709) {
+        let splats = decode(&bytes, &Limits::default()).expect("decodes");
+        assert_eq!(splats.len(), count);
+        for dialect in [SpzDialect::Network, SpzDialect::NianticV3] {
+            let packed = encode_spz(&splats, dialect, dialect.default_level()).expect("encodes");
+            let back = decode(&packed, &Limits::default()).expect("decodes");
+            for (before, after) in splats.positions.iter().zip(&back.positions) {
+                for (before, after) in before.iter().zip(after) {
+                    assert!((before - after).abs() <= 0.5 / 4096.0, "{before} became {after} in {dialect:?}");
+                }
             }
         }
     }
@@ -97,7 +115,8 @@ fn hamburger_survives_both_dialects() {
 
 #[test]
 fn a_cut_sample_is_truncated() {
-    let Some(bytes) = robocop() else { return };
-    let half = decode(&bytes[..bytes.len() / 2], &Limits::default());
-    assert!(matches!(half, Err(SplatError::Truncated { .. })), "{half:?}");
+    for (bytes, _) in ours_and(ROBOCOP, 267_776) {
+        let half = decode(&bytes[..bytes.len() / 2], &Limits::default());
+        assert!(matches!(half, Err(SplatError::Truncated { .. })), "{half:?}");
+    }
 }

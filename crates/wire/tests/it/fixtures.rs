@@ -1,22 +1,11 @@
 //! Finds and reads the recordings.
 
-use std::path::PathBuf;
-
 use serde_json::Value;
 use sn17_core::Hotkey;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 
-/// A recording, or none (with one visible line) where there are no fixtures.
-pub(crate) fn load(name: &str) -> Option<Value> {
-    let Some(folder) = std::env::var_os("SN17_FIXTURES") else {
-        eprintln!("skipped: SN17_FIXTURES is not set");
-        return None;
-    };
-    let path = PathBuf::from(folder).join("bittensor").join(name);
-    let text = std::fs::read(&path).unwrap_or_else(|error| panic!("cannot read {}: {error}", path.display()));
-    Some(serde_json::from_slice(&text).unwrap())
-}
+pub(crate) use sn17_fixtures::bittensor as load;
 
 /// The validator that all recordings call.
 pub(crate) fn validator() -> Hotkey {
@@ -29,11 +18,11 @@ pub(crate) fn miner() -> Hotkey {
 }
 
 /// A signing key of the recordings.
-pub(crate) fn keypair(name: &str) -> Option<Keypair> {
-    let keys = load("test-keys.json")?;
+pub(crate) fn keypair(name: &str) -> Keypair {
+    let keys = load("test-keys.json");
     let seed =
         keys["keys"][name]["mini_secret_seed_hex"].as_str().unwrap().strip_prefix("0x").unwrap().to_owned();
-    Some(Keypair::from_mini_secret(&bytes(&seed)))
+    Keypair::from_mini_secret(&bytes(&seed))
 }
 
 pub(crate) fn bytes<const N: usize>(hex_text: &str) -> [u8; N] {

@@ -27,9 +27,7 @@ fn every_recorded_request_verifies() {
     for version in VERSIONS {
         for kind in ["pull", "submit-request-text", "submit-request-empty", "submit-request-image"] {
             let name = if kind == "pull" { "pull-request" } else { kind };
-            let Some(recording) = load(&format!("{name}-bt{version}.json")) else {
-                return;
-            };
+            let recording = load(&format!("{name}-bt{version}.json"));
             let headers = Headers::from_pairs(&recording["headers"]);
             let verified = verify(&headers, 1).unwrap_or_else(|error| panic!("{name} {version}: {error}"));
             assert_eq!(verified.hotkey(), miner());
@@ -165,9 +163,7 @@ const HAND_MADE: [(&str, i64, Expected); 38] = [
 #[test]
 fn au_1_au_2_every_hand_made_request_gets_its_answer() {
     for version in ["9.9.0", "10.5.0"] {
-        let Some(recording) = load(&format!("axon-reference-bt{version}.json")) else {
-            return;
-        };
+        let recording = load(&format!("axon-reference-bt{version}.json"));
         let cases = recording["cases"].as_object().unwrap();
         let mut walked = 0;
         for (name, case) in cases.iter().filter(|(name, _)| name.starts_with("raw_")) {
@@ -192,9 +188,7 @@ fn au_1_au_2_every_hand_made_request_gets_its_answer() {
 #[test]
 fn every_recorded_exchange_verifies() {
     for version in ["9.9.0", "10.5.0"] {
-        let Some(recording) = load(&format!("axon-reference-bt{version}.json")) else {
-            return;
-        };
+        let recording = load(&format!("axon-reference-bt{version}.json"));
         let mut walked = 0;
         for (name, case) in recording["cases"].as_object().unwrap() {
             let Some(request) = case["exchange"]["request"].as_object() else {
@@ -211,9 +205,7 @@ fn every_recorded_exchange_verifies() {
 /// Checks AU-1.
 #[test]
 fn sr25519_vectors_verify() {
-    let Some(vectors) = load("sr25519-vectors.json") else {
-        return;
-    };
+    let vectors = load("sr25519-vectors.json");
     let signer = ss58::decode(vectors["signer"].as_str().unwrap()).unwrap();
     for vector in vectors["vectors"].as_array().unwrap() {
         let text = vector["message_utf8_or_hex"].as_str().unwrap();
@@ -234,11 +226,9 @@ fn sr25519_vectors_verify() {
 
 #[test]
 fn mini_secrets_expand_to_the_wallets_keys() {
-    let Some(keys) = load("test-keys.json") else {
-        return;
-    };
+    let keys = load("test-keys.json");
     for (name, key) in keys["keys"].as_object().unwrap() {
-        let pair = keypair(name).unwrap();
+        let pair = keypair(name);
         let address = key["ss58"].as_str().unwrap();
         assert_eq!(pair.hotkey().0, bytes(key["public_key_hex"].as_str().unwrap()), "{name}");
         assert_eq!(ss58::encode(&pair.hotkey()), address);

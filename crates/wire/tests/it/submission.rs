@@ -42,9 +42,7 @@ fn scan(body: impl AsRef<[u8]>) -> Result<(SubmissionFields, Vec<u8>), ScanError
 fn every_recorded_submission_scans() {
     for version in ["7.4.0", "8.5.2", "9.9.0", "9.12.2", "10.5.0"] {
         for kind in ["text", "empty", "image"] {
-            let Some(recording) = load(&format!("submit-request-{kind}-bt{version}.json")) else {
-                return;
-            };
+            let recording = load(&format!("submit-request-{kind}-bt{version}.json"));
             let body = recording["body"].as_str().unwrap();
             let (fields, results) = scan(body).unwrap();
             let parsed: Value = serde_json::from_str(body).unwrap();

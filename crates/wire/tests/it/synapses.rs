@@ -100,9 +100,7 @@ fn a_submission_answer_strips_what_was_submitted_and_has_no_null_feedback() {
 
 #[test]
 fn our_bodies_have_the_keys_of_the_originals_in_their_order() {
-    let Some(recording) = load("axon-reference-bt9.9.0.json") else {
-        return;
-    };
+    let recording = load("axon-reference-bt9.9.0.json");
     let keys = |body: &str| -> Vec<String> {
         let body: Value = serde_json::from_str(body).unwrap();
         body.as_object().unwrap().keys().cloned().collect()
@@ -208,9 +206,7 @@ const TRANSPORT: [&str; 7] = [
 #[test]
 fn our_miner_takes_as_success_what_the_real_client_takes() {
     for version in ["9.9.0", "10.5.0"] {
-        let Some(recording) = load(&format!("dendrite-response-matrix-bt{version}.json")) else {
-            return;
-        };
+        let recording = load(&format!("dendrite-response-matrix-bt{version}.json"));
         let mut walked = 0;
         for (name, case) in recording["cases"].as_object().unwrap() {
             let response = case["response"].as_str().unwrap_or_default();
@@ -252,15 +248,11 @@ fn our_miner_takes_as_success_what_the_real_client_takes() {
 
 #[test]
 fn our_requests_are_those_of_the_real_client() {
-    let Some(miner) = keypair("miner_hotkey") else {
-        return;
-    };
+    let miner = keypair("miner_hotkey");
     for (name, results) in
         [("pull-request", None), ("submit-request-text", Some(())), ("submit-request-empty", Some(()))]
     {
-        let Some(recording) = load(&format!("{name}-bt9.9.0.json")) else {
-            return;
-        };
+        let recording = load(&format!("{name}-bt9.9.0.json"));
         let recorded = Headers::from_pairs(&recording["headers"]);
         let recorded_body: Value = serde_json::from_str(recording["body"].as_str().unwrap()).unwrap();
         let axon = Axon { ip: "127.0.0.1".into(), port: 18091, hotkey: validator() };

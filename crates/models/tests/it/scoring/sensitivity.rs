@@ -38,15 +38,19 @@ fn intact_objects_pass_and_noise_and_nothing_fail_for_texts_and_pictures() {
 
 #[test]
 fn real_splats_pass_their_prompts() {
-    let Some(hamburger) = fixture("hamburger.ply") else { return };
     if !has_runtime("real_splats_pass_their_prompts") {
         return;
     }
     let mut scorer = synthetic_scorer();
-    let robocop = hamburger.with_file_name("robocop with hammer in one hand.spz");
-    for (file, prompt) in [(hamburger, "a hamburger"), (robocop, "robocop with hammer in one hand")] {
-        let splats =
-            sn17_splat::decode(&std::fs::read(file).unwrap(), &sn17_splat::Limits::default()).unwrap();
+    let mut objects = vec![(object("a hamburger", Quality::Intact, 1), "a hamburger")];
+    if std::env::var_os("SN17_FIXTURES").is_some() {
+        let robocop = "robocop with hammer in one hand";
+        for (file, prompt) in [("hamburger.ply", "a hamburger"), (&format!("{robocop}.spz"), robocop)] {
+            let bytes = std::fs::read(fixture(file).unwrap()).unwrap();
+            objects.push((sn17_splat::decode(&bytes, &sn17_splat::Limits::default()).unwrap(), prompt));
+        }
+    }
+    for (splats, prompt) in objects {
         let views = scenes::views(&normalise(&splats, BBOX_DEFAULT).unwrap());
         let (_, metrics, score) = judge(&mut scorer, &views, PromptRef::Text(prompt));
         assert!(score >= ACCEPTED, "{prompt}: {score} {metrics:?}");
