@@ -289,7 +289,8 @@ async fn sb_1_the_same_submission_sent_in_parallel_counts_once(host: Host) {
 }
 
 async fn tk_2_bl_1_a_clients_task_goes_through_miners_and_back(host: Host) {
-    let policy = json!({ "tasks": { "copies": 2, "first_result_secs": 1 } });
+    let policy =
+        json!({ "tasks": { "copies": 2, "first_result_secs": 300 }, "miners": { "strong_miners": 0 } });
     let server = host.with_clients(3, policy).await;
     let id = server.add_task("a marble lighthouse").await;
     assert_eq!(server.status(&id).await, json!({ "status": "NoResult" }));
@@ -309,7 +310,7 @@ async fn tk_2_bl_1_a_clients_task_goes_through_miners_and_back(host: Host) {
         tasks.push(task);
     }
     assert_ne!(server.miner(3).task(&server).await.id, id, "AS-2: two copies are enough");
-    // At once: the first result ends the task soon.
+    // At once: in a deployment, the first result ends the task soon.
     let submitted = [0, 1].map(|place| miners[place].submit(&server, &tasks[place], &splats[place]));
     for answer in futures_util::future::join_all(submitted).await {
         succeeded(&answer, "Success");

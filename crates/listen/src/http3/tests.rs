@@ -24,6 +24,21 @@ struct World {
     dropped: Arc<Notify>,
     stop: watch::Sender<bool>,
     serving: JoinHandle<()>,
+    clock: JoinHandle<()>,
+}
+
+/// Replaces the clock by one that only runs while client and server both wait. On a busy machine the test may get no
+/// processor for seconds. QUIC would take those for the round-trip time, and its timers would exceed every timeout.
+fn start_clock() -> JoinHandle<()> {
+    const TICK: Duration = Duration::from_millis(1);
+    tokio::time::pause();
+    tokio::spawn(async {
+        loop {
+            // A paused clock jumps to the next timer. This keeps it from overtaking packets that the kernel still has.
+            tokio::time::sleep(TICK).await;
+            std::thread::sleep(TICK);
+        }
+    })
 }
 
 /// A connection to the server, for several requests.
@@ -43,6 +58,7 @@ impl Drop for Waiting {
 
 impl World {
     async fn new() -> Self {
+        let clock = start_clock();
         let _ = rustls::crypto::ring::default_provider().install_default();
         let made = rcgen::generate_simple_self_signed(vec!["localhost".to_owned()]).unwrap();
         let (certificate, key) = (made.cert.der().clone(), made.signing_key.serialize_der());
@@ -98,7 +114,7 @@ impl World {
         let mut client = Endpoint::client("127.0.0.1:0".parse().unwrap()).unwrap();
         let crypto = QuicClientConfig::try_from(tls).unwrap();
         client.set_default_client_config(ClientConfig::new(Arc::new(crypto)));
-        Self { client, address, counted, dropped, stop, serving }
+        Self { client, address, counted, dropped, stop, serving, clock }
     }
 
     async fn connect(&self) -> Client {
@@ -160,7 +176,7 @@ async fn au_2_a_copy_of_early_data_changes_nothing() {
     let server = world.address;
     std::thread::spawn(move || {
         let mut packet = [0; 2048];
-        outer.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+        outer.set_read_timeout(Some(Duration::from_secs(600))).unwrap();
         while let Ok(length) = outer.recv(&mut packet) {
             inner.send_to(&packet[..length], server).unwrap();
         }
@@ -289,7 +305,7 @@ async fn in_1_a_connection_without_requests_is_closed() {
     let world = World::new().await;
     let started = Instant::now();
     let connection = world.client.connect(world.address, "localhost").unwrap().await.unwrap();
-    tokio::time::pause();
+    world.clock.abort();
     let closed = connection.closed().await;
     assert!(matches!(closed, quinn::ConnectionError::ApplicationClosed(_)), "{closed}");
     assert!((UNUSED_MAX..2 * UNUSED_MAX).contains(&started.elapsed()), "{:?}", started.elapsed());
