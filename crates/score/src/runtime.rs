@@ -31,6 +31,9 @@ pub const NO_TELEMETRY_VARIABLE: &str = "ORT_DISABLE_TELEMETRY";
 /// The Python version that the downloaded wheel is for. It need not match the installed Python.
 const WHEEL_PYTHON: &str = "3.12";
 
+/// pip's requirements file, with the SHA-256 of each wheel. pip refuses any other.
+const REQUIREMENTS: &str = include_str!("../onnxruntime.txt");
+
 /// Why ONNX Runtime cannot be used; each message says what to install or set.
 #[derive(Debug, thiserror::Error)]
 pub enum RuntimeError {
@@ -49,6 +52,12 @@ pub enum RuntimeError {
         min = ort::MINOR_VERSION
     )]
     Fetch(String),
+    /// The package index has sent another file than the published one.
+    #[error(
+        "the download of ONNX Runtime {VERSION} has an unexpected SHA-256 ({0}) and was deleted; check pip's index and \
+         proxy (`pip config list`), or set ORT_DYLIB_PATH to a library that you trust"
+    )]
+    Checksum(String),
     /// The downloaded library could not be written to the cache.
     #[error("cannot write the ONNX Runtime cache `{}`: {cause}; {}", path.display(), for_unwritable(path))]
     Cache {
@@ -158,7 +167,8 @@ fn fetch(python: &Path, folder: &Path) -> Result<PathBuf, RuntimeError> {
         .map(Scratch::new)
         .map_err(|error| cache_error(folder, error))?;
 
-    let requirement = format!("onnxruntime=={VERSION}");
+    let requirements = scratch.path().join("requirements.txt");
+    fs::write(&requirements, REQUIREMENTS).map_err(|error| cache_error(&requirements, error))?;
     let mut download = Command::new(python);
     download.args([
         "-m",
@@ -170,7 +180,12 @@ fn fetch(python: &Path, folder: &Path) -> Result<PathBuf, RuntimeError> {
         "--no-deps",
     ]);
     download.args(["--only-binary=:all:", "--python-version", WHEEL_PYTHON, "--dest"]);
-    run(download.arg(scratch.path()).arg(requirement))?;
+    download.arg(scratch.path()).args(["--require-hashes", "--requirement"]).arg(requirements);
+    // pip's message about a wrong hash ends with the hash that it got.
+    run_step(&mut download).map_err(|said| match said.split_once("(Got ") {
+        Some((_, found)) => RuntimeError::Checksum(found.trim_matches([' ', ')']).to_owned()),
+        None => RuntimeError::Fetch(said),
+    })?;
     let wheel = files_in(scratch.path())
         .into_iter()
         .find(|path| path.extension().is_some_and(|extension| extension == "whl"))
@@ -253,6 +268,21 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let error = fetch(Path::new("false"), folder.path()).unwrap_err().to_string();
         assert!(error.contains("`false` failed (no message)"), "{error}");
+    }
+
+    #[test]
+    fn a_wheel_with_another_checksum_is_refused() {
+        assert!(REQUIREMENTS.contains(&format!("onnxruntime=={VERSION} ")));
+        let (index, cache) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+        fs::write(index.path().join(format!("onnxruntime-{VERSION}-py3-none-any.whl")), "").unwrap();
+        // Another process writes the script: a file that this one has open for writing cannot be run.
+        let script = "#!/bin/sh\nPIP_NO_INDEX=1 PIP_FIND_LINKS=$(dirname $0) exec python3 \"$@\"";
+        let mut write = Command::new("sh");
+        run(write.args(["-c", "echo \"$0\" >python && chmod +x python", script]).current_dir(&index))
+            .unwrap();
+        let error = fetch(&index.path().join("python"), cache.path()).unwrap_err().to_string();
+        assert!(error.contains("unexpected SHA-256 (e3b0c44298fc"), "{error}");
+        assert!(files_in(cache.path()).is_empty());
     }
 
     #[test]

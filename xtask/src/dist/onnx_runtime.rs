@@ -13,8 +13,8 @@ use crate::process;
 use crate::tools::cache;
 use crate::tools::environment::Environment;
 
-/// The version that `sn17` fetches where it finds none.
-const VERSION: &str = "1.32.0";
+/// The version and checksums of what `sn17` fetches where it finds none.
+const REQUIREMENTS: &str = include_str!("../../../crates/score/onnxruntime.txt");
 /// The Python that the wheel is for; the library in it does not depend on that.
 const WHEEL_PYTHON: &str = "3.12";
 /// Where `sn17` looks first, seen from the folder above its own.
@@ -42,7 +42,7 @@ pub(super) fn add(files: &mut Files) -> anyhow::Result<()> {
 
 /// The one for this machine, or for a platform as pip names it.
 pub(crate) fn fetch(platform: Option<&str>) -> anyhow::Result<Runtime> {
-    let recipe = format!("{VERSION} {platform:?}");
+    let recipe = format!("{REQUIREMENTS} {platform:?}");
     let content = cache::kept("onnxruntime", &recipe, |folder| unpack(folder, platform))?.join("onnxruntime");
     let notices = [
         ("LICENSE-onnxruntime", content.join("LICENSE")),
@@ -59,7 +59,9 @@ fn unpack(folder: &Path, platform: Option<&str>) -> anyhow::Result<()> {
     download.args(["-m", "pip", "download", "--quiet", "--no-deps", "--only-binary=:all:"]);
     download.args(["--python-version", WHEEL_PYTHON, "--dest"]).arg(folder);
     download.args(platform.iter().flat_map(|platform| ["--platform", platform]));
-    python(download.arg(format!("onnxruntime=={VERSION}")))?;
+    let requirements = tempfile::NamedTempFile::new()?;
+    fs::write(&requirements, REQUIREMENTS)?;
+    python(download.args(["--require-hashes", "--requirement"]).arg(requirements.path()))?;
     let wheel = only_file_in(folder)?;
     python(Command::new("python3").args(["-m", "zipfile", "-e"]).arg(&wheel).arg(folder))
 }
@@ -95,9 +97,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_the_version_and_the_place_that_the_program_knows() {
+    fn it_is_the_place_that_the_program_knows() {
         let source = include_str!("../../../crates/score/src/runtime.rs");
-        assert!(source.contains(&format!("pub const VERSION: &str = \"{VERSION}\";")));
         assert!(source.contains(&format!(".join(\"{PLACE}\")")));
     }
 }
