@@ -19,11 +19,13 @@ use crate::report::Skipped;
 /// Names and values of the variables that tell a program where its tools are.
 pub(crate) type Variables = Vec<(&'static str, PathBuf)>;
 
-/// Installs what the `package.json` of a folder names.
+pub(crate) const NPM_LOCK: &str = "package-lock.json";
+
+/// Installs what the lock file of a folder names.
 pub(crate) fn npm_install(folder: &Path, limit: Duration) -> Result<(), Skipped> {
     let mut npm = Command::new("npm");
-    npm.args(["install", "--no-package-lock", "--no-audit", "--no-fund"]).current_dir(folder);
-    step("npm install, which needs Node.js 20", &mut npm, limit).map(drop)
+    npm.args(["ci", "--no-audit", "--no-fund"]).current_dir(folder);
+    step("npm ci, which needs Node.js 20", &mut npm, limit).map(drop)
 }
 
 /// The search path for programs, with these folders first.

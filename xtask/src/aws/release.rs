@@ -57,7 +57,7 @@ pub(super) fn add_front_and_edges(
 ) -> anyhow::Result<()> {
     let root = &workspace.root;
     fs::copy(redirector, folder.join(REDIRECTOR))?;
-    for part in ["wrangler.toml", "package.json", "build"] {
+    for part in ["wrangler.toml", "package.json", "package-lock.json", "build"] {
         copy_tree(root, folder, &format!("edge/worker/{part}"), |_| true)?;
     }
     let (spin, manifest) =

@@ -26,8 +26,6 @@ pub(super) const SIGN: &str = "wrangler";
 /// that the Worker is compiled with.
 const CARGO_TOOLS: [(&str, &str, &str); 2] =
     [("worker-build", "0.8.7", "worker-build"), ("wasm-bindgen-cli", "0.2.130", "wasm-bindgen")];
-/// Says which tools come from npm, each with its exact version; wrangler does so in turn for the runtime and esbuild. There
-/// is no lock file: one that is made where a registry lacks other systems' packages is refused everywhere.
 const NPM_FILE: &str = "package.json";
 const NPM_PROGRAMS: &str = "node_modules/.bin";
 
@@ -136,9 +134,10 @@ struct Tools {
 impl Tools {
     /// Installs them if need be.
     fn prepare(workspace: &Workspace) -> anyhow::Result<Self> {
-        let npm = fs::read_to_string(folder(workspace).join(NPM_FILE))?;
-        let from_npm = cache::kept("wrangler", &npm, |root| {
-            fs::write(root.join(NPM_FILE), &npm)?;
+        let lock = fs::read_to_string(folder(workspace).join(tools::NPM_LOCK))?;
+        let from_npm = cache::kept("wrangler", &lock, |root| {
+            fs::write(root.join(tools::NPM_LOCK), &lock)?;
+            fs::copy(folder(workspace).join(NPM_FILE), root.join(NPM_FILE))?;
             tools::npm_install(root, BESIDE_LIMIT)?;
             let mut node = Command::new(root.join(NPM_PROGRAMS).join("node"));
             tools::step("the node that npm has installed", node.arg("--version"), BESIDE_LIMIT)?;

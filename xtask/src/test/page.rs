@@ -58,7 +58,7 @@ pub(super) fn node_tests(workspace: &Workspace, folder: &Path) -> anyhow::Result
 
 /// Installs the packages of a folder, unless they are there.
 pub(crate) fn install(folder: &Path) -> anyhow::Result<()> {
-    let recipe = fs::read_to_string(folder.join("package.json"))?;
+    let recipe = fs::read_to_string(folder.join(tools::NPM_LOCK))?;
     let marker = folder.join(MARKER);
     if fs::read_to_string(&marker).is_ok_and(|made_from| made_from == recipe) {
         return Ok(());
