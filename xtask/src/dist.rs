@@ -34,7 +34,7 @@ const COPIED: [(&str, &str); 6] = [
     ("infra/host/sn17-weights.service", "lib/systemd/system/sn17-weights.service"),
     ("infra/host/sn17-weights.timer", "lib/systemd/system/sn17-weights.timer"),
 ];
-/// The archive's own README. In it, `{glibc}` stands for the version that the programs need.
+/// The archive's own README. In it, `{system}` stands for what the programs need.
 const README: &str = "infra/host/archive.md";
 /// Shells and where they look for completions.
 const COMPLETIONS: [(&str, &str); 3] = [
@@ -171,7 +171,12 @@ fn collect(workspace: &Workspace, programs: &Path, target: &str, out: &Path) -> 
     onnx_runtime::add(&mut files)?;
     files.add("share/doc/sn17/THIRD-PARTY-LICENSES.txt", notices::of(workspace, target)?.into_bytes());
     let readme = String::from_utf8(fs::read(workspace.root.join(README))?)?;
-    files.add("README.md", readme.replace("{glibc}", &files.glibc()).into_bytes());
+    let system = if cfg!(target_os = "macos") {
+        "macOS 14 or newer".to_owned()
+    } else {
+        format!("Linux with glibc {} or newer, libstdc++ and CA certificates", files.glibc())
+    };
+    files.add("README.md", readme.replace("{system}", &system).into_bytes());
     Ok(files)
 }
 

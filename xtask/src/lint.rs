@@ -5,6 +5,7 @@ mod circles;
 mod dependencies;
 mod links;
 mod words;
+mod workflows;
 
 use std::process::Command;
 use std::time::Duration;

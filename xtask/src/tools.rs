@@ -1,5 +1,6 @@
 //! Programs and libraries of others that the checks need, fetched at their first use and kept in the user's cache.
 
+pub(crate) mod conda;
 pub(crate) mod debian;
 pub(crate) mod mdbook;
 pub(crate) mod rustup;

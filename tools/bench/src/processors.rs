@@ -3,6 +3,7 @@
 //! On shared processors the clients interrupt the server, and a slower server more often. So a ratio of two servers says more
 //! about them if each has a processor of its own, as servers have whose clients are elsewhere.
 
+#[cfg(target_os = "linux")]
 use rustix::thread::{CpuSet, sched_getaffinity, sched_setaffinity};
 
 /// A part of the processors that this program may use.
@@ -15,6 +16,7 @@ pub(crate) enum Part {
 }
 
 /// Runs `start`. The threads and processes that it starts keep to this part of the processors.
+#[cfg(target_os = "linux")]
 pub(crate) fn keep_to<T>(part: Part, start: impl FnOnce() -> anyhow::Result<T>) -> anyhow::Result<T> {
     let all = sched_getaffinity(None)?;
     sched_setaffinity(None, &select(&all, part))?;
@@ -23,6 +25,13 @@ pub(crate) fn keep_to<T>(part: Part, start: impl FnOnce() -> anyhow::Result<T>) 
     started
 }
 
+/// Other systems let no program choose its processors.
+#[cfg(not(target_os = "linux"))]
+pub(crate) fn keep_to<T>(_: Part, start: impl FnOnce() -> anyhow::Result<T>) -> anyhow::Result<T> {
+    start()
+}
+
+#[cfg(target_os = "linux")]
 fn select(all: &CpuSet, part: Part) -> CpuSet {
     let mut allowed = (0..CpuSet::MAX_CPU).filter(|processor| all.is_set(*processor));
     let Some(first) = allowed.next() else { return *all };
@@ -36,6 +45,7 @@ fn select(all: &CpuSet, part: Part) -> CpuSet {
 }
 
 #[cfg(test)]
+#[cfg(target_os = "linux")]
 mod tests {
     use super::*;
 
