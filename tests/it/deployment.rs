@@ -10,7 +10,6 @@ use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sn17_app::App;
-use sn17_aws::ledger::LedgerOptions;
 use sn17_core::index::OpenQueue;
 use sn17_core::ledger::{LoadSpec, OpenPage};
 use sn17_core::state::{Key, TaskState};
@@ -257,8 +256,8 @@ impl Turn {
         };
         tokio::time::timeout(HINTED_WITHIN, hinted).await.expect("new tasks are hinted at");
         // The table's hints name them; nobody uses older ones for longer than this.
-        let hints_ms = LedgerOptions::new("").hints_ms;
-        tokio::time::sleep(Duration::from_millis(hints_ms)).await;
+        #[cfg(feature = "hosts")]
+        tokio::time::sleep(Duration::from_millis(sn17_aws::ledger::LedgerOptions::new("").hints_ms)).await;
     }
 
     /// Notes that one has ended.

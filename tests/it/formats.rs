@@ -7,7 +7,6 @@ use reqwest::Method;
 use serde_json::json;
 use sn17_splat::{Export, Limits, Splats, decode};
 
-use crate::edge::check_worker_memory;
 use crate::host::{Host, on_every_host};
 use crate::payload::{self, Random};
 use crate::server::{Answer, Server};
@@ -57,7 +56,8 @@ async fn a_usual_result_opens_in_the_viewer_and_downloads_in_every_format(host: 
         assert!(positions(&download(&server, &path(file)).await) == positions(&spz), "{file}");
     }
     assert!(download(&server, &path("splat.sog")).await.starts_with(b"PK"));
-    check_worker_memory(host);
+    #[cfg(feature = "hosts")]
+    crate::edge::check_worker_memory(host);
 }
 
 /// A task that has ended with this result.

@@ -54,6 +54,7 @@ macro_rules! on_edges {
 
 macro_rules! on_deployed {
     ($module:ident, $host:ident: $($test:ident),+) => {
+#[cfg(feature = "hosts")]
         mod $module {
             $(
                 #[tokio::test]

@@ -10,15 +10,19 @@
     clippy::print_stderr,
     reason = "tests say what they skip and what they measured"
 )]
+#![cfg_attr(
+    not(feature = "hosts"),
+    expect(dead_code, reason = "tests of deployments share files with the others")
+)]
 
 mod backup;
 mod binary;
 mod chain;
 mod cluster;
 mod collector;
-#[cfg(target_os = "linux")]
+#[cfg(all(feature = "hosts", target_os = "linux"))]
 mod container;
-#[cfg(target_os = "linux")]
+#[cfg(all(feature = "hosts", target_os = "linux"))]
 mod containers;
 mod crash;
 mod crowd;
@@ -31,6 +35,7 @@ mod deployment;
 mod disk;
 mod duelists;
 mod duels;
+#[cfg(feature = "hosts")]
 mod edge;
 mod editions;
 mod first_try;
@@ -52,6 +57,7 @@ mod meshes;
 mod miner;
 mod mining;
 mod operators;
+#[cfg(feature = "hosts")]
 mod own_prompts;
 mod payload;
 mod pictures;
@@ -64,13 +70,17 @@ mod refused_prompts;
 mod runbook;
 mod scoring;
 mod scripted;
+#[cfg(feature = "hosts")]
+mod sdk;
 mod server;
 mod simulation;
 mod smoke;
+#[cfg(feature = "hosts")]
 mod spin_manifest;
 mod standings;
 #[cfg(unix)]
 mod stopping;
+#[cfg(feature = "hosts")]
 mod template;
 mod trace;
 mod turns;
@@ -79,5 +89,6 @@ mod v1;
 mod validators;
 mod worker;
 mod workshop;
+#[cfg(feature = "hosts")]
 mod wrangler_manifest;
 mod wrong_folder;

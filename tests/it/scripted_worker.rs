@@ -4,6 +4,8 @@
 #![expect(clippy::unwrap_used, reason = "a test's helper that cannot go on fails there")]
 
 mod scripted;
+#[expect(dead_code, reason = "the tests use the rest")]
+mod sdk;
 #[expect(dead_code, reason = "what tests do with a deployment besides")]
 mod worker;
 

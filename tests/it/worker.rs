@@ -2,15 +2,9 @@
 
 use std::sync::Arc;
 
-use aws_config::{BehaviorVersion, Region};
-use aws_credential_types::Credentials;
-use aws_smithy_http_client::Builder;
 use futures_util::future::join_all;
 use serde::Deserialize;
 use sn17_app::App;
-use sn17_aws::clients::Clients;
-use sn17_aws::native;
-use sn17_aws::settings::{Role, Settings};
 use sn17_core::policy::Policy;
 use sn17_jobs::{Remote, Work, work_off_remotely};
 use tokio::sync::watch;
@@ -46,9 +40,9 @@ struct Identities {
 }
 
 #[derive(Clone, Debug, Deserialize)]
-struct AccessKey {
-    id: String,
-    secret: String,
+pub(crate) struct AccessKey {
+    pub(crate) id: String,
+    pub(crate) secret: String,
 }
 
 impl Outputs {
@@ -62,7 +56,7 @@ impl Outputs {
         self.environment(&self.identities.duelist)
     }
 
-    fn environment(&self, access_key: &AccessKey) -> Vec<(&'static str, String)> {
+    pub(crate) fn environment(&self, access_key: &AccessKey) -> Vec<(&'static str, String)> {
         vec![
             ("AWS_ENDPOINT_URL", self.endpoint.clone()),
             ("AWS_REGION", self.region.clone()),
@@ -77,42 +71,18 @@ impl Outputs {
         ]
     }
 
-    /// The SDK's clients for the deployment, for an operator's eyes and hands.
-    pub(crate) async fn clients(&self) -> Clients {
-        self.clients_of(&self.owner()).await
-    }
-
     /// The use cases over the deployment's table, bucket and queues, for the same.
     pub(crate) async fn app(&self) -> App {
         Box::pin(self.app_of(&self.owner())).await
     }
 
-    fn owner(&self) -> AccessKey {
+    pub(crate) fn owner(&self) -> AccessKey {
         AccessKey { id: self.key.clone(), secret: self.key.clone() }
     }
 
-    async fn clients_of(&self, access_key: &AccessKey) -> Clients {
-        let config = aws_config::defaults(BehaviorVersion::latest())
-            .http_client(Builder::new().build_http())
-            .endpoint_url(&self.endpoint)
-            .region(Region::new(self.region.clone()))
-            .credentials_provider(Credentials::new(
-                &access_key.id,
-                &access_key.secret,
-                None,
-                None,
-                "outputs",
-            ));
-        Clients::new(config.load().await, true)
-    }
-
-    async fn app_of(&self, access_key: &AccessKey) -> App {
-        let environment = self.environment(access_key);
-        let lookup = |name: &str| {
-            environment.iter().find(|(variable, _)| *variable == name).map(|(_, value)| value.clone())
-        };
-        let settings = Settings::from_lookup(Role::Scorer, lookup).unwrap();
-        native::app(&settings, &self.clients_of(access_key).await, &native::host(), None).unwrap()
+    #[cfg(not(feature = "hosts"))]
+    fn app_of(&self, _: &AccessKey) -> std::future::Ready<App> {
+        unreachable!("only the feature `hosts` has tests of deployments")
     }
 }
 

@@ -256,7 +256,7 @@ impl Edge {
 
     fn advice(self, local: &Local, outputs: &Outputs) -> String {
         format!(
-            "{:<6} is at {}; tests against it: SN17_AWS_OUTPUTS={} cargo test -p sn17-tests {}",
+            "{:<6} is at {}; tests against it: SN17_AWS_OUTPUTS={} cargo test -p sn17-tests --features hosts {}",
             self.name(),
             outputs.url,
             self.outputs_file(local).display(),

@@ -13,6 +13,7 @@ use std::time::Duration;
 use crate::book;
 use crate::process::{self, BESIDE_LIMIT};
 use crate::report::{IN_FULL, Report, Skipped};
+use crate::test::suites::HOSTS_FEATURE;
 use crate::tools::environment::Environment;
 use crate::workspace::Workspace;
 
@@ -46,7 +47,8 @@ pub(crate) fn lint(workspace: &Workspace) -> anyhow::Result<bool> {
     let report = Report::default();
     quick(workspace, &report);
     report.check("clippy", || {
-        let arguments = ["clippy", "--quiet", "--workspace", "--all-targets", "--", "-D", "warnings"];
+        let arguments =
+            ["clippy", "--quiet", "--workspace", "--all-targets", HOSTS_FEATURE, "--", "-D", "warnings"];
         process::succeed(&mut workspace.cargo(&arguments), BESIDE_LIMIT)
     });
     slow(workspace, &report);
@@ -60,7 +62,8 @@ pub(crate) fn quick(workspace: &Workspace, report: &Report) {
     report.check("links", || faults(&links::check(workspace)?));
     report.check("words", || faults(&words::check(&workspace.root)?));
     report.check("book", || book::build(workspace));
-    report.check("python of the engine", || check_python(workspace));
+    report.check("python", || check_python(workspace));
+    report.check("workflows", || workflows::check(workspace));
     report.check("deny", || deny(workspace, &["bans", "licenses", "sources"]));
     report.check("advisories", || deny(workspace, &["advisories"]));
 }
@@ -68,7 +71,7 @@ pub(crate) fn quick(workspace: &Workspace, report: &Report) {
 /// The dependency rule, that no files import each other, and that no manifest names a dependency that its package does not use.
 pub(crate) fn check_dependencies(workspace: &Workspace, report: &Report) {
     report.check("check-deps", || faults(&dependencies::check(workspace)?));
-    report.check("circles", || faults(&circles::check(workspace)?));
+    report.check("cycles", || faults(&circles::check(workspace)?));
     report.check("unused dependencies", || {
         let mut shear = Command::new(SHEAR.programs()?.join("cargo-shear"));
         process::succeed(shear.arg("--deny-warnings").current_dir(&workspace.root), CHECK_LIMIT)

@@ -37,14 +37,14 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Tests every crate, and the network as `sn17 serve`; ends with a line `N passed, N failed, N skipped`.
+    /// Tests `sn17` and its crates; ends with a line `N passed, N failed, N skipped`.
     ///
     /// Writes target/report/tests.json.
     Test {
-        /// Test the network on Lambda, in the Worker and in Spin, too, and others' programs as its clients.
+        /// Also test AWS, the edges, WASM, the page, others' clients, the real models and the tools.
         #[arg(long, conflicts_with = "names")]
         hosts: bool,
-        /// Do everything in its full size; `SN17_FULL=1` does the same.
+        /// Run all of --hosts, in its full size; `SN17_FULL=1` does the same.
         #[arg(long)]
         full: bool,
         /// Test these alone: packages by the names of their folders, `serve`, `miners`, `page`, `clients`, `season`,
@@ -101,7 +101,7 @@ enum Command {
     },
     /// Writes a ready archive of the programs, with all that they need, and its checksum to target/dist.
     Dist(dist::DistArgs),
-    /// The network on AWS: deployed to an account, or on this machine to engines in place of AWS.
+    /// Deploys the network to an AWS account, or to an emulator on this machine.
     Aws {
         #[command(subcommand)]
         action: aws::Action,
@@ -146,9 +146,8 @@ fn run(command: Command) -> anyhow::Result<bool> {
     let workspace = Workspace::load(matches!(command, Command::Test { full: true, .. }))?;
     match command {
         Command::Test { hosts: false, names, .. } if !names.is_empty() => test::test_only(&workspace, &names),
-        Command::Test { hosts, .. } => {
-            test::test(&workspace, if hosts { Tier::Hosts } else { Tier::Product })
-        }
+        Command::Test { hosts: false, .. } if !workspace.is_full => test::test_product(&workspace),
+        Command::Test { .. } => test::test(&workspace, Tier::Hosts),
         Command::Lint => lint::lint(&workspace),
         Command::Ci => test::test(&workspace, Tier::Everything),
         Command::Bench { full, names } => hand_over::bench(&workspace, full, &names),

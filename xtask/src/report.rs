@@ -163,6 +163,10 @@ impl Report {
         for (test, took) in slowest(&tests) {
             println!("{:>7.1} s  {}, {}: {}", took.as_secs_f64(), test.suite, test.host, test.name);
         }
+        // Once more, for whoever sees only the end of a long log.
+        for test in tests.iter().filter(|test| test.result == TestResult::Failed) {
+            println!("failed: {}, {}: {}", test.suite, test.host, test.name);
+        }
         let (passed, failed, skipped) = count(&tests);
         println!("{passed} passed, {failed} failed, {skipped} skipped");
         Ok(failed == 0)

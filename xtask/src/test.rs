@@ -37,12 +37,10 @@ const ALLOWED_SKIPS: &str = ".ci/allowed-skips";
 /// Tests of other packages that say the most about a crate, by its folder; they are run with it.
 const CLOSEST: [(&str, &[&str]); 1] = [("core", &["model"])];
 
-/// How much is done.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// How much is done beyond [`test_product`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tier {
-    /// Every crate that the network needs as `sn17 serve`, and that.
-    Product,
-    /// Besides it the network on every other host, and others' programs as its clients.
+    /// Every package, the network on every host, and others' programs as its clients.
     Hosts,
     /// Besides them the lints and the commands of the manual's first pages.
     Everything,
@@ -71,12 +69,29 @@ enum Stage {
     Readme,
 }
 
+/// Tests `sn17` and its crates, with no other tools than the demo needs; whether nothing failed.
+pub(crate) fn test_product(workspace: &Workspace) -> anyhow::Result<bool> {
+    let (report, programs) = (Report::default(), Programs::default());
+    println!(
+        "building the tests, and running each suite once it is linked; --hosts runs the other hosts and the long tests too"
+    );
+    thread::scope(|scope| {
+        process::beside(scope, || programs.build(workspace, Packages::Product, Lints::Off, &report));
+        scope.spawn(|| {
+            programs.suite(BLACK_BOX).map(|program| program::run_quick(workspace, &program, &report))
+        });
+        for program in programs.each().filter(|program| program.suite != BLACK_BOX) {
+            program::run_quick(workspace, &program, &report);
+        }
+    });
+    report.close(workspace)
+}
+
 /// Does it and writes the report; whether nothing failed.
 pub(crate) fn test(workspace: &Workspace, tier: Tier) -> anyhow::Result<bool> {
     let report = Report::default();
     let variables = LazyLock::new(|| variables(workspace, &report));
     let lints = if tier == Tier::Everything { Lints::On } else { Lints::Off };
-    let packages = if tier == Tier::Product { Packages::Product } else { Packages::All };
     let programs = Programs::default();
     let (to_hosts, edges) = mpsc::channel();
     thread::scope(|scope| {
@@ -87,27 +102,24 @@ pub(crate) fn test(workspace: &Workspace, tier: Tier) -> anyhow::Result<bool> {
         }
         scope.spawn(move || LazyLock::force(variables));
         process::beside(scope, move || {
-            if tier >= Tier::Hosts {
-                // Before all else: the suites of the edges wait more than they compute, which others do meanwhile. The
-                // Worker's build ends with a long step that takes one core, which leaves the other one to the tests' build.
-                let from_worker = to_hosts.clone();
-                scope.spawn(move || edge::build(workspace, &[Edge::Worker], lints, &from_worker));
-                edge::build(workspace, &[Edge::Spin], lints, &to_hosts);
-            }
+            // Before all else: the suites of the edges wait more than they compute, which others do meanwhile. The
+            // Worker's build ends with a long step that takes one core, which leaves the other one to the tests' build.
+            let from_worker = to_hosts.clone();
+            scope.spawn(move || edge::build(workspace, &[Edge::Worker], lints, &from_worker));
+            edge::build(workspace, &[Edge::Spin], lints, &to_hosts);
             drop(to_hosts);
             // The WASM programs come first: cargo would keep their build waiting until that of the tests is over.
             LazyLock::force(variables);
-            programs.build(workspace, packages, lints, report);
-            build::run_examples(workspace, packages, lints, report);
+            programs.build(workspace, Packages::All, lints, report);
+            build::run_examples(workspace, Packages::All, lints, report);
             if tier == Tier::Everything {
+                build::check_without_hosts(workspace, lints, report);
                 lint::slow(workspace, report);
             }
         });
-        process::beside(scope, move || test_packages(workspace, tier, programs, variables, report));
+        process::beside(scope, move || test_packages(workspace, programs, variables, report));
         let serve = scope.spawn(move || test_serve(workspace, tier, programs, variables, report));
-        if tier >= Tier::Hosts {
-            aws::stage(workspace, programs, edges, || serve.join().expect("it reports its errors"), report);
-        }
+        aws::stage(workspace, programs, edges, || serve.join().expect("it reports its errors"), report);
     });
     drop(variables);
     if tier == Tier::Everything {
@@ -118,16 +130,10 @@ pub(crate) fn test(workspace: &Workspace, tier: Tier) -> anyhow::Result<bool> {
 }
 
 /// What computes more than it waits.
-fn test_packages(
-    workspace: &Workspace,
-    tier: Tier,
-    programs: &Programs,
-    variables: &Variables,
-    report: &Report,
-) {
+fn test_packages(workspace: &Workspace, programs: &Programs, variables: &Variables, report: &Report) {
     for program in programs.each() {
         // The adapters' tests run once, with the engines.
-        let is_with_hosts = [ADAPTERS, OPERATING].contains(&program.suite.as_str()) && tier >= Tier::Hosts;
+        let is_with_hosts = [ADAPTERS, OPERATING].contains(&program.suite.as_str());
         if program.suite != BLACK_BOX && !is_with_hosts {
             program::run(workspace, &program, variables, report);
         }
@@ -150,10 +156,8 @@ fn test_serve(
         scope.spawn(|| {
             python::run(workspace, report);
             page::run(workspace, report);
-            if tier >= Tier::Hosts {
-                clients::run(workspace, report);
-                generators::run(workspace, report);
-            }
+            clients::run(workspace, report);
+            generators::run(workspace, report);
             if tier == Tier::Everything {
                 readme::run(workspace, report);
             }
@@ -201,8 +205,14 @@ pub(crate) fn test_only(workspace: &Workspace, names: &[String]) -> anyhow::Resu
 impl Stage {
     fn run(self, workspace: &Workspace, report: &Report) {
         let programs = Programs::default();
-        if !matches!(self, Self::Clients | Self::Readme) {
-            programs.build(workspace, Packages::All, Lints::Off, report);
+        match self {
+            Self::Clients | Self::Readme => {}
+            Self::Serve | Self::Miners | Self::Page | Self::Generators => {
+                programs.build(workspace, Packages::Product, Lints::Off, report);
+            }
+            Self::Season | Self::Hosts | Self::Images => {
+                programs.build(workspace, Packages::All, Lints::Off, report);
+            }
         }
         match self {
             Self::Serve => {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use parking_lot::{Condvar, Mutex};
 use serde::Deserialize;
 
-use super::suites::{ADAPTERS, BLACK_BOX};
+use super::suites::{ADAPTERS, BLACK_BOX, HOSTS_FEATURE};
 use crate::process;
 use crate::report::{NATIVE, Report};
 use crate::test::libtest;
@@ -39,18 +39,7 @@ const DEPLOYED: [&str; 10] = [
 ];
 /// The packages that compile for WASM alone and have no tests of their own: whoever runs them builds them.
 const EDGES: [&str; 2] = ["sn17-edge-spin", "sn17-edge-worker"];
-/// The packages that are left to `--hosts` and CI: the adapters of AWS and what runs there, the measurements, and fuzzing, which
-/// takes minutes and seldom finds anything new.
-const HOSTS_ONLY: [&str; 8] = [
-    "sn17-aws",
-    "sn17-aws-cli",
-    "sn17-bench",
-    "sn17-functions",
-    "sn17-fuzz",
-    "sn17-gpu-workers",
-    "sn17-quality",
-    "sn17-scaling",
-];
+
 /// Whether clippy looks at our own packages while they are compiled.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Lints {
@@ -63,7 +52,9 @@ pub(crate) enum Lints {
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Packages<'a> {
     All,
-    /// Without those that only other hosts than `sn17 serve` need.
+    /// Differs from that only in the black-box suite.
+    AllWithoutHosts,
+    /// The workspace's default members: `sn17` and what it is made of.
     Product,
     Named(&'a [&'a str]),
 }
@@ -164,11 +155,19 @@ pub(super) fn run_examples(workspace: &Workspace, packages: Packages<'_>, lints:
     });
 }
 
+/// The black-box suite must also compile as `cargo xtask test` has it.
+pub(super) fn check_without_hosts(workspace: &Workspace, lints: Lints, report: &Report) {
+    let mut command = cargo_test(workspace, Packages::AllWithoutHosts, lints);
+    report
+        .check("build without the feature hosts", || process::succeed(command.arg("--no-run"), BUILD_LIMIT));
+}
+
 fn cargo_test(workspace: &Workspace, packages: Packages<'_>, lints: Lints) -> Command {
     let mut command = workspace.cargo(&["test", "--no-fail-fast"]);
     match packages {
-        Packages::All => command.arg("--workspace").args(without(&EDGES)),
-        Packages::Product => command.arg("--workspace").args(without(&EDGES)).args(without(&HOSTS_ONLY)),
+        Packages::All => command.args(["--workspace", HOSTS_FEATURE]).args(without(&EDGES)),
+        Packages::AllWithoutHosts => command.arg("--workspace").args(without(&EDGES)),
+        Packages::Product => command.args(["--config", ".cargo/short-tests.toml"]),
         Packages::Named(names) => command.args(names.iter().flat_map(|name| ["--package", name])),
     };
     if cfg!(unix) && std::env::var_os(WRAPPER).is_none() {

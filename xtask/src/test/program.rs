@@ -7,7 +7,9 @@ use std::time::Duration;
 use crate::hand_over::give_fixtures;
 use crate::report::{NATIVE, Report};
 use crate::test::libtest;
-use crate::test::suites::{BLACK_BOX, Host, IMAGES_FILTER, LANGUAGE_MODEL, LANGUAGE_MODEL_FILTER};
+use crate::test::suites::{
+    BLACK_BOX, Host, IMAGES_FILTER, LANGUAGE_MODEL, LANGUAGE_MODEL_FILTER, WITH_HOSTS,
+};
 use crate::workspace::Workspace;
 
 pub(super) const RUN_LIMIT: Duration = Duration::from_secs(1800);
@@ -31,7 +33,24 @@ pub(crate) fn run(
     variables: &[(&'static str, PathBuf)],
     report: &Report,
 ) {
+    run_without(&[], workspace, program, variables, report);
+}
+
+/// The same without those that are left to `--hosts`.
+pub(super) fn run_quick(workspace: &Workspace, program: &Program, report: &Report) {
+    let left = WITH_HOSTS.iter().find(|(suite, _)| *suite == program.suite);
+    run_without(left.map_or(&[], |(_, filters)| filters), workspace, program, &[], report);
+}
+
+fn run_without(
+    filters: &[&str],
+    workspace: &Workspace,
+    program: &Program,
+    variables: &[(&'static str, PathBuf)],
+    report: &Report,
+) {
     let mut command = program.command(workspace);
+    command.args(filters.iter().flat_map(|filter| ["--skip", filter]));
     if program.suite == BLACK_BOX {
         for host in Host::ALL {
             command.args(["--skip", host.filter()]);

@@ -3,6 +3,40 @@
 /// The black-box suite, part of whose tests need a deployment.
 pub(crate) const BLACK_BOX: &str = "tests/it";
 
+/// Cargo's argument that adds its tests of deployments, and with them the AWS SDK.
+pub(crate) const HOSTS_FEATURE: &str = "--features=sn17-tests/hosts";
+
+/// Tests that are left to `--hosts`, by suite and parts of their names: they need a tool or the real models, or take long.
+pub(crate) const WITH_HOSTS: [(&str, &[&str]); 11] = [
+    (
+        BLACK_BOX,
+        &[
+            "crash::",
+            "crowd::",
+            "curl::",
+            "damage::",
+            "duels::",
+            "hostile::",
+            "judges::",
+            "memory::",
+            "redirector::",
+            "workshop::",
+            "wrong_folder::",
+            "a_node_that_lies",
+        ],
+    ),
+    ("cli/it", &["own_mesh"]),
+    ("http/it", &["a_season_"]),
+    ("jobs", &["exhibit::", "original::"]),
+    ("llm/it", &["pleading::"]),
+    ("mesh/it", &["odd_splats::", "any_number_of_triangles"]),
+    ("models/it", &["open::", "editions::", "perceptual::", "sensitivity::", "tokenizer::"]),
+    ("render", &["wgpu::"]),
+    ("render/it", &["wgpu::", "on_a_device", "likeness::", "neutral::", "profile::"]),
+    ("splat", &["procedural::"]),
+    ("store/it", &["kill::"]),
+];
+
 /// The tests of AWS's adapters.
 pub(crate) const ADAPTERS: &str = "aws/it";
 /// The tests of `sn17-aws`.
