@@ -81,8 +81,9 @@ impl App {
         Box::pin(async move {
             self.ports.ledger.transact(self.decision_id(), now, load, decide).await?;
             let News { stages, idle, follow_ups } = std::mem::take(&mut *news.lock());
+            let mut address = trace::LastAddress::default();
             for reached in stages {
-                reached.log(self.now());
+                reached.log(self.now(), &mut address);
                 if let Some(settled) = reached.into_settled() {
                     self.memory.note(settled);
                 }

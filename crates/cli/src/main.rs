@@ -16,10 +16,15 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, Parser, Subcommand};
 use sn17_client::{login, make, mcp, spz};
 use sn17_console::{admin, backup, bench, judge, keys, miners, models, policy, prompts, render, score};
+use sn17_program::log::Log;
 use sn17_program::terminal;
 use sn17_score::runtime;
 use sn17_serve::signer;
 use tracing_subscriber::EnvFilter;
+
+/// The store's writer frees what requests allocate on other threads. With glibc's allocator that takes a sixth of `add_task`.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Your own network of 3D generators: texts and photos in, Gaussian splats and meshes out.
 #[derive(Debug, Parser)]
@@ -102,7 +107,7 @@ fn main() -> ExitCode {
         terminal::has_colours(std::io::stderr().is_terminal(), std::env::var_os("NO_COLOR").as_deref());
     tracing_subscriber::fmt()
         .with_env_filter(filter)
-        .with_writer(|| terminal::Log)
+        .with_writer(|| Log)
         .with_ansi(has_colours)
         .with_target(false)
         .init();
@@ -141,6 +146,8 @@ fn main() -> ExitCode {
         Command::Manual(args) => manual::write(&args, Cli::command()),
         Command::ScoringProcess(args) => sn17_jobs::run_child(&args).map_err(Into::into),
     };
+    // An error means that nobody reads the log any more.
+    let _ = Log.flush();
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {

@@ -6,6 +6,7 @@
 pub mod apart;
 pub mod asked_pause;
 pub mod host;
+pub mod log;
 pub mod network_url;
 pub mod output;
 pub mod proxy;

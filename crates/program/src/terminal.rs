@@ -17,25 +17,6 @@ pub fn print(text: &str) -> anyhow::Result<()> {
     }
 }
 
-/// Standard error, for the log. Once the terminal is gone, lines are dropped: a failure to log is a panic, which would keep the
-/// program from stopping in order.
-#[derive(Debug)]
-pub struct Log;
-
-impl io::Write for Log {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        const EIO: i32 = 5;
-        match io::stderr().write_all(bytes) {
-            Err(error) if error.raw_os_error() != Some(EIO) => Err(error),
-            Ok(()) | Err(_) => Ok(bytes.len()),
-        }
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        Ok(())
-    }
-}
-
 /// Prints a value as one line of JSON.
 pub fn print_json(value: &impl Serialize) -> anyhow::Result<()> {
     print(&(printable_json(serde_json::to_string(value)?) + "\n"))

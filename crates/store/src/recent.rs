@@ -40,7 +40,10 @@ impl Recent {
             };
         }
         if items.young.len() >= ITEMS_MAX {
-            items.old = std::mem::take(&mut items.young);
+            // The older table is used again, so that none has to grow.
+            let Generations { young, old } = &mut *items;
+            std::mem::swap(young, old);
+            young.clear();
         }
     }
 }

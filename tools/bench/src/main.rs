@@ -32,6 +32,10 @@ use sn17_jobs::ChildArgs;
 use crate::benches::BENCHMARKS;
 use crate::contest::{Measured, Size};
 
+/// That of `sn17`, so that the baselines have it too.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Fewest pairs of runs behind a figure.
 const RUNS_MIN: u32 = 5;
 

@@ -220,6 +220,17 @@ impl Stage {
     }
 }
 
+/// A commit may assign many tasks to one hotkey, whose address takes longer to compute than a line to log.
+#[derive(Default)]
+pub(super) struct LastAddress(Option<(Hotkey, String)>);
+
+impl LastAddress {
+    fn of(&mut self, hotkey: &Hotkey) -> &str {
+        self.0.take_if(|(last, _)| last != hotkey);
+        &self.0.get_or_insert_with(|| (*hotkey, ss58::encode(hotkey))).1
+    }
+}
+
 impl Reached {
     /// The verdict, if this stage is one.
     pub(super) fn into_settled(self) -> Option<SettledSubmission> {
@@ -228,7 +239,7 @@ impl Reached {
 
     /// Logs the stage, whose commit was durable at `now`. Three lines also name the task as `task.id`, since operators'
     /// filters may be older than `trace_id`.
-    pub(super) fn log(&self, now: UnixMs) {
+    pub(super) fn log(&self, now: UnixMs, address: &mut LastAddress) {
         let (id, stage) = (self.task, self.stage.name_and_order().0);
         let (kind, duel) = match self.kind {
             TaskKind::Organic => ("client", None),
@@ -243,10 +254,10 @@ impl Reached {
         match &self.stage {
             Stage::Created { began } => line!(now.ms_since(*began), "a task was created"),
             Stage::Assigned { to, duration_ms } => {
-                line!(duration_ms, miner.hotkey = ss58::encode(to), "a task was assigned");
+                line!(duration_ms, miner.hotkey = address.of(to), "a task was assigned");
             }
             Stage::Submitted { by, bytes, duration_ms } => {
-                line!(duration_ms, miner.hotkey = ss58::encode(by), bytes, "a result was submitted");
+                line!(duration_ms, miner.hotkey = address.of(by), bytes, "a result was submitted");
             }
             Stage::Scored { began, queue_ms, settled } => {
                 let SettledSubmission { miner, verdict, score, models, reason, .. } = settled;

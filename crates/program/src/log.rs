@@ -1,0 +1,119 @@
+//! Standard error as a log. Lines are written at once, except in a flood: a system call for each would then take a tenth
+//! of a server's time, so they are written in batches.
+
+use std::io::{self, Write as _};
+use std::sync::LazyLock;
+use std::thread;
+use std::time::{Duration, Instant};
+
+use parking_lot::{Condvar, Mutex};
+
+/// Lines in each second that are not batched.
+const DIRECT_LINES: u32 = 200;
+/// The longest that a line waits, and so what a kill can lose.
+const DELAY_MAX: Duration = Duration::from_millis(20);
+/// `PIPE_BUF` of Linux: the scoring process's lines cannot come between the bytes of one write.
+const BATCH_BYTES: usize = 4096;
+
+static BATCH: LazyLock<Mutex<Batch>> = LazyLock::new(|| Mutex::new(Batch::new(Instant::now())));
+static BEGUN: Condvar = Condvar::new();
+/// Whether the thread runs that writes the last batch of a flood.
+static HAS_FLUSHER: LazyLock<bool> =
+    LazyLock::new(|| thread::Builder::new().name("log".into()).spawn(flush_late_lines).is_ok());
+
+/// Takes one whole line with each write.
+#[derive(Debug)]
+pub struct Log;
+
+impl io::Write for Log {
+    fn write(&mut self, line: &[u8]) -> io::Result<usize> {
+        let mut batch = BATCH.lock();
+        batch.add(line, Instant::now(), write_out)?;
+        if !batch.bytes.is_empty() {
+            if *HAS_FLUSHER {
+                BEGUN.notify_one();
+            } else {
+                batch.flush(write_out)?;
+            }
+        }
+        Ok(line.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        BATCH.lock().flush(write_out)
+    }
+}
+
+fn flush_late_lines() {
+    loop {
+        BEGUN.wait_while(&mut BATCH.lock(), |batch| batch.bytes.is_empty());
+        thread::sleep(DELAY_MAX);
+        // The next direct line meets the same error, and reports it.
+        let _ = Log.flush();
+    }
+}
+
+/// Once the terminal is gone, lines are dropped: a failure to log is a panic, which would keep the program from stopping in order.
+fn write_out(bytes: &[u8]) -> io::Result<()> {
+    const EIO: i32 = 5;
+    io::stderr()
+        .write_all(bytes)
+        .or_else(|error| if error.raw_os_error() == Some(EIO) { Ok(()) } else { Err(error) })
+}
+
+struct Batch {
+    bytes: Vec<u8>,
+    second_began: Instant,
+    lines_in_second: u32,
+}
+
+impl Batch {
+    const fn new(now: Instant) -> Self {
+        Self { bytes: Vec::new(), second_began: now, lines_in_second: 0 }
+    }
+
+    fn add(
+        &mut self,
+        line: &[u8],
+        now: Instant,
+        mut write: impl FnMut(&[u8]) -> io::Result<()>,
+    ) -> io::Result<()> {
+        if now - self.second_began >= Duration::from_secs(1) {
+            (self.second_began, self.lines_in_second) = (now, 0);
+        }
+        self.lines_in_second += 1;
+        if self.bytes.len() + line.len() > BATCH_BYTES {
+            self.flush(&mut write)?;
+        }
+        self.bytes.extend_from_slice(line);
+        if self.lines_in_second <= DIRECT_LINES { self.flush(write) } else { Ok(()) }
+    }
+
+    fn flush(&mut self, write: impl FnOnce(&[u8]) -> io::Result<()>) -> io::Result<()> {
+        let written = write(&self.bytes);
+        self.bytes.clear();
+        written
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_flood_is_batched_and_its_lines_stay_whole_and_in_order() {
+        let (start, mut writes) = (Instant::now(), Vec::new());
+        let mut batch = Batch::new(start);
+        let lines: Vec<String> = (0..=1000).map(|number| format!("{number:099}\n")).collect();
+        for (number, line) in (0..).zip(&lines) {
+            let write = |bytes: &[u8]| {
+                writes.push(String::from_utf8(bytes.to_vec()).unwrap());
+                Ok(())
+            };
+            batch.add(line.as_bytes(), start + Duration::from_millis(number), write).unwrap();
+        }
+        let counts: Vec<usize> = writes.iter().map(|write| write.lines().count()).collect();
+        assert_eq!(counts, [&[1; 200][..], &[40; 20], &[1]].concat());
+        assert_eq!(writes.concat(), lines.concat());
+    }
+}
