@@ -113,7 +113,7 @@ fn main() -> ExitCode {
         .init();
     end_when_nothing_can_be_printed();
     if matches!(command, Command::Score(_) | Command::Models(_) | Command::Miner(_)) {
-        start_again_without_telemetry();
+        start_again_for_scoring();
     }
     let result = match command {
         Command::Demo(args) => demo::run(&args),
@@ -158,11 +158,13 @@ fn main() -> ExitCode {
     }
 }
 
-/// ONNX Runtime reports its use to its maker unless a variable forbids it. The scoring process is started with that
-/// variable. A command that loads the library itself cannot set it safely, so it takes its own place with it set.
-fn start_again_without_telemetry() {
-    if std::env::var_os(runtime::NO_TELEMETRY_VARIABLE).is_none() {
-        let error = sn17_environment::start_again_with(runtime::NO_TELEMETRY_VARIABLE, "1");
+/// The scoring process is started with these variables. A command that loads the libraries itself cannot set them safely, so it
+/// takes its own place with them set.
+fn start_again_for_scoring() {
+    let mut unset = runtime::variables();
+    unset.retain(|(name, _)| std::env::var_os(name).is_none());
+    if !unset.is_empty() {
+        let error = sn17_environment::start_again_with(&unset);
         tracing::warn!(%error, "ONNX Runtime may report its use; set {}=1", runtime::NO_TELEMETRY_VARIABLE);
     }
 }

@@ -62,10 +62,10 @@ fn warn(words: &str) {
     eprintln!("warning: {words}");
 }
 
-/// Starts the program again in place, with the same arguments and one more variable. Returns only if that fails.
-pub fn start_again_with(name: &str, value: &str) -> io::Error {
+/// Starts the program again in place, with the same arguments and further variables. Returns only if that fails.
+pub fn start_again_with(further: &[(&str, &str)]) -> io::Error {
     let mut variables: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
-    variables.insert(name.into(), value.into());
+    variables.extend(further.iter().map(|(name, value)| (name.into(), value.into())));
     start_again(&variables)
 }
 

@@ -119,7 +119,12 @@ fn without_log(answer: &[u8]) -> &[u8] {
 
 /// The beginning of an answer, for an error.
 pub(super) fn shown(body: &[u8]) -> String {
-    let text = String::from_utf8_lossy(&body[..body.len().min(4 * SHOWN_MAX)]);
+    let mut text = String::from_utf8_lossy(&body[..body.len().min(4 * SHOWN_MAX)]);
+    // A traceback in JSON has its line breaks escaped.
+    if text.starts_with(['{', '[', '"']) {
+        let parts = text.split(r"\\").map(|part| part.replace(r"\r", " ").replace(r"\n", " "));
+        text = parts.collect::<Vec<_>>().join(r"\\").into();
+    }
     let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     match text.char_indices().nth(SHOWN_MAX) {
         Some((end, _)) => format!("{}…", &text[..end]),
@@ -134,6 +139,12 @@ mod tests {
     use sn17_splat::{encode_ply, encode_spz};
 
     use super::*;
+
+    #[test]
+    fn an_error_in_json_is_shown_without_escaped_line_breaks() {
+        assert_eq!(shown(br#"{"detail":"no file\r\n  C:\\new"}"#), r#"{"detail":"no file C:\\new"}"#);
+        assert_eq!(shown(br"C:\new"), r"C:\new");
+    }
 
     #[test]
     fn log_lines_before_a_file_are_left_out() {

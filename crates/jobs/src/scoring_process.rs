@@ -120,7 +120,7 @@ impl ScoringProcess {
             .stdout(Stdio::piped())
             .kill_on_drop(true);
         command.env_clear().envs(std::env::vars_os().filter(|(name, _)| is_inherited(name)));
-        command.env(runtime::NO_TELEMETRY_VARIABLE, "1");
+        command.envs(runtime::variables());
         if self.is_quiet && std::env::var_os("RUST_LOG").is_none() {
             command.env("RUST_LOG", "warn");
         }

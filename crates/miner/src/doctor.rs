@@ -70,7 +70,13 @@ pub(super) async fn run(args: &DoctorArgs) -> anyhow::Result<()> {
         if args.json {
             println!("{}", serde_json::json!({ "check": what, "ok": is_ok, "finding": words }));
         } else {
-            println!("{} {what:<14} {}", if is_ok { "ok  " } else { "BAD " }, printable(&words));
+            // Further lines are indented, so that none can pose as a check.
+            let lines: Vec<_> = words.lines().map(printable).collect();
+            println!(
+                "{} {what:<14} {}",
+                if is_ok { "ok  " } else { "BAD " },
+                lines.join(&format!("\n{:20}", ""))
+            );
         }
     };
     // These can be checked alone.

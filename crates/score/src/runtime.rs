@@ -28,6 +28,18 @@ pub const PATH_VARIABLE: &str = "ORT_DYLIB_PATH";
 /// its use to its maker. [`environment`] can only turn off a part of that.
 pub const NO_TELEMETRY_VARIABLE: &str = "ORT_DISABLE_TELEMETRY";
 
+/// The variables that a process needs before it renders and scores.
+///
+/// Mesa's layer for choosing a device prints `error: XDG_RUNTIME_DIR …` where there is no display, even if the CPU renders.
+/// The renderer chooses by itself, so the layer is off unless the user addresses it.
+pub fn variables() -> Vec<(&'static str, &'static str)> {
+    let is_chosen = ["MESA_VK_DEVICE_SELECT", "DRI_PRIME"].iter().any(|name| env::var_os(name).is_some());
+    [(NO_TELEMETRY_VARIABLE, "1")]
+        .into_iter()
+        .chain((!is_chosen).then_some(("NODEVICE_SELECT", "1")))
+        .collect()
+}
+
 /// The Python version that the downloaded wheel is for. It need not match the installed Python.
 const WHEEL_PYTHON: &str = "3.12";
 
