@@ -7,6 +7,7 @@
 )]
 
 mod demo;
+mod help;
 mod manual;
 mod own_network;
 
@@ -93,7 +94,7 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    let command = sn17_environment::parse_with_paths_in::<Cli, sn17_models::Choice>().command;
+    let command = sn17_environment::parse_with_paths_in::<Cli, sn17_models::Choice>(help::arranged).command;
     // A demo of a cluster shows a table that changes in place, the other one tells of every task by itself.
     let level = if matches!(&command, Command::Demo(args) if args.cluster) {
         "error"

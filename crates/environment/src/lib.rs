@@ -26,11 +26,13 @@ pub use paths::from_home;
 /// Reads the program's arguments from its command line and its variables. Call it first in `main`: it may start the program
 /// again, and it ends it if an argument is wrong. The error names the variable if the value came from one.
 pub fn parse<P: Parser>() -> P {
-    parse_with_paths_in::<P, PathBuf>()
+    parse_with_paths_in::<P, PathBuf>(|program| program)
 }
 
-/// The same for a program whose arguments of the type `T` may be paths too.
-pub fn parse_with_paths_in<P: Parser, T: From<OsString> + Clone + Send + Sync + 'static>() -> P {
+/// The same for a program whose arguments of the type `T` may be paths too, and whose help is laid out by `arrange`.
+pub fn parse_with_paths_in<P: Parser, T: From<OsString> + Clone + Send + Sync + 'static>(
+    arrange: fn(clap::Command) -> clap::Command,
+) -> P {
     let mut program = P::command();
     program.build();
     let found: BTreeMap<OsString, OsString> = std::env::vars_os().collect();
@@ -43,7 +45,7 @@ pub fn parse_with_paths_in<P: Parser, T: From<OsString> + Clone + Send + Sync + 
     for (name, value) in tidy::with_comments(&found) {
         warn(&format!("{name} is `{value}`: in files with variables, comments need a line of their own"));
     }
-    let mut parser = as_meant::<T>(P::command());
+    let mut parser = as_meant::<T>(arrange(P::command()));
     let parsed = parser.try_get_matches_from_mut(std::env::args_os()).and_then(|mut matches| {
         P::from_arg_matches_mut(&mut matches).map_err(|error| error.format(&mut parser))
     });

@@ -1,0 +1,90 @@
+//! Which command and option stands where in the help, and its examples.
+
+/// Each reader's main commands, and the others.
+pub(super) const READERS: [(&str, &[&str], &[&str]); 4] = [
+    ("For clients", &["make", "login"], &["mcp"]),
+    ("For miners", &["miner", "bench"], &["score"]),
+    (
+        "For operators",
+        &["demo", "serve", "invite", "status"],
+        &[
+            "miners",
+            "keys",
+            "admin",
+            "backup",
+            "restore",
+            "policy",
+            "models",
+            "judge",
+            "prompts",
+            "signer",
+            "redirector",
+        ],
+    ),
+    ("Files and shell", &["spz"], &["render", "completions", "manual"]),
+];
+
+/// The options that `-h` shows of commands that have many.
+pub(super) const MAIN_OPTIONS: [(&str, &str); 9] = [
+    ("serve", "generator open listen data policy models"),
+    ("make", "image out mesh results share url"),
+    ("miner", "hotkey validator join generator"),
+    ("miner doctor", "hotkey validator join generator splat prompt"),
+    ("bench", "generator against prompts count out open"),
+    ("render", "output size up grid contact-sheet"),
+    ("judge try", "pairs out policy judge-url judge-model"),
+    ("prompts generate", "endpoint bundled count out submit key"),
+    ("prompts serve", "listen data metagraph policy"),
+];
+
+/// The headings of their other options. `*` stands for the rest of a name.
+pub(super) const TOPICS: [(&str, &str); 17] = [
+    (
+        "Generators",
+        "name up timeout picture-* calls-per-day paid-jobs yes splats procedural known-only flawed",
+    ),
+    ("Bittensor", "validator-hotkey metagraph subtensor* network netuid spec-versions wallet.*"),
+    ("Scoring", "policy models renderer provider render-secs no-score no-worker"),
+    ("Judge", "judge*"),
+    ("Prompts", "prompts prompt-* method categories"),
+    ("Moderation", "refused-words moderation-*"),
+    ("Connections", "tls-* rate-limits trusted-proxies public-url key trust-certificate"),
+    ("Web page", "network-name contact"),
+    ("Cluster", "peers gateways signer"),
+    ("Development", "private-webhooks simulate"),
+    ("Mesh", "triangles size origin"),
+    ("Task", "task webhook refused keep"),
+    ("Generation", "seed attempts at-once"),
+    ("When to stop", "submissions forever within"),
+    ("Output", "to json report picture notify"),
+    ("View", "azimuth elevation radius bbox center upside-down backend"),
+    ("Language model", "model api-key plain-http timeout-secs"),
+];
+
+pub(super) const EXAMPLES: [(&str, &[&str]); 13] = [
+    (
+        "",
+        &["sn17 demo", "sn17 serve --generator builtin:procedural --open", "sn17 make 'a red wooden robot'"],
+    ),
+    (
+        "serve",
+        &[
+            "sn17 serve --generator triposplat:http://gpu:7860 --open",
+            "sn17 serve --policy small --listen 0.0.0.0:4443",
+        ],
+    ),
+    ("make", &["sn17 make 'a red wooden robot'", "sn17 make --image chair.jpg -o chair.stl --size 80"]),
+    ("login", &["sn17 login --url https://network.example"]),
+    ("invite", &["sn17 invite ann --address network.example:4443"]),
+    ("miner", &["sn17 miner --network finney --wallet.name mine --generator triposplat:http://gpu:7860"]),
+    ("miner doctor", &["sn17 miner doctor --generator triposplat:http://gpu:7860"]),
+    ("bench", &["sn17 bench --generator triposplat:http://gpu:7860 --against builtin:procedural --open"]),
+    ("score", &["sn17 score robot.spz --prompt 'a red wooden robot'"]),
+    ("render", &["sn17 render robot.spz --contact-sheet -o robot.png"]),
+    (
+        "spz",
+        &["sn17 spz convert scan.ply scan.glb --upside-down", "sn17 spz mesh robot.spz robot.3mf --size 80"],
+    ),
+    ("keys", &["sn17 keys add --owner ann --daily 100"]),
+    ("policy", &["sn17 policy small --changes"]),
+];
