@@ -38,7 +38,7 @@ impl Cli {
 /// How the worker runs.
 #[derive(Args, Clone, Debug)]
 pub struct DuelistArgs {
-    /// Pairs in hand at the same time.
+    /// Pairs judged concurrently.
     #[arg(
         long, default_value_t = 4, env = "SN17_PAIRS",
         value_parser = clap::value_parser!(u16).range(1..=i64::from(PROCESSES_MAX)),

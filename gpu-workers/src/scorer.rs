@@ -92,7 +92,7 @@ pub struct ScorerArgs {
         value_parser = clap::value_parser!(u16).range(1..=i64::from(PROCESSES_MAX)),
     )]
     processes: u16,
-    /// Submissions that each process has in hand: while the models look at one, the next is rendered, and another one
+    /// Submissions in flight in each process: while the models look at one, the next is rendered, and another one
     /// downloaded and unpacked.
     #[arg(
         long, default_value_t = 4, env = "SN17_IN_FLIGHT",

@@ -109,7 +109,7 @@ test("an ending or --mesh asks for a mesh", options, async () => {
     assert.ok(stl.readUInt32LE(80) <= 1000 && stl.length === 84 + 50 * stl.readUInt32LE(80));
     const { files } = JSON.parse(await works(["make", "--task", network.task, "--mesh", "--json"]));
     assert.match(await readFile(join(work, files[0].mesh), "latin1"), /^glTF.*baseColorTexture/s);
-    await refuses(["a red robot", "--mesh", "-o", "a.ply"], /no format of meshes/);
+    await refuses(["a red robot", "--mesh", "-o", "a.ply"], /unsupported extension/);
     await works(["make", "--task", network.task, "--size", "50", "--triangles", "500", "-o", "my toy.obj"]);
     assert.match(await readFile(join(work, "my toy.obj"), "utf8"), /^mtllib my_toy.obj.mtl$/m);
     assert.match(await readFile(join(work, "my_toy.obj.mtl"), "utf8"), /^map_Kd my_toy.obj.jpg$/m);

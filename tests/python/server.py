@@ -19,7 +19,7 @@ STOP_WITHIN_SECS = 10
 ANSWER_WITHIN_SECS = 20
 LOG_LINES_SHOWN = 40
 # What the server says when scoring needs something that this machine lacks and that is not ours to bring.
-NO_SCORING_LIBRARY = "ONNX Runtime is not at hand and cannot be fetched"
+NO_SCORING_LIBRARY = "ONNX Runtime is not installed and cannot be downloaded"
 
 
 class ServerDown(Exception):

@@ -63,7 +63,7 @@ pub(crate) enum Action {
     Restore(Forwarded),
     /// Runs `sn17-aws delete`.
     Delete(Forwarded),
-    /// Starts the engines and deploys template.yaml to them, or updates what runs; writes target/aws/outputs.json.
+    /// Starts the emulator and deploys template.yaml to it, or updates what runs; writes target/aws/outputs.json.
     Up(up::UpArgs),
     /// Shows the network's main job on a deployment of its own: tasks, real scores, a duel, a webhook and a trace.
     Demo(demo::DemoArgs),
@@ -73,19 +73,19 @@ pub(crate) enum Action {
         #[arg(long)]
         deploy: bool,
     },
-    /// Ends the engines, and with them everything that was deployed.
+    /// Stops the emulator, and with it everything that was deployed.
     Down,
     /// Tells whether they run, and where.
     Status,
     /// Builds the functions as they are shipped, and measures their archives and their starts.
     Functions,
-    /// Passes requests on to the engines under the name of the deployment.
+    /// Forwards requests to the emulator under the name of the deployment.
     #[command(hide = true)]
     Front {
         /// Where clients and miners connect.
         #[arg(long)]
         listen: SocketAddr,
-        /// Where the engines listen.
+        /// The emulator's address.
         #[arg(long)]
         engine: SocketAddr,
         /// The name of the deployment.

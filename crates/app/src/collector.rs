@@ -167,7 +167,7 @@ impl App {
             return;
         }
         let page = self.any_page().await.inspect_err(|error| {
-            tracing::warn!(%error, "cannot read a page of prompts, drawing from those at hand");
+            tracing::warn!(%error, "cannot read a page of prompts, using the cached ones");
         });
         match page {
             Ok(Some(texts)) => self.prompts.turn_to(texts),

@@ -148,7 +148,7 @@ impl App {
             taken.look_at = now.plus_secs(self.policy.collector.retry_secs);
         }
         if let Err(error) = self.take_pages(taken, now).await {
-            tracing::warn!(%error, "cannot read the operator's prompts, drawing from those at hand");
+            tracing::warn!(%error, "cannot read the operator's prompts, using the cached ones");
         }
     }
 

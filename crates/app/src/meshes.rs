@@ -51,7 +51,7 @@ impl NoMesh {
     /// What a client is told.
     pub const fn words(self) -> &'static str {
         match self {
-            Self::NotEnded => "meshes can be fetched once the task has ended, so that nobody hands in a copy",
+            Self::NotEnded => "meshes can be fetched once the task has ended, so that nobody submits a copy",
             Self::NotMadeHere => {
                 "this host makes no meshes: ask the network's main address, or fetch splat.spz and run `sn17 spz mesh`"
             }

@@ -234,7 +234,7 @@ impl App {
         self.transact(self.now(), load, decide).await
     }
 
-    /// While a task is open, so that nobody hands in a copy of a result. On demand the miners are trusted.
+    /// While a task is open, so that nobody submits a copy of a result. On demand the miners are trusted.
     pub(crate) fn withholds_files(&self, task: &Task) -> bool {
         self.on_demand.is_none() && task.state_at(self.now()) == TaskState::Open
     }

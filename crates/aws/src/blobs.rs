@@ -134,7 +134,7 @@ impl S3Blobs {
         let request = request.checksum_mode(aws_sdk_s3::types::ChecksumMode::Enabled);
         let output = request.send().await.map_err(|error| port_error(&doing, &error))?;
         let bytes = output.content_length().and_then(|bytes| u64::try_from(bytes).ok());
-        let no_length = || broken(PortErrorKind::Unavailable, &doing, "the answer says no length");
+        let no_length = || broken(PortErrorKind::Unavailable, &doing, "the response has no Content-Length");
         let bytes = bytes.ok_or_else(no_length)?;
         let reading = Reading { body: output.body, pending: Bytes::new(), left: bytes, doing };
         Ok(BlobRead { bytes, stream: stream::try_unfold(reading, Reading::next).boxed() })

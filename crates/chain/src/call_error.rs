@@ -23,7 +23,7 @@ pub enum CallReason {
     #[error("refused with code {code}: {message}")]
     Refused { code: i32, message: String },
     /// It did not answer in time.
-    #[error("no answer in time")]
+    #[error("timeout")]
     Late,
     /// The connection failed, the status was not 200, the answer was too long, or it was not JSON-RPC.
     #[error("{0}")]

@@ -37,9 +37,9 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Show the whole network at work: two miners, two prompts, scored splats, a contact sheet.
+    /// Run a small network with two miners, and show their scored results.
     Demo(demo::DemoArgs),
-    /// Run the network on this machine: HTTP surface, store and scoring, and with --generator its miners.
+    /// Run a network on this machine, and with --generator its miners too.
     Serve(Box<own_network::NetworkArgs>),
     /// Print the command with which a guest joins your network as a miner.
     Invite(miners::InviteArgs),
@@ -49,42 +49,42 @@ enum Command {
     Make(make::MakeArgs),
     /// Save the address of a network and your API key, for `make` and `mcp`.
     Login(login::AccessArgs),
-    /// Let an assistant ask for objects, look at them and save them: an MCP server on standard input and output.
+    /// Run an MCP server (stdio) through which an assistant makes and saves objects.
     Mcp(mcp::McpArgs),
     /// Mine: pull tasks, generate, sign, submit.
     Miner(sn17_miner::MinerArgs),
-    /// Ask a generator for objects, and report what a network would say of them; or compare two generators.
+    /// Benchmark a generator with the network's scoring, or compare two.
     Bench(Box<bench::BenchArgs>),
     /// Manage the API keys of a network.
     Keys(keys::KeysArgs),
-    /// Show what waits in a network, who is there, and the last verdicts.
+    /// Show a network's queues, miners and latest verdicts.
     Status(admin::ShortStatusArgs),
-    /// Look after a network, on this machine or deployed.
+    /// Administer a network, on this machine or deployed.
     Admin(admin::AdminArgs),
-    /// Copy a network on this machine into a new folder, also while it runs, and check the copy.
+    /// Back up a data folder, also while the network runs, and verify the backup.
     Backup(backup::BackupArgs),
-    /// Fill an empty data folder from a backup.
+    /// Restore a backup into an empty data folder.
     Restore(backup::RestoreArgs),
-    /// Print the numbers of the network's rules, as a file to copy and change.
+    /// Print a policy as JSON, to copy and edit.
     Policy(policy::PolicyArgs),
     /// Sign a validator's requests to gateways, for `serve --gateways`.
     Signer(signer::SignerArgs),
-    /// Send miners on from a fixed address to an edge that has only a name.
+    /// Redirect miners from a fixed IP address to an edge.
     Redirector(sn17_redirector::RedirectorArgs),
-    /// Draw a splat as a picture.
+    /// Render a splat or mesh to a picture.
     Render(render::RenderArgs),
     /// Score a splat as the network does.
     Score(score::ScoreArgs),
-    /// Find out how good a judge of duels is.
+    /// Measure the accuracy of a judge of duels.
     #[command(subcommand)]
     Judge(Box<judge::JudgeCommand>),
-    /// Look into SPZ files and convert them.
+    /// Inspect and convert splat files, and make meshes.
     Spz(spz::SpzArgs),
-    /// Write prompts for synthetic tasks, hand them to a collector, fetch them from one, or run a collector.
+    /// Generate, submit and collect prompts for synthetic tasks.
     Prompts(prompts::PromptsArgs),
-    /// Make and check the model files that scoring needs.
+    /// Download, export and verify the scoring models.
     Models(models::ModelsArgs),
-    /// Print the script that completes these commands in a shell.
+    /// Print a shell completion script.
     Completions(manual::CompletionsArgs),
     /// Write manual pages for `man`.
     Manual(manual::ManualArgs),

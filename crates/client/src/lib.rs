@@ -3,6 +3,7 @@
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command speaks on its terminal")]
 
 pub mod api;
+mod extension;
 pub mod login;
 pub mod make;
 pub mod mcp;

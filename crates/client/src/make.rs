@@ -29,13 +29,13 @@ pub struct MakeArgs {
     /// A picture of what to make: PNG, JPEG or WebP, as a file, an https or `data:` address, or `-` for standard input.
     #[arg(long, value_name = "FILE", group = "wish", value_hint = ValueHint::FilePath)]
     image: Option<OsString>,
-    /// Go on with this task instead of asking for a new one.
+    /// Resume this task instead of creating one.
     #[arg(long, value_name = "ID", group = "wish")]
     task: Option<String>,
     /// The file to write: .spz, .glb, .sog, .splat or .ply, or a mesh as .obj, .stl, .3mf or .usdz; `-` is standard output [default: a new .spz, named after the task].
     #[arg(long, short, value_name = "FILE", value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
     out: Option<Output>,
-    /// The format, where the ending does not say it.
+    /// The format, if not that of the extension.
     #[arg(long, conflicts_with_all = ["mesh", "triangles", "size", "origin"])]
     to: Option<Target>,
     /// Save a mesh instead of splats: a textured GLB, the generator's own if there is one, unless the extension names another format.
@@ -43,7 +43,7 @@ pub struct MakeArgs {
     mesh: bool,
     #[command(flatten)]
     shape: MeshArgs,
-    /// Ask so many miners, and save all their results: FILE, FILE-2 and so on [default: the best of all].
+    /// Ask this number of miners, and save all their results: FILE, FILE-2 and so on [default: the best of all].
     #[arg(long, short = 'n', value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
     results: Option<u8>,
     /// The seed for the miners' generators: a whole number of up to 64 bits, of which the last 32 count; -1 for any.

@@ -74,12 +74,8 @@ pub(crate) fn millimetres(text: &str) -> Result<f32, String> {
 /// The format of a mesh by its file's ending. Standard output gets GLB.
 pub(crate) fn mesh_format_of(file: Option<&Path>) -> anyhow::Result<MeshFormat> {
     let Some(file) = file else { return Ok(MeshFormat::Glb) };
-    by_ending(file).with_context(|| {
-        format!(
-            "the name {} says no format of meshes: end it in .glb, .obj, .stl, .3mf or .usdz",
-            file.display()
-        )
-    })
+    by_ending(file)
+        .with_context(|| crate::extension::unsupported(file, ".glb, .obj, .stl, .3mf or .usdz for a mesh"))
 }
 
 pub(crate) fn by_ending(file: &Path) -> Option<MeshFormat> {

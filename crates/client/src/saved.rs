@@ -30,7 +30,7 @@ impl Saved {
         let format = format_of(named, file.unwrap_or(Path::new("object.spz")));
         format
             .map(Self::Splats)
-            .map_err(|error| anyhow::anyhow!("{error}; for a mesh in .obj, .stl, .3mf or .usdz"))
+            .map_err(|error| anyhow::anyhow!("{error}, or .obj, .stl, .3mf or .usdz for a mesh"))
     }
 
     /// Whether a generator's own mesh meets the wish.
@@ -77,7 +77,7 @@ mod tests {
             Saved::of(Some(Path::new("a.stl")), Some(Target::Ply), false, plain).unwrap(),
             Saved::Splats(Export::Ply)
         );
-        assert!(saved("a.ply", true, plain).unwrap_err().contains("no format of meshes"));
+        assert!(saved("a.ply", true, plain).unwrap_err().contains("unsupported extension .ply; use .glb"));
         assert!(saved("a.fbx", false, plain).unwrap_err().contains(".usdz"));
         assert!(saved("a.glb", true, plain).unwrap().prefers_original());
         assert!(!saved("a.glb", true, few).unwrap().prefers_original());

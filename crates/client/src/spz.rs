@@ -28,7 +28,7 @@ pub struct SpzArgs {
 
 #[derive(Debug, clap::Subcommand)]
 enum SpzCommand {
-    /// Say what a splat file is.
+    /// Print a splat file's format and size.
     Info {
         /// The file.
         file: PathBuf,
@@ -62,7 +62,7 @@ enum SpzCommand {
         /// The file to write, or `-` for standard output.
         #[arg(value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
         output: Output,
-        /// The format to write [default: by the file's ending, and `v2` for .spz].
+        /// The format to write [default: by the extension, and `v2` for .spz].
         #[arg(long)]
         to: Option<Target>,
         /// Turn the object by 180° around the x axis. In most PLY files of scans y points down, in Niantic's SPZ up.
@@ -124,10 +124,7 @@ pub(crate) fn format_of(named: Option<Target>, file: &Path) -> anyhow::Result<Ex
         Some(Target::Ply) => Export::Ply,
         None => {
             file.extension().and_then(|ending| Export::of_ending(ending.to_str()?)).with_context(|| {
-                format!(
-                    "the name {} says no format of splats: end it in .spz, .glb, .sog, .splat or .ply",
-                    file.display()
-                )
+                crate::extension::unsupported(file, ".spz, .glb, .sog, .splat or .ply for splats")
             })?
         }
     })

@@ -39,7 +39,7 @@ pub struct AdminArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Show what waits, who is there, and the last verdicts.
+    /// Show the queues, miners and latest verdicts.
     Status(status::StatusArgs),
     /// List the submissions whose scoring failed so often that they were given up.
     DeadLetters {
@@ -49,7 +49,7 @@ enum Action {
         #[command(flatten)]
         network: Target,
     },
-    /// Send them all to scoring again; what has been settled stays as it is.
+    /// Queue the dead letters for scoring again; settled verdicts stay.
     Redrive {
         #[command(flatten)]
         network: Target,
@@ -64,11 +64,11 @@ enum Action {
     },
     /// Show or replace the registered miners of a deployed network.
     Metagraph(metagraph::MetagraphArgs),
-    /// Write down what every registered miner has earned.
+    /// Export the standings of all registered miners.
     Export(standings::ExportArgs),
-    /// Give registered miners what they have earned in another store; the others keep what they have.
+    /// Restore exported standings; miners that are not in the file keep theirs.
     Restore(standings::RestoreArgs),
-    /// Give registered miners what they have earned under the original validator, from the files that it keeps.
+    /// Import standings from the original validator's state files.
     Import(standings::ImportArgs),
     /// Check a running network end to end: one task from its prompt to its scored splat.
     Smoke(smoke::SmokeArgs),

@@ -29,7 +29,7 @@ impl PictureFormat {
             "png" => Ok(Self::Png),
             "jpg" | "jpeg" => Ok(Self::Jpeg),
             "webp" => Ok(Self::WebP),
-            _ => anyhow::bail!("cannot write `.{ending}`: a picture is .png, .jpg, .jpeg or .webp"),
+            _ => anyhow::bail!("unsupported extension .{ending}; use .png, .jpg, .jpeg or .webp"),
         }
     }
 

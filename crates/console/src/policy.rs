@@ -12,7 +12,7 @@ pub struct PolicyArgs {
     /// `default`, `small` (for two to ten miners), `on-demand` (for your own generators), or a JSON file, which is checked.
     #[arg(default_value = "default")]
     policy: PathBuf,
-    /// Print only the numbers that differ from the defaults.
+    /// Print only the settings that differ from the defaults.
     #[arg(long)]
     changes: bool,
 }

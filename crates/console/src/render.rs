@@ -28,7 +28,7 @@ const TIME_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 pub struct RenderArgs {
     /// Splats (PLY, SPZ, .splat, .ksplat, .sog, glTF) or a mesh (GLB, glTF, OBJ, PLY).
     file: PathBuf,
-    /// Where to write the picture. Its ending says how: .png, .jpg or .webp. `-` is standard output.
+    /// The picture to write, in the format of its extension: .png, .jpg or .webp. `-` is standard output.
     #[arg(short, long, value_name = "OUT.png", value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
     output: Output,
     /// Width and height in pixels.

@@ -33,7 +33,7 @@ pub struct DeployArgs {
     /// The validator's hotkey for a new stack; without it, one is made.
     #[arg(long, value_name = "ADDRESS|FILE")]
     hotkey: Option<String>,
-    /// The network's rules: `default`, `small` (for two to ten miners), `on-demand` or a JSON file.
+    /// The policy: `default`, `small` (for two to ten miners), `on-demand` or a JSON file.
     #[arg(long, value_name = "NAME|FILE")]
     policy: Option<OsString>,
     /// Your own list of prompts for synthetic tasks and duels, as `sn17 serve --prompts` takes it.

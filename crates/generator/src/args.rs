@@ -19,7 +19,7 @@ pub struct GeneratorArgs {
     /// each [default: the preset's, or else the format's].
     #[arg(long, value_name = "AXIS", allow_hyphen_values = true)]
     pub up: Vec<Up>,
-    /// Seconds that one object may take [default: 280; for a rented generator 570].
+    /// Timeout in seconds for generating one object [default: 280; for a rented generator 570].
     #[arg(long, value_name = "SECS", value_parser = clap::value_parser!(u64).range(1..=TIMEOUT_SECS_MAX))]
     pub timeout: Option<u64>,
     /// A server with OpenAI's route for images. It turns texts into pictures for generators that take no text. Its key, if it

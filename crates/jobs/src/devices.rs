@@ -11,13 +11,13 @@ use crate::error::JobError;
 /// The devices of a scoring process.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct DeviceArgs {
-    /// What renders.
+    /// The renderer.
     #[arg(long, value_enum, default_value_t, env = "SN17_RENDERER")]
     pub renderer: RendererChoice,
-    /// What the models run on.
+    /// The execution provider of the models.
     #[arg(long, value_enum, default_value_t, env = "SN17_PROVIDER")]
     pub provider: ModelProvider,
-    /// Maximum seconds to render one submission; raise it where the largest ones take longer.
+    /// Timeout in seconds for rendering one submission; raise it where the largest ones take longer.
     #[arg(long, default_value_t = RENDER_SECS, value_parser = clap::value_parser!(u64).range(1..=RENDER_SECS_MAX), env = "SN17_RENDER_SECS")]
     pub render_secs: u64,
 }

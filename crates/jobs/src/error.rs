@@ -40,10 +40,10 @@ pub enum JobError {
     #[error("cannot start the scoring process")]
     Start(#[source] io::Error),
     /// The scoring process did not load its models in time.
-    #[error("the scoring process did not load its models in time")]
+    #[error("timeout while the scoring process loaded its models")]
     NotReady,
     /// The scoring process took too long for a job.
-    #[error("scoring took too long")]
+    #[error("scoring exceeded its timeout")]
     TooLong,
     /// The pipe broke: the scoring process or its parent has ended.
     #[error("the pipe of the scoring process broke")]

@@ -101,7 +101,7 @@ pub(crate) async fn serve(
         }
     };
     if timeout(DRAIN_WITHIN, ended).await.is_err() {
-        tracing::warn!("some requests over HTTP/3 did not finish in time");
+        tracing::warn!("some requests over HTTP/3 did not finish before the shutdown timeout");
         endpoint.close(number(Code::H3_NO_ERROR.value()), b"the server has stopped");
         let _ = timeout(CLOSED_WITHIN, endpoint.wait_idle()).await;
     }
@@ -140,7 +140,7 @@ async fn connection(
     // before would wait for ever.
     timeout(HEADERS_WITHIN, connecting.handshake_data())
         .await
-        .context("the first message took too long")??;
+        .context("timeout before the client's first message")??;
     // A server's connection can always be used before the handshake is complete.
     let early = connecting.into_0rtt();
     let (connection, confirmed) = early.map_err(|_| anyhow::anyhow!("no early data on a server"))?;
@@ -204,10 +204,10 @@ async fn answer(
     server: &Server,
 ) -> anyhow::Result<()> {
     let resolved = timeout(HEADERS_WITHIN, request.resolve_request()).await;
-    let (request, stream) = resolved.context("the headers took too long")??;
+    let (request, stream) = resolved.context("timeout while reading the headers")??;
     if ![Method::GET, Method::HEAD, Method::OPTIONS].contains(request.method()) {
         // This resolves as well when the connection ends without a handshake.
-        timeout(HEADERS_WITHIN, confirmed).await.context("the handshake took too long")?;
+        timeout(HEADERS_WITHIN, confirmed).await.context("timeout in the handshake")?;
         if let Some(error) = connection.close_reason() {
             return Err(error.into());
         }

@@ -130,7 +130,7 @@ async fn serve_until(listener: TcpListener, server: Arc<Server>, mut stop: watch
         });
     }
     if tokio::time::timeout(DRAIN_WITHIN, graceful.shutdown()).await.is_err() {
-        tracing::warn!("some requests did not finish in time");
+        tracing::warn!("some requests did not finish before the shutdown timeout");
     }
 }
 

@@ -42,7 +42,7 @@ pub struct ModerationArgs {
     /// Allow plain http to a moderation API on another machine, such as one in the same private network.
     #[arg(long, env = "SN17_MODERATION_PLAIN_HTTP")]
     pub moderation_plain_http: bool,
-    /// Seconds that a client waits for the moderation API at most, 1 to 60.
+    /// Timeout in seconds for the moderation API, 1 to 60.
     #[arg(long, env = "SN17_MODERATION_TIMEOUT_SECS", value_name = "SECS", default_value_t = Self::TIMEOUT_SECS)]
     pub moderation_timeout_secs: u64,
     /// Ask about texts only, and take every picture: for an API that cannot read pictures.

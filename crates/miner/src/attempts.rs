@@ -104,7 +104,7 @@ impl Attempts {
         if let Some((best, _)) = worthy.max_by(|one, other| one.1.total_cmp(&other.1)) {
             return Ending::Object(best.spz, best.original);
         }
-        report(Event::Failed(format!("passing on the task with an empty result: {why}")));
+        report(Event::Failed(format!("skipping the task with an empty result: {why}")));
         refused.unwrap_or(without_object)
     }
 
@@ -235,7 +235,7 @@ mod tests {
         let hasty = Attempts { within: Duration::from_secs(3), ..Attempts::default() };
         let (made, seeds, said) = ending(hasty, None, vec![answer(200, "", b"<html>")]).await;
         assert!(made == Ending::Failed && seeds.len() > 1, "{said}");
-        assert!(said.contains("passing on the task with an empty result"), "{said}");
+        assert!(said.contains("skipping the task with an empty result"), "{said}");
     }
 
     #[tokio::test]

@@ -68,7 +68,7 @@ pub struct MinerArgs {
 enum Action {
     /// Check everything a miner depends on, without pulling a task.
     Doctor(Box<doctor::DoctorArgs>),
-    /// List the generators that --generator knows by name, or print the preset of one to copy and change.
+    /// List the generator presets, or print one to copy and edit.
     Presets {
         /// Such as `meshy` or `fal:tripo3d/triposplat`.
         name: Option<String>,
@@ -78,7 +78,7 @@ enum Action {
     },
     /// Make a hotkey file in the form that bittensor wallets use.
     NewKey {
-        /// Where to write it.
+        /// The file to write.
         file: PathBuf,
     },
 }
@@ -205,14 +205,14 @@ struct RunArgs {
     generator: Vec<String>,
     #[command(flatten)]
     generating: GeneratorArgs,
-    /// Hand in splats or meshes from this folder: the file whose name shares most words with the prompt.
+    /// Submit splats or meshes from this folder: the file whose name shares most words with the prompt.
     #[arg(long, value_name = "DIR", group = "source")]
     splats: Option<PathBuf>,
-    /// Hand in splats composed from simple shapes, for trying things out. A text for an unknown thing gets the nearest
-    /// one, or a plain figure; pictures are passed on.
+    /// Submit splats composed from simple shapes, for trying things out. A text for an unknown thing gets the nearest
+    /// one, or a plain figure; picture tasks are skipped.
     #[arg(long, group = "source")]
     procedural: bool,
-    /// With --procedural: pass on texts for unknown things too. Real models would refuse most of their objects.
+    /// With --procedural: skip texts for unknown things too. Real models would refuse most of their objects.
     #[arg(long, conflicts_with_all = ["generator", "splats"])]
     known_only: bool,
     /// With --procedural: leave holes in the objects, so that a judge has something to decide.

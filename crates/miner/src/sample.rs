@@ -50,7 +50,7 @@ pub(super) async fn sample(generator: &Generator, picture: &Path) -> anyhow::Res
     };
     generator.release(TASK, None).await;
     let Made { spz, took, .. } =
-        made?.context("the generator runs, but its answer is empty, which passes on a task")?;
+        made?.context("the generator runs, but its answer is empty, which skips a task")?;
     let spz = precheck::fitted(spz, &SubmissionRules::default()).await;
     let splats = sn17_splat::decode(&spz, &Limits::default())?;
     let saved =

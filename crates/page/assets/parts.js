@@ -22,7 +22,7 @@ const METRICS = /** @type {const} */ ([
 ]);
 
 /** @type {Record<string, string>} */
-const VERDICTS = { accepted: "Accepted", rejected: "Refused", empty: "Passed on", failed: "Not scored" };
+const VERDICTS = { accepted: "Accepted", rejected: "Refused", empty: "Skipped", failed: "Not scored" };
 
 /** @type {Record<string, { label: string, words: string }>} */
 const MODELS = {

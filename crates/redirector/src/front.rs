@@ -95,7 +95,7 @@ where
     }
     let places = incoming.close();
     if tokio::time::timeout(DRAIN_WITHIN, places.acquire_many(connections)).await.is_err() {
-        tracing::warn!("some connections did not finish in time");
+        tracing::warn!("some connections did not finish before the shutdown timeout");
     }
 }
 

@@ -59,7 +59,7 @@ pub enum RuntimeError {
     NoCacheFolder,
     /// The library was not found and could not be downloaded.
     #[error(
-        "ONNX Runtime is not at hand and cannot be fetched: {0}; install Python 3 with pip, or set ORT_DYLIB_PATH to a \
+        "ONNX Runtime is not installed and cannot be downloaded: {0}; install Python 3 with pip, or set ORT_DYLIB_PATH to a \
          libonnxruntime of version 1.{min} or newer",
         min = ort::MINOR_VERSION
     )]

@@ -26,7 +26,7 @@ pub struct ServeArgs {
     /// Address for plain HTTP and TLS, on one port: `ADDRESS:PORT`, `NAME:PORT`, or only a port.
     #[arg(long, default_value = "127.0.0.1:4443", env = "SN17_LISTEN", value_parser = sn17_listen::address::serve)]
     listen: SocketAddr,
-    /// Folder for everything that is kept.
+    /// The data folder.
     #[arg(long, default_value = "data", env = "SN17_DATA")]
     data: PathBuf,
     /// The validator hotkey that miners address and sign for (ss58). Without it, one is made for the data folder.
@@ -37,13 +37,12 @@ pub struct ServeArgs {
     metagraph: Option<PathBuf>,
     #[command(flatten)]
     chain: ChainArgs,
-    /// The numbers of the network's rules: `on-demand`, for your own generators, `small`, for two to ten miners, or a JSON file; whatever it leaves out keeps its
+    /// The policy: `on-demand`, for your own generators, `small`, for two to ten miners, or a JSON file; whatever it leaves out keeps its
     /// default.
     #[arg(long, env = "SN17_POLICY")]
     policy: Option<PathBuf>,
     /// The models that score: `open`, `open-1` to `open-3`, `original`, `synthetic`, or a folder. Without it, a network keeps those
-    /// that it began with, and a new one takes the open set, which is downloaded once. `open` is `open-3`, unless the network
-    /// has paid by an earlier one.
+    /// that it began with, and a new one takes the open set, which is downloaded once. `open` is `open-3`, unless the network has scored with an earlier one.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]

@@ -9,7 +9,7 @@ use sn17_core::verdicts::{Shown, Warning};
 
 use crate::v1::Measured;
 
-/// What a miner has handed in lately.
+/// A miner's recent submissions.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct MinerReply {

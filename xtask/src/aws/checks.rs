@@ -85,7 +85,7 @@ pub(super) fn new_account(workspace: &Workspace, report: &Report) {
     let local = Local::named(workspace, "aws-account");
     let start =
         || Operator::new(workspace, &local.start(workspace, &NEW_ACCOUNT, |engine| Ok(engine.endpoint()))?);
-    let Some(operator) = report.check("aws deploy, engine", start) else { return };
+    let Some(operator) = report.check("aws deploy, emulator", start) else { return };
     report.check("aws deploy, no credentials or region", || steps::without_access(&operator));
     if let Some(account) = report.check("aws deploy, account", || operator.account()) {
         report.check("aws deploy, a quota of 10", || steps::small_quota(&operator, &account));
@@ -97,7 +97,7 @@ pub(super) fn new_account(workspace: &Workspace, report: &Report) {
             broken_off::run(&operator, &account)
         });
     }
-    report.check("aws deploy, engine down", || local.down());
+    report.check("aws deploy, emulator down", || local.down());
 }
 
 impl<'a> Operator<'a> {

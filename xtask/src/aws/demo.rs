@@ -203,7 +203,7 @@ impl<'a> Network<'a> {
 impl Drop for Network<'_> {
     fn drop(&mut self) {
         if let Err(error) = self.local.down() {
-            eprintln!("the engines in {} cannot be ended: {error:#}", self.local.folder().display());
+            eprintln!("the emulator in {} cannot be stopped: {error:#}", self.local.folder().display());
         }
     }
 }

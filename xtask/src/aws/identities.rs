@@ -63,7 +63,7 @@ pub(super) fn create(
     });
     account.sdk.call("cloudformation", "create_stack", stack)?;
     let made = Stack::settle(account, STACK, None, Progress::hidden())?;
-    anyhow::ensure!(made.is_some(), "the engine cannot make the users of {STACK}");
+    anyhow::ensure!(made.is_some(), "the emulator cannot make the users of {STACK}");
     let access_key = |user: &str| -> anyhow::Result<AccessKey> {
         let made = account.sdk.call("iam", "create_access_key", json!({ "UserName": user }))?;
         Ok(AccessKey {

@@ -105,8 +105,8 @@ impl Local {
             return Ok(false);
         };
         let outputs = Outputs::read(&self.outputs_file())?;
-        println!("engine  process {engine}, {}, log {}", outputs.endpoint, self.engine.log().display());
-        println!("network process {front}, {}", outputs.url);
+        println!("emulator process {engine}, {}, log {}", outputs.endpoint, self.engine.log().display());
+        println!("network  process {front}, {}", outputs.url);
         println!("{}", self.advice(&outputs));
         Ok(true)
     }
@@ -129,7 +129,7 @@ impl Local {
             );
         }
         format!(
-            "the network is at {}; tests against it: SN17_AWS_OUTPUTS={} cargo test -p sn17-tests ::lambda::",
+            "the network is at {}; tests against it: SN17_AWS_OUTPUTS={} cargo test -p sn17-tests --features hosts ::lambda::",
             outputs.url,
             self.outputs_file().display()
         )

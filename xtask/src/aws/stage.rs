@@ -108,7 +108,7 @@ fn test_functions(
 /// The adapters need engines and no network, and keep these busy: so they have their own.
 fn test_adapters(workspace: &Workspace, programs: &Programs, report: &Report) {
     let local = Local::named(workspace, "aws-adapters");
-    let endpoint = report.check("aws engines", || local.up_empty(workspace));
+    let endpoint = report.check("aws emulator", || local.up_empty(workspace));
     if let Some(program) = programs.suite(ADAPTERS) {
         let mut command = program.command(workspace);
         command.env("RUST_TEST_THREADS", ADAPTERS_THREADS);
@@ -117,7 +117,7 @@ fn test_adapters(workspace: &Workspace, programs: &Programs, report: &Report) {
         libtest::run(report, &program.suite, HOST, RUN_LIMIT, || Ok(command));
     }
     if endpoint.is_some() {
-        report.check("aws engines, down", || local.down());
+        report.check("aws emulator, down", || local.down());
     }
 }
 

@@ -24,7 +24,7 @@ pub(crate) struct UpArgs {
     /// Deploy what the black-box tests need: nothing that scores, and rules with short times.
     #[arg(long)]
     for_tests: bool,
-    /// The network's rules: `default`, `small` (for two to ten miners), `on-demand` or a JSON file.
+    /// The policy: `default`, `small` (for two to ten miners), `on-demand` or a JSON file.
     #[arg(long, value_name = "NAME|FILE")]
     policy: Option<OsString>,
     /// Your own list of prompts for synthetic tasks and duels.

@@ -277,7 +277,7 @@ async fn an_answer_that_does_not_come_is_given_up() {
     let metagraph = Metagraph::new(impatient).unwrap();
     let fetched = tokio::time::timeout(WITHIN * 3, metagraph.fetch(NOW, None)).await;
     let error = fetched.expect("it waits no longer than it was told").unwrap_err();
-    assert!(error.to_string().ends_with("chain_getFinalizedHead: no answer in time"), "{error}");
+    assert!(error.to_string().ends_with("chain_getFinalizedHead: timeout"), "{error}");
     assert_eq!(node.asked(), 2, "once, and once again");
 }
 

@@ -34,7 +34,7 @@ use tokio::task::JoinSet;
 use pictures::{draw_sheet, write_picture};
 use report::{Happening, Report};
 
-/// What the text task asks for.
+/// The prompt of the text task.
 const TEXT_PROMPT: &str = "a red wooden robot";
 /// What the picture of the image task shows.
 const PICTURE_OF: &str = "hamburger";
@@ -58,10 +58,10 @@ pub(crate) struct DemoArgs {
     /// The models that score: `open` (the default; it is `open-3`), `open-2`, `open-1`, `original`, `synthetic`, or a folder.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
-    /// Splat files for the first miner to hand in, instead of composed ones.
+    /// Splat files for the first miner to submit, instead of procedural ones.
     #[arg(long, value_name = "DIR")]
     splats: Option<PathBuf>,
-    /// What the text task asks for.
+    /// The prompt of the text task.
     #[arg(long, default_value = TEXT_PROMPT)]
     prompt: String,
     /// Show three gateways instead, whose tasks are made by the miners of two validators. Scores are scripted.

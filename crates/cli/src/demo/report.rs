@@ -93,7 +93,7 @@ impl Report {
     }
 
     pub(super) fn answered(&mut self, row: Row) {
-        self.line(row.miner, &format!("handed in {}: score {:.3}, {}", row.prompt, row.score, row.verdict));
+        self.line(row.miner, &format!("submitted {}: score {:.3}, {}", row.prompt, row.score, row.verdict));
         self.rows.push(row);
     }
 

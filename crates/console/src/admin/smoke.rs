@@ -67,8 +67,7 @@ pub(super) struct SmokeArgs {
     /// The miners' URL, always reached over plain HTTP [default: the same].
     #[arg(long, value_name = "URL")]
     miner_url: Option<String>,
-    /// What the network's admin routes expect as `x-admin-key`. Better set the variable: other users of this machine see the
-    /// options of all programs.
+    /// The network's admin key. Prefer the variable: other users can see command lines.
     #[arg(long, env = "SN17_ADMIN_KEY", hide_env_values = true, value_name = "KEY")]
     admin_key: Option<String>,
     #[command(flatten)]
@@ -76,7 +75,7 @@ pub(super) struct SmokeArgs {
     /// Submit the best-matching splat of this folder, instead of one made of simple shapes.
     #[arg(long, value_name = "DIR")]
     splats: Option<PathBuf>,
-    /// Seconds that the whole test may take; a worker may have to start first.
+    /// Timeout in seconds for the whole test; a worker may have to start first.
     #[arg(long, value_name = "SECONDS", default_value_t = 900)]
     within: u64,
     /// Print each step as a JSON object on a line of its own, as soon as it has ended.
@@ -340,7 +339,7 @@ impl Smoke {
         let (status, spz) = (response.status(), response.bytes().await?);
         anyhow::ensure!(status.is_success(), "{way}: {status}: {}", beginning(&spz));
         if let Some(handed_in) = handed_in {
-            anyhow::ensure!(spz == handed_in.spz, "{way}: other bytes than were handed in");
+            anyhow::ensure!(spz == handed_in.spz, "{way}: the bytes differ from those submitted");
         }
         let bytes = spz.len();
         let splats =

@@ -36,7 +36,7 @@ pub(super) struct ExportArgs {
 
 #[derive(Args, Debug)]
 pub(super) struct RestoreArgs {
-    /// What `export` has written.
+    /// A file from `sn17 admin export`.
     file: PathBuf,
     #[command(flatten)]
     target: Destination,

@@ -17,8 +17,7 @@ pub(crate) struct Target {
     /// The URL that a deployed network's clients use, instead of a data folder.
     #[arg(long, value_name = "URL", requires = "admin_key")]
     pub(crate) url: Option<String>,
-    /// What the deployed network's admin routes expect as `x-admin-key`. Better set the variable: other users of this machine
-    /// see the options of all programs.
+    /// The deployed network's admin key. Prefer the variable: other users can see command lines.
     #[arg(long, env = "SN17_ADMIN_KEY", hide_env_values = true, value_name = "KEY")]
     pub(super) admin_key: Option<String>,
     #[command(flatten)]

@@ -68,7 +68,7 @@ pub struct BenchArgs {
     /// Open the report's page in a browser.
     #[arg(long)]
     open: bool,
-    /// The network's rules: `default`, `small`, or a JSON file.
+    /// The policy: `default`, `small`, or a JSON file.
     #[arg(long, value_name = "POLICY", default_value = "default")]
     policy: PathBuf,
     /// The models that score: `open` (the default; it is `open-3`), `open-2`, `open-1`, `original`, `synthetic`, or a folder.

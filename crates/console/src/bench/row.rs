@@ -61,7 +61,7 @@ impl Verdict {
         match self {
             Self::Refused => "refused",
             Self::Failed => "failed",
-            Self::Passed => "passed",
+            Self::Passed => "skipped",
             Self::Accepted => "accepted",
         }
     }

@@ -248,7 +248,7 @@ impl Run<'_> {
             }
             Finding::Invalid { reason } => Some(reason),
             Finding::Failed { reason } => anyhow::bail!(
-                "object {} could not be scored: {reason}. If it took too long, raise --render-secs; the same command goes on \
+                "object {} could not be scored: {reason}. After a timeout, raise --render-secs; the same command goes on \
                  from here",
                 row.number
             ),

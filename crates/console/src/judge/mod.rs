@@ -30,7 +30,7 @@ const PAUSE_SECS_MAX: u64 = 120;
 
 #[derive(Debug, Subcommand)]
 pub enum JudgeCommand {
-    /// Put pairs with a known answer before the built-in judge, or before the model at --judge-url.
+    /// Test the built-in judge, or the model at --judge-url, on pairs with a known answer.
     Try(TryArgs),
 }
 
@@ -45,7 +45,7 @@ pub struct TryArgs {
     /// Print one JSON object.
     #[arg(long)]
     json: bool,
-    /// The rules that say what a draw is: `default`, `small`, or a JSON file.
+    /// The policy, which defines a draw: `default`, `small`, or a JSON file.
     #[arg(long, value_name = "POLICY", default_value = "default")]
     policy: PathBuf,
     /// The models of the built-in judge: `open` (the default; it is `open-3`), `open-2`, `open-1`, `original`, `synthetic`, or a folder.

@@ -41,7 +41,7 @@ fn set_parser() -> impl TypedValueParser<Value = Named> {
 
 #[derive(Debug, Subcommand)]
 enum ModelsCommand {
-    /// Get a set for all networks of this user: downloads the open one or what is damaged of it, exports the original's.
+    /// Download or repair a model set in the user's cache; `original` is exported.
     Get {
         /// The set. Without a version the open one is the newest, or the one that the folder of --to has already.
         #[arg(value_parser = set_parser(), default_value = "open")]

@@ -58,7 +58,7 @@ impl Collector {
             let Receipt { taken, refused, repeated, ignored } =
                 self.submit_some(&client, key, some).await.with_context(|| {
                     format!(
-                        "handed in {} of {} prompts to {}",
+                        "submitted {} of {} prompts to {}",
                         sum.taken,
                         prompts.len(),
                         address::shown(&self.base)

@@ -44,7 +44,7 @@ pub(super) struct GenerateArgs {
     /// Allow plain http to endpoints on other machines, such as those in the same private network.
     #[arg(long)]
     plain_http: bool,
-    /// Seconds that one call may take.
+    /// Timeout in seconds for one call.
     #[arg(long, value_name = "SECS", default_value_t = 600)]
     timeout_secs: u64,
     /// How prompts are asked for.
@@ -62,7 +62,7 @@ pub(super) struct GenerateArgs {
     /// Stop after this number of prompts; models write a few more than that.
     #[arg(long, value_name = "N", default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     count: u64,
-    /// Go on until told to stop (Ctrl-C).
+    /// Run until interrupted (Ctrl-C).
     #[arg(long, conflicts_with_all = ["count", "bundled"])]
     forever: bool,
     /// Stop after this number of seconds, and keep the prompts written by then.
@@ -78,7 +78,7 @@ pub(super) struct GenerateArgs {
     /// Print these figures as a JSON object instead of a table.
     #[arg(long)]
     json: bool,
-    /// Base URL of a collector to hand the prompts to.
+    /// Base URL of a collector to submit the prompts to.
     #[arg(long, value_name = "URL", requires = "key")]
     submit: Option<String>,
     /// The collector's API key for generators, whose owner is `prompts` or begins with `prompts:`.

@@ -23,7 +23,7 @@ enum Action {
     Generate(generate::GenerateArgs),
     /// Fetch the current batch of a collector, as a validator does.
     Collect(collect::CollectArgs),
-    /// Run a collector alone: generators hand prompts in, validators fetch them.
+    /// Run a standalone collector: generators submit prompts, validators fetch them.
     Serve(serve::CollectorArgs),
     /// Make a folder of pictures for image tasks, from generated splats or from a list of URLs.
     Pictures(pictures::PicturesArgs),

@@ -15,19 +15,19 @@ pub(super) struct CollectorArgs {
     /// Address for plain HTTP and TLS, on one port: `ADDRESS:PORT`, `NAME:PORT`, or only a port.
     #[arg(long, default_value = "127.0.0.1:4444", env = "SN17_LISTEN", value_parser = sn17_listen::address::collector)]
     listen: SocketAddr,
-    /// Folder for everything that is kept.
+    /// The data folder.
     #[arg(long, default_value = "prompts", env = "SN17_DATA")]
     data: PathBuf,
     /// The hotkey whose collector this is (ss58): it may fetch, registered or not. Without it, one is made for the data
     /// folder.
     #[arg(long, env = "SN17_VALIDATOR_HOTKEY", value_parser = ss58::decode)]
     validator_hotkey: Option<Hotkey>,
-    /// Who is registered with how much stake, a JSON file that is read again whenever it changes [default: DATA/metagraph.json].
+    /// The registered hotkeys and their stakes, a JSON file that is read again whenever it changes [default: DATA/metagraph.json].
     #[arg(long, env = "SN17_METAGRAPH")]
     metagraph: Option<PathBuf>,
     #[command(flatten)]
     chain: ChainArgs,
-    /// The numbers of collector and filters, a JSON file; whatever it leaves out keeps its default.
+    /// The policy of the collector and its filters, a JSON file; whatever it leaves out keeps its default.
     #[arg(long, env = "SN17_POLICY")]
     policy: Option<PathBuf>,
     #[command(flatten)]
@@ -51,7 +51,7 @@ pub(super) async fn run(args: CollectorArgs) -> anyhow::Result<()> {
         let (address, data) = (server.address, config.data.display());
         println!("collector    http://{address}   also https; data in {data}");
         println!("validator    {}", ss58::encode(&server.app.validator()));
-        println!("hand in      sn17 keys add --owner prompts --data {data}");
+        println!("submit       sn17 keys add --owner prompts --data {data}");
         println!("             sn17 prompts generate --bundled --submit http://{address} --key KEY");
         println!("fetch        sn17 prompts collect --url http://{address} --hotkey FILE");
         Ok(())

@@ -35,7 +35,7 @@ pub struct JudgeArgs {
     /// Allow plain http to a judge on another machine, such as one in the same private network.
     #[arg(long, env = "SN17_JUDGE_PLAIN_HTTP")]
     pub judge_plain_http: bool,
-    /// Seconds that one call to the judge may take. A model on a processor needs minutes.
+    /// Timeout in seconds for a call to the judge. A model on a CPU needs minutes.
     #[arg(long, env = "SN17_JUDGE_TIMEOUT_SECS", value_name = "SECS", default_value_t = Self::TIMEOUT_SECS)]
     pub judge_timeout_secs: u64,
     /// Maximum number of calls to the judge per minute, by this process.

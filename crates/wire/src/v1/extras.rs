@@ -68,7 +68,7 @@ pub struct SharedResult {
     pub result: u16,
 }
 
-/// What to pass on of a public result. These addresses are whole URLs, and need no key.
+/// The links of a public result. These addresses are whole URLs, and need no key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ShareBody {

@@ -108,7 +108,7 @@ pub struct TaskResult {
     pub splat_bytes: u64,
     /// The addresses of its pictures.
     pub pictures: Pictures,
-    /// The addresses of its splat; none while the task is open, so that nobody hands in a copy.
+    /// The addresses of its splat; none while the task is open, so that nobody submits a copy.
     pub splats: Option<Splats>,
 }
 

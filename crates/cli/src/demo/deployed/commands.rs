@@ -34,7 +34,7 @@ impl Miner {
         let mut miner = sn17("miner")?;
         miner.args(source).args(["--submissions", "1", "--validator", &self.validator]);
         let running = Running::start(miner.arg("--hotkey").arg(self.wallet.path().join(self.name)))?;
-        running.ended(&format!("miner {} has handed in a result", self.name)).await.map(drop)
+        running.ended(&format!("miner {} has submitted a result", self.name)).await.map(drop)
     }
 }
 

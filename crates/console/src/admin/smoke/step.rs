@@ -97,7 +97,7 @@ impl Lines {
         let began = Instant::now();
         let done = match tokio::time::timeout_at(until.into(), work).await {
             Ok(done) => done,
-            Err(_) => Err(anyhow::anyhow!("it took too long (--within)")),
+            Err(_) => Err(anyhow::anyhow!("timeout; raise --within")),
         };
         let took_ms = began.elapsed().as_millis();
         println!("{}", self.line(step, took_ms, done.as_ref().map(|(_, words)| words.as_str())));

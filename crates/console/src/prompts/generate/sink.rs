@@ -109,7 +109,7 @@ impl Sink {
         let Some((collector, key)) = &self.collector else { return Ok(()) };
         let receipt = collector.submit(key, &self.to_submit).await?;
         eprintln!(
-            "handed in {}: {} taken, {} known already, {} refused",
+            "submitted {}: {} taken, {} known already, {} refused",
             self.to_submit.len(),
             receipt.taken,
             receipt.repeated,
@@ -132,7 +132,7 @@ impl Sink {
         if submitted.is_err() && self.file.is_none() {
             self.collector = None;
             print(&as_lines(&self.to_submit))?;
-            return submitted.context("the prompts that were not handed in were printed");
+            return submitted.context("the prompts that were not submitted were printed");
         }
         submitted
     }

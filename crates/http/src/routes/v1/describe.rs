@@ -25,7 +25,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             title = "sn17",
             version = "1",
             description = "Asks a network for 3D objects: miners make a Gaussian splat from words or a picture, \
-                           the network scores what they hand in, and the client gets every result, the best first."
+                           the network scores what they submit, and the client gets every result, the best first."
         ),
         paths(
             super::create::create,

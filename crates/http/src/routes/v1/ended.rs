@@ -26,7 +26,7 @@ use crate::{Holder, Server, body};
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::SHARE, tag = "results", operation_id = "share",
     request_body(description = "Which result", content = Option<ShareRequest>, example = json!({"result": 1})),
-    responses((status = 200, description = "What to pass on", body = ShareBody))
+    responses((status = 200, description = "The public links", body = ShareBody))
 ))]
 pub(super) async fn share(
     State(server): State<Arc<Server>>,

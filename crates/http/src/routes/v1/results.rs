@@ -220,7 +220,7 @@ impl Server {
     ) -> Result<Response, Refusal> {
         let FileOf { task, result, name, holder, .. } = of;
         let splat = self.app.result_splat(task, result).await?.ok_or_else(|| {
-            let message = "splats can be fetched once the task has ended, so that nobody hands in a copy";
+            let message = "splats can be fetched once the task has ended, so that nobody submits a copy";
             Refusal::new(StatusCode::CONFLICT, "not_ended", message)
         })?;
         let filename = format!("{name}.{}", format.ending());
