@@ -81,7 +81,7 @@ fn whole(number: f64) -> String {
 pub fn document(operations: &[Operation], stacks: &Stacks) -> String {
     let Stacks { lambda, fargate, gpu, with_chain, with_weights, with_model, front } = stacks;
     let loads = [0, 10, 256].map(Traffic::of);
-    let [idle, _, full] = loads;
+    let [idle, ten, full] = loads;
     let by_load = |what, of: &dyn Fn(Traffic) -> f64| row(what, loads.map(|traffic| whole(of(traffic))));
     let month = |stack, traffic| month(operations, stack, traffic);
     let workers = [
@@ -101,6 +101,10 @@ pub fn document(operations: &[Operation], stacks: &Stacks) -> String {
     let for_one = BY_UNIT.map(|price| row(price.what, [price.dollars.to_string(), price.page.to_owned()]));
     format!(
         include_str!("costs/page.txt"),
+        idle = month(lambda, idle),
+        ten = month(lambda, ten),
+        all = month(lambda, full),
+        tasks = million_tasks(operations, lambda),
         workers = workers.concat(),
         traffic = traffic.concat(),
         executions = full.executions(),

@@ -1,12 +1,12 @@
 //! List prices of AWS in us-east-1, in US dollars.
 
-/// What is paid for, its price for a million in dollars, and where it was checked.
+/// What is paid for, its price for a million in dollars, and where AWS lists it.
 #[derive(Clone, Copy, Debug)]
 pub struct Price {
     pub what: &'static str,
     /// Dollars for a million of it.
     pub per_million: f64,
-    /// The page that names the same price.
+    /// AWS's price list.
     pub page: &'static str,
 }
 
@@ -14,42 +14,33 @@ pub struct Price {
 pub const WRITE_UNIT: Price = Price {
     what: "DynamoDB on demand: write request unit",
     per_million: 0.625,
-    page: "<https://airbyte.com/data-engineering-resources/dynamodb-pricing>",
+    page: "<https://aws.amazon.com/dynamodb/pricing/>",
 };
 /// DynamoDB on demand, a read request unit.
 pub const READ_UNIT: Price = Price {
     what: "DynamoDB on demand: read request unit",
     per_million: 0.125,
-    page: "<https://airbyte.com/data-engineering-resources/dynamodb-pricing>",
+    page: "<https://aws.amazon.com/dynamodb/pricing/>",
 };
 /// A request to a Lambda function.
-pub const INVOCATION: Price = Price {
-    what: "Lambda: request",
-    per_million: 0.2,
-    page: "<https://git.mcrn.ar/mariano/lambda_local_runner> (`lambda-13-cost.md`, May 2026)",
-};
+pub const INVOCATION: Price =
+    Price { what: "Lambda: request", per_million: 0.2, page: "<https://aws.amazon.com/lambda/pricing/>" };
 /// A gibibyte-second of a Lambda function on arm64.
 pub const GB_SECOND: Price = Price {
     what: "Lambda on arm64: GB-second",
     per_million: 13.3334,
-    page: "<https://cloudchipr.com/blog/aws-lambda-pricing>",
+    page: "<https://aws.amazon.com/lambda/pricing/>",
 };
 /// A request to a standard queue of SQS.
 pub const SQS_REQUEST: Price = Price {
     what: "SQS, standard queue: request",
     per_million: 0.4,
-    page: "<https://cloudburn.io/blog/amazon-sqs-pricing> (March 2026)",
+    page: "<https://aws.amazon.com/sqs/pricing/>",
 };
-pub const S3_PUT: Price = Price {
-    what: "S3 Standard: PUT",
-    per_million: 5.0,
-    page: "<https://c3x.dev/blog/s3-request-fees-explained>",
-};
-pub const S3_GET: Price = Price {
-    what: "S3 Standard: GET",
-    per_million: 0.4,
-    page: "<https://c3x.dev/blog/s3-request-fees-explained>",
-};
+pub const S3_PUT: Price =
+    Price { what: "S3 Standard: PUT", per_million: 5.0, page: "<https://aws.amazon.com/s3/pricing/>" };
+pub const S3_GET: Price =
+    Price { what: "S3 Standard: GET", per_million: 0.4, page: "<https://aws.amazon.com/s3/pricing/>" };
 
 pub const GB_SECOND_X86: Price =
     Price { what: "Lambda on x86: GB-second", per_million: 16.6667, page: GB_SECOND.page };
@@ -78,10 +69,9 @@ pub const ALL: [Price; 11] = [
 pub const HOURS: f64 = 730.0;
 
 const UNCHECKED: &str = "not checked";
-const CLOUDFRONT_PAGE: &str = "<https://wring.co/blog/aws-cloudfront-pricing-guide> (March 2026)";
-const CLOUDWATCH_PAGE: &str =
-    "<https://www.factualminds.com/blog/amazon-cloudwatch-pricing-metrics-logs-alarms-dashboards/>";
-const FARGATE_PAGE: &str = "<https://www.vantage.sh/blog/fargate-pricing>";
+const CLOUDFRONT_PAGE: &str = "<https://aws.amazon.com/cloudfront/pricing/>";
+const CLOUDWATCH_PAGE: &str = "<https://aws.amazon.com/cloudwatch/pricing/>";
+const FARGATE_PAGE: &str = "<https://aws.amazon.com/fargate/pricing/>";
 
 /// Like [`Price`], for what is bought in small numbers.
 #[derive(Clone, Copy, Debug)]
@@ -97,7 +87,7 @@ pub const DASHBOARD: UnitPrice =
 pub const METRIC: UnitPrice = UnitPrice {
     what: "CloudWatch: custom metric, a month",
     dollars: 0.3,
-    page: "<https://signoz.io/guides/cloudwatch-pricing> (February 2026)",
+    page: "<https://aws.amazon.com/cloudwatch/pricing/>",
 };
 pub const LOG_WRITTEN: UnitPrice =
     UnitPrice { what: "CloudWatch Logs: GB written", dollars: 0.5, page: CLOUDWATCH_PAGE };
@@ -108,7 +98,7 @@ pub const SECRET: UnitPrice =
 pub const BLOBS_KEPT: UnitPrice = UnitPrice {
     what: "S3 Standard: GB, a month",
     dollars: 0.023,
-    page: "<https://nectar.ibtisam-iq.com/cloud-infrastructure/aws/billing-cost-management/>",
+    page: "<https://aws.amazon.com/s3/pricing/>",
 };
 pub const TABLE_KEPT: UnitPrice =
     UnitPrice { what: "DynamoDB: GB with point-in-time recovery, a month", dollars: 0.45, page: UNCHECKED };
@@ -131,18 +121,18 @@ pub const FARGATE_ARM: [UnitPrice; 2] = [
 pub const GPU: UnitPrice = UnitPrice {
     what: "EC2 g5.xlarge, an hour",
     dollars: 1.006,
-    page: "<https://www.factualminds.com/blog/amazon-ec2-on-demand-pricing-instance-families-2026/>",
+    page: "<https://aws.amazon.com/ec2/pricing/>",
 };
 pub const DISK: UnitPrice = UnitPrice { what: "EBS gp3: GB, a month", dollars: 0.08, page: UNCHECKED };
 pub const ADDRESS: UnitPrice = UnitPrice {
     what: "public IPv4 address, an hour",
     dollars: 0.005,
-    page: "<https://www.doit.com/aws-public-ipv4-price-increase-the-complete-guide/>",
+    page: "<https://aws.amazon.com/vpc/pricing/>",
 };
 pub const LOAD_BALANCER: UnitPrice = UnitPrice {
     what: "network load balancer, an hour",
     dollars: 0.0225,
-    page: "<https://clustercost.com/blog/network-load-balancer-pricing-2025>",
+    page: "<https://aws.amazon.com/elasticloadbalancing/pricing/>",
 };
 
 /// Every price for one that is reckoned with.

@@ -60,12 +60,23 @@ pub fn document(trials: &Trials) -> String {
 
 fn head(trials: &Trials) -> String {
     let shards = trials.shards;
+    let per_day =
+        trials.loads.iter().map(Report::per_sec).map(|(writes, reads)| table_per_day(writes, reads));
+    let dollars = per_day.fold(0.0, f64::max) / 1000.0;
     format!(
         "\
 # Load on DynamoDB's partition keys
 
-This page shows how many shards a very large load needs, and what it costs. `SN17_WRITE_DOCS=1 cargo test -p sn17-scaling scaling`
-writes it; with `SN17_FULL=1` instead, that test fails if the page is out of date. `cargo run -p sn17-scaling --release -- --full`
+* Keep the default of 4 `Shards` up to 240 tasks a second. At 420, take 16.
+* [More shards than needed](#more-shards-than-the-load-needs) make tasks wait longer, and cost more while idle.
+* 100,000 tasks a second need **{shards} shards**, and [higher quotas](#what-it-would-take) from AWS.
+* The table then costs about **${dollars:.0},000 a day**.
+* All of this is simulated; none of it has run on AWS.
+
+## Method
+
+`SN17_WRITE_DOCS=1 cargo test -p sn17-scaling scaling`
+writes this page; with `SN17_FULL=1` instead, that test fails if the page is out of date. `cargo run -p sn17-scaling --release -- --full`
 simulates the same loads for longer, prints this page and writes `target/report/scaling.json`.
 
 The figures come from a simulation in virtual time, which is the same on every machine and begins at a full hour. It runs the
@@ -139,7 +150,7 @@ fn load(text: &mut String, report: &Report) {
     writeln!(
         text,
         "| **table and indexes together** | | | **{writes:.0}** | **{reads:.0}** | {} |\n\n\
-         That is ${:.0} a day. {}",
+         That is ${:.0} a day.\n\n{}",
         if is_allowed {
             "within an account's 40,000 of each"
         } else {
@@ -164,11 +175,21 @@ fn pulls(report: &Report) -> String {
     let (least, most) =
         (pulls.by_shard.iter().min().unwrap_or(&0), pulls.by_shard.iter().max().unwrap_or(&0));
     format!(
-        "Pulls by their queries: {}; at most {} ({}). {:.1} % of pulls brought a client's task; {:.1} % of those commits lost a race, {} \
-         pulls lost all of theirs. The oldest waiting task was at most {} ms older than in one unsharded queue ({}). Age of \
-         the tasks handed out, median and 99 %: {} and {} ms, unsharded {} and {} ms. Tasks handed out of a shard: {least} \
-         to {most}. The hints, {} bytes at most, were read {} times and refreshed {} times; {} tries to lease the refresh \
-         were refused, a unit each; heads cost {:.0} RRU, counts {:.0}.",
+        "| pulls and hints | result |\n\
+         | --- | --- |\n\
+         | share of pulls, by their number of queries | {} |\n\
+         | most queries of one pull | {} ({}) |\n\
+         | pulls that brought a client's task | {:.1} % |\n\
+         | commits of those that lost a race | {:.1} % |\n\
+         | pulls that lost every race | {} |\n\
+         | extra age of the oldest waiting task, against one unsharded queue | {} ms ({}) |\n\
+         | age of assigned tasks, median and 99th percentile | {} and {} ms |\n\
+         | the same in one unsharded queue | {} and {} ms |\n\
+         | tasks assigned from each shard | {least} to {most} |\n\
+         | largest size of the hints | {} bytes |\n\
+         | reads and refreshes of the hints | {} and {} |\n\
+         | refused leases for a refresh, at one WRU each | {} |\n\
+         | RRU for reading the shards' heads, and for counting | {:.0} and {:.0} |",
         queries.join(", "),
         report.queries_max(),
         verdict(report.queries_max() <= QUERIES_MAX),
