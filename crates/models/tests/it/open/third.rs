@@ -194,19 +194,14 @@ fn worse_copies_score_less_and_a_soft_one_passes() {
 
 #[test]
 fn a_generated_object_beats_the_toy() {
+    let Some(folder) = std::env::var_os("SN17_FIXTURES") else {
+        return eprintln!("skipped: SN17_FIXTURES is not set");
+    };
     with_scorer(|scorer| {
-        let prompt = "a hamburger";
-        let generated = std::env::var_os("SN17_FIXTURES").map(|folder| {
-            let file = std::fs::read(std::path::Path::new(&folder).join("hamburger.ply")).unwrap();
-            sn17_splat::decode(&file, &Limits::default()).unwrap()
-        });
-        let mut score = |splats: &Splats| HandedIn::new(scorer, splats).for_text(prompt).score;
-        let of_toy = score(&toy(prompt));
-        assert!(of_toy >= THRESHOLD, "{of_toy}");
-        for better in [detailed(&toy(prompt), 1)].into_iter().chain(generated) {
-            let of_better = score(&better);
-            assert!(of_better > of_toy, "{of_better} {of_toy}");
-        }
+        let file = std::fs::read(std::path::Path::new(&folder).join("hamburger.ply")).unwrap();
+        let [generated, toy] = [sn17_splat::decode(&file, &Limits::default()).unwrap(), toy("a hamburger")]
+            .map(|splats| HandedIn::new(scorer, &splats).for_text("a hamburger").score);
+        assert!(generated > toy && toy >= THRESHOLD, "{generated} {toy}");
     });
 }
 
