@@ -310,10 +310,10 @@ async fn tk_2_bl_1_a_clients_task_goes_through_miners_and_back(host: Host) {
         tasks.push(task);
     }
     assert_ne!(server.miner(3).task(&server).await.id, id, "AS-2: two copies are enough");
-    // At once: in a deployment, the first result ends the task soon.
-    let submitted = [0, 1].map(|place| miners[place].submit(&server, &tasks[place], &splats[place]));
-    for answer in futures_util::future::join_all(submitted).await {
-        succeeded(&answer, "Success");
+    // A deployment ends the task seconds after its first result, which a busy machine may need for the second upload.
+    let order = if host.deployment().is_some() { [0, 1] } else { [1, 0] };
+    for place in order {
+        succeeded(&miners[place].submit(&server, &tasks[place], &splats[place]).await, "Success");
     }
 
     let status = server.ended(&id).await;
