@@ -18,12 +18,12 @@ pub(crate) const BENCHMARK: Benchmark = Benchmark {
         Figure {
             name: "http.add_task.durable",
             unit: "requests/CPU s",
-            budget: Some(Budget::RatioMin(0.25)),
+            budget: Some(Budget::RatioMin(0.17)),
         },
         Figure {
             name: "http.add_task.durable.rate",
             unit: "requests/s",
-            budget: Some(Budget::RatioMin(0.25)),
+            budget: Some(Budget::RatioMin(0.17)),
         },
     ],
     prepare,

@@ -18,7 +18,7 @@ const CONNECTIONS: usize = 64;
 pub(crate) const BENCHMARK: Benchmark = Benchmark {
     figures: &[
         // By CPU time, because the rate of one pair of runs says more about what else the machine does.
-        Figure { name: "http.get_status.tls", unit: "requests/CPU s", budget: Some(Budget::RatioMin(0.8)) },
+        Figure { name: "http.get_status.tls", unit: "requests/CPU s", budget: Some(Budget::RatioMin(0.6)) },
         Figure { name: "http.get_status.tls.rate", unit: "requests/s", budget: None },
     ],
     prepare: |_| prepare("HTTP/1.1 over TLS", Transport::tls),

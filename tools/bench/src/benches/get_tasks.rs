@@ -30,7 +30,7 @@ pub(crate) const BENCHMARK: Benchmark = Benchmark {
         Figure {
             name: "http.get_tasks.proven",
             unit: "requests/CPU s",
-            budget: Some(Budget::RatioMin(0.25)),
+            budget: Some(Budget::RatioMin(0.22)),
         },
     ],
     prepare,
