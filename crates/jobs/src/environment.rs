@@ -30,9 +30,9 @@ const NAMES: [&str; 18] = [
 ];
 /// Prefixes passed on: settings of graphics drivers, of the models' runtime and its threads, of pip (which downloads
 /// that runtime), and of the user's folders.
-const BEGINNINGS: [&str; 14] = [
+const BEGINNINGS: [&str; 15] = [
     "LC_", "XDG_", "VK_", "MESA_", "LP_", "WGPU_", "CUDA_", "NVIDIA_", "ORT_", "OMP_", "RAYON_", "PIP_",
-    "PYTHON", "LIBGL_",
+    "PYTHON", "LIBGL_", "DRI_",
 ];
 /// Proxy settings, which pip uses to reach its index; matched in upper and lower case.
 const PROXIES: [&str; 4] = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"];
@@ -64,7 +64,15 @@ mod tests {
         ] {
             assert!(!is_inherited(OsStr::new(name)), "{name}");
         }
-        for name in ["PATH", "Path", "https_proxy", "VK_DRIVER_FILES", "ORT_DYLIB_PATH", "XDG_CACHE_HOME"] {
+        for name in [
+            "PATH",
+            "Path",
+            "https_proxy",
+            "VK_DRIVER_FILES",
+            "DRI_PRIME",
+            "ORT_DYLIB_PATH",
+            "XDG_CACHE_HOME",
+        ] {
             assert!(is_inherited(OsStr::new(name)), "{name}");
         }
     }
