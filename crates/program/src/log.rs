@@ -101,6 +101,20 @@ mod tests {
     use super::*;
 
     #[test]
+    fn the_end_of_a_flood_is_written_without_another_line() {
+        let deadline = Instant::now() + Duration::from_secs(60);
+        // Twice, since the second flood has to wake the thread.
+        for _ in 0..2 {
+            *BATCH.lock() = Batch { lines_in_second: DIRECT_LINES, ..Batch::new(deadline) };
+            Log.write_all(b"\n").unwrap();
+            while !BATCH.lock().bytes.is_empty() {
+                assert!(Instant::now() < deadline, "the line still waits");
+                thread::yield_now();
+            }
+        }
+    }
+
+    #[test]
     fn only_a_flood_is_batched_and_its_lines_stay_whole_and_in_order() {
         let (start, mut writes) = (Instant::now(), Vec::new());
         let mut batch = Batch::new(start);
