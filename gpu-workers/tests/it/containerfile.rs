@@ -95,6 +95,13 @@ fn onnx_runtime_is_the_version_that_the_program_fetches_elsewhere() {
     );
 }
 
+#[test]
+fn the_image_accepts_the_programs_checksums_of_both_linux_wheels() {
+    let requirements = include_str!("../../../crates/score/onnxruntime.txt");
+    let checksums = requirements.split_whitespace().filter_map(|word| word.strip_prefix("--hash=sha256:"));
+    assert_eq!(checksums.filter(|checksum| CONTAINERFILE.contains(checksum)).count(), 2);
+}
+
 /// NVIDIA's container toolkit lends a container the driver's parts that the image asks for.
 #[test]
 fn the_gpu_variant_asks_for_what_renders_and_what_computes() {
