@@ -99,18 +99,21 @@ fn main() -> anyhow::Result<ExitCode> {
     }
     let device = machine::describe();
     let mut measured: Vec<Measured> = Vec::new();
-    for benchmark in &BENCHMARKS {
-        let is_wanted =
-            benchmark.names().any(|known| arguments.names.iter().any(|name| is_meant(known, name)));
-        if !arguments.names.is_empty() && !is_wanted {
-            continue;
-        }
+    let is_wanted =
+        |known| arguments.names.is_empty() || arguments.names.iter().any(|name| is_meant(known, name));
+    let wanted: Vec<_> = BENCHMARKS.iter().filter(|benchmark| benchmark.names().any(is_wanted)).collect();
+    // A failure must not cost the figures of the others.
+    let mut failed = Vec::new();
+    for (number, benchmark) in (1..).zip(&wanted) {
         let name = benchmark.names().next().unwrap_or_default();
-        eprintln!("{name} …");
+        eprintln!("[{number}/{}] {name} …", wanted.len());
         match contest::hold(benchmark, size, arguments.runs, &device) {
             Ok(figures) => measured.extend(figures),
             Err(error) if error.is::<contest::Missing>() => eprintln!("skipped: {error}"),
-            Err(error) => return Err(error.context(format!("cannot measure {name}"))),
+            Err(error) => {
+                eprintln!("failed: {error:#}");
+                failed.push(name);
+            }
         }
     }
     print!("{}", table::render(&measured));
@@ -121,6 +124,11 @@ fn main() -> anyhow::Result<ExitCode> {
         let text = serde_json::to_string_pretty(&measured)?;
         fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))?;
     }
+    anyhow::ensure!(
+        failed.is_empty(),
+        "cannot measure {}; the causes are above the table",
+        failed.join(", ")
+    );
     let is_missed = measured.iter().any(|one| one.is_met == Some(false));
     Ok(if is_missed { ExitCode::FAILURE } else { ExitCode::SUCCESS })
 }

@@ -35,11 +35,11 @@ pub(crate) const BENCHMARK: Benchmark = Benchmark {
 
 /// Submissions that the process has in hand, as a worker has unless told otherwise.
 const IN_FLIGHT: usize = 4;
-/// Submissions of a run, all for one task.
-const SUBMISSIONS: usize = 3 * IN_FLIGHT;
 const SPLATS_MAX: usize = 2_000_000;
 
-fn prepare(_: Size) -> anyhow::Result<Contest> {
+fn prepare(size: Size) -> anyhow::Result<Contest> {
+    // Of one run, all for one task.
+    let submissions = if size == Size::Full { 3 * IN_FLIGHT } else { IN_FLIGHT };
     runtime::ensure_library().map_err(|error| Missing(format!("score.throughput: {error}")))?;
     let folder = models_folder(env::var_os("SN17_MODELS"))?;
     let (splats, source) = render_cpu::splats()?;
@@ -61,15 +61,15 @@ fn prepare(_: Size) -> anyhow::Result<Contest> {
         variant: Box::new(move || {
             let task = TaskId(runs.next().context("too many runs")?);
             let start = Instant::now();
-            tokio.block_on(score_all(&process, task, &splat))?;
-            Ok(vec![per_second(start)])
+            tokio.block_on(score_all(&process, task, &splat, submissions))?;
+            Ok(vec![per_second(submissions, start)])
         }),
         baseline: Box::new(move || {
             let start = Instant::now();
-            for _ in 0..SUBMISSIONS {
+            for _ in 0..submissions {
                 original.score(&same_splat, "a hamburger")?;
             }
-            Ok(vec![per_second(start)])
+            Ok(vec![per_second(submissions, start)])
         }),
         note,
         is_judged: true,
@@ -88,17 +88,22 @@ pub(super) fn models_folder(named: Option<OsString>) -> anyhow::Result<PathBuf> 
 }
 
 #[expect(clippy::cast_precision_loss, reason = "a dozen is exact")]
-fn per_second(start: Instant) -> f64 {
-    SUBMISSIONS as f64 / start.elapsed().as_secs_f64()
+fn per_second(submissions: usize, start: Instant) -> f64 {
+    submissions as f64 / start.elapsed().as_secs_f64()
 }
 
 /// Hands in a run's submissions like a worker's loops, each of which has one in hand.
-async fn score_all(process: &Arc<ScoringProcess>, task: TaskId, splat: &Bytes) -> anyhow::Result<()> {
+async fn score_all(
+    process: &Arc<ScoringProcess>,
+    task: TaskId,
+    splat: &Bytes,
+    submissions: usize,
+) -> anyhow::Result<()> {
     let mut loops = JoinSet::new();
     for _ in 0..IN_FLIGHT {
         let (process, splat) = (Arc::clone(process), splat.clone());
         loops.spawn(async move {
-            for _ in 0..SUBMISSIONS / IN_FLIGHT {
+            for _ in 0..submissions / IN_FLIGHT {
                 let scored = process.score(ScoringJob {
                     task,
                     hotkey: Hotkey([1; 32]),
