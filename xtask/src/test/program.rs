@@ -79,6 +79,9 @@ impl Program {
 
     fn prepare(&self, workspace: &Workspace, command: &mut Command) {
         command.arg("--show-output").current_dir(&self.folder).env("CARGO_MANIFEST_DIR", &self.folder);
+        // As under cargo: a failed test may name its package in the command that mends it.
+        let package = self.folder.file_name().and_then(|folder| workspace.in_folder(folder.to_str()?));
+        command.envs(package.map(|name| ("CARGO_PKG_NAME", name)));
         libtest::report_times(command);
         workspace.tell_size(command);
         give_fixtures(workspace, command);
