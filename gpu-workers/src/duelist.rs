@@ -15,7 +15,7 @@ use crate::fleet::PROCESSES_MAX;
 use crate::minutes;
 use crate::program::{self, Healthy, ProgramArgs};
 
-/// Compare what miners hand in, from a queue on AWS; the environment says which.
+/// Compare miners' submissions from a queue on AWS; the environment says which.
 #[derive(Debug, Parser)]
 #[command(name = "duelist", version, args_conflicts_with_subcommands = true)]
 pub struct Cli {

@@ -24,7 +24,7 @@ use crate::timed::Timed;
 /// Maximum number of submissions in flight per process. Each stage handles one; more would only wait in memory.
 const IN_FLIGHT_MAX: u16 = 8;
 
-/// Score what miners hand in, from a queue on AWS; the environment says which.
+/// Score miners' submissions from a queue on AWS; the environment says which.
 #[derive(Debug, Parser)]
 #[command(name = "scorer", version, args_conflicts_with_subcommands = true)]
 pub struct Cli {
