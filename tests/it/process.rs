@@ -57,6 +57,7 @@ impl Process {
     }
 
     /// Waits until the process has failed by itself, and returns the last line of its log.
+    #[cfg(target_os = "linux")]
     pub(crate) async fn last_words(&mut self) -> String {
         let started = Instant::now();
         while self.child().try_wait().unwrap().is_none() {

@@ -270,6 +270,7 @@ impl Server {
     }
 
     /// Waits until the process has failed by itself, and returns its last words.
+    #[cfg(target_os = "linux")]
     pub(crate) async fn last_words(&mut self) -> String {
         self.process_mut().last_words().await
     }
