@@ -14,20 +14,14 @@ use crate::workspace::Workspace;
 /// Runs the measurements of `tools/bench` in a release build.
 pub(crate) fn bench(workspace: &Workspace, full: bool, names: &[String]) -> anyhow::Result<bool> {
     // In one build: apart, the two ask for different features, and most crates would be compiled twice.
-    if !succeed(&mut workspace.cargo(&[
-        "build",
-        "--release",
-        "--package",
-        "sn17-bench",
-        "--package",
-        "sn17-cli",
-    ]))? {
+    let build = ["build", "--release", "--package", "sn17-bench", "--package", "sn17-cli"];
+    if !succeed(&mut workspace.cargo(&build))? {
         return Ok(false);
     }
     let release = workspace.target.join("release");
     let mut command = Command::new(release.join("sn17-bench"));
     let server = std::env::var_os("SN17_BIN").unwrap_or_else(|| release.join("sn17").into());
-    command.current_dir(&workspace.root).env("SN17_BIN", server).env("ORT_DISABLE_TELEMETRY", "1");
+    command.current_dir(&workspace.root).env("SN17_BIN", server);
     command.arg("--report").arg(workspace.keep().join("report/bench.json")).args(names);
     if full {
         command.arg("--full");
