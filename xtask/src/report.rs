@@ -20,6 +20,8 @@ const SLOWEST: usize = 10;
 const SLOW: Duration = Duration::from_secs(2);
 /// Builds and stages that take at least this long are named at the end, with their minutes.
 const LONG: Duration = Duration::from_secs(15);
+/// How many of the first lines of a failure's output are repeated at the end, and how many of the last.
+const REPEATED_LINES: usize = 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
@@ -165,7 +167,7 @@ impl Report {
         }
         // Once more, for whoever sees only the end of a long log.
         for test in tests.iter().filter(|test| test.result == TestResult::Failed) {
-            println!("failed: {}, {}: {}", test.suite, test.host, test.name);
+            println!("{}", failure_summary(test));
         }
         let (passed, failed, skipped) = count(&tests);
         println!("{passed} passed, {failed} failed, {skipped} skipped");
@@ -206,6 +208,15 @@ fn slowest(tests: &[Test]) -> Vec<(&Test, Duration)> {
     slow
 }
 
+/// A failed test with both ends of its output: JavaScript gives the error first, Rust and Python last.
+fn failure_summary(test: &Test) -> String {
+    let mut lines: Vec<&str> = test.reason.as_deref().unwrap_or("").trim().lines().collect();
+    if lines.len() > 2 * REPEATED_LINES {
+        lines.splice(REPEATED_LINES..lines.len() - REPEATED_LINES, ["…"]);
+    }
+    format!("failed: {}, {}: {}{}", test.suite, test.host, test.name, indented(&lines.join("\n")))
+}
+
 fn as_seconds<S: Serializer>(took: &Option<Duration>, serializer: S) -> Result<S::Ok, S::Error> {
     took.map(|took| took.as_secs_f64()).serialize(serializer)
 }
@@ -235,6 +246,18 @@ mod tests {
             minutes(&report.stages.lock()),
             "minutes  done by minute\n    1.5            10.0  build\n"
         );
+    }
+
+    #[test]
+    fn a_failure_is_repeated_with_both_ends_of_its_output() {
+        let report = Report::default();
+        report.check::<()>("short", || Err(anyhow!("wrong")));
+        report.check::<()>("long", || Err(anyhow!("first\n{}last\n", "log\n".repeat(100))));
+        let tests = report.tests.into_inner();
+        assert_eq!(failure_summary(&tests[0]), "failed: house, native: short\n    wrong");
+        let log = "\n    log".repeat(REPEATED_LINES - 1);
+        let expected = format!("failed: house, native: long\n    first{log}\n    …{log}\n    last");
+        assert_eq!(failure_summary(&tests[1]), expected);
     }
 
     #[test]
