@@ -4,6 +4,9 @@ import { chromium } from "playwright-core";
 
 /** @typedef {import("playwright-core").BrowserContextOptions} Device */
 
+/** Timeout of each step of a test. WebGL in software shares the processors with the other suites. */
+const STEP_TIMEOUT_MS = 240_000;
+
 /** @type {Device} */
 export const DESKTOP = { viewport: { width: 1280, height: 800 } };
 
@@ -36,6 +39,7 @@ export function startBrowser() {
  */
 export async function openPage(browser, device = DESKTOP) {
     const context = await browser.newContext(device);
+    context.setDefaultTimeout(STEP_TIMEOUT_MS);
     const page = await context.newPage();
     page.on("pageerror", (error) => {
         throw error;
