@@ -20,7 +20,7 @@ use crate::workspace::Workspace;
 pub(crate) const CLIPPY: &str = "clippy-driver";
 /// Cargo's variable for a program that runs the compiler. Ours saves CPU time; a developer's own, such as a cache, stays.
 const WRAPPER: &str = "RUSTC_WRAPPER";
-pub(crate) const BUILD_LIMIT: Duration = Duration::from_secs(3600);
+pub(crate) const BUILD_LIMIT: Duration = Duration::from_secs(7200);
 /// The program that it drives; only where it is deployed does it drive others.
 const DRIVEN: &str = "sn17";
 /// The programs that are deployed, or run beside a deployment. The adapters' tests are ready only when these are there, so
