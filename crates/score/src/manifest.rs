@@ -13,8 +13,8 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use ring::digest::{self, SHA256};
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 use sn17_core::scoring::{Calibration, PromptKind};
 use sn17_core::state::ModelSet;
 
@@ -588,13 +588,13 @@ fn describe(tensors: &[Tensor]) -> String {
 
 /// The lower-case hex SHA-256 of some bytes.
 pub fn sha256_hex(bytes: &[u8]) -> String {
-    hex::encode(Sha256::digest(bytes))
+    hex::encode(digest::digest(&SHA256, bytes))
 }
 
 /// The lower-case hex SHA-256 of a file, which is read in pieces, since real weights have more than a gigabyte.
 pub fn sha256_file(path: &Path) -> Result<String, ManifestError> {
     let read_error = |source| ManifestError::Read { path: path.to_owned(), source };
-    let mut hasher = Sha256::new();
+    let mut hasher = digest::Context::new(&SHA256);
     let mut reader = fs::File::open(path).map_err(read_error)?;
     let mut piece = vec![0; 1 << 20];
     loop {
@@ -604,5 +604,5 @@ pub fn sha256_file(path: &Path) -> Result<String, ManifestError> {
         }
         hasher.update(&piece[..length]);
     }
-    Ok(hex::encode(hasher.finalize()))
+    Ok(hex::encode(hasher.finish()))
 }

@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::{Context as _, bail, ensure};
 use futures_util::TryStreamExt as _;
 use futures_util::future::try_join_all;
-use sha2::{Digest as _, Sha256};
+use ring::digest::{self, SHA256};
 use sn17_app::ports::{BlobKey, Blobs, PortErrorKind};
 use sn17_score::manifest::{FILE_NAME, File, Manifest};
 use tokio::fs;
@@ -48,11 +48,11 @@ async fn copy(blobs: &dyn Blobs, prefix: &str, name: &str, to: &Path) -> anyhow:
     };
     let cannot_write = || format!("cannot write {}", to.display());
     let mut file = fs::File::create(to).await.with_context(cannot_write)?;
-    let mut hash = Sha256::new();
+    let mut hash = digest::Context::new(&SHA256);
     while let Some(chunk) = blob.stream.try_next().await? {
         hash.update(&chunk);
         file.write_all(&chunk).await.with_context(cannot_write)?;
     }
     file.flush().await.with_context(cannot_write)?;
-    Ok(format!("{:x}", hash.finalize()))
+    Ok(hex::encode(hash.finish()))
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use parking_lot::Mutex;
-use sha2::{Digest as _, Sha256};
+use ring::digest::{self, SHA256};
 
 use super::turn::Turn;
 use super::{DownloadError, Remote, partial_path};
@@ -121,14 +121,14 @@ impl Partial {
 /// An open file, and the checksum of what was read from it and written to it.
 struct Content {
     file: File,
-    hasher: Sha256,
+    hasher: digest::Context,
     /// If a download is cancelled, its last write may still go on. Nobody else may write until it ends.
     _turn: Option<Turn>,
 }
 
 impl Content {
     fn new(file: File, turn: Option<Turn>) -> Self {
-        Self { file, hasher: Sha256::new(), _turn: turn }
+        Self { file, hasher: digest::Context::new(&SHA256), _turn: turn }
     }
 
     fn read_piece(&mut self, bytes: usize) -> io::Result<()> {
@@ -147,12 +147,12 @@ impl Content {
     fn clear(&mut self) -> io::Result<()> {
         self.file.set_len(0)?;
         self.file.rewind()?;
-        self.hasher = Sha256::new();
+        self.hasher = digest::Context::new(&SHA256);
         Ok(())
     }
 
     fn sha256(&self) -> String {
-        hex::encode(self.hasher.clone().finalize())
+        hex::encode(self.hasher.clone().finish())
     }
 }
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
-use sha2::{Digest as _, Sha256};
+use ring::digest::{self, SHA256};
 use sn17_cleanup::Scratch;
 use sn17_score::manifest::File;
 
@@ -22,7 +22,7 @@ pub(super) struct Converted {
     /// Where the file is until then; a program that is killed leaves nothing behind.
     scratch: Scratch,
     length: u64,
-    hash: Sha256,
+    hash: digest::Context,
 }
 
 impl Converted {
@@ -33,7 +33,9 @@ impl Converted {
             Ok((fs::File::create(scratch.path().join(name))?, scratch))
         };
         match create() {
-            Ok((file, scratch)) => Ok(Self { name, path, file, scratch, length: 0, hash: Sha256::new() }),
+            Ok((file, scratch)) => {
+                Ok(Self { name, path, file, scratch, length: 0, hash: digest::Context::new(&SHA256) })
+            }
             Err(cause) => Err(WriteError { path, cause }),
         }
     }
@@ -58,6 +60,6 @@ impl Converted {
         let Self { name, path, file, scratch, hash, .. } = self;
         drop(file);
         fs::rename(scratch.path().join(name), &path).map_err(|cause| WriteError { path, cause })?;
-        Ok(File { name: name.to_owned(), sha256: hex::encode(hash.finalize()) })
+        Ok(File { name: name.to_owned(), sha256: hex::encode(hash.finish()) })
     }
 }

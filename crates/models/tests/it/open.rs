@@ -6,11 +6,12 @@ mod third;
 mod tricks;
 
 use std::path::PathBuf;
+use std::sync::LazyLock;
 
 use sn17_core::scoring::{MetricRules, Metrics, PromptKind, score};
 use sn17_core::state::ModelSet;
 use sn17_models::open::Edition;
-use sn17_models::sets::editions;
+use sn17_models::sets::{SetError, editions};
 use sn17_render::{BBOX_DEFAULT, RenderBudget, WHITE, scoring_views};
 use sn17_render::{CpuRenderer, Renderer as _};
 use sn17_score::{PromptRef, Scorer, ScorerOptions};
@@ -43,10 +44,14 @@ const TOKENS: [(&str, &[i64]); 7] = [
 
 /// The set's folder in the user's cache; none, with one visible line, where it cannot be had.
 fn folder() -> Option<PathBuf> {
-    let folder = editions::folder(Edition::One).unwrap();
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-    match runtime.block_on(editions::get(Edition::One, &folder, &|_| {})) {
-        Ok(()) => Some(folder),
+    // Getting it computes the checksums of all its files.
+    static FOLDER: LazyLock<Result<PathBuf, SetError>> = LazyLock::new(|| {
+        let folder = editions::folder(Edition::One).unwrap();
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
+        runtime.block_on(editions::get(Edition::One, &folder, &|_| {})).map(|()| folder)
+    });
+    match &*FOLDER {
+        Ok(folder) => Some(folder.clone()),
         Err(error) => {
             eprintln!("skipped: no scores by real weights: {error}");
             None
