@@ -10,8 +10,11 @@
 //! share, is turned off; static credentials need none.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use aws_sdk_dynamodb::config::{BehaviorVersion, IdentityCache, Region, SharedCredentialsProvider};
+use aws_sdk_dynamodb::config::{
+    BehaviorVersion, IdentityCache, Region, SharedCredentialsProvider, StalledStreamProtectionConfig,
+};
 use aws_smithy_async::rt::sleep::SharedAsyncSleep;
 use aws_smithy_async::time::SharedTimeSource;
 use aws_smithy_runtime_api::client::http::SharedHttpClient;
@@ -36,6 +39,9 @@ const UPLOADS_MAX: usize = 8;
 /// 10,000 since 2026), beyond which every call fails.
 const SWEEP_ITEMS_MAX: usize = 200;
 const SWEEP_UPLOADS_MAX: usize = 100;
+
+/// How long a download from the bucket may make no progress, as on a native host.
+const STALL_GRACE: Duration = Duration::from_secs(5);
 
 /// What an edge's platform provides in place of sockets, a clock and threads.
 #[derive(Clone, Debug)]
@@ -121,6 +127,9 @@ impl Edge {
 
 /// The SDK's clients on the platform.
 fn clients(access: &Access, platform: Platform) -> Clients {
+    // The SDK sees an upload's progress only if its body is polled, and the Worker sends it from memory instead. Every
+    // upload of more than six seconds would count as stalled. The attempt's timeout still applies.
+    let stalls = StalledStreamProtectionConfig::enabled().upload_enabled(false).grace_period(STALL_GRACE);
     let mut config = SdkConfig::builder()
         .behavior_version(BehaviorVersion::latest())
         .region(Region::new(access.region.clone()))
@@ -128,6 +137,7 @@ fn clients(access: &Access, platform: Platform) -> Clients {
         .http_client(platform.http)
         .time_source(platform.time)
         .sleep_impl(platform.sleep)
+        .stalled_stream_protection(stalls.build())
         .retry_config(retries());
     config.set_identity_cache(Some(IdentityCache::no_cache()));
     config.set_endpoint_url(access.endpoint.clone());

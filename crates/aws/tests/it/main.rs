@@ -7,6 +7,7 @@ mod calls;
 mod dispatch;
 mod dynamo;
 mod edge;
+mod edge_timeouts;
 mod engines;
 mod faulty;
 mod intermediary;
