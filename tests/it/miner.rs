@@ -18,7 +18,9 @@ const UUID: &str = "0c4b5f0e-black-box";
 /// and how long that lasts at most.
 const TOO_MANY_OF_ALL: (u16, &str) = (503, "too many submissions are being received");
 const TOO_MANY_OF_ONE: (u16, &str) = (429, "too many submissions at once");
-const TAKEN_WITHIN: Duration = Duration::from_secs(20);
+const TAKEN_WITHIN: Duration = Duration::from_secs(120);
+/// The pause before the first retry. It doubles up to the refusal's `Retry-After`.
+const FIRST_BACKOFF: Duration = Duration::from_millis(250);
 
 /// A task as a miner knows it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -124,8 +126,10 @@ impl Miner {
 
 /// The answer to a submission, sent again after a moment if the host takes no more at once, be it of all miners or of
 /// this one: an edge has memory for a few, and the tests of a deployment share it. Each is to be signed anew.
+///
+/// A refused attempt costs the table a read and a write, so retries without backoff slow down the uploads that they wait for.
 pub(crate) async fn taken(mut submit: impl AsyncFnMut() -> Answer) -> Answer {
-    let started = Instant::now();
+    let (started, mut backoff) = (Instant::now(), FIRST_BACKOFF);
     loop {
         let answer = submit().await;
         let is_full = [TOO_MANY_OF_ALL, TOO_MANY_OF_ONE]
@@ -134,7 +138,8 @@ pub(crate) async fn taken(mut submit: impl AsyncFnMut() -> Answer) -> Answer {
         if !is_full || started.elapsed() > TAKEN_WITHIN {
             return answer;
         }
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        tokio::time::sleep(backoff).await;
+        backoff = (2 * backoff).min(Duration::from_secs(answer.header("retry-after").parse().unwrap()));
     }
 }
 
