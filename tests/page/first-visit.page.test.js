@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { colors, openPage, startBrowser } from "./browser.js";
-import { ends, READY_WITHIN_MS, skip, startNetwork, until } from "./two-miners.js";
+import { ends, skip, startNetwork, until } from "./two-miners.js";
 
 const NAME = '<i>Clay</i> & "Co"';
 const CONTACT =
@@ -18,7 +18,7 @@ test("a new network shows an example, its name, and whom to ask for a key", { sk
 
     const large = page.getByRole("region", { name: "An object" });
     await large.getByText("Example", { exact: true }).waitFor();
-    await large.getByText("to turn").waitFor({ timeout: READY_WITHIN_MS });
+    await large.getByText("to turn").waitFor();
     const canvas = large.locator("canvas");
     const first = await canvas.screenshot();
     await until(async () => !first.equals(await canvas.screenshot()));

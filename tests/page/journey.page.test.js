@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { colors, DESKTOP, openPage, startBrowser } from "./browser.js";
 import { POLICY } from "./serve-assets.js";
-import { ends, READY_WITHIN_MS, skip, startNetwork, until } from "./two-miners.js";
+import { ends, skip, startNetwork, until } from "./two-miners.js";
 import { ball } from "./viewer-page.js";
 
 /** @typedef {import("playwright-core").Locator} Locator */
@@ -29,13 +29,13 @@ test("a wish becomes an object that turns", { skip }, async () => {
     const [first, second] = [await network.startMiner(0), await network.startMiner(1)];
     await page.getByText("2 miners are building it.").waitFor();
     first(ball(8000, [0.01, 0.05]));
-    await page.getByText("The first result is here.").waitFor({ timeout: READY_WITHIN_MS });
+    await page.getByText("The first result is here.").waitFor();
     const picture = page.getByAltText(/^What miner \d made$/);
     await until(() =>
         picture.evaluate((image) => image instanceof HTMLImageElement && image.naturalWidth > 0),
     );
     second(ball(9000, [0.01, 0.05]));
-    await page.getByText("Done: 2 miners delivered.").waitFor({ timeout: READY_WITHIN_MS });
+    await page.getByText("Done: 2 miners delivered.").waitFor();
 
     const canvas = page.getByRole("img", { name: "The object." });
     await page.getByText("Drag to turn").waitFor();

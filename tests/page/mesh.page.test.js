@@ -5,7 +5,7 @@ import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { colors, openPage, startBrowser } from "./browser.js";
 import { serveAssets } from "./serve-assets.js";
-import { ends, READY_WITHIN_MS, skip, startNetwork, until } from "./two-miners.js";
+import { ends, skip, startNetwork, until } from "./two-miners.js";
 import { ball } from "./viewer-page.js";
 
 test("the viewer switches between splats and mesh, and the mesh is saved", { skip }, async () => {
@@ -18,7 +18,6 @@ test("the viewer switches between splats and mesh, and the mesh is saved", { ski
     const browser = await startBrowser();
     ends.push(assets.close, () => browser.close());
     const page = await openPage(browser, { viewport: { width: 480, height: 900 }, reducedMotion: "reduce" });
-    page.setDefaultTimeout(READY_WITHIN_MS);
     await page.goto(`${assets.address}/#key=${network.key}&/tasks/${id}`);
 
     const canvas = page.locator("canvas");

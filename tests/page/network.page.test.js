@@ -128,7 +128,7 @@ describe("the page of a running network", { skip }, () => {
         await page.getByRole("button", { name: "Make it" }).click();
         await page.getByRole("heading", { name: "a blue boat", level: 1 }).waitFor();
         assert.match(page.url(), /#\/tasks\/[0-9a-f-]{36}$/);
-        await page.getByText("Done:").waitFor({ timeout: READY_WITHIN_MS });
+        await page.getByText("Done:").waitFor();
         await page.getByText("Drag to turn").waitFor();
 
         const loaded = page.waitForEvent("download");

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DESKTOP, openPage, startBrowser } from "./browser.js";
-import { ends, READY_WITHIN_MS, skip, startNetwork, until } from "./two-miners.js";
+import { ends, skip, startNetwork, until } from "./two-miners.js";
 import { ball } from "./viewer-page.js";
 
 /**
@@ -16,7 +16,6 @@ async function firstOfTwoResults(threshold) {
     const browser = await startBrowser();
     ends.push(() => browser.close());
     const page = await openPage(browser, { ...DESKTOP, reducedMotion: "reduce" });
-    page.setDefaultTimeout(READY_WITHIN_MS);
     await page.goto(`${network.url}/#key=${network.key}`);
     await page.getByLabel("What should it be?").fill("a lantern");
     // A task that finds no miner ends at once.

@@ -68,7 +68,7 @@ describe("a shared object", { skip, timeout: 4 * READY_WITHIN_MS }, () => {
         const page = await openPage(browser, { ...device, reducedMotion: "reduce" });
         await page.goto(address);
         const place = address.startsWith(blog) ? page.frameLocator("iframe") : page;
-        await place.getByText("to turn").waitFor({ timeout: READY_WITHIN_MS });
+        await place.getByText("to turn").waitFor();
         const canvas = place.locator("canvas");
         await until(async () => (await colors(canvas)) > 100);
         // Without the hint and the frame of the focus.
