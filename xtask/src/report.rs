@@ -253,11 +253,15 @@ mod tests {
         let report = Report::default();
         report.check::<()>("short", || Err(anyhow!("wrong")));
         report.check::<()>("long", || Err(anyhow!("first\n{}last\n", "log\n".repeat(100))));
+        for lines in [2 * REPEATED_LINES, 2 * REPEATED_LINES + 1] {
+            report.check::<()>("at the limit", || Err(anyhow!("log\n".repeat(lines))));
+        }
         let tests = report.tests.into_inner();
         assert_eq!(failure_summary(&tests[0]), "failed: house, native: short\n    wrong");
         let log = "\n    log".repeat(REPEATED_LINES - 1);
         let expected = format!("failed: house, native: long\n    first{log}\n    …{log}\n    last");
         assert_eq!(failure_summary(&tests[1]), expected);
+        assert_eq!([2, 3].map(|index| failure_summary(&tests[index]).contains('…')), [false, true]);
     }
 
     #[test]

@@ -98,7 +98,7 @@ impl Programs {
                 });
             self.change(|built| built.is_over = true);
             let finished = finished?;
-            anyhow::ensure!(finished.is_success, "{errors}{}", finished.stderr);
+            anyhow::ensure!(finished.is_success, "{errors}{}cargo: {}", finished.stderr, finished.ending);
             Ok(())
         });
         if lints == Lints::On {

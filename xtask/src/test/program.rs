@@ -12,7 +12,8 @@ use crate::test::suites::{
 };
 use crate::workspace::Workspace;
 
-pub(super) const RUN_LIMIT: Duration = Duration::from_secs(1800);
+/// At the lowest priority, the five minutes of the models' tests can become half an hour.
+pub(super) const RUN_LIMIT: Duration = Duration::from_secs(3600);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Program {
