@@ -2,7 +2,6 @@
 
 use std::io::{Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::thread;
@@ -10,6 +9,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use fs_err::{self as fs, File};
+use process_wrap::std::{CommandWrap, ProcessSession};
 
 use sn17_installer::process;
 
@@ -36,18 +36,18 @@ impl Background {
         Self { file: folder.join(format!("{name}.pid")), sign }
     }
 
-    /// Starts a server in a process group of its own, with both outputs in a file beside the one of its process id, and
+    /// Starts a server in a session of its own, with both outputs in a file beside the one of its process id, and
     /// waits until it answers a GET with 200.
-    pub fn start(&self, command: &mut Command, address: SocketAddr, path: &str) -> anyhow::Result<()> {
+    ///
+    /// Linux's autogroups share the processors among sessions, so busy tests cannot starve the server into timeouts.
+    pub fn start(&self, mut command: Command, address: SocketAddr, path: &str) -> anyhow::Result<()> {
         let log = self.log();
         let output = File::create(&log)?;
         let errors = output.try_clone()?;
         let name = command.get_program().to_string_lossy().into_owned();
-        let mut child = command
-            .stdin(Stdio::null())
-            .stdout(output.into_file())
-            .stderr(errors.into_file())
-            .process_group(0)
+        command.stdin(Stdio::null()).stdout(output.into_file()).stderr(errors.into_file());
+        let mut child = CommandWrap::from(command)
+            .wrap(ProcessSession)
             .spawn()
             .with_context(|| format!("cannot run `{name}`"))?;
         fs::write(&self.file, child.id().to_string())?;
@@ -120,7 +120,15 @@ fn status(address: SocketAddr, path: &str) -> Option<String> {
 mod tests {
     use std::net::{Ipv4Addr, TcpListener};
 
+    use rustix::process::{Pid, Signal, getsid, kill_process};
+
     use super::*;
+
+    fn shell(script: &str) -> Command {
+        let mut command = Command::new("sh");
+        command.args(["-c", script]);
+        command
+    }
 
     #[test]
     fn a_server_is_waited_for_whatever_its_command_line_shows() {
@@ -140,7 +148,11 @@ mod tests {
             String::from_utf8(request).unwrap()
         });
         let server = Background::new(folder.path(), "server", "its interpreter shows this later");
-        server.start(Command::new("sleep").arg("5"), address, "/healthz").unwrap();
+        server.start(shell("exec sleep 120"), address, "/healthz").unwrap();
+        let pid = Pid::from_raw(fs::read_to_string(&server.file).unwrap().parse().unwrap()).unwrap();
+        let session = getsid(Some(pid));
+        kill_process(pid, Signal::KILL).unwrap();
+        assert_eq!(session, Ok(pid));
         assert!(answered.join().unwrap().starts_with("GET /healthz "));
     }
 
@@ -151,8 +163,7 @@ mod tests {
         let address = listener.local_addr().unwrap();
         drop(listener);
         let server = Background::new(folder.path(), "server", "sh");
-        let ended =
-            server.start(Command::new("sh").args(["-c", "echo no such port; exit 1"]), address, "/healthz");
+        let ended = server.start(shell("echo no such port; exit 1"), address, "/healthz");
         let message = ended.unwrap_err().to_string();
         assert!(message.ends_with("does not answer:\nno such port"), "{message}");
     }

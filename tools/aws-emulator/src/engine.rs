@@ -89,7 +89,7 @@ impl Engine {
             .env("TMPDIR", &self.temporary)
             .envs(access(&self.endpoint()))
             .envs(variables.iter().copied());
-        background.start(&mut command, self.address, "/_ministack/health")
+        background.start(command, self.address, "/_ministack/health")
     }
 }
 

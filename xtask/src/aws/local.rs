@@ -41,7 +41,7 @@ impl Local {
     pub(crate) fn deploy(&self, workspace: &Workspace, setup: Setup<'_>) -> anyhow::Result<Outputs> {
         let deploy = |engine: &Engine| {
             let outputs = deployment::deploy(workspace, &engine.endpoint(), None, setup)?;
-            self.front.start(&mut outputs.front(engine)?, outputs.address()?, "/healthz")?;
+            self.front.start(outputs.front(engine)?, outputs.address()?, "/healthz")?;
             outputs.write(&self.outputs_file())?;
             Ok(outputs)
         };

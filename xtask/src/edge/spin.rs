@@ -89,7 +89,8 @@ pub(super) fn start(built: &Built, outputs: &Outputs, background: &Background) -
     for (name, value) in outputs.edge_variables().into_iter().chain([own_address]) {
         command.arg("--env").arg(name).env(name, value);
     }
-    background.start(command.arg(&built.compiled), address, "/healthz")?;
+    command.arg(&built.compiled);
+    background.start(command, address, "/healthz")?;
     Ok(format!("http://{address}"))
 }
 

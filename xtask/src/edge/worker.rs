@@ -68,7 +68,7 @@ pub(super) fn start(
     command.args(["dev", "--local", "--test-scheduled", "--config"]).arg(config);
     command.args(["--ip", &address.ip().to_string(), "--port", &address.port().to_string()]);
     command.args(["--inspector-port", "0", "--show-interactive-dev-session=false", "--log-level", "log"]);
-    background.start(&mut command, address, "/healthz")?;
+    background.start(command, address, "/healthz")?;
     Ok(format!("http://{address}"))
 }
 
