@@ -6,6 +6,7 @@ use sn17_wire::ss58;
 use crate::host::{Host, on_every_host};
 use crate::miner::taken;
 use crate::payload;
+use crate::scoring::verdict;
 use crate::server::{Answer, Server};
 
 on_every_host!(
@@ -142,7 +143,7 @@ async fn sb_4_refusals_and_failures_of_ours_say_what_they_are(host: Host) {
         }
         let since = server.now_secs();
         let task = miner.task(&server).await;
-        let answer = miner.submit(&server, &task, b"a splat").await;
+        let answer = verdict(&server, &miner, &task, b"a splat").await;
         succeeded(&answer, message);
         let feedback = answer.json()["feedback"].take();
         assert_eq!(feedback["validation_failed"], validation_failed, "{message}");
