@@ -239,7 +239,7 @@ impl Edge {
             Self::Worker => worker::SIGN,
             Self::Spin => spin::SIGN,
         };
-        Background::new(local.folder(), self.name(), sign)
+        Background::new(local.folder(), self.name(), sign).with_own_session()
     }
 
     /// What the tests read: the deployment's outputs with this edge in front.

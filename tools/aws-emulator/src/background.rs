@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use fs_err::{self as fs, File};
-use process_wrap::std::{CommandWrap, ProcessSession};
+use process_wrap::std::{CommandWrap, ProcessGroup, ProcessSession};
 
 use sn17_installer::process;
 
@@ -28,28 +28,37 @@ pub struct Background {
     file: PathBuf,
     /// What the process's command line holds: a process id may belong to somebody else by now.
     sign: &'static str,
+    has_own_session: bool,
 }
 
 impl Background {
     /// The program that `NAME.pid` in `folder` knows.
     pub fn new(folder: &Path, name: &str, sign: &'static str) -> Self {
-        Self { file: folder.join(format!("{name}.pid")), sign }
+        Self { file: folder.join(format!("{name}.pid")), sign, has_own_session: false }
     }
 
-    /// Starts a server in a session of its own, with both outputs in a file beside the one of its process id, and
+    /// For a server that busy tests would starve into timeouts: Linux's autogroups share the processors equally among
+    /// sessions. Not for one that runs many processes beside a build, whose low priority counts only within a session.
+    #[must_use]
+    pub fn with_own_session(self) -> Self {
+        Self { has_own_session: true, ..self }
+    }
+
+    /// Starts a server in a process group of its own, with both outputs in a file beside the one of its process id, and
     /// waits until it answers a GET with 200.
-    ///
-    /// Linux's autogroups share the processors among sessions, so busy tests cannot starve the server into timeouts.
     pub fn start(&self, mut command: Command, address: SocketAddr, path: &str) -> anyhow::Result<()> {
         let log = self.log();
         let output = File::create(&log)?;
         let errors = output.try_clone()?;
         let name = command.get_program().to_string_lossy().into_owned();
         command.stdin(Stdio::null()).stdout(output.into_file()).stderr(errors.into_file());
-        let mut child = CommandWrap::from(command)
-            .wrap(ProcessSession)
-            .spawn()
-            .with_context(|| format!("cannot run `{name}`"))?;
+        let mut command = CommandWrap::from(command);
+        if self.has_own_session {
+            command.wrap(ProcessSession);
+        } else {
+            command.wrap(ProcessGroup::leader());
+        }
+        let mut child = command.spawn().with_context(|| format!("cannot run `{name}`"))?;
         fs::write(&self.file, child.id().to_string())?;
         let started = Instant::now();
         // The child itself tells whether it has ended: `ps` shows no command line while a script gives way to its interpreter.
@@ -147,7 +156,8 @@ mod tests {
             connection.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n").unwrap();
             String::from_utf8(request).unwrap()
         });
-        let server = Background::new(folder.path(), "server", "its interpreter shows this later");
+        let server =
+            Background::new(folder.path(), "server", "its interpreter shows this later").with_own_session();
         server.start(shell("exec sleep 120"), address, "/healthz").unwrap();
         let pid = Pid::from_raw(fs::read_to_string(&server.file).unwrap().parse().unwrap()).unwrap();
         let session = getsid(Some(pid));

@@ -32,6 +32,11 @@ impl Local {
         Self { folder, engine, front }
     }
 
+    /// See [`Background::with_own_session`].
+    pub(crate) fn with_own_session(self) -> Self {
+        Self { engine: self.engine.with_own_session(), ..self }
+    }
+
     /// Deploys anew what the black-box tests need.
     pub(crate) fn up(&self, workspace: &Workspace) -> anyhow::Result<Outputs> {
         self.deploy(workspace, Setup::FOR_TESTS)

@@ -164,7 +164,8 @@ fn test_edges(
     to_demo: &Sender<Build>,
     report: &Report,
 ) {
-    let local = Local::named(workspace, "aws-edges");
+    // It runs beside the browser and the tests of `sn17 serve`.
+    let local = Local::named(workspace, "aws-edges").with_own_session();
     let mut deployed = None;
     let mut last_end: Option<Instant> = None;
     for build in edges.into_iter().filter_map(|built| edge::judge_stage(built, report)) {
