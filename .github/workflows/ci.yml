@@ -12,7 +12,7 @@ permissions:
 jobs:
   linux:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     # The tests unpack Debian's packages, and mount file systems to build images.
     container:
       image: rust:1.95-bookworm
