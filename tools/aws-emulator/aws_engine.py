@@ -25,6 +25,7 @@ from corrections import (
     large_bodies,
     permissions,
     saved_queries,
+    stream_failures,
     streaming,
     templates,
     throttling,
@@ -48,6 +49,7 @@ if __name__ == "__main__":
         streaming,
         templates,
         throttling,
+        stream_failures,
         transform,
     ):
         correction.install()

@@ -19,12 +19,22 @@ def main() -> None:
         runtime.request("GET", f"{INVOCATIONS}/next")
         invocation = runtime.getresponse()
         event = json.load(invocation)
-        orders = json.loads(event["Records"][0]["body"]) if "Records" in event else event
+        orders = orders_in(event)
         obey(orders, invocation.headers.get("Lambda-Runtime-Trace-Id", ""))
         answer = {"pid": os.getpid(), "storage": os.environ["TMPDIR"], "files": os.listdir(os.environ["TMPDIR"])}
+        if "fail_until" in orders and not os.path.exists(orders["fail_until"]):
+            answer["batchItemFailures"] = [{"itemIdentifier": event["Records"][0]["dynamodb"]["SequenceNumber"]}]
         request_id = invocation.headers["Lambda-Runtime-Aws-Request-Id"]
         runtime.request("POST", f"{INVOCATIONS}/{request_id}/response", json.dumps(answer))
         runtime.getresponse().read()
+
+
+def orders_in(event: Any) -> Any:
+    match event:
+        case {"Records": [{"body": text} | {"dynamodb": {"Keys": {"orders": {"S": text}}}}]}:
+            return json.loads(text)
+        case _:
+            return event
 
 
 def obey(orders: dict[str, Any], trace_header: str) -> None:

@@ -74,9 +74,9 @@ class Engine:
         self.endpoint, self.folder = endpoint, folder
         session = boto3.Session("test", "test", region_name="us-east-1")
         config = Config(retries={"total_max_attempts": 1}, proxies={}, read_timeout=WITHIN_SECS)
-        self.functions, self.stacks, self.sqs, self.s3, self.logs, self.metrics = (
+        self.functions, self.stacks, self.sqs, self.s3, self.logs, self.metrics, self.tables = (
             session.client(service, endpoint_url=endpoint, config=config)
-            for service in ("lambda", "cloudformation", "sqs", "s3", "logs", "cloudwatch")
+            for service in ("lambda", "cloudformation", "sqs", "s3", "logs", "cloudwatch", "dynamodb")
         )
         self.s3.create_bucket(Bucket=BUCKET)
         self.code = self.upload(padding_mb=0)
@@ -132,6 +132,27 @@ class Function:
     def send(self, **orders: object) -> None:
         queue = self.engine.sqs.get_queue_url(QueueName=self.name)["QueueUrl"]
         self.engine.sqs.send_message(QueueUrl=queue, MessageBody=json.dumps(orders | {"queue": queue}))
+
+    def read_stream(self, **source: object) -> None:
+        """Makes a table whose stream triggers the function."""
+        table = self.engine.tables.create_table(
+            TableName=self.name,
+            KeySchema=[{"AttributeName": "orders", "KeyType": "HASH"}],
+            AttributeDefinitions=[{"AttributeName": "orders", "AttributeType": "S"}],
+            BillingMode="PAY_PER_REQUEST",
+            StreamSpecification={"StreamEnabled": True, "StreamViewType": "KEYS_ONLY"},
+        )
+        stream = table["TableDescription"]["LatestStreamArn"]
+        self.engine.functions.create_event_source_mapping(
+            FunctionName=f"{self.name}:live",
+            EventSourceArn=stream,
+            StartingPosition="TRIM_HORIZON",
+            BatchSize=1,
+            **source,
+        )
+
+    def write(self, **orders: object) -> None:
+        self.engine.tables.put_item(TableName=self.name, Item={"orders": {"S": json.dumps(orders)}})
 
     def messages(self) -> tuple[int, int]:
         """How many wait in its queue, and how many are hidden."""

@@ -124,6 +124,27 @@ def a_template_beyond_the_limits_is_refused(engine: Engine) -> None:
     assert "NoSuchKey" in refusal(engine, Code=engine.code | {"S3Key": "absent"})
 
 
+def a_stream_retries_a_record_that_is_reported_as_failed(engine: Engine) -> None:
+    function = engine.deploy()
+    recovered = engine.folder / function.name
+    function.read_stream(FunctionResponseTypes=["ReportBatchItemFailures"])
+    function.write(say="record 1", fail_until=str(recovered))
+    function.write(say="record 2")
+    until("it has run twice", lambda: len(function.lines("record")) >= 2)
+    assert set(function.lines("record")) == {"record 1"}
+    recovered.touch()
+    until("the stream moves on", lambda: function.lines("record 2"))
+
+
+def a_stream_ignores_failed_records_by_default(engine: Engine) -> None:
+    function = engine.deploy()
+    function.read_stream()
+    function.write(say="record 1", fail_until="/never")
+    function.write(say="record 2")
+    until("it has run twice", lambda: len(function.lines("record")) >= 2)
+    assert function.lines("record") == ["record 1", "record 2"]
+
+
 def a_reservation_limits_its_function_and_leaves_100(engine: Engine) -> None:
     function = engine.deploy(ReservedConcurrentExecutions="1")
     with busy(function, 1):
@@ -147,6 +168,8 @@ TESTS = [
             a_runtime_that_ends_is_reported_with_its_status,
             a_full_account_throttles_and_queues_try_again,
             a_source_has_no_more_executions_than_it_may,
+            a_stream_retries_a_record_that_is_reported_as_failed,
+            a_stream_ignores_failed_records_by_default,
             a_new_account_refuses_reservations_and_much_memory,
             a_template_beyond_the_limits_is_refused,
         ],
