@@ -4,6 +4,10 @@ use std::sync::Mutex;
 
 use tokio::sync::Notify;
 
+/// Tests that use the network at once. The emulator is one Python process: with all of them, a submission takes most of
+/// the time that a host waits for its verdict, and a few in a row outlast a cooldown.
+const TESTS_MAX: usize = 4;
+
 /// Who acts in a test of a shared network. Whoever pulls may be given any client's task.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Actors {
@@ -16,9 +20,9 @@ pub(crate) enum Actors {
     Both,
 }
 
-/// Lets tests in: any number with miners alone, or with clients alone, or one with both.
+/// Lets tests in: up to [`TESTS_MAX`] with miners alone, or with clients alone, or one with both.
 ///
-/// Who can join those inside need not wait, so that all tests of one kind go on together; the others follow.
+/// Who can join those inside need not wait, so that tests of one kind go on together; the others follow.
 #[derive(Debug, Default)]
 pub(crate) struct Turns {
     inside: Mutex<Inside>,
@@ -52,7 +56,7 @@ impl Turns {
 impl Inside {
     /// Counts one more test with these actors, unless others are in its way.
     fn admits(&mut self, actors: Actors) -> bool {
-        let can_join = self.actors == actors && actors != Actors::Both;
+        let can_join = self.actors == actors && actors != Actors::Both && self.tests < TESTS_MAX;
         let is_admitted = self.tests == 0 || can_join;
         if is_admitted {
             self.actors = actors;
@@ -78,4 +82,13 @@ fn only_tests_that_do_not_disturb_each_other_are_admitted_together() {
     assert!(inside.admits(Actors::Both) && !inside.admits(Actors::Both) && !inside.admits(Actors::Miners));
     inside.tests = 0;
     assert!(inside.admits(Actors::Clients) && inside.admits(Actors::Clients));
+}
+
+#[test]
+fn a_test_beyond_the_limit_waits_until_another_has_left() {
+    let mut inside = Inside::default();
+    assert!((0..TESTS_MAX).all(|_| inside.admits(Actors::Miners)));
+    assert!(!inside.admits(Actors::Miners));
+    inside.tests -= 1;
+    assert!(inside.admits(Actors::Miners));
 }
