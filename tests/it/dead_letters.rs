@@ -6,7 +6,6 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::host::{Host, on_edges, on_embedded, on_lambda};
-use crate::scoring::verdict;
 
 on_embedded!(
     only_the_admin_key_opens_dead_letters,
@@ -39,8 +38,7 @@ async fn a_submission_that_could_not_be_scored_is_a_dead_letter_until_it_is_redr
         server.script(&miner, json!({ "fail": true })).await;
     }
     let task = miner.task(&server).await;
-    // The attempts may take longer than a host waits.
-    let answer = verdict(&server, &miner, &task, b"a splat").await;
+    let answer = miner.submit(&server, &task, b"a splat").await;
     assert_eq!(answer.message(), "Not scored: a failure of ours, without penalty");
     let letter = json!({ "task": task.id, "hotkey": miner.address() });
     let listed = async || {

@@ -14,7 +14,7 @@ use sn17_splat::procedural::Quality;
 
 use crate::deployment::FRONT_HEADER;
 use crate::host::{Host, on_edges, on_lambda};
-use crate::miner::{Miner, Task};
+use crate::miner::{Miner, Task, settled};
 use crate::payload::{self, Random};
 use crate::server::{Answer, Server};
 
@@ -120,7 +120,7 @@ async fn bl_1_a_result_above_the_platforms_limit_comes_from_the_bucket_or_stream
     let task = miner.task(&server).await;
     assert_eq!(task.id, id);
     let splat = Random::new(5).bytes(7 << 20);
-    let answer = submit_to(&edge, &server, &miner, &task, &splat).await;
+    let answer = settled(|| submit_to(&edge, &server, &miner, &task, &splat)).await;
     assert_eq!(answer.message(), "Success", "{}", answer.text());
     assert_eq!(server.ended(&id).await["status"], "Success");
 
@@ -184,7 +184,7 @@ async fn sb_4_a_submission_whose_message_is_lost_is_sent_to_scoring_again(host: 
     let task = miner.task(&server).await;
     // A good one, since the worker of another test may be the one that scores it in the end.
     let splat = payload::composed(&task.prompt, Quality::Intact);
-    let pending = miner.submit(&server, &task, &splat).await;
+    let pending = miner.submit_once(&server, &task, &splat).await;
     assert_eq!(pending.message(), "Success; verdict pending");
     let lost = Effect::Score { task: task_id(&task.id), hotkey: miner.keypair.hotkey() };
     let queue = &app.ports().queue;

@@ -90,7 +90,7 @@ async fn a_result_of_twenty_megabytes_is_kept_to_the_byte(host: Host) {
     let results = Random::new(u64::from(miner.number)).bytes(LARGE_BYTES);
     let before = bucket.submissions_of(LARGE_BYTES).await;
     let task = miner.task(&server).await;
-    let answer = miner.submit(&server, &task, &results).await;
+    let answer = miner.submit_once(&server, &task, &results).await;
     assert_eq!(answer.status, 200, "{}", answer.text());
     assert!(answer.message().starts_with("Success"), "{}", answer.message());
     let mut are_kept = false;
@@ -108,7 +108,7 @@ async fn six_results_of_twenty_megabytes_arrive_at_once(host: Host) {
     let miners: Vec<Miner> = (1..=6).map(|number| server.miner(number)).collect();
     let submitting = miners.iter().map(|miner| async {
         let task = miner.task(&server).await;
-        miner.submit(&server, &task, &results).await
+        miner.submit_once(&server, &task, &results).await
     });
     for answer in join_all(submitting).await {
         assert_eq!(answer.status, 200, "{}", answer.text());

@@ -21,6 +21,10 @@ const TOO_MANY_OF_ONE: (u16, &str) = (429, "too many submissions at once");
 const TAKEN_WITHIN: Duration = Duration::from_secs(120);
 /// The pause before the first retry. It doubles up to the refusal's `Retry-After`.
 const FIRST_BACKOFF: Duration = Duration::from_millis(250);
+/// A verdict comes within this, on a machine that has much else to do.
+const SCORED_WITHIN: Duration = Duration::from_secs(300);
+/// The pause before a pending verdict is asked for again.
+const ASK_AGAIN_AFTER: Duration = Duration::from_millis(250);
 
 /// A task as a miner knows it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -98,8 +102,15 @@ impl Miner {
         server.synapse(self.pull_request(server)).await
     }
 
-    /// Submits, again as long as the host is full.
+    /// Submits. A deployment is asked until it has the verdict, since other tests' submissions count towards the backlog
+    /// at which it stops waiting. The Python miners, who have it to themselves, check that the first answer has one.
     pub(crate) async fn submit(&self, server: &Server, task: &Task, results: &[u8]) -> Answer {
+        let submit = || self.submit_once(server, task, results);
+        if server.is_deployed() { settled(submit).await } else { submit().await }
+    }
+
+    /// The first answer other than that the host is full. Its verdict may be pending.
+    pub(crate) async fn submit_once(&self, server: &Server, task: &Task, results: &[u8]) -> Answer {
         taken(async || {
             // Encoding megabytes would block the test's only thread. Another request may have just taken an idle connection,
             // which the server closes meanwhile.
@@ -140,6 +151,19 @@ pub(crate) async fn taken(mut submit: impl AsyncFnMut() -> Answer) -> Answer {
         }
         tokio::time::sleep(backoff).await;
         backoff = (2 * backoff).min(Duration::from_secs(answer.header("retry-after").parse().unwrap()));
+    }
+}
+
+/// The answer to a submission, sent again while its verdict is pending.
+pub(crate) async fn settled(mut submit: impl AsyncFnMut() -> Answer) -> Answer {
+    let started = Instant::now();
+    loop {
+        let answer = submit().await;
+        if answer.status != 200 || answer.message() != "Success; verdict pending" {
+            return answer;
+        }
+        assert!(started.elapsed() < SCORED_WITHIN, "it is never scored");
+        tokio::time::sleep(ASK_AGAIN_AFTER).await;
     }
 }
 

@@ -6,7 +6,6 @@ use sn17_wire::ss58;
 use crate::host::{Host, on_every_host};
 use crate::miner::taken;
 use crate::payload;
-use crate::scoring::verdict;
 use crate::server::{Answer, Server};
 
 on_every_host!(
@@ -143,7 +142,7 @@ async fn sb_4_refusals_and_failures_of_ours_say_what_they_are(host: Host) {
         }
         let since = server.now_secs();
         let task = miner.task(&server).await;
-        let answer = verdict(&server, &miner, &task, b"a splat").await;
+        let answer = miner.submit(&server, &task, b"a splat").await;
         succeeded(&answer, message);
         let feedback = answer.json()["feedback"].take();
         assert_eq!(feedback["validation_failed"], validation_failed, "{message}");
@@ -256,7 +255,7 @@ async fn a_verdict_that_is_late_is_pending_and_can_be_asked_for_again(host: Host
     let since = server.now_secs();
     let task = miner.task(&server).await;
     server.script(&miner, json!({ "score": 0.7, "delay_ms": 6000 })).await;
-    let answer = miner.submit(&server, &task, b"a splat").await;
+    let answer = miner.submit_once(&server, &task, b"a splat").await;
     succeeded(&answer, "Success; verdict pending");
     let feedback = answer.json()["feedback"].take();
     assert_eq!(
@@ -265,7 +264,7 @@ async fn a_verdict_that_is_late_is_pending_and_can_be_asked_for_again(host: Host
     );
     lasts(&answer, &server, since, server.policy.miners.cooldown_secs);
     for _ in 0..100 {
-        let again = miner.submit(&server, &task, b"a splat").await;
+        let again = miner.submit_once(&server, &task, b"a splat").await;
         assert_eq!(again.cooldown_until(), answer.cooldown_until(), "SB-3");
         if again.message() == "Success" {
             assert!(near(&again.json()["feedback"]["task_fidelity_score"], 0.7));

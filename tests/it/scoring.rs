@@ -11,12 +11,10 @@ use crate::binary;
 use crate::deployment::{Deployment, Paused};
 use crate::host::{Host, on_every_host};
 use crate::hostile::stored;
-use crate::miner::{Miner, Task};
+use crate::miner::{Miner, Task, settled};
 use crate::payload;
 use crate::server::{Answer, Server, Setup};
 
-/// A verdict comes within this, on a machine that has much else to do.
-const SCORED_WITHIN: Duration = Duration::from_secs(300);
 const PROMPT: &str = "a red wooden robot";
 
 async fn scoring(miners: u16) -> Server {
@@ -99,15 +97,7 @@ async fn a_good_splat_is_accepted_and_what_is_none_is_refused_with_its_reason(ho
 
 /// Hands a splat in and waits for its verdict, however often it must be asked for.
 pub(crate) async fn verdict(server: &Server, miner: &Miner, task: &Task, splat: &[u8]) -> Answer {
-    let started = Instant::now();
-    loop {
-        let answer = miner.submit(server, task, splat).await;
-        if answer.message() != "Success; verdict pending" {
-            return answer;
-        }
-        assert!(started.elapsed() < SCORED_WITHIN, "it is never scored");
-        tokio::time::sleep(Duration::from_millis(250)).await;
-    }
+    settled(|| miner.submit_once(server, task, splat)).await
 }
 
 /// The scoring worker of a deployment, as a process that takes its work from the queue.

@@ -227,6 +227,10 @@ impl Server {
         }
     }
 
+    pub(crate) const fn is_deployed(&self) -> bool {
+        matches!(self.backing, Backing::Deployment(_))
+    }
+
     /// Lets other tests use the deployment: what this one still does disturbs nobody.
     pub(crate) fn let_others_in(&self) {
         match &self.backing {
