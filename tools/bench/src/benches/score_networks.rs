@@ -9,7 +9,7 @@ use ort::value::TensorRef;
 use sn17_render::{BBOX_DEFAULT, RenderBudget, WHITE, scoring_views};
 use sn17_render::{CpuRenderer, Renderer as _};
 use sn17_score::manifest::{File, Manifest, Role};
-use sn17_score::{PromptRef, Scorer, ScorerOptions, VIEW_COUNT, VIEW_SIZE_PX, VIEWS_BYTES, runtime};
+use sn17_score::{PromptRef, Scorer, ScorerOptions, VIEW_COUNT, VIEW_SIZE_PX, VIEWS_BYTES, runtime, ssim};
 
 use super::render_cpu;
 use super::score::models_folder;
@@ -34,7 +34,9 @@ fn prepare(_: Size) -> anyhow::Result<Contest> {
     let mut alone = Alone::load(&folder, &manifest, &views)?;
     // The prompt's embedding is remembered, as that of a task is.
     scorer.metrics(&views, PromptRef::Text("a hamburger"))?;
-    let note = format!("{source}, models {}; baseline: the graphs one after the other", manifest.version);
+    let note =
+        format!("{source}, models {}; baseline: SSIM and the graphs, one after the other", manifest.version);
+    let same_views = views.clone();
     Ok(Contest {
         variant: Box::new(move || {
             let start = Instant::now();
@@ -46,6 +48,8 @@ fn prepare(_: Size) -> anyhow::Result<Contest> {
         baseline: Box::new(move || {
             let start = Instant::now();
             for _ in 0..SPLATS {
+                // The scorer computes it too, and without a spare core that takes time from the networks.
+                std::hint::black_box(ssim::cyclic_pairs(&same_views, VIEW_SIZE_PX, VIEW_SIZE_PX));
                 alone.run()?;
             }
             Ok(vec![per_second(start)])
