@@ -12,7 +12,12 @@ use crate::tools::vulkan;
 use crate::workspace::Workspace;
 
 /// Runs the measurements of `tools/bench` in a release build.
-pub(crate) fn bench(workspace: &Workspace, full: bool, names: &[String]) -> anyhow::Result<bool> {
+pub(crate) fn bench(
+    workspace: &Workspace,
+    full: bool,
+    strict: bool,
+    names: &[String],
+) -> anyhow::Result<bool> {
     // In one build: apart, the two ask for different features, and most crates would be compiled twice.
     let build = ["build", "--release", "--package", "sn17-bench", "--package", "sn17-cli"];
     if !succeed(&mut workspace.cargo(&build))? {
@@ -25,6 +30,9 @@ pub(crate) fn bench(workspace: &Workspace, full: bool, names: &[String]) -> anyh
     command.arg("--report").arg(workspace.keep().join("report/bench.json")).args(names);
     if full {
         command.arg("--full");
+    }
+    if strict {
+        command.arg("--strict");
     }
     give_fixtures(workspace, &mut command);
     match vulkan::variables(workspace) {

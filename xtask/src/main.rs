@@ -60,6 +60,9 @@ enum Command {
         /// Measure what the budgets speak of where that takes minutes.
         #[arg(long)]
         full: bool,
+        /// Also fail for a missed budget in seconds, which depends on the machine.
+        #[arg(long)]
+        strict: bool,
         /// The measurements to make, by their names or what these begin with (`render`); all of them without a name.
         names: Vec<String>,
     },
@@ -150,7 +153,7 @@ fn run(command: Command) -> anyhow::Result<bool> {
         Command::Test { .. } => test::test(&workspace, Tier::Hosts),
         Command::Lint => lint::lint(&workspace),
         Command::Ci => test::test(&workspace, Tier::Everything),
-        Command::Bench { full, names } => hand_over::bench(&workspace, full, &names),
+        Command::Bench { full, strict, names } => hand_over::bench(&workspace, full, strict, &names),
         Command::Fuzz { secs, names } => fuzz::run(&workspace, secs, &names),
         Command::Season { full } => hand_over::season(&workspace, full),
         Command::Quality { arguments } => hand_over::quality(&workspace, &arguments),

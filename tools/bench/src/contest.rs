@@ -32,6 +32,8 @@ pub(crate) enum Budget {
     RatioMax(f64),
     /// At most this, in the figure's unit.
     ValueMax(f64),
+    /// At most this time, in the figure's unit, on the machine of docs/measurements.md.
+    TimeMax(f64),
     /// At most so much above the baseline, in the figure's unit.
     ExcessMax(f64),
 }
@@ -93,6 +95,8 @@ pub(crate) struct Measured {
     pub(crate) budget: Option<String>,
     /// Whether it is so; none if nothing is asked of a run of this size.
     pub(crate) is_met: Option<bool>,
+    /// Whether the budget is a time, which a slower machine misses with the same code.
+    pub(crate) depends_on_machine: bool,
     /// The machine's load averages when it was done, over 1, 5 and 15 minutes.
     pub(crate) load: String,
     pub(crate) device: String,
@@ -112,7 +116,7 @@ impl Budget {
         match self {
             Self::RatioMin(least) => ratio >= least,
             Self::RatioMax(most) => ratio <= most,
-            Self::ValueMax(most) => value <= most,
+            Self::ValueMax(most) | Self::TimeMax(most) => value <= most,
             Self::ExcessMax(most) => value - value / ratio <= most,
         }
     }
@@ -121,7 +125,7 @@ impl Budget {
         match self {
             Self::RatioMin(least) => format!("ratio >= {least}"),
             Self::RatioMax(most) => format!("ratio <= {most}"),
-            Self::ValueMax(most) => format!("<= {most} {unit}"),
+            Self::ValueMax(most) | Self::TimeMax(most) => format!("<= {most} {unit}"),
             Self::ExcessMax(most) => format!("<= baseline + {most} {unit}"),
         }
     }
@@ -167,6 +171,7 @@ pub(crate) fn hold(
             runs,
             budget: figure.budget.map(|budget| budget.describe(figure.unit)),
             is_met: figure.budget.filter(|_| contest.is_judged).map(|budget| budget.is_met(value, ratio)),
+            depends_on_machine: matches!(figure.budget, Some(Budget::TimeMax(_))),
             load: load.clone(),
             device: device.to_owned(),
             note: contest.note.clone(),

@@ -20,6 +20,7 @@ mod own_process;
 mod processors;
 mod scratch;
 mod table;
+mod verdict;
 
 use std::fs;
 use std::path::PathBuf;
@@ -51,6 +52,9 @@ struct Arguments {
     /// Measure what the budgets speak of where that takes minutes.
     #[arg(long)]
     full: bool,
+    /// Also fail for a missed budget in seconds, which depends on the machine.
+    #[arg(long)]
+    strict: bool,
     /// The measurements to make, by their names or what these begin with (`render`); all of them without a name.
     names: Vec<String>,
     #[command(subcommand)]
@@ -129,8 +133,10 @@ fn main() -> anyhow::Result<ExitCode> {
         "cannot measure {}; the causes are above the table",
         failed.join(", ")
     );
-    let is_missed = measured.iter().any(|one| one.is_met == Some(false));
-    Ok(if is_missed { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+    if let Some(warning) = verdict::check(&measured, arguments.strict)? {
+        eprintln!("warning: {warning}");
+    }
+    Ok(ExitCode::SUCCESS)
 }
 
 /// Whether somebody who says `name` means the measurement `known`: its whole name, or the first parts of it.

@@ -18,7 +18,7 @@ const CONNECTIONS: usize = 128;
 pub(crate) const BENCHMARK: Benchmark = Benchmark {
     figures: &[
         Figure { name: "serve.memory.1m_tasks", unit: "MB", budget: Some(Budget::ValueMax(1000.0)) },
-        Figure { name: "restart.1m_tasks", unit: "s", budget: Some(Budget::ValueMax(3.0)) },
+        Figure { name: "restart.1m_tasks", unit: "s", budget: Some(Budget::TimeMax(3.0)) },
         Figure { name: "restart.1m_tasks.cpu", unit: "CPU s", budget: None },
     ],
     prepare,

@@ -14,7 +14,7 @@ pub(crate) const BENCHMARK: Benchmark = Benchmark { figures: &[MESH], prepare };
 /// Seven times as many splats take less than seven times as long.
 pub(crate) const GROWTH: Benchmark = Benchmark { figures: &[MANY], prepare: prepare_growth };
 
-const MESH: Figure = Figure { name: "mesh.270k", unit: "s", budget: Some(Budget::ValueMax(2.0)) };
+const MESH: Figure = Figure { name: "mesh.270k", unit: "s", budget: Some(Budget::TimeMax(2.0)) };
 const MANY: Figure = Figure { name: "mesh.1890k", unit: "s", budget: Some(Budget::RatioMax(7.0)) };
 const SPLATS: usize = 270_000;
 

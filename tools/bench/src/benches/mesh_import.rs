@@ -12,9 +12,9 @@ use serde_json::json;
 use crate::contest::{Benchmark, Budget, Contest, Figure, Run};
 use crate::machine::resident_peak_mb;
 
-const TIME: Option<Budget> = Some(Budget::ValueMax(0.5));
+const TIME: Option<Budget> = Some(Budget::TimeMax(0.5));
 /// tobj alone takes the half second that binary formats get, for 28 MB of text.
-const TIME_OF_OBJ: Option<Budget> = Some(Budget::ValueMax(1.2));
+const TIME_OF_OBJ: Option<Budget> = Some(Budget::TimeMax(1.2));
 const MEMORY: Option<Budget> = Some(Budget::ValueMax(300.0));
 /// Two shells of 500,000 triangles together.
 const SIDE: u16 = 354;

@@ -21,7 +21,7 @@ pub(crate) const AGAINST_LIMIT: Benchmark = Benchmark {
 };
 
 const VIEWS: Figure =
-    Figure { name: "render.cpu.hamburger16", unit: "s", budget: Some(Budget::ValueMax(10.0)) };
+    Figure { name: "render.cpu.hamburger16", unit: "s", budget: Some(Budget::TimeMax(10.0)) };
 
 /// The sample's number of splats, and so that of its stand-in.
 const SPLATS: usize = 52_709;

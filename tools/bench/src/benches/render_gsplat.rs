@@ -20,7 +20,7 @@ pub(crate) const BENCHMARK: Benchmark = Benchmark {
     figures: &[
         Figure { name: "render.gsplat.50k", unit: "ms", budget: None },
         // An H100 is to be so fast.
-        Figure { name: "render.gsplat.250k", unit: "ms", budget: Some(Budget::ValueMax(20.0)) },
+        Figure { name: "render.gsplat.250k", unit: "ms", budget: Some(Budget::TimeMax(20.0)) },
         Figure { name: "render.gsplat.1m", unit: "ms", budget: None },
     ],
     prepare,

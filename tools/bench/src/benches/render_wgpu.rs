@@ -17,7 +17,7 @@ use crate::contest::{Benchmark, Budget, Contest, Figure, Missing, Size};
 pub(crate) const BENCHMARK: Benchmark = Benchmark { figures: &[VIEWS], prepare };
 
 const VIEWS: Figure =
-    Figure { name: "render.wgpu.hamburger16", unit: "s", budget: Some(Budget::ValueMax(30.0)) };
+    Figure { name: "render.wgpu.hamburger16", unit: "s", budget: Some(Budget::TimeMax(30.0)) };
 
 fn prepare(_: Size) -> anyhow::Result<Contest> {
     let mut device =

@@ -20,7 +20,7 @@ const VERDICT: &str = "bt_header_axon_status_message: Success\r\n";
 
 pub(crate) const BENCHMARK: Benchmark = Benchmark {
     figures: &[
-        Figure { name: "submit.overhead", unit: "ms", budget: Some(Budget::ValueMax(50.0)) },
+        Figure { name: "submit.overhead", unit: "ms", budget: Some(Budget::TimeMax(50.0)) },
         Figure { name: "submit.overhead.p95", unit: "ms", budget: None },
     ],
     prepare,
