@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use reqwest::Method;
 use serde_json::{Value, json};
-use sn17_chain_node::{Chain, FakeNode, WireNeuron, scale, status};
+use sn17_test_support::chain_node::{Chain, FakeNode, WireNeuron, scale, status};
 
 use crate::miner::Miner;
 use crate::server::{Server, Setup};
@@ -182,7 +182,7 @@ async fn a_node_may_be_down_at_the_start() {
 
 #[tokio::test]
 async fn the_recorded_metagraph_is_applied() {
-    let recording = sn17_fixtures::bittensor("chain.json");
+    let recording = sn17_test_support::fixtures::bittensor("chain.json");
     let bytes = |text: &Value| {
         let digits = text.as_str().unwrap().trim_start_matches("0x");
         let pairs = (0..digits.len()).step_by(2).map(|at| u8::from_str_radix(&digits[at..at + 2], 16));

@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use serde_json::json;
 use sn17_core::glicko::Outcome;
-use sn17_judge_server::{ModelServer, greener};
 use sn17_splat::procedural::Quality;
+use sn17_test_support::judge_server::{ModelServer, greener};
 
 use crate::container::Container;
 use crate::deployment::DeployedHost;

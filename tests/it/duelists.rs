@@ -11,8 +11,8 @@ use sn17_core::Hotkey;
 use sn17_core::glicko::Outcome;
 use sn17_core::ledger::{Contest, Effect, Write};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Item, Key, ModelSet, Prompt, Record};
-use sn17_judge_server::{Fault, ModelServer, greener};
 use sn17_store::conformance::samples;
+use sn17_test_support::judge_server::{Fault, ModelServer, greener};
 use sn17_wire::ss58;
 use tokio::process::Command;
 

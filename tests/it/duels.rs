@@ -3,9 +3,9 @@
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use sn17_judge_server::{ModelServer, greener};
 use sn17_splat::Splats;
 use sn17_splat::procedural::{Quality, object};
+use sn17_test_support::judge_server::{ModelServer, greener};
 
 use crate::binary;
 use crate::miner::{Miner, Task};

@@ -4,9 +4,9 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use sn17_core::ledger::Write;
 use sn17_core::state::{Duel, DuelNonce, Entry, Item, Key, ModelSet, Prompt};
-use sn17_judge_server::{ModelServer, greener};
 use sn17_splat::{Export, Limits};
 use sn17_store::conformance::samples;
+use sn17_test_support::judge_server::{ModelServer, greener};
 
 use crate::deployed::until;
 use crate::deployment::Deployment;

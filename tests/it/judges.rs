@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use sn17_judge_server::{Fault, ModelServer};
+use sn17_test_support::judge_server::{Fault, ModelServer};
 
 use crate::binary::{failure, stdout};
 use crate::server::{Server, Setup};

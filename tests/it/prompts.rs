@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 use sn17_core::prompts::{PromptRules, clean, clean_sentence, grammar};
-use sn17_judge_server::ModelServer;
+use sn17_test_support::judge_server::ModelServer;
 use tempfile::TempDir;
 
 use crate::binary::{self, failure, run, stdout};
@@ -135,7 +135,7 @@ async fn a_collector_tells_generators_and_validators_what_to_do() {
 /// A model that writes lists of prompts that it has not written before, or sentences if it is asked for JSON.
 async fn model() -> ModelServer {
     let next = AtomicUsize::new(0);
-    let answer = move |asked: &sn17_judge_server::Asked| {
+    let answer = move |asked: &sn17_test_support::judge_server::Asked| {
         let start = next.fetch_add(20, Ordering::SeqCst);
         if asked.response_format.is_some() {
             let finish = ["dented", "polished", "rusty", "tall", "round", "painted", "tiny"][start / 20 % 7];

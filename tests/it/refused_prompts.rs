@@ -1,7 +1,7 @@
 //! `sn17 serve` with the operator's own rules for prompts.
 
 use serde_json::json;
-use sn17_judge_server::ModerationServer;
+use sn17_test_support::judge_server::ModerationServer;
 
 use crate::binary::failure;
 use crate::server::{Answer, Server, Setup};

@@ -133,7 +133,7 @@ async fn stopped_over(release: &Release) -> Server {
     server.kill();
     let data = server.data();
     fs::remove_dir_all(&data).unwrap();
-    sn17_fixtures::unpack_released(release.commit, data.parent().unwrap());
+    sn17_test_support::fixtures::unpack_released(release.commit, data.parent().unwrap());
     server.api_key = release.api_key.to_owned();
     server
 }

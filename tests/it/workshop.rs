@@ -7,8 +7,8 @@ use std::time::Duration;
 use axum::Router;
 use axum::routing::post;
 use serde_json::{Value, json};
-use sn17_judge_server::ModelServer;
 use sn17_splat::procedural::Quality;
+use sn17_test_support::judge_server::ModelServer;
 use sn17_wire::ss58;
 use tokio::sync::mpsc;
 

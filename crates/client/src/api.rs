@@ -261,7 +261,7 @@ mod tests {
     use std::sync::OnceLock;
 
     use super::*;
-    use sn17_mock_server::{Mock, answer};
+    use sn17_test_support::mock_server::{Mock, answer};
 
     #[tokio::test]
     async fn a_pause_until_a_date_is_kept_unless_it_is_long() {

@@ -132,8 +132,8 @@ mod tests {
 
     use super::*;
     use crate::GeneratorArgs;
-    use sn17_mock_server::{Mock, answer, nowhere};
     use sn17_splat_file::encode_for_network;
+    use sn17_test_support::mock_server::{Mock, answer, nowhere};
 
     fn task() -> ProtocolTask {
         ProtocolTask { seed: None, kind: PromptKind::Text, id: "1".to_owned(), prompt: "a lamp".to_owned() }

@@ -161,7 +161,7 @@ mod tests {
 
     use super::*;
     use sn17_generator::{GeneratorArgs, network_splat};
-    use sn17_mock_server::{Mock, answer};
+    use sn17_test_support::mock_server::{Mock, answer};
 
     fn lamp(seed: u64) -> Splats {
         object("a lamp", Quality::Intact, seed)

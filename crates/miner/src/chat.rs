@@ -182,7 +182,7 @@ fn reason(body: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sn17_mock_server::{Mock, answer, nowhere};
+    use sn17_test_support::mock_server::{Mock, answer, nowhere};
 
     const SECRET: &str = "/bot4711:AAsecret_token/hook?key=opensesame";
 
@@ -194,7 +194,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_busy_chat_is_left_alone_until_the_date_that_it_names() {
-        let chat = Mock::start(sn17_mock_server::busy_for_a_moment(answer(200, "", b"ok"))).await;
+        let chat =
+            Mock::start(sn17_test_support::mock_server::busy_for_a_moment(answer(200, "", b"ok"))).await;
         let webhook = Webhook::new(&chat.url()).unwrap();
         webhook.test().await.unwrap_err();
         webhook.test().await.unwrap();

@@ -414,7 +414,7 @@ pub fn now_secs() -> u64 {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sn17_mock_server::{Asked, Mock, answer, nowhere};
+    use sn17_test_support::mock_server::{Asked, Mock, answer, nowhere};
 
     const JSON: &str = "content-type: application/json\r\n";
 
@@ -427,7 +427,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_busy_validator_is_left_alone_until_the_date_that_it_names() {
-        let (_server, link) = link(sn17_mock_server::busy_for_a_moment(answer(
+        let (_server, link) = link(sn17_test_support::mock_server::busy_for_a_moment(answer(
             200,
             &format!("{JSON}bt_header_axon_status_code: 200\r\n"),
             b"{}",

@@ -174,7 +174,7 @@ mod tests {
     use std::sync::atomic::{AtomicBool, Ordering};
 
     use super::*;
-    use sn17_mock_server::{Mock, answer};
+    use sn17_test_support::mock_server::{Mock, answer};
 
     fn refusals() -> Trouble {
         Alert::Refusals { reason: String::new() }.into()

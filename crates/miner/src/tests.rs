@@ -1,7 +1,7 @@
 use clap::FromArgMatches as _;
-use sn17_chain_node::{Chain, FakeNode};
-use sn17_mock_server::Mock;
 use sn17_splat::procedural::Quality;
+use sn17_test_support::chain_node::{Chain, FakeNode};
+use sn17_test_support::mock_server::Mock;
 
 use super::network::tests::{keypair, miner, subnet, validator};
 use super::*;

@@ -6,9 +6,9 @@ use serde_json::{Value, json};
 use sn17_app::{App, Host, PromptBook};
 use sn17_aws::native;
 use sn17_aws::settings::{Role, Settings};
-use sn17_chain_node::{FakeNode, MADE_AT_MS, WireNeuron, status};
 use sn17_core::UnixMs;
 use sn17_functions::Chain;
+use sn17_test_support::chain_node::{FakeNode, MADE_AT_MS, WireNeuron, status};
 
 use crate::service::{Answer, Asked, Service};
 
@@ -72,7 +72,7 @@ fn neurons() -> Vec<WireNeuron> {
 }
 
 async fn node() -> FakeNode {
-    FakeNode::truthful(sn17_chain_node::Chain::of(&neurons())).await
+    FakeNode::truthful(sn17_test_support::chain_node::Chain::of(&neurons())).await
 }
 
 /// The roster that was written last.
@@ -98,7 +98,9 @@ async fn who_is_registered_on_the_chain_is_registered_in_the_table() {
 #[tokio::test]
 async fn another_node_answers_where_the_first_does_not() {
     let (service, good) = (Service::new(table()), node().await);
-    let bad = FakeNode::start(sn17_chain_node::Chain::of(&neurons()), |_, _, _| Some(status(503))).await;
+    let bad =
+        FakeNode::start(sn17_test_support::chain_node::Chain::of(&neurons()), |_, _, _| Some(status(503)))
+            .await;
     function(&service, &[&bad, &good]).handle().await.unwrap();
     assert!(bad.asked() > 0);
     assert_eq!(roster(&service).unwrap()["block"]["number"], BLOCK);
@@ -112,16 +114,16 @@ async fn a_chain_that_is_not_believed_changes_nothing_and_fails_the_invocation()
     let writes =
         |service: &Service| ["PutItem", "TransactWriteItems"].map(|operation| service.asked(operation).len());
     let before = writes(&service);
-    type Change = fn(&mut sn17_chain_node::Chain);
+    type Change = fn(&mut sn17_test_support::chain_node::Chain);
     let changes: [(Change, &str); 4] = [
         (|chain| chain.neurons.truncate(9), "get_neurons_lite"),
         (|chain| chain.spec_version = 424, "spec version"),
         (|chain| chain.spec_name = "other".to_owned(), "`other`"),
-        (|chain| *chain = sn17_chain_node::Chain::of(&[]), "neurons"),
+        (|chain| *chain = sn17_test_support::chain_node::Chain::of(&[]), "neurons"),
     ];
     for (change, said) in changes {
         let bad = FakeNode::truthful({
-            let mut chain = sn17_chain_node::Chain::of(&neurons());
+            let mut chain = sn17_test_support::chain_node::Chain::of(&neurons());
             change(&mut chain);
             chain
         });
@@ -137,7 +139,7 @@ async fn a_cold_start_is_not_led_back_to_an_older_block() {
     let (service, node) = (Service::new(table()), node().await);
     function(&service, &[&node]).handle().await.unwrap();
     let late = FakeNode::truthful({
-        let mut chain = sn17_chain_node::Chain::of(&[WireNeuron::at(0)]);
+        let mut chain = sn17_test_support::chain_node::Chain::of(&[WireNeuron::at(0)]);
         chain.number = BLOCK - 1;
         chain
     })

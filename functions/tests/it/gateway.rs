@@ -12,7 +12,7 @@ use sn17_aws::native;
 use sn17_aws::settings::{Role, Settings};
 use sn17_core::UnixMs;
 use sn17_functions::{ModerationSettings, Outside, Started, gateway};
-use sn17_judge_server::ModerationServer;
+use sn17_test_support::judge_server::ModerationServer;
 use tower::ServiceExt as _;
 
 use crate::service::Service;

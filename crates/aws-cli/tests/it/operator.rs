@@ -36,7 +36,7 @@ impl Operator {
 
     /// The same with the files of a release in the folder.
     pub(crate) fn with_released(self, name: &str) -> Self {
-        sn17_fixtures::unpack_released(name, self.home.path());
+        sn17_test_support::fixtures::unpack_released(name, self.home.path());
         self
     }
 

@@ -3,12 +3,12 @@
 use serde_json::{Value, json};
 use sn17_app::Switches;
 use sn17_aws::schema::row::{Attribute, Row};
-use sn17_chain_node::{Chain, FakeNode, WireNeuron, scale};
 use sn17_core::Hotkey;
 use sn17_core::ledger::{DecisionId, Stored, View};
 use sn17_core::policy::Policy;
 use sn17_core::state::{Item, Key, Leaderboard, Neuron, Record};
 use sn17_deploy::stack::Stack;
+use sn17_test_support::chain_node::{Chain, FakeNode, WireNeuron, scale};
 use sn17_wire::ss58;
 
 use crate::operator::Operator;
@@ -105,7 +105,7 @@ fn check_weights(operator: &Operator, stack: &Stack, node: &FakeNode) {
     assert!(hex::encode(&node.submitted()[0]).ends_with("110004010004ffff0000000000000000"));
     node.change(|chain| chain.verdict = vec![1, 0, 1]);
     fails("no node has taken them");
-    node.answer_with(|_, _, _| Some(sn17_chain_node::status(503)));
+    node.answer_with(|_, _, _| Some(sn17_test_support::chain_node::status(503)));
     fails("name other nodes");
 }
 

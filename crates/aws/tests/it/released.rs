@@ -35,7 +35,7 @@ const NOW: UnixMs = UnixMs(1_798_510_720_000);
 #[tokio::test]
 async fn the_table_of_803c31f_opens_whole() {
     let (root, s3) = (tempfile::tempdir().unwrap(), Strict::start().await);
-    sn17_fixtures::unpack_released("803c31f-aws", root.path());
+    sn17_test_support::fixtures::unpack_released("803c31f-aws", root.path());
     let router = loaded(root.path(), &s3).await;
     let get = async |path: &str| send(&router, Request::get(path), Vec::new()).await;
 

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use sn17_chain_node::{WireNeuron, scale};
+use sn17_test_support::chain_node::{WireNeuron, scale};
 
 fn folder() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/fuzz/corpus/chain")

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 /// The recorded bytes of the chain.
 pub(crate) fn chain() -> Value {
-    sn17_fixtures::bittensor("chain.json")
+    sn17_test_support::fixtures::bittensor("chain.json")
 }
 
 /// Bytes from a recording's hexadecimal text.

@@ -8,9 +8,9 @@ use axum::response::{IntoResponse as _, Response};
 use serde_json::{Value, json};
 use sn17_chain::metagraph::{FetchError, WeightRules};
 use sn17_chain::{CallReason, Endpoint, Metagraph, Settings, Snapshot, SpecVersions, Unavailable, storage};
-use sn17_chain_node::{Chain, FakeNode, MADE_AT_MS, WireNeuron, hex, never, scale, status};
 use sn17_core::state::Block;
 use sn17_core::{Hotkey, UnixMs};
+use sn17_test_support::chain_node::{Chain, FakeNode, MADE_AT_MS, WireNeuron, hex, never, scale, status};
 
 const NOW: UnixMs = UnixMs(MADE_AT_MS + 30_000);
 

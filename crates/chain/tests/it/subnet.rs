@@ -3,8 +3,8 @@
 use proptest::prelude::*;
 use sn17_chain::DecodeError;
 use sn17_chain::subnet::{Subnet, arguments, decode};
-use sn17_chain_node::scale;
 use sn17_core::Hotkey;
+use sn17_test_support::chain_node::scale;
 
 #[test]
 fn what_is_asked_for_is_read() {

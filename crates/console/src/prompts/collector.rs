@@ -156,7 +156,7 @@ async fn read(mut response: Response, bytes_max: usize) -> anyhow::Result<Vec<u8
 #[cfg(test)]
 mod tests {
     use super::*;
-    use sn17_mock_server::{Mock, answer, busy_for_a_moment};
+    use sn17_test_support::mock_server::{Mock, answer, busy_for_a_moment};
 
     #[tokio::test]
     async fn a_busy_collector_is_asked_again_at_the_date_that_it_names() {

@@ -1,7 +1,7 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use sn17_mock_server::{Asked, Mock, answer, nowhere};
 use sn17_splat::procedural::{Quality, object};
+use sn17_test_support::mock_server::{Asked, Mock, answer, nowhere};
 
 use super::*;
 use crate::{Generator, GeneratorArgs};
@@ -224,7 +224,7 @@ async fn an_answer_may_be_streamed_but_not_for_ever() {
 
 #[tokio::test]
 async fn a_busy_server_is_asked_again_at_the_date_that_it_names() {
-    let server = Mock::start(sn17_mock_server::busy_for_a_moment(splat())).await;
+    let server = Mock::start(sn17_test_support::mock_server::busy_for_a_moment(splat())).await;
     assert!(at(&server.url()).make(&text()).await.unwrap().is_some());
     assert_eq!(server.asked().len(), 2);
 }

@@ -1,7 +1,7 @@
 //! Resuming, cancelling and counting paid jobs.
 
 use serde_json::{Value, json};
-use sn17_mock_server::answer;
+use sn17_test_support::mock_server::answer;
 
 use crate::service::{CANCEL, POLL, START, Service, reply, task};
 

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use sn17_generator::Generator;
-use sn17_mock_server::answer;
+use sn17_test_support::mock_server::answer;
 
 use crate::service::{KEY, POLL, START, Service, reply, task};
 

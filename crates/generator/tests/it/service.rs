@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex};
 
 use serde_json::{Value, json};
 use sn17_generator::{Generator, GeneratorArgs};
-use sn17_mock_server::{Asked, Mock, answer};
 use sn17_splat::procedural::{Quality, object};
+use sn17_test_support::mock_server::{Asked, Mock, answer};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use tempfile::TempDir;
 use tokio::sync::Notify;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde_json::json;
 use sn17_generator::{Generator, GeneratorArgs};
-use sn17_mock_server::Mock;
+use sn17_test_support::mock_server::Mock;
 
 use crate::service::{reply, task};
 

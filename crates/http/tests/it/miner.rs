@@ -371,7 +371,7 @@ async fn a_body_of_unannounced_length_is_counted() {
 #[tokio::test]
 async fn recorded_requests_of_real_miners_are_served() {
     for version in ["7.4.0", "8.5.2", "9.9.0", "9.12.2", "10.5.0"] {
-        let recorded = sn17_fixtures::bittensor(&format!("pull-request-bt{version}.json"));
+        let recorded = sn17_test_support::fixtures::bittensor(&format!("pull-request-bt{version}.json"));
         let (headers, body) = recording(&recorded);
         let nonce = headers.iter().find(|(name, _)| name == "bt_header_dendrite_nonce").unwrap().1.clone();
         let sent_ms = nonce.parse::<u64>().unwrap() / 1_000_000;

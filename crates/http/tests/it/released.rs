@@ -32,7 +32,7 @@ const STOPPED_MS: u64 = 1_797_748_920_000;
 /// The network of a released data folder, when it had been stopped, and its unpacked files.
 async fn open(release: &str, key: &str, stopped_ms: u64) -> (World, TempDir) {
     let root = tempfile::tempdir().unwrap();
-    sn17_fixtures::unpack_released(release, root.path());
+    sn17_test_support::fixtures::unpack_released(release, root.path());
     let read = |file: &str| std::fs::read_to_string(root.path().join(file)).unwrap();
 
     let (now, clock) = clock_at(stopped_ms);

@@ -1,7 +1,7 @@
 //! What comes of a call, whatever the endpoint does.
 
-use sn17_judge_server::{AskedContent, Fault};
 use sn17_llm::{ApiKey, ChatError, Completion, Endpoint, Message, Parameter, Request};
+use sn17_test_support::judge_server::{AskedContent, Fault};
 
 use crate::{ask, chat, endpoint, hasty, hello, parrot, serve};
 

@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 use sn17_app::Host;
 use sn17_core::prompts::{PromptRules, Refused, Seen, Tally, clean, clean_sentence};
 use sn17_core::random::SplitMix;
-use sn17_judge_server::{Asked, AskedContent, Fault, ModelServer};
 use sn17_llm::generators::{Calls, Generator, GeneratorError, Harvest, Instructions, Method, Settings};
 use sn17_llm::{ApiKey, Chat, Endpoint};
+use sn17_test_support::judge_server::{Asked, AskedContent, Fault, ModelServer};
 
 use super::{NEW_YEAR, endpoint, serve};
 

@@ -7,8 +7,8 @@ use image::{ImageFormat, Rgb, RgbImage};
 use serde_json::json;
 use sn17_app::{Judge, JudgeError, LoadedPrompt, Question};
 use sn17_core::judging::{Answer, Worst};
-use sn17_judge_server::{AskedContent, AskedFormat, AskedPart, Fault, ModelServer, greener};
 use sn17_llm::{Endpoint, OpenAiJudge};
+use sn17_test_support::judge_server::{AskedContent, AskedFormat, AskedPart, Fault, ModelServer, greener};
 
 use crate::{chat, endpoint, hasty, serve};
 

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sn17_core::UnixMs;
-use sn17_judge_server::Fault;
 use sn17_llm::{BLOCK_TOKENS, Chat, ChatError, DailyBudget, Endpoint, Request};
+use sn17_test_support::judge_server::Fault;
 use tokio::sync::Barrier;
 use tokio::task::JoinSet;
 

@@ -22,10 +22,10 @@ use std::time::Duration;
 use sn17_app::Host;
 use sn17_app::ports::Ledger;
 use sn17_core::UnixMs;
-use sn17_judge_server::{Asked, ModelServer};
 use sn17_llm::{ApiKey, Chat, ChatError, Completion, Endpoint, Message, Request};
 use sn17_store::conformance::ManualClock;
 use sn17_store::{Embedded, Options};
+use sn17_test_support::judge_server::{Asked, ModelServer};
 
 /// The key that every server of these tests asks for.
 const KEY: &str = "sk-not-to-be-seen";

@@ -1,8 +1,8 @@
 //! Questions to a moderation API.
 
 use sn17_app::{LoadedPrompt, PromptRefusal};
-use sn17_judge_server::ModerationServer;
 use sn17_llm::{Moderation, ModerationArgs};
+use sn17_test_support::judge_server::ModerationServer;
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::KEY;

@@ -8,7 +8,6 @@ use sn17_core::glicko::Outcome;
 use sn17_core::ledger::{Contest, Effect};
 use sn17_core::policy::Policy;
 use sn17_core::state::{DuelNonce, DuelState, Entry, Item, Key, ModelSet, Prompt, Record};
-use sn17_judge_server::{Asked, Picture, greener};
 use sn17_llm::OpenAiJudge;
 use sn17_render::{
     BBOX_DEFAULT, DUEL_VIEWS, FRONT_VIEW, Frame, RenderBudget, Scene, WHITE, duel_grid, neutral_grid,
@@ -17,6 +16,7 @@ use sn17_render::{
 use sn17_splat::procedural::{Quality, object};
 use sn17_store::conformance::{ManualClock, samples, work};
 use sn17_store::{Embedded, Options};
+use sn17_test_support::judge_server::{Asked, Picture, greener};
 use sn17_wire::ss58;
 
 use crate::text::{Text, paint};

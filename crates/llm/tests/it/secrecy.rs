@@ -3,8 +3,8 @@
 use std::io::Write;
 use std::sync::{Arc, Mutex};
 
-use sn17_judge_server::Fault;
 use sn17_llm::{Message, Part, Request};
+use sn17_test_support::judge_server::Fault;
 use tracing_subscriber::fmt::format::FmtSpan;
 
 use crate::{KEY, chat, hasty, parrot};

@@ -1,7 +1,7 @@
 use std::time::{Duration, SystemTime};
 
-use sn17_chain_node::{Chain, FakeNode, WireNeuron};
-use sn17_mock_server::{Mock, answer, nowhere};
+use sn17_test_support::chain_node::{Chain, FakeNode, WireNeuron};
+use sn17_test_support::mock_server::{Mock, answer, nowhere};
 
 use super::*;
 use crate::network::tests as chain;

@@ -1,6 +1,6 @@
 use std::sync::Arc;
 
-use sn17_chain_node::{Chain, FakeNode, WireNeuron, status};
+use sn17_test_support::chain_node::{Chain, FakeNode, WireNeuron, status};
 use sn17_wire::sr25519::Keypair;
 use tokio::sync::Notify;
 

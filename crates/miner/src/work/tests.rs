@@ -1,5 +1,5 @@
-use sn17_mock_server::{Mock, answer, nowhere};
 use sn17_splat::procedural;
+use sn17_test_support::mock_server::{Mock, answer, nowhere};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::Axon;
 

@@ -7,8 +7,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use parity_scale_codec::{Decode as _, Encode as _};
 use serde_json::{Value, json};
-use sn17_chain_node::{Chain, FakeNode, WireNeuron, scale};
 use sn17_core::Hotkey;
+use sn17_test_support::chain_node::{Chain, FakeNode, WireNeuron, scale};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 

@@ -5,7 +5,7 @@ use sn17_core::Hotkey;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 
-pub(crate) use sn17_fixtures::bittensor as load;
+pub(crate) use sn17_test_support::fixtures::bittensor as load;
 
 /// The validator that all recordings call.
 pub(crate) fn validator() -> Hotkey {

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 
 use anyhow::Context as _;
 use clap::Parser;
-use sn17_judge_server::{ModelServer, greener};
+use sn17_test_support::judge_server::{ModelServer, greener};
 
 /// An OpenAI-compatible server whose model says that the less green one of two pictures is the worse one.
 #[derive(Debug, Parser)]

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::request::Asked;
+use super::request::Asked;
 
 /// Differences below this share of the greener picture's green are none.
 const TIE: f64 = 0.01;

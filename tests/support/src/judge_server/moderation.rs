@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
-use crate::REQUEST_BYTES_MAX;
+use super::REQUEST_BYTES_MAX;
 
 /// A running API, which ends when it is dropped.
 ///

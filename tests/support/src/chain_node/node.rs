@@ -16,7 +16,7 @@ use sn17_chain::Endpoint;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
-use crate::chain::Chain;
+use super::chain::Chain;
 
 /// What a node makes of a request instead of its truthful answer, if anything: told the request's method, how many
 /// requests of that method came before it, and the truthful answer.

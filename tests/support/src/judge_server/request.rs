@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::picture::Picture;
+use super::picture::Picture;
 
 /// A request for a chat completion that has been found good.
 #[derive(Clone, Debug, Deserialize)]

@@ -10,7 +10,7 @@ use axum::response::{IntoResponse as _, Redirect, Response};
 use futures_util::stream;
 use tokio::sync::Barrier;
 
-use crate::request::Asked;
+use super::request::Asked;
 
 /// Between two bytes of a body that drips.
 const DRIP: Duration = Duration::from_millis(20);
@@ -48,7 +48,7 @@ impl Fault {
         match self {
             Self::Status(status, retry_after) => {
                 let mut response =
-                    crate::error(status_of(status), "made_up", "a fault that the test asked for");
+                    super::error(status_of(status), "made_up", "a fault that the test asked for");
                 if let Some(retry_after) = retry_after {
                     response.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from_static(retry_after));
                 }
@@ -57,8 +57,8 @@ impl Fault {
             Self::Error(status, body) => (status_of(status), body).into_response(),
             Self::Redirect(url) => Redirect::temporary(&url).into_response(),
             Self::Body(body) => body.into_response(),
-            Self::Says(text) => crate::completion(asked, &text, "stop"),
-            Self::Ends(reason) => crate::completion(asked, "{", reason),
+            Self::Says(text) => super::completion(asked, &text, "stop"),
+            Self::Ends(reason) => super::completion(asked, "{", reason),
             Self::Silence => std::future::pending().await,
             Self::Drip => {
                 let drops = stream::unfold((), |()| async {
@@ -78,7 +78,7 @@ impl Fault {
             }
             Self::Together(barrier) => {
                 barrier.wait().await;
-                crate::completion(asked, "together", "stop")
+                super::completion(asked, "together", "stop")
             }
         }
     }

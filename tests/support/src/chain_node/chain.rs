@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use sn17_chain::storage;
 use sn17_wire::ss58;
 
-use crate::scale::{self, WireNeuron};
+use super::scale::{self, WireNeuron};
 
 /// What a node knows: one finalized block and the state after it.
 #[derive(Clone, Debug)]

@@ -1,0 +1,6 @@
+//! What the tests of several packages share: stand-ins for others' servers, and test data.
+
+pub mod chain_node;
+pub mod fixtures;
+pub mod judge_server;
+pub mod mock_server;
