@@ -334,7 +334,7 @@ Resources:
                   - sqs:ReceiveMessage
                 Resource: !Ref JudgingQueueArn
               - { Sid: Judged, Effect: Allow, Action: s3:GetObject, Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/previews/*" }
-              - Sid: Records
+              - Sid: Duels
                 Effect: Allow
                 Action: [s3:AbortMultipartUpload, s3:PutObject]
                 Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/duels/*"
