@@ -353,7 +353,7 @@ Conditions:
   IsProd: !Equals [!Ref Stage, prod]
   HasModeration: !Not [!Equals [!Ref ModerationUrl, ""]]
   HasModerationKey: !And [!Condition HasModeration, !Not [!Equals [!Ref ModerationKeySecretArn, ""]]]
-  HasDomains: !Not [!Equals [!Ref Domains, ""]]
+  HasDomains: !And [!Not [!Equals [!Ref Domains, ""]], !Not [!Equals [!Ref CertificateArn, ""]]]
   HasEdge: !Not [!Equals [!Ref EdgeUrl, ""]]
   HasNetworkName: !Not [!Equals [!Ref NetworkName, ""]]
   HasContact: !Not [!Equals [!Ref Contact, ""]]
