@@ -1,13 +1,13 @@
 //! Trains and measures how a set tells the prompts that it reads. The open set must have been downloaded.
 //!
-//! `cargo run --release -p sn17-models --example languages -- …`
+//! `cargo run --release -p sn17-quality --bin languages -- …`
 //!
 //! * `train MODELS` writes the layer `unknown` of the open set from `texts.txt`, which a language model wrote.
 //! * `measure MODELS TEXTS [OBJECTS]` prints for each language how many of its texts are read. A line of TEXTS is
 //!   `LANGUAGE|TEXT|TEXT…`. With a folder of OBJECTS, a line `file|NAME|NAME…` says which `NAME.spz` the texts below it describe;
 //!   then it also prints how often the alignment over two views is enough, for that object and for the others.
 
-#![expect(clippy::print_stdout, reason = "an example prints its result")]
+#![expect(clippy::print_stdout, reason = "a tool prints its result")]
 
 mod measure;
 mod train;

@@ -1,7 +1,7 @@
 //! Measures the durable store: rate, CPU and latency of decisions, restart, size on disk, memory.
 //!
-//! The mix is half adding tasks, a third pulling, a fifth settling. `mix DIR SECS CALLERS…` measures on what lies
-//! in DIR; `mix DIR fill N` adds N open tasks first; `mix DIR open` measures a start.
+//! The mix is half adding tasks, a third pulling, a fifth settling. `store-mix DIR SECS CALLERS…` measures on what lies
+//! in DIR; `store-mix DIR fill N` adds N open tasks first; `store-mix DIR open` measures a start.
 
 #![expect(
     clippy::unwrap_used,
@@ -45,7 +45,7 @@ fn main() {
                 read(&store).await;
                 report(Path::new(folder));
             }
-            _ => panic!("usage: mix DIR fill N | mix DIR open | mix DIR SECS CALLERS…"),
+            _ => panic!("usage: store-mix DIR (fill N | open | SECS CALLERS…)"),
         }
     });
 }

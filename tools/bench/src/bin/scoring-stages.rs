@@ -1,9 +1,9 @@
 //! Prints the time and the memory that each stage of scoring a splat takes, for several sets of models side by side.
 //!
-//! `cargo run --release -p sn17-jobs --example timings FOLDER...`, each with a set of models. A set is measured in a process of
-//! its own, so that the memory is its own. Processor time and memory are known on Linux only.
+//! `cargo run --release -p sn17-bench --bin scoring-stages FOLDER...`, each with a set of models. A set is measured in a
+//! process of its own, so that the memory is its own. Processor time and memory are known on Linux only.
 
-#![expect(clippy::print_stdout, reason = "an example prints its result")]
+#![expect(clippy::print_stdout, reason = "a tool prints its result")]
 
 use std::error::Error;
 use std::path::Path;
