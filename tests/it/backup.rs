@@ -10,9 +10,10 @@ use serde_json::{Value, json};
 
 use crate::binary::{self, failure, stdout};
 use crate::folder::{Started, outcome, text};
-use crate::payload;
+use crate::process::signal;
 use crate::server::Server;
 use crate::wrong_folder::used;
+use crate::{cannot_run, payload};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn tk_1_bl_1_a_backup_under_load_has_all_that_was_acknowledged_before_it() {
@@ -158,38 +159,36 @@ async fn a_signal_leaves_no_secrets_behind() {
     let mut server = used().await;
     server.restart().await;
     let (data, backups) = (server.data(), server.data().with_file_name("backups"));
-    let signal = |name: &str, pid: u32| {
-        assert!(Command::new("kill").args(["-s", name, &pid.to_string()]).status().unwrap().success());
-    };
     // The command waits for the dump for as long as the network is halted.
     signal("STOP", server.pid());
     for name in ["TERM", "INT", "HUP"] {
-        // Under `nohup` the tests' children ignore a hang-up, as they should.
-        if !Command::new("sh").args(["-c", &format!("kill -s {name} $$")]).status().unwrap().success() {
-            let mut command = Command::new(binary::path());
-            command.args(["backup", text(&backups.join("monday")), "--data", text(&data)]);
-            let mut child = command.stderr(Stdio::piped()).spawn().unwrap();
-            while fs::read_dir(&backups).map_or(0, Iterator::count) == 0
-                && child.try_wait().unwrap().is_none()
-            {
-                tokio::time::sleep(std::time::Duration::from_millis(5)).await;
-            }
-            signal(name, child.id());
-            let said = String::from_utf8(child.wait_with_output().unwrap().stderr).unwrap();
-            assert!(said.contains("stopped by a signal; no backup is made"), "{name}: {said}");
-            assert_eq!(fs::read_dir(&backups).unwrap().count(), 0, "{name}");
+        let mut command = Command::new("env");
+        // Under `nohup` or in the background the tests ignore some signals, and so would their children.
+        if cfg!(target_os = "linux") {
+            command.arg(format!("--default-signal={name}"));
         }
+        command.arg(binary::path());
+        command.args(["backup", text(&backups.join("monday")), "--data", text(&data)]);
+        let mut child = command.stderr(Stdio::piped()).spawn().unwrap();
+        while fs::read_dir(&backups).map_or(0, Iterator::count) == 0 && child.try_wait().unwrap().is_none() {
+            tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+        }
+        signal(name, child.id());
+        let said = String::from_utf8(child.wait_with_output().unwrap().stderr).unwrap();
+        assert!(said.contains("stopped by a signal; no backup is made"), "{name}: {said}");
+        assert_eq!(fs::read_dir(&backups).unwrap().count(), 0, "{name}");
     }
 }
 
 #[tokio::test]
+#[ignore = "needs root; `cargo xtask ci long` runs it"]
 async fn what_root_restores_belongs_to_the_folders_owner() {
     const NOBODY: u32 = 65_534;
     let scratch = tempfile::tempdir().unwrap();
     let [service, backup, program] = ["service", "backup", "sn17"].map(|name| scratch.path().join(name));
     fs::create_dir(&service).unwrap();
     if chown(&service, Some(NOBODY), Some(NOBODY)).is_err() {
-        return eprintln!("skipped: only root can give files away");
+        cannot_run("only root can give files away");
     }
     fs::set_permissions(scratch.path(), fs::Permissions::from_mode(0o755)).unwrap();
     fs::hard_link(binary::path(), &program)

@@ -6,6 +6,8 @@ use std::process::{Command, Output, Stdio};
 use std::sync::OnceLock;
 use std::time::{Duration, Instant, SystemTime};
 
+use crate::cannot_run;
+
 /// No command takes longer; the first to score on a machine may have to fetch ONNX Runtime.
 const ENDS_WITHIN: Duration = Duration::from_secs(170);
 
@@ -13,8 +15,8 @@ const ENDS_WITHIN: Duration = Duration::from_secs(170);
 /// tests are about everything else.
 pub(crate) const MODELS: (&str, &str) = ("SN17_MODELS", "synthetic");
 
-/// The `sn17` to test: the one that the environment variable `SN17_BIN` names, else the one beside this test, which cargo
-/// builds first unless it is there and newer than every source.
+/// The `sn17` to test: the one that the environment variable `SN17_BIN` names, else the one beside this test. Plain
+/// `cargo test` has built that, but `cargo test -p sn17-tests` has not, so cargo is asked if any source is newer.
 pub(crate) fn path() -> &'static Path {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
     BINARY.get_or_init(|| {
@@ -44,14 +46,27 @@ fn built(package: &str, program: &str, sources: &[&str]) -> PathBuf {
     if built.is_ok_and(|built| built > changed) {
         return beside;
     }
-    let folder = beside.ancestors().nth(2).unwrap();
-    let mut build = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    build.args(["build", "--quiet", "--package", package, "--target-dir"]).arg(folder);
-    if !cfg!(debug_assertions) {
-        build.arg("--release");
-    }
-    assert!(build.status().unwrap().success(), "{program} cannot be built; the environment may name one");
+    let mut build = cargo_build(beside.parent().unwrap());
+    let status = build.args(["--package", package]).current_dir(root).status().unwrap();
+    assert!(status.success(), "{program} cannot be built; the environment may name one");
     beside
+}
+
+/// A build into a profile's folder, such as `target/debug`, that reuses all that was built there with these tests.
+fn cargo_build(folder: &Path) -> Command {
+    let name = folder.file_name().unwrap().to_str().unwrap();
+    let profile = if name == "debug" { "dev" } else { name };
+    let mut build = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    build.args(["build", "--quiet", "--profile", profile, "--target-dir"]).arg(folder.parent().unwrap());
+    // Cargo has told these tests about their own package. Some build scripts, that of `ring` among them, are run again
+    // when that changes, and all that depends on them is compiled again.
+    let is_told = |name: &str| name.starts_with("CARGO_PKG_") || name.starts_with("CARGO_MANIFEST_");
+    for (name, _) in std::env::vars_os() {
+        if name.to_str().is_some_and(is_told) {
+            build.env_remove(name);
+        }
+    }
+    build
 }
 
 /// When the newest file in a folder was changed.
@@ -112,8 +127,8 @@ pub(crate) fn failure(arguments: &[&str]) -> String {
     String::from_utf8(output.stderr).unwrap()
 }
 
-/// Whether splats can be scored here; if not, says so on a line of its own.
-pub(crate) fn can_score() -> bool {
+/// Has ONNX Runtime fetched, once for all tests that score. They cannot run without it.
+pub(crate) fn need_onnx_runtime() {
     static REASON: OnceLock<Option<String>> = OnceLock::new();
     let reason = REASON.get_or_init(|| {
         let folder = tempfile::tempdir().unwrap();
@@ -125,7 +140,6 @@ pub(crate) fn can_score() -> bool {
     });
     if let Some(reason) = reason {
         assert!(reason.contains("ONNX Runtime"), "{reason}");
-        eprintln!("skipped: {}", reason.replace('\n', " "));
+        cannot_run(&reason.replace('\n', " "));
     }
-    reason.is_none()
 }

@@ -115,6 +115,7 @@ const LIES: [Lie; 8] = [
 ];
 
 #[tokio::test]
+#[ignore = "takes over half a minute; `cargo xtask ci long` runs it"]
 async fn a_node_that_lies_leaves_the_last_good_roster() {
     let (miner, other) = (Miner::new(0), Miner::new(1));
     let node = FakeNode::truthful(chain_of(&[&miner])).await;

@@ -1,4 +1,4 @@
-//! A running container of an image that `cargo xtask test images` has built. It shares this machine's network.
+//! A running container of an image that `cargo xtask ci images` has built. It shares this machine's network.
 
 use std::path::PathBuf;
 use std::process::{Child, Command, Output, Stdio};
@@ -8,7 +8,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use tempfile::NamedTempFile;
 
-use crate::process;
+use crate::{cannot_run, process};
 
 /// Names the buildah that has the images.
 const BUILDAH: &str = "SN17_BUILDAH";
@@ -41,18 +41,17 @@ struct Settings {
 }
 
 impl Container {
-    /// None if the image was not built; then it says so on a line of its own.
-    pub(crate) fn of(image: &str) -> Option<Self> {
+    /// The test cannot run if the image was not built.
+    pub(crate) fn of(image: &str) -> Self {
         let is_built = std::env::var(IMAGES).is_ok_and(|built| built.split(' ').any(|name| name == image));
         let Some(buildah) = std::env::var_os(BUILDAH).filter(|_| is_built).map(PathBuf::from) else {
-            eprintln!("skipped: there is no image {image}; `cargo xtask test images` builds and runs it");
-            return None;
+            cannot_run(&format!("there is no image {image}; `cargo xtask ci images` builds and runs it"));
         };
         let name = printed(Command::new(&buildah).args(["from", "--pull-never", image]).output().unwrap());
         let inspected = printed(Command::new(&buildah).args(["inspect", &name]).output().unwrap());
         let mut inspected: Value = serde_json::from_str(&inspected).unwrap();
         let settings = serde_json::from_value(inspected["Docker"]["config"].take()).unwrap();
-        Some(Self { buildah, name, settings, running: None, log: NamedTempFile::new().unwrap() })
+        Self { buildah, name, settings, running: None, log: NamedTempFile::new().unwrap() }
     }
 
     /// Starts the image's own command as the image's own user. Where that would listen on all addresses, it listens on a
@@ -102,8 +101,7 @@ impl Container {
         let status = std::fs::read_to_string(format!("/proc/{program}/status")).unwrap();
         let user = status.lines().find_map(|line| line.strip_prefix("Uid:")).unwrap();
         assert!(user.split_whitespace().all(|id| id != "0"), "it runs as root");
-        let signal = self.settings.stop_signal.trim_start_matches("SIG");
-        assert!(Command::new("kill").args(["-s", signal, &program.to_string()]).status().unwrap().success());
+        process::signal(self.settings.stop_signal.trim_start_matches("SIG"), program);
         assert!(process::ends_well(running).await, "it ends with an error");
     }
 

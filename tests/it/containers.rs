@@ -19,9 +19,10 @@ const PROMPT: &str = "a red wooden robot";
 const NOBODY: &str = "http://127.0.0.1:9";
 
 #[tokio::test]
+#[ignore = "needs an image and a deployment; `cargo xtask ci images` runs it"]
 async fn the_scorer_scores_and_judges_with_the_models_that_it_has() {
-    let Some(mut scorer) = Container::of("sn17-scorer") else { return };
-    let Some(host) = Host::deployed(DeployedHost::Lambda).await else { return };
+    let mut scorer = Container::of("sn17-scorer");
+    let host = Host::deployed(DeployedHost::Lambda).await;
     let server = host.with_clients(1, json!({})).await;
     let deployment = server.deployment();
     let _paused = deployment.pause_worker().await;
@@ -57,9 +58,10 @@ fn grid(prompt: &str) -> Bytes {
 }
 
 #[tokio::test]
+#[ignore = "needs an image and a deployment; `cargo xtask ci images` runs it"]
 async fn the_duelist_has_a_duel_judged() {
-    let Some(mut duelist) = Container::of("sn17-duelist") else { return };
-    let Some(host) = Host::deployed(DeployedHost::Lambda).await else { return };
+    let mut duelist = Container::of("sn17-duelist");
+    let host = Host::deployed(DeployedHost::Lambda).await;
     // Alone, since the scorer takes from the same queue.
     let server = host.with_clients(0, json!({})).await;
     let deployment = server.deployment();
@@ -75,8 +77,9 @@ async fn the_duelist_has_a_duel_judged() {
 }
 
 #[tokio::test]
+#[ignore = "needs an image; `cargo xtask ci images` runs it"]
 async fn the_network_becomes_ready_and_takes_a_task() {
-    let Some(mut network) = Container::of("sn17") else { return };
+    let mut network = Container::of("sn17");
     // Made-up models save a download, and run on the image's ONNX Runtime all the same.
     network
         .start(&[("SN17_LISTEN", "127.0.0.1:0".to_owned()), (binary::MODELS.0, binary::MODELS.1.to_owned())]);
@@ -92,8 +95,9 @@ async fn the_network_becomes_ready_and_takes_a_task() {
 }
 
 #[tokio::test]
+#[ignore = "needs an image; `cargo xtask ci images` runs it"]
 async fn the_front_redirects_to_its_edge() {
-    let Some(mut front) = Container::of("sn17-front") else { return };
+    let mut front = Container::of("sn17-front");
     front.start(&[("SN17_EDGE_URL", "https://edge.example.org".to_owned())]);
     let url = front.url().await;
     assert_eq!(client().get(format!("{url}/healthz")).send().await.unwrap().status(), 200);

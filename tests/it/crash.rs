@@ -35,6 +35,7 @@ struct Known {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes two minutes; `cargo xtask ci long` runs it"]
 async fn tk_1_sb_1_hundreds_of_kills_lose_no_task_and_count_nothing_twice() {
     let seed = match std::env::var("SN17_SEED") {
         Ok(seed) => seed.parse().expect("SN17_SEED is a number"),

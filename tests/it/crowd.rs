@@ -17,6 +17,7 @@ const KEYS: usize = 100;
 const LARGE_BYTES: usize = 16 << 20;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "holds 1,400 connections open; `cargo xtask ci long` runs it"]
 async fn in_1_a_thousand_clients_are_served_while_others_take_all_they_can_get() {
     let server = Server::simulating_with(3, json!({ "tasks": { "copies": 1 } })).await;
     let greedy = server.api_key.clone();

@@ -6,12 +6,15 @@ use std::process::Output;
 use serde_json::{Value, json};
 
 use crate::host::{Host, on_every_host};
-use crate::payload;
 use crate::server::Server;
+use crate::{cannot_run, payload};
 
 on_every_host!(
+    #[ignore = "needs curl with HTTP/2; `cargo xtask ci long` runs it"]
     tasks_can_be_added_and_asked_about_over_every_transport,
+    #[ignore = "needs curl with HTTP/2; `cargo xtask ci long` runs it"]
     a_result_can_be_fetched_over_every_transport,
+    #[ignore = "needs curl with HTTP/2; `cargo xtask ci long` runs it"]
     a_picture_reaches_its_miner_unchanged,
 );
 
@@ -62,19 +65,16 @@ impl Curl<'_> {
     }
 }
 
-fn has_curl() -> bool {
+fn need_curl() {
     let version = std::process::Command::new("curl").arg("--version").output();
     let is_there = version.is_ok_and(|output| String::from_utf8_lossy(&output.stdout).contains("HTTP2"));
     if !is_there {
-        eprintln!("skipped: there is no curl with HTTP/2");
+        cannot_run("there is no curl with HTTP/2");
     }
-    is_there
 }
 
 async fn tasks_can_be_added_and_asked_about_over_every_transport(host: Host) {
-    if !has_curl() {
-        return;
-    }
+    need_curl();
     let server = host.without_miners(json!({})).await;
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("image.jpg"), payload::picture()).unwrap();
@@ -108,9 +108,7 @@ async fn tasks_can_be_added_and_asked_about_over_every_transport(host: Host) {
 }
 
 async fn a_result_can_be_fetched_over_every_transport(host: Host) {
-    if !has_curl() {
-        return;
-    }
+    need_curl();
     let server = host.with_clients(1, json!({ "tasks": { "first_result_secs": 1 } })).await;
     let id = server.add_task("mechanic robot").await;
     let (miner, splat) = (server.miner(1), payload::robot());
@@ -131,9 +129,7 @@ async fn a_result_can_be_fetched_over_every_transport(host: Host) {
 async fn a_picture_reaches_its_miner_unchanged(host: Host) {
     use base64::Engine as _;
 
-    if !has_curl() {
-        return;
-    }
+    need_curl();
     let server = host.with_clients(1, json!({ "tasks": { "first_result_secs": 1 } })).await;
     let (scheme, options) = *transports(host).last().unwrap();
     let folder = tempfile::tempdir().unwrap();

@@ -170,11 +170,10 @@ fn cell(network: &Network, place: Place, file: &Path, damage: Damage) -> Result<
 }
 
 #[test]
+#[ignore = "starts hundreds of programs and needs extended attributes; `cargo xtask ci long` runs it"]
 fn tk_1_bl_1_every_damage_to_every_kind_of_file_is_named_or_loses_nothing() {
-    if !binary::can_score() {
-        return;
-    }
-    let Some(network) = Network::make() else { return };
+    binary::need_onnx_runtime();
+    let network = Network::make();
     let of = |place, root| kinds(&network, root).into_iter().map(move |(kind, file)| (place, kind, file));
     let left = Mutex::new(of(Place::Data, &network.data).chain(of(Place::Backup, &network.backup)));
     let (rows, failures) = (Mutex::new(BTreeMap::<_, Vec<String>>::new()), Mutex::new(Vec::new()));

@@ -12,6 +12,7 @@ use sn17_core::{Hotkey, TaskId};
 use sn17_http::{HttpOptions, RateLimits, Routes};
 use sn17_splat::procedural::Quality;
 
+use crate::cannot_run;
 use crate::deployment::FRONT_HEADER;
 use crate::host::{Host, on_edges, on_lambda};
 use crate::miner::{Miner, Task, settled};
@@ -214,8 +215,7 @@ async fn sb_4_a_submission_whose_message_is_lost_is_sent_to_scoring_again(host: 
 
 async fn sb_1_a_function_killed_while_a_miner_waits_loses_nothing(host: Host) {
     if !std::path::Path::new("/proc/self/environ").exists() {
-        eprintln!("skipped: there is no /proc to find the function's process in");
-        return;
+        cannot_run("there is no /proc to find the function's process in");
     }
     // Alone, since the process that is killed may be another miner's.
     let server = host.with_clients(1, json!({})).await;

@@ -8,8 +8,8 @@ use std::process::{Child, Command, Stdio};
 use serde_json::json;
 
 use crate::binary::{failure, run};
-use crate::payload;
 use crate::server::{Answer, Server};
+use crate::{cannot_run, payload};
 
 /// A file system of 4 MB. It is mounted in a namespace of its own, so it needs no root, and it goes with its process.
 struct SmallDisk {
@@ -18,7 +18,7 @@ struct SmallDisk {
 }
 
 impl SmallDisk {
-    fn mount() -> Option<Self> {
+    fn mount() -> Self {
         let mut command = Command::new("unshare");
         command
             .args(["--user", "--map-root-user", "--mount", "sh", "-e"])
@@ -27,10 +27,7 @@ impl SmallDisk {
         let disk =
             command.spawn().ok().map(|shell| Self { shell, mount_point: tempfile::tempdir().unwrap() });
         let mounted = disk.and_then(|mut disk| disk.mount_with("-t tmpfs -o size=4m none").then_some(disk));
-        if mounted.is_none() {
-            eprintln!("skipped: `unshare` cannot mount a file system here");
-        }
-        mounted
+        mounted.unwrap_or_else(|| cannot_run("`unshare` cannot mount a file system here"))
     }
 
     fn mount_with(&mut self, options: &str) -> bool {
@@ -72,8 +69,9 @@ async fn assert_all_are_there(server: &Server, tasks: &[String]) {
 }
 
 #[tokio::test]
+#[ignore = "needs `unshare` to mount a file system; `cargo xtask ci long` runs it"]
 async fn tk_1_a_disk_that_fills_stops_the_network_and_loses_nothing() {
-    let Some(disk) = SmallDisk::mount() else { return };
+    let disk = SmallDisk::mount();
     let (mut server, mut tasks) = (disk.network().await, Vec::new());
     // Each round ends at another place in a commit.
     for round in 0..5 {
@@ -98,8 +96,9 @@ async fn tk_1_a_disk_that_fills_stops_the_network_and_loses_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "needs `unshare` to mount a file system; `cargo xtask ci long` runs it"]
 async fn tk_1_a_store_that_is_read_only_is_named_and_stays_whole() {
-    let Some(mut disk) = SmallDisk::mount() else { return };
+    let mut disk = SmallDisk::mount();
     let mut server = disk.network().await;
     let tasks = [server.add_task("a red robot").await];
     server.kill();
@@ -119,6 +118,7 @@ fn turn_bit(file: &std::path::Path, at: usize) {
 }
 
 #[tokio::test]
+#[ignore = "needs extended attributes; `cargo xtask ci long` runs it"]
 async fn tk_1_bl_1_a_damaged_result_is_not_handed_out_and_damaged_files_are_named() {
     let mut server = Server::spawned(1, json!({ "tasks": { "first_result_secs": 0 } })).await;
     let (miner, task, data) = (server.miner(1), server.add_task("a red robot").await, server.data());
@@ -126,7 +126,7 @@ async fn tk_1_bl_1_a_damaged_result_is_not_handed_out_and_damaged_files_are_name
     assert_eq!(server.ended(&task).await["status"], "Success");
     let blob = fs::read_dir(data.join("blobs/submissions")).unwrap().next().unwrap().unwrap().path();
     if rustix::fs::listxattr(&blob, &mut [0_u8; 256]).unwrap_or(0) == 0 {
-        return eprintln!("skipped: the temporary folder has no extended attributes");
+        cannot_run("the temporary folder has no extended attributes");
     }
     turn_bit(&blob, 100);
     let download = server.ask(reqwest::Method::GET, &format!("/get_result?id={task}"));

@@ -93,10 +93,9 @@ impl Fought {
 }
 
 #[tokio::test]
+#[ignore = "scores and draws both sides of a duel; `cargo xtask ci long` runs it"]
 async fn du_1_two_miners_meet_and_the_better_picture_wins() {
-    if !binary::can_score() {
-        return;
-    }
+    binary::need_onnx_runtime();
     let Fought { judge, server, miners, task, duel } = {
         let made = ["a green robot", "a red rocket"];
         Fought::with(made.map(|made| payload::composed(made, Quality::Intact))).await
@@ -122,10 +121,9 @@ async fn du_1_two_miners_meet_and_the_better_picture_wins() {
 }
 
 #[tokio::test]
+#[ignore = "scores and draws both sides of a duel; `cargo xtask ci long` runs it"]
 async fn the_same_shape_in_another_colour_is_a_copy() {
-    if !binary::can_score() {
-        return;
-    }
+    binary::need_onnx_runtime();
     let green = object("a green robot", Quality::Intact, 0);
     // Without each seventh splat it is another file, but the same shape.
     let kept = (0..green.len()).filter(|index| index % 7 != 0);
@@ -146,10 +144,9 @@ async fn the_same_shape_in_another_colour_is_a_copy() {
 }
 
 #[tokio::test]
+#[ignore = "scores and draws both sides of a duel; `cargo xtask ci long` runs it"]
 async fn du_1_a_new_network_has_a_judge_of_its_own() {
-    if !binary::can_score() {
-        return;
-    }
+    binary::need_onnx_runtime();
     // Noise has every colour, and so would fit a prompt that names another one better.
     let prompts = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&prompts, "a green robot").unwrap();

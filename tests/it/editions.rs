@@ -59,9 +59,7 @@ async fn scores_by(cache: &TempDir, data: &Path, arguments: &[&str], expected: &
 
 #[tokio::test]
 async fn a_network_keeps_its_edition_through_a_backup_and_changes_it_by_one_option() {
-    if !binary::can_score() {
-        return;
-    }
+    binary::need_onnx_runtime();
     let (cache, server) = (cache(), real().await);
     let data = server.data();
     scores_by(&cache, &cache.path().join("new"), &[], "open-3").await;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::Value;
 use tokio::process::{Child, Command};
 
-use crate::binary::{self, can_score};
+use crate::binary;
 
 const PAGE: &str = include_str!("../../docs/first-submission.md");
 const EARNED_WITHIN: Duration = Duration::from_secs(300);
@@ -26,9 +26,7 @@ fn terminal(block: &str, folder: &Path, address: &str) -> Child {
 
 #[tokio::test]
 async fn a_first_try_earns_something() {
-    if !can_score() {
-        return;
-    }
+    binary::need_onnx_runtime();
     let blocks: Vec<&str> =
         PAGE.split("```sh").skip(1).map(|block| block.split("```").next().unwrap()).collect();
     let folder = tempfile::tempdir().unwrap();

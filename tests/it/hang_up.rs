@@ -9,10 +9,10 @@ use sn17_wire::ss58;
 use tokio::process::{Child, Command};
 use tokio::time::timeout;
 
-use crate::binary::{self, can_score, stdout};
-use crate::payload;
+use crate::binary::{self, stdout};
 use crate::programs::healthy;
 use crate::server::Server;
+use crate::{payload, process};
 
 const WITHIN: Duration = Duration::from_secs(170);
 
@@ -55,11 +55,6 @@ async fn on_pipe<T: Send + 'static>(work: impl FnOnce() -> std::io::Result<T> + 
     timeout(WITHIN, result).await.expect("the command does not come, or goes on").unwrap().unwrap()
 }
 
-async fn send(signal: &str, child: &Child) {
-    let id = child.id().unwrap().to_string();
-    assert!(Command::new("kill").args(["-s", signal, &id]).status().await.unwrap().success());
-}
-
 /// Sends a signal while the command works, and waits until nothing is left of the command.
 async fn ended_by(signal: &str, arguments: &[String]) -> Output {
     let folder = tempfile::tempdir().unwrap();
@@ -73,7 +68,7 @@ async fn ended_by(signal: &str, arguments: &[String]) -> Output {
     };
     let has_temporary = || std::fs::read_dir(&folder).unwrap().any(is_temporary);
     assert!(has_temporary());
-    send(signal, &child).await;
+    process::signal(signal, child.id().unwrap());
     // The pipe ends when the child of the command does.
     assert_eq!(on_pipe(move || held.read(&mut [0])).await, 0);
     let removed = async {
@@ -101,9 +96,7 @@ async fn nothing_is_left_of_a_miner_or_a_doctor() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn nothing_is_left_of_a_bench() {
-    if !can_score() {
-        return;
-    }
+    binary::need_onnx_runtime();
     let bench = ["bench", "--count", "1", "--out", "report"].map(str::to_owned);
     let ended = ended_by("HUP", &bench).await;
     assert!(String::from_utf8_lossy(&ended.stderr).contains("interrupted"), "{ended:?}");
@@ -118,7 +111,7 @@ async fn a_miner_goes_on_if_it_was_started_as_by_nohup() {
     let child = start(folder.path(), "ignore", &arguments, "sh -c 'cat pipe' {prompt}").await;
     let pipe = folder.path().join("pipe");
     let mut pipe = on_pipe(|| std::fs::File::create(pipe)).await;
-    send("HUP", &child).await;
+    process::signal("HUP", child.id().unwrap());
     on_pipe(move || std::io::Write::write_all(&mut pipe, &payload::robot())).await;
     let ended = timeout(WITHIN, child.wait_with_output()).await.unwrap().unwrap();
     assert!(String::from_utf8_lossy(&ended.stderr).contains("answered"), "{ended:?}");

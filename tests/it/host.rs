@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use crate::cannot_run;
 use crate::deployment::{self, DeployedHost, Deployment};
 use crate::server::{Server, Setup};
 use crate::turns::Actors;
@@ -15,9 +16,11 @@ pub(crate) enum Host {
 }
 
 /// Makes a test on every host of each of these functions, which take a [`Host`].
+///
+/// An attribute before a name, such as `#[ignore = "…"]`, is for the embedded test: those of deployments are always ignored.
 macro_rules! on_every_host {
-    ($($test:ident),+ $(,)?) => {
-        $crate::host::on_embedded!($($test),+);
+    ($($(#[$attribute:meta])* $test:ident),+ $(,)?) => {
+        $crate::host::on_embedded!($($(#[$attribute])* $test),+);
         $crate::host::on_lambda!($($test),+);
         $crate::host::on_edges!($($test),+);
     };
@@ -25,10 +28,11 @@ macro_rules! on_every_host {
 
 /// Makes a test with a network of its own of each of these functions, which take a [`Host`].
 macro_rules! on_embedded {
-    ($($test:ident),+ $(,)?) => {
+    ($($(#[$attribute:meta])* $test:ident),+ $(,)?) => {
         mod embedded {
             $(
                 #[tokio::test]
+                $(#[$attribute])*
                 async fn $test() {
                     super::$test($crate::host::Host::Embedded).await;
                 }
@@ -40,29 +44,37 @@ macro_rules! on_embedded {
 /// Makes a test on the deployed functions of each of these functions, which take a [`Host`].
 macro_rules! on_lambda {
     ($($test:ident),+ $(,)?) => {
-        $crate::host::on_deployed!(lambda, Lambda: $($test),+);
+        $crate::host::on_deployed!(
+            #[ignore = "needs a deployment; `cargo xtask ci aws` runs it"]
+            lambda, Lambda: $($test),+
+        );
     };
 }
 
 /// Makes a test on every edge of each of these functions, which take a [`Host`].
 macro_rules! on_edges {
     ($($test:ident),+ $(,)?) => {
-        $crate::host::on_deployed!(worker, Worker: $($test),+);
-        $crate::host::on_deployed!(spin, Spin: $($test),+);
+        $crate::host::on_deployed!(
+            #[ignore = "needs a deployment; `cargo xtask ci edges` runs it"]
+            worker, Worker: $($test),+
+        );
+        $crate::host::on_deployed!(
+            #[ignore = "needs a deployment; `cargo xtask ci edges` runs it"]
+            spin, Spin: $($test),+
+        );
     };
 }
 
 macro_rules! on_deployed {
-    ($module:ident, $host:ident: $($test:ident),+) => {
-#[cfg(feature = "hosts")]
+    (#[$ignore:meta] $module:ident, $host:ident: $($test:ident),+) => {
+        #[cfg(feature = "hosts")]
         mod $module {
             $(
                 #[tokio::test]
+                #[$ignore]
                 async fn $test() {
                     let wanted = $crate::deployment::DeployedHost::$host;
-                    if let Some(host) = $crate::host::Host::deployed(wanted).await {
-                        super::$test(host).await;
-                    }
+                    super::$test($crate::host::Host::deployed(wanted).await).await;
                 }
             )+
         }
@@ -72,14 +84,11 @@ macro_rules! on_deployed {
 pub(crate) use {on_deployed, on_edges, on_embedded, on_every_host, on_lambda};
 
 impl Host {
-    /// The deployment that the environment names, if it is served by `wanted`; else says so on a line of its own.
-    pub(crate) async fn deployed(wanted: DeployedHost) -> Option<Self> {
+    /// The deployment that the environment names. The test cannot run unless `wanted` serves it.
+    pub(crate) async fn deployed(wanted: DeployedHost) -> Self {
         match deployment::given(wanted).await {
-            Ok(deployment) => Some(Self::Deployed(deployment)),
-            Err(reason) => {
-                eprintln!("skipped: {reason}");
-                None
-            }
+            Ok(deployment) => Self::Deployed(deployment),
+            Err(reason) => cannot_run(&reason),
         }
     }
 

@@ -53,6 +53,7 @@ async fn is_well(server: &Server) {
 }
 
 #[tokio::test]
+#[ignore = "the tests of hostile clients are slow together; `cargo xtask ci long` runs it"]
 async fn bytes_that_are_no_requests_end_their_connection_alone() {
     let server = Server::simulating(1).await;
     let mut noise = crate::payload::Random::new(5).bytes(10_000);
@@ -75,6 +76,7 @@ async fn bytes_that_are_no_requests_end_their_connection_alone() {
 }
 
 #[tokio::test]
+#[ignore = "the tests of hostile clients are slow together; `cargo xtask ci long` runs it"]
 async fn in_1_header_blocks_have_a_limit() {
     let server = Server::simulating(1).await;
     let request = |line: &str, bytes: usize| {
@@ -97,6 +99,7 @@ async fn in_1_header_blocks_have_a_limit() {
 }
 
 #[tokio::test]
+#[ignore = "the tests of hostile clients are slow together; `cargo xtask ci long` runs it"]
 async fn in_1_bodies_are_refused_by_their_announced_length() {
     let server = Server::simulating(1).await;
     let key = &server.api_key;
@@ -125,6 +128,7 @@ async fn in_1_bodies_are_refused_by_their_announced_length() {
 }
 
 #[tokio::test]
+#[ignore = "the tests of hostile clients are slow together; `cargo xtask ci long` runs it"]
 async fn in_1_a_body_that_grows_too_large_is_cut_off_and_costs_nothing() {
     let mut server = Server::simulating(1).await;
     let miner = Miner::new(1);
@@ -144,6 +148,7 @@ async fn in_1_a_body_that_grows_too_large_is_cut_off_and_costs_nothing() {
 }
 
 #[tokio::test]
+#[ignore = "the tests of hostile clients are slow together; `cargo xtask ci long` runs it"]
 async fn two_readings_of_one_request_are_impossible() {
     let server = Server::simulating(1).await;
     let smuggled = "GET /smuggled HTTP/1.1\r\nhost: x\r\n\r\n";
@@ -172,6 +177,7 @@ async fn two_readings_of_one_request_are_impossible() {
 }
 
 #[tokio::test]
+#[ignore = "the tests of hostile clients are slow together; `cargo xtask ci long` runs it"]
 async fn pipelined_requests_are_answered_in_order() {
     let server = Server::simulating(1).await;
     let get = |path: &str, last: &str| format!("GET {path} HTTP/1.1\r\nhost: x\r\n{last}\r\n");
@@ -184,6 +190,7 @@ async fn pipelined_requests_are_answered_in_order() {
 }
 
 #[tokio::test]
+#[ignore = "the tests of hostile clients are slow together; `cargo xtask ci long` runs it"]
 async fn an_answer_does_not_wait_for_the_next_request_to_be_whole() {
     let server = Server::simulating(1).await;
     let mut stream = connect(&server).await;
@@ -194,6 +201,7 @@ async fn an_answer_does_not_wait_for_the_next_request_to_be_whole() {
 }
 
 #[tokio::test]
+#[ignore = "the tests of hostile clients are slow together; `cargo xtask ci long` runs it"]
 async fn a_refusal_reaches_a_sender_that_sends_all_the_same() {
     let server = Server::simulating(1).await;
     let stranger = Miner::new(2);
@@ -230,7 +238,10 @@ fn head(request: &DendriteRequest) -> String {
     head + "\r\n"
 }
 
-on_every_host!(wrong_methods_types_and_encodings_are_refused_in_their_surfaces_words);
+on_every_host!(
+    #[ignore = "the tests of hostile clients are slow together; `cargo xtask ci long` runs it"]
+    wrong_methods_types_and_encodings_are_refused_in_their_surfaces_words,
+);
 
 async fn wrong_methods_types_and_encodings_are_refused_in_their_surfaces_words(host: Host) {
     let server = host.mining(0).await;
@@ -266,6 +277,7 @@ async fn wrong_methods_types_and_encodings_are_refused_in_their_surfaces_words(h
 }
 
 #[tokio::test]
+#[ignore = "waits until silent clients are dropped; `cargo xtask ci long` runs it"]
 async fn slow_and_silent_clients_lose_their_connection_and_nobody_else_does() {
     let server = Server::simulating(1).await;
     let mut slow = connect(&server).await;
@@ -304,6 +316,7 @@ async fn slow_and_silent_clients_lose_their_connection_and_nobody_else_does() {
 }
 
 #[tokio::test]
+#[ignore = "the tests of hostile clients are slow together; `cargo xtask ci long` runs it"]
 async fn in_1_a_submission_that_ends_early_leaves_nothing_and_blocks_nobody() {
     let server = Server::simulating(2).await;
     let miner = Miner::new(1);

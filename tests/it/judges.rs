@@ -16,6 +16,7 @@ async fn always_the_second() -> ModelServer {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "draws objects for a judge; `cargo xtask ci long` runs it"]
 async fn a_trial_finds_out_a_judge_that_always_says_the_same() {
     let (judge, out) = (always_the_second().await, tempfile::tempdir().unwrap());
     let command = [
@@ -44,6 +45,7 @@ async fn a_trial_finds_out_a_judge_that_always_says_the_same() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "draws objects for a judge; `cargo xtask ci long` runs it"]
 async fn a_network_waits_for_its_judge_and_tests_it() {
     let judge = always_the_second().await;
     judge.then(vec![Fault::Status(503, None); 3]);

@@ -7,8 +7,8 @@ use std::path::Path;
 
 use sn17_splat::procedural::Quality;
 
-use crate::binary;
 use crate::payload::composed;
+use crate::{binary, cannot_run};
 
 /// Size of each file in bytes, more than there is memory.
 const FILE_BYTES: u64 = 1 << 36;
@@ -77,10 +77,10 @@ fn refuses(arguments: &[&str], words: &str) {
 }
 
 #[test]
+#[cfg_attr(not(target_os = "linux"), ignore = "only Linux limits the memory of a process like this")]
 fn in_1_files_above_their_limit_are_refused_in_little_memory() {
     if !cfg!(target_os = "linux") {
-        eprintln!("skipped: only Linux limits the memory of a process like this");
-        return;
+        cannot_run("only Linux limits the memory of a process like this");
     }
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();

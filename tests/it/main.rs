@@ -1,14 +1,13 @@
 //! The black-box suite: the real binary, driven over HTTP, sockets and its command line.
 //!
-//! Every test starts its own network over its own folder. `crash::` takes one to two minutes, `memory::` and
-//! `hostile::slow_…` some ten seconds each, the rest less. What a machine lacks (curl, ONNX Runtime) makes a test print
-//! one line `skipped: …`.
+//! Every test starts its own network over its own folder. One that takes long, or needs more than the README names, is
+//! ignored, and its reason names the job that runs it. If it is run where it lacks something, it calls [`cannot_run`].
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 #![expect(
     clippy::print_stdout,
     clippy::print_stderr,
-    reason = "tests say what they skip and what they measured"
+    reason = "tests say what they measured, and show the logs of a failure"
 )]
 #![cfg_attr(
     not(feature = "hosts"),
@@ -78,6 +77,7 @@ mod smoke;
 #[cfg(feature = "hosts")]
 mod spin_manifest;
 mod standings;
+mod staying_on_demand;
 #[cfg(unix)]
 mod stopping;
 #[cfg(feature = "hosts")]
@@ -92,3 +92,10 @@ mod workshop;
 #[cfg(feature = "hosts")]
 mod wrangler_manifest;
 mod wrong_folder;
+
+/// Ends a test that lacks something, so that it never counts as passed. `cargo xtask ci` knows these words and reports the
+/// test as skipped, if they come from the test's own thread and the reason is one line.
+#[track_caller]
+fn cannot_run(reason: &str) -> ! {
+    panic!("cannot run here: {reason}")
+}

@@ -11,6 +11,7 @@ use futures_util::future::join_all;
 use http_body::{Body, Frame, SizeHint};
 use serde_json::json;
 
+use crate::cannot_run;
 use crate::hostile::stored;
 use crate::miner::Miner;
 use crate::payload::Random;
@@ -25,10 +26,10 @@ const RESIDENT_KIB_MAX: u64 = 512 << 10;
 const PIECE_BYTES: usize = 3 << 18;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "takes up to a minute and 2 GB of disk; `cargo xtask ci long` runs it"]
 async fn in_1_64_parallel_submissions_of_30_mb_stay_below_512_mb() {
     if !std::path::Path::new("/proc/self/status").exists() {
-        eprintln!("skipped: there is no /proc to read a process's memory from");
-        return;
+        cannot_run("there is no /proc to read a process's memory from");
     }
     let server = Server::spawned(SUBMISSIONS, json!({})).await;
     let piece = Bytes::from(STANDARD.encode(Random::new(11).bytes(PIECE_BYTES)));

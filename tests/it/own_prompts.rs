@@ -15,6 +15,7 @@ use sn17_core::ledger::Write;
 use sn17_core::state::Key;
 use sn17_store::conformance::samples;
 
+use crate::cannot_run;
 use crate::deployed::kill_functions;
 use crate::host::{Host, on_lambda};
 use crate::payload;
@@ -56,8 +57,7 @@ async fn a_minute_later(server: &Server) {
 
 async fn miners_get_what_the_operator_has_put_into_the_bucket(host: Host) {
     if !std::path::Path::new("/proc/self/environ").exists() {
-        eprintln!("skipped: there is no /proc to find the function's process in");
-        return;
+        cannot_run("there is no /proc to find the function's process in");
     }
     // Alone, since every miner would get them.
     let server = host.with_clients(3, json!({})).await;

@@ -158,8 +158,13 @@ pub(crate) async fn ends_when_told(child: &mut Child) -> bool {
 }
 
 pub(crate) fn tell_to_stop(child: &Child) {
-    let pid = child.id().to_string();
-    assert!(std::process::Command::new("kill").arg(pid).status().unwrap().success());
+    signal("TERM", child.id());
+}
+
+/// Sends a signal by the shell's own `kill`: not every Linux has the program of that name.
+pub(crate) fn signal(name: &str, pid: u32) {
+    let kill = format!("kill -s {name} {pid}");
+    assert!(std::process::Command::new("sh").args(["-c", &kill]).status().unwrap().success());
 }
 
 pub(crate) async fn ends_well(child: &mut Child) -> bool {

@@ -14,7 +14,10 @@ use crate::payload;
 use crate::server::{Answer, client};
 use crate::{binary, process};
 
-on_every_host!(au_2_miners_follow_and_their_nonces_count_once);
+on_every_host!(
+    #[ignore = "the redirector's tests are slow together; `cargo xtask ci long` runs it"]
+    au_2_miners_follow_and_their_nonces_count_once,
+);
 
 /// Whatever is to happen to a connection has happened within this.
 const HAPPENS_WITHIN: Duration = Duration::from_secs(60);
@@ -100,6 +103,7 @@ fn refuses(answer: &str, status: u16) {
 }
 
 #[tokio::test]
+#[ignore = "the redirector's tests are slow together; `cargo xtask ci long` runs it"]
 async fn everything_goes_to_the_same_path_of_the_edge() {
     let redirector = Redirector::start(EDGE);
     for path in ["/PullTask", "/SubmitResults", "/GetVersion"] {
@@ -118,6 +122,7 @@ async fn everything_goes_to_the_same_path_of_the_edge() {
 
 /// Only the edge's operator decides where it leads.
 #[tokio::test]
+#[ignore = "the redirector's tests are slow together; `cargo xtask ci long` runs it"]
 async fn no_request_target_leads_elsewhere() {
     let redirector = Redirector::start(EDGE);
     for (target, path) in [
@@ -157,6 +162,7 @@ async fn no_request_target_leads_elsewhere() {
 }
 
 #[tokio::test]
+#[ignore = "the redirector's tests are slow together; `cargo xtask ci long` runs it"]
 async fn in_1_headers_have_a_limit() {
     let redirector = Redirector::start(EDGE);
     let padded = |bytes: usize| format!("bt_header_padding: {}\r\nContent-Length: 0\r\n", "a".repeat(bytes));
@@ -169,6 +175,7 @@ async fn in_1_headers_have_a_limit() {
 }
 
 #[tokio::test]
+#[ignore = "the redirector's tests are slow together; `cargo xtask ci long` runs it"]
 async fn bodies_are_not_waited_for() {
     let redirector = Redirector::start(EDGE);
     for more in [
@@ -185,6 +192,7 @@ async fn bodies_are_not_waited_for() {
 }
 
 #[tokio::test]
+#[ignore = "the redirector's tests are slow together; `cargo xtask ci long` runs it"]
 async fn who_sends_40_mb_first_reads_the_answer_afterwards() {
     let redirector = Redirector::start(EDGE);
     let head = b"POST /SubmitResults HTTP/1.1\r\nHost: 203.0.113.7:4443\r\n";
@@ -199,6 +207,7 @@ async fn who_sends_40_mb_first_reads_the_answer_afterwards() {
 
 /// The line of whoever follows is not shared with a body that nobody wants.
 #[tokio::test]
+#[ignore = "the redirector's tests are slow together; `cargo xtask ci long` runs it"]
 async fn who_reads_the_answer_is_not_made_to_send_everything() {
     const STALLED_AFTER: Duration = Duration::from_secs(3);
     let redirector = Redirector::start(EDGE);
@@ -218,6 +227,7 @@ async fn who_reads_the_answer_is_not_made_to_send_everything() {
 }
 
 #[tokio::test]
+#[ignore = "the redirector's tests are slow together; `cargo xtask ci long` runs it"]
 async fn connections_are_kept_for_requests_without_bodies() {
     let redirector = Redirector::start(EDGE);
     let request = "GET /a HTTP/1.1\r\nHost: x\r\n\r\n";
@@ -231,6 +241,7 @@ async fn connections_are_kept_for_requests_without_bodies() {
 }
 
 #[tokio::test]
+#[ignore = "waits until silent clients are dropped; `cargo xtask ci long` runs it"]
 async fn slow_clients_are_dropped_and_hold_nobody_up() {
     let redirector = Redirector::start(EDGE);
     let mut slow = redirector.connect().await;
@@ -242,6 +253,7 @@ async fn slow_clients_are_dropped_and_hold_nobody_up() {
 }
 
 #[tokio::test]
+#[ignore = "the redirector's tests are slow together; `cargo xtask ci long` runs it"]
 async fn it_counts_what_it_answers_and_stops_when_told() {
     let mut redirector = Redirector::start(EDGE);
     for (line, count) in [("POST /PullTask", 2), ("GET /made/up", 3), ("GET *", 1)] {
@@ -269,6 +281,7 @@ async fn it_counts_what_it_answers_and_stops_when_told() {
 }
 
 #[test]
+#[ignore = "the redirector's tests are slow together; `cargo xtask ci long` runs it"]
 fn an_edge_must_be_a_url() {
     for edge in ["edge.example.org", "ftp://edge.example.org", "https://user@edge.example.org", "https://"] {
         let output = binary::run(&["redirector", "--listen", "127.0.0.1:0", "--edge", edge]);

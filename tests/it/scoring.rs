@@ -13,6 +13,7 @@ use crate::host::{Host, on_every_host};
 use crate::hostile::stored;
 use crate::miner::{Miner, Task, settled};
 use crate::payload;
+use crate::process::signal;
 use crate::server::{Answer, Server, Setup};
 
 const PROMPT: &str = "a red wooden robot";
@@ -25,9 +26,7 @@ async fn scoring(miners: u16) -> Server {
 on_every_host!(a_good_splat_is_accepted_and_what_is_none_is_refused_with_its_reason);
 
 async fn a_good_splat_is_accepted_and_what_is_none_is_refused_with_its_reason(host: Host) {
-    if !binary::can_score() {
-        return;
-    }
+    binary::need_onnx_runtime();
     let server = match host {
         Host::Embedded => scoring(8).await,
         Host::Deployed(_) => host.with_clients(8, json!({})).await,
@@ -119,8 +118,7 @@ impl ScorerProcess {
 
     /// Tells it to end (SIGTERM), which it does when nothing is in hand.
     async fn stop(mut self) {
-        let pid = self.child.id().to_string();
-        assert!(Command::new("kill").arg(pid).status().unwrap().success());
+        signal("TERM", self.child.id());
         let status = tokio::task::spawn_blocking(move || self.child.wait().unwrap()).await.unwrap();
         assert!(status.success(), "the worker ended with {status}");
     }
@@ -161,10 +159,9 @@ fn nan_ply() -> Vec<u8> {
 }
 
 #[tokio::test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs Linux's /proc")]
 async fn a_scoring_process_that_dies_costs_one_attempt_and_nothing_else() {
-    if !binary::can_score() || !std::path::Path::new("/proc/self/stat").exists() {
-        return;
-    }
+    binary::need_onnx_runtime();
     let server = scoring(1).await;
     let miner = Miner::new(1);
     let task = miner.task(&server).await;
@@ -176,7 +173,7 @@ async fn a_scoring_process_that_dies_costs_one_attempt_and_nothing_else() {
         while cpu_ticks(first).is_some_and(|ticks| ticks < idle + 5) {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
-        assert!(Command::new("kill").args(["-9", &first.to_string()]).status().unwrap().success());
+        signal("KILL", first);
     };
     let (answer, ()) = tokio::join!(miner.submit(&server, &task, &splat), kill);
     assert!(

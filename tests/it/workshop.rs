@@ -12,7 +12,7 @@ use sn17_test_support::judge_server::ModelServer;
 use sn17_wire::ss58;
 use tokio::sync::mpsc;
 
-use crate::binary::{self, can_score, failure, stdout};
+use crate::binary::{self, failure, stdout};
 use crate::payload;
 use crate::process::write_metagraph;
 use crate::server::Server;
@@ -36,10 +36,9 @@ fn allow_to_run(program: &Path) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "scores objects and waits for a time-out; `cargo xtask ci long` runs it"]
 async fn a_bench_names_each_fault_goes_on_after_a_crash_and_is_compared_later() {
-    if !can_score() {
-        return;
-    }
+    binary::need_onnx_runtime();
     let folder = tempfile::tempdir().unwrap();
     let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
     let prompts = "lamp of brass\nmesh of wire\ncrash test dummy\nslow snail\nnothing at all\ntwin tower\n";
@@ -110,6 +109,7 @@ async fn chat() -> (String, mpsc::UnboundedReceiver<Value>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "waits for the alerts of a running miner; `cargo xtask ci long` runs it"]
 async fn a_generator_whose_answers_are_empty_is_an_alert_and_the_doctor_finds_it_with_the_same_options() {
     let (url, mut alerts) = chat().await;
     let policy = json!({ "miners": { "cooldown_secs": 0, "throttle_secs": 0 } });
@@ -137,6 +137,7 @@ async fn a_generator_whose_answers_are_empty_is_an_alert_and_the_doctor_finds_it
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "waits for the alerts of a running miner; `cargo xtask ci long` runs it"]
 async fn a_miner_tells_of_refusals_and_of_the_end_of_its_registration() {
     let (url, mut alerts) = chat().await;
     let mut next = async || tokio::time::timeout(ALERT_WITHIN, alerts.recv()).await.unwrap().unwrap();

@@ -53,6 +53,7 @@ fn assert_refused(command: &str, folder: &Path, words: &str) {
 }
 
 #[tokio::test]
+#[ignore = "starts the program many times; `cargo xtask ci long` runs it"]
 async fn no_command_changes_a_folder_that_is_not_for_it() {
     let server = real().await;
     let (network, scratch) = (server.data(), tempfile::tempdir().unwrap());
@@ -120,6 +121,7 @@ async fn no_command_changes_a_folder_that_is_not_for_it() {
 }
 
 #[tokio::test]
+#[ignore = "starts the program many times; `cargo xtask ci long` runs it"]
 async fn a_folder_where_nothing_can_be_lost_is_taken_and_any_other_on_purpose() {
     let scratch = tempfile::tempdir().unwrap();
     let prepared =
@@ -144,6 +146,7 @@ async fn a_folder_where_nothing_can_be_lost_is_taken_and_any_other_on_purpose() 
 }
 
 #[test]
+#[ignore = "starts the program many times; `cargo xtask ci long` runs it"]
 fn a_first_start_that_is_killed_leaves_a_folder_to_start_in() {
     // Each is killed as soon as this is there.
     for file in [
@@ -171,6 +174,7 @@ fn a_first_start_that_is_killed_leaves_a_folder_to_start_in() {
 }
 
 #[tokio::test]
+#[ignore = "starts the program many times; `cargo xtask ci long` runs it"]
 async fn a_network_whose_notes_are_lost_asks_for_its_models_and_its_judge() {
     let server = real().await;
     let data = server.data();
@@ -188,10 +192,9 @@ async fn a_network_whose_notes_are_lost_asks_for_its_models_and_its_judge() {
 }
 
 #[tokio::test]
+#[ignore = "starts the program many times; `cargo xtask ci long` runs it"]
 async fn models_are_found_again_from_any_working_folder() {
-    if !binary::can_score() {
-        return;
-    }
+    binary::need_onnx_runtime();
     let server = used().await;
     let (data, beside) = (server.data(), server.data().parent().unwrap().canonicalize().unwrap());
     stdout(&["models", "synthetic", text(&beside.join("my-models"))]);

@@ -15,8 +15,8 @@ use tokio::runtime::Runtime;
 use crate::binary::stdout;
 use crate::duels::{fight, last_duel, meet};
 use crate::folder::{Started, copy, text};
-use crate::payload;
 use crate::server::{Answer, Server, Setup, client};
+use crate::{cannot_run, payload};
 
 /// The files that say how the network is run.
 const SETTINGS: [&str; 5] =
@@ -48,16 +48,15 @@ pub(super) fn scratch() -> TempDir {
 }
 
 impl Network {
-    /// None where blobs have no checksums.
-    pub(super) fn make() -> Option<Self> {
+    pub(super) fn make() -> Self {
         let (runtime, folder) = (Runtime::new().unwrap(), scratch());
         let (data, backup) = (folder.path().join("data"), folder.path().join("backup"));
         let splat = payload::sparse("a blue teapot");
         let (server, task, routes) = runtime.block_on(at_work(&splat));
         copy(&server.data(), &data);
         if rustix::fs::listxattr(data.join("blobs/prompts").join(&task), &mut [0_u8; 256]).unwrap_or(0) == 0 {
-            eprintln!("skipped: the temporary folder has no extended attributes");
-            return None;
+            // They hold the checksums of blobs.
+            cannot_run("the temporary folder has no extended attributes");
         }
         // A start removes the note that the kill has left.
         let note = fs::read(data.join("running.json")).unwrap();
@@ -74,7 +73,7 @@ impl Network {
         }
         assert!(network.content.values().any(|content| *content == network.unkept.1));
         assert_eq!(started.log(), "", "a whole network has nothing to name");
-        Some(network)
+        network
     }
 
     /// Whether a blob is one of the task that is not kept.
