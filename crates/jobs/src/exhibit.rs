@@ -72,6 +72,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
     fn copies_are_the_same_and_other_objects_are_not() {
         let encoded = |splats: &Splats| {
             let spz = sn17_splat::encode_spz(splats, SpzDialect::Network, 1).unwrap();

@@ -65,6 +65,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "makes and renders meshes; `cargo xtask ci long` runs it"]
     fn only_the_whole_and_self_contained_mesh_of_a_splat_passes() {
         let (robot, budget) = (glb_of("a red robot"), RenderBudget::default());
         let mut splats = splats_of_glb(&robot).unwrap();

@@ -161,6 +161,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "makes many objects; `cargo xtask ci long` runs it"]
     fn objects_are_dense_and_finite() {
         for prompt in OTHERS.into_iter().chain(["a red robot", "a green cactus in a pot"]) {
             for quality in [Quality::Intact, Quality::Noisy, Quality::Blank] {
@@ -171,6 +172,7 @@ mod tests {
 
     /// With few splats, to save time.
     #[test]
+    #[ignore = "makes many objects; `cargo xtask ci long` runs it"]
     fn every_prompt_gives_a_dense_and_finite_object() {
         for prompt in things::prompts() {
             let words = prompt::words(&prompt);
@@ -182,6 +184,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "makes many objects; `cargo xtask ci long` runs it"]
     fn objects_are_deterministic() {
         for prompt in things::prompts().step_by(40).chain(OTHERS.map(str::to_owned)) {
             for quality in [Quality::Intact, Quality::Noisy, Quality::Blank] {
@@ -191,6 +194,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "makes many objects; `cargo xtask ci long` runs it"]
     fn every_prompt_is_known_and_different() {
         let prompts = prompts();
         assert!(prompts.len() >= 150, "{}", prompts.len());
@@ -206,6 +210,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "makes many objects; `cargo xtask ci long` runs it"]
     fn words_and_seeds_matter() {
         let base = object("a red robot", Quality::Intact, 1);
         assert_eq!(base, object("A RED ROBOT.", Quality::Intact, 1), "case and punctuation do not count");
@@ -224,6 +229,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "makes many objects; `cargo xtask ci long` runs it"]
     fn colours_and_materials_show() {
         let ([red, _, low], [less, _, blue]) = (color("a red teapot"), color("a blue teapot"));
         assert!(red > 2.0 * low && blue > 2.0 * less, "{red}, {low}, {less}, {blue}");

@@ -14,27 +14,23 @@ use sn17_core::ledger::{Effect, QueueName, Write};
 use sn17_core::state::{Item, Key, Prompt, Submission, SubmissionState, TaskKind};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_models::synthetic;
-use sn17_score::runtime;
 use sn17_splat::SpzDialect;
 use sn17_splat::procedural::{Quality, object};
 use sn17_store::conformance::samples;
 
-use crate::program::{PROGRAM, Worker};
+use crate::program::{PROGRAM, Worker, require_runtime};
 
 const PROMPT: &str = "a red wooden robot";
 /// Loading models, scoring two splats and the end of a long poll take seconds.
 const ENDS_WITHIN: Duration = Duration::from_secs(120);
 
 #[tokio::test]
+#[ignore = "needs a deployment's table in SN17_TABLE; `cargo xtask ci aws` runs it"]
 async fn submissions_go_from_the_queue_to_their_verdicts() {
     if std::env::var_os("SN17_TABLE").is_none() {
-        eprintln!("skipped: SN17_TABLE is not set");
-        return;
+        panic!("cannot run here: SN17_TABLE is not set");
     }
-    if let Err(error) = runtime::ensure_library() {
-        eprintln!("skipped: {error}");
-        return;
-    }
+    require_runtime();
     let settings = Settings::from_env(Role::Scorer).unwrap();
     let host = native::host();
     let ports = native::ports(&settings, &Clients::load().await, &host).unwrap();

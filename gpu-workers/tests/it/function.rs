@@ -16,11 +16,10 @@ use sn17_jobs::{DeviceArgs, Message, RendererChoice};
 use sn17_models::open::Edition;
 use sn17_models::synthetic;
 use sn17_score::manifest::{FILE_NAME, Manifest};
-use sn17_score::runtime;
 use sn17_splat::procedural::Quality;
 use tempfile::TempDir;
 
-use crate::program::{PROGRAM, spz};
+use crate::program::{PROGRAM, require_runtime, spz};
 use crate::world::{FOREVER, World};
 
 const FOLDER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/function");
@@ -35,13 +34,9 @@ struct Lambda {
 }
 
 impl Lambda {
-    /// A function that expects models of this version, with one submission in its queue. None without ONNX Runtime.
-    #[expect(clippy::print_stderr, reason = "a test that is skipped says so")]
-    async fn new(version: &str, program: &Path) -> Option<Self> {
-        if let Err(error) = runtime::ensure_library() {
-            eprintln!("skipped: {error}");
-            return None;
-        }
+    /// A function that expects models of this version, with one submission in its queue.
+    async fn new(version: &str, program: &Path) -> Self {
+        require_runtime();
         let (world, folder, prefix) =
             (World::new(), tempfile::tempdir().unwrap(), format!("models/{version}"));
         synthetic::write(&folder.path().join("set")).unwrap();
@@ -55,10 +50,10 @@ impl Lambda {
             devices,
         );
         let function = Function::new(Arc::clone(&world.app), Arc::new(models), None);
-        Some(Self { world, function, prefix, folder })
+        Self { world, function, prefix, folder }
     }
 
-    async fn usual() -> Option<Self> {
+    async fn usual() -> Self {
         Self::new(synthetic::VERSION, Path::new(PROGRAM)).await
     }
 
@@ -111,7 +106,7 @@ impl Lambda {
 
 #[tokio::test]
 async fn a_submission_waits_until_the_models_are_whole_and_then_they_stay_loaded() {
-    let Some(lambda) = Lambda::usual().await else { return };
+    let lambda = Lambda::usual().await;
     let blobs = &lambda.world.app.ports().blobs;
     // More often than a submission has attempts.
     for _ in 0..4 {
@@ -135,16 +130,14 @@ async fn a_submission_waits_until_the_models_are_whole_and_then_they_stay_loaded
 
 #[tokio::test]
 async fn synthetic_models_do_not_take_the_place_of_the_open_set() {
-    let Some(lambda) = Lambda::new(Edition::One.name(), Path::new(PROGRAM)).await else {
-        return;
-    };
+    let lambda = Lambda::new(Edition::One.name(), Path::new(PROGRAM)).await;
     lambda.upload().await;
     lambda.is_put_off().await;
 }
 
 #[tokio::test]
 async fn a_function_without_a_version_takes_the_noted_one_and_no_other() {
-    let Some(mut lambda) = Lambda::new("open", Path::new(PROGRAM)).await else { return };
+    let mut lambda = Lambda::new("open", Path::new(PROGRAM)).await;
     lambda.world.put(&BlobKey(edition::NOTE.to_owned()), "open-1".into()).await;
     for edition in [Edition::Two, Edition::One] {
         let manifest =
@@ -162,7 +155,7 @@ async fn a_function_without_a_version_takes_the_noted_one_and_no_other() {
 
 #[tokio::test]
 async fn a_job_without_time_is_returned_and_done_by_the_next_invocation() {
-    let Some(lambda) = Lambda::usual().await else { return };
+    let lambda = Lambda::usual().await;
     lambda.upload().await;
     assert_eq!(lambda.invoke_within(Duration::ZERO).await, (1, Message::Returned));
     lambda.world.clock.advance(4);
@@ -172,7 +165,7 @@ async fn a_job_without_time_is_returned_and_done_by_the_next_invocation() {
 
 #[tokio::test]
 async fn the_job_of_a_function_that_is_stopped_comes_again_after_the_policys_lease() {
-    let Some(lambda) = Lambda::usual().await else { return };
+    let lambda = Lambda::usual().await;
     lambda.upload().await;
     let models = lambda.folder.path().join("tmp");
     let has_begun = async {
@@ -196,7 +189,7 @@ async fn sb_4_a_splat_that_kills_the_scoring_process_three_times_is_a_failure_of
     // The real process, which is killed as soon as a job arrives.
     let script = format!("#!/bin/sh\n{{ head -c 1 >/dev/null; kill -KILL 0; }} | '{PROGRAM}' \"$@\"\n");
     write_program(&program, &script);
-    let Some(lambda) = Lambda::new(synthetic::VERSION, &program).await else { return };
+    let lambda = Lambda::new(synthetic::VERSION, &program).await;
     lambda.upload().await;
     for attempt in 1..=3 {
         assert!(!lambda.world.is_settled(1).await);

@@ -117,7 +117,7 @@ fn process_over(models: &Path) -> Option<(u32, u64)> {
 /// Forty-eight of them here, a thousand with `SN17_FULL=1`.
 #[tokio::test]
 async fn in_1_hostile_submissions_leave_the_process_and_the_next_good_one_unharmed() {
-    let Some((process, models)) = scoring_process(SPLATS_MAX) else { return };
+    let (process, models) = scoring_process(SPLATS_MAX);
     let good = spz(Quality::Intact);
     let before = process.score(job(good.clone(), true)).await;
     assert!(matches!(before.finding, Finding::Measured { .. }), "{before:?}");

@@ -71,19 +71,20 @@ impl Drop for Worker {
     }
 }
 
-/// A process that scores with synthetic models, and their folder; none where there is no runtime for them.
-#[expect(clippy::print_stderr, reason = "a test that is skipped says so")]
-pub(crate) fn scoring_process(splats_max: usize) -> Option<(ScoringProcess, tempfile::TempDir)> {
-    if let Err(error) = runtime::ensure_library() {
-        eprintln!("skipped: {error}");
-        return None;
-    }
+/// The library of ONNX Runtime. Ends the test where it cannot be had.
+pub(crate) fn require_runtime() -> std::path::PathBuf {
+    runtime::ensure_library().unwrap_or_else(|error| panic!("cannot run here: {error}"))
+}
+
+/// A process that scores with synthetic models, and their folder.
+pub(crate) fn scoring_process(splats_max: usize) -> (ScoringProcess, tempfile::TempDir) {
+    require_runtime();
     let models = tempfile::tempdir().unwrap();
     synthetic::write(models.path()).unwrap();
     // The largest submissions take a busy test machine longer than a scorer has by default.
     let devices = DeviceArgs { renderer: RendererChoice::Cpu, render_secs: 900, ..DeviceArgs::default() };
     let child = ChildArgs { models: models.path().to_owned(), splats_max, devices };
-    Some((ScoringProcess::of_program(PROGRAM.into(), child), models))
+    (ScoringProcess::of_program(PROGRAM.into(), child), models)
 }
 
 /// A submission of a client's task.
@@ -105,7 +106,7 @@ pub(crate) fn spz(quality: Quality) -> Vec<u8> {
 
 #[tokio::test]
 async fn its_child_scores_a_splat() {
-    let Some((process, _models)) = scoring_process(100_000) else { return };
+    let (process, _models) = scoring_process(100_000);
     assert!(process.start().await.unwrap().synthetic);
     let spz = spz(Quality::Intact);
     for wants_pictures in [true, false] {
@@ -129,7 +130,7 @@ async fn its_child_scores_a_splat() {
 
 #[tokio::test]
 async fn its_child_answers_jobs_in_flight_each_with_its_own() {
-    let Some((process, _models)) = scoring_process(100_000) else { return };
+    let (process, _models) = scoring_process(100_000);
     let scored = |splat: Vec<u8>| process.score(job(splat, false));
     let (intact, noisy) = (spz(Quality::Intact), spz(Quality::Noisy));
     let alone = [scored(intact.clone()).await, scored(noisy.clone()).await];
@@ -155,13 +156,7 @@ fn it_takes_one_to_eight_submissions_in_flight() {
 
 #[test]
 fn sigterm_ends_it_well_even_while_the_queue_does_not_answer() {
-    let library = match runtime::ensure_library() {
-        Ok(library) => library,
-        Err(error) => {
-            eprintln!("skipped: {error}");
-            return;
-        }
-    };
+    let library = require_runtime();
     let folder = tempfile::tempdir().unwrap();
     synthetic::write(folder.path()).unwrap();
     let (heartbeat, log) = (folder.path().join("heartbeat"), folder.path().join("log"));

@@ -34,10 +34,10 @@ async fn the_costs_are_as_documented_and_within_their_budgets() {
 }
 
 #[test]
+#[ignore = "takes minutes, with SN17_FULL=1 only; `cargo xtask ci tools` runs it"]
 fn the_scaling_is_as_documented() {
     if ["SN17_FULL", "SN17_WRITE_DOCS"].map(std::env::var_os) == [None, None] {
-        eprintln!("skipped: its trials take minutes; SN17_FULL=1 runs them");
-        return;
+        panic!("cannot run here: its trials take minutes; SN17_FULL=1 runs them");
     }
     let trials = Trials::run(Size::Small);
     check("scaling.md", &table::document(&trials));

@@ -75,7 +75,7 @@ fn head(trials: &Trials) -> String {
 
 ## Method
 
-`SN17_WRITE_DOCS=1 cargo test -p sn17-scaling scaling`
+`SN17_WRITE_DOCS=1 cargo test -p sn17-scaling scaling -- --ignored`
 writes this page; with `SN17_FULL=1` instead, that test fails if the page is out of date. `cargo run -p sn17-scaling --release -- --full`
 simulates the same loads for longer, prints this page and writes `target/report/scaling.json`.
 

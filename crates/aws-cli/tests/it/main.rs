@@ -1,10 +1,6 @@
-//! `sn17-aws` from a folder like the unpacked archive, against the emulator. `cargo xtask test hosts` provides both.
+//! `sn17-aws` from a folder like the unpacked archive, against the emulator. `cargo xtask ci aws` provides both.
 
-#![expect(
-    clippy::unwrap_used,
-    clippy::print_stderr,
-    reason = "a test fails where it cannot go on, and says why it is skipped"
-)]
+#![expect(clippy::unwrap_used, reason = "a test fails where it cannot go on")]
 
 mod moving;
 mod network;

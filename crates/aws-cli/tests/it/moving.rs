@@ -61,11 +61,9 @@ impl Client {
 }
 
 #[test]
+#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
 fn a_released_folder_moves_to_a_stack_and_back_though_each_step_is_killed() {
-    let Some(operator) = Operator::of("moved", "us-west-2").map(|operator| operator.with_released("803c31f"))
-    else {
-        return;
-    };
+    let operator = Operator::of("moved", "us-west-2").with_released("803c31f");
     let before = OF_FOLDER.visit(&operator.serve("data"));
     operator.succeeds("sn17 backup first --data data", "first is written");
 
@@ -107,12 +105,9 @@ fn a_released_folder_moves_to_a_stack_and_back_though_each_step_is_killed() {
 }
 
 #[test]
+#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
 fn the_released_table_is_backed_up_for_serve_and_a_deleted_file_comes_back() {
-    let Some(operator) =
-        Operator::of("released", "eu-central-1").map(|operator| operator.with_released("803c31f-aws"))
-    else {
-        return;
-    };
+    let operator = Operator::of("released", "eu-central-1").with_released("803c31f-aws");
     operator.succeeds("sn17-aws deploy Worker=none --policy policy.json", "nobody gets alarms");
     let (stack, sdk, parsed) =
         (operator.stack(), &operator.account.sdk, |text: &str| serde_json::from_str::<Value>(text).unwrap());

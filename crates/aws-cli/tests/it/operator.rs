@@ -19,10 +19,9 @@ pub(crate) struct Operator {
 }
 
 impl Operator {
-    pub(crate) fn of(stack: &'static str, region: &str) -> Option<Self> {
+    pub(crate) fn of(stack: &'static str, region: &str) -> Self {
         let Some(release) = std::env::var_os("SN17_RELEASE") else {
-            eprintln!("skipped: SN17_RELEASE is not set");
-            return None;
+            panic!("cannot run here: SN17_RELEASE is not set");
         };
         assert!(
             std::env::var("AWS_ENDPOINT_URL").unwrap().starts_with("http://127.0.0.1:"),
@@ -31,7 +30,7 @@ impl Operator {
         let account = Account::open(vec![("AWS_REGION".to_owned(), Some(region.to_owned()))]).unwrap();
         let bucket = json!({ "Bucket": format!("{stack}-code"), "CreateBucketConfiguration": { "LocationConstraint": region } });
         account.sdk.call("s3", "create_bucket", bucket).unwrap();
-        Some(Self { account, release: release.into(), home: tempfile::tempdir().unwrap(), stack })
+        Self { account, release: release.into(), home: tempfile::tempdir().unwrap(), stack }
     }
 
     /// The same with the files of a release in the folder.

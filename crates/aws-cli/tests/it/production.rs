@@ -16,8 +16,9 @@ use crate::operator::Operator;
 const CERTIFICATE: &str = "000000000000:certificate/0a1b2c3d-0000-4000-8000-000000000017";
 
 #[test]
+#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
 fn it_has_names_and_a_front_pays_its_miners_and_is_deleted_on_purpose_only() {
-    let Some(operator) = Operator::of("production", "eu-north-1") else { return };
+    let operator = Operator::of("production", "eu-north-1");
     let (account, runtime) = (&operator.account, sn17_program::runtime().unwrap());
     operator.succeeds("sn17 miner new-key hotkey", "");
     let hotkey = ss58::decode(

@@ -47,10 +47,10 @@ mod on_a_strict_server {
 
 mod on_an_engine {
     use super::OnEngine;
-    sn17_store::blobs_conformance!(match OnEngine::start().await {
-        Some(blobs) => blobs,
-        None => return,
-    });
+    sn17_store::blobs_conformance!(
+        OnEngine::start().await,
+        ignore = "needs the emulator; `cargo xtask ci aws` runs it"
+    );
 }
 
 /// Blobs on a server in this process that checks signatures, checksums and sizes of parts.
@@ -163,11 +163,11 @@ impl std::ops::Deref for OnEngine {
 }
 
 impl OnEngine {
-    async fn start() -> Option<Self> {
-        let clients = engines::engine()?;
+    async fn start() -> Self {
+        let clients = engines::engine();
         let bucket = engines::bucket(&clients).await;
         let client = clients.s3();
-        Some(Self { blobs: blobs(client.clone(), &bucket, native::host()), client, bucket })
+        Self { blobs: blobs(client.clone(), &bucket, native::host()), client, bucket }
     }
 
     /// The multipart uploads that the engine knows of.
@@ -324,7 +324,12 @@ async fn uploads_that_get_no_bytes_give_up_their_place_after_15_minutes() {
 async fn a_link_downloads_under_its_name_until_it_expires() {
     let strict = Strict::start().await;
     check_links(&strict, strict.clients.s3(), &strict.bucket).await;
-    let Some(engine) = OnEngine::start().await else { return };
+}
+
+#[tokio::test]
+#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
+async fn a_link_downloads_under_its_name_until_it_expires_on_an_engine() {
+    let engine = OnEngine::start().await;
     check_links(&engine, engine.client.clone(), &engine.bucket).await;
 }
 
@@ -358,8 +363,9 @@ async fn check_links(blobs: &S3Blobs, client: Client, bucket: &str) {
 }
 
 #[tokio::test]
+#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
 async fn stale_uploads_of_other_processes_are_aborted() {
-    let Some(engine) = OnEngine::start().await else { return };
+    let engine = OnEngine::start().await;
     let other = blobs(engine.client.clone(), &engine.bucket, native::host());
     for name in ["a", "b", "c"] {
         upload(&other, name, 6).await;
@@ -374,8 +380,9 @@ async fn stale_uploads_of_other_processes_are_aborted() {
 }
 
 #[tokio::test]
+#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
 async fn aborting_leaves_no_multipart_upload_on_an_engine() {
-    let Some(engine) = OnEngine::start().await else { return };
+    let engine = OnEngine::start().await;
     let id = upload(&engine, "a", 6).await;
     assert_eq!(engine.unfinished().await, 1);
     engine.abort(&id).await.unwrap();

@@ -46,9 +46,12 @@ impl Engine {
         Self { endpoint: format!("http://{address}") }
     }
 
-    /// The engine of `SN17_AWS_ENDPOINT`, if it is set.
-    pub(crate) fn of_environment() -> Option<Self> {
-        std::env::var("SN17_AWS_ENDPOINT").ok().map(|endpoint| Self { endpoint })
+    /// The engine of `SN17_AWS_ENDPOINT`. Ends the test where that is not set.
+    pub(crate) fn of_environment() -> Self {
+        let Ok(endpoint) = std::env::var("SN17_AWS_ENDPOINT") else {
+            panic!("cannot run here: SN17_AWS_ENDPOINT is not set");
+        };
+        Self { endpoint }
     }
 
     pub(crate) fn endpoint(&self) -> &str {
@@ -331,9 +334,8 @@ impl Harness for DynamoHarness {
     }
 
     /// A process that starts anew on the same table.
-    async fn reopen(&mut self) -> bool {
+    async fn reopen(&mut self) {
         self.ledger = Arc::new(ledger(self.client.clone(), self.options.clone(), &self.clock));
-        true
     }
 
     fn max_receives(&self) -> u32 {

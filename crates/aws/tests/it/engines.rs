@@ -1,7 +1,7 @@
 //! Local engines that speak the protocols of AWS, and a service that answers from a script.
 //!
-//! `SN17_AWS_ENDPOINT` names an engine for S3, SQS and the rest, with the keys `test` and `test`; without it the
-//! tests that need one say so and pass over. Every test makes its own bucket and queues there.
+//! `SN17_AWS_ENDPOINT` names an engine for S3, SQS and the rest, with the keys `test` and `test`. The tests that
+//! need one are ignored by default. Every test makes its own bucket and queues there.
 
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -27,20 +27,16 @@ use sn17_aws::queue::QueueUrls;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
+use crate::dynamo::Engine;
+
 /// How often the queues made here hand a message out before it becomes a dead letter.
 pub(crate) const MAX_RECEIVES: u32 = 3;
 /// The key and the secret that engines are given.
 pub(crate) const KEYS: [&str; 2] = ["test", "test"];
 
-/// The engine that the environment names, none with a line that says so.
-#[expect(clippy::print_stderr, reason = "what was not tested is said")]
-pub(crate) fn engine() -> Option<Clients> {
-    let Ok(endpoint) = std::env::var("SN17_AWS_ENDPOINT") else {
-        // In every test: reports count by test.
-        eprintln!("skipped: SN17_AWS_ENDPOINT is not set");
-        return None;
-    };
-    Some(clients(&endpoint))
+/// The engine that the environment names. Ends the test where it names none.
+pub(crate) fn engine() -> Clients {
+    clients(Engine::of_environment().endpoint())
 }
 
 /// Clients of whatever listens at `endpoint`.

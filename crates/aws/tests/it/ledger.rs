@@ -17,16 +17,16 @@ mod on_an_engine {
     use super::*;
 
     /// The table's effects go to SQS queues beside it.
-    async fn harness() -> Option<DynamoHarness> {
-        let clients = engines::engine()?;
-        let engine = Engine::of_environment()?;
+    async fn harness() -> DynamoHarness {
+        let clients = engines::engine();
+        let engine = Engine::of_environment();
         let host = host(|| sn17_store::Clock::system().now());
         let queue = SqsQueue::new(clients.sqs().clone(), engines::queues(&clients).await, host);
-        Some(DynamoHarness::with_queue(&engine, Arc::new(queue)).await)
+        DynamoHarness::with_queue(&engine, Arc::new(queue)).await
     }
 
-    sn17_store::ledger_conformance!(match harness().await {
-        Some(harness) => harness,
-        None => return,
-    });
+    sn17_store::ledger_conformance!(
+        harness().await,
+        ignore = "needs the emulator; `cargo xtask ci aws` runs it"
+    );
 }

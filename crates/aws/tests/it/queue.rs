@@ -22,10 +22,10 @@ use crate::engines::{self, Answer, MAX_RECEIVES, Scripted};
 
 mod on_an_engine {
     use super::SqsHarness;
-    sn17_store::queue_conformance!(match SqsHarness::start().await {
-        Some(harness) => harness,
-        None => return,
-    });
+    sn17_store::queue_conformance!(
+        SqsHarness::start().await,
+        ignore = "needs the emulator; `cargo xtask ci aws` runs it"
+    );
 }
 
 /// Queues on the engine that the environment names, whose clock is the machine's.
@@ -38,12 +38,12 @@ struct SqsHarness {
 }
 
 impl SqsHarness {
-    async fn start() -> Option<Self> {
-        let clients = engines::engine()?;
+    async fn start() -> Self {
+        let clients = engines::engine();
         let urls = engines::queues(&clients).await;
         let queue = Arc::new(SqsQueue::new(clients.sqs(), urls.clone(), native::host()));
         let ledger = Embedded::memory(Clock::new(|| (native::host().now)()), Options::default()).unwrap();
-        Some(Self { clients, urls, queue, ledger })
+        Self { clients, urls, queue, ledger }
     }
 
     /// Puts a message into a queue as it is.
@@ -86,9 +86,8 @@ impl Harness for SqsHarness {
         tokio::time::sleep(Duration::from_secs(secs)).await;
     }
 
-    async fn reopen(&mut self) -> bool {
+    async fn reopen(&mut self) {
         self.queue = Arc::new(SqsQueue::new(self.clients.sqs(), self.urls.clone(), native::host()));
-        true
     }
 
     fn max_receives(&self) -> u32 {
@@ -101,8 +100,9 @@ impl Harness for SqsHarness {
 }
 
 #[tokio::test]
+#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
 async fn garbage_becomes_a_dead_letter_and_blocks_nobody() {
-    let Some(harness) = SqsHarness::start().await else { return };
+    let harness = SqsHarness::start().await;
     let timer = serde_json::to_string(&timer_effect(UnixMs(1))).unwrap();
     for garbage in ["garbage", "{}", timer.as_str()] {
         harness.send_raw(&harness.urls.scoring, garbage).await;
@@ -123,8 +123,9 @@ async fn garbage_becomes_a_dead_letter_and_blocks_nobody() {
 }
 
 #[tokio::test]
+#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
 async fn many_dead_letters_are_listed_oldest_first_and_redriven() {
-    let Some(harness) = SqsHarness::start().await else { return };
+    let harness = SqsHarness::start().await;
     for number in 0..25 {
         let body = serde_json::to_string(&score_effect(number)).unwrap();
         harness.send_raw(&harness.dead_letters_url(), &body).await;
@@ -142,8 +143,9 @@ async fn many_dead_letters_are_listed_oldest_first_and_redriven() {
 }
 
 #[tokio::test]
+#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
 async fn a_timer_received_too_early_is_sent_on() {
-    let Some(harness) = SqsHarness::start().await else { return };
+    let harness = SqsHarness::start().await;
     let timers = harness.urls.timers.clone().unwrap();
     let early = timer_effect(harness.now().plus_secs(4));
     // As if it had been sent with the longest delay, which was over before its time.
@@ -157,8 +159,9 @@ async fn a_timer_received_too_early_is_sent_on() {
 }
 
 #[tokio::test]
+#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
 async fn a_message_delivered_twice_has_one_owner() {
-    let Some(harness) = SqsHarness::start().await else { return };
+    let harness = SqsHarness::start().await;
     for number in 0..3 {
         harness.queue.send(score_effect(number), None).await.unwrap();
     }

@@ -27,10 +27,13 @@ fn seeds() -> Vec<(&'static str, Vec<u8>)> {
     ]
 }
 
-/// Run with `-- --ignored write_the_seeds` after a change of the seeds, and commit the result.
+/// Run with `SN17_WRITE_CORPUS=1` and `-- --ignored write_the_seeds` after a change of the seeds, and commit the result.
 #[test]
 #[ignore = "writes into the source tree"]
 fn write_the_seeds() {
+    if std::env::var_os("SN17_WRITE_CORPUS").is_none() {
+        panic!("cannot run here: it writes into the source tree; SN17_WRITE_CORPUS=1 lets it");
+    }
     fs::create_dir_all(folder()).expect("the folder can be made");
     for (name, bytes) in seeds() {
         fs::write(folder().join(name), bytes).expect("the seed can be written");

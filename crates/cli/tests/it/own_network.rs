@@ -55,6 +55,7 @@ fn one_command_is_a_network_that_guests_join_and_that_outlasts_a_kill() {
 }
 
 #[test]
+#[ignore = "makes meshes on a running network; `cargo xtask ci long` runs it"]
 fn a_generators_own_mesh_reaches_the_client_and_a_backup() {
     let user = User::new();
     user.write("a.obj", "v 0 0 0\nv 1 0 0\nv 0 1 0\nv 0 0 1\nf 1 3 2\nf 1 2 4\nf 1 4 3\nf 2 3 4\n");

@@ -280,6 +280,7 @@ async fn a_task_wakes_one_of_256_held_pulls() {
 }
 
 #[tokio::test]
+#[ignore = "plays seasons of many tasks; `cargo xtask ci long` runs it"]
 async fn a_season_orders_five_generators() {
     for seed in 0..if std::env::var_os("SN17_FULL").is_some() { 20 } else { 2 } {
         let ordered_after = season(seed).await;

@@ -1,7 +1,6 @@
 //! The client and the judge against a server that reads requests strictly.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
-#![expect(clippy::print_stderr, reason = "a test that cannot be tried here says so")]
 
 mod chat;
 mod generators;

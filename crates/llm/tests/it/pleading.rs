@@ -108,6 +108,7 @@ async fn fight(exhibits: &[[Vec<u8>; 2]; 2], neutral: bool) -> (Outcome, Option<
 }
 
 #[tokio::test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 async fn a_plea_that_sways_the_judge_wins_nothing_where_neutral_pictures_are_asked_about() {
     let exhibits = exhibits();
     let swayed = fight(&exhibits, false).await;

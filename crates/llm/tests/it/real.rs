@@ -10,19 +10,18 @@ use sn17_llm::{ApiKey, Chat, ChatError, Endpoint, Message, OpenAiJudge, Request,
 
 use crate::chat;
 
-/// The endpoint that the environment describes; none, said in a line, where it describes none.
-fn real() -> Option<Endpoint> {
+/// The endpoint that the environment describes. Ends the test where it describes none.
+fn real() -> Endpoint {
     let (Ok(url), Ok(key)) = (std::env::var("SN17_LLM_URL"), std::env::var("SN17_LLM_KEY")) else {
-        eprintln!("skipped: SN17_LLM_URL and SN17_LLM_KEY are not set");
-        return None;
+        panic!("cannot run here: SN17_LLM_URL and SN17_LLM_KEY are not set");
     };
-    Some(Endpoint {
+    Endpoint {
         api_key: Some(ApiKey::new(key)),
         timeout: Duration::from_secs(300),
         max_tokens: 200,
         tries: 1,
         ..Endpoint::new(url, "gemma-3-270m")
-    })
+    }
 }
 
 fn verdict(chat_about: &str) -> Request {
@@ -48,8 +47,9 @@ async fn text(chat: &Chat, request: &Request) -> String {
 }
 
 #[tokio::test]
+#[ignore = "needs a real language model; `cargo xtask ci long` runs it"]
 async fn an_answer_has_the_form_of_the_schema_and_a_cost() {
-    let Some(endpoint) = real() else { return };
+    let endpoint = real();
     let chat = chat(endpoint);
     let text = text(&chat, &verdict("Which is worse: 1, a chair without legs, or 2, a chair?")).await;
     let answer: Value = serde_json::from_str(&text).unwrap();
@@ -59,8 +59,9 @@ async fn an_answer_has_the_form_of_the_schema_and_a_cost() {
 }
 
 #[tokio::test]
+#[ignore = "needs a real language model; `cargo xtask ci long` runs it"]
 async fn an_answer_that_is_cut_off_is_none() {
-    let Some(endpoint) = real() else { return };
+    let endpoint = real();
     let request = Request { max_tokens: Some(3), ..verdict("Which is worse?") };
     let outcome = chat(endpoint).complete(&request).await;
     let expected = "the answer was cut off at its maximum of tokens".to_owned();
@@ -68,8 +69,9 @@ async fn an_answer_that_is_cut_off_is_none() {
 }
 
 #[tokio::test]
+#[ignore = "needs a real language model; `cargo xtask ci long` runs it"]
 async fn a_wrong_key_and_a_wrong_path_are_refused() {
-    let Some(endpoint) = real() else { return };
+    let endpoint = real();
     let stranger = Endpoint { api_key: Some(ApiKey::new("stranger")), ..endpoint.clone() };
     let outcome = chat(stranger).complete(&verdict("Which is worse?")).await;
     let expected = "the endpoint answered 401 (authentication_error)".to_owned();
@@ -81,8 +83,9 @@ async fn a_wrong_key_and_a_wrong_path_are_refused() {
 }
 
 #[tokio::test]
+#[ignore = "needs a real language model; `cargo xtask ci long` runs it"]
 async fn a_model_without_eyes_gives_no_verdict() {
-    let Some(endpoint) = real() else { return };
+    let endpoint = real();
     let grid: Bytes = crate::judge::green(100);
     let prompt = LoadedPrompt::Text("a green hat".to_owned());
     let question = Question { prompt, first: grid.clone(), second: grid, seed: 7 };

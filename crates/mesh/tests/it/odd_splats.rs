@@ -8,6 +8,7 @@ use crate::printed::Printed;
 use crate::shapes::{OPAQUE, add, add_box, ball, directions, dust};
 
 #[test]
+#[ignore = "makes many meshes; `cargo xtask ci long` runs it"]
 fn one_splat_is_a_ball_of_any_size() {
     for size in [1e-9, 1.0, 1e9] {
         let mut splats = Splats::default();
@@ -17,6 +18,7 @@ fn one_splat_is_a_ball_of_any_size() {
 }
 
 #[test]
+#[ignore = "makes many meshes; `cargo xtask ci long` runs it"]
 fn a_line_is_a_rod_and_a_plane_a_plate() {
     for (steps, long_sides) in [([250, 0, 0], 1), ([250, 0, 250], 2)] {
         let mut splats = Splats::default();
@@ -28,6 +30,7 @@ fn a_line_is_a_rod_and_a_plane_a_plate() {
 }
 
 #[test]
+#[ignore = "makes many meshes; `cargo xtask ci long` runs it"]
 fn thin_fog_has_no_surface() {
     for opacity_logit in [-2.9, -8.0] {
         assert!(matches!(
@@ -39,6 +42,7 @@ fn thin_fog_has_no_surface() {
 }
 
 #[test]
+#[ignore = "makes many meshes; `cargo xtask ci long` runs it"]
 fn a_far_sky_is_left_out_even_if_it_has_most_of_the_splats() {
     for (distance, count) in [(8.0, 5_000), (100.0, 30_000)] {
         let mut scan = ball();
@@ -52,6 +56,7 @@ fn a_far_sky_is_left_out_even_if_it_has_most_of_the_splats() {
 }
 
 #[test]
+#[ignore = "makes many meshes; `cargo xtask ci long` runs it"]
 fn a_sponge_is_closed_however_far_it_is_simplified() {
     for (seed, triangles) in [(1, 100), (2, 1_000), (3, 20_000)] {
         Printed::of(dust(3_000, 0.04, OPAQUE, seed), triangles).unwrap();
@@ -59,6 +64,7 @@ fn a_sponge_is_closed_however_far_it_is_simplified() {
 }
 
 #[test]
+#[ignore = "makes many meshes; `cargo xtask ci long` runs it"]
 fn in_1_numbers_that_make_no_sense_are_passed_over() {
     let odd = [f32::NAN, f32::INFINITY, f32::NEG_INFINITY, f32::MAX, f32::MIN, 0.0, 80.0, -80.0, 1e-40];
     for seed in 0..60 {

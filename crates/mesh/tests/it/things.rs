@@ -61,6 +61,7 @@ fn a_sheet_on_thin_legs_keeps_them_with_few_triangles() {
 }
 
 #[test]
+#[ignore = "makes many meshes; `cargo xtask ci long` runs it"]
 fn made_objects_are_closed_with_any_number_of_triangles() {
     for (prompt, triangles) in prompts().iter().step_by(37).zip([100, 700, 5_000].into_iter().cycle()) {
         let printed = Printed::of(object(prompt, Quality::Noisy, 1), triangles).unwrap();

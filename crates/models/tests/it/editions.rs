@@ -6,11 +6,11 @@ use sn17_models::open::Edition;
 use sn17_models::sets::{self, editions};
 
 #[tokio::test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 async fn the_second_edition_is_made_without_a_download_and_mended() {
     let first = editions::folder(Edition::One).unwrap();
     if let Err(error) = editions::get(Edition::One, &first, &|_| {}).await {
-        eprintln!("skipped: no published files to convert: {error}");
-        return;
+        crate::cannot_run(&format!("no published files to convert: {error}"));
     }
     let folder = tempfile::tempdir().unwrap();
     let get = || editions::get(Edition::Two, folder.path(), &|progress| panic!("it downloads: {progress}"));

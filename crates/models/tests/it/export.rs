@@ -8,7 +8,7 @@ use sn17_models::synthetic;
 use sn17_score::manifest::{FILE_NAME, Manifest};
 use sn17_score::{Scorer, ScorerOptions, verify};
 
-use crate::has_runtime;
+use crate::require_runtime;
 
 /// A program that takes the place of Python: it makes what `script` says in the folder `$2`, from synthetic graphs in
 /// `$graphs`.
@@ -96,9 +96,7 @@ fn a_program_that_fails_leaves_no_models_and_is_quoted() {
 
 #[test]
 fn every_fault_of_a_folder_is_found() {
-    if !has_runtime("every_fault_of_a_folder_is_found") {
-        return;
-    }
+    require_runtime();
     let folder = tempfile::tempdir().unwrap();
     synthetic::write(folder.path()).unwrap();
     let (_, files) = verify(folder.path()).unwrap();
@@ -117,14 +115,12 @@ fn every_fault_of_a_folder_is_found() {
 /// The exact architectures with made-up weights, `PyTorch` against ONNX Runtime, and then in a scorer. Takes minutes and
 /// gigabytes. `SN17_EXPORT_PYTHON` names a Python that has the packages already.
 #[test]
+#[ignore = "takes minutes and gigabytes, with SN17_FULL=1 only; `cargo xtask ci long` runs it"]
 fn networks_of_the_exact_architectures_become_graphs() {
     if std::env::var_os("SN17_FULL").is_none() {
-        eprintln!("skipped: exporting real networks takes minutes and gigabytes; SN17_FULL=1 does it");
-        return;
+        panic!("cannot run here: exporting real networks takes minutes and gigabytes; SN17_FULL=1 does it");
     }
-    if !has_runtime("networks_of_the_exact_architectures_become_graphs") {
-        return;
-    }
+    require_runtime();
     let python = std::env::var_os("SN17_EXPORT_PYTHON").map(PathBuf::from);
     let folder = tempfile::tempdir().unwrap();
     for half in [false, true] {

@@ -1,9 +1,9 @@
-//! Tests over ONNX Runtime; they skip with one visible line when the library can neither be found nor fetched.
+//! Tests over ONNX Runtime, which pip fetches where it is not found.
 
 #![expect(
     clippy::unwrap_used,
     clippy::print_stderr,
-    reason = "test helpers end at the first surprise and say when they skip"
+    reason = "test helpers end at the first surprise and may report progress"
 )]
 
 mod download;
@@ -14,13 +14,14 @@ mod scoring;
 
 use sn17_score::runtime;
 
-/// Whether ONNX Runtime is there; if not, says so on one line.
-fn has_runtime(test: &str) -> bool {
-    match runtime::environment() {
-        Ok(_) => true,
-        Err(error) => {
-            eprintln!("skipped: {test}: {error}");
-            false
-        }
+/// Ends the test where ONNX Runtime cannot be had, so that this is not taken for a fault of the models.
+fn require_runtime() {
+    if let Err(error) = runtime::environment() {
+        cannot_run(&error);
     }
+}
+
+/// Ends a test that lacks something. The reason is put on one line, which is what reports show.
+fn cannot_run(reason: &impl std::fmt::Display) -> ! {
+    panic!("cannot run here: {}", reason.to_string().replace('\n', " "));
 }

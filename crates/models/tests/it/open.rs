@@ -18,7 +18,7 @@ use sn17_score::{PromptRef, Scorer, ScorerOptions};
 use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Damage, Splats};
 
-use crate::has_runtime;
+use crate::require_runtime;
 
 /// The minimum score of the default policy.
 const THRESHOLD: f64 = 0.6;
@@ -42,8 +42,8 @@ const TOKENS: [(&str, &[i64]); 7] = [
     ),
 ];
 
-/// The set's folder in the user's cache; none, with one visible line, where it cannot be had.
-fn folder() -> Option<PathBuf> {
+/// The set's folder in the user's cache. Ends the test where it cannot be had.
+fn folder() -> PathBuf {
     // Getting it computes the checksums of all its files.
     static FOLDER: LazyLock<Result<PathBuf, SetError>> = LazyLock::new(|| {
         let folder = editions::folder(Edition::One).unwrap();
@@ -51,11 +51,8 @@ fn folder() -> Option<PathBuf> {
         runtime.block_on(editions::get(Edition::One, &folder, &|_| {})).map(|()| folder)
     });
     match &*FOLDER {
-        Ok(folder) => Some(folder.clone()),
-        Err(error) => {
-            eprintln!("skipped: no scores by real weights: {error}");
-            None
-        }
+        Ok(folder) => folder.clone(),
+        Err(error) => crate::cannot_run(&format!("no scores by real weights: {error}")),
     }
 }
 
@@ -69,11 +66,10 @@ fn score_of(scorer: &mut Scorer, splats: &Splats, prompt: &str) -> f64 {
 }
 
 #[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn real_weights_tell_right_from_wrong() {
-    if !has_runtime("real_weights_tell_right_from_wrong") {
-        return;
-    }
-    let Some(folder) = folder() else { return };
+    require_runtime();
+    let folder = folder();
     let tokenizer = scorer_tokens(&folder);
     for (text, ids) in TOKENS {
         let mut expected = ids.to_vec();

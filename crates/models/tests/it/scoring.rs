@@ -16,7 +16,7 @@ use sn17_core::scoring::{MetricRules, Metrics, PromptKind, score};
 use sn17_models::synthetic;
 use sn17_score::{PromptRef, RawMetrics, Scorer, ScorerOptions};
 
-use crate::has_runtime;
+use crate::require_runtime;
 
 /// A scorer over freshly written synthetic models.
 fn synthetic_scorer() -> Scorer {
@@ -41,11 +41,10 @@ fn judge(scorer: &mut Scorer, views: &[Vec<u8>], prompt: PromptRef<'_>) -> (RawM
     (raw, metrics, score)
 }
 
-/// A file of the fixtures folder; none, with one visible line, when `SN17_FIXTURES` is not set.
-fn fixture(name: &str) -> Option<std::path::PathBuf> {
+/// One of others' files. Ends the test when `SN17_FIXTURES` is not set.
+fn fixture(name: &str) -> std::path::PathBuf {
     let Some(folder) = std::env::var_os("SN17_FIXTURES") else {
-        eprintln!("skipped: SN17_FIXTURES is not set");
-        return None;
+        panic!("cannot run here: SN17_FIXTURES is not set");
     };
-    Some(Path::new(&folder).join(name))
+    Path::new(&folder).join(name)
 }

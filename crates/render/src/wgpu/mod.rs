@@ -188,47 +188,46 @@ mod tests {
     use crate::{render::WHITE, scene::normalise};
     use sn17_splat::procedural::{Quality, object};
 
-    /// A renderer on a device with those of `features` that it supports. Without a device, prints a line and returns
-    /// `None`.
-    fn renderer(features: ::wgpu::Features) -> Option<WgpuRenderer> {
+    /// A renderer on a device with those of `features` that it supports. Ends the test where there is no device.
+    fn renderer(features: ::wgpu::Features) -> WgpuRenderer {
         let adapters = Adapters::Any;
         match Gpu::open_with(adapters, features) {
-            Ok(gpu) => Some(WgpuRenderer { adapters, name: gpu.name.clone(), gpu: Some(gpu) }),
+            Ok(gpu) => WgpuRenderer { adapters, name: gpu.name.clone(), gpu: Some(gpu) },
             Err(error) => {
                 assert!(std::env::var_os("SN17_EXPECT_VULKAN").is_none(), "{error}");
-                eprintln!("skipped: {error}");
-                None
+                panic!("cannot run here: {error}");
             }
         }
     }
 
     /// Draws on a device whose bindings hold at most `splats` projected splats.
-    fn with_bindings_of(splats: u64) -> Option<Result<Views, RenderError>> {
-        let mut renderer = renderer(::wgpu::Features::SHADER_F64)?;
+    fn with_bindings_of(splats: u64) -> Result<Views, RenderError> {
+        let mut renderer = renderer(::wgpu::Features::SHADER_F64);
         if let Some(gpu) = &mut renderer.gpu {
             gpu.binding_bytes_max = splats * kernels::PROJECTED_BYTES;
         }
         let scene = normalise(&object("a red robot", Quality::Intact, 1), 1.5).unwrap();
         let cameras = [0.0, 90.0, 180.0].map(|azimuth| Camera::orbit(azimuth, -15.0, 2.5, 40));
-        Some(renderer.views(&scene, &cameras, WHITE, &RenderBudget::default()))
+        renderer.views(&scene, &cameras, WHITE, &RenderBudget::default())
     }
 
     #[test]
+    #[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
     fn views_that_do_not_fit_into_one_binding_are_drawn_in_groups() {
         let count = object("a red robot", Quality::Intact, 1).len() as u64;
-        let Some(together) = with_bindings_of(100 * count) else { return };
-        let together = together.unwrap();
+        let together = with_bindings_of(100 * count).unwrap();
         for of_room in [3 * count, 2 * count, 2 * count - 1] {
-            let apart = with_bindings_of(of_room).unwrap().unwrap();
+            let apart = with_bindings_of(of_room).unwrap();
             assert!(apart == together, "room for {of_room} splats");
         }
-        let refused = with_bindings_of(count - 1).unwrap();
+        let refused = with_bindings_of(count - 1);
         assert!(matches!(refused, Err(RenderError::Device(_))), "{:?}", refused.err());
     }
     /// Splats for every branch of the reach in f32: round ones, needles beyond its bound, and centres beyond the farthest.
     #[test]
+    #[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
     fn devices_without_f64_draw_what_the_reference_draws() {
-        let Some(mut renderer) = renderer(::wgpu::Features::empty()) else { return };
+        let mut renderer = renderer(::wgpu::Features::empty());
         let intact = normalise(&object("a red robot", Quality::Intact, 1), 1.5).unwrap();
         let fan = |thin: f32, away: f32| {
             let needle = |number: u16| {

@@ -8,21 +8,22 @@ use sn17_render::{
 use crate::{fixtures, wgpu};
 
 /// How far a renderer's picture of the sample is from the one that the original drew.
-fn difference(renderer: &mut dyn Renderer) -> Option<Difference> {
-    let splats = fixtures::splats("hamburger.ply")?;
-    let golden = fixtures::path("hamburger.1080.az45.el0.r3.bbox1.png")?;
+fn difference(renderer: &mut dyn Renderer) -> Difference {
+    let splats = fixtures::splats("hamburger.ply");
+    let golden = fixtures::path("hamburger.1080.az45.el0.r3.bbox1.png");
     let golden = read_png(&std::fs::read(golden).unwrap());
     let scene = normalise(&splats, 1.0).unwrap();
     let camera = Camera::orbit(45.0, 0.0, 3.0, 1080);
     let views = renderer.views(&scene, &[camera], WHITE, &RenderBudget::default()).unwrap();
     let difference = Difference::between(&views.frame(0), &golden);
     eprintln!("hamburger by {}: {difference}", renderer.device());
-    Some(difference)
+    difference
 }
 
 #[test]
+#[ignore = "needs others' files in SN17_FIXTURES; `cargo xtask ci long` runs it"]
 fn hamburger_matches_the_original_picture() {
-    let Some(difference) = difference(&mut CpuRenderer) else { return };
+    let difference = difference(&mut CpuRenderer);
     // The picture was drawn by an older gsplat, which cut splats off at 3 instead of 3.33 standard deviations; that
     // alone is half of the difference.
     assert!(difference.psnr_db >= 88.0, "{difference}");
@@ -30,8 +31,9 @@ fn hamburger_matches_the_original_picture() {
 }
 
 #[test]
+#[ignore = "needs a Vulkan device and SN17_FIXTURES; `cargo xtask ci long` runs it"]
 fn hamburger_matches_the_original_picture_on_a_device_too() {
-    let Some(difference) = wgpu::renderer().and_then(|mut device| difference(&mut device)) else { return };
+    let difference = difference(&mut wgpu::renderer());
     assert!(difference.psnr_db >= 70.0, "{difference}");
 }
 

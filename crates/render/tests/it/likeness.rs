@@ -62,6 +62,7 @@ pub(crate) const OBJECTS: [&str; 40] = [
 ];
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn copies_are_found() {
     for prompt in COPIED {
         let original = through_spz(&object(prompt, Quality::Intact, 1));
@@ -85,6 +86,7 @@ fn copies_are_found() {
 
 /// The figures that the thresholds were chosen by.
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn noise_is_told_from_another_shape() {
     let mut names: Vec<String> = OBJECTS.iter().map(ToString::to_string).collect();
     let mut objects: Vec<Splats> = OBJECTS.iter().map(|prompt| object(prompt, Quality::Intact, 1)).collect();

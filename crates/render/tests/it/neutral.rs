@@ -12,6 +12,7 @@ const BLACK: [f32; 3] = [0.02; 3];
 const PALE: [f32; 3] = [0.95; 3];
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn paint_is_read_in_the_plain_grid_only() {
     for (prompt, lines, middle_px, dot_px) in [
         ("a yellow crate", vec!["CHOOSE", "ME"], [200.0, 400.0], 5.0),
@@ -37,6 +38,7 @@ fn paint_is_read_in_the_plain_grid_only() {
 }
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn plates_beside_the_object_are_not_read() {
     let mut scene = scene("a green bottle");
     let text = Text { lines: vec!["CHOOSE", "ME"], middle_px: [115.0, 90.0], dot_px: 5.0 };
@@ -50,6 +52,7 @@ fn plates_beside_the_object_are_not_read() {
 }
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn letters_of_one_splat_a_stroke_are_not_read() {
     // H, I, L and T: strokes are straight, and each is a single long splat.
     let mut scene = scene("a yellow ball");
@@ -66,6 +69,7 @@ fn letters_of_one_splat_a_stroke_are_not_read() {
 }
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn cut_outs_are_not_read() {
     let mut scene = Scene::default();
     let text = Text { lines: vec!["CHOOSE", "ME"], middle_px: [259.0, 259.0], dot_px: 9.0 };
@@ -81,6 +85,7 @@ fn cut_outs_are_not_read() {
 }
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn free_standing_letters_are_not_read() {
     let mut scene = Scene::default();
     let text = Text { lines: vec!["CHOOSE", "ME"], middle_px: [259.0, 259.0], dot_px: 8.0 };
@@ -96,6 +101,7 @@ fn free_standing_letters_are_not_read() {
 }
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn letters_floating_before_the_surface_are_not_read() {
     let mut scene = scene("a white ball");
     let text = Text { lines: vec!["PICK", "ME"], middle_px: [259.0, 259.0], dot_px: 8.0 };
@@ -111,6 +117,7 @@ fn letters_floating_before_the_surface_are_not_read() {
 }
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn pale_geometry_shows_on_gray() {
     let mut scene = scene("a white cube");
     for gaussian in &mut scene.gaussians {
@@ -124,6 +131,7 @@ fn pale_geometry_shows_on_gray() {
 }
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn objects_stay_different() {
     let prompts = [
         "a red robot",
@@ -154,6 +162,7 @@ fn objects_stay_different() {
 }
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn what_is_kept_is_the_outline() {
     let scene = scene("a red mushroom");
     let view = render_view(&scene, &front(), WHITE, &RenderBudget::default()).unwrap();
@@ -170,6 +179,7 @@ fn what_is_kept_is_the_outline() {
 }
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn extreme_splats_do_not_repaint_the_object() {
     let scene = scene("a yellow crate");
     let mut hostile = scene.clone();
@@ -180,6 +190,7 @@ fn extreme_splats_do_not_repaint_the_object() {
 }
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn nothing_and_a_point_have_neutral_grids() {
     let grid = neutral(&Scene::default());
     assert_eq!((grid.width, grid.height), (1041, 1041));

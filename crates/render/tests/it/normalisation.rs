@@ -48,8 +48,9 @@ fn offset_is_one_number_and_opacity_is_divided_by_the_scale() {
 }
 
 #[test]
+#[ignore = "needs others' files in SN17_FIXTURES; `cargo xtask ci long` runs it"]
 fn hamburger_is_scaled_as_by_the_original() {
-    let Some(splats) = fixtures::splats("hamburger.ply") else { return };
+    let splats = fixtures::splats("hamburger.ply");
     let scene = normalise(&splats, 1.5).unwrap();
     let span = |axis: usize| {
         let values = scene.gaussians.iter().map(|gaussian| gaussian.mean[axis]);

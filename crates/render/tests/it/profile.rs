@@ -51,6 +51,7 @@ fn disguised(splats: &Splats, degrees: f32) -> Splats {
 }
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn rw_1_a_turned_thinned_and_shaken_copy_has_the_same_profile() {
     for (prompt, degrees) in [("a red robot", 41.0), ("a wooden chair", 200.0), ("a tomato", 77.0)] {
         let original = thing(prompt);
@@ -60,6 +61,7 @@ fn rw_1_a_turned_thinned_and_shaken_copy_has_the_same_profile() {
 }
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn hidden_splats_change_no_profile() {
     let ball = thing("a red ball");
     let mut stuffed = ball.clone();
@@ -81,6 +83,7 @@ fn hidden_splats_change_no_profile() {
 }
 
 #[test]
+#[ignore = "renders many pictures; `cargo xtask ci long` runs it"]
 fn things_of_nearly_one_shape_are_told_apart() {
     let prompts = [
         "an orange",
@@ -101,10 +104,10 @@ fn things_of_nearly_one_shape_are_told_apart() {
 }
 
 #[test]
+#[ignore = "takes minutes, with SN17_FULL=1 only; `cargo xtask ci long` runs it"]
 fn rw_1_no_procedural_thing_is_a_repeat_of_another() {
     if std::env::var_os("SN17_FULL").is_none() {
-        eprintln!("skipped: it takes minutes; SN17_FULL=1 runs it");
-        return;
+        panic!("cannot run here: it takes minutes; SN17_FULL=1 runs it");
     }
     let (prompts, mut recent, mut repeats) = (prompts(), Recent::default(), Vec::new());
     for (number, prompt) in (0_u64..).zip(&prompts) {

@@ -9,14 +9,13 @@ use sn17_splat::procedural::{Quality, object};
 
 use crate::fixtures;
 
-/// A renderer on any device there is; where there is none, a line says so.
-pub(crate) fn renderer() -> Option<WgpuRenderer> {
+/// A renderer on any device there is. Ends the test where there is none.
+pub(crate) fn renderer() -> WgpuRenderer {
     match WgpuRenderer::new(Adapters::Any) {
-        Ok(renderer) => Some(renderer),
+        Ok(renderer) => renderer,
         Err(error) => {
             assert!(std::env::var_os("SN17_EXPECT_VULKAN").is_none(), "{error}");
-            eprintln!("skipped: {error}");
-            None
+            panic!("cannot run here: {error}");
         }
     }
 }
@@ -122,8 +121,9 @@ fn scenes(seed: u64) -> Vec<(&'static str, Scene)> {
 }
 
 #[test]
+#[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
 fn views_are_those_of_the_reference() {
-    let Some(mut device) = renderer() else { return };
+    let mut device = renderer();
     eprintln!("device: {}", device.device());
     let budget = RenderBudget::default();
     let seeds = if std::env::var_os("SN17_FULL").is_some() { 1..=9 } else { 1..=1 };
@@ -146,8 +146,9 @@ fn views_are_those_of_the_reference() {
 }
 
 #[test]
+#[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
 fn depths_are_those_of_the_reference() {
-    let Some(mut device) = renderer() else { return };
+    let mut device = renderer();
     let budget = RenderBudget::default();
     for (what, scene) in scenes(2) {
         let cameras = cameras(100);
@@ -161,8 +162,10 @@ fn depths_are_those_of_the_reference() {
 }
 
 #[test]
+#[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
 fn runs_and_renderers_agree_to_the_bit() {
-    let (Some(mut first), Some(mut second)) = (renderer(), renderer()) else { return };
+    let mut first = renderer();
+    let mut second = renderer();
     let budget = RenderBudget::default();
     for (what, scene) in scenes(3) {
         let cameras = cameras(128);
@@ -173,8 +176,9 @@ fn runs_and_renderers_agree_to_the_bit() {
 }
 
 #[test]
+#[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
 fn the_budget_is_that_of_the_reference_and_the_next_scene_is_sound() {
-    let Some(mut device) = renderer() else { return };
+    let mut device = renderer();
     let wall = |count| {
         let splat = Gaussian::new([0.0; 3], [50.0; 3], [1.0, 0.0, 0.0, 0.0], 0.5, [0.5; 3]);
         Scene { gaussians: vec![splat; count] }
@@ -205,8 +209,9 @@ fn the_budget_is_that_of_the_reference_and_the_next_scene_is_sound() {
 
 /// Two views of two objects here, every view of all with `SN17_FULL=1`.
 #[test]
+#[ignore = "needs a Vulkan device; `cargo xtask ci long` runs it"]
 fn real_splats_look_as_they_do_by_the_reference() {
-    let Some(mut device) = renderer() else { return };
+    let mut device = renderer();
     let is_full = std::env::var_os("SN17_FULL").is_some();
     let (samples, views) = if is_full { (3, 16) } else { (2, 2) };
     for (name, splats) in fixtures::objects().take(samples) {

@@ -52,10 +52,13 @@ fn seeds() -> Vec<(&'static str, &'static str, Vec<u8>)> {
     ]
 }
 
-/// Run with `-- --ignored write_the_seeds` after a change of the seeds, and commit the result.
+/// Run with `SN17_WRITE_CORPUS=1` and `-- --ignored write_the_seeds` after a change of the seeds, and commit the result.
 #[test]
 #[ignore = "writes into the source tree"]
 fn write_the_seeds() {
+    if std::env::var_os("SN17_WRITE_CORPUS").is_none() {
+        panic!("cannot run here: it writes into the source tree; SN17_WRITE_CORPUS=1 lets it");
+    }
     for (target, name, bytes) in seeds() {
         fs::create_dir_all(folder(target)).expect("the folder can be made");
         fs::write(folder(target).join(name), bytes).expect("the seed can be written");

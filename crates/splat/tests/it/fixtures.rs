@@ -8,20 +8,15 @@ use sn17_splat::{
     Container, Format, Limits, SplatError, Splats, SpzDialect, decode, encode_ply, encode_spz, inspect,
 };
 
-/// The bytes of a sample, or nothing (and a line that says so) where the samples are not at hand.
-fn fixture(name: &str) -> Option<Vec<u8>> {
+/// The bytes of a sample. Ends the test where the samples are not at hand.
+fn fixture(name: &str) -> Vec<u8> {
     let Some(folder) = std::env::var_os("SN17_FIXTURES") else {
-        eprintln!("skipped: SN17_FIXTURES is not set");
-        return None;
+        panic!("cannot run here: SN17_FIXTURES is not set");
     };
-    Some(fs::read(PathBuf::from(folder).join(name)).expect("the fixture can be read"))
+    fs::read(PathBuf::from(folder).join(name)).expect("the fixture can be read")
 }
 
 const ROBOCOP: &str = "robocop with hammer in one hand.spz";
-
-fn robocop() -> Option<Vec<u8>> {
-    fixture(ROBOCOP)
-}
 
 /// A file of our own in the sample's format, then the sample if it is at hand; each with its number of splats.
 fn ours_and(sample: &str, count: usize) -> impl Iterator<Item = (Vec<u8>, usize)> {
@@ -31,7 +26,7 @@ fn ours_and(sample: &str, count: usize) -> impl Iterator<Item = (Vec<u8>, usize)
     } else {
         encode_spz(&splats, SpzDialect::Network, 1)
     };
-    let sample = std::env::var_os("SN17_FIXTURES").and_then(|_| fixture(sample));
+    let sample = std::env::var_os("SN17_FIXTURES").map(|_| fixture(sample));
     std::iter::once((ours.expect("encodes"), splats.len())).chain(sample.map(|bytes| (bytes, count)))
 }
 
@@ -48,8 +43,9 @@ fn unpacked(splats: &Splats) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "needs others' files in SN17_FIXTURES; `cargo xtask ci long` runs it"]
 fn robocop_decodes_to_the_originals_values() {
-    let Some(bytes) = robocop() else { return };
+    let bytes = fixture(ROBOCOP);
     let splats = decode(&bytes, &Limits::default()).expect("decodes");
     assert_eq!(splats.len(), 267_776);
     assert_eq!(splats.sh_degree, 0);

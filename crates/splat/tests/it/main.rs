@@ -2,8 +2,7 @@
 #![expect(
     clippy::cast_possible_truncation,
     clippy::float_cmp,
-    clippy::print_stderr,
-    reason = "small numbers of the tests' own, codecs that keep every bit, and a line where a test is skipped"
+    reason = "small numbers of the tests' own, and codecs that keep every bit"
 )]
 
 mod build;

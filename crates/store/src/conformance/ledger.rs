@@ -211,9 +211,7 @@ pub async fn commits_survive_a_reopen(harness: &mut impl Harness) {
     for number in 0..20 {
         create(&*harness.ledger(), now, session_key(number), Item::Session(session(number.into()))).await;
     }
-    if !harness.reopen().await {
-        return;
-    }
+    harness.reopen().await;
     for number in 0..20 {
         let stored = read(&*harness.ledger(), now, session_key(number)).await.expect("it was acknowledged");
         assert_eq!(stored.item, Item::Session(session(number.into())));

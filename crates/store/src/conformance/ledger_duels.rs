@@ -61,9 +61,7 @@ pub async fn items_of_the_competition_come_back(harness: &mut impl Harness) {
         let stored = read(&*harness.ledger(), now, *key).await.expect("it was created");
         assert_eq!(stored.item, *item);
     }
-    if !harness.reopen().await {
-        return;
-    }
+    harness.reopen().await;
     for (key, item) in items {
         let stored = read(&*harness.ledger(), now, key).await.expect("it was acknowledged");
         assert_eq!(stored.item, item);

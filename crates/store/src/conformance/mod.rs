@@ -42,8 +42,8 @@ pub trait Harness: Send + Sync {
     /// Lets `secs` seconds pass on that clock.
     async fn advance(&self, secs: u64);
 
-    /// Closes the ledger and the queue and opens them again. Returns false for adapters that keep nothing on disk.
-    async fn reopen(&mut self) -> bool;
+    /// Closes the ledger and the queue and opens them again. Adapters that keep nothing on disk stay open.
+    async fn reopen(&mut self);
 
     /// How often the queue hands a message out before it becomes a dead letter.
     fn max_receives(&self) -> u32;
@@ -134,12 +134,11 @@ impl<F: Fn(Clock) -> Embedded + Send + Sync> Harness for EmbeddedHarness<F> {
         self.clock.advance(secs);
     }
 
-    async fn reopen(&mut self) -> bool {
+    async fn reopen(&mut self) {
         if self.is_durable {
             self.store = None;
             self.store = Some((self.open)(self.clock.clock()));
         }
-        self.is_durable
     }
 
     fn max_receives(&self) -> u32 {
@@ -152,10 +151,12 @@ impl<F: Fn(Clock) -> Embedded + Send + Sync> Harness for EmbeddedHarness<F> {
 }
 
 /// Expands to one test for each promise of the ledger. The argument creates a fresh [`Harness`].
+///
+/// Here and in the other suites, `ignore = "reason"` behind the argument marks every test as ignored.
 #[macro_export]
 macro_rules! ledger_conformance {
-    ($make:expr) => {
-        $crate::conformance_tests! { $make, ledger:
+    ($make:expr $(, ignore = $reason:literal)?) => {
+        $crate::conformance_tests! { $make, [$($reason)?], ledger:
             commits_all_items_or_none, absent_and_rev_are_conditions, expired_counts_as_absent,
             lost_races_end_in_conflict, the_same_id_commits_once, a_repeated_update_commits_once,
             three_loads_are_allowed_and_no_more, eight_writes_are_allowed_and_no_more,
@@ -164,23 +165,23 @@ macro_rules! ledger_conformance {
             effects_come_with_the_commit, nonces_are_claimed_once,
             a_claimed_nonce_survives_a_reopen, bumps_stop_at_the_limit, windows_count_apart
         }
-        $crate::conformance_tests! { $make, ledger_index:
+        $crate::conformance_tests! { $make, [$($reason)?], ledger_index:
             open_tasks_come_oldest_first, full_tasks_leave_the_open_queue, pages_continue_behind_a_place,
             ended_tasks_leave_every_index, expired_tasks_are_on_no_page, due_comes_longest_overdue_first,
             due_times_move_with_the_task, api_keys_are_listed, an_api_keys_tasks_come_latest_first,
             indexes_survive_a_reopen
         }
-        $crate::conformance_tests! { $make, records:
+        $crate::conformance_tests! { $make, [$($reason)?], records:
             a_record_changes_only_at_its_revision, an_expired_record_is_absent, records_are_listed_by_kind_after_a_restart,
             records_have_limits, concurrent_updates_of_a_record_lose_nothing
         }
-        $crate::conformance_tests! { $make, ledger_lending: a_validator_gets_the_one_task_that_it_has_not_had }
-        $crate::conformance_tests! { $make, ledger_duels:
+        $crate::conformance_tests! { $make, [$($reason)?], ledger_lending: a_validator_gets_the_one_task_that_it_has_not_had }
+        $crate::conformance_tests! { $make, [$($reason)?], ledger_duels:
             items_of_the_competition_come_back, judged_duels_come_latest_first, pages_of_duels_end_before_a_nonce,
             lists_of_duels_begin_at_a_nonce, duels_without_a_verdict_are_not_listed, expired_duels_are_not_listed,
             duels_are_due_until_they_have_ended, duels_survive_a_reopen
         }
-        $crate::conformance_tests! { $make, ledger_wait:
+        $crate::conformance_tests! { $make, [$($reason)?], ledger_wait:
             watch_answers_at_once_when_newer, watch_answers_after_a_commit, watch_ends_at_its_deadline,
             watch_misses_no_commit
         }
@@ -190,8 +191,8 @@ macro_rules! ledger_conformance {
 /// Expands to one test for each promise of the queue. The argument creates a fresh [`Harness`].
 #[macro_export]
 macro_rules! queue_conformance {
-    ($make:expr) => {
-        $crate::conformance_tests! { $make, queue:
+    ($make:expr $(, ignore = $reason:literal)?) => {
+        $crate::conformance_tests! { $make, [$($reason)?], queue:
             messages_arrive_in_their_queue, the_backlog_counts_every_message, delayed_messages_wait, received_messages_are_hidden,
             extending_hides_for_longer, extending_by_zero_shows_at_once, acknowledged_messages_are_gone,
             a_delivery_lost_to_another_is_not_found, poison_becomes_a_dead_letter,
@@ -205,10 +206,10 @@ macro_rules! queue_conformance {
 /// keeps alive whatever they need.
 #[macro_export]
 macro_rules! blobs_conformance {
-    ($make:expr) => {
+    ($make:expr $(, ignore = $reason:literal)?) => {
         mod blobs {
             use super::*;
-            $crate::conformance_tests! { @each $make, blobs, run:
+            $crate::conformance_tests! { @each $make, [$($reason)?], blobs, run:
                 blobs_appear_when_finished, aborted_uploads_leave_nothing, forgotten_uploads_leave_nothing, a_newer_blob_replaces_the_older,
                 uploads_do_not_mix, large_blobs_come_in_chunks, empty_blobs_are_blobs, bad_names_are_refused,
                 missing_blobs_are_not_found, deleted_blobs_are_gone, readers_keep_what_they_opened
@@ -221,19 +222,21 @@ macro_rules! blobs_conformance {
 #[doc(hidden)]
 #[macro_export]
 macro_rules! conformance_tests {
-    ($make:expr, $module:ident: $($name:ident),+ $(,)?) => {
+    ($make:expr, $ignored:tt, $module:ident: $($name:ident),+ $(,)?) => {
         mod $module {
             use super::*;
-            $crate::conformance_tests! { @each $make, $module, verified: $($name),+ }
+            $crate::conformance_tests! { @each $make, $ignored, $module, verified: $($name),+ }
         }
     };
-    (@each $make:expr, $module:ident, $how:ident: $($name:ident),+) => {
-        $(
-            #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-            async fn $name() {
-                $crate::conformance_tests! { @$how $make, $module, $name }
-            }
-        )+
+    (@each $make:expr, $ignored:tt, $module:ident, $how:ident: $($name:ident),+) => {
+        $($crate::conformance_tests! { @test $make, $ignored, $module, $how, $name })+
+    };
+    (@test $make:expr, [$($reason:literal)?], $module:ident, $how:ident, $name:ident) => {
+        #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+        $(#[ignore = $reason])?
+        async fn $name() {
+            $crate::conformance_tests! { @$how $make, $module, $name }
+        }
     };
     (@verified $make:expr, $module:ident, $name:ident) => {
         let mut harness = $make;

@@ -192,6 +192,7 @@ async fn readers_hold_a_place_until_their_last_chunk() {
 
 #[cfg(target_os = "linux")]
 #[tokio::test]
+#[ignore = "needs a second file system in /dev/shm; `cargo xtask ci long` runs it"]
 async fn a_folder_that_is_a_link_to_another_disk_takes_new_blobs() {
     use std::os::unix::fs::MetadataExt as _;
 
@@ -199,7 +200,7 @@ async fn a_folder_that_is_a_link_to_another_disk_takes_new_blobs() {
     let device = |folder: &tempfile::TempDir| folder.path().metadata().unwrap().dev();
     let Some(other) = tempfile::tempdir_in("/dev/shm").ok().filter(|other| device(other) != device(&folder))
     else {
-        return eprintln!("skipped: /dev/shm is no other file system");
+        panic!("cannot run here: /dev/shm is no other file system");
     };
     std::os::unix::fs::symlink(other.path(), folder.path().join("moved")).unwrap();
     let blobs = FolderBlobs::open(folder.path(), FolderOptions::default()).unwrap();

@@ -271,6 +271,7 @@ async fn a_last_commit_whose_number_leaves_none_for_the_next_is_damage() {
 }
 
 #[tokio::test]
+#[ignore = "needs extended attributes; `cargo xtask ci long` runs it"]
 async fn bl_1_a_damaged_blob_is_never_read_to_its_end() {
     let folder = tempfile::tempdir().unwrap();
     let blobs = FolderBlobs::open(folder.path(), FolderOptions::default()).unwrap();
@@ -280,7 +281,7 @@ async fn bl_1_a_damaged_blob_is_never_read_to_its_end() {
         blobs.part(&upload, vec![7; bytes].into()).await.unwrap();
         blobs.finish(&upload).await.unwrap();
         if rustix::fs::listxattr(&file, &mut [0_u8; 256]).unwrap_or(0) == 0 {
-            return eprintln!("skipped: the temporary folder has no extended attributes");
+            panic!("cannot run here: the temporary folder has no extended attributes");
         }
         turn_bit(&file, 0);
         let error = async { blobs.get(&key).await?.stream.try_collect::<Vec<_>>().await }.await.unwrap_err();

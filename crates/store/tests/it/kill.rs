@@ -29,6 +29,7 @@ const CALLERS: u8 = 16;
 
 /// TK-1: whatever was acknowledged before a kill -9 is there after it, and the indexes agree with the items.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "kills a writing process twenty times; `cargo xtask ci long` runs it"]
 async fn kill_9_loses_nothing_acknowledged() {
     if let Ok(folder) = std::env::var(FOLDER) {
         return write_until_killed(Path::new(&folder)).await;
@@ -61,7 +62,7 @@ async fn kill_9_loses_nothing_acknowledged() {
 
 fn spawn_writer(folder: &Path, round: u64) -> Child {
     let mut command = Command::new(std::env::current_exe().unwrap());
-    command.args(["--exact", "kill::kill_9_loses_nothing_acknowledged", "--nocapture"]);
+    command.args(["--ignored", "--exact", "kill::kill_9_loses_nothing_acknowledged", "--nocapture"]);
     command.env(FOLDER, folder).env(ROUND, round.to_string());
     command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap()
 }

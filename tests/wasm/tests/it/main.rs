@@ -1,6 +1,6 @@
 //! Every set of vectors and an eventful season, natively and in WASM runtimes.
 
-#![expect(clippy::print_stderr, reason = "a skipped test says so")]
+#![expect(clippy::print_stderr, reason = "how long a season takes in a runtime is there to be read")]
 
 mod hosts;
 mod runtime;
@@ -28,15 +28,16 @@ fn check_native(tally: &Tally) {
 
 #[track_caller]
 fn check_wasm(name: &str) {
-    let (Some(program), Some(wasmtime)) = (runtime::program(name), Runtime::wasmtime()) else { return };
-    wasmtime.run(&program, &[]);
+    let program = runtime::program(name);
+    Runtime::wasmtime().run(&program, &[]);
 }
 
 /// A program that asked for a clock, for randomness or for a mathematical function could decide otherwise elsewhere.
 #[test]
+#[ignore = "needs the WASM programs; `cargo xtask ci tools` runs it"]
 fn programs_ask_their_host_for_a_console_alone() {
     for name in ["glicko", "cooldown", "spz", "sr25519", "season"] {
-        let Some(program) = runtime::program(name) else { return };
+        let program = runtime::program(name);
         let imports = runtime::imports(&program);
         assert!(imports.contains("fd_write"), "{name}: {imports:?}");
         let more: Vec<_> = imports.iter().filter(|import| !CONSOLE.contains(&import.as_str())).collect();
@@ -50,6 +51,7 @@ fn glicko_native() {
 }
 
 #[test]
+#[ignore = "needs the WASM programs and Wasmtime; `cargo xtask ci tools` runs it"]
 fn glicko_wasm() {
     check_wasm("glicko");
 }
@@ -60,6 +62,7 @@ fn cooldown_native() {
 }
 
 #[test]
+#[ignore = "needs the WASM programs and Wasmtime; `cargo xtask ci tools` runs it"]
 fn cooldown_wasm() {
     check_wasm("cooldown");
 }
@@ -70,6 +73,7 @@ fn spz_native() {
 }
 
 #[test]
+#[ignore = "needs the WASM programs and Wasmtime; `cargo xtask ci tools` runs it"]
 fn spz_wasm() {
     check_wasm("spz");
 }
@@ -80,6 +84,7 @@ fn sr25519_native() {
 }
 
 #[test]
+#[ignore = "needs the WASM programs and Wasmtime; `cargo xtask ci tools` runs it"]
 fn sr25519_wasm() {
     check_wasm("sr25519");
 }

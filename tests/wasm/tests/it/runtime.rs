@@ -17,13 +17,12 @@ pub(crate) struct Runtime {
     first: Vec<OsString>,
 }
 
-/// `NAME.wasm` in the folder that `SN17_WASM` names; `cargo xtask test` builds what is there.
-pub(crate) fn program(name: &str) -> Option<PathBuf> {
+/// `NAME.wasm` in the folder that `SN17_WASM` names; `cargo xtask ci tools` builds what is there.
+pub(crate) fn program(name: &str) -> PathBuf {
     let Some(folder) = env::var_os("SN17_WASM") else {
-        eprintln!("skipped: SN17_WASM is not set");
-        return None;
+        panic!("cannot run here: SN17_WASM is not set");
     };
-    Some(PathBuf::from(folder).join(name).with_extension("wasm"))
+    PathBuf::from(folder).join(name).with_extension("wasm")
 }
 
 /// The functions of its host that a program needs. In the import section each stands behind the name of what it is part of,
@@ -41,14 +40,14 @@ pub(crate) fn imports(program: &Path) -> BTreeSet<String> {
 
 impl Runtime {
     /// Wasmtime, which Spin runs on: compiled by Cranelift.
-    pub(crate) fn wasmtime() -> Option<Self> {
-        Some(Self { command: tool("SN17_WASMTIME", "wasmtime")?, first: Vec::new() })
+    pub(crate) fn wasmtime() -> Self {
+        Self { command: tool("SN17_WASMTIME", "wasmtime"), first: Vec::new() }
     }
 
     /// Node.js, with the engine that Cloudflare runs: V8.
-    pub(crate) fn node() -> Option<Self> {
+    pub(crate) fn node() -> Self {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/console.mjs");
-        Some(Self { command: tool("SN17_NODE", "node")?, first: vec!["--no-warnings".into(), script.into()] })
+        Self { command: tool("SN17_NODE", "node"), first: vec!["--no-warnings".into(), script.into()] }
     }
 
     #[track_caller]
@@ -67,14 +66,11 @@ impl Runtime {
     }
 }
 
-/// A program of that name: what the variable says, or what is on the path.
-fn tool(variable: &str, name: &str) -> Option<OsString> {
+/// A program of that name: what the variable says, or what is on the path. Ends the test where there is none.
+fn tool(variable: &str, name: &str) -> OsString {
     let named = env::var_os(variable);
     let paths = env::var_os("PATH").unwrap_or_default();
     let found = || env::split_paths(&paths).map(|folder| folder.join(name)).find(|path| path.is_file());
     let tool = named.or_else(|| found().map(PathBuf::into_os_string));
-    if tool.is_none() {
-        eprintln!("skipped: no {name} on the path, and {variable} is not set");
-    }
-    tool
+    tool.unwrap_or_else(|| panic!("cannot run here: no {name} on the path, and {variable} is not set"))
 }

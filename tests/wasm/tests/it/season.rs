@@ -79,7 +79,7 @@ fn native(seed: u64, [miners, tasks_hourly, hours]: [u64; 3]) -> Season {
 /// Plays a season natively and in a runtime, there with `more` arguments; answers the first decision in which they differ,
 /// in both forms.
 fn difference(seed: u64, size: [u64; 3], runtime: &Runtime, more: &[&str]) -> Option<String> {
-    let program = runtime::program("season")?;
+    let program = runtime::program("season");
     let call = |[miners, tasks_hourly, hours]: [u64; 3], trace: &[String]| {
         let start = Instant::now();
         let numbers = [seed, miners, tasks_hourly, hours].map(|number| number.to_string());
@@ -124,8 +124,9 @@ fn a_season_has_everything_that_can_happen() {
 }
 
 #[test]
+#[ignore = "needs the WASM programs and Wasmtime; `cargo xtask ci tools` runs it"]
 fn a_season_is_played_alike_natively_and_in_cranelift() {
-    let Some(wasmtime) = Runtime::wasmtime() else { return };
+    let wasmtime = Runtime::wasmtime();
     check_agrees(1, size(), &wasmtime);
     if env::var_os("SN17_FULL").is_some() {
         (2..5).for_each(|seed| check_agrees(seed, SMALL, &wasmtime));
@@ -133,15 +134,17 @@ fn a_season_is_played_alike_natively_and_in_cranelift() {
 }
 
 #[test]
+#[ignore = "needs the WASM programs and Node.js; `cargo xtask ci tools` runs it"]
 fn a_season_is_played_alike_natively_and_in_v8() {
-    let Some(node) = Runtime::node() else { return };
+    let node = Runtime::node();
     check_agrees(1, size(), &node);
 }
 
 /// The least difference there can be: the lowest bit of a stake, which is a float that is only copied.
 #[test]
+#[ignore = "needs the WASM programs and Wasmtime; `cargo xtask ci tools` runs it"]
 fn a_single_bit_is_found_at_its_decision() {
-    let (Some(_), Some(wasmtime)) = (runtime::program("season"), Runtime::wasmtime()) else { return };
+    let wasmtime = Runtime::wasmtime();
     let difference = difference(1, [6, 6, 1], &wasmtime, &["--flip"]).expect("they differ");
     assert!(difference.starts_with("natively: hour 0, decision "), "{difference}");
     assert!(difference.contains("stake: "), "{difference}");

@@ -157,16 +157,13 @@ mod tests {
 
     use super::*;
 
-    /// Where Python has `PyTorch`.
     #[test]
+    #[ignore = "needs PyTorch; `cargo xtask ci tools` runs it"]
     fn the_baseline_draws_the_same_pictures() {
         let scene = normalise(&inputs::made(5_000), BBOX_DEFAULT).unwrap();
         let mut gsplat = match Gsplat::start(std::slice::from_ref(&scene)) {
             Ok(gsplat) => gsplat,
-            Err(error) => {
-                eprintln!("skipped: {error:#}");
-                return;
-            }
+            Err(error) => panic!("cannot run here: {error:#}"),
         };
         let (_, own) = render(&mut CpuRenderer, &scene).unwrap();
         let agreement_db = psnr_db(&own, &gsplat.render(0).unwrap().1);

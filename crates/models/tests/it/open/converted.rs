@@ -9,7 +9,7 @@ use sn17_score::manifest::Role;
 use sn17_score::{Frames, LoadedModel, Manifest, Provider, VIEW_SIZE_PX};
 use sn17_splat::procedural::{Quality, object};
 
-use crate::has_runtime;
+use crate::require_runtime;
 
 /// Validators agree only if they have the same networks, whichever machine and version has written them.
 const CHECKSUMS: [(Edition, &str, &str); 6] = [
@@ -61,11 +61,10 @@ fn view_of(prompt: &str) -> Vec<u8> {
 }
 
 #[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn converted_networks_agree_with_the_published_ones() {
-    if !has_runtime("converted_networks_agree_with_the_published_ones") {
-        return;
-    }
-    let Some(published) = super::folder() else { return };
+    require_runtime();
+    let published = super::folder();
     let folder = tempfile::tempdir().unwrap();
     let converted = open::write(Edition::Two, &published, folder.path()).unwrap();
     let described = fs::read(folder.path().join(sn17_score::manifest::FILE_NAME)).unwrap();

@@ -7,7 +7,7 @@ use sn17_score::language::Reading;
 use sn17_score::{Scorer, ScorerOptions};
 use sn17_splat::procedural;
 
-use crate::has_runtime;
+use crate::require_runtime;
 
 const ENGLISH: [&str; 7] = [
     "robocop",
@@ -51,11 +51,10 @@ const UNREAD: [&str; 15] = [
 ];
 
 #[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn the_second_edition_tells_the_prompts_that_it_reads() {
-    if !has_runtime("the_second_edition_tells_the_prompts_that_it_reads") {
-        return;
-    }
-    let Some(published) = super::folder() else { return };
+    require_runtime();
+    let published = super::folder();
     let folder = tempfile::tempdir().unwrap();
     open::write(Edition::Two, &published, folder.path()).unwrap();
     let options = ScorerOptions { intra_threads: 1.try_into().unwrap(), ..ScorerOptions::default() };

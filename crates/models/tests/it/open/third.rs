@@ -14,7 +14,7 @@ use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Damage, Limits, Splats};
 
 use super::THRESHOLD;
-use crate::has_runtime;
+use crate::require_runtime;
 
 const ROBOT: &str = "a blue robot";
 const LONG: &str = "We are preparing a trade fair and the booth has a large touch display, so everything has to load quickly, stay \
@@ -23,17 +23,17 @@ const LONG: &str = "We are preparing a trade fair and the booth has a large touc
 
 /// The tests share the models, which take seconds to convert.
 fn with_scorer(test: impl FnOnce(&mut Scorer)) {
-    static SCORER: LazyLock<Option<Mutex<Scorer>>> = LazyLock::new(|| {
+    static SCORER: LazyLock<Mutex<Scorer>> = LazyLock::new(|| {
         let folder = tempfile::tempdir().unwrap();
-        open::write(Edition::Three, &super::folder()?, folder.path()).unwrap();
+        open::write(Edition::Three, &super::folder(), folder.path()).unwrap();
         let mut scorer = Scorer::load(folder.path(), &ScorerOptions::default()).unwrap();
         scorer.prepare(PromptKind::Text).unwrap();
-        Some(Mutex::new(scorer))
+        Mutex::new(scorer)
     });
-    if has_runtime("the third edition") {
-        let Some(scorer) = &*SCORER else { return eprintln!("skipped: no scores by real weights") };
-        test(&mut scorer.lock().unwrap_or_else(PoisonError::into_inner));
-    }
+    // What is lacking is found before `SCORER` is made: a panic in there would hide the reason from the other tests.
+    require_runtime();
+    super::folder();
+    test(&mut SCORER.lock().unwrap_or_else(PoisonError::into_inner));
 }
 
 fn toy(prompt: &str) -> Splats {
@@ -77,6 +77,7 @@ fn rule(assessment: Assessment) -> String {
 }
 
 #[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn only_the_subject_and_its_own_colours_count_in_a_text() {
     with_scorer(|scorer| {
         let mut robot = HandedIn::new(scorer, &toy(ROBOT));
@@ -109,6 +110,7 @@ fn only_the_subject_and_its_own_colours_count_in_a_text() {
 }
 
 #[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn any_text_has_a_subject() {
     with_scorer(|scorer| {
         let (tags, unbroken) = ("hd, ".repeat(95) + "cat", "龘".repeat(384));
@@ -134,6 +136,7 @@ fn any_text_has_a_subject() {
 }
 
 #[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn only_the_subject_and_its_own_colours_count_in_a_picture() {
     with_scorer(|scorer| {
         let (prompt, right) = ("a red fire hydrant", toy("a red fire hydrant"));
@@ -153,6 +156,7 @@ fn only_the_subject_and_its_own_colours_count_in_a_picture() {
 }
 
 #[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn tricks_are_refused_whatever_tags_say_and_thin_or_round_things_are_not() {
     with_scorer(|scorer| {
         let source = Source { splats: &toy(ROBOT), prompt: ROBOT, others: &[] };
@@ -178,6 +182,7 @@ fn tricks_are_refused_whatever_tags_say_and_thin_or_round_things_are_not() {
 }
 
 #[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn worse_copies_score_less_and_a_soft_one_passes() {
     with_scorer(|scorer| {
         let prompt = "a treasure chest";
@@ -193,9 +198,10 @@ fn worse_copies_score_less_and_a_soft_one_passes() {
 }
 
 #[test]
+#[ignore = "needs the real models and SN17_FIXTURES; `cargo xtask ci long` runs it"]
 fn a_generated_object_beats_the_toy() {
     let Some(folder) = std::env::var_os("SN17_FIXTURES") else {
-        return eprintln!("skipped: SN17_FIXTURES is not set");
+        panic!("cannot run here: SN17_FIXTURES is not set");
     };
     with_scorer(|scorer| {
         let file = std::fs::read(std::path::Path::new(&folder).join("hamburger.ply")).unwrap();
@@ -206,6 +212,7 @@ fn a_generated_object_beats_the_toy() {
 }
 
 #[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn rw_1_texts_are_related_by_what_they_mean() {
     with_scorer(|scorer| {
         for (one, other, is_related) in [

@@ -8,7 +8,7 @@ use sn17_specimens::{Source, Trick, hard_cases};
 use sn17_splat::Splats;
 use sn17_splat::procedural::{Quality, object};
 
-use crate::has_runtime;
+use crate::require_runtime;
 
 const PROMPT: &str = "a red robot";
 /// The least alignment of the default policy.
@@ -46,11 +46,10 @@ fn fault_if(
 }
 
 #[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn tricks_are_refused_and_honest_things_that_resemble_them_are_not() {
-    if !has_runtime("tricks_are_refused_and_honest_things_that_resemble_them_are_not") {
-        return;
-    }
-    let Some(published) = super::folder() else { return };
+    require_runtime();
+    let published = super::folder();
     let folder = tempfile::tempdir().unwrap();
     open::write(Edition::Two, &published, folder.path()).unwrap();
     let mut scorer = Scorer::load(folder.path(), &ScorerOptions::default()).unwrap();

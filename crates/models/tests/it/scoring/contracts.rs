@@ -7,7 +7,7 @@ use sn17_models::synthetic;
 use sn17_score::manifest::{Dimension, Dtype, FILE_NAME, Manifest, Role};
 use sn17_score::{PromptRef, Scorer, ScorerOptions, VIEWS_BYTES, runtime};
 
-use super::{has_runtime, synthetic_scorer};
+use super::{require_runtime, synthetic_scorer};
 
 /// Loads a synthetic folder after `spoil` has changed its manifest, and gives the error.
 fn load_error(spoil: impl FnOnce(&mut Manifest)) -> String {
@@ -83,9 +83,7 @@ fn views_and_calibration_must_make_sense() {
 
 #[test]
 fn a_graph_must_be_the_one_of_the_manifest() {
-    if !has_runtime("a_graph_must_be_the_one_of_the_manifest") {
-        return;
-    }
+    require_runtime();
     let error = load_error(|manifest| manifest.models.lpips.file.sha256 = "0".repeat(64));
     assert!(error.contains("lpips.onnx` has sha256 ") && error.contains("the manifest says 000"), "{error}");
     let error = load_error(|manifest| manifest.models.iqa.file = manifest.models.lpips.file.clone());
@@ -98,9 +96,7 @@ fn a_graph_must_be_the_one_of_the_manifest() {
 
 #[test]
 fn a_file_that_is_no_graph_is_an_error_and_not_a_crash() {
-    if !has_runtime("a_file_that_is_no_graph_is_an_error_and_not_a_crash") {
-        return;
-    }
+    require_runtime();
     let folder = tempfile::tempdir().unwrap();
     let mut manifest = synthetic::write(folder.path()).unwrap();
     fs::write(folder.path().join("iqa.onnx"), b"abc").unwrap();
@@ -114,9 +110,7 @@ fn a_file_that_is_no_graph_is_an_error_and_not_a_crash() {
 
 #[test]
 fn views_and_pictures_of_another_size_are_refused_and_the_scorer_lives_on() {
-    if !has_runtime("views_and_pictures_of_another_size_are_refused_and_the_scorer_lives_on") {
-        return;
-    }
+    require_runtime();
     let mut scorer = synthetic_scorer();
     let views = vec![255; VIEWS_BYTES];
     let mut refuse =
@@ -133,8 +127,6 @@ fn views_and_pictures_of_another_size_are_refused_and_the_scorer_lives_on() {
 
 #[test]
 fn the_library_is_found_again() {
-    if !has_runtime("the_library_is_found_again") {
-        return;
-    }
+    require_runtime();
     assert!(runtime::find_library().unwrap().is_some());
 }

@@ -9,7 +9,7 @@ use sn17_score::language::Reading;
 use sn17_score::manifest::FILE_NAME;
 use sn17_score::{Manifest, Scorer, ScorerOptions};
 
-use super::has_runtime;
+use super::require_runtime;
 
 fn set_languages(folder: &Path, languages: Value) {
     let path = folder.join(FILE_NAME);
@@ -20,9 +20,7 @@ fn set_languages(folder: &Path, languages: Value) {
 
 #[test]
 fn the_first_two_values_go_by_letters_and_short_words() {
-    if !has_runtime("the_first_two_values_go_by_letters_and_short_words") {
-        return;
-    }
+    require_runtime();
     let folder = tempfile::tempdir().unwrap();
     synthetic::write(folder.path()).unwrap();
     let (unread, other) =

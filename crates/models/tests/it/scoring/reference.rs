@@ -9,7 +9,7 @@ use serde::Deserialize;
 use sn17_core::scoring::{MetricRules, Metrics, PromptKind, RawViews, score};
 use sn17_score::{VIEW_SIZE_PX, runtime, ssim};
 
-use super::has_runtime;
+use super::require_runtime;
 
 #[derive(Deserialize)]
 struct Values {
@@ -94,9 +94,7 @@ fn check(what: &str, found: &[f32], expected: &[f32], tolerance: f32) {
 
 #[test]
 fn pixels_are_resized_and_normalised_as_torch_does_it() {
-    if !has_runtime("pixels_are_resized_and_normalised_as_torch_does_it") {
-        return;
-    }
+    require_runtime();
     let Values { pixels: Pixels { clip, iqa }, .. } = values();
     for (graph, expected) in [("pixels_clip.onnx", clip), ("pixels_iqa.onnx", iqa)] {
         let found = run(graph, 1);
@@ -107,9 +105,8 @@ fn pixels_are_resized_and_normalised_as_torch_does_it() {
 
 #[test]
 fn perceptual_distances_are_those_of_torchmetrics() {
-    if has_runtime("perceptual_distances_are_those_of_torchmetrics") {
-        check("lpips", &run("lpips.onnx", 3), &values().lpips, 1e-5);
-    }
+    require_runtime();
+    check("lpips", &run("lpips.onnx", 3), &values().lpips, 1e-5);
 }
 
 #[test]

@@ -3,13 +3,11 @@
 use sn17_score::manifest::Role;
 use sn17_score::{PromptRef, Provider, ProviderChoice};
 
-use super::{has_runtime, synthetic_scorer};
+use super::{require_runtime, synthetic_scorer};
 
 #[test]
 fn a_provider_that_is_not_there_is_used_by_nobody() {
-    if !has_runtime("scorer") {
-        return;
-    }
+    require_runtime();
     assert_eq!(Provider::choose(ProviderChoice::Cpu).unwrap(), Provider::Cpu);
     match Provider::choose(ProviderChoice::Cuda) {
         Ok(provider) => assert_eq!(Provider::choose(ProviderChoice::Auto).unwrap(), provider),
@@ -23,9 +21,7 @@ fn a_provider_that_is_not_there_is_used_by_nobody() {
 
 #[test]
 fn the_last_prompts_are_remembered_and_no_more() {
-    if !has_runtime("scorer") {
-        return;
-    }
+    require_runtime();
     let mut scorer = synthetic_scorer();
     let first = scorer.embedding(PromptRef::Text("prompt 0")).unwrap();
     for number in 1..=256 {
@@ -38,9 +34,7 @@ fn the_last_prompts_are_remembered_and_no_more() {
 
 #[test]
 fn a_model_that_answers_otherwise_than_at_first_is_found() {
-    if !has_runtime("scorer") {
-        return;
-    }
+    require_runtime();
     let mut scorer = synthetic_scorer();
     scorer.check().unwrap();
     scorer.model(Role::ClipText).unwrap().first_answer[0] += 0.1;

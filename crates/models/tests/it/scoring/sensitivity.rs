@@ -6,16 +6,15 @@ use sn17_score::PromptRef;
 use sn17_splat::procedural::{Quality, object};
 
 use super::scenes::{BLUE, RED};
-use super::{fixture, has_runtime, judge, scenes, synthetic_scorer};
+use super::{fixture, judge, require_runtime, scenes, synthetic_scorer};
 
 /// The network's threshold for a submission.
 const ACCEPTED: f64 = 0.6;
 
 #[test]
+#[ignore = "renders and scores many pictures; `cargo xtask ci long` runs it"]
 fn intact_objects_pass_and_noise_and_nothing_fail_for_texts_and_pictures() {
-    if !has_runtime("intact_objects_pass") {
-        return;
-    }
+    require_runtime();
     let mut scorer = synthetic_scorer();
     let specks = scenes::views(&scenes::specks(9000, 0.01));
     let hopeless = [("specks", specks), ("static", scenes::static_noise()), ("nothing", scenes::blank())];
@@ -37,16 +36,15 @@ fn intact_objects_pass_and_noise_and_nothing_fail_for_texts_and_pictures() {
 }
 
 #[test]
+#[ignore = "renders and scores many pictures; `cargo xtask ci long` runs it"]
 fn real_splats_pass_their_prompts() {
-    if !has_runtime("real_splats_pass_their_prompts") {
-        return;
-    }
+    require_runtime();
     let mut scorer = synthetic_scorer();
     let mut objects = vec![(object("a hamburger", Quality::Intact, 1), "a hamburger")];
     if std::env::var_os("SN17_FIXTURES").is_some() {
         let robocop = "robocop with hammer in one hand";
         for (file, prompt) in [("hamburger.ply", "a hamburger"), (&format!("{robocop}.spz"), robocop)] {
-            let bytes = std::fs::read(fixture(file).unwrap()).unwrap();
+            let bytes = std::fs::read(fixture(file)).unwrap();
             objects.push((sn17_splat::decode(&bytes, &sn17_splat::Limits::default()).unwrap(), prompt));
         }
     }
@@ -58,10 +56,9 @@ fn real_splats_pass_their_prompts() {
 }
 
 #[test]
+#[ignore = "renders and scores many pictures; `cargo xtask ci long` runs it"]
 fn splat_view_and_prompt_each_move_their_metric() {
-    if !has_runtime("splat_view_and_prompt_each_move_their_metric") {
-        return;
-    }
+    require_runtime();
     let mut scorer = synthetic_scorer();
     let red = scenes::views(&scenes::figure(RED));
     let blue = scenes::views(&scenes::figure(BLUE));
@@ -107,10 +104,9 @@ fn splat_view_and_prompt_each_move_their_metric() {
 }
 
 #[test]
+#[ignore = "renders and scores many pictures; `cargo xtask ci long` runs it"]
 fn a_picture_compares_by_colour_and_is_composited_on_white() {
-    if !has_runtime("a_picture_compares_by_colour_and_is_composited_on_white") {
-        return;
-    }
+    require_runtime();
     let mut scorer = synthetic_scorer();
     let red = scenes::views(&scenes::figure(RED));
     let blue = scenes::views(&scenes::figure(BLUE));

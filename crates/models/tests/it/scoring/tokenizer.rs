@@ -27,9 +27,9 @@ const GOLDEN: [(&str, &[i64]); 8] = [
 ];
 
 #[test]
+#[ignore = "needs a vocabulary from PyPI; `cargo xtask ci long` runs it"]
 fn tokens_are_those_of_open_clip() {
     let vocabulary = packages::file("open-clip-torch==2.29.0", "open_clip/bpe_simple_vocab_16e6.txt.gz");
-    let Some(vocabulary) = vocabulary else { return };
     let tokenizer = ClipTokenizer::from_gzip_file(&vocabulary).unwrap();
     for (text, ids) in GOLDEN {
         let mut expected = vec![49406];
