@@ -2,7 +2,6 @@
 
 mod files;
 mod notices;
-pub(crate) mod onnx_runtime;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -17,6 +16,7 @@ use crate::aws::checkout::{Build, Checkout};
 use crate::edge::kind::Edge;
 use crate::process;
 use crate::test::build::Lints;
+use crate::tools::onnx_runtime::{self, Runtime};
 use crate::workspace::Workspace;
 use files::Files;
 
@@ -42,6 +42,8 @@ const COMPLETIONS: [(&str, &str); 3] = [
     ("fish", "share/fish/vendor_completions.d/sn17.fish"),
     ("zsh", "share/zsh/site-functions/_sn17"),
 ];
+/// Where `sn17` looks first for ONNX Runtime, seen from the folder above its own.
+const RUNTIME_PLACE: &str = "lib/sn17";
 const CONTAINERFILE: &str = "infra/host/Containerfile";
 /// Bound on a program that writes down its own manual or is stripped, on a machine that is busy.
 const STEP_LIMIT: Duration = Duration::from_secs(600);
@@ -110,10 +112,21 @@ pub(crate) fn write_container(workspace: &Workspace, sn17: &Path, context: &Path
     }
     let mut files = Files::default();
     files.add("Containerfile", fs::read(workspace.root.join(CONTAINERFILE))?);
-    onnx_runtime::add(&mut files)?;
+    add_onnx_runtime(&mut files)?;
     files.write_folder(context)?;
     fs::create_dir(context.join("bin"))?;
     strip(sn17, &context.join("bin/sn17"))
+}
+
+/// Adds ONNX Runtime and its licences.
+fn add_onnx_runtime(files: &mut Files) -> anyhow::Result<()> {
+    let Runtime { library, notices } = onnx_runtime::fetch(None)?;
+    let name = library.file_name().unwrap_or_default().to_string_lossy();
+    files.add(&format!("{RUNTIME_PLACE}/{name}"), fs::read(&library)?);
+    for (name, file) in notices {
+        files.add(&format!("{RUNTIME_PLACE}/{name}"), fs::read(file)?);
+    }
+    Ok(())
 }
 
 /// Writes a program without its symbols.
@@ -168,7 +181,7 @@ fn collect(workspace: &Workspace, programs: &Path, target: &str, out: &Path) -> 
     for (source, place) in COPIED {
         files.add(place, fs::read(workspace.root.join(source))?);
     }
-    onnx_runtime::add(&mut files)?;
+    add_onnx_runtime(&mut files)?;
     files.add("share/doc/sn17/THIRD-PARTY-LICENSES.txt", notices::of(workspace, target)?.into_bytes());
     let readme = String::from_utf8(fs::read(workspace.root.join(README))?)?;
     let system = if cfg!(target_os = "macos") {
@@ -194,6 +207,12 @@ fn step(command: &mut Command) -> anyhow::Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn it_is_the_place_that_the_program_knows() {
+        let source = include_str!("../../crates/score/src/runtime.rs");
+        assert!(source.contains(&format!(".join(\"{RUNTIME_PLACE}\")")));
+    }
 
     #[test]
     fn the_unit_starts_the_program_where_the_archive_puts_it() {

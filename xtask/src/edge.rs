@@ -4,7 +4,6 @@
 mod clippy;
 pub(crate) mod kind;
 mod spin;
-mod stage;
 mod worker;
 
 use std::path::{Path, PathBuf};
@@ -12,54 +11,35 @@ use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::Context;
-use clap::{Subcommand, ValueEnum};
+use clap::ValueEnum;
 use fs_err as fs;
 use sn17_aws_emulator::background::Background;
 
 use crate::aws::deployment::Outputs;
 use crate::aws::local::Local;
-use crate::report::Report;
-use crate::test::build::{Lints, Packages, Programs};
+use crate::test::build::Lints;
 use crate::test::suites::Host;
 use crate::workspace::Workspace;
 use kind::Edge;
 
 pub(crate) use clippy::compile;
 pub(crate) use spin::runtime as wasmtime;
-pub(crate) use stage::{judge as judge_stage, test as test_stage};
 
 const LOG_LINES: usize = 20;
 /// Most bytes of an edge, gzipped. Cloudflare and Akamai take 50 MiB and more, but a module is fetched and compiled for
 /// every new isolate, and a Worker must start within a second.
 const GZIPPED_BYTES_MAX: u64 = 4_000_000;
 
-/// What to do with the edges; with all of them where none is named.
-#[derive(Debug, Subcommand)]
-pub(crate) enum Action {
-    /// Builds them as they are shipped and prints their sizes beside the budgets.
-    Build { edges: Vec<Edge> },
-    /// Starts them over the running deployment; writes target/aws/worker.json and target/aws/spin.json.
-    Up { edges: Vec<Edge> },
-    /// Ends them.
-    Down { edges: Vec<Edge> },
-    /// Tells whether they run, and where.
-    Status { edges: Vec<Edge> },
-    /// Starts them over the running deployment, runs the black-box suite and the Python miners against them, and ends
-    /// them.
-    Test { edges: Vec<Edge> },
-}
-
 /// What is shipped of an edge, in bytes.
 #[derive(Clone, Copy, Debug)]
-struct Size {
+pub(crate) struct Size {
     bytes: u64,
     gzipped_bytes: u64,
 }
 
 #[derive(Debug)]
 pub(crate) struct Build {
-    edge: Edge,
+    pub(crate) edge: Edge,
     runtime: Runtime,
 }
 
@@ -70,85 +50,13 @@ enum Runtime {
     Spin(spin::Built),
 }
 
-/// Does it; whether everything is as it should be.
-pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool> {
-    match action {
-        Action::Build { edges } => {
-            let mut is_well = true;
-            for (edge, built, _) in build_all(workspace, edges) {
-                is_well &= match built {
-                    Ok(build) => {
-                        println!("{}", build.size().row(edge));
-                        build.size().is_within()
-                    }
-                    Err(error) => said(edge, &format!("{error:#}")),
-                };
-            }
-            Ok(is_well)
-        }
-        Action::Up { edges } => {
-            let (local, outputs) = deployment(workspace)?;
-            let mut is_well = true;
-            for (edge, built, _) in build_all(workspace, edges) {
-                is_well &= match built {
-                    Ok(build) => {
-                        let outputs = build.up(workspace, &local, &outputs)?;
-                        println!("{}", edge.advice(&local, &outputs));
-                        true
-                    }
-                    Err(error) => said(edge, &format!("{error:#}")),
-                };
-            }
-            Ok(is_well)
-        }
-        Action::Down { edges } => {
-            let local = Local::new(workspace);
-            for edge in chosen(edges) {
-                let was_running = edge.down(&local)?;
-                println!("{:<6} {}", edge.name(), if was_running { "ended" } else { "was not running" });
-            }
-            Ok(true)
-        }
-        Action::Status { edges } => {
-            let local = Local::new(workspace);
-            let mut all_run = true;
-            for edge in chosen(edges) {
-                let background = edge.background(&local);
-                let Some(pid) = background.running()? else {
-                    all_run = said(edge, "not running: `cargo xtask edge up` starts it");
-                    continue;
-                };
-                let outputs = Outputs::read(&edge.outputs_file(&local))?;
-                println!("{:<6} process {pid}, log {}", edge.name(), background.log().display());
-                println!("{}", edge.advice(&local, &outputs));
-            }
-            Ok(all_run)
-        }
-        Action::Test { edges } => {
-            let (local, outputs) = deployment(workspace)?;
-            anyhow::ensure!(
-                outputs.is_for_tests(),
-                "the tests score by themselves: run `cargo xtask aws up --for-tests`"
-            );
-            let report = Report::default();
-            let programs = Programs::of(workspace, Packages::All, &report);
-            for built in build_all(workspace, edges) {
-                if let Some(build) = stage::judge(built, &report) {
-                    stage::test(workspace, &local, &outputs, &build, &programs, &report);
-                }
-            }
-            report.close(workspace)
-        }
-    }
-}
-
 /// What a package is compiled for, if it is an edge's.
 pub(crate) fn target_of(package: &str) -> Option<&'static str> {
     Edge::value_variants().iter().find(|edge| edge.package() == package).map(|edge| edge.target())
 }
 
 /// All edges where none is named.
-fn chosen(edges: &[Edge]) -> Vec<Edge> {
+pub(crate) fn chosen(edges: &[Edge]) -> Vec<Edge> {
     if edges.is_empty() { Edge::value_variants().to_vec() } else { edges.to_vec() }
 }
 
@@ -177,21 +85,8 @@ pub(crate) fn build_all(workspace: &Workspace, edges: &[Edge]) -> Vec<Built> {
     built.into_iter().collect()
 }
 
-/// Says why an edge does not do; false, for the end.
-fn said(edge: Edge, reason: &str) -> bool {
-    println!("{:<6} {reason}", edge.name());
-    false
-}
-
-/// The deployment that runs.
-fn deployment(workspace: &Workspace) -> anyhow::Result<(Local, Outputs)> {
-    let local = Local::new(workspace);
-    let outputs = local.running()?.context("no deployment runs: `cargo xtask aws up` starts one")?;
-    Ok((local, outputs))
-}
-
 impl Edge {
-    const fn name(self) -> &'static str {
+    pub(crate) const fn name(self) -> &'static str {
         match self {
             Self::Worker => "worker",
             Self::Spin => "spin",
@@ -212,7 +107,7 @@ impl Edge {
         }
     }
 
-    const fn host(self) -> Host {
+    pub(crate) const fn host(self) -> Host {
         match self {
             Self::Worker => Host::Worker,
             Self::Spin => Host::Spin,
@@ -229,12 +124,12 @@ impl Edge {
     }
 
     /// Ends it; whether it ran.
-    fn down(self, local: &Local) -> anyhow::Result<bool> {
+    pub(crate) fn down(self, local: &Local) -> anyhow::Result<bool> {
         let _ = fs::remove_file(self.outputs_file(local));
         self.background(local).stop()
     }
 
-    fn background(self, local: &Local) -> Background {
+    pub(crate) fn background(self, local: &Local) -> Background {
         let sign = match self {
             Self::Worker => worker::SIGN,
             Self::Spin => spin::SIGN,
@@ -243,18 +138,18 @@ impl Edge {
     }
 
     /// What the tests read: the deployment's outputs with this edge in front.
-    fn outputs_file(self, local: &Local) -> PathBuf {
+    pub(crate) fn outputs_file(self, local: &Local) -> PathBuf {
         local.folder().join(format!("{}.json", self.name()))
     }
 
     /// The end of its log.
-    fn last_words(self, local: &Local) -> String {
+    pub(crate) fn last_words(self, local: &Local) -> String {
         let text = fs::read_to_string(self.background(local).log()).unwrap_or_default();
         let lines: Vec<&str> = text.lines().collect();
         lines[lines.len().saturating_sub(LOG_LINES)..].join("\n")
     }
 
-    fn advice(self, local: &Local, outputs: &Outputs) -> String {
+    pub(crate) fn advice(self, local: &Local, outputs: &Outputs) -> String {
         format!(
             "{:<6} is at {}; tests against it: SN17_AWS_OUTPUTS={} cargo test -p sn17-tests --features hosts {}",
             self.name(),
@@ -266,7 +161,7 @@ impl Edge {
 }
 
 impl Build {
-    const fn size(&self) -> Size {
+    pub(crate) const fn size(&self) -> Size {
         match &self.runtime {
             Runtime::Worker(built) => built.size,
             Runtime::Spin(built) => built.size,
@@ -291,7 +186,12 @@ impl Build {
     }
 
     /// Starts it over a deployment, in place of one that runs already, and notes where it serves.
-    fn up(&self, workspace: &Workspace, local: &Local, outputs: &Outputs) -> anyhow::Result<Outputs> {
+    pub(crate) fn up(
+        &self,
+        workspace: &Workspace,
+        local: &Local,
+        outputs: &Outputs,
+    ) -> anyhow::Result<Outputs> {
         let edge = self.edge;
         edge.down(local)?;
         let background = edge.background(local);
@@ -311,11 +211,11 @@ impl Build {
 }
 
 impl Size {
-    const fn is_within(self) -> bool {
+    pub(crate) const fn is_within(self) -> bool {
         self.gzipped_bytes <= GZIPPED_BYTES_MAX
     }
 
-    fn row(self, edge: Edge) -> String {
+    pub(crate) fn row(self, edge: Edge) -> String {
         #[expect(clippy::cast_precision_loss, reason = "megabytes for people")]
         let megabytes = |bytes: u64| bytes as f64 / 1e6;
         format!(

@@ -3,12 +3,13 @@
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
 
 mod aws;
+mod aws_demo;
 mod book;
+mod commands;
 mod dist;
 mod edge;
 mod fuzz;
 mod hand_over;
-mod images;
 mod lint;
 mod manual;
 mod markdown;
@@ -107,12 +108,12 @@ enum Command {
     /// Deploys the network to an AWS account, or to an emulator on this machine.
     Aws {
         #[command(subcommand)]
-        action: aws::Action,
+        action: commands::aws::Action,
     },
     /// The edges, built as they are shipped and run over the network of `aws up`.
     Edge {
         #[command(subcommand)]
-        action: edge::Action,
+        action: commands::edge::Action,
     },
     /// Checks which package may depend on which, that the manifests follow the workspace, and that no dependency is
     /// unused.
@@ -160,8 +161,8 @@ fn run(command: Command) -> anyhow::Result<bool> {
         Command::Book { open } => book::run(&workspace, open).map(|()| true),
         Command::Pictures { program } => pictures::run(&workspace, program.as_deref()).map(|()| true),
         Command::Dist(args) => dist::run(&workspace, &args),
-        Command::Aws { action } => aws::run(&workspace, &action),
-        Command::Edge { action } => edge::run(&workspace, &action),
+        Command::Aws { action } => commands::aws::run(&workspace, &action),
+        Command::Edge { action } => commands::edge::run(&workspace, &action),
         Command::CheckDeps => {
             let report = Report::default();
             lint::check_dependencies(&workspace, &report);

@@ -6,9 +6,14 @@
 pub(crate) mod black_box;
 pub(crate) mod build;
 mod clients;
+pub(crate) mod deploy;
+pub(crate) mod deployed;
+pub(crate) mod edges;
 mod generators;
+mod images;
 mod language_model;
 pub(crate) mod libtest;
+mod on_demand;
 pub(crate) mod page;
 mod program;
 mod python;
@@ -28,7 +33,7 @@ use crate::process::BESIDE_LIMIT;
 use crate::report::Report;
 use crate::tools::{Variables, vulkan};
 use crate::workspace::Workspace;
-use crate::{aws, edge, lint, process};
+use crate::{edge, lint, process};
 use build::{Lints, Packages, Programs};
 use suites::{ADAPTERS, BLACK_BOX, OPERATING};
 
@@ -119,7 +124,7 @@ pub(crate) fn test(workspace: &Workspace, tier: Tier) -> anyhow::Result<bool> {
         });
         process::beside(scope, move || test_packages(workspace, programs, variables, report));
         let serve = scope.spawn(move || test_serve(workspace, tier, programs, variables, report));
-        aws::stage(workspace, programs, edges, || serve.join().expect("it reports its errors"), report);
+        deployed::run(workspace, programs, edges, || serve.join().expect("it reports its errors"), report);
     });
     drop(variables);
     if tier == Tier::Everything {
@@ -224,8 +229,8 @@ impl Stage {
             Self::Page => page::run(workspace, report),
             Self::Clients => clients::build_and_run(workspace, report),
             Self::Generators => generators::run(workspace, report),
-            Self::Hosts => aws::stage_alone(workspace, &programs, report),
-            Self::Images => aws::images_alone(workspace, &programs, report),
+            Self::Hosts => deployed::run_alone(workspace, &programs, report),
+            Self::Images => deployed::images_alone(workspace, &programs, report),
             Self::Season => season(workspace, report),
             Self::Readme => readme::run(workspace, report),
         }

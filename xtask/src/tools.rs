@@ -3,6 +3,7 @@
 pub(crate) mod conda;
 pub(crate) mod debian;
 pub(crate) mod mdbook;
+pub(crate) mod onnx_runtime;
 pub(crate) mod rustup;
 pub(crate) mod vulkan;
 

@@ -10,8 +10,8 @@ use fs_err as fs;
 use sn17_deploy::architecture::Architecture;
 
 use super::libraries::Needs;
-use crate::dist::onnx_runtime;
 use crate::tools::environment::Environment;
+use crate::tools::onnx_runtime;
 use crate::tools::rustup;
 use crate::workspace::Workspace;
 use crate::{process, tools};
@@ -71,7 +71,7 @@ pub(super) struct Function {
 }
 
 /// `aws build`. An archive above its budget is no failure here, since Lambda takes it; `aws functions` fails for one.
-pub(super) fn run(workspace: &Workspace, arguments: &BuildArgs) -> anyhow::Result<()> {
+pub(crate) fn run(workspace: &Workspace, arguments: &BuildArgs) -> anyhow::Result<()> {
     for part in arguments.only.as_ref().map_or(Part::value_variants(), std::slice::from_ref) {
         part.build(workspace, arguments.architecture)?;
         for function in part.checked(workspace, arguments.architecture)? {
@@ -221,7 +221,7 @@ pub(super) fn compile(cargo: &mut Command) -> anyhow::Result<()> {
 }
 
 /// A folder with nothing in it.
-pub(super) fn emptied(folder: PathBuf) -> anyhow::Result<PathBuf> {
+pub(crate) fn emptied(folder: PathBuf) -> anyhow::Result<PathBuf> {
     if folder.exists() {
         fs::remove_dir_all(&folder)?;
     }

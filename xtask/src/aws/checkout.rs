@@ -32,7 +32,7 @@ pub(crate) struct Checkout<'a> {
 }
 
 impl<'a> Checkout<'a> {
-    pub(super) const fn dev(workspace: &'a Workspace) -> Self {
+    pub(crate) const fn dev(workspace: &'a Workspace) -> Self {
         Self { workspace, build: Build::Dev }
     }
 
@@ -51,7 +51,7 @@ impl<'a> Checkout<'a> {
     }
 
     /// Runs a command of `sn17-aws`, which needs AWS's SDK; whether it has succeeded.
-    pub(super) fn forward(self, command: &str, arguments: &[OsString]) -> anyhow::Result<bool> {
+    pub(crate) fn forward(self, command: &str, arguments: &[OsString]) -> anyhow::Result<bool> {
         let (workspace, progress) = (self.workspace, Progress::shown());
         let sn17 = if self.build == Build::Dev {
             self.sn17(progress)?

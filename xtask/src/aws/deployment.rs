@@ -25,7 +25,7 @@ use super::identities::{self, Identities, Named};
 use crate::workspace::Workspace;
 
 /// The bucket that code and nested templates are uploaded to. SAM would take seconds to make its own.
-pub(super) const ARTIFACTS: &str = "sn17-artifacts";
+pub(crate) const ARTIFACTS: &str = "sn17-artifacts";
 /// A well-known development account of Substrate (`//Alice`), whose key everybody has.
 const VALIDATOR: &str = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
 /// What the refusal of large bodies names. Nothing listens there.
@@ -79,7 +79,7 @@ pub(crate) struct Outputs {
     /// What the distribution adds to each request for them.
     front_secret: String,
     table: String,
-    pub(super) bucket: String,
+    pub(crate) bucket: String,
     scoring_queue_url: String,
     scoring_dead_letters_url: String,
     timers_queue_url: String,
@@ -320,11 +320,11 @@ impl Outputs {
         self.scoring == "none"
     }
 
-    pub(super) fn access(&self) -> Access<'_> {
+    pub(crate) fn access(&self) -> Access<'_> {
         Access { url: &self.url, admin_key: &self.admin_key }
     }
 
-    pub(super) fn address(&self) -> anyhow::Result<SocketAddr> {
+    pub(crate) fn address(&self) -> anyhow::Result<SocketAddr> {
         let address = self.url.trim_start_matches("http://");
         address.parse().with_context(|| format!("{address} is no address"))
     }

@@ -14,8 +14,8 @@ use sn17_deploy::architecture::Architecture;
 
 use super::build::{self, BUILT, SCORER, SCORER_FOLDER};
 use super::release;
-use crate::dist::onnx_runtime;
 use crate::process;
+use crate::tools::onnx_runtime;
 use crate::workspace::Workspace;
 
 const PACK_LIMIT: Duration = Duration::from_secs(900);

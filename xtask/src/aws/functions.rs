@@ -25,7 +25,7 @@ const START_LIMIT: Duration = Duration::from_secs(20);
 ///
 /// The scorer loads its models in its first invocation, so only its archive is measured. Starts are measured on this machine's processor, with everything that a function asks for at
 /// its start answered at once, over plain HTTP on loopback.
-pub(super) fn measure(workspace: &Workspace) -> anyhow::Result<bool> {
+pub(crate) fn measure(workspace: &Workspace) -> anyhow::Result<bool> {
     let mut functions = Vec::new();
     for part in [Part::Functions, Part::Scorer] {
         part.build(workspace, SHIPPED)?;

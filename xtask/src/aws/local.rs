@@ -10,6 +10,10 @@ use super::deployment::Setup;
 use super::deployment::{self, Outputs};
 use crate::workspace::Workspace;
 
+/// The engine as a new account of AWS.
+pub(crate) const NEW_ACCOUNT: [(&str, &str); 2] =
+    [("LAMBDA_ACCOUNT_CONCURRENCY", "10"), ("LAMBDA_ACCOUNT_MEMORY_MB", "3008")];
+
 /// What runs here and where its files are.
 #[derive(Debug)]
 pub(crate) struct Local {

@@ -35,7 +35,7 @@ pub(crate) struct UpArgs {
     parameters: Vec<(String, String)>,
 }
 
-pub(super) fn run(workspace: &Workspace, local: &Local, arguments: &UpArgs) -> anyhow::Result<bool> {
+pub(crate) fn run(workspace: &Workspace, local: &Local, arguments: &UpArgs) -> anyhow::Result<bool> {
     dev_build::compile(workspace)?;
     let progress = Progress::shown();
     let sn17 = Checkout::dev(workspace).sn17(progress)?;
@@ -78,7 +78,7 @@ pub(super) fn run(workspace: &Workspace, local: &Local, arguments: &UpArgs) -> a
     Ok(outputs.failed().is_empty())
 }
 
-pub(super) fn print_variables(local: &Local, target: &Target, is_local: bool) -> anyhow::Result<()> {
+pub(crate) fn print_variables(local: &Local, target: &Target, is_local: bool) -> anyhow::Result<()> {
     let endpoint = std::env::var("AWS_ENDPOINT_URL").unwrap_or_default();
     let running = local
         .running()?

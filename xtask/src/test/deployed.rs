@@ -9,13 +9,14 @@ use sn17_aws_emulator::engine;
 use sn17_aws_emulator::engine::MINISTACK;
 use sn17_deploy::progress::Progress;
 
-use super::build;
-use super::checkout::Checkout;
-use super::deployment::{Outputs, State};
-use super::local::Local;
-use super::{checks, demo, on_demand};
+use super::images::Images;
+use super::{deploy, edges, on_demand};
+use crate::aws::build;
+use crate::aws::checkout::Checkout;
+use crate::aws::deployment::{Outputs, State};
+use crate::aws::local::Local;
+use crate::aws_demo;
 use crate::edge::{Build, Built};
-use crate::images::Images;
 use crate::report::{Report, Test, TestResult};
 use crate::test::build::Programs;
 use crate::test::suites::{ADAPTERS, BLACK_BOX, Host, OPERATING};
@@ -73,15 +74,15 @@ pub(crate) fn run(
             test_in_python(workspace, "transform of the templates", "transform.py", report);
             // The other tests rely on the engine holding functions to these.
             test_in_python(workspace, "limits of lambda", "limits.py", report);
-            checks::new_account(workspace, report);
+            deploy::new_account(workspace, report);
             test_operating(workspace, programs, report);
         });
         test_functions(workspace, programs, || images.join().expect("it reports its errors"), report);
-        demo::test(workspace, None, report);
+        aws_demo::test(workspace, None, report);
         let edges: Vec<Build> =
-            tested.into_iter().inspect(|edge| demo::test(workspace, Some(edge), report)).collect();
+            tested.into_iter().inspect(|edge| aws_demo::test(workspace, Some(edge), report)).collect();
         on_demand::test(workspace, &edges, report);
-        demo::test_shipped(workspace, report);
+        aws_demo::test_shipped(workspace, report);
     });
 }
 
@@ -101,7 +102,7 @@ fn test_functions(
         thread::sleep(LONG_POLL_MAX.saturating_sub(ended.elapsed()));
         images.test(workspace, &local.outputs_file(), programs, report);
     }
-    checks::update(workspace, &outputs, report);
+    deploy::update(workspace, &outputs, report);
     report.check("aws down", || local.down());
 }
 
@@ -168,13 +169,13 @@ fn test_edges(
     let local = Local::named(workspace, "aws-edges").with_own_session();
     let mut deployed = None;
     let mut last_end: Option<Instant> = None;
-    for build in edges.into_iter().filter_map(|built| edge::judge_stage(built, report)) {
+    for build in edges.into_iter().filter_map(|built| edges::judge(built, report)) {
         let deploy = || report.check("aws for the edges, deployment", || local.up(workspace));
         let Some(outputs) = deployed.get_or_insert_with(deploy) else { continue };
         if let Some(end) = last_end {
             thread::sleep(LONG_POLL_MAX.saturating_sub(end.elapsed()));
         }
-        edge::test_stage(workspace, &local, outputs, &build, programs, report);
+        edges::test(workspace, &local, outputs, &build, programs, report);
         last_end = Some(Instant::now());
         // Only now, since two Workers would share their files. An error means that the demo has reported a failure.
         let _ = to_demo.send(build);

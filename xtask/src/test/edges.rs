@@ -1,8 +1,8 @@
 //! The stages of the tests that are about an edge.
 
-use super::{Build, Built};
 use crate::aws::deployment::Outputs;
 use crate::aws::local::Local;
+use crate::edge::{Build, Built};
 use crate::report::Report;
 use crate::test::black_box;
 use crate::test::build::Programs;

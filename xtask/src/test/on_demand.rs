@@ -7,8 +7,8 @@ use std::time::Duration;
 use anyhow::ensure;
 use fs_err as fs;
 
-use super::deployment::{Outputs, Setup};
-use super::local::Local;
+use crate::aws::deployment::{Outputs, Setup};
+use crate::aws::local::Local;
 use crate::edge::Build;
 use crate::process;
 use crate::report::Report;

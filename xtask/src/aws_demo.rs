@@ -23,10 +23,9 @@ use sn17_deploy::sdk;
 use sn17_deploy::stack::resources;
 use sn17_deploy::target::STACK;
 
-use super::checks::NEW_ACCOUNT;
-use super::deployment::{Outputs, Setup};
-use super::local::Local;
-use super::{checkout, dev_build};
+use crate::aws::deployment::{Outputs, Setup};
+use crate::aws::local::{Local, NEW_ACCOUNT};
+use crate::aws::{checkout, dev_build};
 use crate::edge::Build;
 use crate::edge::kind::Edge;
 use crate::process;
@@ -67,7 +66,7 @@ pub(crate) struct DemoArgs {
 }
 
 /// Whether every part has happened.
-pub(super) fn run(workspace: &Workspace, arguments: &DemoArgs) -> anyhow::Result<bool> {
+pub(crate) fn run(workspace: &Workspace, arguments: &DemoArgs) -> anyhow::Result<bool> {
     dev_build::compile(workspace)?;
     let progress = Progress::shown();
     let build = |edge: Edge| progress.during("build", "the edge", |_| edge.build(workspace, Lints::Off));
@@ -89,13 +88,13 @@ pub(super) fn run(workspace: &Workspace, arguments: &DemoArgs) -> anyhow::Result
 }
 
 /// The journey as a test, through an edge or else through the functions. It has a deployment of its own, as `aws demo` has.
-pub(super) fn test(workspace: &Workspace, edge: Option<&Build>, report: &Report) {
+pub(crate) fn test(workspace: &Workspace, edge: Option<&Build>, report: &Report) {
     let host = edge.map_or("lambda", Build::name);
     report.check(&format!("aws demo, {host}"), || play(workspace, checkout::Build::Dev, edge, host));
 }
 
 /// The journey on the functions as they are shipped.
-pub(super) fn test_shipped(workspace: &Workspace, report: &Report) {
+pub(crate) fn test_shipped(workspace: &Workspace, report: &Report) {
     report.check("aws demo, shipped zips", || {
         anyhow::ensure!(workspace.is_full, Skipped(IN_FULL.to_owned()));
         play(workspace, checkout::Build::Shipped, None, "shipped")

@@ -8,7 +8,6 @@ use std::time::Duration;
 use anyhow::Context;
 use fs_err as fs;
 
-use super::files::Files;
 use crate::process;
 use crate::tools::cache;
 use crate::tools::environment::Environment;
@@ -17,8 +16,6 @@ use crate::tools::environment::Environment;
 const REQUIREMENTS: &str = include_str!("../../../crates/score/onnxruntime.txt");
 /// The Python that the wheel is for; the library in it does not depend on that.
 const WHEEL_PYTHON: &str = "3.12";
-/// Where `sn17` looks first, seen from the folder above its own.
-const PLACE: &str = "lib/sn17";
 const FETCH_LIMIT: Duration = Duration::from_secs(900);
 
 /// Its files on this machine.
@@ -27,17 +24,6 @@ pub(crate) struct Runtime {
     pub(crate) library: PathBuf,
     /// The licences, with the names that they are shipped under.
     pub(crate) notices: [(&'static str, PathBuf); 2],
-}
-
-/// Adds the library and its licences.
-pub(super) fn add(files: &mut Files) -> anyhow::Result<()> {
-    let Runtime { library, notices } = fetch(None)?;
-    let name = library.file_name().unwrap_or_default().to_string_lossy();
-    files.add(&format!("{PLACE}/{name}"), fs::read(&library)?);
-    for (name, file) in notices {
-        files.add(&format!("{PLACE}/{name}"), fs::read(file)?);
-    }
-    Ok(())
 }
 
 /// The one for this machine, or for a platform as pip names it.
@@ -90,15 +76,4 @@ fn library_in(folder: &Path) -> anyhow::Result<PathBuf> {
         name.starts_with("libonnxruntime.")
     });
     library.with_context(|| format!("{} has no libonnxruntime", folder.display()))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn it_is_the_place_that_the_program_knows() {
-        let source = include_str!("../../../crates/score/src/runtime.rs");
-        assert!(source.contains(&format!(".join(\"{PLACE}\")")));
-    }
 }

@@ -14,17 +14,14 @@ use sn17_deploy::account::{self, Account, Variables};
 use sn17_deploy::stack::Stack;
 use sn17_deploy::target::STACK;
 
-use super::deployment::{ARTIFACTS, Outputs};
-use super::local::Local;
+use crate::aws::deployment::{ARTIFACTS, Outputs};
+use crate::aws::local::{Local, NEW_ACCOUNT};
 use crate::process;
 use crate::process::Finished;
 use crate::report::{IN_FULL, Report, Skipped};
 use crate::workspace::Workspace;
 
 const RUN_LIMIT: Duration = Duration::from_secs(1800);
-/// The engine as a new account of AWS.
-pub(super) const NEW_ACCOUNT: [(&str, &str); 2] =
-    [("LAMBDA_ACCOUNT_CONCURRENCY", "10"), ("LAMBDA_ACCOUNT_MEMORY_MB", "3008")];
 /// All that SAM's parser of parameters stumbles over.
 const WORDS: &str = r#"'two words',it's,"quoted",back\ slash\",a=b Shards=9,größe\"#;
 const POLICY: &str = r#"{"miners": {"cooldown_secs": 77, "throttle_secs": 7}}"#;
@@ -38,7 +35,7 @@ struct Operator<'a> {
 }
 
 /// All of them, with a deployment of their own.
-pub(super) fn run_alone(workspace: &Workspace, report: &Report) {
+pub(crate) fn run_alone(workspace: &Workspace, report: &Report) {
     let local = Local::named(workspace, "aws-update");
     if let Some(outputs) = report.check("aws", || local.up(workspace)) {
         update(workspace, &outputs, report);
