@@ -11,27 +11,57 @@ permissions:
 
 jobs:
   linux:
+    name: ${{ matrix.job }}
+    strategy:
+      fail-fast: false
+      matrix:
+        job:
+          - product
+          - lint
+          - aws
+          - edges-compile
+          - edges
+          - images
+          - long
+          - clients
+          - tools
+          - manual
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 90
     # The tests unpack Debian's packages, and mount file systems to build images.
     container:
       image: rust:1.95-bookworm
       options: --privileged --init
       volumes: ["/usr/local/lib/android:/unused"]
     steps:
-      - name: Free the 30 GB of disk that a run needs
+      - name: Free the disk that a build needs
         run: find /unused -mindepth 1 -delete
-      - run: apt-get update && apt-get install --yes python3-pip python3-venv
+      - run: apt-get update && apt-get install --yes python3-pip python3-venv zstd
       - uses: actions/setup-node@v5
         with:
           node-version: 20
       - uses: actions/checkout@v5
-      - run: .ci/run
+      - name: Cache others' compiled crates
+        uses: Swatinem/rust-cache@v2
+        with:
+          key: ${{ matrix.job }}
+          # Every branch can read main's cache, and caches of their own would push it out.
+          save-if: ${{ github.ref == 'refs/heads/main' }}
+      - name: Cache the edges' tools, which take minutes to compile
+        if: matrix.job == 'edges'
+        uses: actions/cache@v4
+        with:
+          path: ~/.cache/sn17
+          key: edge-tools-${{ hashFiles('xtask/src/edge/*.rs', 'edge/worker/package-lock.json') }}
+      - run: .ci/run ${{ matrix.job }}
 
   macos:
     runs-on: macos-15
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
-      - run: cargo run --profile quick -- demo
-      - run: cargo xtask test
+      - uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.ref == 'refs/heads/main' }}
+      - run: cargo run -- demo
+      - run: cargo test

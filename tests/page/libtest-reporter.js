@@ -1,4 +1,4 @@
-// Reports in the form of a Rust test program, which `cargo xtask test` reads.
+// Reports in the form of a Rust test program, which xtask reads.
 
 /** @param {AsyncIterable<import("node:test/reporters").TestEvent>} events */
 export default async function* report(events) {

@@ -1,6 +1,6 @@
 """Whether `/v1` keeps to its own description: schemathesis reads /openapi.json, makes up requests, and checks the answers.
 
-Environment: `SN17_BIN`, the sn17 program. Run by `cargo xtask test`.
+Environment: `SN17_BIN`, the sn17 program. Run by `.ci/run clients`.
 """
 
 import json

@@ -1,6 +1,6 @@
 """Clients that nobody here wrote, over HTTP/3: aioquic, which the original's validators use, and curl's library.
 
-Environment: `SN17_BIN`, the sn17 program. Run by `cargo xtask test`.
+Environment: `SN17_BIN`, the sn17 program. Run by `.ci/run clients`.
 """
 
 import asyncio

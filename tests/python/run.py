@@ -3,7 +3,7 @@
 Environment: `SN17_BIN`, the sn17 program, or `SN17_AWS_OUTPUTS`, the description of deployed functions, and
 `SN17_SCRIPTED_WORKER`, the program that settles what is handed in there, with `SN17_REDIRECTOR`, the sn17 program again,
 where miners are to be redirected to them; `SN17_FIXTURES`, the folder of sample files (optional: what needs it is reported
-as ignored). Run by `cargo xtask test`, once for each version of the SDK.
+as ignored). Run by `.ci/run clients`, once for each version of the SDK.
 """
 
 import os

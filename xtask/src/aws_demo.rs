@@ -31,7 +31,6 @@ use crate::edge::kind::Edge;
 use crate::process;
 use crate::report::Report;
 use crate::report::{IN_FULL, Skipped};
-use crate::test::build::Lints;
 use crate::tools::debian;
 use crate::workspace::Workspace;
 
@@ -69,7 +68,7 @@ pub(crate) struct DemoArgs {
 pub(crate) fn run(workspace: &Workspace, arguments: &DemoArgs) -> anyhow::Result<bool> {
     dev_build::compile(workspace)?;
     let progress = Progress::shown();
-    let build = |edge: Edge| progress.during("build", "the edge", |_| edge.build(workspace, Lints::Off));
+    let build = |edge: Edge| progress.during("build", "the edge", |_| edge.build(workspace));
     let build = arguments.edge.map(build).transpose()?;
     // The engines have process groups of their own, which no Ctrl+C reaches.
     let is_stopped = Arc::new(AtomicBool::new(false));

@@ -15,7 +15,6 @@ use walkdir::WalkDir;
 use crate::aws::checkout::{Build, Checkout};
 use crate::edge::kind::Edge;
 use crate::process;
-use crate::test::build::Lints;
 use crate::tools::onnx_runtime::{self, Runtime};
 use crate::workspace::Workspace;
 use files::Files;
@@ -92,7 +91,7 @@ fn add_deployment(checkout: Checkout<'_>, out: &Path, files: &mut Files) -> anyh
     if checkout.build == Build::Shipped {
         [Edge::Worker, Edge::Spin]
             .into_iter()
-            .try_for_each(|edge| edge.build(checkout.workspace, Lints::Off).map(drop))?;
+            .try_for_each(|edge| edge.build(checkout.workspace).map(drop))?;
     }
     let root = tempfile::tempdir_in(out)?;
     checkout.write_release(root.path(), Progress::shown())?;
@@ -138,6 +137,8 @@ pub(crate) fn strip(program: &Path, stripped: &Path) -> anyhow::Result<()> {
 /// Builds the programs as they are released; the folder that then holds them.
 fn built(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     let mut build = workspace.cargo(&["build", "--release", "--locked"]);
+    // Without `as-tested`, which only spares a newcomer a second build.
+    build.arg("--no-default-features");
     build.args(PROGRAMS.iter().flat_map(|(package, program)| ["--package", package, "--bin", program]));
     let status = build.status().context("cannot run cargo")?;
     anyhow::ensure!(status.success(), "the programs do not build");

@@ -1,13 +1,11 @@
 //! The edges on this machine: built as they are shipped, and run in the real runtimes over the deployment that
 //! `cargo xtask aws up` makes.
 
-mod clippy;
 pub(crate) mod kind;
 mod spin;
 mod worker;
 
 use std::path::{Path, PathBuf};
-use std::sync::mpsc::{self, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -17,12 +15,9 @@ use sn17_aws_emulator::background::Background;
 
 use crate::aws::deployment::Outputs;
 use crate::aws::local::Local;
-use crate::test::build::Lints;
-use crate::test::suites::Host;
 use crate::workspace::Workspace;
 use kind::Edge;
 
-pub(crate) use clippy::compile;
 pub(crate) use spin::runtime as wasmtime;
 
 const LOG_LINES: usize = 20;
@@ -63,26 +58,18 @@ pub(crate) fn chosen(edges: &[Edge]) -> Vec<Edge> {
 /// What came of building an edge, and how long it took.
 pub(crate) type Built = (Edge, anyhow::Result<Build>, Duration);
 
-/// Builds edges at the same time and hands each over as soon as it is there: each ends with a long step that takes one
-/// core, and has a profile, and with it a folder, of its own.
-pub(crate) fn build(workspace: &Workspace, edges: &[Edge], lints: Lints, to: &Sender<Built>) {
-    thread::scope(|scope| {
-        for edge in chosen(edges) {
-            scope.spawn(move || {
-                let start = Instant::now();
-                // Whoever waits for them ends early only by a fault of its own, which it tells.
-                let _ = to.send((edge, edge.build(workspace, lints), start.elapsed()));
-            });
-        }
-    });
-}
-
-/// As [`build`], for those who need them together.
+/// Builds edges at the same time: each ends with a long step that takes one core, and has a profile, and with it a folder,
+/// of its own.
 pub(crate) fn build_all(workspace: &Workspace, edges: &[Edge]) -> Vec<Built> {
-    let (to, built) = mpsc::channel();
-    build(workspace, edges, Lints::Off, &to);
-    drop(to);
-    built.into_iter().collect()
+    let timed_build = |edge: Edge| {
+        let start = Instant::now();
+        (edge, edge.build(workspace), start.elapsed())
+    };
+    thread::scope(|scope| {
+        let builds: Vec<_> =
+            chosen(edges).into_iter().map(|edge| scope.spawn(move || timed_build(edge))).collect();
+        builds.into_iter().map(|build| build.join().expect("it returns its errors")).collect()
+    })
 }
 
 impl Edge {
@@ -93,32 +80,25 @@ impl Edge {
         }
     }
 
-    const fn package(self) -> &'static str {
+    pub(crate) const fn package(self) -> &'static str {
         match self {
             Self::Worker => worker::PACKAGE,
             Self::Spin => spin::PACKAGE,
         }
     }
 
-    const fn target(self) -> &'static str {
+    pub(crate) const fn target(self) -> &'static str {
         match self {
             Self::Worker => worker::TARGET,
             Self::Spin => spin::TARGET,
         }
     }
 
-    pub(crate) const fn host(self) -> Host {
-        match self {
-            Self::Worker => Host::Worker,
-            Self::Spin => Host::Spin,
-        }
-    }
-
     /// Builds it as it is shipped.
-    pub(crate) fn build(self, workspace: &Workspace, lints: Lints) -> anyhow::Result<Build> {
+    pub(crate) fn build(self, workspace: &Workspace) -> anyhow::Result<Build> {
         let runtime = match self {
-            Self::Worker => Runtime::Worker(worker::build(workspace, lints)?),
-            Self::Spin => Runtime::Spin(spin::build(workspace, lints)?),
+            Self::Worker => Runtime::Worker(worker::build(workspace)?),
+            Self::Spin => Runtime::Spin(spin::build(workspace)?),
         };
         Ok(Build { edge: self, runtime })
     }
@@ -151,11 +131,11 @@ impl Edge {
 
     pub(crate) fn advice(self, local: &Local, outputs: &Outputs) -> String {
         format!(
-            "{:<6} is at {}; tests against it: SN17_AWS_OUTPUTS={} cargo test -p sn17-tests --features hosts {}",
+            "{:<6} is at {}; tests against it: SN17_AWS_OUTPUTS={} cargo test -p sn17-tests --features hosts ::{}:: -- --ignored",
             self.name(),
             outputs.url,
             self.outputs_file(local).display(),
-            self.host().filter()
+            self.name()
         )
     }
 }

@@ -5,6 +5,7 @@
 mod aws;
 mod aws_demo;
 mod book;
+mod ci;
 mod commands;
 mod dist;
 mod edge;
@@ -25,8 +26,8 @@ use std::process::ExitCode;
 use clap::{Parser, Subcommand};
 use sn17_installer::process;
 
+use crate::ci::Job;
 use crate::report::Report;
-use crate::test::Tier;
 use crate::workspace::Workspace;
 
 #[derive(Debug, Parser)]
@@ -38,7 +39,7 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Tests `sn17` and its crates; ends with a line `N passed, N failed, N skipped`.
+    /// Runs `cargo test`, or the tests that it leaves out; ends with a line `N passed, N failed, N skipped`.
     ///
     /// Writes target/report/tests.json.
     Test {
@@ -48,14 +49,17 @@ enum Command {
         /// Run all of --hosts, in its full size; `SN17_FULL=1` does the same.
         #[arg(long)]
         full: bool,
-        /// Test these alone: packages by the names of their folders, `serve`, `miners`, `page`, `clients`, `season`,
-        /// `hosts`, `images` or `readme`.
+        /// Test these alone: packages by the names of their folders, `serve`, `miners`, `page`, `clients`,
+        /// `generators`, `season`, `hosts`, `images` or `readme`.
         names: Vec<String>,
     },
-    /// Runs the formatter, the dependency rule, clippy, and the checks of the manual, licences and advisories.
+    /// Runs the formatter, the dependency rule, clippy, and the checks of the manual, templates, licences and advisories.
     Lint,
-    /// Does all that a change must pass: `lint`, `test --hosts` and the commands of the README and of other pages.
-    Ci,
+    /// Runs jobs of CI, as `.ci/run` does.
+    Ci {
+        /// Without one, those that every change must pass: product, lint, aws and edges-compile.
+        jobs: Vec<Job>,
+    },
     /// Measures in a release build; prints a table and writes target/report/bench.json.
     Bench {
         /// Measure what the budgets speak of where that takes minutes.
@@ -99,7 +103,7 @@ enum Command {
     },
     /// Makes the README's pictures in docs/pictures again, from the demo.
     Pictures {
-        /// An `sn17` that is already built; without it, the profile `quick` is built.
+        /// An `sn17` that is already built; without it, the demo's is built.
         #[arg(long, value_name = "PATH")]
         program: Option<PathBuf>,
     },
@@ -132,9 +136,6 @@ enum Command {
 }
 
 fn main() -> ExitCode {
-    if let Some(compiled) = edge::compile(std::env::args_os().skip(1)) {
-        return compiled;
-    }
     match run(Arguments::parse().command) {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
@@ -151,9 +152,18 @@ fn run(command: Command) -> anyhow::Result<bool> {
     match command {
         Command::Test { hosts: false, names, .. } if !names.is_empty() => test::test_only(&workspace, &names),
         Command::Test { hosts: false, .. } if !workspace.is_full => test::test_product(&workspace),
-        Command::Test { .. } => test::test(&workspace, Tier::Hosts),
-        Command::Lint => lint::lint(&workspace),
-        Command::Ci => test::test(&workspace, Tier::Everything),
+        Command::Test { .. } => {
+            let report = Report::default();
+            ci::run_jobs(&workspace, &ci::TESTS, &report);
+            report.close(&workspace)
+        }
+        Command::Lint => {
+            let report = Report::default();
+            lint::run(&workspace, &report);
+            report.close(&workspace)
+        }
+        Command::Ci { jobs } if jobs.is_empty() => ci::run(&workspace, &ci::FOR_EVERY_CHANGE),
+        Command::Ci { jobs } => ci::run(&workspace, &jobs),
         Command::Bench { full, strict, names } => hand_over::bench(&workspace, full, strict, &names),
         Command::Fuzz { secs, names } => fuzz::run(&workspace, secs, &names),
         Command::Season { full } => hand_over::season(&workspace, full),

@@ -42,7 +42,7 @@ pub(crate) fn run(workspace: &Workspace, program: Option<&Path>) -> anyhow::Resu
 }
 
 fn build(workspace: &Workspace) -> anyhow::Result<PathBuf> {
-    let status = workspace.cargo(&["build", "--profile", "quick"]).status().context("cannot run cargo")?;
+    let status = workspace.cargo(&["build"]).status().context("cannot run cargo")?;
     anyhow::ensure!(status.success(), "`sn17` cannot be built");
-    Ok(workspace.target.join("quick/sn17"))
+    Ok(workspace.program("sn17"))
 }

@@ -16,6 +16,8 @@ pub(crate) struct Workspace {
     pub(crate) target: PathBuf,
     /// Our own packages.
     pub(crate) packages: Vec<Package>,
+    /// The ids of those that cargo builds where none is named.
+    pub(crate) default_members: Vec<String>,
     /// Whether everything is to be done, and in its full size.
     pub(crate) is_full: bool,
 }
@@ -26,18 +28,10 @@ const FULL: &str = "SN17_FULL";
 /// One of our own packages.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Package {
+    id: String,
     pub(crate) name: String,
     pub(crate) manifest_path: PathBuf,
     pub(crate) dependencies: Vec<Dependency>,
-    pub(crate) targets: Vec<Target>,
-}
-
-/// A library, a program or a test.
-#[derive(Debug, Deserialize)]
-pub(crate) struct Target {
-    pub(crate) name: String,
-    /// `lib`, `bin`, `test` and the like.
-    pub(crate) kind: Vec<String>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -54,6 +48,7 @@ impl Workspace {
             workspace_root: PathBuf,
             target_directory: PathBuf,
             packages: Vec<Package>,
+            workspace_default_members: Vec<String>,
         }
         let output = Command::new(cargo())
             .args(["metadata", "--format-version", "1", "--no-deps"])
@@ -68,6 +63,7 @@ impl Workspace {
             root: metadata.workspace_root,
             target: metadata.target_directory,
             packages: metadata.packages,
+            default_members: metadata.workspace_default_members,
             is_full: is_full || env::var_os(FULL).is_some(),
         })
     }
@@ -76,13 +72,9 @@ impl Workspace {
         self.packages.iter().any(|candidate| candidate.name == package)
     }
 
-    /// The programs of the package in this folder, by their names.
-    pub(crate) fn programs_in(&self, folder: &Path) -> impl Iterator<Item = &str> {
-        let package = self.packages.iter().find(|package| package.manifest_path.parent() == Some(folder));
-        let targets = package.into_iter().flat_map(|package| &package.targets);
-        targets
-            .filter(|target| target.kind.iter().any(|kind| kind == "bin"))
-            .map(|target| target.name.as_str())
+    /// Whether plain `cargo test` tests it.
+    pub(crate) fn is_default(&self, package: &Package) -> bool {
+        self.default_members.contains(&package.id)
     }
 
     pub(crate) fn in_folder(&self, name: &str) -> Option<&str> {

@@ -56,13 +56,7 @@ impl<'a> Checkout<'a> {
         let sn17 = if self.build == Build::Dev {
             self.sn17(progress)?
         } else {
-            build::compile(&mut workspace.cargo(&[
-                "build",
-                "--profile",
-                "quick",
-                "--package",
-                "sn17-aws-cli",
-            ]))?;
+            build::compile(&mut workspace.cargo(&["build", "--package", "sn17-aws-cli"]))?;
             Self { build: Build::Done, ..self }.sn17(progress)?
         };
         if command == "restore" {
@@ -107,8 +101,8 @@ impl Source for Checkout<'_> {
         }
         progress.say("build", "sn17");
         // The README's own build, which an operator is likely to have.
-        build::compile(&mut workspace.cargo(&["build", "--profile", "quick", "--package", "sn17-cli"]))?;
-        Ok(Sn17 { program: workspace.target.join("quick/sn17") })
+        build::compile(&mut workspace.cargo(&["build", "--package", "sn17-cli"]))?;
+        Ok(Sn17 { program: workspace.program("sn17") })
     }
 
     fn redirector(&self, progress: Progress) -> anyhow::Result<PathBuf> {

@@ -22,9 +22,11 @@ const PACK_LIMIT: Duration = Duration::from_secs(900);
 
 /// Builds the functions, the scorer and the operator's programs. The tests' build has made them already.
 pub(crate) fn compile(workspace: &Workspace) -> anyhow::Result<()> {
+    // By itself, as the README's first command builds it: with the others it would get other features, and be compiled again.
+    build::compile(&mut workspace.cargo(&["build", "--package", "sn17-cli"]))?;
     let mut cargo = workspace.cargo(&["build", "--bins", "--package", "sn17-functions"]);
     cargo.args(["--package", "sn17-aws-cli", "--package", "sn17-redirector"]);
-    build::compile(cargo.args(["--package", "sn17-gpu-workers", "--package", "sn17-cli"]))
+    build::compile(cargo.args(["--package", "sn17-gpu-workers"]))
 }
 
 /// Fills a folder with the template and all that it names, from what was built last; the template.

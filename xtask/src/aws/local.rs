@@ -138,7 +138,7 @@ impl Local {
             );
         }
         format!(
-            "the network is at {}; tests against it: SN17_AWS_OUTPUTS={} cargo test -p sn17-tests --features hosts ::lambda::",
+            "the network is at {}; tests against it: SN17_AWS_OUTPUTS={} cargo test -p sn17-tests --features hosts ::lambda:: -- --ignored",
             outputs.url,
             self.outputs_file().display()
         )

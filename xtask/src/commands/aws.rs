@@ -13,7 +13,6 @@ use crate::aws::{build, dev_build, functions, up};
 use crate::aws_demo;
 use crate::report::Report;
 use crate::test;
-use crate::test::build::{Packages, Programs};
 use crate::workspace::Workspace;
 
 /// What to do with the deployment.
@@ -123,8 +122,7 @@ pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool
         }
         Action::Test { deploy: false } => {
             let report = Report::default();
-            let programs = Programs::of(workspace, Packages::All, &report);
-            test::deployed::run_alone(workspace, &programs, &report);
+            test::test_hosts(workspace, &report);
             report.close(workspace)
         }
         Action::Demo(arguments) => aws_demo::run(workspace, arguments),

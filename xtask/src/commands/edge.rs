@@ -89,7 +89,7 @@ pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool
                 "the tests score by themselves: run `cargo xtask aws up --for-tests`"
             );
             let report = Report::default();
-            let programs = Programs::of(workspace, Packages::All, &report);
+            let programs = Programs::build(workspace, Packages::Aws, &report);
             for built in build_all(workspace, edges) {
                 if let Some(build) = test::edges::judge(built, &report) {
                     test::edges::test(workspace, &local, &outputs, &build, &programs, &report);

@@ -12,10 +12,9 @@ use fs_err::{self as fs, File};
 use sn17_aws_emulator::background::Background;
 use sn17_aws_emulator::engine::free_address;
 
-use super::{Size, clippy};
+use super::Size;
 use crate::aws::deployment::Outputs;
 use crate::process::BESIDE_LIMIT;
-use crate::test::build::Lints;
 use crate::tools::environment::Environment;
 use crate::tools::rustup;
 use crate::workspace::Workspace;
@@ -56,16 +55,12 @@ pub(super) struct Built {
 }
 
 /// Builds the component as it is shipped, and compiles it for this machine.
-pub(super) fn build(workspace: &Workspace, lints: Lints) -> anyhow::Result<Built> {
+pub(super) fn build(workspace: &Workspace) -> anyhow::Result<Built> {
     rustup::add_target(TARGET)?;
     let programs = WASMTIME.programs()?;
     let wasmtime = wasmtime(&programs)?;
     let arguments = ["build", "--quiet", "--package", PACKAGE, "--target", TARGET, "--profile", PROFILE];
-    let mut command = workspace.cargo(&arguments);
-    if lints == Lints::On {
-        clippy::take_part(&mut command)?;
-    }
-    run(&mut command)?;
+    run(&mut workspace.cargo(&arguments))?;
     let folder = workspace.target.join(TARGET).join(PROFILE);
     let component = folder.join(format!("{}.wasm", PACKAGE.replace('-', "_")));
     let tools = programs.join("wasm-tools");

@@ -9,10 +9,9 @@ use serde_json::{Value, json};
 use sn17_aws_emulator::background::Background;
 use sn17_aws_emulator::engine::free_address;
 
-use super::{Size, clippy};
+use super::Size;
 use crate::aws::deployment::Outputs;
 use crate::process::BESIDE_LIMIT;
-use crate::test::build::Lints;
 use crate::tools::{cache, rustup};
 use crate::workspace::Workspace;
 use crate::{process, tools};
@@ -37,15 +36,12 @@ pub(super) struct Built {
 }
 
 /// Builds the bundle as it is shipped.
-pub(super) fn build(workspace: &Workspace, lints: Lints) -> anyhow::Result<Built> {
+pub(super) fn build(workspace: &Workspace) -> anyhow::Result<Built> {
     rustup::add_target(TARGET)?;
     let tools = Tools::prepare(workspace)?;
     // A deployment that stops before the upload: it runs the build of wrangler.toml and measures what would be sent.
     let mut command = tools.wrangler(workspace)?;
     command.args(["deploy", "--dry-run", "--env", "production", "--outdir"]).arg(tools.folder.join("upload"));
-    if lints == Lints::On {
-        clippy::take_part(&mut command)?;
-    }
     let said = process::succeed(&mut command, BESIDE_LIMIT)?;
     let size = size(&said).with_context(|| format!("wrangler tells no size:\n{}", said.trim()))?;
     Ok(Built { size, tools })

@@ -27,8 +27,25 @@ pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
         }
         let fault = |circle| format!("{}: these modules import each other: {circle}", package.name);
         faults.extend(circles(&sources).into_iter().map(fault));
+        // Its commands share much, and two folders can import each other while no two files do.
+        if package.name == "xtask" {
+            faults.extend(circles(&by_top_module(&sources)).into_iter().map(fault));
+        }
     }
     Ok(faults)
+}
+
+/// The sources as if each module of the crate's root were one file, with the imports of all files below it.
+fn by_top_module(sources: &BTreeMap<Module, String>) -> BTreeMap<Module, String> {
+    let mut joined: BTreeMap<Module, String> = BTreeMap::new();
+    for (module, source) in sources {
+        let top_module = module.iter().take(1).cloned().collect();
+        let text = joined.entry(top_module).or_default();
+        for path in imports(source) {
+            *text += &format!("\nuse crate::{};", resolved(module, &path).join("::"));
+        }
+    }
+    joined
 }
 
 fn module_of(file: &Path) -> Module {
@@ -122,6 +139,20 @@ mod tests {
             ("c.rs", "use crate::b::Some;"),
         ];
         assert_eq!(found(&files), ["a, a::inner, b"]);
+    }
+
+    #[test]
+    fn two_folders_that_import_each_other_make_a_circle() {
+        let files = [
+            ("a/one.rs", "\nuse crate::b::two::Thing;"),
+            ("a/two.rs", ""),
+            ("b/one.rs", "\nuse super::super::a::two::Thing;"),
+            ("b/two.rs", ""),
+        ];
+        let sources =
+            files.iter().map(|(file, text)| (module_of(Path::new(file)), (*text).to_owned())).collect();
+        assert_eq!(circles(&sources), BTreeSet::new());
+        assert_eq!(circles(&by_top_module(&sources)), BTreeSet::from(["a, b".to_owned()]));
     }
 
     #[test]

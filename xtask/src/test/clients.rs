@@ -6,9 +6,7 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 
-use crate::process;
 use crate::report::Report;
-use crate::test::build::BUILD_LIMIT;
 use crate::test::{libtest, page};
 use crate::tools::environment::Environment;
 use crate::tools::{self, debian};
@@ -68,14 +66,6 @@ const TOOLS: [Tool; 2] = [
         path: "usr/lib/jvm/default-java/bin/java",
     },
 ];
-
-/// Builds `sn17`, which is all that these tests need of the workspace, and runs them.
-pub(crate) fn build_and_run(workspace: &Workspace, report: &Report) {
-    let mut build = workspace.cargo(&["build", "--quiet", "--package", "sn17-cli"]);
-    if report.check("build of sn17", || process::succeed(&mut build, BUILD_LIMIT)).is_some() {
-        run(workspace, report);
-    }
-}
 
 /// Checks the tests' scripts and runs them against the program `sn17`. A test whose tool cannot be had skips itself.
 pub(crate) fn run(workspace: &Workspace, report: &Report) {

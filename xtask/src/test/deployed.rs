@@ -1,75 +1,38 @@
-//! The stage of the tests that runs against deployed networks.
+//! Tests the functions, their adapters and the commands that deploy and operate them, on the emulator.
 
-use std::sync::mpsc::{self, Sender};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use fs_err as fs;
 use sn17_aws_emulator::engine;
 use sn17_aws_emulator::engine::MINISTACK;
 use sn17_deploy::progress::Progress;
 
-use super::images::Images;
-use super::{deploy, edges, on_demand};
+use super::{deploy, on_demand};
 use crate::aws::build;
 use crate::aws::checkout::Checkout;
 use crate::aws::deployment::{Outputs, State};
 use crate::aws::local::Local;
 use crate::aws_demo;
-use crate::edge::{Build, Built};
-use crate::report::{Report, Test, TestResult};
+use crate::report::{NATIVE, Report, Test, TestResult};
 use crate::test::build::Programs;
-use crate::test::suites::{ADAPTERS, BLACK_BOX, Host, OPERATING};
+use crate::test::suites::{ADAPTERS, BLACK_BOX, Host, OPERATING, TEMPLATE_FILTERS};
 use crate::test::{black_box, libtest};
 use crate::tools::environment;
 use crate::workspace::Workspace;
-use crate::{edge, process};
 
 const SUITE: &str = "aws";
 /// What the engines stand for.
 const HOST: &str = "ministack";
 /// Those at once: they wait for the engine more than they compute.
 const ADAPTERS_THREADS: &str = "16";
-/// The longest that SQS waits for a message: for so long the engine may still give one to a worker that has ended.
-const LONG_POLL_MAX: Duration = Duration::from_secs(20);
 const RUN_LIMIT: Duration = Duration::from_secs(1800);
 
-/// Builds the edges and tests the network on every host that is deployed, beside nothing else.
-pub(crate) fn run_alone(workspace: &Workspace, programs: &Programs, report: &Report) {
-    run(workspace, programs, edge::build_all(workspace, &[]), || (), report);
-}
-
-/// Builds the container images and runs them beside a deployment of their own.
-pub(crate) fn images_alone(workspace: &Workspace, programs: &Programs, report: &Report) {
-    let Some(images) = Images::build(workspace, report) else { return };
-    let local = Local::named(workspace, "aws-images");
-    if report.check("aws", || local.up(workspace)).is_some() {
-        images.test(workspace, &local.outputs_file(), programs, report);
-        report.check("aws down", || local.down());
-    }
-}
-
-/// Tests the network on every host that is deployed: one edge after the other, and beside them, once `wait` has
-/// returned, the functions and the adapters, which all of them use. The demo follows on each host.
-///
-/// The functions and the edges have a deployment each, so that their tests, which mostly wait, can go on side by side. All
-/// three at once would keep each other waiting for longer than a miner does.
-pub(crate) fn run(
-    workspace: &Workspace,
-    programs: &Programs,
-    edges: impl IntoIterator<Item = Built> + Send,
-    wait: impl FnOnce(),
-    report: &Report,
-) {
-    // Waits for both: what is deployed is there when they are ready.
-    programs.suite(BLACK_BOX);
-    programs.suite(ADAPTERS);
-    let (to_demo, tested) = mpsc::channel();
+/// Tests all that is deployed. The parts mostly wait for their emulators, so they go on side by side, each with its own.
+pub(crate) fn run(workspace: &Workspace, programs: &Programs, report: &Report) {
     thread::scope(|scope| {
-        let images = process::beside(scope, || Images::build(workspace, report));
-        scope.spawn(move || test_edges(workspace, programs, edges, &to_demo, report));
-        wait();
         scope.spawn(|| {
+            test_packages(workspace, programs, report);
             test_adapters(workspace, programs, report);
             test_in_python(workspace, "transform of the templates", "transform.py", report);
             // The other tests rely on the engine holding functions to these.
@@ -77,31 +40,33 @@ pub(crate) fn run(
             deploy::new_account(workspace, report);
             test_operating(workspace, programs, report);
         });
-        test_functions(workspace, programs, || images.join().expect("it reports its errors"), report);
+        test_functions(workspace, programs, report);
         aws_demo::test(workspace, None, report);
-        let edges: Vec<Build> =
-            tested.into_iter().inspect(|edge| aws_demo::test(workspace, Some(edge), report)).collect();
-        on_demand::test(workspace, &edges, report);
+        on_demand::test_functions(workspace, report);
         aws_demo::test_shipped(workspace, report);
     });
 }
 
-/// The container images run when the other tests' workers have ended; `images` waits for their build.
-fn test_functions(
-    workspace: &Workspace,
-    programs: &Programs,
-    images: impl FnOnce() -> Option<Images>,
-    report: &Report,
-) {
+/// The tests that need no emulator.
+fn test_packages(workspace: &Workspace, programs: &Programs, report: &Report) {
+    for program in programs.each() {
+        match program.suite.as_str() {
+            ADAPTERS | OPERATING => {}
+            BLACK_BOX => {
+                let mut command = program.command(workspace);
+                command.args(TEMPLATE_FILTERS);
+                libtest::run(report, "templates and manifests", NATIVE, RUN_LIMIT, || Ok(command));
+            }
+            _ => program.run(workspace, &[], report),
+        }
+    }
+}
+
+fn test_functions(workspace: &Workspace, programs: &Programs, report: &Report) {
     let local = Local::new(workspace);
     let Some(outputs) = report.check("aws", || local.up(workspace)) else { return };
     report.suite("aws deployment", || Ok(parts(&outputs)));
     black_box::run_deployed(workspace, Host::Lambda, &local.outputs_file(), programs, report);
-    let ended = Instant::now();
-    if let Some(images) = images() {
-        thread::sleep(LONG_POLL_MAX.saturating_sub(ended.elapsed()));
-        images.test(workspace, &local.outputs_file(), programs, report);
-    }
     deploy::update(workspace, &outputs, report);
     report.check("aws down", || local.down());
 }
@@ -155,34 +120,6 @@ fn test_in_python(workspace: &Workspace, suite: &str, script: &str, report: &Rep
         python.current_dir(&workspace.root);
         Ok(python)
     });
-}
-
-/// Tests one edge after the other, as soon as each is built, over one deployment.
-fn test_edges(
-    workspace: &Workspace,
-    programs: &Programs,
-    edges: impl IntoIterator<Item = Built>,
-    to_demo: &Sender<Build>,
-    report: &Report,
-) {
-    // It runs beside the browser and the tests of `sn17 serve`.
-    let local = Local::named(workspace, "aws-edges").with_own_session();
-    let mut deployed = None;
-    let mut last_end: Option<Instant> = None;
-    for build in edges.into_iter().filter_map(|built| edges::judge(built, report)) {
-        let deploy = || report.check("aws for the edges, deployment", || local.up(workspace));
-        let Some(outputs) = deployed.get_or_insert_with(deploy) else { continue };
-        if let Some(end) = last_end {
-            thread::sleep(LONG_POLL_MAX.saturating_sub(end.elapsed()));
-        }
-        edges::test(workspace, &local, outputs, &build, programs, report);
-        last_end = Some(Instant::now());
-        // Only now, since two Workers would share their files. An error means that the demo has reported a failure.
-        let _ = to_demo.send(build);
-    }
-    if deployed.flatten().is_some() {
-        report.check("aws for the edges, down", || local.down());
-    }
 }
 
 /// The deployment as tests: one that stands for every part that was created, and one for each other part.

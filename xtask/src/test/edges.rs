@@ -1,12 +1,41 @@
-//! The stages of the tests that are about an edge.
+//! Tests the edges in their runtimes, over an emulated deployment.
 
+use std::thread;
+use std::time::Duration;
+
+use super::on_demand;
+use super::suites::Host;
 use crate::aws::deployment::Outputs;
 use crate::aws::local::Local;
+use crate::aws_demo;
 use crate::edge::{Build, Built};
 use crate::report::Report;
 use crate::test::black_box;
 use crate::test::build::Programs;
 use crate::workspace::Workspace;
+
+/// The longest that SQS waits for a message: for so long the engine may still give one to a worker that has ended.
+const LONG_POLL_MAX: Duration = Duration::from_secs(20);
+
+/// Runs the black-box suite against one edge after the other, and then the demo and a network on demand through each.
+pub(crate) fn run(workspace: &Workspace, built: Vec<Built>, programs: &Programs, report: &Report) {
+    let edges: Vec<Build> = built.into_iter().filter_map(|built| judge(built, report)).collect();
+    // It may run beside the browser and the tests of `sn17 serve`.
+    let local = Local::named(workspace, "aws-edges").with_own_session();
+    if let Some(outputs) = report.check("aws for the edges, deployment", || local.up(workspace)) {
+        for (index, edge) in edges.iter().enumerate() {
+            if index > 0 {
+                thread::sleep(LONG_POLL_MAX);
+            }
+            test(workspace, &local, &outputs, edge, programs, report);
+        }
+        report.check("aws for the edges, down", || local.down());
+    }
+    for edge in &edges {
+        aws_demo::test(workspace, Some(edge), report);
+    }
+    on_demand::test_edges(workspace, &edges, report);
+}
 
 /// Reports what came of building an edge and holds its size against the budget; the edge, if it could be built.
 pub(crate) fn judge((edge, built, took): Built, report: &Report) -> Option<Build> {
@@ -36,7 +65,7 @@ pub(crate) fn test(
     if report.check(&format!("edge {name}, start"), || build.up(workspace, local, outputs)).is_none() {
         return;
     }
-    black_box::run_deployed(workspace, edge.host(), &edge.outputs_file(local), programs, report);
+    black_box::run_deployed(workspace, Host::of(edge), &edge.outputs_file(local), programs, report);
     report.check(&format!("edge {name}, end"), || {
         anyhow::ensure!(edge.down(local)?, "it ended by itself: {}", edge.last_words(local));
         Ok(())

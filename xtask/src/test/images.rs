@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use fs_err as fs;
 
+use crate::aws::local::Local;
 use crate::dist;
 use crate::report::Report;
 use crate::test::build::Programs;
@@ -22,9 +23,19 @@ const WORKERS: &str = "gpu-workers/Containerfile";
 const FRONT: &str = "infra/front/Containerfile";
 const RUN_LIMIT: Duration = Duration::from_secs(1800);
 
+/// Builds the images and runs them beside a deployment of their own.
+pub(crate) fn run(workspace: &Workspace, programs: &Programs, report: &Report) {
+    let Some(images) = Images::build(workspace, report) else { return };
+    let local = Local::named(workspace, "aws-images");
+    if report.check("aws for the images, deployment", || local.up(workspace)).is_some() {
+        images.test(workspace, &local.outputs_file(), programs, report);
+        report.check("aws for the images, down", || local.down());
+    }
+}
+
 /// The images that were built. They stay until the next build.
 #[derive(Debug)]
-pub(crate) struct Images {
+struct Images {
     buildah: Buildah,
     names: Vec<&'static str>,
 }
@@ -32,7 +43,7 @@ pub(crate) struct Images {
 impl Images {
     /// Builds them with the programs of the tests, which must be there; in the full size they compile their own. None
     /// where no image can be built.
-    pub(crate) fn build(workspace: &Workspace, report: &Report) -> Option<Self> {
+    fn build(workspace: &Workspace, report: &Report) -> Option<Self> {
         let folder = workspace.keep().join("images");
         let buildah = report.check("images, tools and bases", || {
             let mirror = bases::mirror()?;
@@ -73,7 +84,7 @@ impl Images {
     }
 
     /// Runs them beside the deployment that `outputs` describes, whose queues nobody else may take from meanwhile.
-    pub(crate) fn test(&self, workspace: &Workspace, outputs: &Path, programs: &Programs, report: &Report) {
+    fn test(&self, workspace: &Workspace, outputs: &Path, programs: &Programs, report: &Report) {
         let Some(program) = programs.suite(BLACK_BOX) else { return };
         let mut command = program.command(workspace);
         command.arg(IMAGES_FILTER).env("SN17_AWS_OUTPUTS", outputs);

@@ -1,7 +1,7 @@
-//! Reading of what libtest prints.
+//! Reads what libtest prints. The tests in Python and JavaScript print the same, so that one report counts them all.
 //!
-//! A test that cannot be tried here prints one line `skipped: REASON` and returns. Run with `--show-output`,
-//! libtest shows the output of passed tests too, so that such a test is told from one that passed.
+//! libtest cannot skip a test that has begun. One that lacks something fails with `cannot run here: REASON`, so that it
+//! never shows as passed, and is reported as skipped here.
 
 use std::collections::BTreeMap;
 use std::process::Command;
@@ -10,6 +10,8 @@ use std::time::Duration;
 use crate::process::{self, Finished};
 use crate::report::{NATIVE, Report, Test, TestResult};
 
+/// What the message of a test begins with that lacks something.
+const CANNOT_RUN: &str = "cannot run here: ";
 /// The name of the test that stands for a whole program.
 const PROGRAM: &str = "(program)";
 /// Modules that say what the tests in them run on: each test's own one, if it is one of these.
@@ -42,23 +44,23 @@ pub(super) fn read(suite: &str, host: &str, finished: &Finished) -> Vec<Test> {
     let stdout = &finished.stdout;
     let shown = shown_output(stdout);
     let mut tests = Vec::new();
+    let mut has_failed = false;
     for line in stdout.lines() {
         let (line, took) = without_time(line);
         let Some((name, result, reason)) = test_line(line) else {
             continue;
         };
         let output = shown.get(name);
-        let skip_reason =
-            output.and_then(|lines| lines.iter().find_map(|line| line.strip_prefix("skipped: ")));
-        let (result, reason) = match (result, skip_reason) {
-            (TestResult::Passed, Some(skip_reason)) => (TestResult::Skipped, Some(skip_reason.to_owned())),
-            (TestResult::Failed, _) => (result, output.map(|lines| lines.join("\n"))),
+        let lack = output.and_then(|lines| lines.iter().find_map(|line| line.strip_prefix(CANNOT_RUN)));
+        has_failed |= result == TestResult::Failed;
+        let (result, reason) = match (result, lack) {
+            (TestResult::Failed, Some(lack)) => (TestResult::Skipped, Some(lack.to_owned())),
+            (TestResult::Failed, None) => (result, output.map(|lines| lines.join("\n"))),
             (TestResult::Passed | TestResult::Skipped, _) => (result, reason),
         };
         let host = name.rsplit("::").nth(1).filter(|module| HOSTS.contains(module)).unwrap_or(host);
         tests.push(Test { suite: suite.into(), host: host.into(), name: name.into(), result, reason, took });
     }
-    let has_failed = tests.iter().any(|test| test.result == TestResult::Failed);
     let fault = if !finished.is_success && !has_failed {
         Some(format!("the program ended badly ({})", finished.ending))
     } else if summary(stdout).is_some_and(|total| total != tests.len()) {
@@ -150,18 +152,13 @@ test a::holds ... ok <0.250s>
 test a::does_not ... FAILED <0.001s>
 test a::panics - should panic ... ok
 test slow ... ignored, takes a minute
-test needs_files ... ok
-
-successes:
-
----- needs_files stdout ----
-skipped: SN17_FIXTURES is not set
-
-
-successes:
-    a::holds
+test needs_files ... FAILED
 
 failures:
+
+---- needs_files stdout ----
+thread 'needs_files' panicked at tests/it/fixtures.rs:11:9:
+cannot run here: SN17_FIXTURES is not set
 
 ---- a::does_not stdout ----
 assertion failed: 1 == 2
@@ -169,7 +166,7 @@ assertion failed: 1 == 2
 failures:
     a::does_not
 
-test result: FAILED. 3 passed; 1 failed; 1 ignored; 0 measured; 0 filtered out; finished in 0.00s
+test result: FAILED. 2 passed; 2 failed; 1 ignored; 0 measured; 0 filtered out; finished in 0.00s
 ";
 
     fn finished(stdout: &str, is_success: bool) -> Finished {
@@ -199,6 +196,13 @@ test result: FAILED. 3 passed; 1 failed; 1 ignored; 0 measured; 0 filtered out; 
         let tests = read("suite", "native", &finished(OUTPUT, false));
         let took: Vec<_> = tests.iter().map(|test| test.took.map(|took| took.as_millis())).collect();
         assert_eq!(took, [Some(250), Some(1), None, None, None]);
+    }
+
+    #[test]
+    fn a_program_that_fails_only_for_what_it_lacks_has_skipped() {
+        let stdout = "test a ... FAILED\n\n---- a stdout ----\ncannot run here: no root\n";
+        let tests = read("suite", "native", &finished(stdout, false));
+        assert_eq!(verdicts(&tests), [("a", TestResult::Skipped, Some("no root"))]);
     }
 
     #[test]

@@ -18,20 +18,29 @@ use crate::workspace::Workspace;
 const POLICY: &str = r#"{"on_demand":{"absent_secs":300,"reserve_secs":120}}"#;
 const COMMAND_LIMIT: Duration = Duration::from_secs(600);
 
-/// Through the functions, and then through each edge.
-pub(super) fn test(workspace: &Workspace, edges: &[Build], report: &Report) {
+pub(super) fn test_functions(workspace: &Workspace, report: &Report) {
+    with_deployment(workspace, report, |_, outputs| {
+        report.check("on demand, lambda", || visit(workspace, outputs));
+    });
+}
+
+pub(super) fn test_edges(workspace: &Workspace, edges: &[Build], report: &Report) {
+    with_deployment(workspace, report, |local, outputs| {
+        for edge in edges {
+            report.check(&format!("on demand, {}", edge.name()), || {
+                edge.serving(workspace, local, outputs, |served, _| visit(workspace, served))
+            });
+        }
+    });
+}
+
+fn with_deployment(workspace: &Workspace, report: &Report, test: impl FnOnce(&Local, &Outputs)) {
     let local = Local::named(workspace, "aws-on-demand");
     let setup = Setup { parameters: &[("Policy", POLICY)], ..Setup::FOR_TESTS };
-    let Some(outputs) = report.check("on demand, deployment", || local.deploy(workspace, setup)) else {
-        return;
-    };
-    report.check("on demand, lambda", || visit(workspace, &outputs));
-    for edge in edges {
-        report.check(&format!("on demand, {}", edge.name()), || {
-            edge.serving(workspace, &local, &outputs, |served, _| visit(workspace, served))
-        });
+    if let Some(outputs) = report.check("on demand, deployment", || local.deploy(workspace, setup)) {
+        test(&local, &outputs);
+        report.check("on demand, down", || local.down());
     }
-    report.check("on demand, down", || local.down());
 }
 
 fn visit(workspace: &Workspace, network: &Outputs) -> anyhow::Result<()> {

@@ -4,16 +4,19 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
 
+use super::libtest;
+use super::suites::{LANGUAGE_MODEL, LANGUAGE_MODEL_FILTER};
 use crate::hand_over::give_fixtures;
 use crate::report::{NATIVE, Report};
-use crate::test::libtest;
-use crate::test::suites::{
-    BLACK_BOX, Host, IMAGES_FILTER, LANGUAGE_MODEL, LANGUAGE_MODEL_FILTER, WITH_HOSTS,
-};
 use crate::workspace::Workspace;
 
-/// At the lowest priority, the five minutes of the models' tests can become half an hour.
+/// Beside other jobs, the five minutes of the models' tests can become half an hour.
 pub(super) const RUN_LIMIT: Duration = Duration::from_secs(3600);
+
+/// Has a program run all of its tests, also those that plain `cargo test` leaves out.
+const ALL_TESTS: &str = "--include-ignored";
+/// Has it run only those that plain `cargo test` leaves out.
+pub(super) const IGNORED_TESTS: &str = "--ignored";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Program {
@@ -22,64 +25,46 @@ pub(crate) struct Program {
     /// The package's folder, in which cargo would run it.
     pub(super) folder: PathBuf,
     pub(super) executable: PathBuf,
-    /// The programs that its tests run, by their names.
-    pub(super) driven: Vec<String>,
-}
-
-/// Runs the tests of one program that need neither a deployment nor a language model, with `variables` in their
-/// environment.
-pub(crate) fn run(
-    workspace: &Workspace,
-    program: &Program,
-    variables: &[(&'static str, PathBuf)],
-    report: &Report,
-) {
-    run_without(&[], workspace, program, variables, report);
-}
-
-/// The same without those that are left to `--hosts`.
-pub(super) fn run_quick(workspace: &Workspace, program: &Program, report: &Report) {
-    let left = WITH_HOSTS.iter().find(|(suite, _)| *suite == program.suite);
-    run_without(left.map_or(&[], |(_, filters)| filters), workspace, program, &[], report);
-}
-
-fn run_without(
-    filters: &[&str],
-    workspace: &Workspace,
-    program: &Program,
-    variables: &[(&'static str, PathBuf)],
-    report: &Report,
-) {
-    let mut command = program.command(workspace);
-    command.args(filters.iter().flat_map(|filter| ["--skip", filter]));
-    if program.suite == BLACK_BOX {
-        for host in Host::ALL {
-            command.args(["--skip", host.filter()]);
-        }
-        command.args(["--skip", IMAGES_FILTER]);
-    }
-    if program.suite == LANGUAGE_MODEL {
-        command.args(["--skip", LANGUAGE_MODEL_FILTER]);
-    }
-    command.envs(variables.iter().map(|(name, value)| (name, value)));
-    libtest::run(report, &program.suite, NATIVE, RUN_LIMIT, || Ok(command));
 }
 
 impl Program {
-    /// A run of all its tests.
-    pub(crate) fn command(&self, workspace: &Workspace) -> Command {
+    /// Runs all of its tests, with `variables` in their environment.
+    pub(super) fn run(&self, workspace: &Workspace, variables: &[(&str, PathBuf)], report: &Report) {
+        self.run_selected(ALL_TESTS, workspace, variables, report);
+    }
+
+    /// The same for the tests that `selection` stands for.
+    pub(super) fn run_selected(
+        &self,
+        selection: &str,
+        workspace: &Workspace,
+        variables: &[(&str, PathBuf)],
+        report: &Report,
+    ) {
         let mut command = Command::new(&self.executable);
-        self.prepare(workspace, &mut command);
+        self.prepare(workspace, command.arg(selection));
+        // These have a run of their own, beside a server.
+        if self.suite == LANGUAGE_MODEL {
+            command.args(["--skip", LANGUAGE_MODEL_FILTER]);
+        }
+        command.envs(variables.iter().cloned());
+        libtest::run(report, &self.suite, NATIVE, RUN_LIMIT, || Ok(command));
+    }
+
+    /// A run of all its tests.
+    pub(super) fn command(&self, workspace: &Workspace) -> Command {
+        let mut command = Command::new(&self.executable);
+        self.prepare(workspace, command.arg(ALL_TESTS));
         command
     }
 
     /// Gives a run of all its tests to a command that runs what its arguments say.
-    pub(crate) fn append_to(&self, workspace: &Workspace, command: &mut Command) {
-        self.prepare(workspace, command.arg(&self.executable));
+    pub(super) fn append_to(&self, workspace: &Workspace, command: &mut Command) {
+        self.prepare(workspace, command.arg(&self.executable).arg(ALL_TESTS));
     }
 
     fn prepare(&self, workspace: &Workspace, command: &mut Command) {
-        command.arg("--show-output").current_dir(&self.folder).env("CARGO_MANIFEST_DIR", &self.folder);
+        command.current_dir(&self.folder).env("CARGO_MANIFEST_DIR", &self.folder);
         // As under cargo: a failed test may name its package in the command that mends it.
         let package = self.folder.file_name().and_then(|folder| workspace.in_folder(folder.to_str()?));
         command.envs(package.map(|name| ("CARGO_PKG_NAME", name)));

@@ -1,4 +1,4 @@
-//! The commands of the README, and of each reader's first page, run as the reader runs them.
+//! The commands of each reader's first page, run as the reader runs them.
 
 use std::path::Path;
 use std::process::Command;
@@ -28,14 +28,8 @@ const IN_EMPTY_FOLDER: [(&str, Option<&str>); 4] = [
 /// The contributor's first page, whose commands change a crate and test it.
 const FIRST_CHANGE: &str = "docs/first-change.md";
 
-/// Runs each page from top to bottom in a shell of its own: in the full size with the README's own build, else with the program that
-/// the tests were built with, which does what they ask for and is there already.
+/// Runs each page from top to bottom in a shell of its own, with the program that the demo builds.
 pub(crate) fn run(workspace: &Workspace, report: &Report) {
-    report.check("README", || {
-        let commands = shell_blocks(markdown::lines(&fs::read_to_string(workspace.root.join("README.md"))?));
-        let commands = if workspace.is_full { commands } else { with_program_of_tests(&commands) };
-        run_commands(workspace, &commands, Command::new("bash").current_dir(&workspace.root))
-    });
     // One after the other: they use the same port.
     for (page, heading) in IN_EMPTY_FOLDER {
         report.check(page, || run_in_empty_folder(workspace, page, heading));
@@ -50,7 +44,7 @@ fn run_in_empty_folder(workspace: &Workspace, page: &str, heading: Option<&str>)
         None => shell_blocks(markdown::lines(&text)),
     };
     let folder = tempfile::tempdir().context("cannot make a folder")?;
-    let built = workspace.target.join(if workspace.is_full { "quick" } else { "debug" });
+    let built = workspace.target.join("debug");
     let mut shell = Command::new("bash");
     shell.current_dir(folder.path()).env("PATH", tools::path_with(&[&built])?);
     // Commands save logins and hotkeys, and must not find those of whoever runs the tests.
@@ -101,13 +95,9 @@ fn run_commands(workspace: &Workspace, commands: &str, shell: &mut Command) -> a
 }
 
 /// The blocks fenced as shell in one piece, but for xtask's own commands.
-fn shell_blocks<'a>(lines: impl Iterator<Item = Line<'a>>) -> String {
+pub(super) fn shell_blocks<'a>(lines: impl Iterator<Item = Line<'a>>) -> String {
     let commands = lines.filter(|line| line.code == Some("sh") && !line.text.starts_with("cargo xtask"));
     commands.map(|line| format!("{}\n", line.text)).collect()
-}
-
-fn with_program_of_tests(commands: &str) -> String {
-    commands.replace("cargo run --profile quick --", "\"${CARGO_TARGET_DIR:-target}/debug/sn17\"")
 }
 
 #[cfg(test)]
@@ -118,10 +108,16 @@ mod tests {
     use crate::Arguments;
 
     fn workspace_in(folder: &Path) -> Workspace {
-        Workspace { root: folder.into(), target: folder.join("target"), packages: Vec::new(), is_full: false }
+        Workspace {
+            root: folder.into(),
+            target: folder.join("target"),
+            packages: Vec::new(),
+            default_members: Vec::new(),
+            is_full: false,
+        }
     }
 
-    /// The stage `hosts` runs `aws demo`. The page's other commands need an account, so they are only parsed.
+    /// The job `aws` runs `aws demo`. The page's other commands need an account, so they are only parsed.
     #[test]
     fn the_first_deployment_begins_with_the_demo_and_its_commands_parse() {
         let page = include_str!("../../../docs/first-deployment.md");
@@ -155,19 +151,11 @@ mod tests {
     }
 
     #[test]
-    fn the_program_of_the_tests_stands_in_for_the_first_build() {
-        let readme = include_str!("../../../README.md");
-        let commands = with_program_of_tests(&shell_blocks(markdown::lines(readme)));
-        assert!(commands.starts_with("\"${CARGO_TARGET_DIR:-target}/debug/sn17\" demo\n"), "{commands}");
-        assert!(!commands.contains("cargo ") && !commands.contains("quick"), "{commands}");
-    }
-
-    #[test]
     fn shell_blocks_are_run_in_order_and_nothing_else() {
-        let readme = "# Title\n```sh\ncargo run --profile quick -- demo\ncargo xtask test\n```\ntext\n```json\n{}\n```\n\
+        let readme = "# Title\n```sh\ncargo run -- demo\ncargo xtask test\n```\ntext\n```json\n{}\n```\n\
                       ```sh\ncat > x <<EOF\n  a\nEOF\n```\n";
         let blocks = |page| shell_blocks(markdown::lines(page));
-        assert_eq!(blocks(readme), "cargo run --profile quick -- demo\ncat > x <<EOF\n  a\nEOF\n");
+        assert_eq!(blocks(readme), "cargo run -- demo\ncat > x <<EOF\n  a\nEOF\n");
         assert_eq!(blocks("no blocks\n```text\nls\n```\n"), "");
     }
 

@@ -1,41 +1,15 @@
 //! The suites of which parts run elsewhere, and the names by which these parts are told apart.
 
+use crate::edge::kind::Edge;
+
 /// The black-box suite, part of whose tests need a deployment.
 pub(crate) const BLACK_BOX: &str = "tests/it";
 
 /// Cargo's argument that adds its tests of deployments, and with them the AWS SDK.
 pub(crate) const HOSTS_FEATURE: &str = "--features=sn17-tests/hosts";
 
-/// Tests that are left to `--hosts`, by suite and parts of their names: they need a tool or the real models, or take long.
-pub(crate) const WITH_HOSTS: [(&str, &[&str]); 11] = [
-    (
-        BLACK_BOX,
-        &[
-            "crash::",
-            "crowd::",
-            "curl::",
-            "damage::",
-            "duels::",
-            "hostile::",
-            "judges::",
-            "memory::",
-            "redirector::",
-            "workshop::",
-            "wrong_folder::",
-            "a_node_that_lies",
-        ],
-    ),
-    ("cli/it", &["own_mesh"]),
-    ("http/it", &["a_season_"]),
-    ("jobs", &["exhibit::", "original::"]),
-    ("llm/it", &["pleading::"]),
-    ("mesh/it", &["odd_splats::", "any_number_of_triangles"]),
-    ("models/it", &["open::", "editions::", "perceptual::", "sensitivity::", "tokenizer::"]),
-    ("render", &["wgpu::"]),
-    ("render/it", &["wgpu::", "on_a_device", "likeness::", "neutral::", "profile::"]),
-    ("splat", &["procedural::"]),
-    ("store/it", &["kill::"]),
-];
+/// The names of those among them that need no deployment: the tests of templates and manifests.
+pub(super) const TEMPLATE_FILTERS: [&str; 3] = ["template::", "spin_manifest::", "wrangler_manifest::"];
 
 /// The tests of AWS's adapters.
 pub(crate) const ADAPTERS: &str = "aws/it";
@@ -54,7 +28,12 @@ pub(crate) enum Host {
 }
 
 impl Host {
-    pub(super) const ALL: [Self; 3] = [Self::Lambda, Self::Worker, Self::Spin];
+    pub(super) const fn of(edge: Edge) -> Self {
+        match edge {
+            Edge::Worker => Self::Worker,
+            Edge::Spin => Self::Spin,
+        }
+    }
 
     pub(crate) const fn name(self) -> &'static str {
         match self {
