@@ -6,7 +6,6 @@ use clap::Args;
 use sn17_app::{KeyLimits, MemberError};
 use sn17_client::login;
 use sn17_core::Hotkey;
-use sn17_core::policy::FullPolicy;
 use sn17_generator::{Generator, GeneratorArgs};
 use sn17_miner::link::Link;
 use sn17_miner::{events, work};
@@ -20,7 +19,7 @@ use tracing::Instrument as _;
 #[derive(Args, Debug)]
 pub(crate) struct NetworkArgs {
     /// Run a miner for this generator, such as `triposplat:URL`, `meshy` or `builtin:procedural`; may be given several times.
-    /// The policy is then `on-demand` unless another is named, and `sn17 make` needs no login.
+    /// The network is then on demand unless a competition is named, and `sn17 make` needs no login.
     #[arg(long, value_name = "NAME|URL|COMMAND", conflicts_with = "subtensor")]
     generator: Vec<String>,
     /// The name of a generator's miner, once for each. With it, a miner keeps its rating when its --generator changes.
@@ -44,8 +43,8 @@ struct OwnMiner {
 
 pub(crate) fn run(args: NetworkArgs) -> anyhow::Result<()> {
     let miners = args.miners()?;
-    let unnamed = if miners.is_empty() { FullPolicy::default() } else { FullPolicy::on_demand() };
-    let config = args.serve.into_config_or(&unnamed)?;
+    let config =
+        if miners.is_empty() { args.serve.into_config()? } else { args.serve.into_config_on_demand()? };
     sn17_serve::run(&config, async |server| {
         if miners.is_empty() && !args.open {
             return Ok(format!("  next       sn17 keys add --owner me --data {}\n", config.data.display()));

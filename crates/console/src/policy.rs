@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use serde_json::Value;
 use sn17_core::policy::FullPolicy;
-use sn17_input_file::policy_file;
+use sn17_input_file::policy_file::Request;
 
 #[derive(Args, Debug)]
 pub struct PolicyArgs {
@@ -15,10 +15,14 @@ pub struct PolicyArgs {
     /// Print only the settings that differ from the defaults.
     #[arg(long)]
     changes: bool,
+    /// Read a file as a network on demand does: it changes the settings of `on-demand`.
+    #[arg(long)]
+    on_demand: bool,
 }
 
 pub fn run(args: &PolicyArgs) -> anyhow::Result<()> {
-    let policy = policy_file::read_full(&args.policy)?;
+    let request = Request::read(&args.policy)?;
+    let policy = if args.on_demand { request.on_demand().policy } else { request.policy };
     policy.validate()?;
     let text = if args.changes {
         serde_json::to_string_pretty(&changes(&policy)?)?

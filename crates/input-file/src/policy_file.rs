@@ -1,10 +1,10 @@
 //! The policy that `--policy` names: a built-in one, or a file, with help for misspelt names.
 
 use std::cmp::Reverse;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use serde_json::Value;
+use serde_json::{Value, json};
 use sn17_core::policy::{FullPolicy, Policy};
 
 use crate::{TextFile, WRITTEN_BYTES_MAX};
@@ -12,13 +12,50 @@ use crate::{TextFile, WRITTEN_BYTES_MAX};
 /// Maximum number of names that an error proposes.
 const PROPOSED_MAX: usize = 3;
 
-/// Reads a policy: a file or, if there is none of that name, a built-in one. Whether its values fit together is not checked.
-pub fn read_full(name: &Path) -> anyhow::Result<FullPolicy> {
-    match name.to_str().and_then(FullPolicy::named) {
-        _ if name.exists() => read_file(name),
-        Some(policy) => Ok(policy),
-        None => read_file(name).context("a policy is `on-demand`, `default`, `small` or a file"),
+/// What `--policy` asks for. A file without the part `on_demand` only changes settings, so its meaning depends on the network.
+#[derive(Clone, Debug)]
+pub struct Request {
+    pub policy: FullPolicy,
+    /// The policy that counts instead for a network that is on demand. None if the request says which kind it wants.
+    pub if_on_demand: Option<FullPolicy>,
+    /// None for a built-in policy.
+    pub file: Option<PathBuf>,
+}
+
+impl Request {
+    /// Without `--policy`, each kind of network has its defaults.
+    pub fn unnamed() -> Self {
+        Self { policy: FullPolicy::default(), if_on_demand: Some(FullPolicy::on_demand()), file: None }
     }
+
+    /// Reads a file or, if there is none of that name, a built-in policy. Whether its values fit together is not checked.
+    pub fn read(name: &Path) -> anyhow::Result<Self> {
+        match name.to_str().and_then(FullPolicy::named) {
+            _ if name.exists() => read_file(name),
+            Some(policy) => Ok(Self { policy, if_on_demand: None, file: None }),
+            None => read_file(name).context("a policy is `on-demand`, `default`, `small` or a file"),
+        }
+    }
+
+    /// The request as a network on demand takes it. `default` and `small` still name a competition.
+    #[must_use]
+    pub fn on_demand(self) -> Self {
+        Self { policy: self.if_on_demand.unwrap_or(self.policy), if_on_demand: None, ..self }
+    }
+
+    /// The request together with `--competition`.
+    pub fn competition(self) -> anyhow::Result<Self> {
+        anyhow::ensure!(
+            self.policy.on_demand.is_none(),
+            "--competition (SN17_COMPETITION) contradicts the policy, which is on demand: leave out the one or the other"
+        );
+        Ok(Self { if_on_demand: None, ..self })
+    }
+}
+
+/// Reads a policy as a new network takes it.
+pub fn read_full(name: &Path) -> anyhow::Result<FullPolicy> {
+    Ok(Request::read(name)?.policy)
 }
 
 /// The same, for commands that assign no tasks.
@@ -31,7 +68,7 @@ pub fn read_or_default(name: Option<&Path>) -> anyhow::Result<Policy> {
     name.map_or_else(|| Ok(Policy::default()), read)
 }
 
-fn read_file(file: &Path) -> anyhow::Result<FullPolicy> {
+fn read_file(file: &Path) -> anyhow::Result<Request> {
     let text = TextFile::read(file, WRITTEN_BYTES_MAX)?;
     let policy = sn17_wire::policy::full_from_json(text.as_str()).map_err(|error| {
         match unknown_name(&error.to_string()).and_then(|name| proposal(name, text.as_str())) {
@@ -39,7 +76,19 @@ fn read_file(file: &Path) -> anyhow::Result<FullPolicy> {
             None => text.malformed(&error),
         }
     });
-    policy.with_context(|| format!("{} is not a policy", file.display()))
+    let no_policy = || format!("{} is not a policy", file.display());
+    let policy = policy.with_context(no_policy)?;
+    let names_its_kind = policy.on_demand.is_some();
+    let if_on_demand =
+        if names_its_kind { None } else { Some(over_on_demand(text.as_str()).with_context(no_policy)?) };
+    Ok(Request { policy, if_on_demand, file: Some(file.to_owned()) })
+}
+
+/// The policy `on-demand` with the settings of a file that lacks that part.
+fn over_on_demand(text: &str) -> serde_json::Result<FullPolicy> {
+    let mut parts: serde_json::Map<String, Value> = serde_json::from_str(text)?;
+    parts.insert("on_demand".to_owned(), json!({}));
+    sn17_wire::policy::full_from_json(&Value::Object(parts).to_string())
 }
 
 /// The name that serde's message says is unknown.
@@ -181,6 +230,28 @@ mod tests {
                 && error.contains("smal"),
             "{error}"
         );
+    }
+
+    #[test]
+    fn a_file_changes_the_settings_of_either_kind() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        // The deadline is a competition's default, and must not be lost for that.
+        std::fs::write(file.path(), r#"{"tasks": {"kept_days": 9, "deadline_secs": 600}}"#).unwrap();
+        let request = Request::read(file.path()).unwrap();
+        let with_settings = |mut policy: FullPolicy| {
+            policy.base.tasks.kept_days = 9;
+            policy.base.tasks.deadline_secs = 600;
+            policy
+        };
+        assert_eq!(request.clone().on_demand().policy, with_settings(FullPolicy::on_demand()));
+        assert_eq!(request.competition().unwrap().on_demand().policy, with_settings(FullPolicy::default()));
+    }
+
+    #[test]
+    fn a_built_in_policy_names_its_kind() {
+        let named = |name| Request::read(Path::new(name)).unwrap();
+        assert_eq!(named("default").on_demand().policy, FullPolicy::default());
+        assert!(named("on-demand").competition().is_err());
     }
 
     #[test]

@@ -7,9 +7,8 @@ use clap::{Args, ValueEnum};
 use ipnet::IpNet;
 use sn17_app::{NetworkInfo, PublicUrl};
 use sn17_core::Hotkey;
-use sn17_core::policy::FullPolicy;
 use sn17_http::RateLimits;
-use sn17_input_file::policy_file;
+use sn17_input_file::policy_file::Request;
 use sn17_jobs::DeviceArgs;
 use sn17_listen::Proxies;
 use sn17_models::Choice;
@@ -37,10 +36,14 @@ pub struct ServeArgs {
     metagraph: Option<PathBuf>,
     #[command(flatten)]
     chain: ChainArgs,
-    /// The policy: `on-demand`, for your own generators, `small`, for two to ten miners, or a JSON file; whatever it leaves out keeps its
-    /// default.
+    /// The policy: `on-demand`, for your own generators, the competitions `default` and `small` (for two to ten miners), or a JSON
+    /// file of changed settings. With a file or without this option, a network on demand stays so.
     #[arg(long, env = "SN17_POLICY")]
     policy: Option<PathBuf>,
+    /// Run a competition, even if the network has been on demand. Idle miners then get synthetic tasks, which rented generators
+    /// charge for.
+    #[arg(long, env = "SN17_COMPETITION")]
+    competition: bool,
     /// The models that score: `open`, `open-1` to `open-3`, `original`, `synthetic`, or a folder. Without it, a network keeps those
     /// that it began with, and a new one takes the open set, which is downloaded once. `open` is `open-3`, unless the network has scored with an earlier one.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
@@ -91,25 +94,37 @@ pub struct ServeArgs {
 impl ServeArgs {
     /// Reads the policy that they name.
     pub fn into_config(self) -> anyhow::Result<Config> {
-        self.into_config_or(&FullPolicy::default())
+        let request = self.read_policy()?;
+        Ok(self.into_config_with(request))
     }
 
-    /// The same, with this policy if they name none.
-    pub fn into_config_or(self, unnamed: &FullPolicy) -> anyhow::Result<Config> {
-        let policy = self.policy.as_deref().map_or(Ok(*unnamed), policy_file::read_full)?;
+    /// The same for a network that is on demand unless they name a competition, whatever its data folder says.
+    pub fn into_config_on_demand(self) -> anyhow::Result<Config> {
+        let request = self.read_policy()?.on_demand();
+        Ok(self.into_config_with(request))
+    }
+
+    fn read_policy(&self) -> anyhow::Result<Request> {
+        let request = self.policy.as_deref().map_or_else(|| Ok(Request::unnamed()), Request::read)?;
+        if self.competition { request.competition() } else { Ok(request) }
+    }
+
+    fn into_config_with(self, request: Request) -> Config {
         let verdicts = match (self.simulate, self.no_worker) {
             (true, _) => Verdicts::Scripted,
             (false, true) => Verdicts::Off,
             (false, false) => Verdicts::Scored { program: None },
         };
-        Ok(Config {
+        Config {
             listen: self.listen,
             data: self.data,
             validator: self.validator_hotkey,
             metagraph: self.metagraph,
             chain: self.chain,
-            policy: policy.base,
-            on_demand: policy.on_demand,
+            policy: request.policy.base,
+            on_demand: request.policy.on_demand,
+            policy_if_on_demand: request.if_on_demand,
+            policy_file: request.file,
             verdicts,
             models: self.models,
             devices: self.devices,
@@ -123,7 +138,7 @@ impl ServeArgs {
             cluster: self.cluster,
             private_webhooks: self.private_webhooks,
             ..self.listener.into_config()
-        })
+        }
     }
 }
 
@@ -182,6 +197,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use clap::{Command, FromArgMatches as _};
+    use sn17_core::policy::FullPolicy;
 
     use super::*;
 
@@ -221,7 +237,11 @@ mod tests {
         let command = ServeArgs::augment_args(Command::new("serve")).mut_args(|option| option.env(None));
         let config =
             ServeArgs::from_arg_matches(&command.get_matches_from(["serve"])).unwrap().into_config().unwrap();
-        let default = Config { listen: config.listen, ..Config::default() };
+        let default = Config {
+            listen: config.listen,
+            policy_if_on_demand: Some(FullPolicy::on_demand()),
+            ..Config::default()
+        };
         assert_eq!(format!("{config:#?}"), format!("{default:#?}"));
     }
 }

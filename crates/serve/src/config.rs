@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use sn17_app::{NetworkInfo, PublicUrl};
 use sn17_core::Hotkey;
-use sn17_core::policy::{OnDemandRules, Policy};
+use sn17_core::policy::{FullPolicy, OnDemandRules, Policy};
 use sn17_http::{RateLimits, Routes};
 use sn17_jobs::DeviceArgs;
 use sn17_listen::Proxies;
@@ -29,6 +29,10 @@ pub struct Config {
     pub policy: Policy,
     /// The policy's part of that name.
     pub on_demand: Option<OnDemandRules>,
+    /// The policy that counts instead if the data folder's network is on demand. None, the default, names the one above.
+    pub policy_if_on_demand: Option<FullPolicy>,
+    /// The file that the policy's settings were read from, for the summary.
+    pub policy_file: Option<PathBuf>,
     pub verdicts: Verdicts,
     pub models: Option<Choice>,
     pub devices: DeviceArgs,
@@ -73,6 +77,8 @@ impl Default for Config {
             chain: ChainArgs::default(),
             policy: Policy::default(),
             on_demand: None,
+            policy_if_on_demand: None,
+            policy_file: None,
             verdicts: Verdicts::Scored { program: None },
             models: None,
             devices: DeviceArgs::default(),

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use clap::ValueEnum as _;
 use serde::{Deserialize, Serialize};
-use sn17_app::KeySecret;
+use sn17_app::{KeySecret, PolicyKind};
 use sn17_core::Hotkey;
 use sn17_core::state::ModelSet;
 use sn17_http::AdminKey;
@@ -40,14 +40,26 @@ const ADMIN_KEY: &str = "admin-key";
 const HOTKEY: &str = "validator-hotkey";
 const JUDGED_BY: &str = "judged-by";
 const METAGRAPH: &str = "metagraph.json";
+const POLICY_KIND: &str = "policy-kind";
 const RUNNING: &str = "running.json";
 const SCORED_BY: &str = "scored-by";
 const SECRET: &str = "api-key-secret";
 const SECRET_HASH: &str = "api-key-secret-hash";
 const TLS: &str = "tls";
 /// What a backup has of a data folder besides the store, as far as it is there.
-pub const COPIED: [&str; 10] =
-    [ADMIN_KEY, SECRET, SECRET_HASH, JUDGED_BY, METAGRAPH, SCORED_BY, STARTED_WITH, TLS, HOTKEY, BLOBS];
+pub const COPIED: [&str; 11] = [
+    ADMIN_KEY,
+    SECRET,
+    SECRET_HASH,
+    JUDGED_BY,
+    METAGRAPH,
+    POLICY_KIND,
+    SCORED_BY,
+    STARTED_WITH,
+    TLS,
+    HOTKEY,
+    BLOBS,
+];
 const RUNBOOK: &str = "docs/runbooks/damaged-store.md";
 
 /// The data folder and the paths in it.
@@ -267,6 +279,26 @@ impl DataFolder {
     pub(crate) fn note_judge(&self, judge: JudgeChoice) -> anyhow::Result<()> {
         let name = judge.to_possible_value().context("the judge has no name")?;
         write_whole(&self.root.join(JUDGED_BY), format!("{}\n", name.get_name()).as_bytes())
+    }
+
+    /// Whether this network was on demand at its last start. None if that was never noted: it has always been a competition,
+    /// or was last run by release 0.5.0.
+    pub(crate) fn policy_kind(&self) -> anyhow::Result<Option<PolicyKind>> {
+        if !self.has_policy_note() {
+            return Ok(None);
+        }
+        let file = self.root.join(POLICY_KIND);
+        let kind = PolicyKind::named(&self.read(POLICY_KIND)?);
+        kind.map(Some).with_context(|| format!("{} is damaged, and names no kind of policy", file.display()))
+    }
+
+    pub(crate) fn has_policy_note(&self) -> bool {
+        self.has(POLICY_KIND)
+    }
+
+    /// Notes the kind of policy that holds until another is named.
+    pub fn note_policy_kind(&self, kind: PolicyKind) -> anyhow::Result<()> {
+        write_whole(&self.root.join(POLICY_KIND), format!("{}\n", kind.name()).as_bytes())
     }
 
     pub(crate) fn models_file(&self) -> PathBuf {

@@ -16,6 +16,7 @@ mod loops;
 mod lost_blobs;
 pub mod metagraph;
 pub mod pairs;
+mod policy_choice;
 mod ports;
 mod prompt_check;
 mod scoring;

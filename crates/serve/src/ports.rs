@@ -14,28 +14,29 @@ use crate::data::DataFolder;
 /// The use cases over a data folder that no server has open.
 pub fn app_over(folder: &DataFolder) -> anyhow::Result<App> {
     let clock = SystemClock::default();
-    let Opened { ports, secret, .. } =
-        open_ports(folder, sn17_store::Clock::system(), Options::default(), &Policy::default())?;
+    let store = open_store(folder, sn17_store::Clock::system(), Options::default())?;
+    let Opened { ports, secret, .. } = open_ports(folder, &store, &Policy::default())?;
     // Only a start makes one, and says so if it replaces one that is lost.
     let validator = folder.clone().making_nothing().own_validator()?;
     Ok(App::new(ports, host::host(&clock), Policy::default(), validator, secret, PromptBook::default()))
 }
 
-/// What a data folder holds, opened.
+/// What a data folder holds beside its store, opened.
 pub(crate) struct Opened {
-    pub(crate) store: Embedded,
     pub(crate) blobs: Arc<FolderBlobs>,
     pub(crate) ports: Ports,
     pub(crate) secret: KeySecret,
 }
 
-pub(crate) fn open_ports(
+pub(crate) fn open_store(
     folder: &DataFolder,
     clock: sn17_store::Clock,
     options: Options,
-    policy: &Policy,
-) -> anyhow::Result<Opened> {
-    let store = Embedded::open(&folder.ledger(), clock, options).context("cannot open the store")?;
+) -> anyhow::Result<Embedded> {
+    Embedded::open(&folder.ledger(), clock, options).context("cannot open the store")
+}
+
+pub(crate) fn open_ports(folder: &DataFolder, store: &Embedded, policy: &Policy) -> anyhow::Result<Opened> {
     let secret = folder.key_secret(store.has_api_keys().context("cannot read the store")?)?;
     let blobs = FolderBlobs::open(&folder.blobs(), blob_options(policy))
         .with_context(|| format!("cannot open {}", folder.blobs().display()))?;
@@ -45,7 +46,7 @@ pub(crate) fn open_ports(
         blobs: Arc::clone(&blobs) as Arc<_>,
         queue: Arc::new(store.clone()) as Arc<dyn Queue>,
     };
-    Ok(Opened { store, blobs, ports, secret })
+    Ok(Opened { blobs, ports, secret })
 }
 
 /// How long blobs are kept: an hour longer than any item that refers to them (BL-1).

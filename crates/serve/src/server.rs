@@ -5,8 +5,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use sn17_app::{App, KeySecret, Ports, PromptBook};
-use sn17_core::policy::{FullPolicy, Policy};
+use sn17_app::{App, KeySecret, PolicyKind, Ports, PromptBook};
+use sn17_core::policy::FullPolicy;
 use sn17_core::state::ModelSet;
 use sn17_http::{AdminKey, Blocking, Fetch, HttpOptions, RosterSource, Routes};
 use sn17_jobs::Work;
@@ -24,9 +24,9 @@ use tokio::task::JoinHandle;
 use crate::config::{Config, Verdicts};
 use crate::data::{DataFolder, JudgeChoice, Running};
 use crate::metagraph::Metagraph;
-use crate::ports::{Opened, open_ports};
+use crate::ports::{Opened, open_ports, open_store};
 use crate::scoring::{Scoring, Start};
-use crate::{loops, lost_blobs, service_manager, simulate, tls};
+use crate::{loops, lost_blobs, policy_choice, service_manager, simulate, tls};
 
 /// Dropping it leaves its tasks running until their runtime ends; [`Server::stop`] ends them in order.
 #[derive(Debug)]
@@ -95,19 +95,15 @@ impl Server {
         before_listening: impl FnOnce() -> T,
     ) -> anyhow::Result<(Self, T)> {
         sn17_program::choose_tls_library();
-        let mut policy = config.policy;
-        if config.verdicts == Verdicts::Off {
-            // Nobody scores here, so no verdict can come while a miner waits.
-            policy.submissions.wait_secs = 0;
-        }
-        FullPolicy::new(policy, config.on_demand).validate()?;
+        // What is read of it before the store is open does not depend on the kind of policy.
+        let expected = policy_choice::expected(config)?.base;
         anyhow::ensure!(
             config.verdicts != Verdicts::Scripted || config.listen.ip().is_loopback(),
             "--simulate (SN17_SIMULATE) invents verdicts, so it listens on loopback only: use --listen 127.0.0.1:{}",
             config.listen.port()
         );
         let refused = config.prompt_check.words()?;
-        let load = |file| PromptList::load(file, &policy.tasks, &refused);
+        let load = |file| PromptList::load(file, &expected.tasks, &refused);
         let prompts = config.prompts.as_deref().map(load).transpose()?;
         let prompt_check = config.prompt_check.check(refused)?;
         let prompts_line = prompts.as_ref().map(PromptList::to_string);
@@ -116,23 +112,26 @@ impl Server {
         let folder = DataFolder::create(&config.data)?;
         let has_network = folder.has_network();
         let judge = config.judge.choose(&folder)?;
-        policy.judge.enabled = judge != JudgeChoice::None;
         let clock = SystemClock::default();
         let store_clock = {
             let clock = clock.clone();
             sn17_store::Clock::new(move || clock.now())
         };
         let options = Options {
-            max_receives: policy.submissions.attempts_max,
-            judging_max_receives: policy.judge.attempts_max,
+            max_receives: expected.submissions.attempts_max,
+            judging_max_receives: expected.judge.attempts_max,
             ..Options::default()
         };
-        let Opened { store, blobs, ports, secret } =
-            open_ports(&folder, store_clock.clone(), options, &policy)?;
+        let store = open_store(&folder, store_clock.clone(), options)?;
+        // Before any note is written, which would count as a change.
+        let changes = folder.changes();
+        let mut policy = policy_choice::settle(config, &folder, &store).await?;
+        policy.base.judge.enabled = judge != JudgeChoice::None;
+        let Opened { blobs, ports, secret } = open_ports(&folder, &store, &policy.base)?;
         folder.forget_running();
         folder.has_begun()?;
         if has_network {
-            folder.changes().iter().for_each(|change| tracing::warn!("{}", change.text));
+            changes.iter().for_each(|change| tracing::warn!("{}", change.text));
         } else {
             folder.note_start()?;
         }
@@ -241,6 +240,8 @@ impl Server {
         let validator = ss58::encode(&app.validator());
         let prompts = self.prompts.iter().cloned().chain(config.prompt_check.line());
         let prompts: String = prompts.map(|line| format!("  prompts    {line}\n")).collect();
+        let kind = if app.on_demand().is_some() { PolicyKind::OnDemand } else { PolicyKind::Competition };
+        let policy = policy_choice::line(config, kind);
         Ok(format!(
             "sn17 {version}\n\
              \x20 http       http://{address}\n\
@@ -248,6 +249,7 @@ impl Server {
              \x20 http/3     {http3}\n\
              \x20 validator  {validator}\n\
              \x20 data       {data}\n\
+             \x20 policy     {policy}\n\
              \x20 miners     {miners}\n\
              {prompts}\
              {cluster}\
@@ -312,7 +314,7 @@ fn check_purpose(config: &Config) -> anyhow::Result<()> {
 /// The use cases, set up as configured.
 async fn app(
     config: &Config,
-    policy: Policy,
+    FullPolicy { base: policy, on_demand, .. }: FullPolicy,
     prompts: Vec<String>,
     folder: &DataFolder,
     (ports, secret): (Ports, KeySecret),
@@ -332,7 +334,7 @@ async fn app(
     let app = app.with_meshes(sn17_mesh::stored::surface, sn17_mesh::stored::file, |work| {
         tokio::task::spawn_blocking(|| tokio::runtime::Handle::current().block_on(work));
     });
-    Ok(app.with_on_demand(config.on_demand).with_held_pulls().with_webhooks(Arc::new(webhooks?)))
+    Ok(app.with_on_demand(on_demand).with_held_pulls().with_webhooks(Arc::new(webhooks?)))
 }
 
 /// Starts to follow the registered miners, from the chain or from the metagraph file. The file, if there is one, must

@@ -44,7 +44,7 @@ pub(super) const TOPICS: [(&str, &str); 17] = [
         "name up timeout picture-* calls-per-day paid-jobs yes splats procedural known-only flawed",
     ),
     ("Bittensor", "validator-hotkey metagraph subtensor* network netuid spec-versions wallet.*"),
-    ("Scoring", "policy models renderer provider render-secs no-score no-worker"),
+    ("Scoring", "policy competition models renderer provider render-secs no-score no-worker"),
     ("Judge", "judge*"),
     ("Prompts", "prompts prompt-* method categories"),
     ("Moderation", "refused-words moderation-*"),

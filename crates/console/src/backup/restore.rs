@@ -5,6 +5,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
+use sn17_app::PolicyKind;
+use sn17_core::policy::FullPolicy;
+use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX, policy_file};
 use sn17_program::runtime;
 use sn17_serve::data::{BLOBS, COPIED, DUMP, DataFolder, Finding, LEDGER, Leftovers, RESTORING};
 
@@ -13,6 +16,9 @@ use super::files::Listing;
 use super::stop::Stop;
 use super::sums::Sums;
 use super::{check, files, sums};
+
+/// Only the backup of a stack has this file: the stack's parameter `Policy`.
+const STACK_POLICY: &str = "policy.json";
 
 #[derive(Args, Debug)]
 pub struct RestoreArgs {
@@ -50,11 +56,26 @@ pub fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
     }
     contents.items = Some(stop.explain(fill(data, backup, &sums, &stop), left)?);
     contents.print(args.json, &findings, [(); 2].map(|()| format!("{data_shown} is restored")))?;
-    // The backup of a stack has its policy.
-    let policy = Some(data.join("policy.json")).filter(|file| file.is_file());
-    let policy = policy.map(|file| format!(" --policy {}", file.display())).unwrap_or_default();
+    let policy =
+        stack_policy(data).map(|policy| format!(" --policy {}", policy.display())).unwrap_or_default();
     eprintln!("next: sn17 serve --data {data_shown}{policy}");
     Ok(())
+}
+
+/// What `--policy` must name to go on as the stack has that this folder is restored from. None if it is not from a stack.
+fn stack_policy(data: &Path) -> Option<PathBuf> {
+    let file = data.join(STACK_POLICY);
+    let text = TextFile::read(&file, WRITTEN_BYTES_MAX).ok()?;
+    // A stack that was deployed by hand may have had the name of a built-in policy.
+    let text = text.as_str().trim();
+    Some(if FullPolicy::named(text).is_some() { text.into() } else { file })
+}
+
+/// Lets a stack's network keep its kind of policy even if `serve` is not told of the stack's file.
+fn note_stack_policy(data: &Path) -> anyhow::Result<()> {
+    // A policy that this release cannot read must not keep the data from being restored. `serve` says what is wrong with it.
+    let Some(Ok(policy)) = stack_policy(data).as_deref().map(policy_file::read_full) else { return Ok(()) };
+    DataFolder::at(data).note_policy_kind(PolicyKind::of(&policy))
 }
 
 /// Reads all of a backup. Fails unless a network with working API keys can be made of it, and finds what that would lack.
@@ -142,6 +163,7 @@ fn copy_all(data: &Path, backup: &Path, sums: &Sums, draft: &Path, stop: &Stop) 
             backup.join(path).display()
         );
     }
+    note_stack_policy(data)?;
     files::sync_folders(data, sums)?;
     let store = draft.join(LEDGER);
     let items = check::make_store(&backup.join(DUMP), &store, stop)?;

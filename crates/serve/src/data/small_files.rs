@@ -9,7 +9,8 @@ use sn17_models::Choice;
 use sn17_program::whole_file::write_whole;
 
 use super::{
-    ADMIN_KEY, DataFolder, Finding, HOTKEY, JUDGED_BY, METAGRAPH, RUNBOOK, SCORED_BY, SECRET, SECRET_HASH,
+    ADMIN_KEY, DataFolder, Finding, HOTKEY, JUDGED_BY, METAGRAPH, POLICY_KIND, RUNBOOK, SCORED_BY, SECRET,
+    SECRET_HASH,
 };
 use crate::{metagraph, tls};
 
@@ -17,7 +18,7 @@ use crate::{metagraph, tls};
 pub(crate) const STARTED_WITH: &str = "started-with";
 const TLS: [&str; 2] = ["tls/certificate.pem", "tls/key.pem"];
 /// The files in that note. The API keys' secret has a hash of its own, which outlasts a start.
-const NOTED: [&str; 7] = [ADMIN_KEY, JUDGED_BY, METAGRAPH, SCORED_BY, TLS[0], TLS[1], HOTKEY];
+const NOTED: [&str; 8] = [ADMIN_KEY, JUDGED_BY, METAGRAPH, POLICY_KIND, SCORED_BY, TLS[0], TLS[1], HOTKEY];
 
 impl DataFolder {
     /// Fails unless the API keys' secret is there and is the one that its hash was made of.
@@ -70,6 +71,7 @@ impl DataFolder {
             HOTKEY => self.own_validator().map(drop),
             JUDGED_BY => self.judge().map(drop),
             METAGRAPH => metagraph::read(&self.metagraph()).map(drop),
+            POLICY_KIND => self.policy_kind().map(drop),
             SCORED_BY => self.models().map(drop),
             _ if chain.exists() && key.exists() => tls::check(&chain, &key),
             _ => Ok(()),
