@@ -13,6 +13,7 @@ pub(crate) const DUMP: &str = "ledger.dump";
 pub(crate) const HOTKEY: &str = "validator-hotkey";
 pub(crate) const JUDGED_BY: &str = "judged-by";
 pub(crate) const POLICY: &str = "policy.json";
+pub(crate) const POLICY_KIND: &str = "policy-kind";
 pub(crate) const SCORED_BY: &str = "scored-by";
 pub(crate) const SECRET: &str = "api-key-secret";
 pub(crate) const SECRET_HASH: &str = "api-key-secret-hash";

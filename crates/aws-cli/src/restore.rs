@@ -9,7 +9,7 @@ use clap::Args;
 use fs_err as fs;
 use serde::{Deserialize, Serialize};
 use sn17_app::records::Record;
-use sn17_app::{KeySecret, Mode};
+use sn17_app::{KeySecret, Mode, PolicyKind, PolicyTraces};
 use sn17_aws::native;
 use sn17_aws::queue::{QueueUrls, SqsQueue};
 use sn17_aws::settings::key_secret_text;
@@ -21,12 +21,12 @@ use sn17_deploy::release::Release;
 use sn17_deploy::sn17::{FIRST_OWNER, SMOKE_OWNER};
 use sn17_deploy::source::Source;
 use sn17_deploy::stack::Stack;
-use sn17_deploy::{models, plan};
+use sn17_deploy::{models, plan, policy};
 use sn17_store::transfer::{self, Entry};
 
 use crate::bucket::Bucket;
 use crate::cloud::Cloud;
-use crate::folder::{self, ADMIN_KEY, BLOBS, DUMP, HOTKEY, POLICY, SCORED_BY, SECRET, SUMS};
+use crate::folder::{self, ADMIN_KEY, BLOBS, DUMP, HOTKEY, POLICY, POLICY_KIND, SCORED_BY, SECRET, SUMS};
 use crate::pause;
 use crate::table::Table;
 
@@ -67,6 +67,9 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
         folder::check(&release.sn17(progress)?, &backup, progress).context("nothing is restored")?;
     eprint!("{}", checked.faults);
     let (id, preset) = (models::sha256(&backup.join(SUMS))?, parameters(&backup, progress)?);
+    if !preset.contains_key(policy::POLICY) && !deploy.names_policy() {
+        progress.say("policy", "the backup has none, so the stack's own counts; --policy names another");
+    }
     let stack = match Stack::settle(account, name, Some(plan::HOTKEY), progress)? {
         Some(stack) => stack,
         None => deploy.apply(release, account, preset.clone(), progress)?.stack,
@@ -173,12 +176,35 @@ fn parameters(backup: &Path, progress: Progress) -> anyhow::Result<Values> {
             None
         }
     };
-    let policy = small_file(backup, POLICY)?;
-    if policy.is_none() {
-        progress.say("policy", "the backup has none: unless --policy names it, the stack's own counts");
-    }
-    let all = [("Models", models), ("Policy", policy), (plan::HOTKEY, small_file(backup, HOTKEY)?)];
+    let all = [
+        ("Models", models),
+        (policy::POLICY, policy_of(backup)?),
+        (plan::HOTKEY, small_file(backup, HOTKEY)?),
+    ];
     Ok(all.into_iter().filter_map(|(name, value)| Some((name.to_owned(), value?))).collect())
+}
+
+/// The policy of the backup's network. That of `serve` has no settings, and says only whether the network is on demand.
+fn policy_of(backup: &Path) -> anyhow::Result<Option<String>> {
+    if let Some(of_stack) = small_file(backup, POLICY)? {
+        return Ok(Some(of_stack));
+    }
+    // The check of the backup has named a damaged note already.
+    let noted = small_file(backup, POLICY_KIND)?.as_deref().and_then(PolicyKind::named);
+    let kind = noted.map_or_else(|| recognise(backup), Ok)?;
+    Ok((kind == PolicyKind::OnDemand).then(|| policy::ON_DEMAND.to_owned()))
+}
+
+fn recognise(backup: &Path) -> anyhow::Result<PolicyKind> {
+    let mut traces = PolicyTraces::default();
+    for entry in entries(backup)? {
+        match entry? {
+            Entry::Item(_, stored) => traces.add_item(&stored.item),
+            Entry::Record { kind, json, .. } => traces.add_record(&kind, &json.value),
+            Entry::Message(_) => {}
+        }
+    }
+    Ok(traces.latest_kind())
 }
 
 fn set_secrets(cloud: &Cloud, stack: &Stack, backup: &Path) -> anyhow::Result<()> {
@@ -257,4 +283,35 @@ fn small_file(backup: &Path, name: &str) -> anyhow::Result<Option<String>> {
     let file = backup.join(name);
     let text = file.exists().then(|| fs::read_to_string(file)).transpose()?;
     Ok(text.map(|text| text.trim_start_matches('\u{feff}').trim().to_owned()))
+}
+
+#[cfg(test)]
+mod tests {
+    use sn17_test_support::fixtures::unpack_released;
+
+    use super::*;
+
+    /// The policy that a stack is preset with by the backup of a release, after these files were added to that.
+    fn preset(release: &str, files: &[(&str, &str)]) -> Option<String> {
+        let folder = tempfile::tempdir().unwrap();
+        unpack_released(release, folder.path());
+        let backup = folder.path().join("backup");
+        for (name, text) in files {
+            fs::write(backup.join(name), format!("{text}\n")).unwrap();
+        }
+        parameters(&backup, Progress::hidden()).unwrap().remove(policy::POLICY)
+    }
+
+    #[test]
+    fn a_backup_without_a_note_is_recognised() {
+        assert_eq!(preset("d47f061b", &[]).as_deref(), Some(policy::ON_DEMAND));
+        assert_eq!(preset("201e722", &[]), None);
+    }
+
+    #[test]
+    fn a_note_or_a_stack_s_policy_outweighs_what_the_store_shows() {
+        assert_eq!(preset("201e722", &[(POLICY_KIND, "on-demand")]).as_deref(), Some(policy::ON_DEMAND));
+        assert_eq!(preset("d47f061b", &[(POLICY_KIND, "competition")]), None);
+        assert_eq!(preset("d47f061b", &[(POLICY, "{}")]).as_deref(), Some("{}"));
+    }
 }

@@ -11,8 +11,9 @@ use serde_json::json;
 
 use crate::account::Account;
 use crate::edges::Edge;
-use crate::parameters::{HOTKEY_SECRET, Values, Worker};
+use crate::parameters::{HOTKEY_SECRET, Parameters, Values, Worker};
 use crate::plan::{HOTKEY, Plan};
+use crate::policy::{self, POLICY, Wishes};
 use crate::progress::Progress;
 use crate::sn17::{Access, Sn17};
 use crate::source::Source;
@@ -33,9 +34,14 @@ pub struct DeployArgs {
     /// The validator's hotkey for a new stack; without it, one is made.
     #[arg(long, value_name = "ADDRESS|FILE")]
     hotkey: Option<String>,
-    /// The policy: `default`, `small` (for two to ten miners), `on-demand` or a JSON file.
+    /// The policy: `on-demand`, the competitions `default` and `small` (for two to ten miners), or a JSON file of changed
+    /// settings. With a file or without this option, a network on demand stays so.
     #[arg(long, value_name = "NAME|FILE")]
     policy: Option<OsString>,
+    /// Run a competition, even if the network has been on demand. Idle miners then get synthetic tasks, which rented generators
+    /// charge for.
+    #[arg(long)]
+    competition: bool,
     /// Your own list of prompts for synthetic tasks and duels, as `sn17 serve --prompts` takes it.
     #[arg(long, value_name = "FILE")]
     prompts: Option<PathBuf>,
@@ -87,9 +93,10 @@ impl DeployArgs {
         &self,
         source: &dyn Source,
         account: &Account,
-        preset: Values,
+        mut preset: Values,
         progress: Progress,
     ) -> anyhow::Result<Deployed> {
+        let preset_policy = preset.remove(POLICY);
         let (name, bucket) = (&self.target.stack, self.s3_bucket.as_deref());
         let hotkey = self.hotkey.as_deref().map(hotkey::address).transpose()?;
         let mut plan = Plan::new(source, account, name, self.named(preset)?, progress)?;
@@ -104,9 +111,9 @@ impl DeployArgs {
         plan.make_hotkey(&sn17, &own_hotkey)?;
         let hotkey_file =
             self.hotkey.as_deref().map(Path::new).filter(|file| file.is_file()).unwrap_or(&own_hotkey);
-        if let Some(policy) = &self.policy {
-            plan.parameters.name("Policy", sn17.policy(policy)?)?;
-        }
+        self.choose_policy(&mut plan.parameters, preset_policy.as_deref(), &sn17)?;
+        let policy_line = policy::line(&plan.parameters.get(POLICY));
+        progress.say("policy", policy_line);
         if self.weights {
             let secret = hotkey::upload(account, name, hotkey_file, &plan.parameters.get(HOTKEY))?;
             plan.parameters.name(HOTKEY_SECRET, secret)?;
@@ -120,6 +127,7 @@ impl DeployArgs {
             source.command(),
             account.region
         )];
+        lines.push(format!("policy   {policy_line}"));
         lines.extend(self.deploy_edges(source, account, &stack, progress)?);
         if let Some(place) = front {
             let address = front::deploy(source, account, &stack, place, bucket, progress)?;
@@ -140,12 +148,40 @@ impl DeployArgs {
         Ok(Deployed { stack, sn17, untested: self.no_smoke.then_some("not wanted").or(unscored), lines })
     }
 
+    /// Whether the operator has said anything about the policy.
+    pub fn names_policy(&self) -> bool {
+        self.policy.is_some() || self.competition || self.policy_parameter().is_some()
+    }
+
+    /// The value of the last `Policy=…`.
+    fn policy_parameter(&self) -> Option<&str> {
+        self.parameters.iter().rfind(|(name, _)| name == POLICY).map(|(_, value)| value.as_str())
+    }
+
+    fn choose_policy(
+        &self,
+        parameters: &mut Parameters,
+        backup: Option<&str>,
+        sn17: &Sn17,
+    ) -> anyhow::Result<()> {
+        let present = parameters.before().map(|before| before.get(POLICY));
+        let wishes = Wishes {
+            option: self.policy.as_deref(),
+            parameter: self.policy_parameter(),
+            competition: self.competition,
+            backup,
+            stack: present.as_deref(),
+        };
+        let chosen = policy::choose(wishes, |policy, defaults| sn17.policy_over(policy, defaults))?;
+        chosen.map_or(Ok(()), |policy| parameters.name(POLICY, policy))
+    }
+
     fn named(&self, mut preset: Values) -> anyhow::Result<Values> {
         if let Some(file) = &self.prompts {
             anyhow::ensure!(file.is_file(), "--prompts {} is no file", file.display());
         }
         anyhow::ensure!(
-            self.policy.is_none() || self.parameters.iter().all(|(name, _)| name != "Policy"),
+            self.policy.is_none() || self.policy_parameter().is_none(),
             "give --policy or Policy=…, not both"
         );
         preset.retain(|name, _| name != HOTKEY || self.hotkey.is_none());

@@ -18,6 +18,7 @@ mod image;
 pub mod models;
 pub mod parameters;
 pub mod plan;
+pub mod policy;
 pub mod progress;
 mod quotas;
 pub mod release;

@@ -9,6 +9,7 @@ use anyhow::Context;
 use serde_json::Value;
 use sn17_installer::process;
 
+use crate::policy::Defaults;
 use crate::progress::Progress;
 use crate::sdk::rows;
 
@@ -38,7 +39,17 @@ impl Sn17 {
 
     /// A policy by its name or file, checked, as the shortest JSON that says it.
     pub fn policy(&self, policy: &OsStr) -> anyhow::Result<String> {
-        let changes = answer(Command::new(&self.program).args(["policy", "--changes"]).arg(policy))?;
+        self.policy_over(policy, Defaults::Competition)
+    }
+
+    /// The same, with the defaults that a file changes.
+    pub(crate) fn policy_over(&self, policy: &OsStr, defaults: Defaults) -> anyhow::Result<String> {
+        let mut command = Command::new(&self.program);
+        command.args(["policy", "--changes"]);
+        if defaults == Defaults::OnDemand {
+            command.arg("--on-demand");
+        }
+        let changes = answer(command.arg(policy))?;
         Ok(serde_json::from_str::<Value>(&changes).context("`sn17 policy` prints no JSON")?.to_string())
     }
 
