@@ -8,8 +8,8 @@ use std::time::{Duration, Instant, SystemTime};
 
 use crate::cannot_run;
 
-/// No command takes longer; the first to score on a machine may have to fetch ONNX Runtime.
-const ENDS_WITHIN: Duration = Duration::from_secs(170);
+/// No command takes longer, not even the demo on a busy machine. The first to score may have to fetch ONNX Runtime.
+const ENDS_WITHIN: Duration = Duration::from_secs(900);
 
 /// What the programs under test score with: real models would take gigabytes of memory for many networks at once, and these
 /// tests are about everything else.

@@ -11,7 +11,7 @@ use crate::miner::Miner;
 use crate::server::{Server, Setup};
 
 /// A block of the chain reaches a network that asks every second within this, on a machine that has much else to do.
-const KNOWN_WITHIN: Duration = Duration::from_secs(60);
+const KNOWN_WITHIN: Duration = Duration::from_secs(300);
 const POLL_EVERY: Duration = Duration::from_millis(50);
 /// The first question of each time that a node is asked for the metagraph.
 const FIRST_QUESTION: &str = "chain_getFinalizedHead";

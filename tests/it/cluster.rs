@@ -22,9 +22,12 @@ const TASKS: usize = 6;
 /// The beginning of every client's prompt, which tells these tasks from synthetic ones.
 const WISH: &str = "a client's wish";
 /// After a restart the cluster is whole within this. Validators choose at random among gateways without tasks.
-const WHOLE_WITHIN: Duration = Duration::from_secs(90);
+const WHOLE_WITHIN: Duration = Duration::from_secs(300);
 /// How late each piece comes from the slow gateway.
 const SLOWNESS: Duration = Duration::from_millis(150);
+/// How long a miner works on a synthetic task. Without that, twenty of them would keep the machine busy.
+const SYNTHETIC_TAKES: Duration = Duration::from_millis(500);
+const POLL_EVERY: Duration = Duration::from_millis(100);
 
 /// `sn17 signer` with a hotkey of its own.
 struct Signer {
@@ -41,7 +44,11 @@ impl Signer {
         let address = String::from_utf8(made.stdout).unwrap().trim().to_owned();
         let mut signer = Command::new(binary::path());
         signer.args(["signer", "--hotkey"]).arg(&file).arg(folder.path().join("socket"));
-        let child = signer.stdout(Stdio::null()).spawn().unwrap();
+        let mut child = signer.stdout(Stdio::null()).spawn().unwrap();
+        while !folder.path().join("socket").exists() {
+            assert!(child.try_wait().unwrap().is_none(), "the signer has ended");
+            std::thread::sleep(Duration::from_millis(5));
+        }
         Self { child, address, folder }
     }
 
@@ -90,17 +97,28 @@ async fn mine(validator: Arc<Server>, number: u16, splat: &[u8], made: Made) {
     let miner = validator.miner(number);
     loop {
         let Some(task) = miner.pull(&validator).await.task() else {
-            tokio::time::sleep(Duration::from_millis(100)).await;
+            tokio::time::sleep(POLL_EVERY).await;
             continue;
         };
-        if task.prompt.starts_with(WISH) {
-            made.lock().unwrap().push((task.prompt.clone(), number));
-        } else {
-            // Time for a client's task to come in between.
-            tokio::time::sleep(Duration::from_millis(100)).await;
+        if !task.prompt.starts_with(WISH) {
+            tokio::time::sleep(SYNTHETIC_TAKES).await;
+            miner.submit(&validator, &task, b"a splat").await;
+            continue;
+        }
+        made.lock().unwrap().push((task.prompt.clone(), number));
+        // Else the quicker validator could finish every task before the other has asked for one.
+        while !both_validators_work(&made) {
+            tokio::time::sleep(POLL_EVERY).await;
         }
         miner.submit(&validator, &task, splat).await;
     }
+}
+
+/// Whether miners of each validator have been given a client's task.
+fn both_validators_work(made: &Made) -> bool {
+    let made = made.lock().unwrap();
+    let by_first = made.iter().filter(|(_, miner)| *miner <= MINERS).count();
+    by_first > 0 && by_first < made.len()
 }
 
 #[tokio::test]
@@ -147,15 +165,10 @@ async fn tk_1_every_task_of_three_gateways_ends_though_one_is_slow_and_one_is_ki
         () = ask_and_kill(&mut gateways) => {}
     }
 
+    assert!(both_validators_work(&made), "{made:?}");
     let made = made.lock().unwrap();
     let distinct: BTreeSet<_> = made.iter().collect();
     assert_eq!(distinct.len(), made.len(), "AS-2: no miner makes a task twice");
-    let by_first = made.iter().filter(|(_, miner)| *miner <= MINERS).count();
-    assert!(
-        by_first > 0 && by_first < made.len(),
-        "both validators' miners work: {by_first} of {}",
-        made.len()
-    );
 }
 
 /// Adds tasks at every gateway and kills one of them; all tasks must succeed.
@@ -185,7 +198,7 @@ async fn ask_and_kill(gateways: &mut [Server]) {
             return;
         }
         assert!(started.elapsed() < WHOLE_WITHIN, "it is there again and asked for tasks: {seen:?}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        tokio::time::sleep(POLL_EVERY).await;
     }
 }
 

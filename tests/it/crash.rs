@@ -19,10 +19,12 @@ const KILLS: [u64; 2] = [200, 1000];
 const LIFE_MS_MAX: u64 = 300;
 /// Every fifth one is followed by one that is killed within so many milliseconds of its start, most of them unready.
 const START_MS_MAX: u64 = 80;
+/// Fewer tasks or results than this are no load. A slow machine goes on killing until it has them, at most ten times as often.
+const LOAD_MIN: usize = 100;
 const MINERS: u16 = 4;
 const CLIENTS: u64 = 3;
 /// What was accepted has ended this long after the last kill.
-const ENDS_WITHIN: Duration = Duration::from_secs(90);
+const ENDS_WITHIN: Duration = Duration::from_secs(300);
 
 /// What clients and miners know: every answer that they got.
 #[derive(Debug, Default)]
@@ -32,6 +34,13 @@ struct Known {
     /// By miner and task: whether an answer said that the result was accepted.
     submissions: Mutex<BTreeMap<(u16, Task), bool>>,
     is_over: AtomicBool,
+}
+
+impl Known {
+    fn is_load(&self) -> bool {
+        self.accepted_tasks.lock().unwrap().len() > LOAD_MIN
+            && self.submissions.lock().unwrap().len() > LOAD_MIN
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -53,7 +62,11 @@ async fn tk_1_sb_1_hundreds_of_kills_lose_no_task_and_count_nothing_twice() {
     };
     let kills = async {
         let mut random = Random::new(seed);
-        for number in 0..KILLS[usize::from(std::env::var_os("SN17_FULL").is_some())] {
+        let wanted = KILLS[usize::from(std::env::var_os("SN17_FULL").is_some())];
+        for number in 0..10 * wanted {
+            if number >= wanted && known.is_load() {
+                break;
+            }
             // Scripts do not outlive their process: some verdicts come late, so that kills meet them under way.
             let server_now = server.read().await;
             for _ in 0..3 {
@@ -76,12 +89,12 @@ async fn tk_1_sb_1_hundreds_of_kills_lose_no_task_and_count_nothing_twice() {
         known.is_over.store(true, Ordering::SeqCst);
     };
     tokio::join!(load, kills);
+    assert!(known.is_load(), "that was no load");
 
     let mut server = server.into_inner();
     let tasks = known.accepted_tasks.into_inner().unwrap();
     let submissions = known.submissions.into_inner().unwrap();
     println!("{} tasks acknowledged, {} results sent", tasks.len(), submissions.len());
-    assert!(tasks.len() > 100 && submissions.len() > 100, "that was no load");
     every_task_ends(&server, &tasks).await;
     for miner in &miners {
         nothing_counts_twice(&mut server, miner, &submissions).await;

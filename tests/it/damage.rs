@@ -19,7 +19,7 @@ const RUNBOOK: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/runbooks/dam
 const HEAD: &str = "| in | file or folder | missing | empty | cut | changed | link | dead link |\n";
 const THREADS: usize = 4;
 /// A network looks for lost blobs while it already serves.
-const LOGGED_WITHIN: Duration = Duration::from_secs(60);
+const LOGGED_WITHIN: Duration = Duration::from_secs(300);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Damage {

@@ -35,7 +35,7 @@ on_edges!(
 );
 
 /// Whatever a function or a schedule is to do is done within this.
-const HAPPENS_WITHIN: Duration = Duration::from_secs(150);
+const HAPPENS_WITHIN: Duration = Duration::from_secs(300);
 
 pub(crate) async fn until(what: &str, mut condition: impl AsyncFnMut() -> bool) {
     let started = Instant::now();

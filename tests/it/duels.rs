@@ -8,7 +8,7 @@ use sn17_splat::procedural::{Quality, object};
 use sn17_test_support::judge_server::{ModelServer, greener};
 
 use crate::binary;
-use crate::miner::{Miner, Task};
+use crate::miner::{Miner, Task, WAIT_SECS};
 use crate::payload;
 use crate::server::{Server, Setup};
 
@@ -19,7 +19,7 @@ const POLL_EVERY: Duration = Duration::from_millis(200);
 async fn arena(arguments: &[&str]) -> Server {
     let policy = json!({
         "miners": { "cooldown_secs": 0, "throttle_secs": 0 },
-        "submissions": { "threshold": 0.0, "wait_secs": 120 },
+        "submissions": { "threshold": 0.0, "wait_secs": WAIT_SECS },
         "duels": { "start_delay_secs": 0 },
         "fair_play": { "passes_allowed": 1_000_000 },
     });

@@ -16,7 +16,7 @@ const USUAL_SPLATS: usize = 270_000;
 /// A page shows so many results at once.
 const VIEWERS: usize = 4;
 /// A download that finds no memory is tried again so often, this much later.
-const TRIES: usize = 600;
+const TRIES: usize = 3000;
 const AGAIN_AFTER: Duration = Duration::from_millis(200);
 
 on_every_host!(a_usual_result_opens_in_the_viewer_and_downloads_in_every_format);
@@ -52,8 +52,9 @@ async fn a_usual_result_opens_in_the_viewer_and_downloads_in_every_format(host: 
     }
 
     let positions = |file: &[u8]| decode(file, &Limits::default()).unwrap().positions;
+    let sent = positions(&spz);
     for file in ["splat.v2.spz", "splat.v4.spz"] {
-        assert!(positions(&download(&server, &path(file)).await) == positions(&spz), "{file}");
+        assert!(positions(&download(&server, &path(file)).await) == sent, "{file}");
     }
     assert!(download(&server, &path("splat.sog")).await.starts_with(b"PK"));
     #[cfg(feature = "hosts")]

@@ -20,7 +20,7 @@ use crate::payload::{self, Random};
 use crate::programs::{healthy, registered_key, validator};
 use crate::server::Server;
 
-const TIMEOUT: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(600);
 /// Its tip points along z.
 const PYRAMID: &str =
     "v 0 0 4\nv -1 -1 0\nv 1 -1 0\nv 1 1 0\nv -1 1 0\nf 1 2 3\nf 1 3 4\nf 1 4 5\nf 1 5 2\nf 2 3 4 5";

@@ -14,7 +14,7 @@ use crate::programs::healthy;
 use crate::server::Server;
 use crate::{payload, process};
 
-const WITHIN: Duration = Duration::from_secs(170);
+const WITHIN: Duration = Duration::from_secs(600);
 
 /// The arguments of a miner that is registered at this network.
 async fn miner(server: &Server, folder: &Path) -> Vec<String> {

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use crate::cannot_run;
 use crate::deployment::{self, DeployedHost, Deployment};
+use crate::miner::WAIT_SECS;
 use crate::server::{Server, Setup};
 use crate::turns::Actors;
 
@@ -102,7 +103,9 @@ impl Host {
 
     /// A network with scripted verdicts, in which nobody but these miners works.
     pub(crate) async fn mining(self, miners: u16) -> Server {
-        self.start(Setup { miners, policy: json!({}), ..Setup::default() }).await
+        // A scoring that fails is tried again after pauses, which alone take most of the default wait.
+        let policy = json!({ "submissions": { "wait_secs": WAIT_SECS } });
+        self.start(Setup { miners, policy, ..Setup::default() }).await
     }
 
     /// A network with scripted verdicts whose clients have tasks. `policy` is what differs from the default one, where

@@ -2,7 +2,6 @@
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
-use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -34,9 +33,7 @@ async fn in_1_64_parallel_submissions_of_30_mb_stay_below_512_mb() {
     let server = Server::spawned(SUBMISSIONS, json!({})).await;
     let piece = Bytes::from(STANDARD.encode(Random::new(11).bytes(PIECE_BYTES)));
     let submitted = join_all((1..=SUBMISSIONS).map(async |number| {
-        let mut miner = Miner::new(number);
-        // Disks that take a gigabyte slowly are no fault of the server's.
-        miner.timeout_secs = 290.0;
+        let miner = Miner::new(number);
         let task = miner.task(&server).await;
         let mut request = miner.submit_request(&server, &task, b"");
         let text = String::from_utf8(std::mem::take(&mut request.body)).unwrap();
@@ -47,7 +44,7 @@ async fn in_1_64_parallel_submissions_of_30_mb_stay_below_512_mb() {
         pieces.extend(std::iter::repeat_n(piece.clone(), SPLAT_BYTES / PIECE_BYTES));
         pieces.push(after);
         let body = reqwest::Body::wrap(Pieces(pieces.into_iter()));
-        let request = server.synapse_request(request).timeout(Duration::from_secs(170)).body(body);
+        let request = server.synapse_request(request).body(body);
         Answer::read(request.send().await.unwrap()).await.unwrap()
     }));
     let answers = submitted.await;

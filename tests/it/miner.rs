@@ -14,6 +14,10 @@ use crate::server::{Answer, Server};
 
 const IP: &str = "192.0.2.1";
 const UUID: &str = "0c4b5f0e-black-box";
+/// How long a miner waits for the answer to a submission, as the subnet's own does. No network waits longer for a verdict.
+pub(crate) const TIMEOUT_SECS: f64 = 300.0;
+/// The `submissions.wait_secs` of networks whose verdicts take their time, so that a busy machine has them in the first answer.
+pub(crate) const WAIT_SECS: u64 = 280;
 /// Parts of the refusals of a host whose memory is taken, and of one that takes few uploads of the same miner at once;
 /// and how long that lasts at most.
 const TOO_MANY_OF_ALL: (u16, &str) = (503, "too many submissions are being received");
@@ -56,7 +60,7 @@ impl Miner {
             keypair: Arc::new(keypair(seed, number)),
             number,
             last_nonce: AtomicU64::new(0),
-            timeout_secs: 60.0,
+            timeout_secs: TIMEOUT_SECS,
         }
     }
 

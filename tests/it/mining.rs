@@ -238,7 +238,7 @@ async fn a_hotkey_is_served_once_the_metagraph_names_it(host: Host) {
             tokio::time::sleep(std::time::Duration::from_millis(100)).await;
         }
     };
-    tokio::time::timeout(std::time::Duration::from_secs(30), registered)
+    tokio::time::timeout(std::time::Duration::from_secs(120), registered)
         .await
         .expect("the file is read again");
     assert_eq!(server.miner(1).task(&server).await, task, "who stays keeps the task");

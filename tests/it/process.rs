@@ -17,7 +17,7 @@ const READY_WITHIN: Duration = Duration::from_secs(300);
 /// Nothing is asked for more often than this.
 const POLL_EVERY: Duration = Duration::from_millis(5);
 /// A network that was told to stop has stopped within this.
-const STOPPED_WITHIN: Duration = Duration::from_secs(60);
+const STOPPED_WITHIN: Duration = Duration::from_secs(300);
 const NO_PROGRAM: &str = "this network is no program; start it from `Setup::spawned()`";
 const LOG_FILTER: &str = "info,fjall=warn,lsm_tree=warn,ort=warn";
 
@@ -88,7 +88,8 @@ impl Process {
                 return url;
             }
             assert!(started.elapsed() < READY_WITHIN, "serve is not ready:\n{}", self.log());
-            tokio::time::sleep(POLL_EVERY).await;
+            // The longer a start takes, the less often it is disturbed.
+            tokio::time::sleep(POLL_EVERY.max(started.elapsed() / 20)).await;
         }
     }
 

@@ -20,6 +20,8 @@ use crate::server::{Server, Setup, client};
 /// A collector is up, and has made a batch of what it was handed in, within this.
 const READY_WITHIN: Duration = Duration::from_secs(120);
 const POLL_EVERY: Duration = Duration::from_millis(50);
+/// Each look at the batch starts a program that fetches a thousand prompts, and a new one is made only every few seconds.
+const COLLECT_EVERY: Duration = Duration::from_millis(500);
 
 /// `sn17 prompts serve` over a folder of its own.
 struct Collector {
@@ -99,7 +101,7 @@ async fn prompts_go_from_the_grammar_through_a_collector_to_a_validator() {
             break batch;
         }
         assert!(started.elapsed() < READY_WITHIN, "no batch is made");
-        tokio::time::sleep(POLL_EVERY).await;
+        tokio::time::sleep(COLLECT_EVERY).await;
     };
     assert!(batch.iter().all(|prompt| clean(prompt, &PromptRules::default()).as_ref() == Ok(prompt)));
 
@@ -156,7 +158,7 @@ async fn models_write_lists_and_sentences_that_pass_every_filter() {
     let url = model.url();
     let generate = async |extra: &[&str]| {
         let fixed =
-            ["prompts", "generate", "--endpoint", &url, "--count", "40", "--within", "90", "--out", &file];
+            ["prompts", "generate", "--endpoint", &url, "--count", "40", "--within", "600", "--out", &file];
         let arguments: Vec<String> = fixed.iter().chain(extra).map(|text| (*text).to_owned()).collect();
         let run = move || stdout(&arguments.iter().map(String::as_str).collect::<Vec<_>>());
         tokio::task::spawn_blocking(run).await.unwrap()

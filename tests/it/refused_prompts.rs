@@ -17,7 +17,8 @@ async fn an_operator_refuses_prompts_by_words_and_by_a_service() {
     let arguments = ["--simulate", "--refused-words", words.to_str().unwrap(), "--moderation-url"];
     let url = service.url();
     let arguments = arguments.into_iter().chain([url.as_str(), "--moderation-api-key", KEY]);
-    let arguments = arguments.map(str::to_owned).collect();
+    // The longest there is: a late answer is refused as a failed one is.
+    let arguments = arguments.chain(["--moderation-timeout-secs", "60"]).map(str::to_owned).collect();
     let server = Server::start(Setup { arguments, policy: json!({}), ..Setup::default() }).await;
     for (prompt, status, text) in [
         ("a MACHINE-GUN", 400, "Bad request: Prompt is not accepted here: it contains `Machine Gun`"),

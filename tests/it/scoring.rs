@@ -1,7 +1,7 @@
 //! Rendering and scoring for real, with synthetic models, in the process that `serve` starts for it.
 
 use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::json;
 use sn17_splat::encode_ply;
@@ -11,7 +11,7 @@ use crate::binary;
 use crate::deployment::{Deployment, Paused};
 use crate::host::{Host, on_every_host};
 use crate::hostile::stored;
-use crate::miner::{Miner, Task, settled};
+use crate::miner::{Miner, Task, WAIT_SECS, settled};
 use crate::payload;
 use crate::process::signal;
 use crate::server::{Answer, Server, Setup};
@@ -19,7 +19,7 @@ use crate::server::{Answer, Server, Setup};
 const PROMPT: &str = "a red wooden robot";
 
 async fn scoring(miners: u16) -> Server {
-    let policy = json!({ "tasks": { "first_result_secs": 1 }, "submissions": { "wait_secs": 120 } });
+    let policy = json!({ "tasks": { "first_result_secs": 1 }, "submissions": { "wait_secs": WAIT_SECS } });
     Server::start(Setup { miners, policy, ..Setup::spawned() }).await
 }
 
@@ -42,15 +42,16 @@ async fn a_good_splat_is_accepted_and_what_is_none_is_refused_with_its_reason(ho
     let miner = server.miner(1);
     let task = miner.task(&server).await;
     assert_eq!(task.id, id);
+    // Before the first result: the task ends a moment after that, and a later miner would get another prompt.
+    let careless = server.miner(2);
+    let second_copy = careless.task(&server).await;
     let answer = verdict(&server, &miner, &task, &good).await;
     assert_eq!(answer.message(), "Success", "{}", answer.text());
     assert_eq!(answer.header("x-sn17-synthetic"), "true", "made-up weights are labelled");
     let score = answer.json()["feedback"]["task_fidelity_score"].as_f64().unwrap();
     assert!((0.6..=1.0).contains(&score), "{score}");
 
-    let miner = server.miner(2);
-    let task = miner.task(&server).await;
-    let answer = verdict(&server, &miner, &task, &noise).await;
+    let answer = verdict(&server, &careless, &second_copy, &noise).await;
     let rejected = answer.json()["feedback"]["task_fidelity_score"].as_f64().unwrap();
     assert!(rejected < 0.6, "{rejected}");
     let below = format!("Rejected: the score {rejected:.3} is below the threshold 0.6; ");
@@ -229,15 +230,7 @@ async fn tk_1_sb_4_what_nobody_scores_is_given_up_as_a_failure_of_ours() {
     let pending = miner.submit(&server, &task, b"a splat").await;
     assert_eq!(pending.message(), "Success; verdict pending");
 
-    let started = Instant::now();
-    let given_up = loop {
-        let answer = miner.submit(&server, &task, b"a splat").await;
-        if answer.message() != "Success; verdict pending" {
-            break answer;
-        }
-        assert!(started.elapsed() < Duration::from_secs(60), "it is never given up");
-        tokio::time::sleep(Duration::from_millis(250)).await;
-    };
+    let given_up = verdict(&server, &miner, &task, b"a splat").await;
     assert_eq!(given_up.message(), "Not scored: a failure of ours, without penalty");
     assert_eq!(given_up.json()["feedback"]["validation_failed"], false);
     assert_eq!(given_up.cooldown_until(), pending.cooldown_until(), "SB-4: nothing but the plain cooldown");

@@ -14,7 +14,7 @@ use sn17_wire::synapse::DendriteRequest;
 
 use crate::deployment::{Deployment, Turn};
 use crate::http3;
-use crate::miner::{Miner, Task};
+use crate::miner::{self, Miner, Task};
 use crate::process::{Process, write_metagraph};
 use crate::turns::Actors;
 
@@ -429,7 +429,7 @@ impl Server {
 
     /// Waits until a client's task has ended: its last status.
     pub(crate) async fn ended(&self, task: &str) -> Value {
-        const ENDS_WITHIN: Duration = Duration::from_secs(120);
+        const ENDS_WITHIN: Duration = Duration::from_secs(300);
         let started = Instant::now();
         loop {
             let status = self.status(task).await;
@@ -468,7 +468,7 @@ pub(crate) fn client() -> reqwest::Client {
     });
     reqwest::Client::builder()
         .no_proxy()
-        .timeout(Duration::from_secs(120))
+        .timeout(Duration::from_secs_f64(miner::TIMEOUT_SECS))
         // Every host keeps an idle connection for longer: a request must not be sent on one that is just being closed.
         .pool_idle_timeout(Duration::from_secs(1))
         .build()

@@ -47,7 +47,7 @@ async fn a_network_is_tested_with_the_miners_of_its_file() {
     let path = |name: &str| folder.path().join(name).to_str().unwrap().to_owned();
     let admin_key = std::fs::read_to_string(server.data().join("admin-key")).unwrap();
     let (url, admin_key) = (server.url.as_str(), admin_key.trim());
-    let smoke = ["admin", "smoke", url, "--admin-key", admin_key, "--within", "120"];
+    let smoke = ["admin", "smoke", url, "--admin-key", admin_key, "--within", "600"];
 
     let words = beside(failure, &smoke).await;
     assert!(

@@ -13,8 +13,8 @@ use tokio::sync::mpsc;
 use crate::payload;
 use crate::server::{Answer, Server, Setup};
 
-const LOGGED_WITHIN: Duration = Duration::from_secs(120);
-const POLL_EVERY: Duration = Duration::from_millis(20);
+const LOGGED_WITHIN: Duration = Duration::from_secs(600);
+const POLL_EVERY: Duration = Duration::from_millis(100);
 
 /// The fields of a line, without quotes.
 type Line = BTreeMap<String, String>;

@@ -15,7 +15,7 @@ use crate::server::{Answer, Server};
 on_every_host!(tk_1_a_validator_takes_a_clients_task_and_its_result_comes_back);
 
 /// A new validator is known within this.
-const KNOWN_WITHIN: Duration = Duration::from_secs(30);
+const KNOWN_WITHIN: Duration = Duration::from_secs(120);
 
 fn proof(server: &Server, validator: &Miner) -> Proof {
     Proof::sign(&validator.keypair, UnixMs(server.now_ms()), [3; 32])

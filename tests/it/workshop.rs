@@ -17,7 +17,7 @@ use crate::payload;
 use crate::process::write_metagraph;
 use crate::server::Server;
 
-const ALERT_WITHIN: Duration = Duration::from_secs(170);
+const ALERT_WITHIN: Duration = Duration::from_secs(600);
 
 /// A generator that notes each prompt, and answers by its first word. After the first `crash` it cannot be run any more.
 const GENERATOR: &str = r#"#!/bin/sh

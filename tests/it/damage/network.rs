@@ -15,6 +15,7 @@ use tokio::runtime::Runtime;
 use crate::binary::stdout;
 use crate::duels::{fight, last_duel, meet};
 use crate::folder::{Started, copy, text};
+use crate::miner::WAIT_SECS;
 use crate::server::{Answer, Server, Setup, client};
 use crate::{cannot_run, payload};
 
@@ -114,7 +115,7 @@ async fn at_work(splat: &[u8]) -> (Server, String, Vec<String>) {
     let policy = json!({
         "miners": { "cooldown_secs": 0, "throttle_secs": 0 },
         "tasks": { "first_result_secs": 0 },
-        "submissions": { "threshold": 0.0, "wait_secs": 120 },
+        "submissions": { "threshold": 0.0, "wait_secs": WAIT_SECS },
         "duels": { "start_delay_secs": 0 },
         "fair_play": { "passes_allowed": 1_000_000 },
     });
