@@ -268,9 +268,9 @@ mod tests {
         for (secs, asks) in [(4, 2), (3600, 1)] {
             let until = OnceLock::new();
             let server = Mock::start(move |_| {
-                let date = until
-                    .get_or_init(|| httpdate::fmt_http_date(SystemTime::now() + Duration::from_secs(secs)));
-                let is_over = SystemTime::now() >= httpdate::parse_http_date(date).unwrap();
+                let now = SystemTime::now();
+                let date = until.get_or_init(|| httpdate::fmt_http_date(now + Duration::from_secs(secs)));
+                let is_over = now >= httpdate::parse_http_date(date).unwrap();
                 answer(if is_over { 200 } else { 429 }, &format!("retry-after: {date}\r\n"), b"")
             })
             .await;

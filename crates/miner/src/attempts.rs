@@ -162,6 +162,7 @@ mod tests {
     use super::*;
     use sn17_generator::{GeneratorArgs, network_splat};
     use sn17_test_support::mock_server::{Mock, answer};
+    use sn17_test_support::steady_clock;
 
     fn lamp(seed: u64) -> Splats {
         object("a lamp", Quality::Intact, seed)
@@ -232,6 +233,7 @@ mod tests {
             ending(Attempts::default(), None, vec![answer(503, "", b"busy"), sent(lamp(1))]).await;
         assert!(made == submitted(lamp(1)) && seeds == [None; 2] && said.contains("trying again"), "{said}");
 
+        steady_clock::start();
         let hasty = Attempts { within: Duration::from_secs(3), ..Attempts::default() };
         let (made, seeds, said) = ending(hasty, None, vec![answer(200, "", b"<html>")]).await;
         assert!(made == Ending::Failed && seeds.len() > 1, "{said}");

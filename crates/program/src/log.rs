@@ -109,7 +109,7 @@ mod tests {
             Log.write_all(b"\n").unwrap();
             while !BATCH.lock().bytes.is_empty() {
                 assert!(Instant::now() < deadline, "the line still waits");
-                thread::yield_now();
+                thread::sleep(Duration::from_millis(1));
             }
         }
     }

@@ -4,3 +4,4 @@ pub mod chain_node;
 pub mod fixtures;
 pub mod judge_server;
 pub mod mock_server;
+pub mod steady_clock;

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, SystemTime};
 
 use serde_json::json;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 
 #[derive(Clone, Debug)]
@@ -106,8 +106,10 @@ pub fn answer(status: u16, headers: &str, body: &[u8]) -> Vec<u8> {
 pub fn busy_for_a_moment(then: Vec<u8>) -> impl Fn(&Asked) -> Vec<u8> + Send + Sync {
     let date = OnceLock::new();
     move |_| {
-        let date = date.get_or_init(|| httpdate::fmt_http_date(SystemTime::now() + Duration::from_secs(3)));
-        if SystemTime::now() < httpdate::parse_http_date(date).unwrap() {
+        // Read once, so that the first request is refused however long this thread stalls.
+        let now = SystemTime::now();
+        let date = date.get_or_init(|| httpdate::fmt_http_date(now + Duration::from_secs(3)));
+        if now < httpdate::parse_http_date(date).unwrap() {
             return answer(503, &format!("retry-after: {date}\r\n"), b"busy");
         }
         then.clone()
@@ -115,6 +117,7 @@ pub fn busy_for_a_moment(then: Vec<u8>) -> impl Fn(&Asked) -> Vec<u8> + Send + S
 }
 
 async fn read(stream: &mut TcpStream) -> Option<Asked> {
+    let mut stream = BufReader::new(stream);
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
         head.push(stream.read_u8().await.ok()?);

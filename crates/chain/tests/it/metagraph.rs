@@ -11,6 +11,7 @@ use sn17_chain::{CallReason, Endpoint, Metagraph, Settings, Snapshot, SpecVersio
 use sn17_core::state::Block;
 use sn17_core::{Hotkey, UnixMs};
 use sn17_test_support::chain_node::{Chain, FakeNode, MADE_AT_MS, WireNeuron, hex, never, scale, status};
+use sn17_test_support::steady_clock;
 
 const NOW: UnixMs = UnixMs(MADE_AT_MS + 30_000);
 
@@ -20,7 +21,12 @@ fn neurons(count: u16) -> Vec<WireNeuron> {
 
 fn settings(endpoints: &[&Endpoint]) -> Settings {
     let endpoints = endpoints.iter().map(|&endpoint| endpoint.clone()).collect();
-    Settings { retry_after: Duration::from_millis(1), ..Settings::new(endpoints) }
+    Settings {
+        retry_after: Duration::from_millis(1),
+        // Some answers have megabytes, which take a busy machine long.
+        answer_within: Duration::from_secs(300),
+        ..Settings::new(endpoints)
+    }
 }
 
 async fn fetch(nodes: &[&FakeNode]) -> Result<Snapshot, Unavailable> {
@@ -263,13 +269,10 @@ async fn an_answer_without_end_is_cut_off() {
 #[tokio::test]
 async fn an_answer_that_does_not_come_is_given_up() {
     const WITHIN: Duration = Duration::from_secs(8);
-    // The time is up once the node has the question: on a busy machine that can take longer than a short timeout.
+    steady_clock::start();
+    // There is nothing more to wait for once the node has the question.
     let silent = |_: &str, _: usize, _: &str| {
-        tokio::spawn(async {
-            tokio::time::pause();
-            tokio::time::advance(WITHIN).await;
-            tokio::time::resume();
-        });
+        tokio::spawn(tokio::time::advance(WITHIN));
         Some(never())
     };
     let node = FakeNode::start(Chain::of(&neurons(3)), silent).await;

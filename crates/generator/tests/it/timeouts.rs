@@ -5,11 +5,13 @@ use std::time::Duration;
 use serde_json::json;
 use sn17_generator::{Generator, GeneratorArgs};
 use sn17_test_support::mock_server::Mock;
+use sn17_test_support::steady_clock;
 
 use crate::service::{reply, task};
 
 #[tokio::test]
 async fn comfyui_is_told_to_stop_a_job_that_takes_too_long() {
+    steady_clock::start();
     let (posted, mut posts) = tokio::sync::mpsc::unbounded_channel();
     let server = Mock::start(move |asked| {
         if asked.has("\"job\"") {

@@ -312,17 +312,9 @@ async fn memory_for_submissions_is_bounded_at_its_edge() {
         // The first one's body never ends, so its share stays taken until its sender goes away.
         let first = post(world.submit_request(&miner(1), &task, &prompt, b"a splat"));
         let mut first = Box::pin(world.send(endless(first)));
-        for _ in 0..1000 {
+        while !world.get("/metrics").await.text().contains(&format!("sn17_submission_memory_bytes {SHARE}")) {
             assert!((&mut first).now_or_never().is_none());
             tokio::task::yield_now().await;
-            if world
-                .send(Request::get("/metrics").body(Body::empty()).unwrap())
-                .await
-                .text()
-                .contains(&format!("sn17_submission_memory_bytes {SHARE}"))
-            {
-                break;
-            }
         }
         let second = world.submit_request(&miner(2), &task_of_2, &prompt_of_2, b"a splat");
         let answer = world.send_synapse(second).await;

@@ -2,6 +2,7 @@
 
 use sn17_llm::{ApiKey, ChatError, Completion, Endpoint, Message, Parameter, Request};
 use sn17_test_support::judge_server::{AskedContent, Fault};
+use sn17_test_support::steady_clock;
 
 use crate::{ask, chat, endpoint, hasty, hello, parrot, serve};
 
@@ -78,6 +79,7 @@ async fn a_call_is_tried_so_often_and_no_more() {
 
 #[tokio::test]
 async fn nothing_or_a_drip_ends_with_its_time_and_is_not_asked_again() {
+    steady_clock::start();
     let server = parrot().await;
     let chat = chat(hasty(&server));
     for (done, fault) in [Fault::Silence, Fault::Drip].into_iter().enumerate() {

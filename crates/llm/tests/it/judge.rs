@@ -9,6 +9,7 @@ use sn17_app::{Judge, JudgeError, LoadedPrompt, Question};
 use sn17_core::judging::{Answer, Worst};
 use sn17_llm::{Endpoint, OpenAiJudge};
 use sn17_test_support::judge_server::{AskedContent, AskedFormat, AskedPart, Fault, ModelServer, greener};
+use sn17_test_support::steady_clock;
 
 use crate::{chat, endpoint, hasty, serve};
 
@@ -194,6 +195,7 @@ async fn thoughts_before_the_answer_are_passed_over_and_remarks_are_cut() {
 
 #[tokio::test]
 async fn a_judge_that_fails_or_refuses_is_unavailable() {
+    steady_clock::start();
     let server = serve(greener).await;
     let judge = judge(hasty(&server));
     for (fault, tries) in

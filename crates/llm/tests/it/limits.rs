@@ -6,6 +6,7 @@ use std::time::Duration;
 use sn17_core::UnixMs;
 use sn17_llm::{BLOCK_TOKENS, Chat, ChatError, DailyBudget, Endpoint, Request};
 use sn17_test_support::judge_server::Fault;
+use sn17_test_support::steady_clock;
 use tokio::sync::Barrier;
 use tokio::task::JoinSet;
 
@@ -98,6 +99,7 @@ async fn the_tokens_of_a_day_are_used_up() {
 
 #[tokio::test]
 async fn what_a_call_may_have_cost_counts_as_spent() {
+    steady_clock::start();
     let server = parrot().await;
     let silent = r#"{"choices": [{"finish_reason": "stop", "message": {"content": "yes"}}]}"#;
     let costs = [

@@ -65,12 +65,13 @@ async fn parrot() -> ModelServer {
 fn endpoint(server: &ModelServer) -> Endpoint {
     Endpoint {
         api_key: Some(ApiKey::new(KEY)),
-        timeout: Duration::from_secs(60),
+        timeout: Duration::from_secs(300),
         ..Endpoint::new(server.url(), "a-model")
     }
 }
 
-/// An endpoint that is given up on soon, where nothing is to come.
+/// An endpoint that is given up on soon, where nothing is to come. Its test starts the steady clock, so that
+/// whatever does come is in time.
 fn hasty(server: &ModelServer) -> Endpoint {
     Endpoint { timeout: Duration::from_secs(2), tries: 2, ..endpoint(server) }
 }

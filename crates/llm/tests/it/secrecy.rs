@@ -7,7 +7,7 @@ use sn17_llm::{Message, Part, Request};
 use sn17_test_support::judge_server::Fault;
 use tracing_subscriber::fmt::format::FmtSpan;
 
-use crate::{KEY, chat, hasty, parrot};
+use crate::{KEY, chat, endpoint, parrot};
 
 const PROMPT: &str = "a very private hat";
 
@@ -39,7 +39,7 @@ async fn neither_keys_nor_questions_are_logged() {
     tracing::subscriber::set_global_default(subscriber).unwrap();
 
     let server = parrot().await;
-    let chat = chat(hasty(&server));
+    let chat = chat(sn17_llm::Endpoint { tries: 2, ..endpoint(&server) });
     let picture = b"\xff\xd8\xff private";
     let mut errors = Vec::new();
     for fault in [

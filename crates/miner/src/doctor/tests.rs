@@ -1,4 +1,4 @@
-use std::time::{Duration, SystemTime};
+use std::time::{Duration, Instant, SystemTime};
 
 use sn17_test_support::chain_node::{Chain, FakeNode, WireNeuron};
 use sn17_test_support::mock_server::{Mock, answer, nowhere};
@@ -23,7 +23,15 @@ async fn said(ahead: u64, status: u16, message: &'static str) -> String {
         answer(status, "content-type: application/json\r\n", body.as_bytes())
     })
     .await;
-    check(&link(validator.address)).await.err().map(|error| format!("{error:#}")).unwrap_or_default()
+    let link = link(validator.address);
+    loop {
+        let started = Instant::now();
+        let checked = check(&link).await;
+        // A stall between the two readings of the clock looks like a difference of the clocks, so it is asked again.
+        if started.elapsed() < Duration::from_secs(SKEW_SECS_MAX - 1) {
+            return checked.err().map(|error| format!("{error:#}")).unwrap_or_default();
+        }
+    }
 }
 
 #[tokio::test]

@@ -1,5 +1,6 @@
 use sn17_splat::procedural;
 use sn17_test_support::mock_server::{Mock, answer, nowhere};
+use sn17_test_support::steady_clock;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::Axon;
 
@@ -100,6 +101,7 @@ async fn a_task_is_finished_before_a_validator_is_left() {
 
 #[tokio::test]
 async fn nothing_is_pulled_while_the_generator_is_down() {
+    steady_clock::start();
     let validator = Mock::start(|_| answer(500, "", b"")).await;
     let link = link(&validator);
     let generator = Arc::new(

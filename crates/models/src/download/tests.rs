@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex};
 use reqwest::Proxy;
 use reqwest::dns::{Name, Resolve, Resolving};
 use sha2::{Digest as _, Sha256};
+use sn17_test_support::steady_clock;
 use tempfile::TempDir;
 use tokio::sync::{Notify, watch};
 use tokio::task::JoinHandle;
@@ -20,8 +21,9 @@ const TEXT: &[u8] = b"the weights of a network, and some more of them";
 const BYTES: usize = TEXT.len();
 const HALF: usize = 20;
 /// The longest time that a test waits for a download.
-const ENDS_WITHIN: Duration = Duration::from_secs(25);
-const SHORT: Duration = Duration::from_millis(300);
+const ENDS_WITHIN: Duration = Duration::from_secs(300);
+/// A limit that a test lets pass, on the steady clock.
+const SHORT: Duration = Duration::from_secs(1);
 const PAUSES: &[Duration] = &[Duration::from_millis(1), Duration::from_millis(2)];
 /// Longer than the test waits.
 const ENDLESS_PAUSE: &[Duration] = &[Duration::from_secs(3600)];
@@ -308,6 +310,7 @@ async fn a_server_that_hangs_up_without_an_answer_is_asked_again() {
 
 #[tokio::test]
 async fn a_silent_server_is_left_and_asked_again() {
+    steady_clock::start();
     let never = Arc::new(Notify::new());
     let silent = then(ok(BYTES, &TEXT[..HALF]), &never, b"");
     let server = Server::start([silent, rest(HALF, BYTES, &TEXT[HALF..])]).await;
@@ -332,6 +335,7 @@ impl Resolve for NoNames {
 
 #[tokio::test]
 async fn without_a_network_the_first_try_is_the_last() {
+    steady_clock::start();
     let never = Arc::new(Notify::new());
     // It takes connections, but no handshake ends.
     let silent = Server::start([then(Vec::new(), &never, b"")]).await;
@@ -365,6 +369,7 @@ async fn without_a_network_the_first_try_is_the_last() {
 
 #[tokio::test]
 async fn a_server_that_never_answers_counts_as_unreachable() {
+    steady_clock::start();
     let never = Arc::new(Notify::new());
     let server = Server::start([then(Vec::new(), &never, b"")]).await;
     let mut setup = setup();

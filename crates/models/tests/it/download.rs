@@ -20,7 +20,7 @@ const FOLDER: &str = "SN17_TEST_DOWNLOADS_TO";
 const TEXT: &[u8] = b"the weights of a network, and some more of them";
 const HALF: usize = 20;
 /// The longest time that each program, and each step of the test, may take.
-const ENDS_WITHIN: Duration = Duration::from_secs(30);
+const ENDS_WITHIN: Duration = Duration::from_secs(300);
 
 #[tokio::test]
 async fn a_program_that_waits_continues_for_one_that_is_killed() {

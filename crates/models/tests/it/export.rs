@@ -14,13 +14,15 @@ use crate::require_runtime;
 /// `$graphs`.
 #[cfg(unix)]
 fn stand_in(folder: &Path, script: &str) -> PathBuf {
-    use std::os::unix::fs::PermissionsExt as _;
     let graphs = folder.join("graphs");
     synthetic::write(&graphs).unwrap();
     let program = folder.join("python");
     let text = format!("#!/bin/sh\ngraphs='{}'\n{script}\n", graphs.display());
-    fs::write(&program, text).unwrap();
-    fs::set_permissions(&program, fs::Permissions::from_mode(0o755)).unwrap();
+    // Another process writes it. A program that another test starts meanwhile would inherit the open file from this one,
+    // and a file that is open for writing cannot be run.
+    let mut write = std::process::Command::new("sh");
+    write.args(["-c", r#"printf %s "$0" >"$1" && chmod +x "$1""#, &text]).arg(&program);
+    assert!(write.status().unwrap().success());
     program
 }
 

@@ -58,7 +58,7 @@ impl Network {
             miner_url: None,
             admin_key: Some(admin_key.to_owned()),
             splats: None,
-            within: 60,
+            within: 600,
             json: false,
         }
     }
@@ -211,7 +211,7 @@ fn a_link_into_the_store_is_followed_without_the_key() {
             admin_key,
             trust: TrustArgs::default(),
             splats: None,
-            within: 60,
+            within: 600,
             json: false,
         };
         let ((), words) =

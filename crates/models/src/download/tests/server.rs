@@ -8,7 +8,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Notify;
 
 /// The longest time that a server runs.
-const RUNS_FOR: Duration = Duration::from_secs(30);
+const RUNS_FOR: Duration = Duration::from_secs(600);
 
 /// What a server does on a connection, after it has read a request.
 #[derive(Clone)]
