@@ -157,6 +157,12 @@ impl<'a> Picture<'a> {
         Ok(self.pixels(None)?.image)
     }
 
+    /// The file without its metadata, and with its pixels and colour profile as they are encoded. `None` if it is damaged,
+    /// so that its parts cannot be told apart.
+    pub fn without_metadata(&self) -> Option<Cow<'a, [u8]>> {
+        metadata::removed(self.bytes, self.format)
+    }
+
     /// The picture as programs get it that know nothing of metadata: upright, in sRGB, without any, and scaled down until it
     /// fits. A picture that is all this keeps its pixels as they are encoded. All pixels are decoded in any case, in at
     /// most `alloc_bytes_max` bytes for the decoder's output.
@@ -169,7 +175,7 @@ impl<'a> Picture<'a> {
         if conversion.is_none()
             && image.width().max(image.height()) <= frame.side_max
             && orientation == Orientation::NoTransforms
-            && let Some(bytes) = metadata::removed(self.bytes, self.format)
+            && let Some(bytes) = self.without_metadata()
             && bytes.len() <= frame.bytes_max
         {
             return Ok(bytes);
