@@ -8,6 +8,7 @@ mod gltf;
 mod harmonics;
 mod memory;
 mod mesh;
+mod metadata;
 mod original;
 mod sog;
 mod sphere;
@@ -28,6 +29,7 @@ pub use fit::fit;
 pub use given::{encode_for_network, read_and_tell, read_for_network, read_upright_and_tell};
 pub use memory::limits as own_limits;
 pub use mesh::BadMesh;
+pub use metadata::glb_without_metadata;
 pub use original::{splats_of_glb, upright_glb};
 pub use up::{Up, UpAxes};
 

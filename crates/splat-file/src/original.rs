@@ -1,4 +1,4 @@
-//! A generator's own GLB, which goes to clients as it is.
+//! A generator's own GLB, which goes to clients as its miner has sent it.
 
 use std::borrow::Cow;
 use std::io::Cursor;
@@ -48,16 +48,20 @@ fn self_contained(file: &[u8]) -> anyhow::Result<(Glb<'_>, Value)> {
         file.len()
     );
     let glb = Glb::from_slice(file).context("it is damaged; export it again")?;
-    ensure!(
-        glb.json.len() <= JSON_BYTES_MAX,
-        "its JSON has over {JSON_BYTES_MAX} bytes; export it with its data in the binary chunk"
-    );
-    let document = serde_json::from_slice(&glb.json).context("its JSON is damaged; export it again")?;
+    let document = read_json(&glb)?;
     ensure!(
         !names_a_file(&document),
         "it names a file or an address outside of itself; export it with everything embedded"
     );
     Ok((glb, document))
+}
+
+pub(crate) fn read_json(glb: &Glb<'_>) -> anyhow::Result<Value> {
+    ensure!(
+        glb.json.len() <= JSON_BYTES_MAX,
+        "its JSON has over {JSON_BYTES_MAX} bytes; export it with its data in the binary chunk"
+    );
+    serde_json::from_slice(&glb.json).context("its JSON is damaged; export it again")
 }
 
 /// Extensions have URIs too, so every member is looked at but `extras`, which no reader follows.

@@ -4,6 +4,7 @@
 
 mod fit;
 mod gltf;
+mod metadata;
 mod read;
 mod surfaces;
 mod texts;
