@@ -4,10 +4,13 @@ use std::io::Cursor;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use anyhow::Context as _;
 use sn17_cleanup::Scratch;
 use sn17_input_file::read_within;
 use sn17_splat::{Container, Dialect, Format, Limits};
-use sn17_splat_file::{Up, UpAxes, encode_for_network, import_upright, upright_glb};
+use sn17_splat_file::{Up, UpAxes, encode_for_network, glb_without_metadata, import_upright, upright_glb};
+
+use crate::bare_spz;
 
 /// Maximum size of an answer: 2 million splats with all their harmonics have half as much as PLY.
 pub(super) const ANSWER_BYTES_MAX: usize = 1 << 30;
@@ -21,7 +24,7 @@ const BEGINNINGS: [&[u8]; 6] =
 /// Of the files that are read, the preferred first. PLY is the last, since beside a mesh it may be a point cloud.
 pub(crate) const EXTENSIONS: [&str; 8] = ["spz", "splat", "ksplat", "sog", "glb", "gltf", "obj", "ply"];
 
-/// What a generator has made.
+/// What a generator has made. Neither file has the generator's metadata, which may hold its keys.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Made {
     /// In the network's format.
@@ -70,7 +73,8 @@ pub(crate) fn rank_by_extension(name: &str) -> Option<usize> {
     EXTENSIONS.iter().position(|known| extension.eq_ignore_ascii_case(known))
 }
 
-/// Converts any splat file or mesh to the network's SPZ format. A file that has this format already is returned unchanged.
+/// Converts any splat file or mesh to the network's SPZ format. A file that has this format already is returned unchanged,
+/// except for what follows its splats.
 pub fn network_splat(bytes: &[u8]) -> anyhow::Result<Vec<u8>> {
     Ok(upright_splat(bytes, None, UpAxes::default())?.0)
 }
@@ -83,9 +87,10 @@ fn upright_splat(
     let bytes = without_log(bytes);
     let is_upright = matches!(up.splats, None | Some(Up::Y));
     if is_upright
-        && sn17_splat::inspect(bytes).is_ok_and(|info| info.format == Format::Spz(Container::Network))
+        && let Ok(info) = sn17_splat::inspect(bytes)
+        && info.format == Format::Spz(Container::Network)
     {
-        return Ok((bytes.to_vec(), None));
+        return Ok((bare_spz::without_metadata(bytes, &info)?, None));
     }
     let limits = Limits { compressed_bytes_max: ANSWER_BYTES_MAX as u64, ..Limits::default() };
     let (imported, notes) = import_upright(Cursor::new(bytes), folder, &limits, up)?;
@@ -93,11 +98,18 @@ fn upright_splat(
         tracing::warn!("{note}");
     }
     let original = (imported.dialect == Dialect::Mesh && bytes.starts_with(b"glTF")).then(|| {
-        let glb = upright_glb(bytes, up.meshes.unwrap_or(Up::Y));
+        let glb = for_clients(bytes, up.meshes.unwrap_or(Up::Y));
         glb.inspect_err(|error| tracing::warn!("clients will not get the generator's own mesh: {error:#}"))
             .ok()
     });
     Ok((encode_for_network(&imported.splats)?, original.flatten()))
+}
+
+/// A generator's own mesh as it may be sent.
+fn for_clients(glb: &[u8], up: Up) -> anyhow::Result<Vec<u8>> {
+    let cleaned =
+        glb_without_metadata(glb).context("its metadata, which may hold keys, cannot be removed")?;
+    upright_glb(&cleaned, up)
 }
 
 /// The file after the lines that a generator, or a library in it, has printed to the same stream. Progress bars end theirs
@@ -158,6 +170,43 @@ mod tests {
             }
             assert!(network_splat(&[b"x", longest.as_bytes(), &file].concat()).is_err());
         }
+    }
+
+    #[test]
+    fn a_file_in_the_networks_format_loses_what_follows_its_splats() {
+        let workflow = br#"{"api_key": "made-up"}"#;
+        // Not our level, so that a file that was encoded again would differ.
+        let plain =
+            encode_spz(&object("a lamp", Quality::Intact, 1), sn17_splat::SpzDialect::Network, 5).unwrap();
+        assert!(network_splat(&plain).unwrap() == plain);
+
+        let length = u32::try_from(workflow.len()).unwrap().to_le_bytes();
+        let skippable_frame = [b"\x50\x2a\x4d\x18", &length, &workflow[..]].concat();
+        for rest in [workflow.to_vec(), skippable_frame, zstd::bulk::compress(workflow, 1).unwrap()] {
+            assert!(network_splat(&[&plain[..], &rest].concat()).unwrap() == plain);
+        }
+
+        let content = |file: &[u8]| zstd::decode_all(file).unwrap();
+        let within_frame = zstd::bulk::compress(&[&content(&plain)[..], workflow].concat(), 1).unwrap();
+        assert!(content(&network_splat(&within_frame).unwrap()) == content(&plain));
+
+        let error = network_splat(&plain[..plain.len() - 1]).unwrap_err().to_string();
+        assert!(error.contains("metadata cannot be removed"), "{error}");
+    }
+
+    #[test]
+    fn splats_of_other_formats_leave_their_comments_behind() {
+        let lamp = object("a lamp", Quality::Intact, 1);
+        let ply = encode_ply(&lamp).unwrap();
+        let header_end = ply.windows(10).position(|bytes| bytes == b"end_header").unwrap();
+        let with_comment = [&ply[..header_end], b"comment api_key made-up\n", &ply[header_end..]].concat();
+        assert!(network_splat(&with_comment).unwrap() == network_splat(&ply).unwrap());
+
+        let gzip = encode_spz(&lamp, sn17_splat::SpzDialect::NianticV3, 1).unwrap();
+        let name_and_comment_flags = [0b1_1000];
+        let with_fields =
+            [&gzip[..3], &name_and_comment_flags, &gzip[4..10], b"api_key\0made-up\0", &gzip[10..]];
+        assert!(network_splat(&with_fields.concat()).unwrap() == network_splat(&gzip).unwrap());
     }
 
     #[test]

@@ -11,6 +11,7 @@ mod adapter;
 mod answer;
 mod args;
 mod backoff;
+mod bare_spz;
 mod built_in;
 mod cancel;
 mod catalogue;

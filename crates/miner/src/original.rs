@@ -97,3 +97,6 @@ async fn send(request: RequestBuilder) -> anyhow::Result<Vec<u8>> {
         .map_or_else(|| format!("status {status} with {}", words_of(&body)), str::to_owned);
     Err(if status.is_client_error() && status != 429 { Permanent(message).into() } else { anyhow!(message) })
 }
+
+#[cfg(test)]
+mod tests;
