@@ -4,6 +4,8 @@
 //! If `SN17_RELEASED` names a folder with the released programs, called as their commits are, these serve before the upgrade
 //! and from the copy that it keeps.
 
+mod on_demand;
+
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -74,10 +76,7 @@ async fn tk_1_a_data_folder_of_format_6_is_served() {
 #[tokio::test]
 async fn tk_1_a_backup_of_format_6_is_restored() {
     let mut server = stopped_over(&FORMAT_6).await;
-    let (data, backup) = (server.data(), server.data().with_file_name("backup"));
-    fs::remove_dir_all(&data).unwrap();
-    assert!(binary::stdout(&["restore", backup.to_str().unwrap(), "--dry-run"]).contains("is whole"));
-    binary::stdout(&["restore", backup.to_str().unwrap(), "--data", data.to_str().unwrap()]);
+    restore_backup(&server.data());
     assert_format_6_is_served(&mut server).await;
 }
 
@@ -136,6 +135,14 @@ async fn stopped_over(release: &Release) -> Server {
     sn17_test_support::fixtures::unpack_released(release.commit, data.parent().unwrap());
     server.api_key = release.api_key.to_owned();
     server
+}
+
+/// Replaces a release's data folder with what the backup beside it restores.
+fn restore_backup(data: &Path) {
+    let backup = data.with_file_name("backup");
+    fs::remove_dir_all(data).unwrap();
+    assert!(binary::stdout(&["restore", backup.to_str().unwrap(), "--dry-run"]).contains("is whole"));
+    binary::stdout(&["restore", backup.to_str().unwrap(), "--data", data.to_str().unwrap()]);
 }
 
 async fn upgrade(release: Release) {

@@ -1,4 +1,4 @@
-//! The table and the bucket that a release has written, served by this version.
+//! The tables and the buckets that releases have written, served by this version.
 
 use std::fs;
 use std::path::Path;
@@ -9,98 +9,220 @@ use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::http::Request;
 use serde_json::{Value, json};
-use sn17_app::{App, Host, KeySecret, Ports, PromptBook, sha256};
+use sn17_app::{App, Host, Ports, PromptBook, sha256};
 use sn17_aws::ledger::{DynamoLedger, LedgerOptions};
 use sn17_aws::native;
+use sn17_aws::settings::key_secret;
 use sn17_core::UnixMs;
 use sn17_http::{AdminKey, HttpOptions};
 use sn17_store::conformance::ManualClock;
 use sn17_store::{Embedded, Options};
+use sn17_wire::policy::full_from_json;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 use sn17_wire::synapse::{self, Axon, Signing};
+use tempfile::TempDir;
 use tower::ServiceExt as _;
 
 use crate::blobs::Strict;
 use crate::dynamo::{self, Engine};
 
-const API_KEY: &str = "e87c5cb7-49a1-49ea-8876-33acdcdab9c0";
 const ADMIN_KEY: &str = "what the operators of the tests show at the door";
-const VALIDATOR: &str = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
-const KEPT: &str = "01a2bf95-7f0f-78a5-aa33-3b9a6428b078";
-const OPEN: &str = "01a2bf96-c063-7cc6-b1f9-28471e5b2a25";
-/// A minute after it was saved. What it holds does not last for ever.
-const NOW: UnixMs = UnixMs(1_798_510_720_000);
+
+/// A stack as it was saved.
+struct Release {
+    folder: &'static str,
+    api_key: &'static str,
+    validator: &'static str,
+    /// Where the clock stands, since what the stack holds does not last for ever.
+    now: UnixMs,
+}
 
 #[tokio::test]
 async fn the_table_of_803c31f_opens_whole() {
-    let (root, s3) = (tempfile::tempdir().unwrap(), Strict::start().await);
-    sn17_test_support::fixtures::unpack_released("803c31f-aws", root.path());
-    let router = loaded(root.path(), &s3).await;
-    let get = async |path: &str| send(&router, Request::get(path), Vec::new()).await;
+    const KEPT: &str = "01a2bf95-7f0f-78a5-aa33-3b9a6428b078";
+    const OPEN: &str = "01a2bf96-c063-7cc6-b1f9-28471e5b2a25";
+    let stack = Stack::load(Release {
+        folder: "803c31f-aws",
+        api_key: "e87c5cb7-49a1-49ea-8876-33acdcdab9c0",
+        validator: "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY",
+        // A minute after it was saved.
+        now: UnixMs(1_798_510_720_000),
+    })
+    .await;
 
-    for (path, file, member) in [
-        (format!("/v1/tasks/{KEPT}"), "kept-task", ""),
-        (format!("/v1/tasks/{OPEN}"), "open-task", ""),
-        ("/duels".to_owned(), "duels", ""),
-        ("/admin/standings?synthetic=true".to_owned(), "standings", "/miners"),
-    ] {
-        let (found, expected) =
-            (parsed(&get(&path).await), read(root.path(), &format!("expected/{file}.json")));
-        assert_contains(found.pointer(member).unwrap(), expected.pointer(member).unwrap(), &path);
-    }
-    let result = hex::encode(sha256(&get(&format!("/get_result?id={KEPT}")).await));
+    stack.assert_answers_as_released(&format!("/v1/tasks/{KEPT}"), "kept-task", "").await;
+    stack.assert_answers_as_released(&format!("/v1/tasks/{OPEN}"), "open-task", "").await;
+    stack.assert_answers_as_released("/duels", "duels", "").await;
+    stack.assert_answers_as_released("/admin/standings?synthetic=true", "standings", "/miners").await;
+
+    let result = stack.sha256_of(&format!("/get_result?id={KEPT}")).await;
     assert_eq!(result, "de69960085250d4a7f61b7054d0f8697d1d2686bb0af81407c2e536266d48eb5");
-    assert_eq!(parsed(&get("/v1/tasks").await)["tasks"].as_array().unwrap().len(), 2);
-    assert!(String::from_utf8_lossy(&get("/s/yrw7c12bxjsqs17m").await).contains("a green cactus"));
-    assert!(String::from_utf8_lossy(&get("/duels/gallery").await).contains("a blue glazed teapot"));
-    let again = Request::post("/v1/tasks")
-        .header("idempotency-key", "released-aws")
-        .header("content-type", "application/json");
-    let body = json!({ "prompt": "a green cactus", "seed": 7, "results": 2 }).to_string();
-    assert_eq!(parsed(&send(&router, again, body.into()).await)["id"], KEPT);
+    assert_eq!(parsed(&stack.get("/v1/tasks").await)["tasks"].as_array().unwrap().len(), 2);
+    assert!(stack.text_of("/s/yrw7c12bxjsqs17m").await.contains("a green cactus"));
+    assert!(stack.text_of("/duels/gallery").await.contains("a blue glazed teapot"));
 
-    let seed = hex::decode(&read(root.path(), "wallets/a.key")["secretSeed"].as_str().unwrap()[2..]).unwrap();
-    let keypair = &Keypair::from_mini_secret(&seed.try_into().unwrap());
-    let history = parsed(&get(&format!("/v1/miners/{}", ss58::encode(&keypair.hotkey()))).await);
+    let order = json!({ "prompt": "a green cactus", "seed": 7, "results": 2 });
+    assert_eq!(stack.order_again("released-aws", &order).await["id"], KEPT);
+
+    let miner = stack.wallet("a");
+    let history = parsed(&stack.get(&format!("/v1/miners/{}", ss58::encode(&miner.hotkey()))).await);
     assert_eq!(history["verdicts"].as_array().unwrap().len(), 2);
-    let axon = Axon { ip: "127.0.0.1".to_owned(), port: 1, hotkey: ss58::decode(VALIDATOR).unwrap() };
-    let signing =
-        Signing { keypair, ip: "127.0.0.1", nonce: NOW.0 * 1_000_000, uuid: OPEN, randomness: [0; 32] };
-    let pull = synapse::pull_task(&axon, &signing);
-    let request = pull
-        .headers
-        .into_iter()
-        .fold(Request::post(pull.path), |request, (name, value)| request.header(name, value));
-    assert_eq!(parsed(&send(&router, request, pull.body).await)["task"]["id"], OPEN);
+    assert_eq!(stack.pull(&miner).await["task"]["id"], OPEN);
 }
 
-async fn loaded(root: &Path, s3: &Strict) -> Router {
-    let (client, table) = (Engine::dynoxide().await.client(dynamo::http()), dynamo::table_name());
-    dynamo::create_table(&client, &table).await;
-    for line in fs::read_to_string(root.join("table.jsonl")).unwrap().lines() {
-        let item = parsed(line.as_bytes());
-        let item =
-            item["Item"].as_object().unwrap().iter().map(|(name, value)| (name.clone(), attribute(value)));
-        client.put_item().table_name(&table).set_item(Some(item.collect())).send().await.unwrap();
+/// A network on demand that was restored from a data folder, and then used on AWS.
+#[tokio::test]
+async fn the_table_of_d47f061b_opens_whole() {
+    const RESTORED: &str = "01a2ca35-c1ce-748d-b3a2-fa2776243382";
+    const MADE_ON_AWS: &str = "01a2ca57-9033-74b0-8118-0f47284f6248";
+    const QUEUED: &str = "01a2ca58-ba5f-7945-8753-9614b374fcc6";
+    const ORIGINAL_SHA256: &str = "2ec8f2a5c666b3dfd1e87ff192c9984c751fa16829e8dce507c7f6e885f681e8";
+    const PROMPT: &str = "a green chair with metal legs";
+    let stack = Stack::load(Release {
+        folder: "d47f061b-aws",
+        api_key: "2dddd51f-d847-4083-a754-bd87249a134c",
+        validator: "5EZDfSNfGwgmWSfabAixbJfrDGbguRe9dMBdU6FiKspyXRuk",
+        // The moment of saving, since its guests count as present only for some seconds more.
+        now: UnixMs(1_798_691_143_908),
+    })
+    .await;
+
+    stack.assert_answers_as_released(&format!("/v1/tasks/{RESTORED}"), "kept-task", "").await;
+    stack.assert_answers_as_released(&format!("/v1/tasks/{MADE_ON_AWS}"), "new-kept-task", "").await;
+    stack.assert_answers_as_released(&format!("/v1/tasks/{QUEUED}"), "open-task", "").await;
+    stack.assert_answers_as_released("/v1/tasks", "tasks", "").await;
+    stack.assert_answers_as_released("/admin/standings", "standings", "/miners").await;
+    // Beside the ratings, these come from the records of the kinds `member`, `presence` and `performance`.
+    stack.assert_answers_as_released("/admin/miners", "miners", "/rows").await;
+    stack.assert_answers_as_released("/admin/miners", "miners", "/invited").await;
+
+    for task in [RESTORED, MADE_ON_AWS] {
+        let original = stack.sha256_of(&format!("/v1/tasks/{task}/results/2/original.glb")).await;
+        assert_eq!(original, ORIGINAL_SHA256, "{task}");
     }
-    for object in read(root, "objects.json").as_array().unwrap() {
-        let key = object["Key"].as_str().unwrap();
-        let body = fs::read(root.join("bucket").join(key)).unwrap();
-        s3.clients.s3().put_object().bucket(&s3.bucket).key(key).body(body.into()).send().await.unwrap();
+    for link in ["/s/g64rgrb5cxycnx66", "/s/edgnp1degh1srvkd"] {
+        assert!(stack.text_of(link).await.contains(PROMPT), "{link}");
     }
-    let host = Host { now: Arc::new(|| NOW), ..native::host() };
-    let options = LedgerOptions { shards: 4, ..LedgerOptions::new(&table) };
-    let ports = Ports {
-        ledger: Arc::new(DynamoLedger::new(client, options, host.clone(), s3.clients.sleep())),
-        blobs: Arc::new(native::blobs(&s3.bucket, &s3.clients, &host)),
-        queue: Arc::new(Embedded::memory(ManualClock::starting_at(NOW).clock(), Options::default()).unwrap()),
-    };
-    let policy = serde_json::from_value(read(root, "policy.json")).unwrap();
-    let secret = KeySecret(sha256(read(root, "stack.json")["ApiKeySecret"].as_str().unwrap().as_bytes()));
-    let app = App::new(ports, host, policy, ss58::decode(VALIDATOR).unwrap(), secret, PromptBook::default());
-    let options = HttpOptions { admin_key: AdminKey::new(ADMIN_KEY.to_owned()), ..HttpOptions::default() };
-    sn17_http::router(Arc::new(app), options)
+
+    let order = json!({ "prompt": PROMPT, "results": 2 });
+    assert_eq!(stack.order_again("released-aws-4", &order).await["id"], MADE_ON_AWS);
+
+    for guest in ["cy", "bob"] {
+        assert_eq!(stack.pull(&stack.wallet(guest)).await["task"]["id"], QUEUED, "{guest}");
+    }
+}
+
+/// This version's routes over a release's table and bucket.
+struct Stack {
+    release: Release,
+    router: Router,
+    files: TempDir,
+    _s3: Strict,
+}
+
+impl Stack {
+    async fn load(release: Release) -> Self {
+        let files = tempfile::tempdir().unwrap();
+        let root = files.path();
+        sn17_test_support::fixtures::unpack_released(release.folder, root);
+
+        let client = Engine::dynoxide().await.client(dynamo::http());
+        let table = dynamo::table_name();
+        dynamo::create_table(&client, &table).await;
+        for line in fs::read_to_string(root.join("table.jsonl")).unwrap().lines() {
+            let item = parsed(line.as_bytes());
+            let item = item["Item"]
+                .as_object()
+                .unwrap()
+                .iter()
+                .map(|(name, value)| (name.clone(), attribute(value)));
+            client.put_item().table_name(&table).set_item(Some(item.collect())).send().await.unwrap();
+        }
+
+        let s3 = Strict::start().await;
+        for object in read(root, "objects.json").as_array().unwrap() {
+            let key = object["Key"].as_str().unwrap();
+            let body = fs::read(root.join("bucket").join(key)).unwrap();
+            s3.clients.s3().put_object().bucket(&s3.bucket).key(key).body(body.into()).send().await.unwrap();
+        }
+
+        let now = release.now;
+        let host = Host { now: Arc::new(move || now), ..native::host() };
+        let options = LedgerOptions { shards: 4, ..LedgerOptions::new(&table) };
+        let ports = Ports {
+            ledger: Arc::new(DynamoLedger::new(client, options, host.clone(), s3.clients.sleep())),
+            blobs: Arc::new(native::blobs(&s3.bucket, &s3.clients, &host)),
+            queue: Arc::new(
+                Embedded::memory(ManualClock::starting_at(now).clock(), Options::default()).unwrap(),
+            ),
+        };
+        let policy = full_from_json(&fs::read_to_string(root.join("policy.json")).unwrap()).unwrap();
+        let secret = key_secret(read(root, "stack.json")["ApiKeySecret"].as_str().unwrap());
+        let validator = ss58::decode(release.validator).unwrap();
+        let app = App::new(ports, host, policy.base, validator, secret, PromptBook::default())
+            .with_on_demand(policy.on_demand)
+            .with_switches();
+
+        let options =
+            HttpOptions { admin_key: AdminKey::new(ADMIN_KEY.to_owned()), ..HttpOptions::default() };
+        Self { release, router: sn17_http::router(Arc::new(app), options), files, _s3: s3 }
+    }
+
+    /// Compares the part of an answer that a JSON `pointer` names with the same part of `expected/{file}.json`.
+    async fn assert_answers_as_released(&self, path: &str, file: &str, pointer: &str) {
+        let found = parsed(&self.get(path).await);
+        let expected = read(self.files.path(), &format!("expected/{file}.json"));
+        assert_contains(found.pointer(pointer).unwrap(), expected.pointer(pointer).unwrap(), path);
+    }
+
+    async fn order_again(&self, idempotency_key: &str, order: &Value) -> Value {
+        let request = Request::post("/v1/tasks")
+            .header("idempotency-key", idempotency_key)
+            .header("content-type", "application/json");
+        parsed(&self.send(request, order.to_string().into()).await)
+    }
+
+    fn wallet(&self, name: &str) -> Keypair {
+        let wallet = read(self.files.path(), &format!("wallets/{name}.key"));
+        let seed = hex::decode(wallet["secretSeed"].as_str().unwrap().trim_start_matches("0x")).unwrap();
+        Keypair::from_mini_secret(&seed.try_into().unwrap())
+    }
+
+    async fn pull(&self, keypair: &Keypair) -> Value {
+        let hotkey = ss58::decode(self.release.validator).unwrap();
+        let axon = Axon { ip: "127.0.0.1".to_owned(), port: 1, hotkey };
+        let nonce = self.release.now.0 * 1_000_000;
+        let signing = Signing { keypair, ip: "127.0.0.1", nonce, uuid: "released", randomness: [0; 32] };
+        let pull = synapse::pull_task(&axon, &signing);
+
+        let mut request = Request::post(pull.path);
+        for (name, value) in pull.headers {
+            request = request.header(name, value);
+        }
+        parsed(&self.send(request, pull.body).await)
+    }
+
+    async fn sha256_of(&self, path: &str) -> String {
+        hex::encode(sha256(&self.get(path).await))
+    }
+
+    async fn text_of(&self, path: &str) -> String {
+        String::from_utf8_lossy(&self.get(path).await).into_owned()
+    }
+
+    async fn get(&self, path: &str) -> Bytes {
+        self.send(Request::get(path), Vec::new()).await
+    }
+
+    async fn send(&self, request: axum::http::request::Builder, body: Vec<u8>) -> Bytes {
+        let request = request.header("x-api-key", self.release.api_key).header("x-admin-key", ADMIN_KEY);
+        let response = self.router.clone().oneshot(request.body(Body::from(body)).unwrap()).await.unwrap();
+        let status = response.status();
+        let body = axum::body::to_bytes(response.into_body(), usize::MAX).await.unwrap();
+        assert!(status.is_success(), "{status}: {body:?}");
+        body
+    }
 }
 
 fn attribute(value: &Value) -> AttributeValue {
@@ -109,15 +231,6 @@ fn attribute(value: &Value) -> AttributeValue {
         (kind, Value::String(number)) if kind == "N" => AttributeValue::N(number.clone()),
         other => panic!("{other:?}"),
     }
-}
-
-async fn send(router: &Router, request: axum::http::request::Builder, body: Vec<u8>) -> Bytes {
-    let request =
-        request.header("x-api-key", API_KEY).header("x-admin-key", ADMIN_KEY).body(Body::from(body));
-    let (parts, body) = router.clone().oneshot(request.unwrap()).await.unwrap().into_parts();
-    let body = axum::body::to_bytes(body, usize::MAX).await.unwrap();
-    assert!(parts.status.is_success(), "{}: {body:?}", parts.status);
-    body
 }
 
 /// Later versions may add members.
