@@ -4,7 +4,7 @@ use sn17_core::typed::bare;
 use sn17_environment::trimmed;
 
 /// Routes whose paths have one part.
-const ROUTES: [&str; 24] = [
+const ROUTES: [&str; 25] = [
     "GetVersion",
     "PullTask",
     "SubmitResults",
@@ -22,6 +22,7 @@ const ROUTES: [&str; 24] = [
     "get_version",
     "healthz",
     "id",
+    "join",
     "leaderboard",
     "metrics",
     "oembed",
@@ -55,7 +56,8 @@ fn is_route(path: &[&str]) -> bool {
     match path {
         ["v1", "miners" | "rules" | "tasks" | "usage", ..]
         | ["admin", "dead-letters" | "dump" | "keys" | "metagraph" | "standings" | "status", ..]
-        | ["duels" | "leaderboard" | "problems", _, ..]
+        | ["admin", "invitations" | "miners" | "tasks", ..]
+        | ["duels" | "leaderboard" | "originals" | "problems", _, ..]
         | ["text-prompts", "get"] => true,
         ["s", name, ..] => name.len() == SHARE_CHARS,
         [route] => ROUTES.contains(route),
