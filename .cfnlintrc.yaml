@@ -1,10 +1,7 @@
-# `cfn-lint` in the repository root checks every template, with its hints, and has no exception.
+# `cargo xtask lint` runs cfn-lint on every template that it finds, with the hints, and has no exception.
+# These names are for `cfn-lint` without arguments, in the repository root.
 templates:
   - template.yaml
-  - infra/gpu/template.yaml
-  - infra/judge/template.yaml
-  - infra/observability/template.yaml
-  - infra/front/template.yaml
-  - infra/edge/template.yaml
+  - infra/*/template.yaml
 include_checks:
   - I

@@ -42,6 +42,37 @@ fn no_permission_has_a_wildcard() {
     assert_eq!(used, EXCEPTIONS.into(), "every exception has its use");
 }
 
+/// IAM refuses such a policy, and the whole stack is rolled back.
+#[test]
+fn no_policy_has_two_statements_of_one_sid() {
+    for file in TEMPLATES {
+        let repeated = repeated_sids(Template::load(file).section("Resources"));
+        assert!(repeated.is_empty(), "{file}: {repeated:?}");
+    }
+}
+
+/// The `Sid`s that an earlier statement of the same policy has too, in all policies within `value`.
+fn repeated_sids(value: &Value) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    let sids = list(&value["Statement"]).filter_map(|statement| {
+        let statement = statement.get("Fn::If").map_or(statement, |branches| &branches[1]);
+        statement["Sid"].as_str()
+    });
+    let mut repeated: Vec<String> = sids.filter(|sid| !seen.insert(*sid)).map(str::to_owned).collect();
+
+    let members = value.as_object().into_iter().flat_map(serde_json::Map::values);
+    let items = value.as_array().into_iter().flatten();
+    repeated.extend(members.chain(items).flat_map(repeated_sids));
+    repeated
+}
+
+#[test]
+fn repeated_sids_are_found() {
+    let policy = json!({ "Statement": [{ "Sid": "Items" }, { "Sid": "Records" }, { "Sid": "Records" }] });
+    let other = json!({ "Statement": { "Sid": "Items" } });
+    assert_eq!(repeated_sids(&json!({ "Policies": [policy, other] })), ["Records"]);
+}
+
 #[test]
 fn wildcards_are_found() {
     let faults_of = |statement: &str| {
