@@ -173,13 +173,16 @@ impl Start {
         if let Some(error) = unreachable {
             tracing::warn!("{}", without_network(&error));
         }
-        let process = Arc::new(match self.program.clone() {
+        let process = match self.program.clone() {
             None => ScoringProcess::new(folder.clone(), &self.policy, self.devices)?,
             Some(program) => {
                 let (models, splats_max) = (folder.clone(), self.policy.submissions.splats_max);
                 ScoringProcess::of_program(program, ChildArgs { models, splats_max, devices: self.devices })
             }
-        });
+        };
+        // The child logs no more than this process does.
+        let process =
+            Arc::new(if tracing::enabled!(tracing::Level::INFO) { process } else { process.quiet() });
         let ready = process.start().await.context("scoring cannot start (--no-worker serves without it)")?;
         self.folder.note_models(&models)?;
         if ready.model_version == Edition::One.name() {
