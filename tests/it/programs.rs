@@ -239,9 +239,7 @@ fn splats_are_looked_into_and_drawn() {
 
 #[test]
 fn a_splat_is_scored_on_the_spot() {
-    if !binary::can_score() {
-        return;
-    }
+    binary::need_onnx_runtime();
     let folder = tempfile::tempdir().unwrap();
     let score = |quality| {
         let file = text(&folder.path().join("splat.spz"));
@@ -258,20 +256,40 @@ fn a_splat_is_scored_on_the_spot() {
 }
 
 #[test]
-fn the_demo_shows_one_accepted_and_one_rejected_result() {
-    if !binary::can_score() {
-        return;
-    }
+fn the_demo_shows_tasks_a_refusal_a_duel_and_rewards() {
+    binary::need_onnx_runtime();
     let folder = tempfile::tempdir().unwrap();
     let words = stdout(&["demo", "--out", folder.path().to_str().unwrap()]);
-    let table = words.split("MINER").nth(1).unwrap_or_else(|| panic!("no table: {words}"));
-    let careful = table.lines().any(|line| line.starts_with("careful ") && line.ends_with("Success"));
-    let careless =
-        table.lines().any(|line| line.starts_with("careless") && line.contains("below the threshold 0.6"));
-    assert!(careful && careless, "{words}");
+    let chapters: Vec<&str> = words.split("\n\n").collect();
+    let [_, text, picture, duel, rewards, ..] = chapters[..] else { panic!("a chapter is missing: {words}") };
+
+    assert!(figures(text, "careful", "accepted")[0] >= 0.6, "{words}");
+    assert!(figures(text, "careless", "below the threshold 0.6")[0] < 0.6, "{words}");
+    assert!(figures(picture, "careful", "accepted")[0] >= 0.6, "{words}");
+    assert!(figures(duel, "careful", "accepted")[0] >= 0.6, "{words}");
+    assert!(figures(duel, "careless", "accepted")[0] >= 0.6, "{words}");
+    assert!(duel.contains("decides for careful"), "{words}");
+    assert!(duel.contains("careless's object has less quality"), "the judge has compared both: {words}");
+
+    // Glicko-2 for one duel between two newcomers: the rating and its deviation, before and after.
+    assert_eq!(figures(duel, "careful", "→"), [1500.0, 350.0, 1662.0, 290.0], "{words}");
+    assert_eq!(figures(duel, "careless", "→"), [1500.0, 350.0, 1338.0, 290.0], "{words}");
+    // Rating, accepted results, reward and share. The refused result does not count, and no other task was answered.
+    assert_eq!(figures(rewards, "careful", "×"), [1662.0, 3.0, 4987.0, 79.0], "{words}");
+    assert_eq!(figures(rewards, "careless", "×"), [1338.0, 1.0, 1338.0, 21.0], "{words}");
+
+    assert!(!words.contains("pending"), "every verdict is waited for: {words}");
+    assert_eq!(words.contains("This build is for trying"), cfg!(debug_assertions), "{words}");
     assert!(words.contains("SYNTHETIC"), "made-up weights are labelled: {words}");
-    for file in ["prompt.png", "text-result.spz", "image-result.spz", "contact-sheet.png"] {
+    for file in ["prompt.png", "text-result.spz", "image-result.spz", "contact-sheet.png", "duel.png"] {
         let bytes = std::fs::metadata(folder.path().join(file)).unwrap().len();
         assert!(bytes > 1000, "{file} has {bytes} bytes");
     }
+}
+
+/// The numbers in the line of a demo's chapter that is about this miner and has these words.
+fn figures(chapter: &str, miner: &str, words: &str) -> Vec<f64> {
+    let is_meant = |line: &&str| line.split_whitespace().next() == Some(miner) && line.contains(words);
+    let line = chapter.lines().find(is_meant).unwrap_or_else(|| panic!("no `{words}` of {miner}: {chapter}"));
+    line.split_whitespace().filter_map(|word| word.parse().ok()).collect()
 }

@@ -3,7 +3,7 @@
 
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { createInterface } from "node:readline";
@@ -25,7 +25,9 @@ const folder = process.argv[2] ?? ".";
 const scratch = await mkdtemp(join(tmpdir(), "sn17-pictures-"));
 const browser = await startBrowser();
 try {
+    execFileSync(PROGRAM, ["demo", "--out", "."], { cwd: scratch, stdio: "inherit" });
     await drawObjects(join(folder, "objects.jpg"));
+    await drawDuel(join(folder, "duel.jpg"));
     await drawPage(join(folder, "page.jpg"));
 } finally {
     await browser.close();
@@ -37,7 +39,6 @@ try {
  * @param {string} path
  */
 async function drawObjects(path) {
-    execFileSync(PROGRAM, ["demo", "--out", "."], { cwd: scratch, stdio: "inherit" });
     const views = ["text-result.spz", "image-result.spz"].flatMap((file) =>
         AZIMUTHS.map((azimuth) => {
             const options = ["--size", `${VIEW_PX}`, "--azimuth", azimuth, "-o", "-"];
@@ -48,6 +49,17 @@ async function drawObjects(path) {
     const page = await openPage(browser, { viewport: { width: views.length * VIEW_PX, height: VIEW_PX } });
     await page.setContent(`<body style="margin: 0; display: flex">${views.join("")}</body>`);
     await page.screenshot({ path, quality: QUALITY });
+}
+
+/**
+ * The demo's own picture of its duel, as a JPEG.
+ * @param {string} path
+ */
+async function drawDuel(path) {
+    const png = await readFile(join(scratch, "duel.png"));
+    const page = await openPage(browser, DESKTOP);
+    await page.setContent(`<img src="data:image/png;base64,${png.toString("base64")}">`);
+    await page.locator("img").screenshot({ path, quality: QUALITY });
 }
 
 /**

@@ -37,7 +37,7 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a small network with two miners, and show their scored results.
+    /// Run a small network with two miners: tasks, a duel and rewards.
     Demo(demo::DemoArgs),
     /// Run a network on this machine, and with --generator its miners too.
     Serve(Box<own_network::NetworkArgs>),
@@ -95,11 +95,8 @@ enum Command {
 
 fn main() -> ExitCode {
     let command = sn17_environment::parse_with_paths_in::<Cli, sn17_models::Choice>(help::arranged).command;
-    // A demo of a cluster shows a table that changes in place, the other one tells of every task by itself.
-    let level = if matches!(&command, Command::Demo(args) if args.cluster) {
-        "error"
-    } else if matches!(&command, Command::Demo(_)) {
-        "info,sn17_app::transact=warn,fjall=warn,lsm_tree=warn,ort=warn"
+    let level = if let Command::Demo(args) = &command {
+        args.log_filter()
     } else {
         "info,fjall=warn,lsm_tree=warn,ort=warn,rmcp=warn"
     };

@@ -13,16 +13,16 @@ use sn17_generator::Generator;
 use sn17_miner::events::Event;
 use sn17_miner::link::Link;
 use sn17_miner::work;
-use sn17_program::host;
 use sn17_serve::{ClusterArgs, Config, Server, Verdicts, signer};
 use sn17_splat::procedural::Quality;
-use sn17_wallet::address;
-use sn17_wire::metagraph::NeuronEntry;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::validators::TasksReply;
 use tokio::task::{JoinHandle, JoinSet};
 
-use super::{Client, DemoArgs, fresh_data, write_neurons};
+use super::DemoArgs;
+use super::client::Client;
+use super::folder::fresh_data;
+use super::network::{config, link, new_keypair, register};
 
 const GATEWAYS: [&str; 3] = ["gateway-1", "gateway-2", "gateway-3"];
 const VALIDATORS: [&str; 2] = ["validator-1", "validator-2"];
@@ -58,9 +58,17 @@ struct Place {
     done: usize,
 }
 
+/// What `get_status` answers.
+#[derive(serde::Deserialize)]
+struct Status {
+    status: String,
+    #[serde(default)]
+    reason: String,
+}
+
 pub(super) async fn demonstrate(args: &DemoArgs) -> anyhow::Result<()> {
     let data = fresh_data(&args.out)?;
-    let keys = VALIDATORS.map(|_| Arc::new(Keypair::from_mini_secret(&host::random_secret())));
+    let keys = VALIDATORS.map(|_| new_keypair());
     let mut places = Vec::new();
     for name in GATEWAYS {
         places.push(open_gateway(&data.join(name), &keys).await?);
@@ -98,8 +106,8 @@ pub(super) async fn demonstrate(args: &DemoArgs) -> anyhow::Result<()> {
 /// Starts a gateway that lends its tasks to both validators, and asks for everything there.
 async fn open_gateway(data: &Path, keys: &[Arc<Keypair>; 2]) -> anyhow::Result<Place> {
     std::fs::create_dir_all(data)?;
-    write_neurons(data, keys.iter().map(|key| neuron(address(key), STAKE)))?;
-    let mut config = Config { verdicts: Verdicts::Scripted, ..super::config(data, gateway_policy()) };
+    register(data, keys, STAKE)?;
+    let mut config = Config { verdicts: Verdicts::Scripted, ..config(data, gateway_policy()) };
     let network = Server::start(&config).await?;
     // The same port after the break.
     config.listen = network.address;
@@ -127,18 +135,15 @@ async fn open_validator(
     miners: &mut JoinSet<()>,
 ) -> anyhow::Result<(Server, Vec<JoinHandle<()>>)> {
     std::fs::create_dir_all(data)?;
-    let keys: Vec<_> =
-        (0..MINERS).map(|_| Arc::new(Keypair::from_mini_secret(&host::random_secret()))).collect();
-    write_neurons(data, keys.iter().map(|key| neuron(address(key), 0.0)))?;
-    let config = Config { verdicts: Verdicts::Scripted, ..super::config(data, validator_policy()) };
+    let keys: Vec<_> = (0..MINERS).map(|_| new_keypair()).collect();
+    register(data, &keys, 0.0)?;
+    let config = Config { verdicts: Verdicts::Scripted, ..config(data, validator_policy()) };
     let network = Server::start(&config).await?;
     for key in keys {
-        let (ip, port) = (network.address.ip().to_string(), network.address.port());
-        let axon = sn17_wire::synapse::Axon { ip, port, hotkey: network.app.validator() };
         let report = Arc::new(|_: &Link, _: Event<'_>| {});
         let generator = Arc::new(Generator::procedural(Quality::Noisy, key.hotkey(), None));
         let options = work::Options { submissions_max: None, report };
-        miners.spawn(work::mine(Link::new(axon, key)?, generator, options));
+        miners.spawn(work::mine(link(&network, &key)?, generator, options));
     }
     let socket = data.join("signer");
     let mut working = vec![signer::start(key, &socket).await?];
@@ -180,7 +185,7 @@ impl Place {
         }
         self.done = 0;
         for task in &self.tasks {
-            let status = self.client.status(task).await?;
+            let status: Status = self.client.get(&format!("/get_status?id={task}")).await?;
             anyhow::ensure!(status.status != "Failure", "a task has failed: {}", status.reason);
             self.done += usize::from(status.status == "Success");
         }
@@ -210,8 +215,8 @@ async fn watch(places: &mut [Place], validators: &[Server]) -> anyhow::Result<()
         for place in &mut *places {
             place.count().await?;
         }
-        let listed = places[0].client.load().await?;
-        let table = table(places, &listed, validators, passed);
+        let load: TasksReply = places[0].client.get("/get_load").await?;
+        let table = table(places, &load.gateways, validators, passed);
         if is_live && lines > 0 {
             print!("\x1b[{lines}A\x1b[J");
         }
@@ -266,17 +271,5 @@ fn validator_policy() -> Policy {
         miners: MinerRules { cooldown_secs: 2, throttle_secs: 1, ..MinerRules::default() },
         tasks: TaskRules { copies: 2, first_result_secs: 2, ..TaskRules::default() },
         ..Policy::default()
-    }
-}
-
-fn neuron(hotkey: String, stake: f64) -> NeuronEntry {
-    NeuronEntry { uid: 0, hotkey, coldkey: None, stake, incentive: 0.0 }
-}
-
-impl Client {
-    /// The gateways that this one lists.
-    async fn load(&self) -> anyhow::Result<Vec<Gateway>> {
-        let reply: TasksReply = self.http.get(format!("{}/get_load", self.base)).send().await?.json().await?;
-        Ok(reply.gateways)
     }
 }

@@ -5,6 +5,7 @@
 //! instance of a scoring function is enough.
 
 mod commands;
+mod report;
 mod trace;
 mod webhook;
 
@@ -29,19 +30,20 @@ use sn17_splat_file::encode_for_network;
 use sn17_wire::duels::DuelRecord;
 use sn17_wire::history::{MinerReply, MinerVerdict};
 use sn17_wire::leaderboard::DuelsReply;
+use sn17_wire::metagraph::Metagraph;
 use sn17_wire::v1::TaskBody;
 
-use super::report::{Report, Row};
-use super::{
-    DemoArgs, IMAGE_RESULT, MINERS, PICTURE_OF, TEXT_RESULT, check_prompt, metagraph, show_page,
-    show_results, write_picture,
-};
+use super::folder::{IMAGE_RESULT, SHEET, TEXT_RESULT};
+use super::network::{neuron, show_page};
+use super::pictures::{PICTURE_OF, draw_sheet, write_picture};
+use super::waiting::{STEP_WITHIN, asking_every};
+use super::{DemoArgs, MINERS, check_prompt};
 use commands::{Make, Miner};
+use report::{Report, Row};
 use trace::Logs;
 use webhook::Receiver;
 
-/// Time for each step. On a busy machine a function needs minutes to load the models.
-const STEP_WITHIN: Duration = Duration::from_secs(600);
+/// Seldom, since each question runs a function or reads the logs again.
 const ASK_EVERY: Duration = Duration::from_secs(1);
 /// Duels that are fought until one changes the ratings: a draw between equals does not.
 const DUELS_MAX: usize = 3;
@@ -111,7 +113,8 @@ impl<'a> Journey<'a> {
         let validator = format!("{}@{at}", admin.roster().await?.validator);
         let miners =
             MINERS.iter().map(|name| Miner::new(name, &validator)).collect::<anyhow::Result<Vec<_>>>()?;
-        admin.register(&metagraph(miners.iter().map(|miner| miner.address.clone()))).await?;
+        let neurons = (1..).zip(&miners).map(|(uid, miner)| neuron(uid, miner.address.clone(), 0.0));
+        admin.register(&Metagraph { neurons: neurons.collect() }).await?;
         let key = admin.add_key("demo", KeyLimits::default()).await?;
         let report = Report::new(Instant::now()).aside(args.deployed.json);
         report.say(&format!("network    {url}"));
@@ -134,7 +137,7 @@ impl<'a> Journey<'a> {
                 .with_context(|| self.logs.missing(&text.id))?;
 
         let is_synthetic = text.results.iter().any(|result| result.synthetic);
-        show_results(&self.report, &self.args.out, is_synthetic)?;
+        self.show_results(is_synthetic)?;
         self.report.say(&format!(
             "shared     {shared_page}\n\ntrace of {}\n{}",
             text.id,
@@ -152,6 +155,18 @@ impl<'a> Journey<'a> {
                 "trace": trace,
             }))?;
         }
+        Ok(())
+    }
+
+    /// Draws the text's result, and prints the table and where the files are.
+    fn show_results(&self, is_synthetic: bool) -> anyhow::Result<()> {
+        let text = self.args.out.join(TEXT_RESULT);
+        let image = self.args.out.join(IMAGE_RESULT);
+        let sheet = self.args.out.join(SHEET);
+        draw_sheet(&text, &sheet)?;
+        self.report.print(is_synthetic);
+        self.report.say(&format!("\nresults    {} and {}", text.display(), image.display()));
+        self.report.say(&format!("picture    {}", sheet.display()));
         Ok(())
     }
 
@@ -185,7 +200,7 @@ impl<'a> Journey<'a> {
 
     /// A picture, for the first miner alone. It cannot look at pictures, so it is given the object as a file.
     async fn ask_by_picture(&mut self) -> anyhow::Result<()> {
-        let (picture, _) = write_picture(&self.args.out)?;
+        let picture = write_picture(&self.args.out)?;
         let (picture, file) = (picture.to_string_lossy(), self.args.out.join(IMAGE_RESULT));
         let make = Make::start(&self.url, &self.key, &["--image", &picture, "--results", "1"], &file).await?;
         self.report.line("client", &format!("sn17 make --image {picture}: task {}", make.task));
@@ -300,18 +315,5 @@ impl<'a> Journey<'a> {
 
 /// Asks until there is an answer.
 async fn until<T>(what: &str, ask: impl AsyncFn() -> anyhow::Result<Option<T>>) -> anyhow::Result<T> {
-    within(what, async {
-        loop {
-            if let Some(answer) = ask().await? {
-                return Ok(answer);
-            }
-            tokio::time::sleep(ASK_EVERY).await;
-        }
-    })
-    .await
-}
-
-async fn within<T>(what: &str, step: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
-    let late = || format!("waited {} s in vain until {what}", STEP_WITHIN.as_secs());
-    tokio::time::timeout(STEP_WITHIN, step).await.ok().with_context(late)?
+    asking_every(ASK_EVERY, what, ask).await
 }

@@ -9,14 +9,17 @@ use anyhow::Context as _;
 use sn17_app::DUELS_PAGE_MAX;
 use sn17_core::policy::{MinerRules, Policy, TaskRules};
 use sn17_generator::Generator;
-use sn17_program::{host, stop_signal};
+use sn17_miner::events::Event;
+use sn17_miner::link::Link;
+use sn17_miner::work;
+use sn17_program::stop_signal;
 use sn17_serve::{Config, JudgeChoice, JudgingArgs, Server};
-use sn17_wire::sr25519::Keypair;
-use tokio::sync::mpsc;
+use sn17_wallet::address;
 
-use super::{
-    Client, DemoArgs, check_prompt, config, fresh_data, models, show_page, start_miner, write_metagraph,
-};
+use super::client::Client;
+use super::folder::fresh_data;
+use super::network::{config, link, new_keypair, register, show_page};
+use super::{DemoArgs, check_prompt, models};
 use craft::Craft;
 
 /// What the clients ask for before the browser opens, besides `--prompt`. Two cores score them in half a minute.
@@ -39,26 +42,21 @@ pub(super) async fn demonstrate(args: &DemoArgs) -> anyhow::Result<()> {
     check_prompt(args)?;
     let models = models::choose(args.models.as_ref()).await?;
     let data = fresh_data(&args.out)?;
-    let keypairs = Craft::ALL.map(|_| Arc::new(Keypair::from_mini_secret(&host::random_secret())));
-    write_metagraph(&data, &keypairs)?;
+    let keypairs = Craft::ALL.map(|_| new_keypair());
+    register(&data, &keypairs, 0.0)?;
     let judge = JudgingArgs::of(JudgeChoice::BuiltIn);
     let network = Server::start(&Config { models: Some(models), judge, ..config(&data, policy()) }).await?;
     println!("network    http://{}   scoring: {}", network.address, network.scoring);
     let client = Client::new(&network).await?;
 
-    // The demo reads the network's state where it needs it, so nobody listens to the miners' events.
-    let (sender, _) = mpsc::unbounded_channel();
     let mut working = tokio::task::JoinSet::new();
     for (number, keypair) in keypairs.iter().enumerate() {
-        let make = |number: usize, words: &str| Craft::ALL[number].make(words);
-        start_miner(
-            &network,
-            Craft::ALL[number].name,
-            keypair,
-            Generator::Own(make, number),
-            &sender,
-            &mut working,
-        )?;
+        println!("miner      {:<9} {}", Craft::ALL[number].name, address(keypair));
+        let generator = Arc::new(Generator::Own(|number, words| Craft::ALL[number].make(words), number));
+        // The demo reads the network's state where it needs it, so nobody listens to the miners' events.
+        let report = Arc::new(|_: &Link, _: Event<'_>| {});
+        let options = work::Options { submissions_max: None, report };
+        working.spawn(work::mine(link(&network, keypair)?, generator, options));
     }
     let app = Arc::clone(&network.app);
     working.spawn(async move {

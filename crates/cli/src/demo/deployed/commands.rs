@@ -10,7 +10,8 @@ use sn17_wire::v1::{ShareBody, TaskBody};
 use tempfile::{NamedTempFile, TempDir};
 use tokio::process::{Child, Command};
 
-use super::{until, within};
+use super::until;
+use crate::demo::waiting::within;
 
 pub(super) struct Miner {
     pub(super) name: &'static str,

@@ -1,26 +1,6 @@
-//! What the demo prints while it runs and at its end.
+//! What the demo of a deployed network prints while it runs and at its end.
 
 use std::time::Instant;
-
-use sn17_miner::events::Event;
-use sn17_miner::link::now_secs;
-use sn17_wire::synapse::PromptKind;
-
-use super::Status;
-
-/// Something that happened to a miner.
-#[derive(Debug)]
-pub(super) struct Happening {
-    miner: &'static str,
-    what: What,
-}
-
-#[derive(Debug)]
-enum What {
-    Pulled(String),
-    Answered(Row),
-    Other(String),
-}
 
 /// A line of the table.
 #[derive(Debug)]
@@ -33,35 +13,6 @@ pub(super) struct Row {
     pub(super) rating: f64,
     pub(super) reward: f64,
     pub(super) cooldown_secs: u64,
-}
-
-impl Happening {
-    pub(super) fn new(miner: &'static str, event: &Event<'_>) -> Self {
-        let prompt_of = |task: &sn17_wire::synapse::ProtocolTask| match task.kind {
-            PromptKind::Text => format!("\"{}\"", task.prompt),
-            PromptKind::Image => "(picture)".to_owned(),
-        };
-        let what = match event {
-            Event::Pulled(task) => What::Pulled(prompt_of(task)),
-            Event::Answered(task, answer) => {
-                let feedback = answer.feedback.unwrap_or_default();
-                What::Answered(Row {
-                    miner,
-                    prompt: prompt_of(task),
-                    verdict: answer.message.clone(),
-                    score: feedback.task_fidelity_score,
-                    accepted: feedback.generations_within_the_window,
-                    rating: feedback.current_duel_rating,
-                    reward: feedback.current_miner_reward,
-                    cooldown_secs: answer.cooldown_until.saturating_sub(now_secs()),
-                })
-            }
-            Event::Waiting(wait) => What::Other(format!("waits {} s", wait.as_secs())),
-            Event::Failed(reason) | Event::Refused(reason) => What::Other(reason.clone()),
-            Event::Alert(alert) => What::Other(alert.words()),
-        };
-        Self { miner, what }
-    }
 }
 
 /// Prints events as they happen, and keeps the verdicts for the table at the end.
@@ -83,22 +34,9 @@ impl Report {
         Self { is_aside, ..self }
     }
 
-    pub(super) fn note(&mut self, happening: Happening) {
-        let Happening { miner, what } = happening;
-        match what {
-            What::Pulled(prompt) => self.line(miner, &format!("pulled {prompt}")),
-            What::Other(words) => self.line(miner, &words),
-            What::Answered(row) => self.answered(row),
-        }
-    }
-
     pub(super) fn answered(&mut self, row: Row) {
         self.line(row.miner, &format!("submitted {}: score {:.3}, {}", row.prompt, row.score, row.verdict));
         self.rows.push(row);
-    }
-
-    pub(super) fn task_ended(&self, task: &str, status: &Status) {
-        self.line("client", &format!("{task} ended: {} {}", status.status, status.reason));
     }
 
     pub(super) fn line(&self, who: &str, words: &str) {
