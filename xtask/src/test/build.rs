@@ -31,6 +31,11 @@ const AWS_PACKAGES: [&str; 7] = [
     "sn17-weights",
 ];
 
+/// Their tests make millions of decisions.
+const SIMULATIONS: [&str; 4] = ["sn17-faults", "sn17-model", "sn17-scaling", "sn17-season"];
+/// Cargo's arguments for those. Other tests would lose more time by compiling than they gain.
+pub(super) const OPTIMISED_RULES: [&str; 2] = ["--config", "profile.dev.package.sn17-core.opt-level=2"];
+
 /// The packages of one build.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Packages<'a> {
@@ -117,11 +122,17 @@ impl Packages<'_> {
                 AWS_PACKAGES.to_vec()
             }
             Self::Tools => {
+                command.args(OPTIMISED_RULES);
                 let is_tool = |name: &&str| !AWS_PACKAGES.contains(name) && edge::target_of(name).is_none();
                 let others = workspace.packages.iter().filter(|package| !workspace.is_default(package));
                 others.map(|package| package.name.as_str()).filter(is_tool).collect()
             }
-            Self::Named(names) => names.to_vec(),
+            Self::Named(names) => {
+                if names.iter().any(|name| SIMULATIONS.contains(name)) {
+                    command.args(OPTIMISED_RULES);
+                }
+                names.to_vec()
+            }
         };
         command.args(names.iter().flat_map(|name| ["--package", name]));
         command

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use super::build::OPTIMISED_RULES;
 use crate::process;
 use crate::tools::rustup;
 use crate::workspace::Workspace;
@@ -17,7 +18,7 @@ const BUILD_LIMIT: Duration = Duration::from_secs(1800);
 pub(crate) fn build(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     rustup::add_target(TARGET)?;
     let mut build = workspace.cargo(&["build", "--quiet", "--bins", "--target", TARGET]);
-    build.args(["--package", PACKAGE, "--package", "sn17-model"]);
+    build.args(["--package", PACKAGE, "--package", "sn17-model"]).args(OPTIMISED_RULES);
     process::succeed(&mut build, BUILD_LIMIT)?;
     Ok(workspace.target.join(TARGET).join("debug"))
 }
