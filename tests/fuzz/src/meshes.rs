@@ -3,12 +3,13 @@
 use std::io::Cursor;
 
 use sn17_splat::{Limits, decode};
-use sn17_splat_file::{UpAxes, encode_for_network, fit, import_upright};
+use sn17_splat_file::{UpAxes, encode_for_network, fit, glb_without_metadata, import_upright};
 
 const LIMITS: Limits = Limits { compressed_bytes_max: 1 << 20, splats_max: 1000 };
 
 /// Whatever is read can be submitted, and thinned. The input is also its own material library.
 pub(crate) fn mesh(input: &[u8]) -> bool {
+    removing_metadata_twice_changes_nothing(input);
     let read = |folder: &std::path::Path| {
         import_upright(Cursor::new(input), Some(folder), &LIMITS, UpAxes::default())
     };
@@ -22,4 +23,11 @@ pub(crate) fn mesh(input: &[u8]) -> bool {
         fit(&submitted, u64::MAX, file.splats.len().div_ceil(2), 1).expect("it can be thinned");
     }
     true
+}
+
+fn removing_metadata_twice_changes_nothing(input: &[u8]) {
+    if let Ok(cleaned) = glb_without_metadata(input) {
+        let again = glb_without_metadata(&cleaned).expect("it reads what it has written");
+        assert!(again == cleaned, "the first pass has left metadata");
+    }
 }
