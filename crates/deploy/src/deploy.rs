@@ -172,7 +172,7 @@ impl DeployArgs {
             backup,
             stack: present.as_deref(),
         };
-        let chosen = policy::choose(wishes, |policy, defaults| sn17.policy_over(policy, defaults))?;
+        let chosen = policy::choose(wishes, |policy, defaults| sn17.policy(policy, defaults))?;
         chosen.map_or(Ok(()), |policy| parameters.name(POLICY, policy))
     }
 

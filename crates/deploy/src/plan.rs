@@ -10,6 +10,7 @@ use serde_json::Value;
 use crate::account::Account;
 use crate::architecture::Architecture;
 use crate::parameters::{Parameters, Values, Worker};
+use crate::policy::Defaults;
 use crate::progress::Progress;
 use crate::revision::REVISION;
 use crate::sam::Change;
@@ -116,7 +117,8 @@ impl<'a> Plan<'a> {
             // With rules that they cannot read, the functions would not start.
             let file = temporary.path().join("Policy");
             fs::write(&file, policy)?;
-            sn17.policy(file.as_os_str()).context("the parameter Policy is not valid")?;
+            sn17.policy(file.as_os_str(), Defaults::Competition)
+                .context("the parameter Policy is not valid")?;
         }
         let secrets = revision::changed_secrets(account, stack, &self.parameters)?;
         let worker = self.parameters.worker();

@@ -14,28 +14,28 @@ const ON_DEMAND_PART: &str = "on_demand";
 
 /// All that has a say in a stack's policy.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Wishes<'a> {
+pub struct Wishes<'a> {
     /// `--policy`: a name or a file.
-    pub(crate) option: Option<&'a OsStr>,
+    pub option: Option<&'a OsStr>,
     /// `Policy=…`.
-    pub(crate) parameter: Option<&'a str>,
+    pub parameter: Option<&'a str>,
     /// `--competition`.
-    pub(crate) competition: bool,
+    pub competition: bool,
     /// The policy of the network that is being restored.
-    pub(crate) backup: Option<&'a str>,
+    pub backup: Option<&'a str>,
     /// The policy of the stack as it is.
-    pub(crate) stack: Option<&'a str>,
+    pub stack: Option<&'a str>,
 }
 
 /// Which defaults a policy file changes, unless it has the part `on_demand`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Defaults {
+pub enum Defaults {
     OnDemand,
     Competition,
 }
 
 /// The parameter's new value; none if the stack keeps its own. `read` turns a name or a file into JSON.
-pub(crate) fn choose(
+pub fn choose(
     wishes: Wishes<'_>,
     read: impl FnOnce(&OsStr, Defaults) -> anyhow::Result<String>,
 ) -> anyhow::Result<Option<String>> {

@@ -37,13 +37,8 @@ impl Sn17 {
         answer(Command::new(&self.program).args(["miner", "new-key"]).arg(file)).map(drop)
     }
 
-    /// A policy by its name or file, checked, as the shortest JSON that says it.
-    pub fn policy(&self, policy: &OsStr) -> anyhow::Result<String> {
-        self.policy_over(policy, Defaults::Competition)
-    }
-
-    /// The same, with the defaults that a file changes.
-    pub(crate) fn policy_over(&self, policy: &OsStr, defaults: Defaults) -> anyhow::Result<String> {
+    /// A policy by its name or file, checked, as the shortest JSON that says it. A file changes these `defaults`.
+    pub fn policy(&self, policy: &OsStr, defaults: Defaults) -> anyhow::Result<String> {
         let mut command = Command::new(&self.program);
         command.args(["policy", "--changes"]);
         if defaults == Defaults::OnDemand {

@@ -7,14 +7,16 @@ use anyhow::Context;
 use clap::Args;
 use sn17_aws_emulator::engine;
 use sn17_deploy::account::Account;
+use sn17_deploy::policy::{self, POLICY, Wishes};
 use sn17_deploy::progress::Progress;
+use sn17_deploy::sn17::Sn17;
 use sn17_deploy::source::Source;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::target::{STACK, Target};
 use sn17_deploy::{deploy, parameters};
 
 use super::checkout::Checkout;
-use super::deployment::Setup;
+use super::deployment::{Outputs, Setup};
 use super::dev_build;
 use super::local::Local;
 use crate::workspace::Workspace;
@@ -39,17 +41,17 @@ pub(crate) fn run(workspace: &Workspace, local: &Local, arguments: &UpArgs) -> a
     dev_build::compile(workspace)?;
     let progress = Progress::shown();
     let sn17 = Checkout::dev(workspace).sn17(progress)?;
-    let policy = arguments.policy.as_deref().map(|policy| sn17.policy(policy)).transpose()?;
+    let running = local.running()?;
+    let policy = choose_policy(arguments, running.as_ref(), &sn17)?;
     let mut parameters = if arguments.for_tests { Setup::FOR_TESTS.parameters.to_vec() } else { Vec::new() };
-    parameters.extend(policy.as_deref().map(|policy| ("Policy", policy)));
     parameters.extend(arguments.parameters.iter().map(|(name, value)| (name.as_str(), value.as_str())));
+    parameters.extend(policy.as_deref().map(|policy| (POLICY, policy)));
     let setup = Setup {
         parameters: &parameters,
         progress,
         has_local_links: !arguments.for_tests,
         ..Setup::FOR_TESTS
     };
-    let running = local.running()?;
     let outputs = match &running {
         Some(running) => {
             progress.say("emulator", "it runs already, and keeps its data; `cargo xtask aws down` erases it");
@@ -76,6 +78,29 @@ pub(crate) fn run(workspace: &Workspace, local: &Local, arguments: &UpArgs) -> a
     }
     println!("{}", local.advice(&outputs));
     Ok(outputs.failed().is_empty())
+}
+
+/// As `aws deploy` chooses it, so that a network on demand stays so. None if the arguments name no policy.
+fn choose_policy(
+    arguments: &UpArgs,
+    running: Option<&Outputs>,
+    sn17: &Sn17,
+) -> anyhow::Result<Option<String>> {
+    let present = match running {
+        Some(running) => {
+            let account = Account::open(engine::variables(&running.endpoint))?;
+            Some(Stack::get(&account, STACK)?.parameter(POLICY).to_owned())
+        }
+        None => None,
+    };
+    let parameter = arguments.parameters.iter().rfind(|(name, _)| name == POLICY);
+    let wishes = Wishes {
+        option: arguments.policy.as_deref().filter(|_| parameter.is_none()),
+        parameter: parameter.map(|(_, value)| value.as_str()),
+        stack: present.as_deref(),
+        ..Wishes::default()
+    };
+    policy::choose(wishes, |policy, defaults| sn17.policy(policy, defaults))
 }
 
 pub(crate) fn print_variables(local: &Local, target: &Target, is_local: bool) -> anyhow::Result<()> {

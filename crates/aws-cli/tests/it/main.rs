@@ -4,5 +4,6 @@
 
 mod moving;
 mod network;
+mod on_demand;
 mod operator;
 mod production;

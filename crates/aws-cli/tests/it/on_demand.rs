@@ -1,0 +1,32 @@
+//! A network on demand stays so on AWS, since a competition would make work that rented generators charge for.
+
+use serde_json::Value;
+
+use crate::operator::Operator;
+
+fn policy(operator: &Operator) -> Value {
+    serde_json::from_str(operator.stack().parameter("Policy")).unwrap()
+}
+
+#[test]
+#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
+fn a_released_network_stays_on_demand_until_a_competition_is_named() {
+    let operator = Operator::of("on-demand", "us-east-2").with_released("d47f061b");
+    std::fs::write(operator.path("limit.json"), r#"{"tasks": {"kept_days": 9}}"#).unwrap();
+
+    // That release's backup has no note of its policy.
+    operator.succeeds("sn17-aws restore backup Worker=none", "on-demand: miners work only for clients");
+    assert!(policy(&operator)["on_demand"].is_object());
+
+    operator.succeeds("sn17-aws deploy --no-smoke --policy limit.json", "on-demand: miners work only");
+    let limited = policy(&operator);
+    assert!(limited["on_demand"].is_object(), "{limited}");
+    assert_eq!(limited["tasks"]["kept_days"], 9);
+
+    operator.succeeds("sn17-aws backup again", "again is written and checked");
+    operator.succeeds("sn17 restore again --data back", "is restored");
+    assert_eq!(operator.read("back/policy-kind"), "on-demand\n");
+
+    operator.succeeds("sn17-aws deploy --no-smoke --competition --policy limit.json", "a competition");
+    assert_eq!(policy(&operator).get("on_demand"), None);
+}
