@@ -70,7 +70,7 @@ pub(crate) fn run(args: &DemoArgs) -> anyhow::Result<()> {
         }
         match (args.cluster, args.open) {
             (true, _) => cluster::demonstrate(args).await,
-            (false, true) => open::demonstrate(args).await,
+            (false, true) => Box::pin(open::demonstrate(args)).await,
             (false, false) => Box::pin(story::tell(args)).await,
         }
     })
