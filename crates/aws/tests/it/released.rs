@@ -92,7 +92,7 @@ async fn the_table_of_d47f061b_opens_whole() {
     stack.assert_answers_as_released(&format!("/v1/tasks/{MADE_ON_AWS}"), "new-kept-task", "").await;
     stack.assert_answers_as_released(&format!("/v1/tasks/{QUEUED}"), "open-task", "").await;
     stack.assert_answers_as_released("/v1/tasks", "tasks", "").await;
-    stack.assert_answers_as_released("/admin/standings", "standings", "/miners").await;
+    stack.assert_answers_as_released("/admin/standings?synthetic=true", "standings", "/miners").await;
     // Beside the ratings, these come from the records of the kinds `member`, `presence` and `performance`.
     stack.assert_answers_as_released("/admin/miners", "miners", "/rows").await;
     stack.assert_answers_as_released("/admin/miners", "miners", "/invited").await;
