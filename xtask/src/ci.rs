@@ -63,9 +63,14 @@ pub(crate) fn run_jobs(workspace: &Workspace, jobs: &[Job], report: &Report) {
     };
 
     // Cargo builds one thing at a time in a folder, so all that the tests need is built before they start.
-    if has(Job::Product) {
-        product::run(workspace, report);
-    }
+    thread::scope(|scope| {
+        if has(Job::Lint) {
+            process::beside(scope, || lint::without_compiler(workspace, report));
+        }
+        if has(Job::Product) {
+            product::run(workspace, report);
+        }
+    });
     if has(Job::Clients) || has(Job::Manual) {
         report.check("build of sn17", || build::build_sn17(workspace));
     }
@@ -77,7 +82,7 @@ pub(crate) fn run_jobs(workspace: &Workspace, jobs: &[Job], report: &Report) {
         // These only compute. They take what the tests leave of the processors, which mostly wait for other programs.
         process::beside(scope, || {
             if has(Job::Lint) {
-                lint::run(workspace, report);
+                lint::with_compiler(workspace, report);
             }
             if has(Job::EdgesCompile) {
                 lint::edges(workspace, report);

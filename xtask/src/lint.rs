@@ -50,6 +50,12 @@ const PYTHON_CHECKERS: Environment = Environment {
 
 /// Runs them all, those that take seconds first.
 pub(crate) fn run(workspace: &Workspace, report: &Report) {
+    without_compiler(workspace, report);
+    with_compiler(workspace, report);
+}
+
+/// The checks that can go on while cargo builds something else.
+pub(crate) fn without_compiler(workspace: &Workspace, report: &Report) {
     report.check("fmt", || process::succeed(&mut workspace.cargo(&["fmt", "--all", "--check"]), CHECK_LIMIT));
     check_dependencies(workspace, report);
     report.check("links", || faults(&links::check(workspace)?));
@@ -59,6 +65,9 @@ pub(crate) fn run(workspace: &Workspace, report: &Report) {
     report.check("workflows", || workflows::check(workspace));
     report.check("deny", || deny(workspace, &["bans", "licenses", "sources"]));
     report.check("advisories", || deny(workspace, &["advisories"]));
+}
+
+pub(crate) fn with_compiler(workspace: &Workspace, report: &Report) {
     report.check("clippy", || clippy(workspace));
     report.check("documentation", || check_documentation(workspace));
 }
