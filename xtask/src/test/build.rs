@@ -11,7 +11,7 @@ use anyhow::Context;
 use serde::Deserialize;
 
 use super::libtest;
-use super::program::Program;
+use super::program::{Driven, Program};
 use super::suites::HOSTS_FEATURE;
 use crate::edge;
 use crate::process;
@@ -68,7 +68,8 @@ impl Programs {
             command.args(["--no-run", "--quiet", "--message-format", "json-render-diagnostics"]);
             let finished = process::run(&mut command, BUILD_LIMIT)?;
             anyhow::ensure!(finished.is_success, "{}cargo: {}", finished.stderr, finished.ending);
-            Ok(Self(finished.stdout.lines().filter_map(test_program).collect()))
+            let programs = finished.stdout.lines().filter_map(test_program);
+            Ok(Self(programs.map(|program| Program { driven: packages.driven(), ..program }).collect()))
         });
         // Now, since they need cargo's folder, which the lints take while the other tests run.
         if is_beyond_product && built.is_some() {
@@ -110,6 +111,17 @@ impl Packages<'_> {
             Self::Aws => "the AWS packages".into(),
             Self::Tools => "the tools".into(),
             Self::Named(names) => names.join(", "),
+        }
+    }
+
+    const fn driven(self) -> &'static [Driven] {
+        const SN17: Driven = Driven { name: "sn17", variable: "SN17_BIN" };
+        const SCORER: Driven = Driven { name: "scorer", variable: "SN17_SCORER_BIN" };
+        const DUELIST: Driven = Driven { name: "duelist", variable: "SN17_DUELIST_BIN" };
+        match self {
+            Self::Product => &[SN17],
+            Self::Aws => &[SN17, SCORER, DUELIST],
+            Self::Tools | Self::Named(_) => &[],
         }
     }
 
@@ -166,7 +178,7 @@ fn test_program(line: &str) -> Option<Program> {
     let package = folder.file_name()?.to_string_lossy().into_owned();
     let is_library = artifact.target.kind.iter().any(|kind| kind == "lib");
     let suite = if is_library { package } else { format!("{package}/{}", artifact.target.name) };
-    Some(Program { suite, folder, executable: artifact.executable })
+    Some(Program { suite, folder, executable: artifact.executable, driven: &[] })
 }
 
 #[cfg(test)]

@@ -25,6 +25,16 @@ pub(crate) struct Program {
     /// The package's folder, in which cargo would run it.
     pub(super) folder: PathBuf,
     pub(super) executable: PathBuf,
+    /// What was built with it. Told of these, the black-box suite starts no build of its own, which would wait for the lints.
+    pub(super) driven: &'static [Driven],
+}
+
+/// A program that tests start.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Driven {
+    pub(super) name: &'static str,
+    /// By this the tests find it.
+    pub(super) variable: &'static str,
 }
 
 impl Program {
@@ -68,6 +78,12 @@ impl Program {
         // As under cargo: a failed test may name its package in the command that mends it.
         let package = self.folder.file_name().and_then(|folder| workspace.in_folder(folder.to_str()?));
         command.envs(package.map(|name| ("CARGO_PKG_NAME", name)));
+        for Driven { name, variable } in self.driven {
+            // A developer may have named another build.
+            if std::env::var_os(variable).is_none() {
+                command.env(variable, workspace.program(name));
+            }
+        }
         libtest::report_times(command);
         workspace.tell_size(command);
         give_fixtures(workspace, command);
