@@ -66,7 +66,8 @@ pub(super) fn remove_unknown(document: &mut Value) -> anyhow::Result<()> {
 }
 
 fn is_drawn_extension(name: &str) -> bool {
-    DRAWN_EXTENSIONS.contains(&name) || (name.contains(MATERIALS) && is_label(name))
+    let is_material_extension = name.contains(MATERIALS) && is_label(name);
+    is_material_extension || DRAWN_EXTENSIONS.contains(&name)
 }
 
 /// Returns whether the value stays. `path` has the members that lead to it and no indices, as in `/images/uri`.
