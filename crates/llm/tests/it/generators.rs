@@ -309,7 +309,7 @@ Prompts for 3D models of {category}:";
 /// Against a real implementation of the API with a small language model, which `tests/python/real_llm.py` starts. As
 /// many prompts as `SN17_LLM_PROMPTS` says, 20 unless it is set.
 #[tokio::test]
-#[ignore = "needs a real language model; `cargo xtask ci long` runs it"]
+#[ignore = "needs a real language model; `cargo xtask ci long` runs it with SN17_FULL=1"]
 async fn a_real_model_writes_prompts() {
     let (Ok(url), Ok(key)) = (std::env::var("SN17_LLM_URL"), std::env::var("SN17_LLM_KEY")) else {
         panic!("cannot run here: SN17_LLM_URL and SN17_LLM_KEY are not set");

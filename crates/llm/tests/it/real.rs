@@ -47,7 +47,7 @@ async fn text(chat: &Chat, request: &Request) -> String {
 }
 
 #[tokio::test]
-#[ignore = "needs a real language model; `cargo xtask ci long` runs it"]
+#[ignore = "needs a real language model; `cargo xtask ci long` runs it with SN17_FULL=1"]
 async fn an_answer_has_the_form_of_the_schema_and_a_cost() {
     let endpoint = real();
     let chat = chat(endpoint);
@@ -59,7 +59,7 @@ async fn an_answer_has_the_form_of_the_schema_and_a_cost() {
 }
 
 #[tokio::test]
-#[ignore = "needs a real language model; `cargo xtask ci long` runs it"]
+#[ignore = "needs a real language model; `cargo xtask ci long` runs it with SN17_FULL=1"]
 async fn an_answer_that_is_cut_off_is_none() {
     let endpoint = real();
     let request = Request { max_tokens: Some(3), ..verdict("Which is worse?") };
@@ -69,7 +69,7 @@ async fn an_answer_that_is_cut_off_is_none() {
 }
 
 #[tokio::test]
-#[ignore = "needs a real language model; `cargo xtask ci long` runs it"]
+#[ignore = "needs a real language model; `cargo xtask ci long` runs it with SN17_FULL=1"]
 async fn a_wrong_key_and_a_wrong_path_are_refused() {
     let endpoint = real();
     let stranger = Endpoint { api_key: Some(ApiKey::new("stranger")), ..endpoint.clone() };
@@ -83,7 +83,7 @@ async fn a_wrong_key_and_a_wrong_path_are_refused() {
 }
 
 #[tokio::test]
-#[ignore = "needs a real language model; `cargo xtask ci long` runs it"]
+#[ignore = "needs a real language model; `cargo xtask ci long` runs it with SN17_FULL=1"]
 async fn a_model_without_eyes_gives_no_verdict() {
     let endpoint = real();
     let grid: Bytes = crate::judge::green(100);
