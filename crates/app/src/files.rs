@@ -1,50 +1,7 @@
-//! The files of a result, by their names in the API.
+//! The files of results.
 
-use sn17_splat::{Export, MeshFormat};
-
-use crate::pictures::Picture;
-
-/// One of the files of a result.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum FileKind {
-    Picture(Picture),
-    /// Its splats in a format.
-    Splat(Export),
-    Mesh(MeshFormat),
-    /// Its generator's own mesh.
-    Original,
-}
-
-impl FileKind {
-    const ALL: [(&str, Self); 18] = [
-        ("splat.v2.spz", Self::Splat(Export::SpzV2)),
-        ("splat.v4.spz", Self::Splat(Export::SpzV4)),
-        ("splat.glb", Self::Splat(Export::Glb)),
-        ("splat.sog", Self::Splat(Export::Sog)),
-        ("splat.ply", Self::Splat(Export::Ply)),
-        ("splat.splat", Self::Splat(Export::Records)),
-        ("splat.spz", Self::Splat(Export::Network)),
-        ("unpacked.spz", Self::Splat(Export::Unpacked)),
-        ("mesh.glb", Self::Mesh(MeshFormat::Glb)),
-        ("mesh.obj", Self::Mesh(MeshFormat::Obj)),
-        ("mesh.stl", Self::Mesh(MeshFormat::Stl)),
-        ("mesh.3mf", Self::Mesh(MeshFormat::ThreeMf)),
-        ("mesh.usdz", Self::Mesh(MeshFormat::Usdz)),
-        ("mesh.zip", Self::Mesh(MeshFormat::ObjZip)),
-        ("original.glb", Self::Original),
-        ("front.png", Self::Picture(Picture::Front)),
-        ("grid.png", Self::Picture(Picture::Grid)),
-        ("turntable.webp", Self::Picture(Picture::Turntable)),
-    ];
-
-    /// The file of this name.
-    ///
-    /// # Errors
-    /// Says which files there are.
-    pub fn named(name: &str) -> Result<Self, String> {
-        let found = Self::ALL.into_iter().find_map(|(known, kind)| (known == name).then_some(kind));
-        found.ok_or_else(|| {
-            format!("a result has no such file; there are {}", Self::ALL.map(|(name, _)| name).join(", "))
-        })
-    }
-}
+pub(crate) mod blobs;
+pub(crate) mod meshes;
+pub(crate) mod names;
+pub(crate) mod originals;
+pub(crate) mod pictures;

@@ -1,54 +1,19 @@
 //! The use cases of the network and the ports they need. Runs on any executor and on WASM: time and randomness
 //! come from the host.
 
-mod blobs;
-mod borrowing;
-mod canaries;
 mod clients;
-mod cluster;
-mod collector;
 mod competition;
-mod dead_letters;
 mod files;
-mod gallery;
-mod judging;
-mod keeping;
-mod keys;
-mod leaving;
-mod lending;
-mod library;
-mod loaded_prompt;
-mod members;
-mod mesh_mode;
-mod meshes;
+mod gateways;
 mod miners;
-mod network_info;
 mod on_demand;
-mod originals;
-mod pictures;
-mod policy_kind;
+mod operations;
 mod port_error;
 pub mod ports;
-mod prompt_check;
 mod prompts;
-mod public_url;
-mod ranking;
 pub mod records;
-mod repeats;
-mod roster;
 mod scoring;
-mod sharing;
-mod standings;
-mod status;
-mod submissions;
-mod switches;
-mod takedown;
-mod tasks;
 mod transact;
-mod upkeep;
-mod upload_slots;
-mod verdicts;
-mod webhooks;
 
 use std::num::NonZero;
 use std::sync::Arc;
@@ -58,47 +23,47 @@ use sn17_core::ledger::DecisionId;
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::{Hotkey, UnixMs};
 
-pub use blobs::former_blob;
-pub use borrowing::{BorrowError, BorrowedEnd, BorrowedResult};
-pub use clients::{AddTask, AddTaskError, ResultFile, ResultLink, TaskStatus};
-pub use cluster::GatewayName;
-pub use collector::{PromptsForValidator, SubmitPromptsError};
-pub use competition::{DUELS_PAGE_MAX, DuelPicture, DuelSide};
-pub use dead_letters::DeadLetterSweep;
-pub use files::FileKind;
-pub use gallery::{GALLERY_PLACES, GALLERY_SPLAT_BYTES_MAX, Winner};
-pub use judging::{
+pub use clients::keys::{AddKeyError, Caller, KeyLimits, KeyRow, KeySecret, NewKey};
+pub use clients::requests::{AddTask, AddTaskError, ResultFile, ResultLink, TaskStatus};
+pub use clients::sharing::SharedResult;
+pub use clients::takedown::{NO_SUCH_TASK, TakenDown, TaskOrPage};
+pub use clients::tasks::TaskDetails;
+pub use clients::webhooks::{Upload, WebhookMessage, WebhookOutcome, Webhooks};
+pub use competition::duels::{DUELS_PAGE_MAX, DuelPicture, DuelSide};
+pub use competition::gallery::{GALLERY_PLACES, GALLERY_SPLAT_BYTES_MAX, Winner};
+pub use competition::ranking::{MinerList, RankedMiner, Ranking, WorkFigures};
+pub use competition::standings::{RestoreMode, STANDINGS_PAGE_MAX, is_really_scored};
+pub use files::blobs::former_blob;
+pub use files::meshes::{MeshRequest, NoMesh};
+pub use files::names::FileKind;
+pub use files::originals::{OriginalError, OriginalOffer};
+pub use files::pictures::{Picture, Previews};
+pub use gateways::borrowing::{BorrowError, BorrowedEnd, BorrowedResult};
+pub use gateways::cluster::GatewayName;
+pub use gateways::lending::{ReceivedSplat, ReturnError};
+pub use miners::members::{Invitation, MemberError};
+pub use miners::pull::{Admission, AssignedTask, PullAnswer};
+pub use miners::roster::{RefreshError, Refreshed};
+pub use miners::submissions::{SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission};
+pub use on_demand::{PullOptions, Refused};
+pub use operations::network_info::NetworkInfo;
+pub use operations::policy_kind::{PolicyKind, PolicyTraces};
+pub use operations::public_url::PublicUrl;
+pub use operations::status::{ChainWeights, FullStatus, StatusScope};
+pub use operations::switches::{Mode, Switches};
+pub use operations::upkeep::Upkeep;
+pub use ports::Disposition;
+pub use prompts::collector::{PromptsForValidator, SubmitPromptsError};
+pub use prompts::library::{Library, LibraryIndex, Pages};
+pub use prompts::loaded_prompt::LoadedPrompt;
+pub use prompts::prompt_check::{PromptCheck, PromptRefusal};
+pub use prompts::synthetic::{PromptBook, PromptImage, sha256};
+pub use scoring::dead_letters::DeadLetterSweep;
+pub use scoring::judging::{
     AWAY_SECS, DURATION_MS_MAX, Ground, Judge, JudgeError, JudgeFigures, JudgeKind, Judgement, Question,
     Reply, Weighed, advice,
 };
-pub use keys::{AddKeyError, Caller, KeyLimits, KeyRow, KeySecret, NewKey};
-pub use lending::{ReceivedSplat, ReturnError};
-pub use library::{Library, LibraryIndex, Pages};
-pub use loaded_prompt::LoadedPrompt;
-pub use members::{Invitation, MemberError};
-pub use meshes::{MeshRequest, NoMesh};
-pub use miners::{Admission, AssignedTask, PullAnswer};
-pub use network_info::NetworkInfo;
-pub use on_demand::{PullOptions, Refused};
-pub use originals::{OriginalError, OriginalOffer};
-pub use pictures::{Picture, Previews};
-pub use policy_kind::{PolicyKind, PolicyTraces};
-pub use ports::Disposition;
-pub use prompt_check::{PromptCheck, PromptRefusal};
-pub use prompts::{PromptBook, PromptImage, sha256};
-pub use public_url::PublicUrl;
-pub use ranking::{MinerList, RankedMiner, Ranking, WorkFigures};
-pub use roster::{RefreshError, Refreshed};
-pub use scoring::{Conclusion, Examined, Scored, Scorer, ScoringJob};
-pub use sharing::SharedResult;
-pub use standings::{RestoreMode, STANDINGS_PAGE_MAX, is_really_scored};
-pub use status::{ChainWeights, FullStatus, StatusScope};
-pub use submissions::{SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission};
-pub use switches::{Mode, Switches};
-pub use takedown::{NO_SUCH_TASK, TakenDown, TaskOrPage};
-pub use tasks::TaskDetails;
-pub use upkeep::Upkeep;
-pub use webhooks::{Upload, WebhookMessage, WebhookOutcome, Webhooks};
+pub use scoring::settling::{Conclusion, Examined, Scored, Scorer, ScoringJob};
 
 use ports::{Blobs, Ledger, Queue};
 
@@ -145,22 +110,22 @@ pub struct App {
     arrivals: Option<on_demand::Arrivals>,
     rules_version: u64,
     validator: Hotkey,
-    keys: keys::KeyCache,
+    keys: clients::keys::KeyCache,
     prompts: PromptBook,
-    library: Option<library::Reader>,
+    library: Option<prompts::library::Reader>,
     prompt_check: PromptCheck,
-    uploads: upload_slots::UploadSlots,
+    uploads: miners::upload_slots::UploadSlots,
     waiting_miners: Option<NonZero<u32>>,
-    canaries: canaries::Canaries,
-    judging: judging::Tally,
-    settled_letters: dead_letters::Settled,
-    leaving: leaving::Leaving,
-    lending: lending::Cursors,
-    cluster: cluster::Cluster,
-    memory: status::Memory,
-    switches: Option<switches::Cache>,
-    outbox: webhooks::Outbox,
-    meshes: Option<meshes::Maker>,
+    canaries: scoring::canaries::Canaries,
+    judging: scoring::judging::Tally,
+    settled_letters: scoring::dead_letters::Settled,
+    leaving: operations::leaving::Leaving,
+    lending: gateways::lending::Cursors,
+    cluster: gateways::cluster::Cluster,
+    memory: operations::status::Memory,
+    switches: Option<operations::switches::Cache>,
+    outbox: clients::webhooks::Outbox,
+    meshes: Option<files::meshes::Maker>,
     /// Average time to score a submission in this process, in milliseconds; 0 before the first one.
     pace_ms: AtomicU64,
     /// Average wait per submission ahead in the queue, in milliseconds, from requests that waited for a verdict.
@@ -186,24 +151,24 @@ impl App {
             arrivals: None,
             rules_version: sn17_wire::rules::version(&policy),
             validator,
-            keys: keys::KeyCache::new(key_secret),
+            keys: clients::keys::KeyCache::new(key_secret),
             prompts,
             library: None,
             prompt_check: PromptCheck::default(),
-            uploads: upload_slots::UploadSlots::default(),
+            uploads: miners::upload_slots::UploadSlots::default(),
             waiting_miners: None,
-            canaries: canaries::Canaries::default(),
-            judging: judging::Tally::default(),
-            settled_letters: dead_letters::Settled::default(),
-            leaving: leaving::Leaving::default(),
-            lending: lending::Cursors::default(),
-            cluster: cluster::Cluster::default(),
-            memory: status::Memory::new(started),
-            outbox: webhooks::Outbox::default(),
+            canaries: scoring::canaries::Canaries::default(),
+            judging: scoring::judging::Tally::default(),
+            settled_letters: scoring::dead_letters::Settled::default(),
+            leaving: operations::leaving::Leaving::default(),
+            lending: gateways::lending::Cursors::default(),
+            cluster: gateways::cluster::Cluster::default(),
+            memory: operations::status::Memory::new(started),
+            outbox: clients::webhooks::Outbox::default(),
             switches: None,
             meshes: None,
             pace_ms: AtomicU64::new(0),
-            wait_pace_ms: AtomicU64::new(scoring::PACE_UNKNOWN_MS),
+            wait_pace_ms: AtomicU64::new(scoring::settling::PACE_UNKNOWN_MS),
         }
     }
 
@@ -211,7 +176,7 @@ impl App {
     /// on which a request must not wait for what another request does.
     #[must_use]
     pub fn with_parallel_uploads(mut self) -> Self {
-        self.uploads = upload_slots::UploadSlots::parallel();
+        self.uploads = miners::upload_slots::UploadSlots::parallel();
         self
     }
 
@@ -227,7 +192,7 @@ impl App {
     /// hosts whose platform lets no request through that names a host of somebody else, since that name is listed.
     #[must_use]
     pub fn with_gateways_in_ledger(mut self) -> Self {
-        self.cluster = cluster::Cluster::in_ledger();
+        self.cluster = gateways::cluster::Cluster::in_ledger();
         self
     }
 

@@ -15,7 +15,7 @@ use sn17_core::{Hotkey, TaskId, UnixMs, on_demand};
 
 use crate::App;
 use crate::LoadedPrompt;
-use crate::pictures::Picture;
+use crate::files::pictures::Picture;
 use crate::ports::{Delivery, Disposition, PortError, PortErrorKind, PortResult};
 use crate::transact::Work;
 

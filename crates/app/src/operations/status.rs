@@ -18,10 +18,10 @@ use sn17_wire::ss58;
 use sn17_wire::status::{SettledSubmission, Status};
 
 use crate::App;
-use crate::dead_letters::DEAD_LETTERS_MAX;
+use crate::operations::switches::Mode;
 use crate::ports::PortResult;
 use crate::records::ONLY;
-use crate::switches::Mode;
+use crate::scoring::dead_letters::DEAD_LETTERS_MAX;
 
 pub use weights::ChainWeights;
 

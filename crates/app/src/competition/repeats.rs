@@ -10,7 +10,7 @@ use sn17_core::state::{Prompt, Submission};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::ss58;
 
-use crate::blobs::former_blob;
+use crate::files::blobs::former_blob;
 use crate::ports::PortResult;
 use crate::records::{Record, VALUE_BYTES_MAX};
 use crate::{App, Scored};

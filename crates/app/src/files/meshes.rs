@@ -18,7 +18,7 @@ use sn17_core::state::{Key, KeyHash, Task, TaskResult};
 use sn17_splat::{Limits, MeshFormat, MeshOptions};
 
 use crate::App;
-use crate::blobs::{put, whole};
+use crate::files::blobs::{put, whole};
 use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
 pub use choices::MeshRequest;
 

@@ -9,11 +9,11 @@ use sn17_core::ledger::{LoadSpec, Step, Stored, View};
 use sn17_core::state::{Item, Key, Prompt, Task, TaskResult, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs, index, task};
 
-use crate::clients::prompt_key;
-use crate::keeping::blobs_of;
+use crate::clients::keeping::blobs_of;
+use crate::clients::requests::prompt_key;
+use crate::files::originals::OriginalOffer;
+use crate::files::pictures::preview_keys;
 use crate::on_demand::Refused;
-use crate::originals::OriginalOffer;
-use crate::pictures::preview_keys;
 use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
 use crate::{App, Caller};
 

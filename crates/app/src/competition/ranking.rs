@@ -10,7 +10,7 @@ use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow};
 use sn17_wire::ss58;
 
 use crate::App;
-use crate::members::Member;
+use crate::miners::members::Member;
 use crate::ports::PortResult;
 use crate::records::{self, Record};
 

@@ -12,7 +12,7 @@ use sn17_wire::ss58;
 
 use crate::App;
 use crate::ports::{PortError, PortErrorKind, PortResult};
-use crate::prompts::sha256;
+use crate::prompts::synthetic::sha256;
 use crate::records::{self, Record, Versioned};
 
 /// How often a change of the roster is tried. Each round has a winner, so a whole network can join at once.

@@ -6,7 +6,7 @@ use sn17_core::state::{Block, Key, Neuron, Roster, Session};
 use sn17_core::{Hotkey, UnixMs, members, miner};
 
 use crate::App;
-use crate::members::{ROSTER_TRIES, roster_conflict};
+use crate::miners::members::{ROSTER_TRIES, roster_conflict};
 use crate::ports::{PortError, PortResult};
 
 /// Number of neurons processed concurrently. With a table some milliseconds away, all 256 take seconds.

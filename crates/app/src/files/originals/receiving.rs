@@ -9,7 +9,7 @@ use sn17_core::{Hotkey, TaskId};
 use sn17_wire::originals::Next;
 
 use super::record::{Original, Stage, checked_key, upload_key};
-use crate::blobs::{fetch, put};
+use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, Blobs, Disposition, PortError, PortErrorKind, PortResult, UploadId};
 use crate::{App, Scorer, records, sha256};
 

@@ -13,7 +13,7 @@ use sn17_core::gateways::Gateway;
 
 use crate::App;
 use crate::ports::PortResult;
-use crate::prompts::sha256;
+use crate::prompts::synthetic::sha256;
 
 /// The cluster as this process knows it.
 #[derive(Debug, Default)]

@@ -8,7 +8,7 @@ use sn17_core::{Hotkey, TaskId, keeping};
 use sn17_wire::ss58;
 
 use crate::App;
-use crate::blobs::{put, whole};
+use crate::files::blobs::{put, whole};
 use crate::ports::{BlobKey, BlobRead, PortResult};
 
 /// Largest picture that a judge is shown, in bytes.

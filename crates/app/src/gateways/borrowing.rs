@@ -9,9 +9,10 @@ use sn17_core::state::{BorrowedTask, Key, Prompt, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::validators::LentTask;
 
-use crate::blobs::{fetch, put};
+use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, PortError, PortResult};
-use crate::{App, LoadedPrompt, PromptRefusal, prompts};
+use crate::prompts::synthetic::sha256;
+use crate::{App, LoadedPrompt, PromptRefusal};
 
 /// Why a task of another gateway cannot be worked on.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -84,7 +85,7 @@ impl App {
         let prompt = match prompt {
             LoadedPrompt::Text(text) => Prompt::Text(text),
             LoadedPrompt::Image(picture) => {
-                let (sha256, blob) = (prompts::sha256(&picture), format!("prompts/{task}"));
+                let (sha256, blob) = (sha256(&picture), format!("prompts/{task}"));
                 put(&*self.ports.blobs, &BlobKey(blob.clone()), picture).await?;
                 Prompt::Image { blob, sha256 }
             }

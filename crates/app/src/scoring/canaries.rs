@@ -9,7 +9,7 @@ use sn17_core::judging::Worst;
 use sn17_core::policy::JudgeRules;
 
 use crate::LoadedPrompt;
-use crate::judging::{Judge, JudgeError, Question, Tally};
+use crate::scoring::judging::{Judge, JudgeError, Question, Tally};
 
 /// Seconds until an untrusted judge is tested again.
 const DISBELIEF_SECS: u64 = 60;

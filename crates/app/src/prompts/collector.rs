@@ -16,7 +16,7 @@ use sn17_core::prompts::{PromptRules, Seen, clean_sentence, grammar};
 use sn17_core::state::Key;
 use sn17_wire::prompts::{PromptReader, PromptsReply};
 
-use crate::blobs::{fetch, put};
+use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, BlobRead, Nonce, PortError, PortErrorKind, PortResult};
 use crate::{Admission, App, Caller};
 

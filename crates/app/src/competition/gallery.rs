@@ -14,8 +14,8 @@ use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Item, Key, ModelSet, P
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::App;
-use crate::blobs::former_blob;
-use crate::pictures::Picture;
+use crate::files::blobs::former_blob;
+use crate::files::pictures::Picture;
 use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::records::{self, ONLY, Record};
 

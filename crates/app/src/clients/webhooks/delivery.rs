@@ -7,8 +7,8 @@ use sn17_core::state::{Delivery, Task};
 use sn17_splat::{Export, Limits};
 
 use super::{WebhookOutcome, Webhooks};
-use crate::blobs::whole;
-use crate::meshes::{MeshRequest, NoMesh};
+use crate::files::blobs::whole;
+use crate::files::meshes::{MeshRequest, NoMesh};
 use crate::ports::{BlobKey, PortErrorKind, PortResult};
 use crate::{App, FileKind};
 

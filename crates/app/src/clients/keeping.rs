@@ -6,9 +6,9 @@ use sn17_core::state::{Key, KeyHash, Prompt, Task};
 use sn17_core::{Hotkey, TaskId};
 use sn17_wire::v1::Storage;
 
-use crate::blobs::copy;
-use crate::originals::kept_original_key;
-use crate::pictures::{Picture, kept_key};
+use crate::files::blobs::copy;
+use crate::files::originals::kept_original_key;
+use crate::files::pictures::{Picture, kept_key};
 use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::{App, Caller};
 

@@ -9,7 +9,7 @@ use sn17_core::ledger::QueueName;
 use sn17_wire::status::JudgeTrouble;
 
 use crate::App;
-use crate::blobs::former_blob;
+use crate::files::blobs::former_blob;
 use crate::records::Record;
 
 const PACE: &str = "scoring-ms";

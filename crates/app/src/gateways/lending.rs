@@ -11,8 +11,8 @@ use sn17_core::lending::{self, ReturnReply, Returned};
 use sn17_core::state::{Key, Prompt};
 use sn17_core::{Hotkey, TaskId};
 
+use crate::miners::submissions::SplatUpload;
 use crate::ports::{PortError, PortErrorKind, PortResult};
-use crate::submissions::SplatUpload;
 use crate::{App, AssignedTask};
 
 /// Maximum number of pages that one request reads. With [`lending::SEARCH_PAGE`] these are some ten thousand tasks.

@@ -9,9 +9,9 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
 
-use crate::blobs::{fetch, put};
-use crate::collector::{PAGE_PROMPTS, PAGE_SECS};
+use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, Blobs, PortErrorKind, PortResult};
+use crate::prompts::collector::{PAGE_PROMPTS, PAGE_SECS};
 use crate::{App, PromptImage};
 
 /// The file that says which pages there are.

@@ -1,0 +1,313 @@
+//! What clients can do: ask for a task, look at it, fetch its results.
+
+use std::sync::Arc;
+
+use futures_util::future;
+use sn17_core::ledger::LoadSpec;
+use sn17_core::policy::TaskRules;
+use sn17_core::state::{Extras, Key, ModelSet, Origin, Prompt, RequestName, Task, TaskState, Webhook};
+use sn17_core::task::{self, NewTask};
+use sn17_core::{Hotkey, TaskId, UnixMs, request};
+
+use crate::files::blobs::{later, put};
+use crate::files::pictures::Picture;
+use crate::ports::{BlobKey, BlobRead, PortError, PortResult};
+use crate::prompts::synthetic::sha256;
+use crate::{App, Caller, LoadedPrompt, PromptRefusal};
+
+/// A client's request for a task.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AddTask {
+    pub prompt: LoadedPrompt,
+    /// The program that the client uses.
+    pub origin: Origin,
+    /// How many miners shall make it. None for the policy's number, which is also the largest.
+    pub results: Option<u8>,
+    /// Names the request among those of its API key. A repeated request with the same name gives the task that the first one
+    /// made.
+    pub repeat_key: Option<String>,
+    /// The URL of the client's server that is told of the task's end.
+    pub webhook: Option<String>,
+    /// The seed and the deliveries.
+    pub extras: Extras,
+}
+
+impl AddTask {
+    /// A request for a task as the policy makes them.
+    pub fn new(prompt: LoadedPrompt, origin: Origin) -> Self {
+        Self { prompt, origin, results: None, repeat_key: None, webhook: None, extras: Extras::default() }
+    }
+}
+
+/// Why a task is not accepted.
+#[derive(Clone, Debug, thiserror::Error)]
+pub enum AddTaskError {
+    /// The maximum number of tasks is open. No quota was charged.
+    #[error("Task queue is full")]
+    QueueFull {
+        /// Seconds after which to try again.
+        retry_after_secs: u64,
+    },
+    /// The key's quota is used up.
+    #[error("User rate limit exceeded")]
+    QuotaExceeded {
+        /// Seconds until the next quota period.
+        retry_after_secs: u64,
+    },
+    /// The operator's rules do not allow the prompt. No quota was charged.
+    #[error(transparent)]
+    Prompt(#[from] PromptRefusal),
+    /// An earlier request with the same repeat key asked for something else.
+    #[error("an earlier request with this key asked for something else")]
+    OtherRequest,
+    #[error(transparent)]
+    Port(#[from] PortError),
+}
+
+/// A task's status as its client sees it.
+#[derive(Clone, Debug, PartialEq)]
+pub enum TaskStatus {
+    /// The task is unknown to this caller, or has no result yet.
+    NoResult,
+    /// There are results, but a better one may still come. Nothing can be downloaded yet.
+    Partial {
+        /// Number of results, at least 1.
+        results: u32,
+    },
+    /// A result can be downloaded.
+    Success {
+        /// The miner of the best result.
+        hotkey: Hotkey,
+        /// Its uid and its rating at that time; none if it is not registered here.
+        registration: Option<(u16, f64)>,
+        /// Whether it was chosen by scores from synthetic model weights.
+        synthetic: bool,
+        /// The models that made its score.
+        models: ModelSet,
+    },
+    /// The task ended without a result.
+    Failure { reason: String },
+}
+
+#[derive(Debug)]
+pub struct ResultFile {
+    /// The SPZ file.
+    pub splat: BlobRead,
+    /// Whether its score comes from synthetic model weights.
+    pub synthetic: bool,
+}
+
+/// A link to download a result directly from the blob store.
+#[derive(Clone, PartialEq, Eq)]
+pub struct ResultLink {
+    /// A URL that needs no API key while it is valid.
+    pub url: String,
+    /// Whether the result's score comes from synthetic model weights.
+    pub synthetic: bool,
+}
+
+impl std::fmt::Debug for ResultLink {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.debug_struct("ResultLink").field("synthetic", &self.synthetic).finish_non_exhaustive()
+    }
+}
+
+impl App {
+    /// Accepts a task: it is durable when this returns (TK-1).
+    ///
+    /// # Errors
+    /// See [`AddTaskError`]; a full queue charges no quota.
+    pub async fn add_task(&self, caller: &Caller, request: AddTask) -> Result<TaskId, AddTaskError> {
+        let now = self.now();
+        let rules = self.policy.tasks;
+        let copies = request.results.map_or(rules.copies, |results| results.clamp(1, rules.copies));
+        let rules = TaskRules { copies, ..rules };
+        let secret = || self.keys.webhook_secret(&caller.hash);
+        let webhook = request.webhook.clone().map(|url| Webhook { url, secret: secret() });
+        let id = TaskId::new(now, self.random());
+        let prompt = described(&request.prompt, || prompt_key(id).0);
+        let new = NewTask { id, prompt, owner: caller.hash, origin: request.origin, webhook };
+        let name = request.repeat_key.as_ref().map(|name| self.keys.request_name(&caller.hash, name));
+        let earlier = match name {
+            Some(name) => self.task_of_request(name, now).await?,
+            None => None,
+        };
+        let extras = request.extras.clone();
+        let made = match earlier {
+            Some(earlier) => earlier,
+            None => self.take_task(caller, new.clone(), request, name, rules, now).await?,
+        };
+        if made == id {
+            return Ok(id);
+        }
+        // The task is that of the first request, which may have asked for something else.
+        let Some(first) = self.task_of(caller, made).await? else { return Ok(made) };
+        let is_same = is_same_wish(&first.prompt, &new.prompt)
+            && first.copies == copies
+            && first.webhook == new.webhook
+            && first.extras().is_same_request(&extras);
+        if is_same { Ok(made) } else { Err(AddTaskError::OtherRequest) }
+    }
+
+    /// The task that an earlier request of this name has made, if it still exists.
+    async fn task_of_request(&self, name: RequestName, now: UnixMs) -> PortResult<Option<TaskId>> {
+        let decide = move |view: &_| request::find(view, name);
+        self.transact(now, request::load(name), decide).await
+    }
+
+    /// Stores a task with its picture, if the queue, the quotas and the operator's rules allow it. If an equal request of
+    /// this name was faster, its task stays the only one. Returns the id of the task that there is.
+    async fn take_task(
+        &self,
+        caller: &Caller,
+        new: NewTask,
+        AddTask { prompt, extras, .. }: AddTask,
+        name: Option<RequestName>,
+        rules: TaskRules,
+        now: UnixMs,
+    ) -> Result<TaskId, AddTaskError> {
+        if self.ports.ledger.open_tasks().await? >= rules.open_max {
+            return Err(AddTaskError::QueueFull { retry_after_secs: rules.retry_after_secs });
+        }
+        // Checked first, so that a client known to be over its quota causes no write and no stored picture.
+        if let Some(retry_after_secs) = self.quota_wait(caller, now) {
+            return Err(AddTaskError::QuotaExceeded { retry_after_secs });
+        }
+        self.prompt_check.check(&prompt).await?;
+        if let (Prompt::Image { blob, .. }, LoadedPrompt::Image(bytes)) = (&new.prompt, prompt) {
+            put(&*self.ports.blobs, &BlobKey(blob.clone()), bytes).await?;
+        }
+        // Charged after the picture is stored, so that a failed upload costs no quota.
+        let (charged, in_turn) = future::join(self.charge(caller, now), self.take_turn(caller, now)).await;
+        if let Some(retry_after_secs) = charged? {
+            self.discard(&new.prompt).await;
+            return Err(AddTaskError::QuotaExceeded { retry_after_secs });
+        }
+        let (id, picture) = (new.id, new.prompt.clone());
+        let load = name.map_or_else(|| LoadSpec::keys([Key::Task(id)]), request::load);
+        let add = if in_turn? { task::add } else { task::add_surplus };
+        let decide = move |view: &_| {
+            let step = match name {
+                Some(name) => request::add_once(view, name, &new, now, &rules, add),
+                None => add(view, &new, now, &rules).map(|()| id),
+            };
+            task::with_extras(step, &extras)
+        };
+        let made = self.transact(now, load, decide).await?;
+        if made != id {
+            self.discard(&picture).await;
+        }
+        Ok(made)
+    }
+
+    /// Removes the picture of a task that is not accepted.
+    async fn discard(&self, prompt: &Prompt) {
+        let Prompt::Image { blob, .. } = prompt else { return };
+        if let Err(error) = self.ports.blobs.delete(&BlobKey(blob.clone())).await {
+            // The sweep of old blobs removes what is left behind.
+            tracing::warn!(blob, %error, "cannot remove a picture that was not taken");
+        }
+    }
+
+    /// A task's status. Another key's task looks nonexistent.
+    pub async fn status(&self, caller: &Caller, id: TaskId) -> PortResult<TaskStatus> {
+        let now = self.now();
+        let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?;
+        let Some((_, task)) = view.task(id).filter(|(_, task)| task.owner == caller.hash) else {
+            return Ok(TaskStatus::NoResult);
+        };
+        Ok(match task.state_at(now) {
+            TaskState::Open => self.open_status(task),
+            TaskState::Failure { reason, .. } => TaskStatus::Failure { reason },
+            TaskState::Cancelled { .. } => TaskStatus::Failure { reason: task::CANCELLED.to_owned() },
+            TaskState::Success { .. } => match task.best() {
+                Some(best) => TaskStatus::Success {
+                    hotkey: task.maker(best),
+                    registration: best.registration(),
+                    synthetic: best.synthetic,
+                    models: best.models,
+                },
+                None => TaskStatus::NoResult,
+            },
+        })
+    }
+
+    /// The status of an open task. Partial results are not reported to the Unity plug-in, which fails on them, nor to
+    /// the Blender add-on.
+    fn open_status(&self, task: &Task) -> TaskStatus {
+        let is_told =
+            self.policy.tasks.partial_results && !matches!(task.origin, Origin::Blender | Origin::Unity);
+        match u32::try_from(task.results.len()) {
+            Ok(results @ 1..) if is_told => TaskStatus::Partial { results },
+            Ok(_) | Err(_) => TaskStatus::NoResult,
+        }
+    }
+
+    /// A task of this caller. None if it does not exist or belongs to another key.
+    pub async fn task_of(&self, caller: &Caller, id: TaskId) -> PortResult<Option<Task>> {
+        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
+        Ok(view.task(id).map(|(_, task)| task).filter(|task| task.owner == caller.hash).cloned())
+    }
+
+    /// The results of an ended task, best first, at most `max`. They can be read any number of times (BL-1). Only the
+    /// best one is opened now; the others are opened when they are read.
+    pub async fn results(&self, task: &Task, max: usize) -> PortResult<Vec<ResultFile>> {
+        let mut files = Vec::new();
+        for result in task.readable_results(self.now()).into_iter().take(max) {
+            let key = BlobKey(result.blob.clone());
+            let splat = if files.is_empty() {
+                self.ports.blobs.get(&key).await?
+            } else {
+                later(Arc::clone(&self.ports.blobs), key, result.bytes)
+            };
+            files.push(ResultFile { splat, synthetic: result.synthetic });
+        }
+        Ok(files)
+    }
+
+    /// A picture of the best result of an ended task. None if there is no result, or no such picture was stored.
+    pub async fn preview(&self, id: TaskId, task: &Task, picture: Picture) -> PortResult<Option<BlobRead>> {
+        let results = task.readable_results(self.now());
+        let Some(best) = results.first() else { return Ok(None) };
+        self.result_picture(id, best, picture).await
+    }
+
+    /// A link to the best result of an ended task in the blob store, valid for `valid_secs`. None if the result has
+    /// at most `bytes_max` bytes, or the store has no URL of its own.
+    pub async fn result_link(
+        &self,
+        task: &Task,
+        bytes_max: u64,
+        valid_secs: u32,
+        filename: &str,
+    ) -> PortResult<Option<ResultLink>> {
+        let results = task.readable_results(self.now());
+        let Some(best) = results.first().filter(|best| best.bytes > bytes_max) else {
+            return Ok(None);
+        };
+        let blob = BlobKey(best.blob.clone());
+        let url = self.ports.blobs.presign(&blob, valid_secs, filename).await?;
+        Ok(url.map(|url| ResultLink { url, synthetic: best.synthetic }))
+    }
+}
+
+/// A prompt as it is stored, its picture in the blob of this name.
+fn described(prompt: &LoadedPrompt, blob: impl FnOnce() -> String) -> Prompt {
+    match prompt {
+        LoadedPrompt::Text(text) => Prompt::Text(text.clone()),
+        LoadedPrompt::Image(bytes) => Prompt::Image { blob: blob(), sha256: sha256(bytes) },
+    }
+}
+
+/// Whether two prompts are the same text, or the same picture, though it may be in two blobs.
+fn is_same_wish(one: &Prompt, other: &Prompt) -> bool {
+    match (one, other) {
+        (Prompt::Image { sha256: one, .. }, Prompt::Image { sha256: other, .. }) => one == other,
+        (_, _) => one == other,
+    }
+}
+
+/// The blob key of the picture that a task was asked for with.
+pub(crate) fn prompt_key(id: TaskId) -> BlobKey {
+    BlobKey(format!("prompts/{id}"))
+}

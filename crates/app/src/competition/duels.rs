@@ -1,0 +1,222 @@
+//! Makes and publishes duels, and computes the standings.
+
+use bytes::Bytes;
+use sn17_core::duel;
+use sn17_core::leaderboard::{self, Leaderboard};
+use sn17_core::ledger::{LoadSpec, QueueName, Stored, View};
+use sn17_core::matchmaking::{self, Draw, Pace};
+use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, History, Item, Key, Neuron};
+use sn17_core::{Hotkey, TaskId};
+use sn17_wire::duels::DuelRecord;
+
+use crate::App;
+use crate::files::blobs::put;
+use crate::files::pictures::Picture;
+use crate::ports::{BlobKey, BlobRead, PortResult};
+
+/// Maximum number of duels made by one call, in case many are due because the clock stood still.
+const DUELS_AT_ONCE: usize = 64;
+/// Maximum number of duels on a page.
+pub const DUELS_PAGE_MAX: usize = 100;
+/// Number of latest duels that are checked for synthetic scores.
+const DUELS_OF_LABEL: usize = 16;
+/// Number of records read together: a `BatchGetItem` of `DynamoDB` takes 100 keys.
+const RECORDS_AT_ONCE: usize = 100;
+
+/// One of the two places of a duel.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DuelSide {
+    /// The first of the pair.
+    Left,
+    /// The second of the pair.
+    Right,
+}
+
+/// The picture of one side that the judge saw.
+#[derive(Debug)]
+pub struct DuelPicture {
+    /// The PNG: four views of the result, two by two.
+    pub png: BlobRead,
+    /// The blob that holds it and nothing else; none until the duel is published.
+    pub blob: Option<BlobKey>,
+}
+
+impl App {
+    /// Makes the duels that are due (DU-2) and returns how many. Call it at least once a minute.
+    ///
+    /// # Errors
+    /// Those of the ports; duels already made stay.
+    pub async fn make_duels(&self) -> PortResult<usize> {
+        if !self.policy.judge.enabled || self.on_demand.is_some() {
+            return Ok(0);
+        }
+        let backlog = self.ports.queue.backlog(QueueName::Judging).await?;
+        self.turn_page().await;
+        let (now, policy) = (self.now(), &self.policy);
+        let active = self
+            .find_sessions(policy.duels.few_miners.below, &|_, session| session.is_active(now, policy))
+            .await?;
+        let pace = Pace::among(&active, now, policy);
+        for made in 0..DUELS_AT_ONCE {
+            if self.make_duel(backlog, pace.clone()).await?.is_none() {
+                return Ok(made);
+            }
+        }
+        Ok(DUELS_AT_ONCE)
+    }
+
+    async fn make_duel(&self, backlog: u64, pace: Pace) -> PortResult<Option<DuelNonce>> {
+        let (now, policy) = (self.now(), self.policy);
+        let text_share = policy.miners.text_share;
+        let prompts =
+            (0..pace.draws).map(|_| self.prompts.draw_any(self.random(), text_share, &self.prompt_check));
+        let draw = Draw { task: TaskId::new(now, self.random()), prompts: prompts.collect(), backlog };
+        let decide = move |view: &_| matchmaking::decide_at(view, &draw, &pace, now, &policy);
+        self.transact(now, matchmaking::load(), decide).await
+    }
+
+    pub(crate) async fn look_after_duel(&self, nonce: DuelNonce) -> PortResult<()> {
+        let (now, policy) = (self.now(), self.policy);
+        let decide = move |view: &_| duel::look_after(view, nonce, now, &policy);
+        let load = LoadSpec::keys([Key::Duel(nonce)]);
+        self.transact(now, load, decide).await
+    }
+
+    /// A duel in any state. None if it was never made or has expired.
+    pub async fn duel(&self, nonce: DuelNonce) -> PortResult<Option<Duel>> {
+        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Duel(nonce)])).await?;
+        Ok(view.duel(nonce).map(|(_, duel)| duel.clone()))
+    }
+
+    /// The record of a duel; none unless it has ended with a verdict.
+    pub async fn duel_record(&self, nonce: DuelNonce) -> PortResult<Option<DuelRecord>> {
+        let duel = self.duel(nonce).await?;
+        Ok(duel.and_then(|duel| DuelRecord::of(nonce, &duel, &self.validator)))
+    }
+
+    /// The picture of one side that was judged. None before the verdict, so that nobody sees what others are making,
+    /// and none for a side without a result.
+    pub async fn duel_picture(&self, nonce: DuelNonce, place: DuelSide) -> PortResult<Option<DuelPicture>> {
+        let Some(duel) = self.duel(nonce).await? else { return Ok(None) };
+        let side = match place {
+            DuelSide::Left => &duel.left,
+            DuelSide::Right => &duel.right,
+        };
+        let (DuelState::Judged { .. }, Entry::Delivered { .. }) = (&duel.state, &side.entry) else {
+            return Ok(None);
+        };
+        let blob = duel_picture_key(nonce, place);
+        if let Some(png) = self.blob_if_any(&blob).await? {
+            return Ok(Some(DuelPicture { png, blob: Some(blob) }));
+        }
+        // Until the duel is published, its picture exists only where the judge found it.
+        let png = self.submission_picture(duel.task, side.hotkey, Picture::Grid).await?;
+        Ok(png.map(|png| DuelPicture { png, blob: None }))
+    }
+
+    /// The records of duels that ended with a verdict, latest first: at most `limit` (and [`DUELS_PAGE_MAX`]) with
+    /// nonces below `before`. A duel made so long ago that its record should have expired is left out, even if it
+    /// ended late and is still stored.
+    pub async fn duels(&self, before: Option<DuelNonce>, limit: usize) -> PortResult<Vec<DuelRecord>> {
+        let (now, policy) = (self.now(), &self.policy);
+        let readable_secs = policy.duel_secs_max() + policy.duels.lifetime_secs;
+        let since = DuelNonce(now.secs().saturating_sub(readable_secs));
+        let page = self.ports.ledger.duels(now, since, before, limit.min(DUELS_PAGE_MAX)).await?;
+        let record = |(nonce, stored): (DuelNonce, Stored)| {
+            let Item::Duel(duel) = stored.item else { return None };
+            DuelRecord::of(nonce, &duel, &self.validator)
+        };
+        Ok(page.into_iter().filter_map(record).collect())
+    }
+
+    /// A miner's last duels, oldest first.
+    pub async fn history(&self, hotkey: Hotkey) -> PortResult<History> {
+        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::History(hotkey)])).await?;
+        Ok(view.history(&hotkey).map(|(_, history)| history.clone()).unwrap_or_default())
+    }
+
+    /// Copies a duel's pictures and its record to where they are kept for the same time: the pictures that come with
+    /// results are deleted much earlier. The record is written last, so that its readers find the pictures too. Safe
+    /// to repeat.
+    pub(crate) async fn publish_duel(&self, nonce: DuelNonce) -> PortResult<()> {
+        let Some(duel) = self.duel(nonce).await? else { return Ok(()) };
+        let Some(record) = DuelRecord::of(nonce, &duel, &self.validator) else { return Ok(()) };
+        let blobs = &*self.ports.blobs;
+        for (place, side) in [(DuelSide::Left, &duel.left), (DuelSide::Right, &duel.right)] {
+            let Entry::Delivered { .. } = side.entry else { continue };
+            // Perhaps no picture was made, or it was published earlier and has been deleted since.
+            if let Some(png) = self.whole_picture(duel.task, side.hotkey, Picture::Grid).await? {
+                put(blobs, &duel_picture_key(nonce, place), png).await?;
+            }
+        }
+        put(blobs, &duel_key(nonce), Bytes::from(record.to_json())).await
+    }
+
+    /// The standings as last saved. None before the first time.
+    pub async fn leaderboard(&self) -> PortResult<Option<Leaderboard>> {
+        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Leaderboard])).await?;
+        Ok(view.leaderboard().cloned())
+    }
+
+    /// Computes the standings from every registered miner's record and saves them.
+    pub async fn note_leaderboard(&self) -> PortResult<Leaderboard> {
+        let mut leaderboard = self.current_leaderboard().await?;
+        if self.on_demand.is_some() {
+            let performances =
+                crate::records::list::<sn17_core::on_demand::Performance>(&*self.ports.ledger, self.now())
+                    .await?;
+            leaderboard.synthetic |= performances.values().any(|performance| performance.synthetic);
+        }
+        let noted = leaderboard.clone();
+        let decide = move |view: &_| leaderboard::note(view, noted.clone());
+        let load = LoadSpec::keys([Key::Leaderboard]);
+        self.transact(self.now(), load, decide).await?;
+        Ok(leaderboard)
+    }
+
+    pub(crate) async fn current_leaderboard(&self) -> PortResult<Leaderboard> {
+        let mut leaderboard = self.standings(&self.roster().await?).await?;
+        leaderboard.synthetic |= self.has_synthetic_duels().await?;
+        Ok(leaderboard)
+    }
+
+    /// Whether any of the latest duels has scores from synthetic model weights.
+    async fn has_synthetic_duels(&self) -> PortResult<bool> {
+        let duels = self.duels(None, DUELS_OF_LABEL).await?;
+        Ok(duels.iter().any(|duel| duel.left.synthetic || duel.right.synthetic))
+    }
+
+    async fn standings(&self, neurons: &[Neuron]) -> PortResult<Leaderboard> {
+        let now = self.now();
+        let mut whole = View::default();
+        let records: Vec<Key> = neurons.iter().map(|neuron| Key::Record(neuron.hotkey)).collect();
+        self.read_into(&mut whole, &records, now).await?;
+        let histories = Leaderboard::histories(&whole, neurons, now, &self.policy);
+        self.read_into(&mut whole, &histories, now).await?;
+        Ok(Leaderboard::of(&whole, neurons, now, &self.policy))
+    }
+
+    async fn read_into(&self, whole: &mut View, keys: &[Key], now: sn17_core::UnixMs) -> PortResult<()> {
+        for chunk in keys.chunks(RECORDS_AT_ONCE) {
+            let view = self.ports.ledger.read(now, LoadSpec::keys(chunk.to_vec())).await?;
+            for (key, stored) in view.items() {
+                whole.insert(*key, stored.cloned());
+            }
+        }
+        Ok(())
+    }
+}
+
+/// The blob key of a duel's record.
+fn duel_key(nonce: DuelNonce) -> BlobKey {
+    BlobKey(format!("duels/{nonce}.json"))
+}
+
+/// The blob key of the published picture of one side.
+fn duel_picture_key(nonce: DuelNonce, place: DuelSide) -> BlobKey {
+    let name = match place {
+        DuelSide::Left => "left",
+        DuelSide::Right => "right",
+    };
+    BlobKey(format!("duels/{nonce}/{name}.png"))
+}

@@ -1,0 +1,175 @@
+//! Miners' requests for tasks. Their results are handled in `submissions`.
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
+use sn17_core::pull::{self, Pull, PullReply};
+use sn17_core::state::Prompt;
+use sn17_core::{Hotkey, TaskId};
+use sn17_wire::dendrite::VerifiedDendrite;
+
+use crate::App;
+use crate::files::blobs::fetch_within;
+use crate::on_demand::PullOptions;
+use crate::ports::{BlobKey, Nonce, PortErrorKind, PortResult};
+
+/// A task as a miner sees it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AssignedTask {
+    /// The seed that its client has asked for.
+    pub seed: Option<u32>,
+    pub id: TaskId,
+    /// Whether the prompt is a picture.
+    pub is_image: bool,
+    /// The text, or the picture in base64. The consent signature covers exactly this string.
+    pub prompt: String,
+    /// Whether no client waits for it any more. A result still earns.
+    pub is_withdrawn: bool,
+}
+
+/// The answer to a pull.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum PullAnswer {
+    /// No task: the miner is not registered or still on cooldown, or on demand there is none.
+    Wait {
+        /// When to pull again, in Unix seconds.
+        cooldown_until: u64,
+        /// The miner's violations: pulls during its cooldown that were counted.
+        violations: u32,
+    },
+    Task(AssignedTask),
+}
+
+/// Whether a verified request may change anything.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Admission {
+    /// A registered miner's request, seen for the first time.
+    Fresh,
+    /// A replay: the request's nonce was used before (AU-2).
+    Replayed,
+    /// The sender is not registered. Its nonce is not stored, because there is nothing that a replay could gain.
+    Stranger,
+}
+
+impl App {
+    /// Checks that the sender of a verified request is registered, and records the request's nonce as used.
+    pub async fn admit(&self, caller: &VerifiedDendrite) -> PortResult<Admission> {
+        if !self.is_registered(caller.hotkey()).await? {
+            return Ok(Admission::Stranger);
+        }
+        Ok(if self.claim(caller).await? { Admission::Fresh } else { Admission::Replayed })
+    }
+
+    /// Answers a miner's pull. The request must have been [admitted](Self::admit).
+    pub async fn pull(&self, hotkey: Hotkey) -> PortResult<PullAnswer> {
+        self.pull_within(hotkey, PullOptions::default(), |_| true).await
+    }
+
+    /// Like [`App::pull`], but calls `has_room` with the size of the task's picture in bytes before reading it. If
+    /// there is no room, the task stays assigned to the miner, and its next pull tries again (AS-1, IN-1).
+    ///
+    /// # Errors
+    /// Those of the ports, and `Throttled` if there is no room.
+    pub async fn pull_within(
+        &self,
+        hotkey: Hotkey,
+        options: PullOptions,
+        mut has_room: impl FnMut(u64) -> bool + Send,
+    ) -> PortResult<PullAnswer> {
+        let mut lost = None;
+        loop {
+            let (reply, seed, is_withdrawn) = match &self.on_demand {
+                Some(rules) => Box::pin(self.pull_on_demand(hotkey, options, lost, rules)).await?,
+                None => {
+                    self.decide_pull(hotkey, lost, options.may_lose_results && !options.is_heartbeat).await?
+                }
+            };
+            let (id, prompt) = match reply {
+                PullReply::Unregistered { cooldown_until } => {
+                    return Ok(PullAnswer::Wait { cooldown_until, violations: 0 });
+                }
+                PullReply::OnCooldown { cooldown_until, violations } => {
+                    return Ok(PullAnswer::Wait { cooldown_until, violations });
+                }
+                PullReply::Task { id, prompt } => (id, prompt),
+            };
+            let is_image = matches!(prompt, Prompt::Image { .. });
+            let is_omitted = options.is_heartbeat && self.on_demand.is_some();
+            let prompt = if is_omitted { Prompt::Text(String::new()) } else { prompt };
+            match self.prompt_text_within(&prompt, &mut has_room).await {
+                Ok(prompt) => {
+                    return Ok(PullAnswer::Task(AssignedTask { seed, id, is_image, prompt, is_withdrawn }));
+                }
+                // The picture of an old assignment has expired: assign another task, but only once per request.
+                Err(error) if error.kind == PortErrorKind::NotFound && lost.is_none() => lost = Some(id),
+                Err(error) => return Err(error),
+            }
+        }
+    }
+
+    /// Records the request's nonce as used. Returns false if it was used before, or may have been (AU-2).
+    pub(crate) async fn claim(&self, caller: &VerifiedDendrite) -> PortResult<bool> {
+        let now = self.now();
+        // A request may have waited since it was verified, as for an upload slot. By now an earlier use is forgotten.
+        if now >= caller.nonce_expires() {
+            return Ok(false);
+        }
+        let nonce = Nonce { hotkey: caller.hotkey(), uuid: caller.uuid().to_owned(), nonce: caller.nonce() };
+        self.ports.ledger.claim_nonce(&nonce, now, caller.nonce_expires()).await
+    }
+
+    /// The prompt as a string: the text, or the picture in base64.
+    pub(crate) async fn prompt_text(&self, prompt: &Prompt) -> PortResult<String> {
+        self.prompt_text_within(prompt, |_| true).await
+    }
+
+    pub(crate) async fn prompt_text_within(
+        &self,
+        prompt: &Prompt,
+        has_room: impl FnOnce(u64) -> bool + Send,
+    ) -> PortResult<String> {
+        match prompt {
+            Prompt::Text(text) => Ok(text.clone()),
+            Prompt::Image { blob, .. } => {
+                let (blob, bytes_max) = (BlobKey(blob.clone()), self.policy.tasks.image_bytes_max as u64);
+                let bytes = fetch_within(&*self.ports.blobs, &blob, bytes_max, has_room).await?;
+                Ok(STANDARD.encode(bytes))
+            }
+        }
+    }
+
+    async fn decide_pull(
+        &self,
+        hotkey: Hotkey,
+        lost: Option<TaskId>,
+        replaces_overdue: bool,
+    ) -> PortResult<(PullReply, Option<u32>, bool)> {
+        self.turn_page().await;
+        let now = self.now();
+        let policy = self.policy;
+        let request = Pull {
+            hotkey,
+            synthetic_id: TaskId::new(now, self.random()),
+            synthetic: self.prompts.draw(hotkey, self.random(), policy.miners.text_share, &self.prompt_check),
+            lost,
+        };
+        let synthetic_id = request.synthetic_id;
+        let decide = if self.prompts.has_reserved(&hotkey) { pull::decide_scripted } else { pull::decide };
+        let decide = move |view: &_| {
+            let overdue = pull::overdue(view, &hotkey, now, &policy).filter(|_| replaces_overdue);
+            let replacing = overdue.map(|task| Pull { lost: Some(task), ..request.clone() });
+            let request = replacing.as_ref().unwrap_or(&request);
+            pull::with_seed(view, &hotkey, decide(view, request, now, &policy)).map(|(reply, seed)| {
+                let is_withdrawn =
+                    matches!(reply, PullReply::Task { id, .. } if pull::is_withdrawn(view, id));
+                (reply, seed, is_withdrawn)
+            })
+        };
+        let reply = self.transact(now, pull::load(hotkey), decide).await?;
+        if let PullReply::Task { id, prompt } = &reply.0
+            && *id == synthetic_id
+        {
+            self.prompts.note_given(hotkey, prompt);
+        }
+        Ok(reply)
+    }
+}

@@ -1,0 +1,195 @@
+//! Prompts for synthetic tasks: what miners work on while no client asks for anything.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, VecDeque};
+
+use parking_lot::{Mutex, MutexGuard};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+use sn17_core::prompts::{Seen, grammar};
+use sn17_core::state::Prompt;
+use sn17_core::{Hotkey, UnixMs};
+
+use crate::PromptCheck;
+
+/// Maximum number of prompts reserved for one miner.
+const RESERVED_MAX: usize = 1_000;
+/// Number of latest prompts remembered per miner: a day of tasks at the original network's cooldown of 300 s.
+const GIVEN_MAX: usize = 288;
+
+/// A prepared picture for synthetic image tasks, already in the blob store.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PromptImage {
+    pub blob: String,
+    pub sha256: [u8; 32],
+}
+
+/// The synthetic prompts of this process.
+#[derive(Debug)]
+pub struct PromptBook {
+    own: Mutex<Own>,
+    page: Mutex<Page>,
+    miners: Mutex<BTreeMap<Hotkey, Miner>>,
+}
+
+/// The operator's own prompts.
+#[derive(Debug)]
+struct Own {
+    texts: Vec<String>,
+    images: Vec<PromptImage>,
+}
+
+/// A miner's reserved and recent prompts: some ten kilobytes.
+#[derive(Debug)]
+struct Miner {
+    /// Prompts reserved for it, the next one first.
+    reserved: VecDeque<Prompt>,
+    /// The prompts that it was given recently.
+    given: Seen,
+}
+
+impl Default for Miner {
+    fn default() -> Self {
+        Self { reserved: VecDeque::new(), given: Seen::new(GIVEN_MAX) }
+    }
+}
+
+/// A page of the collector's current batch, and when to load another one.
+#[derive(Debug, Default)]
+struct Page {
+    texts: Vec<String>,
+    turn_at: UnixMs,
+}
+
+impl PromptBook {
+    /// Creates a book of these prompts. Texts of the collector's current batch take precedence over `texts`. Without
+    /// either, the grammar writes the prompts, so the book is never empty.
+    pub fn new(texts: Vec<String>, images: Vec<PromptImage>) -> Self {
+        Self { own: Mutex::new(Own { texts, images }), page: Mutex::default(), miners: Mutex::default() }
+    }
+
+    /// Puts these in the place of those that the book was made of.
+    pub(crate) fn replace_own(&self, texts: Vec<String>, images: Vec<PromptImage>) {
+        *self.own.lock() = Own { texts, images };
+    }
+
+    /// Reserves a prompt for a miner's next synthetic task; the oldest are dropped beyond a thousand.
+    pub fn reserve(&self, hotkey: Hotkey, prompt: Prompt) {
+        let mut miners = self.miners();
+        let prompts = &mut miners.entry(hotkey).or_default().reserved;
+        prompts.push_back(prompt);
+        if prompts.len() > RESERVED_MAX {
+            prompts.pop_front();
+        }
+    }
+
+    /// Whether a prompt is reserved for this miner.
+    pub(crate) fn has_reserved(&self, hotkey: &Hotkey) -> bool {
+        self.miners().get(hotkey).is_some_and(|miner| !miner.reserved.is_empty())
+    }
+
+    /// Draws a prompt: one reserved for this miner, else a text with probability `text_share`, else a picture if
+    /// there is any.
+    ///
+    /// It does not repeat the last 288 prompts that this process gave the miner, as long as there are more texts or
+    /// pictures than that to choose from. Texts that `check` does not allow are left out.
+    pub(crate) fn draw(&self, hotkey: Hotkey, random: u128, text_share: f64, check: &PromptCheck) -> Prompt {
+        let miners = self.miners();
+        let Some(miner) = miners.get(&hotkey) else { return self.draw_any(random, text_share, check) };
+        if let Some(prompt) = miner.reserved.front() {
+            return prompt.clone();
+        }
+        self.draw_new(random, text_share, check, |name| !miner.given.contains(name))
+    }
+
+    /// Draws a prompt for any miner: a text with probability `text_share`, else a picture if there is any.
+    pub(crate) fn draw_any(&self, random: u128, text_share: f64, check: &PromptCheck) -> Prompt {
+        self.draw_new(random, text_share, check, |_| true)
+    }
+
+    /// Picks a random prompt and takes the first new one from there on, or the picked one if none of the next 288 is
+    /// new. If the picked text is not allowed, the next one that is takes its place.
+    fn draw_new(
+        &self,
+        random: u128,
+        text_share: f64,
+        check: &PromptCheck,
+        is_new: impl Fn(&str) -> bool,
+    ) -> Prompt {
+        let share = f64::from(u32::try_from(random & 0xffff_ffff).unwrap_or(u32::MAX)) / f64::from(u32::MAX);
+        let pick = usize::try_from(random >> 32 & 0xffff_ffff).unwrap_or(0);
+        let places = || (0..=GIVEN_MAX).map(|step| pick.wrapping_add(step));
+        let own = self.own.lock();
+        if share >= text_share && !own.images.is_empty() {
+            let image = |place: usize| &own.images[place % own.images.len()];
+            let image = places().map(image).find(|image| is_new(&image.blob)).unwrap_or_else(|| image(pick));
+            return Prompt::Image { blob: image.blob.clone(), sha256: image.sha256 };
+        }
+        let page = self.page();
+        let texts = if page.texts.is_empty() { &own.texts } else { &page.texts };
+        let text = |place: usize| match texts.len() {
+            0 => Cow::Owned(grammar::nth(place % grammar::COUNT)),
+            count => Cow::Borrowed(texts[place % count].as_str()),
+        };
+        let count = if texts.is_empty() { grammar::COUNT } else { texts.len() };
+        let text = places()
+            .map(text)
+            .find(|text| is_new(text) && check.allows(text))
+            .or_else(|| (0..count).map(|step| text(pick.wrapping_add(step))).find(|text| check.allows(text)))
+            .unwrap_or_else(|| text(pick));
+        Prompt::Text(text.into_owned())
+    }
+
+    fn miners(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Miner>> {
+        self.miners.lock()
+    }
+
+    fn page(&self) -> MutexGuard<'_, Page> {
+        self.page.lock()
+    }
+}
+
+impl PromptBook {
+    /// Whether the caller must load another page now. Only one caller is told so, and nobody else until `next`.
+    pub(crate) fn turns_now(&self, now: UnixMs, next: UnixMs) -> bool {
+        let mut page = self.page();
+        let is_time = now >= page.turn_at;
+        if is_time {
+            page.turn_at = next;
+        }
+        is_time
+    }
+
+    /// Draws from these texts from now on.
+    pub(crate) fn turn_to(&self, texts: Vec<String>) {
+        self.page().texts = texts;
+    }
+
+    /// Sets the time to load another page.
+    pub(crate) fn turn_next_at(&self, next: UnixMs) {
+        self.page().turn_at = next;
+    }
+}
+
+impl PromptBook {
+    /// Records that a miner got this prompt: it is no longer reserved, and does not come again soon.
+    pub(crate) fn note_given(&self, hotkey: Hotkey, prompt: &Prompt) {
+        let mut miners = self.miners();
+        let miner = miners.entry(hotkey).or_default();
+        miner.reserved.pop_front_if(|first| *first == *prompt);
+        miner.given.insert(match prompt {
+            Prompt::Text(text) => text,
+            Prompt::Image { blob, .. } => blob,
+        });
+    }
+}
+
+impl Default for PromptBook {
+    fn default() -> Self {
+        Self::new(Vec::new(), Vec::new())
+    }
+}
+
+pub fn sha256(bytes: &[u8]) -> [u8; 32] {
+    Sha256::digest(bytes).into()
+}
