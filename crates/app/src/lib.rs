@@ -20,7 +20,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use sn17_core::ledger::DecisionId;
-use sn17_core::policy::{OnDemandRules, Policy};
+use sn17_core::policy::Policy;
+use sn17_core::regime::Regime;
 use sn17_core::{Hotkey, UnixMs};
 
 pub use clients::keys::{AddKeyError, Caller, KeyLimits, KeyRow, KeySecret, NewKey};
@@ -106,7 +107,7 @@ pub struct App {
     ports: Ports,
     host: Host,
     policy: Policy,
-    on_demand: Option<OnDemandRules>,
+    regime: Regime,
     arrivals: Option<on_demand::Arrivals>,
     rules_version: u64,
     validator: Hotkey,
@@ -147,7 +148,7 @@ impl App {
             ports,
             host,
             policy,
-            on_demand: None,
+            regime: Regime::default(),
             arrivals: None,
             rules_version: sn17_wire::rules::version(&policy),
             validator,

@@ -9,6 +9,7 @@ use sn17_core::ledger::{Change, Expect, LoadSpec, OpenPage, View, Write};
 use sn17_core::on_demand::{Crowd, Performance, Presence};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::SEARCH_MAX;
+use sn17_core::regime::Regime;
 use sn17_core::state::{Item, Key, Submission, Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::ss58;
@@ -81,7 +82,7 @@ impl App {
     /// With rules, miners work only for clients.
     #[must_use]
     pub const fn with_on_demand(mut self, rules: Option<OnDemandRules>) -> Self {
-        self.on_demand = rules;
+        self.regime = Regime::new(rules);
         self
     }
 
@@ -93,7 +94,7 @@ impl App {
     }
 
     pub const fn on_demand(&self) -> Option<&OnDemandRules> {
-        self.on_demand.as_ref()
+        self.regime.presence_rules()
     }
 
     /// Gives all miners time to connect, after a start of the network's only process. Its open tasks would fail otherwise.
@@ -104,7 +105,7 @@ impl App {
     }
 
     pub(crate) async fn follow_up(&self, follow_up: FollowUp) -> PortResult<()> {
-        let (Some(rules), now) = (&self.on_demand, self.now()) else { return Ok(()) };
+        let (Some(rules), now) = (self.regime.presence_rules(), self.now()) else { return Ok(()) };
         match follow_up {
             FollowUp::Registered(hotkey) => {
                 let expected = |old| Some(Presence::expected(old, hotkey, now, rules));
@@ -135,7 +136,7 @@ impl App {
 
     /// Ends the open tasks whose miners have become absent or late.
     pub(crate) async fn end_abandoned_tasks(&self) -> PortResult<()> {
-        let Some(rules) = &self.on_demand else { return Ok(()) };
+        let Some(rules) = self.regime.presence_rules() else { return Ok(()) };
         let open = self.oldest_open_tasks(SEARCH_MAX).await?.tasks;
         if !open.is_empty() {
             let crowd = self.crowd(rules).await?;

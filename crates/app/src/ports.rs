@@ -13,10 +13,25 @@ use sn17_core::state::{DuelNonce, Key, KeyHash};
 use sn17_core::{Hotkey, UnixMs};
 
 pub use crate::port_error::{PortError, PortErrorKind, PortResult};
-use crate::records::Records;
+use crate::records::{RecordWrite, Records};
 
-/// A decision as ledgers run it, without its reply (see [`transact`]). It may run more than once.
-pub type Decide = Box<dyn FnMut(&View) -> Step<()> + Send>;
+/// A decision as ledgers run it (see [`with_reply`]). It may run more than once. The reply of a [`Step::Commit`] holds the writes of
+/// records that join the commit.
+pub type Decide = Box<dyn FnMut(&View) -> Step<Vec<RecordWrite>> + Send>;
+
+/// A decision's reply, and the writes of records that join its commit.
+#[derive(Debug)]
+pub struct Joined<R> {
+    pub reply: R,
+    pub records: Vec<RecordWrite>,
+}
+
+impl<R> Joined<R> {
+    /// A reply that changes no record.
+    pub const fn alone(reply: R) -> Self {
+        Self { reply, records: Vec::new() }
+    }
+}
 
 /// Identifies a signed request, so that it counts only once (AU-2).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -65,6 +80,10 @@ pub trait Ledger: Records {
     /// use at most [`LOADS_MAX`](sn17_core::ledger::LOADS_MAX) loads, the first included, and
     /// [`WRITES_MAX`](sn17_core::ledger::WRITES_MAX) writes: more is an error `Corrupt` and changes nothing. Effects
     /// are queued in the same commit.
+    ///
+    /// The records of a commit MUST be written with its items or not at all, and MUST pass [`check_joined`](crate::records::check_joined).
+    /// A decision does not load records. So if the condition of one does not hold, the error is `Conflict` at once, and the
+    /// caller reads it again.
     async fn transact(&self, id: DecisionId, now: UnixMs, load: LoadSpec, decide: Decide) -> PortResult<()>;
 
     /// Reads items without changing anything. The result may be slightly behind a concurrent commit.
@@ -144,17 +163,17 @@ impl<R> Reply<R> {
 
 /// A decision as a ledger takes it, and where its reply will be.
 pub fn with_reply<R: Send + 'static>(
-    mut decide: impl FnMut(&View) -> Step<R> + Send + 'static,
+    mut decide: impl FnMut(&View) -> Step<Joined<R>> + Send + 'static,
 ) -> (Decide, Reply<R>) {
     let slot = Arc::new(Mutex::new(None));
     let answer = Arc::clone(&slot);
     let decide: Decide = Box::new(move |view| {
-        let (step, reply) = match decide(view) {
-            Step::Load(spec) => (Step::Load(spec), None),
-            Step::Commit { writes, reply } => (Step::Commit { writes, reply: () }, Some(reply)),
-            Step::Reply(reply) => (Step::Reply(()), Some(reply)),
-        };
-        *answer.lock() = reply;
+        let mut last_reply = None;
+        let step = decide(view).map(|Joined { reply, records }| {
+            last_reply = Some(reply);
+            records
+        });
+        *answer.lock() = last_reply;
         step
     });
     (decide, Reply(slot))

@@ -1,6 +1,7 @@
 //! The port for small typed records, which hold the state that the frozen items have no place for.
 //!
 //! Adapters implement [`Records`] on JSON texts. Use cases call [`read`], [`list`], [`write()`] and [`update`] with a [`Record`].
+//! A record that must change together with items is [opened](Slot), and its write [joins](crate::ports::Joined) their commit.
 
 use std::collections::BTreeMap;
 
@@ -15,6 +16,8 @@ use crate::port_error::{PortError, PortErrorKind, PortResult};
 pub const VALUE_BYTES_MAX: usize = 300 << 10;
 /// Maximum length of a record's id.
 pub const ID_BYTES_MAX: usize = 256;
+/// Maximum number of records in one commit.
+pub const JOINED_MAX: usize = 4;
 /// The id of a record that is the only one of its kind.
 pub const ONLY: &str = "only";
 /// Each round has a winner, so this many writers at once all succeed.
@@ -63,8 +66,64 @@ impl RecordWrite {
         Err(PortError::new(PortErrorKind::Corrupt, message))
     }
 
+    /// The error of a commit in which its condition does not hold.
+    pub fn conflict(&self) -> PortError {
+        let message = format!("the record {}/{} is not as the decision saw it", self.kind, self.id);
+        PortError::new(PortErrorKind::Conflict, message)
+    }
+
     pub fn next_rev(&self) -> u64 {
         self.expect.unwrap_or(0) + 1
+    }
+}
+
+/// Checks that these records can be written in one commit.
+pub fn check_joined(writes: &[RecordWrite]) -> PortResult<()> {
+    let refused = |message: String| Err(PortError::new(PortErrorKind::Corrupt, message));
+    if writes.len() > JOINED_MAX {
+        return refused(format!("a decision wrote {} records, {JOINED_MAX} are allowed", writes.len()));
+    }
+    for (position, write) in writes.iter().enumerate() {
+        write.check_limits()?;
+        let is_same_record = |other: &RecordWrite| other.kind == write.kind && other.id == write.id;
+        if writes[..position].iter().any(is_same_record) {
+            return refused(format!("a decision wrote the record {}/{} twice", write.kind, write.id));
+        }
+    }
+    Ok(())
+}
+
+/// A record as it was read. It makes the writes that take effect only if nobody has changed it since.
+#[derive(Clone, Debug)]
+pub struct Slot<T> {
+    id: String,
+    rev: Option<u64>,
+    pub value: Option<T>,
+}
+
+impl<T: Record> Slot<T> {
+    pub async fn read(store: &dyn Records, now: UnixMs, id: String) -> PortResult<Self> {
+        let (rev, value) = read(store, now, &id).await?.map(|found| (found.rev, found.value)).unzip();
+        Ok(Self { id, rev, value })
+    }
+
+    /// The slot of a record that cannot exist yet, since its id is new.
+    pub const fn vacant(id: String) -> Self {
+        Self { id, rev: None, value: None }
+    }
+
+    pub fn put(&self, value: &T) -> RecordWrite {
+        let json = serde_json::to_string(value).expect("a record has no map whose keys are not texts");
+        RecordWrite { json: Some(json), expires: value.expires(), ..self.deletion() }
+    }
+
+    /// None if there is nothing to delete.
+    pub fn delete(&self) -> Option<RecordWrite> {
+        self.rev.map(|_| self.deletion())
+    }
+
+    fn deletion(&self) -> RecordWrite {
+        RecordWrite { kind: T::KIND, id: self.id.clone(), expect: self.rev, json: None, expires: None }
     }
 }
 

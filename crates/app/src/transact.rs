@@ -13,7 +13,7 @@ use sn17_core::{TaskId, UnixMs};
 
 use crate::App;
 use crate::on_demand::FollowUp;
-use crate::ports::{Decide, PortResult, with_reply};
+use crate::ports::{Decide, Joined, PortResult, with_reply};
 
 pub(crate) use trace::Work;
 
@@ -39,12 +39,26 @@ impl App {
     }
 
     /// Like [`App::transact`], for a decision that commits the outcome of `work`.
-    pub(crate) async fn transact_after<R: Send + 'static>(
+    pub(crate) fn transact_after<R: Send + 'static>(
         &self,
         work: Work,
         now: UnixMs,
         load: LoadSpec,
-        decide: impl FnMut(&View) -> Step<R> + Send + 'static,
+        mut decide: impl FnMut(&View) -> Step<R> + Send + 'static,
+    ) -> impl Future<Output = PortResult<R>> {
+        self.transact_joined(work, now, load, move |view| decide(view).map(Joined::alone))
+    }
+
+    /// Like [`App::transact_after`], for a decision whose commit is joined by writes of records.
+    ///
+    /// # Errors
+    /// Those of the ledger; `Conflict` also if one of the records has changed since it was read.
+    pub(crate) async fn transact_joined<R: Send + 'static>(
+        &self,
+        work: Work,
+        now: UnixMs,
+        load: LoadSpec,
+        decide: impl FnMut(&View) -> Step<Joined<R>> + Send + 'static,
     ) -> PortResult<R> {
         let (decide, reply) = with_reply(decide);
         self.commit(work, now, load, decide).await?;
@@ -60,7 +74,8 @@ impl App {
         mut decide: Decide,
     ) -> BoxFuture<'_, PortResult<()>> {
         let news = Arc::new(Mutex::new(News::default()));
-        let (latest, policy, is_on_demand) = (Arc::clone(&news), self.policy, self.on_demand.is_some());
+        let (latest, policy, is_on_demand) =
+            (Arc::clone(&news), self.policy, self.regime.presence_rules().is_some());
         let decide: Decide = Box::new(move |view| {
             let step = decide(view);
             // The decision may run again, and then only its last run counts.

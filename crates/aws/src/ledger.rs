@@ -1,7 +1,7 @@
 //! The ledger on one DynamoDB table. `crate::schema` documents the table's keys and the cost of operations.
 //!
-//! A decision with one write is one conditional `PutItem` or `DeleteItem`. A decision with several writes is one
-//! `TransactWriteItems`. Every item stores the id of the decision that wrote it. If a condition fails on an item that
+//! A decision with one write is one conditional `PutItem` or `DeleteItem`. A decision with several writes, or with
+//! records, is one `TransactWriteItems`. Every item stores the id of the decision that wrote it. If a condition fails on an item that
 //! has our own id, an earlier attempt of ours took effect and only its answer was lost. A transaction's idempotency
 //! token is the decision's id with the number of the attempt, so that the SDK's own retries take effect once.
 //!
@@ -170,10 +170,10 @@ impl DynamoLedger {
             self.load(now, &spec, reader, &mut view).await?;
             match decide(&view) {
                 Step::Load(more) => spec = more,
-                Step::Commit { writes, reply: () } => {
-                    return self.commit(id, attempt, now, &view, writes).await;
+                Step::Commit { writes, reply: records } => {
+                    return self.commit(id, attempt, now, &view, writes, &records).await;
                 }
-                Step::Reply(()) => return Ok(Outcome::Done),
+                Step::Reply(_) => return Ok(Outcome::Done),
             }
         }
         let message = format!("a decision asked for more than {LOADS_MAX} loads");

@@ -50,6 +50,8 @@ pub mod policy;
 pub mod prompts;
 pub mod pull;
 pub mod random;
+#[doc(hidden)]
+pub mod regime;
 pub mod repeats;
 pub mod request;
 pub mod scoring;

@@ -218,7 +218,7 @@ impl Records for Embedded {
     }
 
     async fn write_record(&self, now: UnixMs, write: RecordWrite) -> PortResult<bool> {
-        self.run(move |batch| records::write(batch, now, write)).await
+        self.run(move |batch| records::write(batch, now, &write)).await
     }
 }
 

@@ -46,24 +46,46 @@ pub(crate) fn list(rows: &dyn Rows, now: UnixMs, kind: &str) -> PortResult<BTree
     Ok(all)
 }
 
-pub(crate) fn write(batch: &mut Batch<'_>, now: UnixMs, write: RecordWrite) -> PortResult<bool> {
+pub(crate) fn write(batch: &mut Batch<'_>, now: UnixMs, write: &RecordWrite) -> PortResult<bool> {
     write.check_limits()?;
-    let row = record_row(write.kind, &write.id);
-    let old: Option<Value> = batch.get(&row)?.map(|value| decode(&value)).transpose()?;
-    if old.as_ref().filter(|old| now < old.expires).map(|old| old.rev) != write.expect {
-        return Ok(false);
-    }
-    let (expires, rev) = (write.expires.unwrap_or(NEVER), write.next_rev());
-    let new = write.json.map(|json| encode(&Value { expires, rev, json })).transpose()?;
-    if let Some(old) = old {
-        batch.remove(expiry_row(old.expires, &row));
-    }
-    match new {
-        Some(new) => {
-            batch.put(expiry_row(expires, &row), Vec::new());
-            batch.put(row, new);
-        }
-        None => batch.remove(row),
-    }
+    let Some(change) = RecordChange::new(batch, now, write)? else { return Ok(false) };
+    change.stage(batch);
     Ok(true)
+}
+
+/// A record's change whose condition holds, encoded and ready to be staged.
+pub(crate) struct RecordChange {
+    row: Vec<u8>,
+    old_expires: Option<UnixMs>,
+    expires: UnixMs,
+    new: Option<Vec<u8>>,
+}
+
+impl RecordChange {
+    /// None if the write's condition does not hold.
+    pub(crate) fn new(batch: &Batch<'_>, now: UnixMs, write: &RecordWrite) -> PortResult<Option<Self>> {
+        let row = record_row(write.kind, &write.id);
+        let old: Option<Value> = batch.get(&row)?.map(|value| decode(&value)).transpose()?;
+        let live_rev = old.as_ref().filter(|old| now < old.expires).map(|old| old.rev);
+        if live_rev != write.expect {
+            return Ok(None);
+        }
+        let expires = write.expires.unwrap_or(NEVER);
+        let encoded = |json| encode(&Value { expires, rev: write.next_rev(), json });
+        let new = write.json.clone().map(encoded).transpose()?;
+        Ok(Some(Self { row, old_expires: old.map(|old| old.expires), expires, new }))
+    }
+
+    pub(crate) fn stage(self, batch: &mut Batch<'_>) {
+        if let Some(old_expires) = self.old_expires {
+            batch.remove(expiry_row(old_expires, &self.row));
+        }
+        match self.new {
+            Some(new) => {
+                batch.put(expiry_row(self.expires, &self.row), Vec::new());
+                batch.put(self.row, new);
+            }
+            None => batch.remove(self.row),
+        }
+    }
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use fjall::UserValue;
 use sn17_app::ports::{Decide, PortError, PortErrorKind, PortResult};
+use sn17_app::records::{RecordWrite, check_joined};
 use sn17_core::UnixMs;
 use sn17_core::index::owned_entry;
 use sn17_core::ledger::{
@@ -17,6 +18,7 @@ use sn17_core::state::Key;
 use crate::codec::{Table, corrupt, decode, encode, expiry_row, item_row, owned_row};
 use crate::index_entries::IndexEntries;
 use crate::messages;
+use crate::records::RecordChange;
 use crate::rows::{RowsError, Snapshot};
 use crate::writer::{Batch, Shared};
 
@@ -35,8 +37,10 @@ pub(crate) fn transact(
         let step = catch_unwind(AssertUnwindSafe(|| decide(&view)));
         match step.map_err(|_| corrupt("the decision panicked"))? {
             Step::Load(more) => spec = more,
-            Step::Commit { writes, reply: () } => return commit(batch, id, now, &view, writes),
-            Step::Reply(()) => return Ok(()),
+            Step::Commit { writes, reply: records } => {
+                return commit(batch, id, now, &view, writes, &records);
+            }
+            Step::Reply(_) => return Ok(()),
         }
     }
     Err(corrupt(format!("a decision asked for more than {LOADS_MAX} loads")))
@@ -130,7 +134,9 @@ fn commit(
     now: UnixMs,
     view: &View,
     writes: Vec<Write>,
+    records: &[RecordWrite],
 ) -> PortResult<()> {
+    check_joined(records)?;
     check_writes(&writes).map_err(|malformed| corrupt(malformed.to_string()))?;
     let old = |write: &Write| match view.get(&write.key) {
         Some(live) => Ok(Some(Cow::Borrowed(live))),
@@ -153,6 +159,10 @@ fn commit(
             return Err(PortError::new(PortErrorKind::Conflict, message));
         }
     }
+    let mut record_changes = Vec::with_capacity(records.len());
+    for record in records {
+        record_changes.push(RecordChange::new(batch, now, record)?.ok_or_else(|| record.conflict())?);
+    }
     let mut staged = Vec::with_capacity(writes.len());
     for (write, old) in writes.into_iter().zip(olds) {
         let live_rev = old.as_ref().filter(|old| !old.is_expired(now)).map_or(0, |live| live.rev);
@@ -164,6 +174,9 @@ fn commit(
         stage_effects(batch, now, &write.effects)?;
     }
     for change in staged {
+        change.stage(batch);
+    }
+    for change in record_changes {
         change.stage(batch);
     }
     Ok(())

@@ -5,7 +5,7 @@ use sn17_core::{TaskId, UnixMs};
 
 use crate::App;
 use crate::ports::PortResult;
-use crate::records::{self, Record};
+use crate::records::{self, Record, RecordWrite, Slot};
 
 /// By task.
 #[derive(Serialize, Deserialize)]
@@ -21,13 +21,12 @@ impl Record for MeshMode {
     }
 }
 
-impl App {
-    pub async fn set_mesh_mode(&self, task: TaskId) -> PortResult<()> {
-        // Twice, for the time in which the task is open.
-        let mode = MeshMode { until: self.now().plus_secs(2 * self.policy.submissions.lifetime_secs) };
-        records::write(&*self.ports.ledger, self.now(), &task.to_string(), None, Some(&mode)).await.map(drop)
-    }
+/// The record that joins the commit of a new task in a mesh mode.
+pub(super) fn record_of(task: TaskId, until: UnixMs) -> RecordWrite {
+    Slot::vacant(task.to_string()).put(&MeshMode { until })
+}
 
+impl App {
     pub async fn has_mesh_mode(&self, task: TaskId) -> PortResult<bool> {
         Ok(records::read::<MeshMode>(&*self.ports.ledger, self.now(), &task.to_string()).await?.is_some())
     }

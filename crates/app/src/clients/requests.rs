@@ -9,10 +9,12 @@ use sn17_core::state::{Extras, Key, ModelSet, Origin, Prompt, RequestName, Task,
 use sn17_core::task::{self, NewTask};
 use sn17_core::{Hotkey, TaskId, UnixMs, request};
 
+use crate::clients::mesh_mode;
 use crate::files::blobs::{later, put};
 use crate::files::pictures::Picture;
-use crate::ports::{BlobKey, BlobRead, PortError, PortResult};
+use crate::ports::{BlobKey, BlobRead, Joined, PortError, PortResult};
 use crate::prompts::synthetic::sha256;
+use crate::transact::Work;
 use crate::{App, Caller, LoadedPrompt, PromptRefusal};
 
 /// A client's request for a task.
@@ -30,12 +32,22 @@ pub struct AddTask {
     pub webhook: Option<String>,
     /// The seed and the deliveries.
     pub extras: Extras,
+    /// Whether `/get_result` answers with a mesh, as 404-GEN's plug-ins expect in their mesh modes.
+    pub has_mesh_mode: bool,
 }
 
 impl AddTask {
     /// A request for a task as the policy makes them.
     pub fn new(prompt: LoadedPrompt, origin: Origin) -> Self {
-        Self { prompt, origin, results: None, repeat_key: None, webhook: None, extras: Extras::default() }
+        Self {
+            prompt,
+            origin,
+            results: None,
+            repeat_key: None,
+            webhook: None,
+            extras: Extras::default(),
+            has_mesh_mode: false,
+        }
     }
 }
 
@@ -161,7 +173,7 @@ impl App {
         &self,
         caller: &Caller,
         new: NewTask,
-        AddTask { prompt, extras, .. }: AddTask,
+        AddTask { prompt, extras, has_mesh_mode, .. }: AddTask,
         name: Option<RequestName>,
         rules: TaskRules,
         now: UnixMs,
@@ -186,14 +198,17 @@ impl App {
         let (id, picture) = (new.id, new.prompt.clone());
         let load = name.map_or_else(|| LoadSpec::keys([Key::Task(id)]), request::load);
         let add = if in_turn? { task::add } else { task::add_surplus };
+        let mode_until =
+            now.plus_secs(rules.deadline_secs).plus_secs(2 * self.policy.submissions.lifetime_secs);
+        let records = Vec::from_iter(has_mesh_mode.then(|| mesh_mode::record_of(id, mode_until)));
         let decide = move |view: &_| {
             let step = match name {
                 Some(name) => request::add_once(view, name, &new, now, &rules, add),
                 None => add(view, &new, now, &rules).map(|()| id),
             };
-            task::with_extras(step, &extras)
+            task::with_extras(step, &extras).map(|reply| Joined { reply, records: records.clone() })
         };
-        let made = self.transact(now, load, decide).await?;
+        let made = self.transact_joined(Work::Other, now, load, decide).await?;
         if made != id {
             self.discard(&picture).await;
         }

@@ -110,7 +110,8 @@ impl App {
         let verdicts = self.verdicts(details.id, &details.task.results, self.now()).await?;
         let (refused, mut miner_names) =
             (self.refused_results(details.id, &details.task).await?, BTreeMap::new());
-        if self.on_demand.is_some() && details.task.holders.iter().any(|holder| holder.finished) {
+        if self.regime.names_miners_to_clients() && details.task.holders.iter().any(|holder| holder.finished)
+        {
             miner_names = self.miner_names().await?;
             miner_names.retain(|hotkey, _| details.task.has_holder(hotkey));
         }
@@ -234,9 +235,9 @@ impl App {
         self.transact(self.now(), load, decide).await
     }
 
-    /// While a task is open, so that nobody submits a copy of a result. On demand the miners are trusted.
+    /// While a task is open, so that nobody submits a copy of a result.
     pub(crate) fn withholds_files(&self, task: &Task) -> bool {
-        self.on_demand.is_none() && task.state_at(self.now()) == TaskState::Open
+        self.regime.withholds_open_results() && task.state_at(self.now()) == TaskState::Open
     }
 
     /// The splat of one of the task's results, as the miner sent it. None while it is withheld.

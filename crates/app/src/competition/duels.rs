@@ -47,7 +47,7 @@ impl App {
     /// # Errors
     /// Those of the ports; duels already made stay.
     pub async fn make_duels(&self) -> PortResult<usize> {
-        if !self.policy.judge.enabled || self.on_demand.is_some() {
+        if !self.policy.judge.enabled || !self.regime.makes_duels() {
             return Ok(0);
         }
         let backlog = self.ports.queue.backlog(QueueName::Judging).await?;
@@ -161,7 +161,7 @@ impl App {
     /// Computes the standings from every registered miner's record and saves them.
     pub async fn note_leaderboard(&self) -> PortResult<Leaderboard> {
         let mut leaderboard = self.current_leaderboard().await?;
-        if self.on_demand.is_some() {
+        if self.regime.ranks_by_rating() {
             let performances =
                 crate::records::list::<sn17_core::on_demand::Performance>(&*self.ports.ledger, self.now())
                     .await?;

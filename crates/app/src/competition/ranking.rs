@@ -62,7 +62,9 @@ impl App {
         let saved = self.leaderboard().await?;
         let miners = saved.as_ref().map_or(0, |saved| saved.rows.len());
         let leaderboard = match saved {
-            _ if self.on_demand.is_some() && miners <= LIVE_MINERS_MAX => self.current_leaderboard().await?,
+            _ if self.regime.ranks_by_rating() && miners <= LIVE_MINERS_MAX => {
+                self.current_leaderboard().await?
+            }
             Some(saved) if miners > 0 || self.roster().await?.is_empty() => saved,
             // None were saved since the first miner came.
             Some(_) | None => self.note_leaderboard().await?,
@@ -78,7 +80,7 @@ impl App {
     }
 
     async fn ranking_of(&self, mut leaderboard: Leaderboard) -> PortResult<Ranking> {
-        let (store, now, on_demand) = (&*self.ports.ledger, self.now(), self.on_demand.is_some());
+        let (store, now, on_demand) = (&*self.ports.ledger, self.now(), self.regime.ranks_by_rating());
         let (mut present, mut performances) = (BTreeMap::new(), BTreeMap::new());
         if on_demand {
             leaderboard.rows.sort_by(|a, b| b.rating.total_cmp(&a.rating));

@@ -77,7 +77,7 @@ impl App {
     ) -> PortResult<PullAnswer> {
         let mut lost = None;
         loop {
-            let (reply, seed, is_withdrawn) = match &self.on_demand {
+            let (reply, seed, is_withdrawn) = match self.regime.presence_rules() {
                 Some(rules) => Box::pin(self.pull_on_demand(hotkey, options, lost, rules)).await?,
                 None => {
                     self.decide_pull(hotkey, lost, options.may_lose_results && !options.is_heartbeat).await?
@@ -93,7 +93,7 @@ impl App {
                 PullReply::Task { id, prompt } => (id, prompt),
             };
             let is_image = matches!(prompt, Prompt::Image { .. });
-            let is_omitted = options.is_heartbeat && self.on_demand.is_some();
+            let is_omitted = options.is_heartbeat && self.regime.presence_rules().is_some();
             let prompt = if is_omitted { Prompt::Text(String::new()) } else { prompt };
             match self.prompt_text_within(&prompt, &mut has_room).await {
                 Ok(prompt) => {

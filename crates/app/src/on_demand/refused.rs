@@ -27,7 +27,7 @@ impl App {
         let load = LoadSpec::keys(
             task.holders.iter().filter(has_failed).map(|holder| Key::Submission(id, holder.hotkey)),
         );
-        if self.on_demand.is_none() || load.keys.is_empty() {
+        if !self.regime.delivers_refused_results() || load.keys.is_empty() {
             return Ok(Vec::new());
         }
         let view = self.ports.ledger.read(self.now(), load).await?;

@@ -120,7 +120,7 @@ impl App {
                 let (now, policy) = (self.now(), self.policy);
                 // A copy, or a judge that failed, says nothing about the miners.
                 let (outcome, is_telling) = (*outcome, !matches!(ground, Ground::Same | Ground::Failed));
-                let is_rated = self.on_demand.is_some() && is_telling;
+                let is_rated = self.regime.rates_by_clients_tasks() && is_telling;
                 let decide = move |view: &_| {
                     let step = task::compared(view, id, pair, comparison, now, &policy);
                     if is_rated { on_demand::rated(view, step, pair, outcome, now, &policy) } else { step }
@@ -273,7 +273,8 @@ impl App {
         judge: Option<&dyn Judge>,
     ) -> PortResult<Compared> {
         // The built-in judge would run the models on both results again, while a client waits.
-        let reuses_metrics = self.on_demand.is_some() && left.verdict.and(right.verdict).is_some();
+        let reuses_metrics =
+            self.regime.judges_by_stored_metrics() && left.verdict.and(right.verdict).is_some();
         let judge = judge.filter(|judge| !reuses_metrics || judge.kind() != JudgeKind::BuiltIn);
         let Some(judge) = judge else { return Ok(Ok(self.compare_metrics(left, right))) };
         let case = async {

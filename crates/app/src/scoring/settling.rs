@@ -143,8 +143,7 @@ impl App {
             tracing::warn!(task.id = %task, %error, "the pictures of a submission are lost");
         }
         let mut remarks = remarks.clone();
-        // On demand a client wants the object, whatever it has answered before.
-        if let Some(received) = received.as_ref().filter(|_| self.on_demand.is_none()) {
+        if let Some(received) = received.as_ref().filter(|_| self.regime.searches_for_repeats()) {
             remarks.repeated_secs = self.note_profile(*task, *hotkey, received, scored).await;
         }
         let work = Work::Scoring { began: *began };

@@ -7,12 +7,14 @@ use aws_sdk_dynamodb::types::{
     AttributeValue, CancellationReason, Delete, Put, ReturnValuesOnConditionCheckFailure, TransactWriteItem,
 };
 use sn17_app::ports::{PortError, PortErrorKind, PortResult};
+use sn17_app::records::{RecordWrite, check_joined};
 use sn17_core::UnixMs;
 use sn17_core::ledger::{Change, DecisionId, Expect, Stored, View, Write, check_writes};
 use sn17_core::state::Key;
 
 use super::DynamoLedger;
 use super::attributes::{Attributes, corrupt, is_written_by, key_of, values};
+use super::records::{RowWrite, row_write};
 use crate::error::{port_error, service_kind};
 use crate::schema::names::Place;
 use crate::schema::row::{Row, decision_text};
@@ -27,13 +29,10 @@ pub(super) enum Outcome {
     Lost(Vec<Key>),
 }
 
-/// A write in the form that DynamoDB takes.
+/// The write of an item.
 struct Action {
     key: Key,
-    /// The new item, or `None` to delete it.
-    put: Option<Attributes>,
-    condition: String,
-    values: Attributes,
+    row: RowWrite,
 }
 
 impl DynamoLedger {
@@ -45,11 +44,14 @@ impl DynamoLedger {
         now: UnixMs,
         view: &View,
         writes: Vec<Write>,
+        records: &[RecordWrite],
     ) -> PortResult<Outcome> {
+        check_joined(records)?;
         let refused = |message: String| PortError::new(PortErrorKind::Corrupt, message);
         check_writes(&writes).map_err(|malformed| refused(malformed.to_string()))?;
         let is_ours = |write: &Write| view.get(&write.key).is_some_and(|stored| stored.decision == id);
-        if writes.is_empty() || writes.iter().any(is_ours) {
+        let is_empty = writes.is_empty() && records.is_empty();
+        if is_empty || writes.iter().any(is_ours) {
             // There is nothing to do, or it is already done and the answer to an earlier call was lost.
             return Ok(Outcome::Done);
         }
@@ -63,8 +65,9 @@ impl DynamoLedger {
             actions.push(action);
         }
         let sent = match <[Action; 1]>::try_from(actions) {
-            Ok([action]) => self.write_one(id, action).await,
-            Err(actions) => self.write_all(id, attempt, actions).await,
+            Ok([action]) if records.is_empty() => self.write_one(id, action).await,
+            Ok(one) => self.write_all(id, attempt, now, one.into(), records).await,
+            Err(actions) => self.write_all(id, attempt, now, actions, records).await,
         };
         let outcome = match sent {
             // The writes may have taken effect, even if the last of several attempts was throttled. So check once.
@@ -93,7 +96,8 @@ impl DynamoLedger {
         seen: Option<DecisionId>,
     ) -> PortResult<(Action, Option<Stored>)> {
         let (condition, values, rev) = condition(write.expect, seen, now);
-        let action = |put| Action { key: write.key, put, condition, values };
+        let place = Place::of(&write.key);
+        let action = |put| Action { key: write.key, row: RowWrite { place, put, condition, values } };
         match write.change {
             Change::Put(item, expires) => {
                 let stored = Stored { rev: rev + 1, decision: id, expires, item };
@@ -112,8 +116,8 @@ impl DynamoLedger {
     }
 
     async fn write_one(&self, id: DecisionId, action: Action) -> PortResult<Outcome> {
-        let Action { key, put, condition, values } = action;
-        let doing = format!("write {}", Place::of(&key).partition);
+        let Action { key, row: RowWrite { place, put, condition, values } } = action;
+        let doing = format!("write {}", place.partition);
         let table = &self.options.table;
         let lost = |old: Option<&Attributes>| {
             if old.is_some_and(|old| is_written_by(old, id)) {
@@ -149,7 +153,7 @@ impl DynamoLedger {
             .client
             .delete_item()
             .table_name(table)
-            .set_key(Some(key_of(&Place::of(&key))))
+            .set_key(Some(key_of(&place)))
             .condition_expression(condition)
             .set_expression_attribute_values(Some(values))
             .return_values_on_condition_check_failure(ReturnValuesOnConditionCheckFailure::AllOld)
@@ -168,10 +172,19 @@ impl DynamoLedger {
         }
     }
 
-    async fn write_all(&self, id: DecisionId, attempt: u32, actions: Vec<Action>) -> PortResult<Outcome> {
+    async fn write_all(
+        &self,
+        id: DecisionId,
+        attempt: u32,
+        now: UnixMs,
+        actions: Vec<Action>,
+        records: &[RecordWrite],
+    ) -> PortResult<Outcome> {
         let keys: Vec<Key> = actions.iter().map(|action| action.key).collect();
+        let item_rows = actions.into_iter().map(|action| action.row);
+        let record_rows = records.iter().map(|record| row_write(id, now, record));
         let items =
-            actions.into_iter().map(|action| self.transact_item(action)).collect::<PortResult<_>>()?;
+            item_rows.chain(record_rows).map(|row| self.transact_item(row)).collect::<PortResult<_>>()?;
         let sent = self
             .client
             .transact_write_items()
@@ -184,10 +197,18 @@ impl DynamoLedger {
         match error.as_service_error() {
             Some(TransactWriteItemsError::TransactionCanceledException(cancelled)) => {
                 let reasons = cancelled.cancellation_reasons();
-                cancelled_outcome(id, &keys, reasons).map_err(|kind| PortError {
+                let outcome = cancelled_outcome(id, &keys, reasons).map_err(|kind| PortError {
                     kind,
                     message: port_error("commit several items", &error).message,
-                })
+                })?;
+                // Running the decision again would not help, since it does not load the record.
+                let is_stale = |reason: &CancellationReason| reason.code() == Some("ConditionalCheckFailed");
+                let stale =
+                    records.iter().zip(reasons.iter().skip(keys.len())).find(|(_, reason)| is_stale(reason));
+                match (outcome, stale) {
+                    (Outcome::Lost(_), Some((record, _))) => Err(record.conflict()),
+                    (outcome, _) => Ok(outcome),
+                }
             }
             // The idempotency token is taken, by an earlier attempt that is still running or by one that wrote
             // something else.
@@ -199,8 +220,8 @@ impl DynamoLedger {
         }
     }
 
-    fn transact_item(&self, action: Action) -> PortResult<TransactWriteItem> {
-        let Action { key, put, condition, values } = action;
+    fn transact_item(&self, row: RowWrite) -> PortResult<TransactWriteItem> {
+        let RowWrite { place, put, condition, values } = row;
         let incomplete = |error: aws_smithy_types::error::operation::BuildError| {
             PortError::new(PortErrorKind::Corrupt, error.to_string())
         };
@@ -220,7 +241,7 @@ impl DynamoLedger {
             None => item.delete(
                 Delete::builder()
                     .table_name(&self.options.table)
-                    .set_key(Some(key_of(&Place::of(&key))))
+                    .set_key(Some(key_of(&place)))
                     .condition_expression(condition)
                     .set_expression_attribute_values(Some(values))
                     .return_values_on_condition_check_failure(all_old)
@@ -265,7 +286,7 @@ fn values_of(row: Row) -> Attributes {
     values(row.attributes())
 }
 
-/// Interprets the reasons of a cancelled transaction, one for each item: it took effect earlier, lost a race, or
+/// Interprets the reasons of a cancelled transaction, one for each item and then each record: it took effect earlier, lost a race, or
 /// failed.
 fn cancelled_outcome(
     id: DecisionId,
@@ -277,10 +298,10 @@ fn cancelled_outcome(
     }
     let mut lost = Vec::new();
     let mut failures = Vec::new();
-    for (key, reason) in keys.iter().zip(reasons) {
+    for (position, reason) in reasons.iter().enumerate() {
         let Some(code) = reason.code().filter(|code| *code != "None") else { continue };
         match service_kind(Some(code), 400) {
-            PortErrorKind::Conflict => lost.push(*key),
+            PortErrorKind::Conflict => lost.extend(keys.get(position)),
             kind @ (PortErrorKind::Throttled
             | PortErrorKind::Unavailable
             | PortErrorKind::NotFound

@@ -9,6 +9,7 @@ use aws_sdk_dynamodb::types::ReturnValuesOnConditionCheckFailure;
 use sn17_app::ports::{PortError, PortErrorKind, PortResult};
 use sn17_app::records::{RecordWrite, Records, Versioned};
 use sn17_core::UnixMs;
+use sn17_core::ledger::DecisionId;
 
 use super::DynamoLedger;
 use super::attributes::{Attributes, field, is_expired, is_written_by, key_of, number, values};
@@ -55,28 +56,24 @@ impl Records for DynamoLedger {
 
     async fn write_record(&self, now: UnixMs, write: RecordWrite) -> PortResult<bool> {
         write.check_limits()?;
-        let (mut item, rev) = (key_of(&Place::of_record(write.kind, &write.id)), write.next_rev());
-        let (condition, operands) = condition(now, write.expect);
+        let id = self.own_id();
+        let RowWrite { place, put, condition, values } = row_write(id, now, &write);
         let action = format!("write the record {}/{}", write.kind, write.id);
-        let Some(json) = write.json else {
-            let delete = self.client.delete_item().table_name(&self.options.table).set_key(Some(item));
+        let Some(item) = put else {
             let delete =
-                delete.condition_expression(condition).set_expression_attribute_values(Some(operands));
+                self.client.delete_item().table_name(&self.options.table).set_key(Some(key_of(&place)));
+            let delete = delete.condition_expression(condition).set_expression_attribute_values(Some(values));
             let Err(error) = delete.send().await else { return Ok(true) };
             return match error.as_service_error() {
-                Some(DeleteItemError::ConditionalCheckFailedException(_)) => Ok(false),
+                Some(
+                    DeleteItemError::ConditionalCheckFailedException(_)
+                    | DeleteItemError::TransactionConflictException(_),
+                ) => Ok(false),
                 _ => Err(port_error(&action, &error)),
             };
         };
-        let id = self.own_id();
-        item.extend(values([
-            (VALUE, Attribute::Text(json)),
-            (REVISION, Attribute::Number(rev)),
-            (DECISION, Attribute::Text(decision_text(id))),
-        ]));
-        item.extend(values(write.expires.into_iter().flat_map(expiry)));
         let put = self.client.put_item().table_name(&self.options.table).set_item(Some(item));
-        let put = put.condition_expression(condition).set_expression_attribute_values(Some(operands));
+        let put = put.condition_expression(condition).set_expression_attribute_values(Some(values));
         let put = put.return_values_on_condition_check_failure(ReturnValuesOnConditionCheckFailure::AllOld);
         let Err(error) = put.send().await else { return Ok(true) };
         match error.as_service_error() {
@@ -84,9 +81,36 @@ impl Records for DynamoLedger {
             Some(PutItemError::ConditionalCheckFailedException(failed)) => {
                 Ok(failed.item().is_some_and(|old| is_written_by(old, id)))
             }
+            // A commit that this record has joined is under way.
+            Some(PutItemError::TransactionConflictException(_)) => Ok(false),
             _ => Err(port_error(&action, &error)),
         }
     }
+}
+
+/// A conditional write of an item or a record, in the form that DynamoDB takes.
+pub(super) struct RowWrite {
+    pub(super) place: Place,
+    /// The new row, or `None` to delete it.
+    pub(super) put: Option<Attributes>,
+    pub(super) condition: String,
+    pub(super) values: Attributes,
+}
+
+pub(super) fn row_write(id: DecisionId, now: UnixMs, write: &RecordWrite) -> RowWrite {
+    let place = Place::of_record(write.kind, &write.id);
+    let put = write.json.clone().map(|json| {
+        let mut row = key_of(&place);
+        row.extend(values([
+            (VALUE, Attribute::Text(json)),
+            (REVISION, Attribute::Number(write.next_rev())),
+            (DECISION, Attribute::Text(decision_text(id))),
+        ]));
+        row.extend(values(write.expires.into_iter().flat_map(expiry)));
+        row
+    });
+    let (condition, values) = condition(now, write.expect);
+    RowWrite { place, put, condition, values }
 }
 
 fn condition(now: UnixMs, expect: Option<u64>) -> (String, Attributes) {

@@ -1,8 +1,10 @@
-//! Records: conditions, expiry, lists and limits.
+//! Records: conditions, expiry, lists, limits, and writes that join a commit.
 
 use futures_util::future::try_join_all;
-use sn17_app::ports::PortErrorKind;
-use sn17_app::records::{ID_BYTES_MAX, RecordWrite, VALUE_BYTES_MAX, count_up};
+use sn17_app::ports::{Decide, PortErrorKind};
+use sn17_app::records::{ID_BYTES_MAX, JOINED_MAX, RecordWrite, VALUE_BYTES_MAX, count_up};
+use sn17_core::ledger::{DecisionId, LoadSpec, Step, Write};
+use sn17_core::state::{Item, Key, Roster};
 
 use super::Harness;
 
@@ -79,4 +81,75 @@ pub async fn concurrent_updates_of_a_record_lose_nothing(harness: &mut impl Harn
     let (ledger, now) = (harness.ledger(), harness.now());
     let counted = try_join_all((0..8).map(|_| count_up(&*ledger, now, "a", 5, now.plus_secs(3600)))).await;
     assert_eq!(counted.expect(ANSWERS).into_iter().filter(|is_counted| *is_counted).count(), 5);
+}
+
+/// Commits these records with the creation of an item, which can succeed only once.
+async fn commit(
+    harness: &impl Harness,
+    decision: u128,
+    records: Vec<RecordWrite>,
+) -> Result<(), PortErrorKind> {
+    let decide: Decide = Box::new(move |_| {
+        let item = Write::create(Key::Roster, Item::Roster(Roster::default()), None);
+        Step::Commit { writes: vec![item], reply: records.clone() }
+    });
+    let ledger = harness.ledger();
+    let committed = ledger.transact(DecisionId(decision), harness.now(), LoadSpec::default(), decide).await;
+    committed.map_err(|error| error.kind)
+}
+
+async fn has_item(harness: &impl Harness) -> bool {
+    let view = harness.ledger().read(harness.now(), LoadSpec::keys([Key::Roster])).await.expect(ANSWERS);
+    view.get(&Key::Roster).is_some()
+}
+
+pub async fn records_are_committed_with_their_items(harness: &mut impl Harness) {
+    for id in ["changed", "deleted"] {
+        assert!(write(harness, put(id, None, "1")).await);
+    }
+    let expires = harness.now().plus_secs(3600);
+    let records = vec![
+        RecordWrite { expires: Some(expires), ..put("new", None, "2") },
+        put("changed", Some(1), "3"),
+        RecordWrite { json: None, ..put("deleted", Some(1), "") },
+    ];
+    assert_eq!(commit(harness, 1, records).await, Ok(()));
+
+    harness.reopen().await;
+    assert!(has_item(harness).await);
+    assert_eq!(ids(harness).await, ["changed", "new"]);
+    assert_eq!(read(harness, "changed").await, Some((2, "3".to_owned())));
+    assert_eq!(harness.ledger().read_record(expires, KIND, "new").await.expect(ANSWERS), None);
+}
+
+pub async fn a_stale_record_or_item_fails_the_whole_commit(harness: &mut impl Harness) {
+    assert!(write(harness, put("a", None, "1")).await);
+    for stale in [put("a", None, "2"), put("a", Some(2), "2"), put("missing", Some(1), "2")] {
+        assert_eq!(commit(harness, 1, vec![put("b", None, "2"), stale]).await, Err(PortErrorKind::Conflict));
+        assert!(!has_item(harness).await);
+    }
+
+    assert_eq!(commit(harness, 2, Vec::new()).await, Ok(()));
+    let beside_a_stale_item = vec![put("b", None, "2")];
+    assert_eq!(commit(harness, 3, beside_a_stale_item).await, Err(PortErrorKind::Conflict));
+    assert_eq!(ids(harness).await, ["a"]);
+    assert_eq!(read(harness, "a").await, Some((1, "1".to_owned())));
+}
+
+pub async fn a_repeated_decision_writes_its_records_once(harness: &mut impl Harness) {
+    for _try in 0..2 {
+        assert_eq!(commit(harness, 1, vec![put("a", None, "1")]).await, Ok(()));
+    }
+    assert_eq!(read(harness, "a").await, Some((1, "1".to_owned())));
+}
+
+pub async fn records_in_a_commit_have_limits(harness: &mut impl Harness) {
+    let records = |count: usize| (0..count).map(|id| put(&id.to_string(), None, "1")).collect();
+    let twice = vec![put("a", None, "1"), put("a", None, "2")];
+    let too_large = vec![put("a", None, &"1".repeat(VALUE_BYTES_MAX + 1))];
+    for beyond in [records(JOINED_MAX + 1), twice, too_large] {
+        assert_eq!(commit(harness, 1, beyond).await, Err(PortErrorKind::Corrupt));
+    }
+    assert_eq!(commit(harness, 1, records(JOINED_MAX)).await, Ok(()));
+    assert_eq!(ids(harness).await.len(), JOINED_MAX);
 }

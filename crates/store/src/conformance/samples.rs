@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use sn17_app::ports::{Blobs, Ledger, PortResult, with_reply};
+use sn17_app::ports::{Blobs, Joined, Ledger, PortResult, with_reply};
 use sn17_app::{App, Host, KeySecret, Ports, PromptBook};
 use sn17_core::glicko::{Outcome, Rating};
 use sn17_core::leaderboard::{Leaderboard, Standings};
@@ -314,9 +314,9 @@ pub async fn transact<R: Send + 'static>(
     id: DecisionId,
     now: UnixMs,
     load: LoadSpec,
-    decide: impl FnMut(&View) -> Step<R> + Send + 'static,
+    mut decide: impl FnMut(&View) -> Step<R> + Send + 'static,
 ) -> PortResult<R> {
-    let (decide, reply) = with_reply(decide);
+    let (decide, reply) = with_reply(move |view| decide(view).map(Joined::alone));
     ledger.transact(id, now, load, decide).await?;
     reply.take()
 }

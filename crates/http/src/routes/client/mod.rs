@@ -89,10 +89,8 @@ async fn add_task(
     // The memory of the prompt is held until the task is stored.
     let (task, _share) =
         prompt::read(&server, &parts, body, Holder::Key(caller.hash), Fields::Original, &mut model).await?;
-    let id = server.app.add_task(&caller, task).await?;
-    if model.is_some_and(|model| sn17_wire::client::MESH_MODELS.contains(&model.as_str())) {
-        server.app.set_mesh_mode(id).await?;
-    }
+    let has_mesh_mode = model.is_some_and(|model| sn17_wire::client::MESH_MODELS.contains(&model.as_str()));
+    let id = server.app.add_task(&caller, sn17_app::AddTask { has_mesh_mode, ..task }).await?;
     if let Ok(name) = server.own_name(&parts) {
         server.app.enter_cluster(&name).await;
     }

@@ -222,7 +222,7 @@ impl Server {
         };
         let prompt = self.read_prompt(prompt, image, sender).await?;
         let origin = read_origin(headers.get(CLIENT_ORIGIN).map(HeaderValue::as_bytes));
-        Ok(AddTask { prompt, origin, results, repeat_key: None, webhook, extras })
+        Ok(AddTask { results, webhook, extras, ..AddTask::new(prompt, origin) })
     }
 
     /// Fetches a picture that the client has on the web.

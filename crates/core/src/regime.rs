@@ -1,0 +1,67 @@
+//! All that differs between a competition and a network on demand, by name.
+//!
+//! A use case asks for the property that it depends on, and never for the kind of network.
+
+use crate::policy::OnDemandRules;
+
+/// A competition, whose miners are strangers who may cheat, or a network on demand, whose miners are the operator's own.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct Regime {
+    on_demand: Option<OnDemandRules>,
+}
+
+impl Regime {
+    /// A competition if there are no rules for working on demand.
+    pub const fn new(on_demand: Option<OnDemandRules>) -> Self {
+        Self { on_demand }
+    }
+
+    /// The rules by which tasks are assigned and ended, if that depends on which miners are present.
+    pub const fn presence_rules(&self) -> Option<&OnDemandRules> {
+        self.on_demand.as_ref()
+    }
+
+    /// Whether miners get synthetic tasks to be compared by.
+    pub const fn makes_duels(&self) -> bool {
+        self.is_competition()
+    }
+
+    /// Whether the comparisons of clients' results move the ratings.
+    pub const fn rates_by_clients_tasks(&self) -> bool {
+        !self.is_competition()
+    }
+
+    /// Whether the built-in judge compares the metrics of the scores, instead of running its models again.
+    pub const fn judges_by_stored_metrics(&self) -> bool {
+        !self.is_competition()
+    }
+
+    /// Whether an object is refused if its miner has handed it in for another prompt.
+    pub const fn searches_for_repeats(&self) -> bool {
+        self.is_competition()
+    }
+
+    /// Whether results are withheld while their task is open, so that nobody submits a copy.
+    pub const fn withholds_open_results(&self) -> bool {
+        self.is_competition()
+    }
+
+    /// Whether a client can fetch results that were refused or could not be scored. Somebody has paid for them.
+    pub const fn delivers_refused_results(&self) -> bool {
+        !self.is_competition()
+    }
+
+    /// Whether a client is told the names of its task's miners.
+    pub const fn names_miners_to_clients(&self) -> bool {
+        !self.is_competition()
+    }
+
+    /// Whether the leaderboard is ordered by rating and shows how miners perform, instead of what they earn.
+    pub const fn ranks_by_rating(&self) -> bool {
+        !self.is_competition()
+    }
+
+    const fn is_competition(&self) -> bool {
+        self.on_demand.is_none()
+    }
+}
