@@ -1052,6 +1052,11 @@ Resources:
                 Effect: Allow
                 Action: [s3:DeleteObject, s3:PutObject]
                 Resource: !Sub "${Bucket.Arn}/previews/meshes/*"
+              # The files of a task that waits are copied onto themselves before they expire, and a late result to those that are kept.
+              - Sid: Renewals
+                Effect: Allow
+                Action: s3:PutObject
+                Resource: [!Sub "${Bucket.Arn}/kept/*", !Sub "${Bucket.Arn}/previews/*", !Sub "${Bucket.Arn}/submissions/*"]
               # Batches of prompts are made of submissions, which go then.
               - Sid: Prompts
                 Effect: Allow
@@ -1194,13 +1199,14 @@ Resources:
                   - sqs:ReceiveMessage
                   - sqs:SendMessage
                 Resource: [!GetAtt ScoringQueue.Arn, !GetAtt JudgingQueue.Arn]
-              # It opens files of strangers, so it sees no keys: duels, miners and tasks are all that it changes.
+              # It opens files of strangers, so it sees no keys: duels, miners and tasks are all that it changes. A miner's
+              # performance is written in the same transaction.
               - Sid: Items
                 Effect: Allow
                 Action: [dynamodb:BatchGetItem, dynamodb:GetItem, dynamodb:PutItem]
                 Resource: !GetAtt Table.Arn
                 Condition:
-                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["D#*", "M#*", "T#*"] }
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["D#*", "M#*", "T#*", "Z#performance"] }
               # Who is registered is public. It tells whether a task has anybody left to wait for.
               - Sid: Roster
                 Effect: Allow
@@ -1225,7 +1231,14 @@ Resources:
                 Resource: !GetAtt Table.Arn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: ["Z#counter", "Z#originals", "Z#performance", "Z#profiles", "Z#scored-by", "Z#worker-note"]
+                    dynamodb:LeadingKeys: ["Z#counter", "Z#originals", "Z#profiles", "Z#scored-by", "Z#worker-note"]
+              # Whether a task has to end after a verdict, and why.
+              - Sid: RecordsOfEndings
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !GetAtt Table.Arn
+                Condition:
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["Z#generator-errors", "Z#uptime"] }
               - Sid: PresentMiners
                 Effect: Allow
                 Action: dynamodb:Query

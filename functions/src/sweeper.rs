@@ -109,6 +109,9 @@ impl Sweeper {
             self.mode().await.map_err(|error| failed.push(format!("switches: {error}"))).unwrap_or_default();
         if mode >= Mode::Paused {
             tracing::info!("not swept: the network is {}", mode.name());
+            if mode == Mode::Paused {
+                Box::pin(self.app.preserve_open_tasks()).await?;
+            }
             return Ok(());
         }
         let (overdue, letters, uploads, backlog, duels, standings, prompts) = tokio::join!(

@@ -279,13 +279,14 @@ Resources:
                   - sqs:GetQueueAttributes
                   - sqs:ReceiveMessage
                 Resource: !Ref ScoringQueueArn
-              # It opens files of strangers, so it sees no keys: duels, miners and tasks are all that it changes.
+              # It opens files of strangers, so it sees no keys: duels, miners and tasks are all that it changes. A miner's
+              # performance is written in the same transaction.
               - Sid: Items
                 Effect: Allow
                 Action: [dynamodb:BatchGetItem, dynamodb:GetItem, dynamodb:PutItem]
                 Resource: !Ref TableArn
                 Condition:
-                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["D#*", "M#*", "T#*"] }
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["D#*", "M#*", "T#*", "Z#performance"] }
               # Who is registered is public. It tells whether a task has anybody left to wait for.
               - Sid: Roster
                 Effect: Allow
@@ -308,7 +309,14 @@ Resources:
                 Resource: !Ref TableArn
                 Condition:
                   ForAllValues:StringLike:
-                    dynamodb:LeadingKeys: ["Z#originals", "Z#performance", "Z#profiles", "Z#scored-by", "Z#worker-note"]
+                    dynamodb:LeadingKeys: ["Z#originals", "Z#profiles", "Z#scored-by", "Z#worker-note"]
+              # Whether a task has to end after a verdict, and why.
+              - Sid: RecordsOfEndings
+                Effect: Allow
+                Action: dynamodb:GetItem
+                Resource: !Ref TableArn
+                Condition:
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["Z#generator-errors", "Z#uptime"] }
               - Sid: PresentMiners
                 Effect: Allow
                 Action: dynamodb:Query

@@ -37,7 +37,7 @@ pub use competition::standings::{RestoreMode, STANDINGS_PAGE_MAX, is_really_scor
 pub use files::blobs::former_blob;
 pub use files::meshes::{MeshRequest, NoMesh};
 pub use files::names::FileKind;
-pub use files::originals::{OriginalError, OriginalOffer};
+pub use files::originals::{Announcement, OriginalError, OriginalOffer};
 pub use files::pictures::{Picture, Previews};
 pub use gateways::borrowing::{BorrowError, BorrowedEnd, BorrowedResult};
 pub use gateways::cluster::GatewayName;
@@ -46,7 +46,7 @@ pub use miners::members::{Invitation, MemberError};
 pub use miners::pull::{Admission, AssignedTask, PullAnswer};
 pub use miners::roster::{RefreshError, Refreshed};
 pub use miners::submissions::{SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission};
-pub use on_demand::{PullOptions, Refused};
+pub use on_demand::{PullOptions, Refused, SubmitNotes};
 pub use operations::network_info::NetworkInfo;
 pub use operations::policy_kind::{PolicyKind, PolicyTraces};
 pub use operations::public_url::PublicUrl;
@@ -244,6 +244,16 @@ impl App {
         change: impl FnMut(Option<T>) -> Option<T> + Send,
     ) -> ports::PortResult<bool> {
         records::update(&*self.ports.ledger, self.now(), id, change).await
+    }
+
+    async fn slot<T: records::Record>(&self, id: String) -> ports::PortResult<records::Slot<T>> {
+        records::Slot::read(&*self.ports.ledger, self.now(), id).await
+    }
+
+    /// The error is `Conflict` if the record has changed since it was read.
+    async fn write_record(&self, write: records::RecordWrite) -> ports::PortResult<()> {
+        let conflict = write.conflict();
+        if self.ports.ledger.write_record(self.now(), write).await? { Ok(()) } else { Err(conflict) }
     }
 
     fn decision_id(&self) -> DecisionId {

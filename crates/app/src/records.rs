@@ -22,6 +22,8 @@ pub const JOINED_MAX: usize = 4;
 pub const ONLY: &str = "only";
 /// Each round has a winner, so this many writers at once all succeed.
 const UPDATE_TRIES: usize = 32;
+/// A record that joins commits has few writers: its miner, and the scorers of that miner's objects.
+const COMMIT_TRIES: usize = 12;
 
 /// A type that is stored as a record. Its JSON must stay readable by later releases.
 pub trait Record: Serialize + DeserializeOwned + Send + Sync {
@@ -179,6 +181,17 @@ pub async fn update<T: Record>(
         }
     }
     Err(PortError::new(PortErrorKind::Conflict, format!("others kept changing the record {}/{id}", T::KIND)))
+}
+
+/// Runs `attempt` again after a conflict. It must read anew the records whose writes it commits.
+pub(crate) async fn retrying<T, F: Future<Output = PortResult<T>>>(attempt: impl Fn() -> F) -> PortResult<T> {
+    for _ in 1..COMMIT_TRIES {
+        match Box::pin(attempt()).await {
+            Err(PortError { kind: PortErrorKind::Conflict, .. }) => {}
+            outcome => return outcome,
+        }
+    }
+    Box::pin(attempt()).await
 }
 
 /// A count that all processes share.

@@ -12,7 +12,6 @@ use sn17_core::state::{Item, Key, Task};
 use sn17_core::{TaskId, UnixMs};
 
 use crate::App;
-use crate::on_demand::FollowUp;
 use crate::ports::{Decide, Joined, PortResult, with_reply};
 
 pub(crate) use trace::Work;
@@ -23,8 +22,6 @@ struct News {
     stages: Vec<trace::Reached>,
     /// Tasks that have a result, and that nobody works on.
     idle: Vec<(TaskId, Task)>,
-    /// On demand, these take their place.
-    follow_ups: Vec<FollowUp>,
 }
 
 impl App {
@@ -74,8 +71,8 @@ impl App {
         mut decide: Decide,
     ) -> BoxFuture<'_, PortResult<()>> {
         let news = Arc::new(Mutex::new(News::default()));
-        let (latest, policy, is_on_demand) =
-            (Arc::clone(&news), self.policy, self.regime.presence_rules().is_some());
+        let (latest, policy, ends_by_sessions) =
+            (Arc::clone(&news), self.policy, self.regime.presence_rules().is_none());
         let decide: Decide = Box::new(move |view| {
             let step = decide(view);
             // The decision may run again, and then only its last run counts.
@@ -84,10 +81,9 @@ impl App {
                     stages: trace::reached(view, writes, work, now),
                     idle: writes
                         .iter()
-                        .filter(|_| !is_on_demand)
+                        .filter(|_| ends_by_sessions)
                         .filter_map(|write| idle(write, now, &policy))
                         .collect(),
-                    follow_ups: if is_on_demand { FollowUp::of(view, writes) } else { Vec::new() },
                 },
                 Step::Load(_) | Step::Reply(_) => News::default(),
             };
@@ -95,17 +91,12 @@ impl App {
         });
         Box::pin(async move {
             self.ports.ledger.transact(self.decision_id(), now, load, decide).await?;
-            let News { stages, idle, follow_ups } = std::mem::take(&mut *news.lock());
+            let News { stages, idle } = std::mem::take(&mut *news.lock());
             let mut address = trace::LastAddress::default();
             for reached in stages {
                 reached.log(self.now(), &mut address);
                 if let Some(settled) = reached.into_settled() {
                     self.memory.note(settled);
-                }
-            }
-            for follow_up in follow_ups {
-                if let Err(error) = Box::pin(self.follow_up(follow_up)).await {
-                    tracing::warn!(%error, "a miner's presence or figures, or a task's early end, could not be noted");
                 }
             }
             for (id, task) in idle {

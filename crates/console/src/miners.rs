@@ -160,7 +160,7 @@ pub fn run(args: MinersArgs) -> anyhow::Result<()> {
     })
 }
 
-fn print_list(MinerList { ranking, invited }: &MinerList) {
+fn print_list(MinerList { ranking, invited, .. }: &MinerList) {
     let print = |[state, rating, compared, accepted, median, name]: [&str; 6]| {
         println!("{state:<8} {rating:>10} {compared:>9} {accepted:>12} {median:>8}  {}", printable(name));
     };

@@ -1,6 +1,6 @@
 //! Members: miners that the operator has let in by name, beside those of a metagraph.
 //!
-//! Who is a member stands in records, which share no commit with the roster. So the roster's revision is a fence: a host reads
+//! Who is a member stands in records, which are not written with the roster. So the roster's revision is a fence: a host reads
 //! it before the records, and [`admit`] and [`replace`] commit only if it still holds. A removal changes the record first, and
 //! then [`expel`] always writes the roster. Whoever has seen the old record fails at the fence, or is undone by that commit.
 

@@ -4,14 +4,30 @@
 //! all miners. It may be a moment old: that can delay a task or give it to one more miner, and never loses a result.
 
 mod assigning;
+#[doc(hidden)]
+pub mod attendance;
+#[doc(hidden)]
+pub mod clockless;
 mod crowd;
 mod ending;
+#[doc(hidden)]
+pub mod paid_job;
 mod performance;
 mod presence;
 mod rating;
+#[doc(hidden)]
+pub mod suspects;
+#[doc(hidden)]
+pub mod uptime;
+#[doc(hidden)]
+pub mod waiting;
 
 pub use assigning::{Choice, candidates, is_wanted, release};
+#[doc(hidden)]
+pub use assigning::{give_back, has_impossible_cooldown, lift_cooldown};
 pub use crowd::Crowd;
+#[doc(hidden)]
+pub use ending::GeneratorErrors;
 pub use performance::Performance;
 pub use presence::{Abilities, Presence};
 pub use rating::rated;

@@ -2,7 +2,7 @@
 //!
 //! A use case asks for the property that it depends on, and never for the kind of network.
 
-use crate::policy::OnDemandRules;
+use crate::policy::{OnDemandRules, Policy};
 
 /// A competition, whose miners are strangers who may cheat, or a network on demand, whose miners are the operator's own.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -19,6 +19,13 @@ impl Regime {
     /// The rules by which tasks are assigned and ended, if that depends on which miners are present.
     pub const fn presence_rules(&self) -> Option<&OnDemandRules> {
         self.on_demand.as_ref()
+    }
+
+    /// How long a new task waits for a miner by default, if it has no deadline by the clock. Validators lend and return tasks by
+    /// the clock, so a network that works with them keeps it.
+    pub fn queue_secs(&self, policy: &Policy) -> Option<u64> {
+        let rules = self.on_demand.filter(|_| !policy.tasks.organic_route.has_validators())?;
+        Some(rules.queue_secs)
     }
 
     /// Whether miners get synthetic tasks to be compared by.
@@ -41,6 +48,11 @@ impl Regime {
         self.is_competition()
     }
 
+    /// Whether a submission is given up after the policy's `resends_max`. Else it is sent to scoring as often as can be counted.
+    pub const fn limits_wait_for_scores(&self) -> bool {
+        self.is_competition()
+    }
+
     /// Whether results are withheld while their task is open, so that nobody submits a copy.
     pub const fn withholds_open_results(&self) -> bool {
         self.is_competition()
@@ -48,6 +60,11 @@ impl Regime {
 
     /// Whether a client can fetch results that were refused or could not be scored. Somebody has paid for them.
     pub const fn delivers_refused_results(&self) -> bool {
+        !self.is_competition()
+    }
+
+    /// Whether a generator's own mesh may take as long to arrive as its splat is kept.
+    pub const fn waits_for_originals(&self) -> bool {
         !self.is_competition()
     }
 

@@ -1,6 +1,8 @@
 //! The decisions on a client's task (an organic task), from its creation to its end.
 
 mod early_end;
+#[doc(hidden)]
+pub mod times;
 
 use alloc::format;
 use alloc::string::String;
@@ -118,9 +120,17 @@ impl Task {
         self.holders.iter().any(|holder| holder.hotkey == *hotkey)
     }
 
-    /// The best accepted result so far: best standing, then highest rating, highest score and earliest submission.
+    /// The best accepted result so far: best standing, then highest rating, highest score and earliest submission. Once the
+    /// task has succeeded, that stays the same.
     pub fn best(&self) -> Option<&TaskResult> {
-        self.results.iter().min_by(|a, b| best_first(a, b))
+        self.results.iter().min_by(|a, b| self.order(a, b))
+    }
+
+    /// Like [`best_first`], but a result that came after the task's end never displaces the one that its client was given.
+    #[doc(hidden)]
+    pub fn order(&self, a: &TaskResult, b: &TaskResult) -> Ordering {
+        let is_chosen = |result: &TaskResult| matches!(self.state, TaskState::Success { best, .. } if best == result.hotkey);
+        is_chosen(b).cmp(&is_chosen(a)).then_with(|| best_first(a, b))
     }
 
     /// The state at `now`. An open task past its end counts as ended, even if that has not been written yet.
@@ -138,7 +148,7 @@ impl Task {
             return Vec::new();
         }
         let mut results: Vec<&TaskResult> = self.results.iter().collect();
-        results.sort_by(|a, b| best_first(a, b));
+        results.sort_by(|a, b| self.order(a, b));
         results
     }
 
@@ -234,7 +244,7 @@ pub fn assign(task: &Task, hotkey: Hotkey, strong: bool, now: UnixMs) -> Task {
 /// task once all work on it is done, comparisons by the judge included.
 ///
 /// The first accepted result starts the timer for the final choice. Returns none if nothing changes: the task has ended
-/// or no longer exists, or that part was finished before.
+/// or no longer exists, or that part was finished before. Only a task without a clock takes a result after its end.
 pub fn finish_holder(
     view: &View,
     id: TaskId,
@@ -244,7 +254,8 @@ pub fn finish_holder(
     policy: &Policy,
 ) -> Option<Write> {
     let (stored, task) = view.task(id)?;
-    if task.state != TaskState::Open || now >= task.due() {
+    let is_late = task.state != TaskState::Open || now >= task.due();
+    if is_late && task.queue_times().is_none() {
         return None;
     }
     let mut task = task.clone();
@@ -254,9 +265,13 @@ pub fn finish_holder(
     if core::mem::replace(finished, true) {
         return None;
     }
+    if is_late {
+        return Some(with_late_result(id, stored, task, result, now));
+    }
     let mut timer = None;
     if let Some(result) = result {
         task.results.push(result);
+        task.set_progress(Some(now));
         if task.first_result_due.is_none() {
             let at = now.plus_secs(policy.tasks.first_result_secs);
             task.first_result_due = Some(at);
@@ -273,6 +288,21 @@ pub fn finish_holder(
     let judge = asks_judge.then_some(Effect::Judge(Contest::Task(id)));
     let write = Write::replace(Key::Task(id), stored, Item::Task(task));
     Some(timer.into_iter().chain(judge).fold(write, Write::causing))
+}
+
+/// Adds a result to a task that has ended. It is compared with no other, and the task's state stays as it is.
+fn with_late_result(
+    id: TaskId,
+    stored: &Stored,
+    mut task: Task,
+    result: Option<TaskResult>,
+    now: UnixMs,
+) -> Write {
+    // The timer has the result's files copied to those that are kept.
+    let must_be_kept = result.is_some() && task.extras().kept.is_some();
+    let timer = must_be_kept.then_some(Effect::Timer { task: id, at: now });
+    task.results.extend(result.map(|result| TaskResult { contends: false, ..result }));
+    timer.into_iter().fold(Write::replace(Key::Task(id), stored, Item::Task(task)), Write::causing)
 }
 
 /// How the comparison of two results ended.

@@ -11,6 +11,7 @@ use crate::endpoint::Endpoint;
 use crate::gradio::Gradio;
 use crate::job::Job;
 use crate::key::Environment;
+use crate::order::Order;
 use crate::placeholders::Values;
 use crate::preset::Preset;
 use crate::service::Service;
@@ -87,13 +88,14 @@ impl Adapter {
         }
     }
 
-    pub(crate) async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Answer> {
+    pub(crate) async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Answer> {
         match self {
-            Self::Endpoint(endpoint) => endpoint.generate(task).await.map(Answer::from),
-            Self::Command(command) => command.generate(task).await,
-            Self::Job(job) => job.generate(task).await.map(Answer::from),
-            Self::Gradio(gradio) => gradio.generate(task).await.map(Answer::from),
-            Self::ComfyUi(comfyui) => comfyui.generate(task).await.map(Answer::from),
+            Self::Endpoint(endpoint) => order.unless_gone(endpoint.generate(task)).await.map(Answer::from),
+            Self::Command(command) => order.unless_gone(command.generate(task)).await,
+            // It knows itself which of its requests must be finished.
+            Self::Job(job) => job.generate(task, order).await.map(Answer::from),
+            Self::Gradio(gradio) => order.unless_gone(gradio.generate(task)).await.map(Answer::from),
+            Self::ComfyUi(comfyui) => order.unless_gone(comfyui.generate(task)).await.map(Answer::from),
         }
     }
 }

@@ -36,8 +36,8 @@ const PRESETS: [(&str, &str, &str); 13] = [
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Spec<'a> {
     pub(crate) name: &'a str,
-    argument: Option<&'a str>,
-    url: Option<&'a str>,
+    pub(crate) argument: Option<&'a str>,
+    pub(crate) url: Option<&'a str>,
 }
 
 impl<'a> Spec<'a> {

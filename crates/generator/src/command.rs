@@ -2,6 +2,7 @@
 //!
 //! Prompts come from strangers, so no shell is involved, and a prompt is never more than the value of one argument.
 
+use std::ffi::OsString;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -17,6 +18,7 @@ use super::answer::{ANSWER_BYTES_MAX, Answer, EXTENSIONS};
 use super::line::{Line, WITH_A_SHELL};
 use crate::failure::OtherKindOnly;
 use crate::prompt::{decode_picture, extension_of, random_seed};
+use crate::secrets::without_secrets;
 use crate::written;
 
 const PROMPT: &str = "{prompt}";
@@ -176,6 +178,20 @@ impl Command {
         Ok(command)
     }
 
+    /// A command gets its keys from its variables, its options or our environment.
+    fn without_secrets(&self, said: &str) -> String {
+        let Line { variables, arguments, .. } = &self.line;
+        let text_of =
+            |(name, value): (OsString, OsString)| name.into_string().ok().zip(value.into_string().ok());
+        let inherited: Vec<(String, String)> = std::env::vars_os().filter_map(text_of).collect();
+        let variables =
+            inherited.iter().chain(variables).map(|(name, value)| (name.as_str(), value.as_str()));
+        let pairs = arguments.windows(2).map(|pair| (pair[0].as_str(), pair[1].as_str()));
+        let options = pairs.filter(|(name, _)| name.starts_with('-'));
+        let assignments = arguments.iter().filter_map(|argument| argument.split_once('='));
+        without_secrets(said, variables.chain(options).chain(assignments))
+    }
+
     /// Returns the standard output, which is whole only if the file is expected there.
     async fn run(&self, mut command: tokio::process::Command, folder: &Scratch) -> anyhow::Result<Vec<u8>> {
         let mut group =
@@ -213,7 +229,7 @@ impl Command {
             status.success(),
             "`{}` has failed ({status}): {}",
             self.line.program,
-            last_words(said)
+            self.without_secrets(&last_words(said))
         );
         Ok(printed)
     }
@@ -253,7 +269,9 @@ async fn read_last(mut pipe: impl AsyncRead + Unpin, last: &mut Vec<u8>) -> anyh
 /// The end of a log, where programs say why they fail.
 fn last_words(log: &[u8]) -> String {
     let text = String::from_utf8_lossy(&log[log.len().saturating_sub(LAST_WORDS_BYTES)..]);
-    let words = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    // The first word may be the rest of a secret, which would not be recognised.
+    let is_cut = log.len() >= LAST_WORDS_BYTES && text.split_whitespace().nth(1).is_some();
+    let words = text.split_whitespace().skip(usize::from(is_cut)).collect::<Vec<_>>().join(" ");
     if words.is_empty() { "it has printed nothing".to_owned() } else { words }
 }
 

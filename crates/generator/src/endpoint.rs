@@ -16,9 +16,9 @@ use sn17_program::{host, proxy};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use super::answer::{ANSWER_BYTES_MAX, shown};
-use crate::failure::OtherKindOnly;
+use crate::failure::{OtherKindOnly, Unavailable};
 use crate::prompt::{decode_picture, extension_of, random_seed};
-use crate::service::{RETRY_AFTER_MAX, host_of};
+use crate::service::{RETRY_AFTER_MAX, host_of, is_busy};
 
 const CONNECTED_WITHIN: Duration = Duration::from_secs(5);
 /// Timeout for the answer to a check. A server that has accepted the connection but answers later is busy.
@@ -152,6 +152,10 @@ impl Endpoint {
                     {
                         refusals.push(refusal);
                         has_crashed = true;
+                    }
+                    _ if is_busy(status) => {
+                        let words = format!("{} answers with {refusal}", self.named(&self.routes[route]));
+                        return Err(Unavailable(words).into());
                     }
                     _ => anyhow::bail!("{} answers with {refusal}", self.named(&self.routes[route])),
                 }

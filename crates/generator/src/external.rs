@@ -1,8 +1,10 @@
 //! A generator outside this program, with what comes before and after it: the picture server, and the turn upright.
 
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow};
+use sn17_core::on_demand::attendance::Pause;
 use sn17_splat_file::{BadMesh, UpAxes};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
@@ -15,11 +17,19 @@ use crate::endpoint::Endpoint;
 use crate::failure::{OtherKindOnly, Permanent};
 use crate::job::Job;
 use crate::key::Environment;
+use crate::order::Order;
 use crate::pictures;
 use crate::service::Service;
 
 /// Longest time for one task, with all attempts at it, unless a preset or the user says otherwise.
 pub const GENERATED_WITHIN: Duration = Duration::from_secs(280);
+
+/// Whether a check fails for the day's limit of paid calls.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Limits {
+    Heeded,
+    Ignored,
+}
 
 #[derive(Debug)]
 pub struct External {
@@ -29,6 +39,8 @@ pub struct External {
     may_refuse_texts: bool,
     up: UpAxes,
     pub(crate) timeout: Duration,
+    /// Where its miner keeps what must outlast a restart.
+    pub(crate) state_folder: Option<PathBuf>,
     /// Added to a failed check, if the name may have been meant as a preset's.
     advice: Option<String>,
 }
@@ -57,7 +69,15 @@ impl External {
         let may_need_pictures = may_refuse_texts || adapter.takes(PromptKind::Text) != Some(true);
         let url = args.picture_server.as_ref().filter(|_| may_need_pictures);
         let picture_server = url.map(|url| pictures::server(url, args, environment)).transpose()?;
-        Ok(Self { adapter, picture_server, may_refuse_texts, up, timeout, advice })
+        Ok(Self {
+            adapter,
+            picture_server,
+            may_refuse_texts,
+            up,
+            timeout,
+            state_folder: args.journals(environment),
+            advice,
+        })
     }
 
     pub(crate) fn jobs(&self) -> impl Iterator<Item = &Job> {
@@ -65,7 +85,7 @@ impl External {
     }
 
     pub(crate) fn has_job(&self, prefix: &str) -> bool {
-        self.adapter.job().is_some_and(|job| job.has_job(prefix))
+        self.adapter.job().is_some_and(|job| job.open_task(prefix).is_some())
     }
 
     /// Whether it is not known to refuse prompts of this kind.
@@ -81,7 +101,21 @@ impl External {
         }
     }
 
-    pub(crate) async fn check(&self) -> anyhow::Result<()> {
+    /// Why the day's limit allows no object for a prompt of this kind, if it does not.
+    pub(crate) fn shortage(&self, kind: PromptKind) -> Option<Pause> {
+        let own = |kind| self.adapter.job()?.shortage(kind);
+        match &self.picture_server {
+            Some(server) if kind == PromptKind::Text => {
+                own(PromptKind::Image).or_else(|| server.shortage(kind))
+            }
+            Some(_) | None => own(kind),
+        }
+    }
+
+    pub(crate) async fn check(&self, limits: Limits) -> anyhow::Result<()> {
+        if limits == Limits::Heeded {
+            self.jobs().try_for_each(Job::check_limit)?;
+        }
         self.adapter.check().await.map_err(|error| match &self.advice {
             Some(advice) => anyhow!("{error:#} ({advice})"),
             None => error,
@@ -92,9 +126,9 @@ impl External {
         }
     }
 
-    pub(crate) async fn make(&self, task: &ProtocolTask) -> anyhow::Result<Option<Made>> {
+    pub(crate) async fn make(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Option<Made>> {
         let started = Instant::now();
-        let answer = self.answer(task).await?;
+        let answer = self.answer(task, order).await?;
         if answer.file.is_empty() {
             return Ok(None);
         }
@@ -112,21 +146,28 @@ impl External {
         })
     }
 
-    async fn answer(&self, task: &ProtocolTask) -> anyhow::Result<Answer> {
+    async fn answer(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Answer> {
         let Some(server) = self.picture_server.as_ref().filter(|_| task.kind == PromptKind::Text) else {
-            return self.generate(task).await;
+            return self.generate(task, order).await;
         };
         if self.adapter.takes(PromptKind::Text).is_none() {
-            match self.generate(task).await {
+            match self.generate(task, order).await {
                 Err(error) if error.is::<OtherKindOnly>() => {}
                 answer => return answer,
             }
         }
-        self.generate(&self.in_time(&server.service, pictures::draw(server, task)).await?).await
+        // No picture is paid for that the generator's own limit would leave unused.
+        let own_job = self.adapter.job();
+        own_job.map(|job| job.reserve(task, PromptKind::Image)).transpose()?;
+        let drawn = self.in_time(&server.service, pictures::draw(server, task, order)).await;
+        if let (Err(_), Some(job)) = (&drawn, own_job) {
+            job.drop_reservation(task);
+        }
+        self.generate(&drawn?, order).await
     }
 
-    async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Answer> {
-        let answer = Box::pin(self.adapter.generate(task));
+    async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Answer> {
+        let answer = Box::pin(self.adapter.generate(task, order));
         // The other adapters have their own timeouts.
         let Some(service) = self.adapter.service() else { return answer.await };
         let answer = self.in_time(service, answer).await;

@@ -1,6 +1,8 @@
 //! The adapter for services that take JSON: it sends a preset's requests one after the other.
 
+mod calls;
 mod journal;
+mod progress;
 mod run;
 
 use std::path::Path;
@@ -8,14 +10,19 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
 use parking_lot::Mutex;
+use sn17_core::on_demand::attendance::Pause;
+use sn17_core::on_demand::paid_job::JobState;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
+use crate::failure::AccountTrouble;
+use crate::order::Order;
 use crate::placeholders::Values;
 use crate::preset::{Request, Step, Steps};
 use crate::prompt::short_hash;
 use crate::service::{POLL_TIMEOUT, Service, Unreachable, host_of};
-use journal::Journal;
-use run::{AccountTrouble, Run, check_reply, paid_calls};
+use journal::{Entry, Journal};
+use progress::Progress;
+use run::{Run, check_reply, paid_calls};
 
 /// After a wrong key or an empty account, checks fail for so long. Otherwise a miner would take one task after the other, and
 /// skip each.
@@ -66,24 +73,31 @@ impl Job {
         self.journal.as_ref().map(|journal| journal.calls_left().unwrap_or(0))
     }
 
-    /// Whether a job was started for a task whose id begins with `prefix`.
-    pub(crate) fn has_job(&self, prefix: &str) -> bool {
-        let mut jobs = self.journal.iter().flat_map(Journal::jobs);
-        jobs.any(|(job, _)| job.task.starts_with(prefix) && !job.is_released)
+    /// Why the day's limit allows no job of this kind, if it does not.
+    pub(crate) fn shortage(&self, kind: PromptKind) -> Option<Pause> {
+        let needed = Some(self.paid_calls(kind)).filter(|needed| *needed > 0)?;
+        self.journal.as_ref()?.shortage(needed)
     }
 
-    /// Fails if no new job can be started now.
+    /// The id of a task that begins with `prefix`, and that a job was started for.
+    pub(crate) fn open_task(&self, prefix: &str) -> Option<String> {
+        let mut jobs = self.journal.iter().flat_map(Journal::entries).map(|entry| entry.job);
+        jobs.find(|job| job.task.starts_with(prefix) && job.is_open()).map(|job| job.task)
+    }
+
+    /// Fails if the day's limit does not allow a job of every kind.
+    pub(crate) fn check_limit(&self) -> anyhow::Result<()> {
+        let Some(journal) = &self.journal else { return Ok(()) };
+        let needed = self.paid_calls(PromptKind::Text).max(self.paid_calls(PromptKind::Image));
+        journal.check_calls_left(needed.min(journal.calls_per_day.max(1))).context(self.service.name.clone())
+    }
+
+    /// Fails if the service cannot be used now.
     pub(crate) async fn check(&self) -> anyhow::Result<()> {
         if let Some((_, trouble)) =
             self.account_trouble.lock().as_ref().filter(|(at, _)| at.elapsed() < ACCOUNT_PAUSE)
         {
             bail!("{trouble}");
-        }
-        let needed = self.paid_calls(PromptKind::Text).max(self.paid_calls(PromptKind::Image));
-        if let Some(journal) = &self.journal {
-            journal
-                .check_calls_left(needed.min(journal.calls_per_day.max(1)))
-                .context(self.service.name.clone())?;
         }
         let check = self.steps.check.as_ref();
         let request =
@@ -107,30 +121,85 @@ impl Job {
     }
 
     /// Goes on with the job for this task and seed if there is one, and starts one otherwise.
-    pub(crate) async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
+    pub(crate) async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Vec<u8>> {
         let steps = self.steps.of(task.kind)?;
-        let run = Run::new(&self.service, self.journal.as_ref(), steps, &self.constants, task)?;
-        run.finish().await.inspect_err(|error| {
+        let is_new = !self.is_noted(task);
+        let progress = self.resumed_or_reserved(task, task.kind)?;
+        let finished = async {
+            Run::new(&self.service, self.journal.as_ref(), steps, &self.constants, task, progress, order)?
+                .finish()
+                .await
+        };
+        finished.await.inspect_err(|error| {
             if error.is::<AccountTrouble>() {
                 *self.account_trouble.lock() = Some((Instant::now(), format!("{error:#}")));
             }
+            if is_new {
+                self.drop_reservation(task);
+            }
         })
+    }
+
+    /// Reserves the calls of a job of this kind, for a task that must go to the picture server first.
+    pub(crate) fn reserve(&self, task: &ProtocolTask, kind: PromptKind) -> anyhow::Result<()> {
+        self.resumed_or_reserved(task, kind).map(drop)
+    }
+
+    /// Forgets the job of this task if it has started nothing.
+    pub(crate) fn drop_reservation(&self, task: &ProtocolTask) {
+        let Some(journal) = &self.journal else { return };
+        if let Ok(Some(mut job)) = journal.load(&Progress::new(task))
+            && job.state == JobState::Reserved
+        {
+            journal.cancel(&mut job);
+            journal.forget(&job);
+        }
+    }
+
+    fn is_noted(&self, task: &ProtocolTask) -> bool {
+        self.journal.as_ref().is_some_and(|journal| matches!(journal.load(&Progress::new(task)), Ok(Some(_))))
+    }
+
+    fn resumed_or_reserved(&self, task: &ProtocolTask, kind: PromptKind) -> anyhow::Result<Progress> {
+        let mut job = Progress::new(task);
+        let needed = self.paid_calls(kind);
+        if needed == 0 {
+            job.state = JobState::Running;
+        }
+        let Some(journal) = &self.journal else { return Ok(job) };
+        match journal.load(&job)? {
+            // Its task has come back, and the service has not cancelled the job.
+            Some(mut stored) if stored.state == JobState::Cancelling && stored.cancel.is_some() => {
+                stored.state = JobState::Running;
+                return Ok(stored);
+            }
+            Some(stored) if stored.state == JobState::Cancelling => journal.forget(&stored),
+            Some(stored) => return Ok(stored),
+            None => {}
+        }
+        if needed > 0 {
+            journal.reserve(&mut job, needed).context(self.service.name.clone())?;
+        }
+        Ok(job)
     }
 
     /// Cancels and forgets the jobs of the tasks that are gone. One that cannot be cancelled now is tried again next time.
     pub(crate) async fn release(&self, is_gone: &(dyn Fn(&str) -> bool + Sync)) {
         let Some(journal) = &self.journal else { return };
-        for (mut job, is_abandoned) in journal.jobs() {
+        for Entry { mut job, is_abandoned } in journal.entries() {
             if !is_abandoned && !is_gone(&job.task) {
                 continue;
             }
-            if let Some(cancel) = job.cancel.as_ref().filter(|_| !is_abandoned)
-                && let Err(error) = self.cancel(cancel).await
+            let is_first_try = job.state != JobState::Cancelling;
+            let request = job.cancel.clone().filter(|_| !is_abandoned && job.state != JobState::Fetched);
+            if is_first_try && (request.is_some() || job.reserved.count > 0) {
+                journal.cancel(&mut job);
+            }
+            if let Some(request) = request
+                && let Err(error) = self.cancel(&request).await
             {
-                tracing::warn!("a job whose task is gone cannot be cancelled: {error:#}");
-                if !std::mem::replace(&mut job.is_released, true) {
-                    // If this fails, the job is only taken for an open one.
-                    let _ = journal.save(&job);
+                if is_first_try {
+                    tracing::warn!("a job whose task is gone cannot be cancelled yet: {error:#}");
                 }
                 continue;
             }
@@ -146,7 +215,7 @@ impl Job {
             tracing::info!("cancelled a job of {}, since its task is gone", self.service.name);
         }
         // Other refusals mean that the job has ended, or is past the point where it could be cancelled.
-        if reply.status.is_server_error() || reply.status == 429 {
+        if reply.status.is_server_error() || matches!(reply.status.as_u16(), 401..=403 | 408 | 429) {
             self.service.check_status(&reply)
         } else {
             Ok(())

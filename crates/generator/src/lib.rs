@@ -28,11 +28,13 @@ mod job;
 mod key;
 mod line;
 mod nearest;
+mod order;
 mod pictures;
 mod placeholders;
 mod pool;
 mod preset;
 mod prompt;
+mod secrets;
 mod service;
 mod workflow;
 mod written;
@@ -42,6 +44,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use sn17_core::Hotkey;
+use sn17_core::on_demand::attendance::Pause;
 use sn17_splat::procedural::Quality;
 use sn17_splat::{Damage, Splats};
 use sn17_splat_file::{Up, encode_for_network};
@@ -53,12 +56,14 @@ pub use args::GeneratorArgs;
 use built_in::{BUILT_IN, Composer};
 pub use catalogue::{Listed, list_presets, preset_text};
 pub use consent::ConsentArgs;
-use external::External;
 pub use external::GENERATED_WITHIN;
-pub use failure::{OtherKindOnly, Permanent};
+use external::{External, Limits};
+pub use failure::{Failure, OtherKindOnly, Permanent};
 use job::Job;
 pub use key::Environment;
+pub use order::{Ask, Order};
 use pool::Pool;
+pub use secrets::words_for_clients;
 
 #[derive(Debug)]
 pub enum Generator {
@@ -212,26 +217,63 @@ impl Generator {
         }
     }
 
-    /// Fails if this source cannot make anything now. Asks for nothing.
+    /// Fails if this source cannot make every object now. Asks for nothing.
     pub async fn check(&self) -> anyhow::Result<()> {
-        match self {
-            Self::External(external) => external.check().await,
-            Self::Several(pool) => pool.check().await,
-            Self::Folder(..) | Self::Procedural(_) | Self::Own(..) => Ok(()),
-        }
+        self.check_with(Limits::Heeded).await
     }
 
     /// The same, but passes if a task whose id begins with `prefix` has a job to resume: it may have been the day's last.
     pub async fn check_for(&self, prefix: &str) -> anyhow::Result<()> {
         let checked = self.check().await;
-        if checked.is_err() && self.jobs().iter().any(|job| job.has_job(prefix)) { Ok(()) } else { checked }
+        if checked.is_err() && self.open_task(prefix).is_some() { Ok(()) } else { checked }
     }
 
-    /// Makes an object for a task. `None` if it has nothing to offer.
-    pub async fn make(&self, task: &ProtocolTask) -> anyhow::Result<Option<Made>> {
+    /// Fails if it does not run, whatever the day's limit says. [`Self::shortage`] tells of that.
+    pub async fn check_running(&self) -> anyhow::Result<()> {
+        self.check_with(Limits::Ignored).await
+    }
+
+    async fn check_with(&self, limits: Limits) -> anyhow::Result<()> {
         match self {
-            Self::External(external) => Box::pin(external.make(task)).await,
-            Self::Several(pool) => pool.make(task).await,
+            Self::External(external) => external.check(limits).await,
+            Self::Several(pool) => pool.check(limits).await,
+            Self::Folder(..) | Self::Procedural(_) | Self::Own(..) => Ok(()),
+        }
+    }
+
+    /// Why the day's limit allows no object for a prompt of this kind, if it does not. Asks no server.
+    pub fn shortage(&self, kind: PromptKind) -> Option<Pause> {
+        match self {
+            Self::External(external) => external.shortage(kind),
+            Self::Several(pool) => {
+                let takers = pool.generators().filter(|generator| generator.may_take(kind));
+                takers.map(|generator| generator.shortage(kind)).collect::<Option<Vec<_>>>()?.pop()
+            }
+            Self::Folder(..) | Self::Procedural(_) | Self::Own(..) => None,
+        }
+    }
+
+    /// The id of a task that begins with `prefix`, and that a service has been asked to work on.
+    pub fn open_task(&self, prefix: &str) -> Option<String> {
+        self.jobs().into_iter().find_map(|job| job.open_task(prefix))
+    }
+
+    /// Where its miner keeps what must outlast a restart. None for a folder and the built-in generators.
+    pub fn state_folder(&self) -> Option<&Path> {
+        self.externals().into_iter().find_map(|external| external.state_folder.as_deref())
+    }
+
+    /// Makes an object for a task that stays wanted. `None` if it has nothing to offer.
+    pub async fn make(&self, task: &ProtocolTask) -> anyhow::Result<Option<Made>> {
+        self.make_for(task, &Order::default()).await
+    }
+
+    /// The same for a task that may be withdrawn. It then ends by itself, once no paid request is under way. [`Failure::of`] sorts
+    /// its errors.
+    pub async fn make_for(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Option<Made>> {
+        match self {
+            Self::External(external) => Box::pin(external.make(task, order)).await,
+            Self::Several(pool) => pool.make(task, order).await,
             Self::Folder(files, up) => {
                 let (file, started) = (folder::best_match(files, &task.prompt), Instant::now());
                 let made =

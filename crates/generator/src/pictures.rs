@@ -8,6 +8,7 @@ use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use crate::args::GeneratorArgs;
 use crate::job::Job;
 use crate::key::Environment;
+use crate::order::Order;
 use crate::placeholders::Values;
 use crate::preset::{Key, Preset};
 use crate::service::{Service, host_of, parse_url};
@@ -48,8 +49,12 @@ pub(crate) fn server(url: &str, args: &GeneratorArgs, environment: Environment<'
 }
 
 /// The same task with a picture in place of its text.
-pub(crate) async fn draw(server: &Job, task: &ProtocolTask) -> anyhow::Result<ProtocolTask> {
-    let picture = server.generate(task).await?;
+pub(crate) async fn draw(
+    server: &Job,
+    task: &ProtocolTask,
+    order: &Order<'_>,
+) -> anyhow::Result<ProtocolTask> {
+    let picture = server.generate(task, order).await?;
     if sn17_picture::Picture::new(&picture).and_then(|picture| picture.size()).is_err() {
         let start = server.service.quote(&picture);
         return Err(server

@@ -5,7 +5,8 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use futures_util::future::join_all;
 use sn17_wire::synapse::ProtocolTask;
 
-use super::{Generator, Made, OtherKindOnly, Permanent};
+use super::{Generator, Made, Order, OtherKindOnly, Permanent};
+use crate::external::Limits;
 
 #[derive(Debug)]
 pub struct Pool(Vec<Member>);
@@ -37,8 +38,9 @@ impl Pool {
     }
 
     /// Fails if all of them are away.
-    pub(super) async fn check(&self) -> anyhow::Result<()> {
-        let checks = join_all(self.0.iter().map(|member| Box::pin(member.generator.check()))).await;
+    pub(super) async fn check(&self, limits: Limits) -> anyhow::Result<()> {
+        let checks =
+            join_all(self.0.iter().map(|member| Box::pin(member.generator.check_with(limits)))).await;
         let mut errors = Vec::new();
         for (member, checked) in self.0.iter().zip(checks) {
             let was_away = member.is_away.swap(checked.is_err(), Ordering::Relaxed);
@@ -59,7 +61,7 @@ impl Pool {
 
     /// Asks the one that has least to do, of those that take this kind of prompt; after an empty answer, the next one. One that
     /// fails or answers so is asked last from then on. One that has a paid job for the task keeps it.
-    pub(super) async fn make(&self, task: &ProtocolTask) -> anyhow::Result<Option<Made>> {
+    pub(super) async fn make(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Option<Made>> {
         let mut members: Vec<(usize, &Member)> = (1..).zip(&self.0).collect();
         members.sort_by_cached_key(|(_, member)| {
             let [busy, failures] =
@@ -77,7 +79,7 @@ impl Pool {
                 break;
             }
             let _busy = Busy::new(&member.busy);
-            match Box::pin(member.generator.make(task)).await {
+            match Box::pin(member.generator.make_for(task, order)).await {
                 Err(error) if error.is::<OtherKindOnly>() => {}
                 Err(error) => {
                     member.failures.fetch_add(1, Ordering::Relaxed);

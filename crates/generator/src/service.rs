@@ -10,7 +10,7 @@ use sn17_outbound::address;
 use sn17_program::proxy::{self, Proxy};
 
 use crate::answer::{ANSWER_BYTES_MAX, shown};
-use crate::failure::Permanent;
+use crate::failure::{Permanent, Unavailable};
 use crate::key::{ApiKey, Environment};
 use crate::placeholders::plain;
 use crate::preset::{Preset, Request};
@@ -192,6 +192,9 @@ impl Service {
             _ => String::new(),
         };
         let words = format!("answers with status {}: {}{advice}", reply.status, self.message(reply));
+        if reply.is_transient() && is_busy(reply.status) {
+            return Err(Unavailable(format!("{} {words}", self.name)).into());
+        }
         Err(if reply.is_transient() { anyhow!("{} {words}", self.name) } else { self.failure(&words) })
     }
 
@@ -234,6 +237,11 @@ impl Service {
     pub(crate) fn redact(&self, text: &str) -> String {
         address::shown_in(&self.key.as_ref().map_or_else(|| text.to_owned(), |key| key.redact(text)))
     }
+}
+
+/// Whether a server says that it has no time for the request, or is still loading.
+pub(crate) fn is_busy(status: StatusCode) -> bool {
+    matches!(status, StatusCode::CONFLICT | StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE)
 }
 
 /// `http://` may be left out.

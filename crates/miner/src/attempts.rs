@@ -22,9 +22,6 @@ const RETRY_FIRST: Duration = Duration::from_millis(500);
 /// Maximum pause between two failures: the task does not wait for long.
 const RETRY_MAX: Duration = Duration::from_secs(15);
 
-/// On demand a generator is given up at this pause, after three failures, so that another miner gets the task.
-const RETRY_ON_DEMAND_END: Duration = Duration::from_secs(2);
-
 /// How hard a miner tries.
 #[derive(Clone)]
 pub(super) struct Attempts {
@@ -62,8 +59,7 @@ impl Attempts {
         let mut task = task.clone();
         let mut why = "the network would refuse what was made".to_owned();
         let without_object = loop {
-            let Made { spz, original, took } = match self.one(generator, &task, deadline, rules, report).await
-            {
+            let Made { spz, original, took } = match self.one(generator, &task, deadline, report).await {
                 Ok(Some(made)) => made,
                 Ok(None) => {
                     why = generator.why_nothing(task.kind).to_owned();
@@ -76,7 +72,7 @@ impl Attempts {
                 }
             };
             let spz = precheck::fitted(spz, &rules.submissions).await;
-            if generator.is_built_in() || rules.is_on_demand {
+            if generator.is_built_in() {
                 return Ending::Object(spz, original);
             }
             if flawed.iter().any(|(earlier, _)| earlier.spz == spz) {
@@ -119,7 +115,6 @@ impl Attempts {
         generator: &Generator,
         task: &ProtocolTask,
         deadline: Instant,
-        rules: &Rules,
         report: &impl Fn(Event<'_>),
     ) -> anyhow::Result<Option<Made>> {
         let mut wait = RETRY_FIRST;
@@ -134,9 +129,7 @@ impl Attempts {
                     )
                 }
             };
-            let is_final = error.is::<OtherKindOnly>()
-                || error.is::<Permanent>()
-                || rules.is_on_demand && wait >= RETRY_ON_DEMAND_END;
+            let is_final = error.is::<OtherKindOnly>() || error.is::<Permanent>();
             if !generator.may_differ() || is_final || Instant::now() + wait >= deadline {
                 return Err(error);
             }

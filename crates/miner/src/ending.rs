@@ -12,3 +12,9 @@ pub(super) enum Ending {
     /// The generator has made nothing.
     Failed,
 }
+
+impl Ending {
+    pub(super) const fn take_original(&mut self) -> Option<Vec<u8>> {
+        if let Self::Object(_, original) = self { original.take() } else { None }
+    }
+}

@@ -15,11 +15,13 @@ use sn17_program::proxy::{self, Proxy};
 use sn17_wire::dendrite::proof_to_query;
 use sn17_wire::members::{JoinLink, JoinRequest};
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
+use sn17_wire::report::{ABSENT_AFTER_HEADER, LATE_HEADER, REPORT_HEADER, Report};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::{
     self, AnswerError, Axon, DendriteRequest, Feedback, PromptKind, PullTaskReply, Signing, Submission,
 };
 
+use super::outbox::Announcement;
 use super::rules::Published;
 use sn17_outbound::{self, OutboundError};
 
@@ -33,10 +35,12 @@ const TIME_WITHIN: Duration = Duration::from_secs(15);
 /// Timeout of a pull, for a picture over a slow connection.
 const PULLED_WITHIN: Duration = Duration::from_secs(60);
 /// Timeout of any other request. No validator takes longer to answer.
-const ANSWER_WITHIN: Duration = Duration::from_secs(310);
+pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(310);
 const CONNECT_WITHIN: Duration = Duration::from_secs(10);
 /// Longest pause that a busy validator gets.
 const ASKED_PAUSE_MAX: Duration = Duration::from_secs(60);
+/// The same for a network on demand, whose clients wait as soon as it is resumed.
+const ON_DEMAND_PAUSE_MAX: Duration = Duration::from_secs(4);
 /// Number of characters that an error shows of an answer that is no validator's.
 const SHOWN_MAX: usize = 120;
 /// Status codes with which a proxy says that it has not reached the server, or wants a password.
@@ -85,6 +89,16 @@ pub(crate) struct Pulled {
     pub(crate) reply: PullTaskReply,
     /// Whether nobody waits for the task any more; `None` if the validator does not tell.
     pub(crate) is_withdrawn: Option<bool>,
+    /// Whether it is withdrawn, but an object would still be added to it.
+    pub(crate) takes_late_object: bool,
+}
+
+/// What a submission says besides its result. Validators that know nothing of it ignore it.
+#[derive(Default)]
+pub(crate) struct SubmitNotes {
+    pub(crate) original: Option<Announcement>,
+    /// Why the result is empty.
+    pub(crate) error: Option<String>,
 }
 
 /// The answer to a submission.
@@ -96,6 +110,13 @@ pub struct MinerFeedback {
     pub message: String,
     /// Allows the upload of the generator's own mesh, if the network wants that.
     pub(crate) ticket: Option<String>,
+}
+
+impl MinerFeedback {
+    /// Whether the validator has not taken the submission.
+    pub(crate) fn is_ignored(&self) -> bool {
+        self.message.starts_with("Unchanged")
+    }
 }
 
 /// A miner's connection to one validator. Like a dendrite of bittensor's SDK, it keeps the same uuid and sends
@@ -172,15 +193,29 @@ impl Link {
         &self,
         generator: &Generator,
         is_heartbeat: bool,
+        report: &Report,
     ) -> Result<Pulled, LinkError> {
         let kinds = [(PromptKind::Text, "text,"), (PromptKind::Image, "image,")];
         let kinds = kinds.into_iter().filter(|(kind, _)| generator.wants(*kind)).map(|(_, name)| name);
-        let mut headers = vec![("x-sn17-abilities", kinds.chain(["heartbeat"]).collect())];
+        let paid = generator.is_paid().then_some("paid,");
+        let mut headers = vec![("x-sn17-abilities", kinds.chain(paid).chain(["heartbeat"]).collect())];
+        headers.extend(report.to_header().map(|report| (REPORT_HEADER, report)));
         headers.extend(is_heartbeat.then(|| ("x-sn17-heartbeat", "1".to_owned())));
         self.pull_with(&headers).await
     }
 
-    /// The time between two heartbeats. None unless the last pull has found a network on demand.
+    /// Says that the miner still works on this task.
+    pub(crate) async fn heartbeat(&self, generator: &Generator, task_id: &str) -> Result<Pulled, LinkError> {
+        self.pull_for(generator, true, &Report { keeps: task_id.parse().ok(), ..Report::default() }).await
+    }
+
+    /// The longest pause between two tries of a request, if the network needs a short one. A guest's is mostly on demand.
+    pub(crate) fn pause_max(&self) -> Option<Duration> {
+        let of_guest = self.is_invited.then_some(ON_DEMAND_PAUSE_MAX);
+        self.heartbeat_interval().map(|interval| interval.min(ON_DEMAND_PAUSE_MAX)).or(of_guest)
+    }
+
+    /// The time between two heartbeats. None unless the last pull or the rules have shown a network on demand.
     pub(crate) fn heartbeat_interval(&self) -> Option<Duration> {
         Some(Duration::from_secs(self.absent_secs.load(Ordering::Relaxed)) / 6)
             .filter(|interval| !interval.is_zero())
@@ -220,10 +255,8 @@ impl Link {
         let lookup = |name: &str| headers.get(name).map(HeaderValue::as_bytes);
         let is_withdrawn = lookup("x-sn17-task").map(|state| state == b"withdrawn");
         let reply = synapse::parse_pull_task(status, lookup, &body)?.0;
-        let absent_secs =
-            headers.get("x-sn17-absent-after").and_then(|secs| secs.to_str().ok()?.parse().ok());
-        self.absent_secs.store(absent_secs.unwrap_or(0), Ordering::Relaxed);
-        Ok(Pulled { reply, is_withdrawn })
+        self.absent_secs.store(absent_secs_in(&headers).unwrap_or(0), Ordering::Relaxed);
+        Ok(Pulled { reply, is_withdrawn, takes_late_object: headers.contains_key(LATE_HEADER) })
     }
 
     /// Submits a result. An empty one means that the miner passes on the task.
@@ -233,16 +266,15 @@ impl Link {
         prompt: &str,
         results: &[u8],
     ) -> Result<MinerFeedback, LinkError> {
-        self.submit_with(task_id, prompt, results, None).await
+        self.submit_with(task_id, prompt, results, &SubmitNotes::default()).await
     }
 
-    /// The same, announcing the generator's own mesh. Validators that know nothing of those ignore it.
     pub(crate) async fn submit_with(
         &self,
         task_id: &str,
         prompt: &str,
         results: &[u8],
-        original_bytes: Option<usize>,
+        notes: &SubmitNotes,
     ) -> Result<MinerFeedback, LinkError> {
         let submission = Submission {
             task_id,
@@ -254,7 +286,12 @@ impl Link {
         };
         let build = |signing: &Signing<'_>| {
             let mut request = synapse::submit_results(&self.axon, signing, &submission);
-            request.headers.extend(original_bytes.map(|bytes| (BYTES_HEADER, bytes.to_string())));
+            if let Some(original) = notes.original.as_ref().filter(|_| !results.is_empty()) {
+                request.headers.push((BYTES_HEADER, original.bytes.to_string()));
+                request.headers.push((TICKET_HEADER, original.ticket.clone()));
+            }
+            let report = Report { error: notes.error.clone(), ..Report::default() };
+            request.headers.extend(report.to_header().map(|report| (REPORT_HEADER, report)));
             request
         };
         let (status, headers, body) = self.ask(build, ANSWER_WITHIN).await?;
@@ -286,6 +323,10 @@ impl Link {
         let url = format!("{}/v1/rules", self.base);
         let response = self.client.get(url).timeout(TIME_WITHIN).send().await;
         let mut response = response.map_err(|error| self.failure(error))?;
+        // Release 0.5 says it only with a pull.
+        if let Some(secs) = absent_secs_in(response.headers()) {
+            self.absent_secs.store(secs, Ordering::Relaxed);
+        }
         let version = response.headers().get("x-sn17-models-version");
         let edition = version.and_then(|version| Edition::named(version.to_str().ok()?));
         let (status, _, body) = self.received(&mut response).await?;
@@ -318,7 +359,7 @@ impl Link {
         build: impl Fn(&Signing<'_>) -> DendriteRequest,
         within: Duration,
     ) -> Result<Answer, LinkError> {
-        self.asked_pause.wait().await;
+        self.asked_pause.wait_at_most(self.pause_max().unwrap_or(ASKED_PAUSE_MAX)).await;
         let is_in_url = self.is_signed_in_url();
         let answer = self.send(self.signed(&build), is_in_url, within).await?;
         if is_in_url || answer.0 != 401 {
@@ -378,6 +419,10 @@ impl Link {
     fn foreign(&self, status: u16, body: &[u8]) -> LinkError {
         LinkError::Foreign { status, words: words_of(body), proxy: self.proxy.clone() }
     }
+}
+
+fn absent_secs_in(headers: &HeaderMap) -> Option<u64> {
+    headers.get(ABSENT_AFTER_HEADER)?.to_str().ok()?.parse().ok()
 }
 
 /// The first words of an answer that is no validator's, without the tags of a web page.

@@ -1,85 +1,124 @@
-//! Sends a generator's own mesh after its splat.
+//! Sends generators' own meshes after their splats.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use anyhow::{Context as _, anyhow};
+use anyhow::Context as _;
 use reqwest::header::{CONTENT_LENGTH, IF_NONE_MATCH};
-use reqwest::{Client, RequestBuilder, Url};
-use sn17_generator::Permanent;
+use reqwest::{Client, RequestBuilder, StatusCode, Url};
+use sn17_core::on_demand::paid_job::JobState;
 use sn17_wire::originals::{Next, TICKET_HEADER};
-use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 use crate::events::Event;
 use crate::link::{Link, words_of};
+use crate::outbox::{Original, Outbox};
 
-/// Meshes that wait in memory while another is sent.
-pub(crate) const WAITING_MAX: usize = 8;
-/// The time for one, so that the others' tickets do not expire.
-const WITHIN: Duration = Duration::from_secs(180);
-const FAILURES_MAX: u32 = 4;
 const PAUSE_FIRST: Duration = Duration::from_millis(300);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
+/// After so many refusals a mesh is given up. One alone may be a race, or come from a proxy.
+const REFUSALS_MAX: u32 = 4;
+/// A submission that was under way when its miner was killed has arrived by then, or never will.
+const SUBMITTED_WITHIN: Duration = Duration::from_secs(120);
 const ANSWER_BYTES_MAX: usize = 64 << 10;
 
-pub(crate) struct Original {
-    pub(crate) task: String,
-    pub(crate) ticket: String,
-    pub(crate) glb: Vec<u8>,
+/// An answer with a status of 400 to 499 that asking again at once would not change.
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+struct Refusal {
+    status: StatusCode,
+    message: String,
 }
 
-/// Runs beside the miner's loop, so that no generator waits for a verdict or an upload.
-pub(crate) async fn hand_in_all(
-    link: &Link,
-    mut waiting: mpsc::Receiver<Original>,
-    report: &impl Fn(Event<'_>),
-) {
-    while let Some(Original { task, ticket, glb }) = waiting.recv().await {
-        hand_in(link, &task, &ticket, &glb, report).await;
+/// When a mesh is next asked about.
+struct Schedule {
+    began: Instant,
+    due: Instant,
+    pause: Duration,
+    refusals: u32,
+}
+
+impl Schedule {
+    fn new() -> Self {
+        let now = Instant::now();
+        Self { began: now, due: now, pause: PAUSE_FIRST, refusals: 0 }
     }
 }
 
-/// A failure is only reported: the client gets the network's mesh then.
-async fn hand_in(link: &Link, task: &str, ticket: &str, glb: &[u8], report: &impl Fn(Event<'_>)) {
-    let url = format!("{}/originals/{task}", link.base);
-    let steps = async {
-        let (mut pause, mut failures) = (PAUSE_FIRST, 0);
-        loop {
-            match step(link, &url, ticket, glb).await {
-                Ok(true) => return Ok(()),
-                Ok(false) => {}
-                Err(error) if error.is::<Permanent>() || failures == FAILURES_MAX => return Err(error),
-                Err(_) => failures += 1,
+/// Runs beside the miner's loop, so that no generator waits for a verdict or an upload. No mesh waits for another's check. It returns
+/// once the outbox is empty.
+pub(crate) async fn hand_in_all(link: &Link, outbox: &Outbox, report: &impl Fn(Event<'_>)) {
+    let mut schedules: BTreeMap<String, Schedule> = BTreeMap::new();
+    loop {
+        let waiting = outbox.waiting();
+        schedules.retain(|name, _| waiting.iter().any(|original| original.name == *name));
+        let due_of =
+            |original: &Original| schedules.entry(original.name.clone()).or_insert_with(Schedule::new).due;
+        let Some(next) = waiting.iter().map(due_of).zip(&waiting).min_by_key(|(due, _)| *due) else { return };
+        let (due, original) = next;
+        tokio::select! {
+            () = tokio::time::sleep_until(due) => {}
+            () = outbox.arrived.notified() => continue,
+        }
+        let Some(schedule) = schedules.get_mut(&original.name) else { continue };
+        match step(link, outbox, original).await {
+            Ok(true) => {
+                tracing::info!(task.id = original.task, "the client gets the generator's own mesh");
+                outbox.remove(original);
             }
-            tokio::time::sleep(pause).await;
-            pause = (pause * 5 / 4).min(PAUSE_MAX);
+            Ok(false) => {}
+            Err(error) => after_failure(outbox, original, schedule, &error, report),
         }
-    };
-    let late = |_| Err(anyhow!("it has not been sent and checked within {} s", WITHIN.as_secs()));
-    match tokio::time::timeout(WITHIN, steps).await.unwrap_or_else(late) {
-        Ok(()) => {
-            tracing::info!(task.id = task, bytes = glb.len(), "the client gets the generator's own mesh");
-        }
-        Err(error) => report(Event::Failed(format!("the generator's own mesh: {error:#}"))),
+        schedule.due = Instant::now() + schedule.pause;
+        schedule.pause = (schedule.pause * 5 / 4).min(PAUSE_MAX);
+    }
+}
+
+/// A network that does not answer is asked for as long as it takes.
+fn after_failure(
+    outbox: &Outbox,
+    original: &Original,
+    schedule: &mut Schedule,
+    error: &anyhow::Error,
+    report: &impl Fn(Event<'_>),
+) {
+    let Some(Refusal { status, .. }) = error.downcast_ref() else { return };
+    let was_never_submitted = original.state == JobState::Fetched && *status == StatusCode::FORBIDDEN;
+    if *status == StatusCode::GONE || was_never_submitted && schedule.began.elapsed() >= SUBMITTED_WITHIN {
+        return outbox.remove(original);
+    }
+    schedule.refusals += u32::from(!was_never_submitted);
+    if *status == StatusCode::UNPROCESSABLE_ENTITY || schedule.refusals >= REFUSALS_MAX {
+        let kept = outbox.set_aside(original).map(|file| format!("; it is kept as {}", file.display()));
+        report(Event::Failed(format!("the generator's own mesh: {error:#}{}", kept.unwrap_or_default())));
     }
 }
 
 /// Does what the network says is next. Returns whether nothing is.
-async fn step(link: &Link, url: &str, ticket: &str, glb: &[u8]) -> anyhow::Result<bool> {
-    let next = send(link.client.post(url).header(TICKET_HEADER, ticket).header(CONTENT_LENGTH, 0)).await?;
+async fn step(link: &Link, outbox: &Outbox, original: &Original) -> anyhow::Result<bool> {
+    let url = format!("{}/originals/{}", link.base, original.task);
+    let ticket = &original.ticket;
+    let next = send(link.client.post(&url).header(TICKET_HEADER, ticket).header(CONTENT_LENGTH, 0)).await?;
+    // An upload that can never be made is given up like one that is refused.
+    let impossible =
+        |error: anyhow::Error| Refusal { status: StatusCode::BAD_REQUEST, message: format!("{error:#}") };
     let upload = match serde_json::from_slice(&next)? {
         Next::Upload { url: None } => link.client.put(url).header(TICKET_HEADER, ticket),
-        Next::Upload { url: Some(presigned) } => {
-            let presigned = Url::parse(&presigned)?;
-            if presigned.host_str() == Some(&link.axon.ip) {
-                link.client.put(presigned)
-            } else {
-                sn17_outbound::client_of_public(&presigned, Client::builder())?.put(presigned)
-            }
-        }
+        Next::Upload { url: Some(presigned) } => upload_to(link, &presigned).map_err(impossible)?,
         Next::Done => return Ok(true),
         Next::Wait | _ => return Ok(false),
     };
-    send(upload.header(IF_NONE_MATCH, "*").body(glb.to_vec())).await.map(|_| false)
+    let glb = outbox.read(original).map_err(impossible)?;
+    send(upload.header(IF_NONE_MATCH, "*").body(glb)).await.map(|_| false)
+}
+
+fn upload_to(link: &Link, presigned: &str) -> anyhow::Result<RequestBuilder> {
+    let presigned = Url::parse(presigned)?;
+    if presigned.host_str() == Some(&link.axon.ip) {
+        return Ok(link.client.put(presigned));
+    }
+    let builder = Client::builder().timeout(crate::link::ANSWER_WITHIN);
+    Ok(sn17_outbound::client_of_public(&presigned, builder)?.put(presigned))
 }
 
 async fn send(request: RequestBuilder) -> anyhow::Result<Vec<u8>> {
@@ -95,7 +134,8 @@ async fn send(request: RequestBuilder) -> anyhow::Result<Vec<u8>> {
     let message = answer["message"]
         .as_str()
         .map_or_else(|| format!("status {status} with {}", words_of(&body)), str::to_owned);
-    Err(if status.is_client_error() && status != 429 { Permanent(message).into() } else { anyhow!(message) })
+    let is_refused = status.is_client_error() && !matches!(status.as_u16(), 408 | 429);
+    Err(if is_refused { Refusal { status, message }.into() } else { anyhow::anyhow!(message) })
 }
 
 #[cfg(test)]

@@ -21,8 +21,6 @@ pub(crate) struct Rules {
     pub(crate) submissions: SubmissionRules,
     pub(crate) metrics: MetricRules,
     pub(super) edition: Option<Edition>,
-    /// There a refusal costs nothing, and a client waits.
-    pub(super) is_on_demand: bool,
     version: Option<String>,
     /// As the last task has told it.
     threshold: Option<f64>,

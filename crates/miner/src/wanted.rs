@@ -1,4 +1,4 @@
-//! Notices when a task is gone, for a paid job or on demand. Else the generator goes on, since a result still earns.
+//! Notices when a task is gone, for a paid job in a competition. Else the generator goes on, since a result still earns.
 
 use std::time::Duration;
 
@@ -33,7 +33,7 @@ pub(super) async fn until_gone(
     while is_withdrawn != Some(true) {
         let usual = ASKED_EVERY.max(Duration::from_secs(task.prompt.len() as u64 / BYTES_PER_SEC_MAX));
         tokio::time::sleep(link.heartbeat_interval().unwrap_or(usual)).await;
-        match link.pull_for(generator, true).await {
+        match link.heartbeat(generator, &task.id).await {
             Ok(Pulled { reply, .. }) if reply.task.as_ref().is_none_or(|held| held.id != task.id) => {
                 return Gone::Unassigned;
             }
@@ -46,11 +46,15 @@ pub(super) async fn until_gone(
 }
 
 /// Keeps a miner present during a long upload.
-pub(super) async fn send_heartbeats(link: &Link, generator: &Generator) -> std::convert::Infallible {
+pub(super) async fn send_heartbeats(
+    link: &Link,
+    generator: &Generator,
+    task_id: &str,
+) -> std::convert::Infallible {
     while let Some(interval) = link.heartbeat_interval() {
         tokio::time::sleep(interval).await;
         // The upload reports what is wrong.
-        let _ = link.pull_for(generator, true).await;
+        let _ = link.heartbeat(generator, task_id).await;
     }
     std::future::pending().await
 }

@@ -1,46 +1,43 @@
 //! The miner's loop with one validator: pull, generate, submit, wait.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
 use sn17_core::alerts::{Alert, IN_A_ROW, Watch};
-use sn17_core::policy::SubmissionRules;
+use sn17_generator::Generator;
+use sn17_wire::report::Report;
 use sn17_wire::ss58;
-use sn17_wire::synapse::{AnswerError, ProtocolTask, PullTaskReply};
-use tokio::sync::{Semaphore, SemaphorePermit, mpsc, watch};
+use sn17_wire::synapse::{ProtocolTask, PullTaskReply};
+use tokio::sync::{Semaphore, watch};
 use tokio::time::Instant;
 
 use super::attempts::Attempts;
-use super::link::{Link, LinkError, MinerFeedback, Pulled, now_secs};
+use super::link::{Link, LinkError, SubmitNotes, now_secs};
+use super::on_demand::{Memory, Shift};
+use super::outbox::{Original, Outbox};
+use super::requests::{RETRY_MAX, pull_in_turn, submit, tell};
 use super::rules::Rules;
 use super::troubles::{Outage, Trouble, Unregistered};
-use super::wanted::{Gone, send_heartbeats, until_gone};
-use super::{doctor, original, precheck, troubles};
+use super::wanted::{Gone, until_gone};
+use super::{doctor, original, troubles};
 use crate::ending::Ending;
 use crate::events::{Event, Observer};
-use sn17_generator::Generator;
 
 /// Pause after a final refusal, or after an answer without a cooldown. The subnet's own miner waits as long.
 const BACK_OFF: Duration = Duration::from_secs(300);
 /// Minimum pause after a pull that brought no task. If our clock is ahead of the validator's, a cooldown seems to end
 /// too early. Without this pause, pulls would then follow each other at once, each of them a violation.
 const EMPTY_PULL_PAUSE: Duration = Duration::from_secs(5);
-/// The same on demand, counted from the start of the pull.
-const IDLE_PULL_GAP: Duration = Duration::from_millis(500);
-/// Pause after the first failed attempt at a request. It doubles with each further one.
-const RETRY_FIRST: Duration = Duration::from_millis(500);
-/// Maximum pause between two attempts.
-const RETRY_MAX: Duration = Duration::from_secs(60);
+/// The pause after a final refusal on demand, where clients wait.
+const BACK_OFF_ON_DEMAND: Duration = Duration::from_secs(15);
+/// How long a miner that has ended still sends generators' own meshes. Those on disk are sent at its next start.
+const LAST_ORIGINALS_WITHIN: Duration = Duration::from_secs(180);
 /// When a validator that publishes no rules is asked for them again.
 const RULES_AGAIN_AFTER: Duration = Duration::from_secs(3600);
 /// How long a result is still offered to a validator that the miner has left. Scoring it takes no longer.
 const LAST_ANSWER_WITHIN: Duration = Duration::from_secs(300);
 /// Pause after the first failed check of what a miner depends on. It doubles with each further one.
 const CHECK_FIRST: Duration = Duration::from_secs(4);
-/// A proxy may close the connection on a large request before its 413 is read. So many such uploads in a row, to a validator
-/// that answers small requests, count as one.
-const CUT_OFF_MAX: u32 = 4;
 
 /// Options of a miner's loop.
 #[derive(Clone)]
@@ -71,7 +68,7 @@ impl Place {
 
 /// Mines for one validator: until it has answered `submissions_max` submissions, or forever.
 ///
-/// Nothing is kept between runs: after a restart the validator hands out the same task again.
+/// After a restart the validator hands out the same task again.
 pub async fn mine(link: Link, generator: Arc<Generator>, options: Options) {
     let (_stays, left) = watch::channel(());
     let turns = Arc::new(Semaphore::new(1));
@@ -93,106 +90,191 @@ pub(super) async fn mine_when_checked(place: &Place, link: &Link, generator: &Ge
 /// current task.
 pub(super) async fn mine_at(place: &Place, link: &Link, generator: &Generator, options: &Options) {
     let report = |event: Event<'_>| (options.report)(link, event);
-    let (originals, waiting) = mpsc::channel(original::WAITING_MAX);
-    tokio::join!(
-        Box::pin(take_tasks(place, link, generator, options, originals)),
-        original::hand_in_all(link, waiting, &report)
-    );
+    let prefix = task_prefix(link);
+    let folder_name = hex::encode(&sn17_app::sha256(prefix.as_bytes())[..8]);
+    let outbox =
+        Outbox::open(generator.state_folder().map(|folder| folder.join("originals").join(folder_name)));
+    let shift = Shift {
+        link,
+        generator,
+        outbox: &outbox,
+        turns: &place.turns,
+        within: place.attempts.within,
+        prefix: &prefix,
+        report: &report,
+    };
+    let uploads = async {
+        loop {
+            original::hand_in_all(link, &outbox, &report).await;
+            outbox.arrived.notified().await;
+        }
+    };
+    tokio::select! {
+        () = Box::pin(take_tasks(place, &shift, options.submissions_max)) => {}
+        never = uploads => never,
+    }
+    if tokio::time::timeout(LAST_ORIGINALS_WITHIN, original::hand_in_all(link, &outbox, &report))
+        .await
+        .is_err()
+    {
+        let left = outbox.waiting().len();
+        report(Event::Failed(format!("{left} of the generator's own meshes are not confirmed yet")));
+    }
 }
 
-async fn take_tasks(
-    place: &Place,
-    link: &Link,
-    generator: &Generator,
-    options: &Options,
-    originals: mpsc::Sender<original::Original>,
-) {
-    let report = |event: Event<'_>| (options.report)(link, event);
-    let (mut rules, mut watch) = (Rules::default(), Watch::default());
-    let mut rules_due = Instant::now();
-    let mut answered = 0;
-    let prefix = task_prefix(link);
-    let (mut refused_pulls, mut is_idle) = (Outage::default(), false);
-    while options.submissions_max.is_none_or(|max| answered < max) {
-        let (was_idle, began) = (std::mem::take(&mut is_idle), Instant::now());
-        let pull = async {
-            // An idle miner on demand only pulls: it calls no generator, and each request costs its network money.
-            if !was_idle {
-                follow_rules(link, &mut rules, &mut rules_due, &report).await;
-                until_generator_runs(link, generator, &report).await;
-            }
-            pull_in_turn(place, link, generator, &report).await
-        };
-        let pulled = tokio::select! {
-            pulled = pull => pulled,
-            () = place.left() => return,
-        };
-        match &pulled {
-            Ok(_) => refused_pulls = Outage::default(),
-            Err(error) => tell(refused_pulls.note(error.to_string()), &report),
-        }
-        let pulled = pulled.map(|(turn, pulled)| (turn, pulled.reply, pulled.is_withdrawn));
-        rules.is_on_demand = link.is_on_demand();
-        let (pause, is_turned_away) = match pulled {
-            Ok((_, PullTaskReply { task: None, cooldown_until, .. }, _)) if rules.is_on_demand => {
-                generator.release(&prefix, None).await;
-                is_idle = true;
-                let pause =
-                    pause(cooldown_until, now_secs()).max(IDLE_PULL_GAP.saturating_sub(began.elapsed()));
-                (pause, pause > BACK_OFF)
-            }
-            Ok((_, PullTaskReply { task: None, cooldown_until, cooldown_violations, .. }, _)) => {
-                generator.release(&prefix, None).await;
-                let pause = pause(cooldown_until, now_secs()).max(EMPTY_PULL_PAUSE);
-                if cooldown_violations > 0 && pause > EMPTY_PULL_PAUSE {
-                    tell(watch.note_cooldown(pause.as_secs()), &report);
-                }
-                // Validators send a stranger away with a long cooldown, and count no violation.
-                (pause, cooldown_violations == 0 && pause > EMPTY_PULL_PAUSE)
-            }
-            Ok((turn, PullTaskReply { task: Some(task), validation_threshold, .. }, is_withdrawn)) => {
-                report(Event::Pulled(&task));
-                tell(rules.note_threshold(validation_threshold), &report);
-                let made = make(place, link, generator, &task, is_withdrawn, &rules, &report).await;
-                let Some(mut ending) = made else { continue };
-                drop(turn);
-                let answer = tokio::select! {
-                    answer = submit(link, &task, &mut ending, &rules.submissions, &report) => answer,
-                    never = send_heartbeats(link, generator) => match never {},
-                    // It may never answer again.
-                    () = async { place.left().await; tokio::time::sleep(LAST_ANSWER_WITHIN).await } => {
-                        return generator.release(&prefix, None).await;
-                    }
-                };
-                match answer {
-                    Ok(answer) => {
-                        // Only now, since until here a restart or a refusal would bring the same task again.
-                        generator.release(&prefix, None).await;
-                        answered += 1;
+/// What the loop remembers from one pull to the next.
+struct Course {
+    rules: Rules,
+    rules_due: Instant,
+    watch: Watch,
+    refused_pulls: Outage,
+    on_demand: Memory,
+}
 
-                        let pause = pause(answer.cooldown_until, now_secs());
-                        tell(troubles::note(&mut watch, &ending, &answer), &report);
-                        tell(watch.note_cooldown(pause.as_secs()), &report);
-                        if let (Ending::Object(_, Some(glb)), Some(ticket)) = (ending, answer.ticket)
-                            && originals.try_send(original::Original { task: task.id, ticket, glb }).is_err()
-                        {
-                            report(Event::Failed(
-                                "the generator's own mesh is not sent, since too many wait for their upload"
-                                    .to_owned(),
-                            ));
-                        }
-                        (pause, false)
-                    }
-                    Err(error) => (back_off(&error, &report), true),
-                }
-            }
-            Err(error) => (back_off(&error, &report), true),
-        };
-        if options.submissions_max.is_none_or(|max| answered < max) {
+/// What follows a pull, and the work on its task.
+#[derive(Default)]
+struct Next {
+    pause: Duration,
+    is_turned_away: bool,
+    has_submitted: bool,
+}
+
+async fn take_tasks(place: &Place, shift: &Shift<'_>, submissions_max: Option<usize>) {
+    let (link, report) = (shift.link, &shift.report);
+    let mut course = Course {
+        rules: Rules::default(),
+        rules_due: Instant::now(),
+        watch: Watch::default(),
+        refused_pulls: Outage::default(),
+        on_demand: Memory::default(),
+    };
+    let mut answered = 0;
+    let goes_on = |answered| submissions_max.is_none_or(|max| answered < max);
+    while goes_on(answered) {
+        // A miner that waits on demand only pulls, since each request costs its network money.
+        if !(link.is_on_demand() && course.on_demand.is_waiting()) {
             tokio::select! {
-                () = rest(link, pause, is_turned_away, &report) => {}
+                () = follow_rules(link, &mut course.rules, &mut course.rules_due, report) => {}
                 () = place.left() => return,
             }
+        }
+        let next = if link.is_on_demand() {
+            Box::pin(round_on_demand(place, shift, &mut course)).await
+        } else {
+            Box::pin(round_of_competition(place, shift, &mut course)).await
+        };
+        let Some(next) = next else { return };
+        answered += usize::from(next.has_submitted);
+        if goes_on(answered) {
+            tokio::select! {
+                () = rest(link, next.pause, next.is_turned_away, report) => {}
+                () = place.left() => return,
+            }
+        }
+    }
+}
+
+/// None if the miner has left the validator.
+async fn round_on_demand(place: &Place, shift: &Shift<'_>, course: &mut Course) -> Option<Next> {
+    let began = Instant::now();
+    let pull = async {
+        let said = shift.prepare(&mut course.on_demand).await;
+        (shift.pull(&said).await, said)
+    };
+    let (pulled, said) = tokio::select! {
+        pulled = pull => pulled,
+        () = place.left() => return None,
+    };
+    course.note_pull(pulled.as_ref().err(), &shift.report);
+    let round = match pulled {
+        // Its policy has changed. A task stays with the miner, and comes with the next pull.
+        Ok(_) if !shift.link.is_on_demand() => return Some(Next::default()),
+        Ok((turn, pulled)) => tokio::select! {
+            round = shift.act_on(pulled, turn, &said, began, &mut course.on_demand, &course.rules) => round,
+            () = async { place.left().await; tokio::time::sleep(shift.within + LAST_ANSWER_WITHIN).await } => return None,
+        },
+        Err(error) => Err(error),
+    };
+    Some(match round {
+        Ok(round) => Next {
+            pause: round.rest,
+            is_turned_away: round.rest > BACK_OFF,
+            has_submitted: round.has_submitted,
+        },
+        Err(error) => Next { pause: BACK_OFF_ON_DEMAND, ..back_off(&error, &shift.report) },
+    })
+}
+
+/// None if the miner has left the validator.
+async fn round_of_competition(place: &Place, shift: &Shift<'_>, course: &mut Course) -> Option<Next> {
+    let Shift { link, generator, prefix, report, .. } = shift;
+    let pull = async {
+        until_generator_runs(link, generator, report).await;
+        // The network may turn out to be on demand.
+        let said = Report { keeps: shift.paid_task(), ..Report::default() };
+        pull_in_turn(&place.turns, link, generator, false, &said, report).await
+    };
+    let pulled = tokio::select! {
+        pulled = pull => pulled,
+        () = place.left() => return None,
+    };
+    course.note_pull(pulled.as_ref().err(), report);
+    let (turn, pulled) = match pulled {
+        Ok(_) if link.is_on_demand() => return Some(Next::default()),
+        Ok(pulled) => pulled,
+        Err(error) => return Some(back_off(&error, report)),
+    };
+    let PullTaskReply { task, cooldown_until, cooldown_violations, validation_threshold, .. } = pulled.reply;
+    let Some(task) = task else {
+        generator.release(prefix, None).await;
+        let pause = pause(cooldown_until, now_secs()).max(EMPTY_PULL_PAUSE);
+        if cooldown_violations > 0 && pause > EMPTY_PULL_PAUSE {
+            tell(course.watch.note_cooldown(pause.as_secs()), report);
+        }
+        // Validators send a stranger away with a long cooldown, and count no violation.
+        let is_turned_away = cooldown_violations == 0 && pause > EMPTY_PULL_PAUSE;
+        return Some(Next { pause, is_turned_away, has_submitted: false });
+    };
+    report(Event::Pulled(&task));
+    tell(course.rules.note_threshold(validation_threshold), report);
+    let made = make(place, link, generator, &task, pulled.is_withdrawn, &course.rules, report).await;
+    let Some(mut ending) = made else { return Some(Next::default()) };
+    drop(turn);
+
+    let original = ending.take_original().map(|glb| Original::in_memory(&task.id, glb));
+    let notes = SubmitNotes { original: original.as_ref().map(Original::announcement), error: None };
+    let answer = tokio::select! {
+        answer = submit(link, &task, &mut ending, &notes, &course.rules.submissions, report) => answer,
+        // It may never answer again.
+        () = async { place.left().await; tokio::time::sleep(LAST_ANSWER_WITHIN).await } => {
+            generator.release(prefix, None).await;
+            return None;
+        }
+    };
+    let answer = match answer {
+        Ok(answer) => answer,
+        Err(error) => return Some(back_off(&error, report)),
+    };
+    // Only now, since until here a restart or a refusal would bring the same task again.
+    generator.release(prefix, None).await;
+    let pause = pause(answer.cooldown_until, now_secs());
+    tell(troubles::note(&mut course.watch, &ending, &answer), report);
+    tell(course.watch.note_cooldown(pause.as_secs()), report);
+    match original {
+        Some(_) if answer.ticket.is_some() && shift.outbox.backlog().is_some() => report(Event::Failed(
+            "the generator's own mesh is not sent, since too many wait for their upload".to_owned(),
+        )),
+        Some(original) => shift.outbox.submitted(original, answer.ticket),
+        None => {}
+    }
+    Some(Next { pause, is_turned_away: false, has_submitted: true })
+}
+
+impl Course {
+    fn note_pull(&mut self, refusal: Option<&LinkError>, report: &impl Fn(Event<'_>)) {
+        match refusal {
+            None => self.refused_pulls = Outage::default(),
+            Some(error) => tell(self.refused_pulls.note(error.to_string()), report),
         }
     }
 }
@@ -212,7 +294,7 @@ async fn make(
     generator.release(&prefix, Some(&own.id)).await;
     let gone = tokio::select! {
         biased;
-        gone = until_gone(link, generator, task, is_withdrawn), if generator.is_paid() || rules.is_on_demand => gone,
+        gone = until_gone(link, generator, task, is_withdrawn), if generator.is_paid() => gone,
         ending = place.attempts.make(generator, &own, rules, report) => return Some(ending),
     };
     report(Event::Failed("the task is gone, so nothing more is paid for it".to_owned()));
@@ -254,9 +336,9 @@ async fn rest(link: &Link, pause: Duration, is_turned_away: bool, report: &impl 
 }
 
 /// Reports a final refusal, and returns the pause after it.
-fn back_off(error: &LinkError, report: &impl Fn(Event<'_>)) -> Duration {
+fn back_off(error: &LinkError, report: &impl Fn(Event<'_>)) -> Next {
     report(Event::Refused(error.to_string()));
-    BACK_OFF
+    Next { pause: BACK_OFF, is_turned_away: true, has_submitted: false }
 }
 
 async fn until_generator_runs(link: &Link, generator: &Generator, report: &impl Fn(Event<'_>)) {
@@ -266,89 +348,13 @@ async fn until_generator_runs(link: &Link, generator: &Generator, report: &impl 
         (before >= IN_A_ROW - 1).then(|| Alert::GeneratorAway { reason: format!("{error:#}") }.into())
     };
     let prefix = task_prefix(link);
-    until_ready(report, || generator.check_for(&prefix), alert).await;
-}
-
-/// Pulls when it is this validator's turn. The turn lasts until the permit is dropped.
-async fn pull_in_turn<'a>(
-    place: &'a Place,
-    link: &Link,
-    generator: &Generator,
-    report: &impl Fn(Event<'_>),
-) -> Result<(Option<SemaphorePermit<'a>>, Pulled), LinkError> {
-    let is_in_doubt = AtomicBool::new(false);
-    let pull = || async {
-        // While a validator does not answer, it must not keep the others waiting. So after a failure it gets another turn
-        // only when it answers a request that needs none.
-        if is_in_doubt.swap(true, Ordering::Relaxed) {
-            link.clock_skew_secs().await?;
-        }
-        let turn = place.turns.acquire().await.ok();
-        Ok((turn, link.pull_for(generator, false).await?))
-    };
-    retry(link.heartbeat_interval(), report, pull).await
-}
-
-/// An object that proves too large is thinned until it arrives, or else the task is skipped: it would stay assigned otherwise.
-async fn submit(
-    link: &Link,
-    task: &ProtocolTask,
-    ending: &mut Ending,
-    rules: &SubmissionRules,
-    report: &impl Fn(Event<'_>),
-) -> Result<MinerFeedback, LinkError> {
-    loop {
-        let (results, original) = if let Ending::Object(spz, original) = &*ending {
-            (&spz[..], original.as_ref())
-        } else {
-            (&[][..], None)
-        };
-        let error = match send(link, task, results, original.map(Vec::len), report).await {
-            Err(error) if !results.is_empty() && (error.is_too_large() || error.is_cut_off()) => error,
-            answer => return answer.inspect(|verdict| report(Event::Answered(task, verdict))),
-        };
-        let reason = format!(
-            "a result of {} bytes is too large for the validator or its proxy: {error}",
-            results.len()
-        );
-        let smaller = SubmissionRules { splat_bytes_max: results.len() as u64 * 3 / 4, ..*rules };
-        let thinned = precheck::fitted(results.to_vec(), &smaller).await;
-        let is_smaller = thinned.len() < results.len();
-        report(Event::Failed(format!(
-            "{reason}; {}",
-            if is_smaller { "sending a smaller one" } else { "skipping the task" }
-        )));
-        *ending =
-            if is_smaller { Ending::Object(thinned, original.cloned()) } else { Ending::Refused(reason) };
-    }
-}
-
-/// Sending the same result again is safe: the validator counts it once.
-async fn send(
-    link: &Link,
-    task: &ProtocolTask,
-    results: &[u8],
-    original_bytes: Option<usize>,
-    report: &impl Fn(Event<'_>),
-) -> Result<MinerFeedback, LinkError> {
-    let cut_off = AtomicU32::new(0);
-    let once = || async {
-        let answer = link.submit_with(&task.id, &task.prompt, results, original_bytes).await;
-        let is_cut_off = !results.is_empty() && answer.as_ref().is_err_and(LinkError::is_cut_off);
-        if !(is_cut_off && link.clock_skew_secs().await.is_ok()) {
-            cut_off.store(0, Ordering::Relaxed);
-        } else if cut_off.fetch_add(1, Ordering::Relaxed) + 1 >= CUT_OFF_MAX {
-            // The inner error ends the retries.
-            return Ok(answer);
-        }
-        answer.map(Ok)
-    };
-    retry(link.heartbeat_interval(), report, once).await?
+    until_ready(RETRY_MAX, report, || generator.check_for(&prefix), alert).await;
 }
 
 /// Repeats a check with growing pauses until it succeeds, and reports each failure. `alert` gets a failure and the number of
 /// those before it.
 async fn until_ready<F: Future<Output = anyhow::Result<()>>>(
+    pause_max: Duration,
     report: &impl Fn(Event<'_>),
     check: impl Fn() -> F,
     mut alert: impl FnMut(&anyhow::Error, u32) -> Option<Trouble>,
@@ -361,7 +367,7 @@ async fn until_ready<F: Future<Output = anyhow::Result<()>>>(
         )));
         tell(alert(&error, before), report);
         tokio::time::sleep(wait).await;
-        (wait, before) = ((wait * 2).min(RETRY_MAX), before.saturating_add(1));
+        (wait, before) = ((wait * 2).min(pause_max), before.saturating_add(1));
     }
 }
 
@@ -375,45 +381,7 @@ async fn until_checked(link: &Link, report: &impl Fn(Event<'_>)) {
         }
         outage.note(format!("{error:#}"))
     };
-    until_ready(report, || doctor::check(link), alert).await;
-}
-
-fn tell(alert: Option<impl Into<Trouble>>, report: &impl Fn(Event<'_>)) {
-    if let Some(alert) = alert {
-        report(Event::Alert(alert.into()));
-    }
-}
-
-/// Repeats a request with growing pauses, until it succeeds or fails in a way that a retry cannot change.
-async fn retry<T, F: Future<Output = Result<T, LinkError>>>(
-    pause_max: Option<Duration>,
-    report: &impl Fn(Event<'_>),
-    call: impl Fn() -> F,
-) -> Result<T, LinkError> {
-    let (mut wait, mut outage) = (RETRY_FIRST, Outage::default());
-    loop {
-        match call().await {
-            Err(error) if may_pass(&error) => {
-                report(Event::Failed(format!("trying again: {error}")));
-                tell(outage.note(error.to_string()), report);
-            }
-            answer => return answer,
-        }
-        tokio::time::sleep(wait).await;
-        wait = (wait * 2).min(pause_max.unwrap_or(RETRY_MAX));
-    }
-}
-
-/// Whether the same request may succeed later: the validator did not answer, is busy, or has an internal error. Any
-/// other refusal (no such task, not registered, a bad signature, too large) would be the same again.
-fn may_pass(error: &LinkError) -> bool {
-    match error {
-        LinkError::Unreachable(..) => true,
-        LinkError::Answer(AnswerError::Refused { status, .. }) | LinkError::Foreign { status, .. } => {
-            *status == 429 || *status >= 500
-        }
-        LinkError::Answer(AnswerError::Malformed(_)) | LinkError::Redirected(_) | LinkError::Endless => false,
-    }
+    until_ready(link.pause_max().unwrap_or(RETRY_MAX), report, || doctor::check(link), alert).await;
 }
 
 /// Time from `now` to the next pull at `cooldown_until`, both in Unix seconds. If `cooldown_until` is 0, the validator

@@ -31,7 +31,16 @@ impl AskedPause {
     }
 
     pub async fn wait(&self) {
-        let until = *self.until.lock();
+        self.wait_at_most(self.longest).await;
+    }
+
+    /// Ends the pause early if more than `longest` is left of it.
+    pub async fn wait_at_most(&self, longest: Duration) {
+        let until = {
+            let mut until = self.until.lock();
+            *until = (*until).min(Instant::now() + longest);
+            *until
+        };
         if until > Instant::now() {
             tokio::time::sleep_until(until).await;
         }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use sn17_app::ports::{Ledger, Queue};
 use sn17_app::{App, KeySecret, Ports, PromptBook};
+use sn17_core::on_demand::uptime::FILE_AGE_SECS_MAX;
 use sn17_core::policy::{Policy, TaskRules};
 use sn17_program::host::{self, SystemClock};
 use sn17_store::{Embedded, FolderBlobs, FolderOptions, Options};
@@ -53,7 +54,8 @@ pub(crate) fn open_ports(folder: &DataFolder, store: &Embedded, policy: &Policy)
 fn blob_options(policy: &Policy) -> FolderOptions {
     const SPARE_SECS: u64 = 3600;
     let Policy { tasks, submissions, duels, .. } = policy;
-    let tasks_secs = tasks.deadline_secs + tasks.lifetime_secs;
+    // On demand a task may be open for longer, and has its files renewed.
+    let tasks_secs = tasks.deadline_secs.max(FILE_AGE_SECS_MAX) + tasks.lifetime_secs;
     let kept_secs = tasks_secs.max(submissions.lifetime_secs).max(policy.duel_secs_max()) + SPARE_SECS;
     let kept = ["submissions", "prompts", "previews"].map(|name| (name, kept_secs));
     let records = ("duels", duels.lifetime_secs + SPARE_SECS);

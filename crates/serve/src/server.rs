@@ -175,7 +175,7 @@ impl Server {
         let given = config.certificate.as_ref().map(|(chain, key)| (chain.as_path(), key.as_path()));
         let certificate = tls::Certificate::open(given, &folder.tls())?;
         folder.note_start()?;
-        app.expect_miners().await?;
+        app.resume().await?;
         let result = before_listening();
         let (listener, address) = listen_at(config.listen, &folder).await?;
         own_listener.get_or_init(|| (address, certificate.fingerprint()));

@@ -34,6 +34,8 @@ pub mod originals;
 pub mod policy;
 pub mod prompt;
 pub mod prompts;
+#[doc(hidden)]
+pub mod report;
 pub mod rules;
 pub mod sr25519;
 pub mod ss58;

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 /// The header of a submission that announces an original, by its size in bytes.
 pub const BYTES_HEADER: &str = "x-sn17-original-bytes";
 /// The header with the secret that allows the upload: in the submission's answer, and in requests to `/originals/{task}`.
+/// A miner may propose one with its submission, so that it can save the ticket first.
 pub const TICKET_HEADER: &str = "x-sn17-ticket";
 
 /// The answer to `POST /originals/{task}`.

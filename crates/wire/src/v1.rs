@@ -8,6 +8,7 @@ mod meshes;
 mod problem;
 mod reply;
 mod task;
+mod waiting;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
@@ -15,6 +16,8 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 pub use create::{CreateTask, FieldError, ImageSource, chosen_seed, read_deliveries, read_results};
+#[doc(hidden)]
+pub use create::{read_queue_secs, take_queue_secs};
 #[cfg(feature = "openapi")]
 pub use description::{BatchBody, CreateTaskBody, CreateTaskForm, TaskEvent};
 pub use extras::{DeliveryBody, ShareBody, ShareRequest, SharedResult, Storage, TryBody, WebhookState};
@@ -25,6 +28,7 @@ pub use task::{
     BatchItem, BatchReply, Comparison, Measured, Pictures, RESULT_PICTURES, Splats, Status, TaskBody,
     TaskPage, TaskResult, read_status,
 };
+pub use waiting::{MinerState, Waiting};
 
 /// What an API key may do, and what it has done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,7 +1,7 @@
 //! Keeps a task and its files beyond the usual time.
 
 use sn17_core::keeping::{self, NotKept};
-use sn17_core::ledger::{LoadSpec, View};
+use sn17_core::ledger::{LoadSpec, Step, View};
 use sn17_core::state::{Key, KeyHash, Prompt, Task};
 use sn17_core::{Hotkey, TaskId};
 use sn17_wire::v1::Storage;
@@ -9,7 +9,8 @@ use sn17_wire::v1::Storage;
 use crate::files::blobs::copy;
 use crate::files::originals::kept_original_key;
 use crate::files::pictures::{Picture, kept_key};
-use crate::ports::{BlobKey, BlobRead, PortResult};
+use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
+use crate::records::retrying;
 use crate::{App, Caller};
 
 /// The pictures that a client can fetch.
@@ -38,12 +39,32 @@ impl App {
         Ok(())
     }
 
+    /// Adds the results that have come since the task's files were copied, if the storage has room.
+    pub(crate) async fn keep_late_results(&self, id: TaskId) -> PortResult<()> {
+        if self.regime.presence_rules().is_none() {
+            return Ok(());
+        }
+        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
+        if let Some((_, task)) = view.task(id).filter(|(_, task)| task.extras().kept.is_some())
+            && let Err(reason) = self.keep_files(task.owner, id).await?
+        {
+            tracing::warn!(task.id = %id, %reason, "a late result is not kept with its task");
+        }
+        Ok(())
+    }
+
+    /// Starts anew if a late result arrives while the others are copied.
     async fn keep_files(&self, owner: KeyHash, id: TaskId) -> PortResult<Result<(), NotKept>> {
+        retrying(|| self.try_to_keep_files(owner, id)).await
+    }
+
+    async fn try_to_keep_files(&self, owner: KeyHash, id: TaskId) -> PortResult<Result<(), NotKept>> {
         let (now, rules) = (self.now(), self.policy.tasks);
         let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id), Key::Storage(owner)])).await?;
         let Some((stored, task)) = view.task(id) else { return Ok(Err(NotKept::NoResult)) };
         let mut originals = self.originals(id, task).await?;
-        originals.retain(|_, original| original.is_ready);
+        let is_result = |hotkey: &Hotkey| task.results.iter().any(|result| result.hotkey == *hotkey);
+        originals.retain(|hotkey, original| original.is_ready && is_result(hotkey));
         let sizes = task
             .results
             .iter()
@@ -51,20 +72,26 @@ impl App {
             .chain(originals.values().map(|original| original.bytes));
         let (checked, until) =
             (keeping::check(&view, task, sizes.sum(), now, &rules), keeping::until(now, &rules));
-        if checked.is_err()
-            || stored.expires >= Some(until) && originals.values().all(|original| original.is_kept)
-        {
+        let has_all_files = task.results.iter().all(|result| result.blob.starts_with(keeping::FOLDER))
+            && originals.values().all(|original| original.is_kept);
+        if checked.is_err() || stored.expires >= Some(until) && has_all_files {
             return Ok(checked);
         }
         // What is kept already is copied onto itself, which makes it new for the store.
         let renamed = keeping::renamed(id, task);
         let originals = Vec::from_iter(originals.into_keys());
         let (copies, bytes) = (blobs_of(&renamed), self.copy_files(id, task, &renamed, &originals).await?);
+        let copied_results = task.results.len();
         let decide = move |view: &View| {
+            if view.task(id).is_some_and(|(_, task)| task.results.len() != copied_results) {
+                return Step::Reply(None);
+            }
             let was_kept = view.task(id).is_some_and(|(_, task)| task.extras().kept.is_some());
-            keeping::keep(view, id, bytes, now, &rules).map(|kept| (kept, was_kept))
+            keeping::keep(view, id, bytes, now, &rules).map(|kept| Some((kept, was_kept)))
         };
-        let (kept, was_kept) = self.change_task(id, decide).await?;
+        let overtaken =
+            || PortError::new(PortErrorKind::Conflict, "a result has arrived while its task was being kept");
+        let (kept, was_kept) = self.change_task(id, decide).await?.ok_or_else(overtaken)?;
         if kept.is_err() && !was_kept {
             self.delete_blobs(&copies).await?;
         }

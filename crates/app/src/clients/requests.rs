@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use futures_util::future;
 use sn17_core::ledger::LoadSpec;
+use sn17_core::on_demand::clockless;
 use sn17_core::policy::TaskRules;
 use sn17_core::state::{Extras, Key, ModelSet, Origin, Prompt, RequestName, Task, TaskState, Webhook};
 use sn17_core::task::{self, NewTask};
@@ -16,6 +17,9 @@ use crate::ports::{BlobKey, BlobRead, Joined, PortError, PortResult};
 use crate::prompts::synthetic::sha256;
 use crate::transact::Work;
 use crate::{App, Caller, LoadedPrompt, PromptRefusal};
+
+/// The time that stops of the network may add to a task's wait before its request can no longer be repeated: 60 days.
+const STOPS_SECS: u64 = 60 * 24 * 3600;
 
 /// A client's request for a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,6 +38,8 @@ pub struct AddTask {
     pub extras: Extras,
     /// Whether `/get_result` answers with a mesh, as 404-GEN's plug-ins expect in their mesh modes.
     pub has_mesh_mode: bool,
+    /// How long it waits for a miner. None for the policy's time.
+    pub queue_secs: Option<u64>,
 }
 
 impl AddTask {
@@ -47,6 +53,7 @@ impl AddTask {
             webhook: None,
             extras: Extras::default(),
             has_mesh_mode: false,
+            queue_secs: None,
         }
     }
 }
@@ -69,6 +76,9 @@ pub enum AddTaskError {
     /// The operator's rules do not allow the prompt. No quota was charged.
     #[error(transparent)]
     Prompt(#[from] PromptRefusal),
+    /// The request says how long to wait for a miner, but this network's tasks end by the clock.
+    #[error("only a network on demand lets a task wait for a miner; leave it out")]
+    HasClock,
     /// An earlier request with the same repeat key asked for something else.
     #[error("an earlier request with this key asked for something else")]
     OtherRequest,
@@ -130,6 +140,9 @@ impl App {
     /// # Errors
     /// See [`AddTaskError`]; a full queue charges no quota.
     pub async fn add_task(&self, caller: &Caller, request: AddTask) -> Result<TaskId, AddTaskError> {
+        if request.queue_secs.is_some() && self.regime.queue_secs(&self.policy).is_none() {
+            return Err(AddTaskError::HasClock);
+        }
         let now = self.now();
         let rules = self.policy.tasks;
         let copies = request.results.map_or(rules.copies, |results| results.clamp(1, rules.copies));
@@ -150,6 +163,7 @@ impl App {
             None => self.take_task(caller, new.clone(), request, name, rules, now).await?,
         };
         if made == id {
+            self.review_new_task(id).await;
             return Ok(id);
         }
         // The task is that of the first request, which may have asked for something else.
@@ -173,7 +187,7 @@ impl App {
         &self,
         caller: &Caller,
         new: NewTask,
-        AddTask { prompt, extras, has_mesh_mode, .. }: AddTask,
+        AddTask { prompt, extras, has_mesh_mode, queue_secs, .. }: AddTask,
         name: Option<RequestName>,
         rules: TaskRules,
         now: UnixMs,
@@ -198,6 +212,10 @@ impl App {
         let (id, picture) = (new.id, new.prompt.clone());
         let load = name.map_or_else(|| LoadSpec::keys([Key::Task(id)]), request::load);
         let add = if in_turn? { task::add } else { task::add_surplus };
+        let queue_secs = queue_secs.or(self.regime.queue_secs(&self.policy));
+        // The request's name and the mesh mode must last as long as the task may be open.
+        let deadline_secs = queue_secs.map_or(rules.deadline_secs, |secs| secs + STOPS_SECS);
+        let rules = TaskRules { deadline_secs, ..rules };
         let mode_until =
             now.plus_secs(rules.deadline_secs).plus_secs(2 * self.policy.submissions.lifetime_secs);
         let records = Vec::from_iter(has_mesh_mode.then(|| mesh_mode::record_of(id, mode_until)));
@@ -205,6 +223,10 @@ impl App {
             let step = match name {
                 Some(name) => request::add_once(view, name, &new, now, &rules, add),
                 None => add(view, &new, now, &rules).map(|()| id),
+            };
+            let step = match queue_secs {
+                Some(secs) => clockless::waiting_for(step, secs),
+                None => step,
             };
             task::with_extras(step, &extras).map(|reply| Joined { reply, records: records.clone() })
         };

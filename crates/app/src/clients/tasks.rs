@@ -8,6 +8,7 @@ use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{LoadSpec, Step, Stored, View};
 use sn17_core::state::{Item, Key, Prompt, Task, TaskResult, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs, index, task};
+use sn17_wire::v1::Waiting;
 
 use crate::clients::keeping::blobs_of;
 use crate::clients::requests::prompt_key;
@@ -40,6 +41,8 @@ pub struct TaskDetails {
     pub miner_names: BTreeMap<Hotkey, String>,
     /// Empty in lists.
     pub originals: BTreeMap<Hotkey, OriginalOffer>,
+    /// What it waits for, while it is open on demand.
+    pub waiting: Option<Waiting>,
 }
 
 impl App {
@@ -102,6 +105,7 @@ impl App {
             refused,
             miner_names,
             originals,
+            waiting: None,
         }))
     }
 
@@ -116,7 +120,8 @@ impl App {
             miner_names.retain(|hotkey, _| details.task.has_holder(hotkey));
         }
         let originals = self.originals(details.id, &details.task).await?;
-        Ok(Some(TaskDetails { verdicts, refused, miner_names, originals, ..details }))
+        let waiting = self.waiting_of(&[(details.id, &details.task)]).await?.remove(&details.id);
+        Ok(Some(TaskDetails { verdicts, refused, miner_names, originals, waiting, ..details }))
     }
 
     pub(crate) async fn verdicts(
@@ -148,8 +153,12 @@ impl App {
         let next = found.last().filter(|_| found.len() == limit).map(|(position, _)| *position);
         let details =
             found.into_iter().map(|(position, stored)| self.details_of(caller, position.task, stored));
-        let details = future::try_join_all(details).await?;
-        Ok((details.into_iter().flatten().collect(), next))
+        let mut all: Vec<TaskDetails> = future::try_join_all(details).await?.into_iter().flatten().collect();
+        let mut waiting = self.waiting_of(&Vec::from_iter(all.iter().map(|one| (one.id, &one.task)))).await?;
+        for details in &mut all {
+            details.waiting = waiting.remove(&details.id);
+        }
+        Ok((all, next))
     }
 
     /// Ends an open task of this caller without a result. False if it has none with this id.

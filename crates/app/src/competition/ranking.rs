@@ -5,9 +5,11 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::leaderboard::Leaderboard;
-use sn17_core::on_demand::{Performance, Presence};
+use sn17_core::on_demand::Performance;
+use sn17_core::on_demand::attendance::Attendance;
 use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow};
 use sn17_wire::ss58;
+use sn17_wire::v1::MinerState;
 
 use crate::App;
 use crate::miners::members::Member;
@@ -55,6 +57,9 @@ pub struct MinerList {
     pub ranking: Ranking,
     /// When each unused invitation expires, in Unix seconds, by name.
     pub invited: BTreeMap<String, u64>,
+    /// What each miner is doing, by hotkey. Only on demand. It may quote generators, so the public leaderboard does not have it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub states: BTreeMap<String, MinerState>,
 }
 
 impl App {
@@ -76,7 +81,8 @@ impl App {
         let members = records::list::<Member>(&*self.ports.ledger, self.now()).await?;
         let invited =
             members.into_iter().filter_map(|(name, member)| Some((name, member.expires()?.secs()))).collect();
-        Ok(MinerList { ranking: self.ranking_of(self.current_leaderboard().await?).await?, invited })
+        let states = self.lineup().await?.map(|lineup| lineup.states()).unwrap_or_default();
+        Ok(MinerList { ranking: self.ranking_of(self.current_leaderboard().await?).await?, invited, states })
     }
 
     async fn ranking_of(&self, mut leaderboard: Leaderboard) -> PortResult<Ranking> {
@@ -84,7 +90,7 @@ impl App {
         let (mut present, mut performances) = (BTreeMap::new(), BTreeMap::new());
         if on_demand {
             leaderboard.rows.sort_by(|a, b| b.rating.total_cmp(&a.rating));
-            present = records::list::<Presence>(store, now).await?;
+            present = records::list::<Attendance>(store, now).await?;
             performances = records::list::<Performance>(store, now).await?;
         }
         let mut names = self.miner_names().await?;
@@ -93,7 +99,9 @@ impl App {
         let rows = rows.into_iter().map(|row| {
             let performance = performances.remove(&row.hotkey).unwrap_or_default();
             let work = on_demand.then(|| WorkFigures {
-                present: present.get(&row.hotkey).is_some_and(Presence::has_pulled),
+                present: present
+                    .get(&row.hotkey)
+                    .is_some_and(|miner| now < miner.presence.until && miner.presence.has_pulled()),
                 tasks: performance.tasks(),
                 accepted_share: performance.accepted_share(),
                 median_secs: performance.median_ms().map(|ms| Duration::from_millis(ms).as_secs_f64()),

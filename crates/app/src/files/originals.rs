@@ -8,11 +8,11 @@ use std::collections::BTreeMap;
 use sn17_core::state::{Key, Task, TaskResult};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
-use crate::App;
 use crate::ports::{BlobKey, BlobRead, PortResult};
-pub use receiving::OriginalError;
+use crate::{App, records};
+pub use receiving::{Announcement, OriginalError};
 pub(crate) use record::kept_original_key;
-use record::{Stage, checked_key, upload_key};
+use record::{Original, Stage, checked_key, upload_key};
 
 /// How long a request waits for an original that is on its way. With the making of our own mesh after that, it still ends
 /// within the 30 s of a CDN.
@@ -28,15 +28,15 @@ pub struct OriginalOffer {
 }
 
 impl App {
-    /// The originals of a task's results that are ready or on their way, by miner.
+    /// The originals of a task's results, refused ones included, that are ready or on their way, by miner.
     pub async fn originals(&self, id: TaskId, task: &Task) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
-        if task.results.is_empty() || self.withholds_files(task) {
+        let has_any = task.holders.iter().any(|holder| self.delivers_object_of(task, holder.hotkey));
+        if !has_any || self.withholds_files(task) {
             return Ok(BTreeMap::new());
         }
         let mut all = self.stored_originals(id).await?;
         all.retain(|one| {
-            !matches!(one.stage, Stage::Refused(_))
-                && task.results.iter().any(|result| result.hotkey == one.hotkey)
+            !matches!(one.stage, Stage::Refused(_)) && self.delivers_object_of(task, one.hotkey)
         });
         let offers = all.iter().map(|one| {
             let is_kept = one.stage == Stage::Kept;
@@ -46,6 +46,13 @@ impl App {
             )
         });
         Ok(offers.collect())
+    }
+
+    /// Whether the task's client can fetch what this miner has handed in.
+    fn delivers_object_of(&self, task: &Task, hotkey: Hotkey) -> bool {
+        let is_accepted = task.results.iter().any(|result| result.hotkey == hotkey);
+        let is_settled = task.holders.iter().any(|holder| holder.hotkey == hotkey && holder.finished);
+        is_accepted || is_settled && self.regime.delivers_refused_results()
     }
 
     /// A result's original, after a short wait if it is on its way.
@@ -80,6 +87,17 @@ impl App {
         until: UnixMs,
     ) -> PortResult<()> {
         self.advance_original(id, hotkey, &[Stage::Checked, Stage::Kept], Stage::Kept, until).await
+    }
+
+    /// Starts the lifetime of a task's originals anew, and returns the blobs that they may have. `as_of` is when they still counted.
+    pub(crate) async fn renew_originals(&self, id: TaskId, as_of: UnixMs) -> PortResult<Vec<BlobKey>> {
+        let until = self.now().plus_secs(self.policy.submissions.lifetime_secs);
+        let renew = |all: Option<Vec<Original>>| {
+            let renewed = |original: Original| Original { until: original.until.max(until), ..original };
+            Some(all?.into_iter().map(renewed).collect())
+        };
+        records::update(&*self.ports.ledger, as_of, &id.to_string(), renew).await?;
+        self.original_blobs(id).await
     }
 
     /// The blobs that a task's originals may have outside of the folder `kept`.

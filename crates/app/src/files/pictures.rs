@@ -51,7 +51,7 @@ impl Picture {
 }
 
 /// The blob with all pictures of a submission.
-fn bundle_key(task: TaskId, hotkey: Hotkey) -> BlobKey {
+pub(crate) fn bundle_key(task: TaskId, hotkey: Hotkey) -> BlobKey {
     BlobKey(format!("previews/{task}/{}.pictures", ss58::encode(&hotkey)))
 }
 

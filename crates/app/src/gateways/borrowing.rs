@@ -99,6 +99,7 @@ impl App {
         if !self.transact(now, load, decide).await? {
             return Err(BorrowError::Repeated);
         }
+        self.review_new_task(task).await;
         self.memory.note_borrowed("taken");
         Ok(borrowed)
     }

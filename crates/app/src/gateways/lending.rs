@@ -121,7 +121,14 @@ impl App {
                 }
                 limit = page.next_limit();
                 for (id, prompt) in page.texts {
-                    answer.add(AssignedTask { seed: None, id, is_image: false, prompt, is_withdrawn: false });
+                    answer.add(AssignedTask {
+                        seed: None,
+                        id,
+                        is_image: false,
+                        prompt,
+                        is_withdrawn: false,
+                        takes_late_object: false,
+                    });
                 }
                 let all_fit = self.lend_pictures(validator, page.pictures, answer, &mut has_room).await?;
                 if page.is_full || !all_fit || answer.tasks.len() == answer.count {
@@ -154,7 +161,14 @@ impl App {
             match self.prompt_text_within(&prompt, |picture| fits(picture) && has_room(picture)).await {
                 Ok(prompt) => {
                     bytes += prompt.len();
-                    chosen.push(AssignedTask { seed: None, id, is_image: true, prompt, is_withdrawn: false });
+                    chosen.push(AssignedTask {
+                        seed: None,
+                        id,
+                        is_image: true,
+                        prompt,
+                        is_withdrawn: false,
+                        takes_late_object: false,
+                    });
                 }
                 Err(error) if error.kind == PortErrorKind::NotFound => {}
                 Err(error) if error.kind == PortErrorKind::Throttled && !is_first => {

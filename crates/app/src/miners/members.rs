@@ -189,7 +189,7 @@ impl App {
                 Member::Joined { hotkey, .. } => Some(Member::Leaving { hotkey }),
                 Member::Leaving { hotkey } => {
                     let decide = move |view: &_| members::expel(view, hotkey, now, &policy);
-                    self.transact(now, LoadSpec::keys([Key::Roster]), decide).await?;
+                    self.transact_leaving(hotkey, LoadSpec::keys([Key::Roster]), decide).await?;
                     None
                 }
             };

@@ -9,7 +9,7 @@ use sn17_wire::dendrite::VerifiedDendrite;
 
 use crate::App;
 use crate::files::blobs::fetch_within;
-use crate::on_demand::PullOptions;
+use crate::on_demand::{PullOptions, Pulled};
 use crate::ports::{BlobKey, Nonce, PortErrorKind, PortResult};
 
 /// A task as a miner sees it.
@@ -24,6 +24,8 @@ pub struct AssignedTask {
     pub prompt: String,
     /// Whether no client waits for it any more. A result still earns.
     pub is_withdrawn: bool,
+    /// Whether it is withdrawn, but an object would still be added to it.
+    pub takes_late_object: bool,
 }
 
 /// The answer to a pull.
@@ -77,8 +79,8 @@ impl App {
     ) -> PortResult<PullAnswer> {
         let mut lost = None;
         loop {
-            let (reply, seed, is_withdrawn) = match self.regime.presence_rules() {
-                Some(rules) => Box::pin(self.pull_on_demand(hotkey, options, lost, rules)).await?,
+            let Pulled { reply, seed, is_withdrawn, takes_late_object } = match self.regime.presence_rules() {
+                Some(rules) => Box::pin(self.pull_on_demand(hotkey, &options, lost, rules)).await?,
                 None => {
                     self.decide_pull(hotkey, lost, options.may_lose_results && !options.is_heartbeat).await?
                 }
@@ -97,7 +99,14 @@ impl App {
             let prompt = if is_omitted { Prompt::Text(String::new()) } else { prompt };
             match self.prompt_text_within(&prompt, &mut has_room).await {
                 Ok(prompt) => {
-                    return Ok(PullAnswer::Task(AssignedTask { seed, id, is_image, prompt, is_withdrawn }));
+                    return Ok(PullAnswer::Task(AssignedTask {
+                        seed,
+                        id,
+                        is_image,
+                        prompt,
+                        is_withdrawn,
+                        takes_late_object,
+                    }));
                 }
                 // The picture of an old assignment has expired: assign another task, but only once per request.
                 Err(error) if error.kind == PortErrorKind::NotFound && lost.is_none() => lost = Some(id),
@@ -142,7 +151,7 @@ impl App {
         hotkey: Hotkey,
         lost: Option<TaskId>,
         replaces_overdue: bool,
-    ) -> PortResult<(PullReply, Option<u32>, bool)> {
+    ) -> PortResult<Pulled> {
         self.turn_page().await;
         let now = self.now();
         let policy = self.policy;
@@ -161,15 +170,15 @@ impl App {
             pull::with_seed(view, &hotkey, decide(view, request, now, &policy)).map(|(reply, seed)| {
                 let is_withdrawn =
                     matches!(reply, PullReply::Task { id, .. } if pull::is_withdrawn(view, id));
-                (reply, seed, is_withdrawn)
+                Pulled { reply, seed, is_withdrawn, takes_late_object: false }
             })
         };
-        let reply = self.transact(now, pull::load(hotkey), decide).await?;
-        if let PullReply::Task { id, prompt } = &reply.0
+        let pulled = self.transact(now, pull::load(hotkey), decide).await?;
+        if let PullReply::Task { id, prompt } = &pulled.reply
             && *id == synthetic_id
         {
             self.prompts.note_given(hotkey, prompt);
         }
-        Ok(reply)
+        Ok(pulled)
     }
 }

@@ -173,6 +173,6 @@ impl App {
         let policy = self.policy;
         let load = LoadSpec::keys([Key::Session(hotkey), Key::Record(hotkey)]);
         let decide = move |view: &_| miner::deregister(view, hotkey, now, &policy);
-        self.transact(now, load, decide).await
+        self.transact_leaving(hotkey, load, decide).await
     }
 }

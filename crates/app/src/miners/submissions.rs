@@ -15,6 +15,8 @@ use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
 use sn17_wire::submission::{ScanError, SubmissionFields};
 
 use crate::App;
+use crate::files::originals::Announcement;
+use crate::on_demand::SubmitNotes;
 use crate::ports::{PortError, PortResult};
 
 use intake::Intake;
@@ -95,6 +97,7 @@ impl App {
     pub async fn submit<Room: Send, E: Send>(
         &self,
         caller: VerifiedDendrite,
+        notes: &SubmitNotes,
         body: impl Stream<Item = Result<Bytes, E>> + Send + Unpin,
         reserve: impl FnOnce() -> Option<Room> + Send,
     ) -> Result<TakenSubmission<'_>, SubmitError> {
@@ -108,7 +111,7 @@ impl App {
             return Err(SubmitError::Replayed);
         }
         let _room = reserve().ok_or(SubmitError::NoRoom)?;
-        let (fields, reply) = Intake::new(self, &caller).run(body).await?;
+        let (fields, reply) = Intake::new(self, &caller, notes).run(body).await?;
         Ok(TakenSubmission { app: self, caller, arrived, fields, reply })
     }
 
@@ -133,12 +136,21 @@ impl App {
 impl TakenSubmission<'_> {
     /// Notes that the generator's own mesh will follow, and returns the ticket for it. That is before the verdict, which may end
     /// the task, so that its client knows to wait. None unless the task is a client's.
-    pub async fn announce_original(&self, bytes: Option<u64>) -> Option<String> {
+    pub async fn ticket_for(&self, original: Announcement) -> Option<String> {
         let SubmitReply::Taken { submission, .. } = &self.reply else { return None };
-        let bytes = bytes.filter(|_| submission.kind == sn17_core::state::TaskKind::Organic)?;
-        let announced =
-            self.app.announce_original(self.fields.task_id.parse().ok()?, self.caller.hotkey(), bytes).await;
-        announced.inspect_err(|error| tracing::warn!(%error, "cannot note a generator's mesh")).ok()?
+        if submission.kind != sn17_core::state::TaskKind::Organic {
+            return None;
+        }
+        let task = self.fields.task_id.parse().ok()?;
+        let announced = self.app.announce_original(task, self.caller.hotkey(), &original).await;
+        match announced {
+            Ok(is_expected) => is_expected.then_some(original.ticket),
+            Err(error) => {
+                tracing::warn!(%error, "cannot note a generator's mesh");
+                // On demand it was noted in the submission's commit.
+                self.app.regime.presence_rules().map(|_| original.ticket)
+            }
+        }
     }
 
     /// Waits for the verdict within limits, then answers.

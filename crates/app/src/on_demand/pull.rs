@@ -1,38 +1,63 @@
 //! A pull on demand.
 
 use futures_util::future::{select, try_join};
+use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{LoadSpec, View};
-use sn17_core::on_demand::{self, Abilities, Choice, Performance, Presence};
+use sn17_core::on_demand::attendance::{Attendance, Pause, kind_of};
+use sn17_core::on_demand::suspects::Blame;
+use sn17_core::on_demand::{self, Abilities, Choice, Crowd, GeneratorErrors, Performance, Presence};
 use sn17_core::policy::OnDemandRules;
-use sn17_core::pull::{self, PullReply};
-use sn17_core::state::{Assignment, Key};
+use sn17_core::pull::PullReply;
+use sn17_core::state::{Assignment, Key, Session, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_wire::ss58;
+use sn17_wire::report::Report;
 
 use super::arrivals::{Arrival, Arrivals};
 use crate::App;
-use crate::ports::PortResult;
+use crate::ports::{Joined, PortResult};
+use crate::records::{Slot, retrying};
+use crate::transact::Work;
 
 /// After so many decisions that brought it no task, a miner is told to pull again.
 const DECISIONS_MAX: u32 = 8;
 
 /// What a miner says with a pull. Only a network on demand heeds it.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct PullOptions {
     pub abilities: Abilities,
     /// A heartbeat gets no new task, and the one that is held without its prompt.
     pub is_heartbeat: bool,
+    pub report: Report,
     /// How long the sender waits for the answer.
     pub timeout_secs: u64,
     /// Whether the platform refuses large results before this host sees them, so that a task may never be answered.
     pub may_lose_results: bool,
 }
 
-/// The reply, the task's seed, and whether the task is withdrawn.
-type Pulled = (PullReply, Option<u32>, bool);
+/// The reply to a pull, with what the miner is told of its task besides.
+pub(crate) struct Pulled {
+    pub(crate) reply: PullReply,
+    pub(crate) seed: Option<u32>,
+    pub(crate) is_withdrawn: bool,
+    /// Whether the task is withdrawn, but would still take an object.
+    pub(crate) takes_late_object: bool,
+}
 
-const fn come_back_at(secs: u64) -> Pulled {
-    (PullReply::OnCooldown { cooldown_until: secs, violations: 0 }, None, false)
+impl Pulled {
+    const fn without_task(reply: PullReply) -> Self {
+        Self { reply, seed: None, is_withdrawn: false, takes_late_object: false }
+    }
+
+    const fn come_back_at(secs: u64) -> Self {
+        Self::without_task(PullReply::OnCooldown { cooldown_until: secs, violations: 0 })
+    }
+}
+
+/// A registered miner, after its pull has been noted.
+struct CheckedIn {
+    attendance: Attendance,
+    performance: Performance,
+    session: Session,
 }
 
 impl App {
@@ -40,103 +65,197 @@ impl App {
     pub(crate) async fn pull_on_demand(
         &self,
         hotkey: Hotkey,
-        options: PullOptions,
+        options: &PullOptions,
         lost: Option<TaskId>,
         rules: &OnDemandRules,
     ) -> PortResult<Pulled> {
-        let hold_secs = rules
-            .hold_secs
-            .min(options.timeout_secs.saturating_sub(self.policy.submissions.wait_margin_secs));
-        let (hold_until, mut decisions) = (self.now().plus_secs(hold_secs), 0);
+        let patience_secs = options.timeout_secs.saturating_sub(self.policy.submissions.wait_margin_secs);
+        let hold_secs = rules.hold_secs.min(patience_secs);
+        let hold_until = self.now().plus_secs(hold_secs);
+        let mut decisions = 0;
         while decisions < DECISIONS_MAX {
             // Before the search, so that no task arrives unseen in between.
             let arrival = self.arrivals.as_ref().filter(|_| hold_secs > 0).map(Arrivals::next);
-            let Some((miner, held, performance)) = self.check_in(hotkey, options.abilities, rules).await?
-            else {
+            let Some(miner) = retrying(|| self.check_in(hotkey, options, rules)).await? else {
                 let cooldown_until = self.now().plus_secs(self.policy.miners.unregistered_secs).secs();
-                return Ok((PullReply::Unregistered { cooldown_until }, None, false));
+                return Ok(Pulled::without_task(PullReply::Unregistered { cooldown_until }));
             };
-            if let Some(held) = held {
-                if let Some(pulled) = self.repeat_or_release(hotkey, held, options, lost).await? {
+            if let Some(held) = &miner.session.assignment {
+                if let Some(pulled) = self.repeat_or_take_back(&miner, held, options, lost, rules).await? {
                     return Ok(pulled);
                 }
                 decisions += 1;
                 continue;
             }
-            if let Some(secs) = miner.backoff_until().or(options.is_heartbeat.then(|| self.now().secs())) {
-                return Ok(come_back_at(secs));
+            if on_demand::has_impossible_cooldown(&miner.session, self.now(), &self.policy) {
+                let decide = move |view: &View| on_demand::lift_cooldown(view, hotkey);
+                self.transact(self.now(), LoadSpec::keys([Key::Session(hotkey)]), decide).await?;
+                decisions += 1;
+                continue;
             }
-            let choice = self.assign_next(miner, rules).await?;
+            if let Some(secs) = miner.attendance.presence.backoff_until() {
+                return Ok(Pulled::come_back_at(secs));
+            }
+            if options.is_heartbeat {
+                return Ok(Pulled::come_back_at(self.now().secs()));
+            }
+            let choice = self.assign_next(&miner, rules).await?;
             let now = self.now();
-            let pause_secs = if choice.is_deferred { 1 } else { performance.idle_secs(now, rules) };
+            let pause_secs = if choice.is_deferred { 1 } else { miner.performance.idle_secs(now, rules) };
             match arrival.filter(|_| !self.is_leaving()) {
                 _ if choice.task.is_some() => decisions += 1,
-                None => return Ok(come_back_at(now.secs() + pause_secs)),
+                None => return Ok(Pulled::come_back_at(now.secs() + pause_secs)),
                 Some(_) if now >= hold_until => break,
                 Some(arrival) => self.hold(hotkey, arrival, hold_until.min(now.plus_secs(pause_secs))).await,
             }
         }
-        Ok(come_back_at(self.now().secs()))
+        Ok(Pulled::come_back_at(self.now().secs()))
     }
 
-    /// Notes that a miner is present, and returns its task too. None if it is not registered.
+    /// Notes that a miner is present. None if it is not registered.
     async fn check_in(
         &self,
         hotkey: Hotkey,
-        abilities: Abilities,
+        options: &PullOptions,
         rules: &OnDemandRules,
-    ) -> PortResult<Option<(Presence, Option<Assignment>, Performance)>> {
-        let (now, address) = (self.now(), ss58::encode(&hotkey));
+    ) -> PortResult<Option<CheckedIn>> {
+        // The record is read first. A submission after that changes it, so that the write below cannot bring back an old state.
+        let slot = self.miner_slot::<Attendance>(hotkey).await?;
+        let now = self.now();
         let items = self.ports.ledger.read(now, LoadSpec::keys([Key::Session(hotkey), Key::Record(hotkey)]));
-        let (view, performance) = try_join(items, self.record::<Performance>(&address)).await?;
-        let performance = performance.unwrap_or_default();
-        let Some(new) = Presence::of(&view, hotkey, abilities, &performance, now, rules) else {
-            return Ok(None);
-        };
-        self.update_record(&address, |old| old.is_none_or(|old| new.replaces(&old, rules)).then_some(new))
-            .await?;
-        Ok(view.session(&hotkey).map(|(_, session)| (new, session.assignment.clone(), performance)))
+        let (view, performance) = try_join(items, self.miner_slot::<Performance>(hotkey)).await?;
+        let performance = performance.value.unwrap_or_default();
+        let presence = Presence::of(&view, hotkey, options.abilities, &performance, now, rules);
+        let Some((presence, (_, session))) = presence.zip(view.session(&hotkey)) else { return Ok(None) };
+
+        let old = slot.value.clone().unwrap_or_else(|| Attendance::unseen(hotkey));
+        let attendance = old.after_pull(presence, options.report.pause.clone(), now);
+        if attendance.replaces(&old, rules) {
+            self.write_record(slot.put(&attendance)).await?;
+        }
+        Ok(Some(CheckedIn { attendance, performance, session: session.clone() }))
     }
 
-    /// The task that a miner holds (AS-1). None if it was taken from the miner, since nobody waits for it.
-    async fn repeat_or_release(
+    /// The task that a miner holds (AS-1). None if the miner no longer has it.
+    async fn repeat_or_take_back(
         &self,
-        hotkey: Hotkey,
-        Assignment { task: id, prompt, .. }: Assignment,
-        options: PullOptions,
+        miner: &CheckedIn,
+        held: &Assignment,
+        options: &PullOptions,
         lost: Option<TaskId>,
+        rules: &OnDemandRules,
     ) -> PortResult<Option<Pulled>> {
+        let (id, presence, report) = (held.task, miner.attendance.presence, &options.report);
+        let hotkey = presence.hotkey;
+        let is_kept = report.keeps == Some(id);
+        if let Some(pause) =
+            report.pause.as_ref().filter(|pause| !is_kept && pause.covers(kind_of(&held.prompt)))
+        {
+            let failure = (report.failed == Some(id)).then_some(pause);
+            retrying(|| self.take_back(hotkey, id, failure, rules)).await?;
+            self.review_after_commit(id).await;
+            return Ok(None);
+        }
+
         let (now, policy) = (self.now(), self.policy);
         let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?;
-        if options.is_heartbeat || lost != Some(id) && on_demand::is_wanted(&view, id, now) {
-            let seed = view.task(id).and_then(|(_, task)| task.extras().seed);
-            return Ok(Some((PullReply::Task { id, prompt }, seed, pull::is_withdrawn(&view, id))));
+        let task = view.task(id).map(|(_, task)| task);
+        let is_wanted = on_demand::is_wanted(&view, id, now);
+        let takes_late_object = task.is_some_and(|task| {
+            task.queue_times().is_some()
+                && matches!(task.state, TaskState::Success { .. } | TaskState::Failure { .. })
+        });
+        let alone = Crowd::of_network(std::iter::once(presence), now, *rules, &policy);
+        let is_overdue = task.is_some_and(|task| alone.is_overdue(id, task, hotkey));
+        let goes_on = if is_kept { is_wanted || takes_late_object } else { is_wanted && !is_overdue };
+        if options.is_heartbeat || lost != Some(id) && goes_on {
+            let reply = PullReply::Task { id, prompt: held.prompt.clone() };
+            let seed = task.and_then(|task| task.extras().seed);
+            return Ok(Some(Pulled { reply, seed, is_withdrawn: !is_wanted, takes_late_object }));
         }
         let decide = move |view: &View| on_demand::release(view, id, hotkey, now, &policy);
         self.transact(now, LoadSpec::keys([Key::Session(hotkey), Key::Task(id)]), decide).await?;
+        self.review_after_commit(id).await;
         Ok(None)
     }
 
-    /// Tries to assign the chosen task. Whether that has succeeded stands in the miner's session.
-    async fn assign_next(&self, miner: Presence, rules: &OnDemandRules) -> PortResult<Choice> {
-        let (policy, mut choice) = (self.policy, Choice::default());
-        for limit in [pull::PAGE, pull::SEARCH_MAX] {
-            let open = self.oldest_open_tasks(limit).await?;
-            let candidates = on_demand::candidates(open.tasks, &miner, self.now(), &policy);
-            if !candidates.is_empty() {
-                let crowd = self.crowd(rules).await?;
-                choice = crowd.choose(&candidates, &miner);
-                if let Some(id) = choice.task {
-                    let load = LoadSpec::keys([Key::Session(miner.hotkey), Key::Task(id)]);
-                    self.transact(crowd.now, load, move |view| crowd.assign(view, id, &miner, &policy))
-                        .await?;
+    /// Takes back the task of a miner that cannot work. That uses up its try only if the `failure` is the task's fault.
+    async fn take_back(
+        &self,
+        hotkey: Hotkey,
+        id: TaskId,
+        failure: Option<&Pause>,
+        rules: &OnDemandRules,
+    ) -> PortResult<()> {
+        let (attendance, performance) =
+            try_join(self.miner_slot::<Attendance>(hotkey), self.miner_slot::<Performance>(hotkey)).await?;
+        let errors: Slot<GeneratorErrors> = self.slot(id.to_string()).await?;
+        let (now, policy, rules) = (self.now(), self.policy, *rules);
+        let error = failure.map(|pause| pause.cause.clone());
+        let decide = move |view: &View| {
+            let mut miner = attendance
+                .value
+                .clone()
+                .unwrap_or_else(|| Attendance::unseen(hotkey))
+                .done_with(id, now, &rules);
+            let position = view.task(id).map(|(_, task)| OpenPosition { created: task.created, task: id });
+            let blamed = error.clone().zip(position).and_then(|(error, position)| {
+                (miner.suspects.note_failure(position, now, &rules) == Blame::Task).then_some(error)
+            });
+            let mut records = vec![attendance.put(&miner)];
+            let step = match blamed {
+                None => on_demand::give_back(view, id, hotkey, now, &policy),
+                Some(error) => {
+                    records.push(
+                        performance.put(&performance.value.clone().unwrap_or_default().with_failure(now)),
+                    );
+                    records
+                        .push(errors.put(&errors.value.clone().unwrap_or_default().with(hotkey, error, now)));
+                    on_demand::release(view, id, hotkey, now, &policy)
                 }
-            }
-            if open.is_complete || choice.task.is_some() {
-                break;
-            }
+            };
+            step.map(|reply| Joined { reply, records })
+        };
+        self.transact_joined(Work::Other, now, LoadSpec::keys([Key::Session(hotkey), Key::Task(id)]), decide)
+            .await
+    }
+
+    /// Tries to assign the chosen task. Whether that has succeeded stands in the miner's session.
+    async fn assign_next(&self, miner: &CheckedIn, rules: &OnDemandRules) -> PortResult<Choice> {
+        if !miner.attendance.can_begin() {
+            return Ok(Choice::default());
         }
-        Ok(choice)
+        let search = self.search(&miner.attendance, rules).await?;
+        let presence = miner.attendance.presence;
+        let hotkey = presence.hotkey;
+        let (Some(id), Some(crowd)) = (search.choice.task, search.crowd) else {
+            if let Some(advanced) = search.advanced {
+                let moved = |stored: Option<Attendance>| Some(stored?.with_cursor_of(&advanced));
+                self.update_record(&sn17_wire::ss58::encode(&hotkey), moved).await?;
+            }
+            return Ok(search.choice);
+        };
+        let searched = search.advanced.as_ref().unwrap_or(&miner.attendance);
+        let assign = || async {
+            let slot = self.miner_slot::<Attendance>(hotkey).await?;
+            let stored = slot.value.as_ref().unwrap_or(searched).clone().with_cursor_of(searched);
+            let record = slot.put(&stored.working_on(id, &miner.performance, crowd.now, rules));
+            let (crowd, now, policy) = (crowd.clone(), crowd.now, self.policy);
+            let decide = move |view: &View| {
+                crowd
+                    .assign(view, id, &presence, &policy)
+                    .map(|reply| Joined { reply, records: vec![record.clone()] })
+            };
+            self.transact_joined(
+                Work::Other,
+                now,
+                LoadSpec::keys([Key::Session(hotkey), Key::Task(id)]),
+                decide,
+            )
+            .await
+        };
+        retrying(assign).await?;
+        Ok(search.choice)
     }
 
     async fn hold(&self, hotkey: Hotkey, arrival: Arrival, until: UnixMs) {

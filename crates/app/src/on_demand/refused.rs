@@ -1,4 +1,4 @@
-//! Refused results, which their client may fetch on demand: somebody has paid for them.
+//! Results that were refused or could not be scored, which their client may fetch on demand: somebody has paid for them.
 
 use sn17_core::TaskId;
 use sn17_core::ledger::LoadSpec;
@@ -33,7 +33,14 @@ impl App {
         let view = self.ports.ledger.read(self.now(), load).await?;
         let refused = |(number, holder): (usize, &Holder)| {
             let (_, submission) = view.submission(id, &holder.hotkey)?;
-            let SubmissionState::Rejected { reason, verdict } = submission.state.clone() else { return None };
+            let (reason, verdict) = match submission.state.clone() {
+                SubmissionState::Rejected { reason, verdict } => (reason, verdict),
+                // The cause of a failure of ours is only in our log.
+                SubmissionState::Failed { .. } => ("it could not be scored".to_owned(), None),
+                SubmissionState::Submitted { .. } | SubmissionState::Accepted(_) | SubmissionState::Empty => {
+                    return None;
+                }
+            };
             let result = TaskResult {
                 hotkey: holder.hotkey,
                 uid: TaskResult::NO_UID,

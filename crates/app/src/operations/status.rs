@@ -16,6 +16,7 @@ use sn17_core::{Hotkey, UnixMs};
 use sn17_wire::history::verdict_of;
 use sn17_wire::ss58;
 use sn17_wire::status::{SettledSubmission, Status};
+use sn17_wire::v1::MinerState;
 
 use crate::App;
 use crate::operations::switches::Mode;
@@ -48,6 +49,9 @@ pub struct FullStatus {
     pub mode: Option<Mode>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub weights: Option<ChainWeights>,
+    /// What each miner is doing. Only on demand.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub miner_states: Vec<MinerState>,
 }
 
 /// What a process remembers for its operators.
@@ -132,7 +136,13 @@ impl App {
 
     pub async fn full_status(&self, figures: Status) -> PortResult<FullStatus> {
         let mode = Some(self.switches().await?.mode).filter(|mode| *mode != Mode::Running);
-        Ok(FullStatus { figures, mode, weights: self.record(ONLY).await? })
+        let states = self.lineup().await?.map(|lineup| lineup.states()).unwrap_or_default();
+        Ok(FullStatus {
+            figures,
+            mode,
+            weights: self.record(ONLY).await?,
+            miner_states: states.into_values().collect(),
+        })
     }
 
     /// How many submissions this process has settled, by their verdicts: `accepted`, `rejected`, `empty` or `failed`.

@@ -44,7 +44,10 @@ impl App {
     /// Those of the ledger; the timer is then to be retried.
     pub async fn timer(&self, effect: Effect) -> PortResult<()> {
         match effect {
-            Effect::Timer { task, .. } => self.finalise(task).await,
+            Effect::Timer { task, .. } => {
+                self.finalise(task).await?;
+                self.keep_late_results(task).await
+            }
             Effect::Notify { task, attempt, .. } => self.notify(task, attempt).await,
             Effect::Score { .. } | Effect::Judge(_) => Ok(()),
         }
@@ -74,8 +77,8 @@ impl App {
                 Err(error) => failed.push(error),
             }
         }
-        if let Err(error) = Box::pin(self.end_abandoned_tasks()).await {
-            tracing::error!(%error, "tasks without a miner could not be ended");
+        if let Err(error) = Box::pin(self.sweep_queue(items_max)).await {
+            tracing::error!(%error, "the waiting tasks could not be looked after");
         }
         match failed.pop() {
             Some(error) if count > 1 && failed.len() + 1 == count => Err(error),
@@ -144,7 +147,10 @@ impl App {
     }
 
     async fn resend(&self, task: TaskId, hotkey: Hotkey) -> PortResult<bool> {
-        let (now, policy, note) = (self.now(), self.policy, self.note(None));
+        let (now, mut policy, note) = (self.now(), self.policy, self.note(None));
+        if !self.regime.limits_wait_for_scores() {
+            policy.submissions.resends_max = u8::MAX;
+        }
         let decide = move |view: &_| {
             verdicts::keeping(view, settle::resend(view, task, hotkey, now, &policy), &note, now, &policy)
         };

@@ -127,6 +127,7 @@ impl App {
                 };
                 let load = LoadSpec::keys([Key::Task(id)]);
                 self.transact_after(work, now, load, decide).await?;
+                self.review_after_commit(id).await;
                 self.judging.note_verdict(*ground, outcome);
                 Ok(())
             }

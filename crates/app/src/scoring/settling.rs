@@ -181,7 +181,11 @@ impl App {
             let step = settle::decide_with(view, task, hotkey, &finding, &remarks, now, &policy);
             verdicts::keeping(view, step, &note, now, &policy)
         };
-        self.transact_after(work, now, verdicts::load(settle::load(task, hotkey), hotkey), decide).await
+        let load = verdicts::load(settle::load(task, hotkey), hotkey);
+        match self.regime.presence_rules() {
+            Some(_) => Box::pin(self.settle_on_demand(work, (task, hotkey), now, load, decide)).await,
+            None => self.transact_after(work, now, load, decide).await,
+        }
     }
 
     /// The job of scoring a submission. None if the submission is settled or gone. If its payload or prompt is lost

@@ -218,7 +218,10 @@ async fn two_edges_serve_one_task_from_its_prompt_to_its_result() {
     let request = synapse::submit_results(&axon(), &world.signing(&miner, 2), &submission);
     let chunks =
         request.body.chunks(64 << 10).map(|chunk| Ok::<_, Infallible>(Bytes::copy_from_slice(chunk)));
-    let taken = app.submit(world.verified(&request), stream::iter(chunks), || Some(())).await.unwrap();
+    let taken = app
+        .submit(world.verified(&request), &Default::default(), stream::iter(chunks), || Some(()))
+        .await
+        .unwrap();
     let metrics = Metrics { alignment: 0.95, iqa: 0.95, lpips: 0.95, ssim: 0.95 };
     let settling = async {
         let finding =

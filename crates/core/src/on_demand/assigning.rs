@@ -3,7 +3,8 @@
 use alloc::vec;
 use alloc::vec::Vec;
 
-use super::crowd::{Crowd, suits};
+use super::clockless;
+use super::crowd::Crowd;
 use super::presence::{Activity, Presence};
 use crate::cooldown::is_on_cooldown;
 use crate::ledger::{Effect, Step, View, Write};
@@ -29,7 +30,7 @@ pub fn candidates(
     now: UnixMs,
     policy: &Policy,
 ) -> Vec<(TaskId, Task)> {
-    open.retain(|(_, task)| policy.tasks.organic_route.has_miners() && suits(task, miner, now));
+    open.retain(|(_, task)| policy.tasks.organic_route.has_miners() && miner.suits(task, now));
     open.sort_by_key(|(id, task)| (task.is_surplus(), task.created, *id));
     open
 }
@@ -48,7 +49,7 @@ impl Crowd {
             }
             let (own, is_new) =
                 (self.rank(*id, miner), self.now < task.created.plus_secs(self.rules.reserve_secs));
-            let suited = rivals.iter().filter(|rival| is_new && suits(task, rival, self.now));
+            let suited = rivals.iter().filter(|rival| is_new && rival.suits(task, self.now));
             let mut ahead: Vec<_> = suited
                 .map(|rival| (self.rank(*id, rival), rival.hotkey))
                 .filter(|(rank, _)| *rank > own)
@@ -79,7 +80,7 @@ impl Crowd {
             return Step::Reply(());
         };
         let is_free = session.assignment.is_none() && !is_on_cooldown(session.cooldown_until, now);
-        if !is_free || !suits(task, miner, now) || self.places(id, task) == 0 {
+        if !is_free || !miner.suits(task, now) || self.places(id, task) == 0 {
             return Step::Reply(());
         }
         let assignment =
@@ -87,9 +88,14 @@ impl Crowd {
         let session = Item::Session(session.clone().holding(assignment, None, now));
         // Without a strong holder the task stays in a queue, where a replacement finds it.
         let mut task = task::assign(task, hotkey, false, now);
-        // A miner that comes after the first result gets its full time, or its work would be paid for nothing.
-        task.first_result_due = task.first_result_due.map(|_| now.plus_secs(policy.tasks.first_result_secs));
-        let timer = task.first_result_due.map(|_| Effect::Timer { task: id, at: task.due() });
+        let mut timer = None;
+        if task.queue_times().is_some() {
+            task.set_progress(Some(now));
+        } else if task.first_result_due.is_some() {
+            // A miner that comes after the first result gets its full time, or its work would be paid for nothing.
+            task.first_result_due = Some(now.plus_secs(policy.tasks.first_result_secs));
+            timer = Some(Effect::Timer { task: id, at: task.due() });
+        }
         let task =
             timer.into_iter().fold(Write::replace(Key::Task(id), task_row, Item::Task(task)), Write::causing);
         Step::Commit {
@@ -118,4 +124,33 @@ pub fn release(view: &View, id: TaskId, hotkey: Hotkey, now: UnixMs, policy: &Po
     let mut writes = vec![Write::replace(Key::Session(hotkey), row, session)];
     writes.extend(task::finish_holder(view, id, hotkey, None, now, policy));
     Step::Commit { writes, reply: () }
+}
+
+/// Like [`release`], but the miner has not had its try: the task is in the queue as if it had never got it.
+pub fn give_back(view: &View, id: TaskId, hotkey: Hotkey, now: UnixMs, policy: &Policy) -> Step<()> {
+    let mut step = release(view, id, hotkey, now, policy);
+    let Step::Commit { writes, .. } = &mut step else { return step };
+    let Some((row, task)) = view.task(id).filter(|_| is_wanted(view, id, now)) else { return step };
+    let mut task = task.clone();
+    task.holders.retain(|holder| holder.hotkey != hotkey);
+    if clockless::needs_a_miner(&task) {
+        task.set_progress(None);
+    }
+    writes.retain(|write| write.key != Key::Task(id));
+    writes.push(Write::replace(Key::Task(id), row, Item::Task(task)));
+    step
+}
+
+/// Whether a miner's cooldown ends later than the policy allows, because the clock was set back or the policy changed.
+pub fn has_impossible_cooldown(session: &Session, now: UnixMs, policy: &Policy) -> bool {
+    let penalty_secs = policy.miners.penalty_secs.max(policy.fair_play.pass_penalty_secs);
+    let longest_secs = policy.miners.cooldown_secs + penalty_secs + policy.submissions.clock_skew_secs;
+    session.cooldown_until > now.plus_secs(longest_secs).secs()
+}
+
+/// Ends a miner's cooldown. `view` has its session.
+pub fn lift_cooldown(view: &View, hotkey: Hotkey) -> Step<()> {
+    let Some((row, session)) = view.session(&hotkey) else { return Step::Reply(()) };
+    let session = Item::Session(Session { cooldown_until: 0, ..session.clone() });
+    Step::Commit { writes: vec![Write::replace(Key::Session(hotkey), row, session)], reply: () }
 }

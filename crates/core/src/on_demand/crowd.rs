@@ -1,59 +1,135 @@
-//! The present miners, and the places that a task has for them.
+//! The miners of a network, and the places that a task has for them.
 
 use alloc::vec::Vec;
 
 use super::presence::{Activity, Presence};
-use crate::policy::OnDemandRules;
-use crate::state::{Holder, Task, TaskState};
-use crate::{TaskId, UnixMs};
+use crate::policy::{OnDemandRules, Policy};
+use crate::state::{Holder, Task};
+use crate::{Hotkey, TaskId, UnixMs};
 
 /// The miners that are present at an instant.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Crowd {
     pub(super) miners: Vec<Presence>,
+    /// The registered miners that are not present, as they were last seen.
+    pub(super) away: Vec<Presence>,
     /// The instant.
     pub now: UnixMs,
     pub(super) rules: OnDemandRules,
+    /// How long a miner may work on one task.
+    pub(super) work_secs: u64,
+    /// Whether the network has just come back, so that its miners have had no time to pull.
+    is_starting: bool,
 }
 
 /// How a miner stands that has a task and has not finished it.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Progress {
     OnTime,
+    /// Its generator is rented, so it is never replaced for being slow.
+    Paying,
+    /// It keeps the task while it cannot work, since it has paid for it.
+    Paused,
+    /// Its object waits for a score.
+    HandedIn,
     Late,
+    /// It has used up the time for one task.
+    Overdue,
     Absent,
 }
 
 impl Crowd {
     /// Those of these miners that are present at `now`.
     pub fn new(miners: impl IntoIterator<Item = Presence>, now: UnixMs, rules: OnDemandRules) -> Self {
-        Self { miners: miners.into_iter().filter(|miner| now < miner.until).collect(), now, rules }
+        let miners = miners.into_iter().filter(|miner| now < miner.until).collect();
+        Self { miners, away: Vec::new(), now, rules, work_secs: u64::MAX, is_starting: false }
+    }
+
+    /// All miners of a network. A task waits also for those that are away.
+    #[doc(hidden)]
+    pub fn of_network(
+        registered: impl Iterator<Item = Presence>,
+        now: UnixMs,
+        rules: OnDemandRules,
+        policy: &Policy,
+    ) -> Self {
+        let (miners, away) = registered.partition(|miner| now < miner.until);
+        Self { miners, away, now, rules, work_secs: policy.tasks.deadline_secs, is_starting: false }
+    }
+
+    /// Whether a miner is away that may have a task. Only then does it matter whether the network [is starting](Self::starting).
+    #[doc(hidden)]
+    pub fn misses_a_holder(&self) -> bool {
+        self.away
+            .iter()
+            .any(|miner| matches!(miner.activity, Activity::Working { .. } | Activity::Expected { .. }))
+    }
+
+    /// The same while the network has just come back: nobody loses a task for being away.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn starting(self) -> Self {
+        Self { is_starting: true, ..self }
+    }
+
+    pub(super) fn registered(&self) -> impl Iterator<Item = &Presence> {
+        self.miners.iter().chain(&self.away)
+    }
+
+    pub(super) fn find(&self, hotkey: Hotkey) -> Option<&Presence> {
+        self.registered().find(|miner| miner.hotkey == hotkey)
     }
 
     pub(super) fn progress(&self, id: TaskId, holder: &Holder) -> Progress {
-        match self.miners.iter().find(|miner| miner.hotkey == holder.hotkey).map(|miner| miner.activity) {
-            Some(Activity::Working { task, late_at }) if task == id && self.now >= late_at => Progress::Late,
-            // It may have come after the crowd was read.
-            None if self.now >= holder.assigned_at.plus_secs(self.rules.absent_secs) => Progress::Absent,
-            Some(_) | None => Progress::OnTime,
+        // It may have come, or got the task, after the crowd was read.
+        let is_new = self.now < holder.assigned_at.plus_secs(self.rules.absent_secs);
+        let silent = if is_new || self.is_starting { Progress::OnTime } else { Progress::Absent };
+        let Some(miner) = self.find(holder.hotkey) else { return silent };
+        let is_present = self.now < miner.until;
+        match miner.activity {
+            Activity::Working { task, late_at, since } if task == id => {
+                let overdue_at = since.max(holder.assigned_at).plus_secs(self.work_secs);
+                if is_present { self.progress_at_work(miner, late_at, overdue_at) } else { silent }
+            }
+            Activity::Expected { .. } if !is_present => silent,
+            Activity::Expected { .. } => Progress::OnTime,
+            _ if is_new => Progress::OnTime,
+            // A miner's presence changes in the commit of its submission.
+            Activity::Working { .. } | Activity::Free | Activity::BackingOff { .. } => Progress::HandedIn,
         }
+    }
+
+    fn progress_at_work(&self, miner: &Presence, late_at: UnixMs, overdue_at: UnixMs) -> Progress {
+        if miner.is_paused() {
+            Progress::Paused
+        } else if self.now >= overdue_at {
+            Progress::Overdue
+        } else if miner.abilities.paid {
+            Progress::Paying
+        } else if self.now >= late_at {
+            Progress::Late
+        } else {
+            Progress::OnTime
+        }
+    }
+
+    /// Whether a miner has used up its time for this task.
+    #[doc(hidden)]
+    pub fn is_overdue(&self, id: TaskId, task: &Task, hotkey: Hotkey) -> bool {
+        task.holders
+            .iter()
+            .any(|holder| holder.hotkey == hotkey && self.progress(id, holder) == Progress::Overdue)
     }
 
     /// How many more miners may get a task: one for each result that it lacks and nobody is on time with (OD-2).
     pub fn places(&self, id: TaskId, task: &Task) -> usize {
-        let is_coming = |holder: &&Holder| !holder.finished && self.progress(id, holder) == Progress::OnTime;
+        let is_coming = |holder: &&Holder| match self.progress(id, holder) {
+            Progress::OnTime | Progress::Paying | Progress::Paused | Progress::HandedIn => !holder.finished,
+            Progress::Late | Progress::Overdue | Progress::Absent => false,
+        };
         let covered = task.results.len() + task.holders.iter().filter(is_coming).count();
         let holders_max = usize::from(task.copies) + usize::from(self.rules.replacements_max);
         usize::from(task.copies).saturating_sub(covered).min(holders_max.saturating_sub(task.holders.len()))
     }
-}
-
-/// Whether a miner could get a task if that has a place.
-pub(super) fn suits(task: &Task, miner: &Presence, now: UnixMs) -> bool {
-    let is_open = task.state_at(now) == TaskState::Open && now <= task.assignable_until;
-    is_open
-        && miner.abilities.takes(&task.prompt)
-        && !task.has_holder(&miner.hotkey)
-        && !task.has_loan(&miner.hotkey)
 }

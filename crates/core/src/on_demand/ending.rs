@@ -1,99 +1,222 @@
-//! Ends a task as soon as no present miner can add to it (OD-3).
+//! Ends a task once no miner can add to it, or its wait is over (OD-3).
 
 use alloc::string::{String, ToString as _};
 use alloc::vec::Vec;
 use alloc::{format, vec};
 
-use super::crowd::{Crowd, Progress, suits};
+use serde::{Deserialize, Serialize};
+
+use super::clockless;
+use super::crowd::{Crowd, Progress};
 use super::presence::{Activity, Presence};
 use crate::ledger::{LoadSpec, Step, View};
 use crate::policy::Policy;
 use crate::state::{Holder, Key, Prompt, SubmissionState, Task, TaskState};
-use crate::{TaskId, task, verdicts};
+use crate::{Hotkey, TaskId, UnixMs, task, verdicts};
 
-impl Crowd {
-    /// Whether an open task has nobody left to wait for. With a result in hand it waits for no miner that is late or backs off.
-    pub fn is_done_with(&self, id: TaskId, task: &Task, policy: &Policy) -> bool {
-        let (route, has_result) = (policy.tasks.organic_route, !task.results.is_empty());
-        let waits_for_validators = task.loans.iter().any(|loan| !loan.finished)
-            || route.has_validators() && !task.is_fully_lent(policy);
-        if task.state_at(self.now) != TaskState::Open || task.judging || waits_for_validators {
-            return false;
-        }
-        let is_awaited = |holder: &Holder| match self.progress(id, holder) {
-            Progress::OnTime => task.results.len() < usize::from(task.copies),
-            Progress::Late => !has_result,
-            Progress::Absent => false,
-        };
-        let may_come =
-            |miner: &Presence| suits(task, miner, self.now) && self.is_worth_waiting_for(miner, task);
-        let has_place = route.has_miners() && self.places(id, task) > 0;
-        !(task.holders.iter().filter(|holder| !holder.finished).any(is_awaited)
-            || has_place && self.miners.iter().any(may_come))
+/// What the generators of a task's miners have said of their failures. Only the task's client sees it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GeneratorErrors {
+    errors: Vec<(Hotkey, String)>,
+    /// When the record expires.
+    pub until: UnixMs,
+}
+
+impl GeneratorErrors {
+    /// They are copied into the task when it fails, and needed until then, however long the network is stopped.
+    const KEPT_SECS: u64 = 90 * 24 * 3600;
+
+    /// With this miner's error in place of its earlier one.
+    #[must_use]
+    pub fn with(mut self, hotkey: Hotkey, error: String, now: UnixMs) -> Self {
+        self.errors.retain(|(other, _)| *other != hotkey);
+        self.errors.push((hotkey, error));
+        Self { until: now.plus_secs(Self::KEPT_SECS), ..self }
     }
 
-    fn is_worth_waiting_for(&self, miner: &Presence, task: &Task) -> bool {
-        let is_empty = task.results.is_empty();
+    fn of(&self, hotkey: Hotkey) -> Option<&str> {
+        self.errors.iter().find(|(other, _)| *other == hotkey).map(|(_, error)| error.as_str())
+    }
+}
+
+impl Crowd {
+    /// Whether an open task has nobody left to wait for. With a result in hand it waits for no miner that is away, late or backs off.
+    pub fn is_done_with(&self, id: TaskId, task: &Task, policy: &Policy) -> bool {
+        let route = policy.tasks.organic_route;
+        let waits_for_validators = task.loans.iter().any(|loan| !loan.finished)
+            || route.has_validators() && !task.is_fully_lent(policy);
+        let is_time_up = self.is_time_up(task, policy);
+        if task.state_at(self.now) != TaskState::Open || (task.judging || waits_for_validators) && !is_time_up
+        {
+            return false;
+        }
+        let mut unfinished = task.holders.iter().filter(|holder| !holder.finished);
+        if unfinished.any(|holder| self.awaits(id, task, holder, is_time_up)) {
+            return false;
+        }
+        if is_time_up {
+            return true;
+        }
+        let has_place = route.has_miners() && self.places(id, task) > 0;
+        !(has_place && self.may_find_a_miner(task))
+    }
+
+    /// Whether a task without a clock has waited long enough: for a miner, or with a result for further ones.
+    fn is_time_up(&self, task: &Task, policy: &Policy) -> bool {
+        let Some(times) = task.queue_times() else { return false };
+        match times.progress.filter(|_| !task.results.is_empty()) {
+            Some(progress) => self.now >= progress.plus_secs(policy.tasks.first_result_secs),
+            None => self.now >= times.waits_until,
+        }
+    }
+
+    fn awaits(&self, id: TaskId, task: &Task, holder: &Holder, is_time_up: bool) -> bool {
+        let lacks_results = task.results.len() < usize::from(task.copies);
+        let has_result = !task.results.is_empty();
+        match self.progress(id, holder) {
+            Progress::OnTime => lacks_results,
+            // Ending the task would cancel a job that has cost money.
+            Progress::Paying => true,
+            Progress::Paused => task.queue_times().is_none_or(|times| self.now < times.waits_until),
+            // Once the time is up, the decision looks whether there is a submission indeed.
+            Progress::HandedIn => lacks_results && !is_time_up,
+            Progress::Late => !has_result,
+            Progress::Absent => !has_result && !is_time_up && self.find(holder.hotkey).is_some(),
+            Progress::Overdue => false,
+        }
+    }
+
+    fn may_find_a_miner(&self, task: &Task) -> bool {
+        if !task.results.is_empty() {
+            return self.miners.iter().any(|miner| miner.suits(task, self.now) && self.comes_soon(miner));
+        }
+        let is_assignable = self.now <= task.assignable_until;
+        if is_assignable && self.registered().any(|miner| miner.could_ever_take(task)) {
+            return true;
+        }
+        // Its miners were removed before they had tried. The operator is probably about to add others.
+        let was_tried = task.holders.iter().any(|holder| self.find(holder.hotkey).is_some());
+        task.queue_times().is_some() && !was_tried
+    }
+
+    fn comes_soon(&self, miner: &Presence) -> bool {
         match miner.activity {
             Activity::Free => true,
-            Activity::Working { late_at, .. } => is_empty || self.now < late_at,
-            Activity::BackingOff { .. } => is_empty,
-            // A task from before a restart gives its miners time to connect again; a later one only a moment.
-            Activity::Expected { since } => {
-                is_empty && (task.created < since || self.now < since.plus_secs(self.rules.reserve_secs))
-            }
+            Activity::Working { late_at, .. } => self.now < late_at || miner.abilities.paid,
+            Activity::BackingOff { .. } | Activity::Expected { .. } => false,
         }
     }
 
     /// Ends a task that the crowd [is done with](Self::is_done_with), unless a result is being scored. `view` has the task.
     pub fn end(&self, view: &View, id: TaskId, policy: &Policy) -> Step<()> {
-        let Some((row, task)) = view.task(id).filter(|(_, task)| self.is_done_with(id, task, policy)) else {
+        self.end_with(view, id, &GeneratorErrors::default(), policy)
+    }
+
+    /// Like [`Self::end`]. The reason of a failure quotes the generators.
+    #[doc(hidden)]
+    pub fn end_with(&self, view: &View, id: TaskId, errors: &GeneratorErrors, policy: &Policy) -> Step<()> {
+        let Some((_, task)) = view.task(id).filter(|(_, task)| self.is_done_with(id, task, policy)) else {
             return Step::Reply(());
         };
         let keys = task.holders.iter().map(|holder| Key::Submission(id, holder.hotkey));
         if !keys.clone().all(|key| view.has_loaded(&key)) {
             return Step::Load(LoadSpec::keys(keys));
         }
-        let state_of =
-            |holder: &Holder| view.submission(id, &holder.hotkey).map(|(_, submission)| &submission.state);
-        if task.holders.iter().any(|holder| !holder.finished && state_of(holder).is_some()) {
+        let is_being_scored =
+            |holder: &Holder| !holder.finished && view.submission(id, &holder.hotkey).is_some();
+        if task.holders.iter().any(is_being_scored) {
             return Step::Reply(());
         }
         let mut state = task.end(self.now);
         if let TaskState::Failure { reason, .. } = &mut state
             && task.loans.is_empty()
         {
-            let outcomes: Vec<String> = task.holders.iter().map(state_of).map(outcome).collect();
+            let outcome = |holder| self.outcome(view, id, holder, errors);
+            let outcomes: Vec<String> = task.holders.iter().map(outcome).collect();
             *reason = match &outcomes[..] {
-                [] => self.why_untaken(task).to_string(),
+                [] => self.why_untaken(task),
                 [only] => format!("its only miner {only}"),
                 all => format!("none of its {} miners succeeded: one {}", all.len(), all.join("; one ")),
             };
         }
+        self.commit_end(view, id, state, policy)
+    }
+
+    /// Whether no miner of the network could ever take a task that has just been accepted.
+    #[doc(hidden)]
+    pub fn is_hopeless(&self, task: &Task) -> bool {
+        let is_untouched = task.state == TaskState::Open && task.holders.is_empty();
+        is_untouched
+            && task.queue_times().is_some()
+            && !self.registered().any(|miner| miner.could_ever_take(task))
+    }
+
+    /// Fails a task that [is hopeless](Self::is_hopeless). `view` has the task.
+    #[doc(hidden)]
+    pub fn refuse(&self, view: &View, id: TaskId, policy: &Policy) -> Step<()> {
+        let Some((_, task)) = view.task(id).filter(|(_, task)| self.is_hopeless(task)) else {
+            return Step::Reply(());
+        };
+        self.commit_end(
+            view,
+            id,
+            TaskState::Failure { ended: self.now, reason: self.why_untaken(task) },
+            policy,
+        )
+    }
+
+    /// Takes a task that only waits for a miner off the list of those that each sweep looks at. `view` has the task.
+    #[doc(hidden)]
+    pub fn shelve(view: &View, id: TaskId) -> Step<()> {
+        clockless::change(view, id, |task| {
+            if clockless::needs_a_miner(task) {
+                task.set_progress(None);
+            }
+        })
+    }
+
+    fn commit_end(&self, view: &View, id: TaskId, state: TaskState, policy: &Policy) -> Step<()> {
+        let Some((row, task)) = view.task(id) else { return Step::Reply(()) };
         let write = task::ended(id, row, Task { state, ..task.clone() }, self.now, policy);
         Step::Commit { writes: vec![write], reply: () }
     }
 
-    fn why_untaken(&self, task: &Task) -> &'static str {
-        let is_empty = !self.miners.iter().any(Presence::has_pulled);
-        match task.prompt {
-            _ if self.now > task.assignable_until => "no miner took the task in time",
-            _ if is_empty => {
+    fn why_untaken(&self, task: &Task) -> String {
+        let mut takers = self.registered().filter(|miner| miner.could_ever_take(task)).peekable();
+        let has_takers = takers.peek().is_some();
+        let reason = match task.prompt {
+            _ if has_takers && takers.all(|miner| self.now >= miner.until) => {
+                "no miner took the task in time: all that take its kind are away"
+            }
+            _ if has_takers || self.now > task.assignable_until => "no miner took the task in time",
+            _ if self.registered().next().is_none() => {
                 "no miner is present: ask the operator to start one, or to look at its generator"
             }
             Prompt::Text(_) => "no present miner takes texts: send a picture",
             Prompt::Image { .. } => "no present miner takes pictures: send a text",
-        }
+        };
+        reason.to_string()
     }
-}
 
-fn outcome(state: Option<&SubmissionState>) -> String {
-    match state {
-        Some(SubmissionState::Rejected { reason, .. }) => {
-            format!("had its result refused ({})", verdicts::short(reason))
+    fn outcome(&self, view: &View, id: TaskId, holder: &Holder, errors: &GeneratorErrors) -> String {
+        let state = view.submission(id, &holder.hotkey).map(|(_, submission)| &submission.state);
+        match (state, errors.of(holder.hotkey)) {
+            (Some(SubmissionState::Rejected { reason, .. }), _) => {
+                format!("had its result refused ({})", verdicts::short(reason))
+            }
+            (Some(SubmissionState::Empty) | None, Some(error)) => {
+                format!("got nothing from its generator: {error}")
+            }
+            (Some(SubmissionState::Empty), None) => "got nothing from its generator".to_string(),
+            (Some(_), _) => "made a result that could not be scored".to_string(),
+            (None, None) => match self.progress(id, holder) {
+                Progress::Overdue => format!("has not finished within {} s", self.work_secs),
+                Progress::Paused => "was paused until the task's time was up".to_string(),
+                Progress::HandedIn | Progress::OnTime | Progress::Paying | Progress::Late => {
+                    "has handed in nothing".to_string()
+                }
+                Progress::Absent => "has gone".to_string(),
+            },
         }
-        Some(SubmissionState::Empty) => "got nothing from its generator".to_string(),
-        Some(_) => "made a result that could not be scored".to_string(),
-        None => "has gone".to_string(),
     }
 }

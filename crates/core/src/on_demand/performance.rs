@@ -4,10 +4,10 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use crate::ledger::View;
+use crate::ledger::{Change, Step, View};
 use crate::policy::OnDemandRules;
-use crate::state::{Submission, SubmissionState, TaskKind};
-use crate::{TaskId, UnixMs, pull};
+use crate::state::{Item, Key, Submission, SubmissionState, TaskKind, TaskState};
+use crate::{Hotkey, TaskId, UnixMs, pull};
 
 /// Number of tasks that the figures are taken over.
 const TASKS_MAX: usize = 100;
@@ -32,7 +32,12 @@ impl Performance {
         is_its_own
             && match submission.state {
                 SubmissionState::Accepted(_) | SubmissionState::Rejected { .. } => true,
-                SubmissionState::Empty => !pull::is_withdrawn(view, task),
+                SubmissionState::Empty => {
+                    let has_succeeded = view
+                        .task(task)
+                        .is_some_and(|(_, task)| matches!(task.state, TaskState::Success { .. }));
+                    !pull::is_withdrawn(view, task) && !has_succeeded
+                }
                 SubmissionState::Submitted { .. } | SubmissionState::Failed { .. } => false,
             }
     }
@@ -42,11 +47,33 @@ impl Performance {
     pub fn with(mut self, submission: &Submission) -> Self {
         let Submission { state, assigned_at, submitted_at, .. } = submission;
         let took_ms = (*state != SubmissionState::Empty).then(|| submitted_at.ms_since(*assigned_at));
-        self.tasks.push((matches!(state, SubmissionState::Accepted(_)), took_ms));
-        self.tasks.drain(..self.tasks.len().saturating_sub(TASKS_MAX));
-        self.last = self.last.max(*submitted_at);
+        self.push(matches!(state, SubmissionState::Accepted(_)), took_ms, *submitted_at);
         self.synthetic |= state.verdict().is_some_and(|verdict| verdict.synthetic);
         self
+    }
+
+    /// With the submission that a step commits, if that counts. None otherwise, and if the miner has left.
+    #[doc(hidden)]
+    pub fn after<R>(&self, step: &Step<R>, view: &View, task: TaskId, hotkey: Hotkey) -> Option<Self> {
+        let Step::Commit { writes, .. } = step else { return None };
+        let written = writes.iter().find(|write| write.key == Key::Submission(task, hotkey))?;
+        let Change::Put(Item::Submission(submission), _) = &written.change else { return None };
+        let counts = view.session(&hotkey).is_some() && Self::counts(view, task, submission);
+        counts.then(|| self.clone().with(submission))
+    }
+
+    /// Adds a task that its generator has failed on for good.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_failure(mut self, now: UnixMs) -> Self {
+        self.push(false, None, now);
+        self
+    }
+
+    fn push(&mut self, is_accepted: bool, took_ms: Option<u64>, at: UnixMs) {
+        self.tasks.push((is_accepted, took_ms));
+        self.tasks.drain(..self.tasks.len().saturating_sub(TASKS_MAX));
+        self.last = self.last.max(at);
     }
 
     /// Number of tasks, at most 100.
@@ -73,12 +100,16 @@ impl Performance {
     }
 
     /// Unix seconds; 0 without a backoff.
-    pub(super) fn backoff_until(&self, rules: &OnDemandRules) -> u64 {
+    pub(super) fn backoff_until(&self, now: UnixMs, rules: &OnDemandRules) -> u64 {
         let failures: u32 =
             self.tasks.iter().rev().map_while(|(is_accepted, _)| (!is_accepted).then_some(1)).sum();
         let Some(doublings) = failures.saturating_sub(rules.failures_allowed).checked_sub(1) else {
             return 0;
         };
+        let is_clock_set_back = self.last > now.plus_secs(rules.backoff_secs_max);
+        if is_clock_set_back {
+            return 0;
+        }
         let secs = rules.backoff_secs.saturating_mul(2_u64.saturating_pow(doublings));
         self.last.secs() + secs.min(rules.backoff_secs_max)
     }

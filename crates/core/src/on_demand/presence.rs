@@ -6,7 +6,7 @@ use super::performance::Performance;
 use crate::cooldown::is_on_cooldown;
 use crate::ledger::View;
 use crate::policy::OnDemandRules;
-use crate::state::Prompt;
+use crate::state::{Prompt, Task, TaskState};
 use crate::{Hotkey, TaskId, UnixMs};
 
 /// What a miner says of itself with a pull. The default is that of an unmodified miner, which says nothing.
@@ -19,16 +19,26 @@ pub struct Abilities {
     pub pictures: bool,
     /// Whether it sends heartbeats while it works.
     pub heartbeats: bool,
+    /// Whether its generator's calls cost money.
+    #[serde(default)]
+    pub paid: bool,
 }
 
 impl Default for Abilities {
     fn default() -> Self {
-        Self { texts: true, pictures: true, heartbeats: false }
+        Self { texts: true, pictures: true, heartbeats: false, paid: false }
     }
 }
 
-impl Abilities {
-    pub(super) const fn takes(self, prompt: &Prompt) -> bool {
+/// A set of the kinds of tasks.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Kinds {
+    pub(super) texts: bool,
+    pub(super) pictures: bool,
+}
+
+impl Kinds {
+    const fn has(self, prompt: &Prompt) -> bool {
         match prompt {
             Prompt::Text(_) => self.texts,
             Prompt::Image { .. } => self.pictures,
@@ -47,6 +57,9 @@ pub struct Presence {
     pub(super) abilities: Abilities,
     pub(super) rating: f64,
     pub(super) activity: Activity,
+    /// The kinds that it cannot work on at the moment.
+    #[serde(default)]
+    pub(super) paused: Kinds,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,10 +72,25 @@ pub(super) enum Activity {
     Working {
         task: TaskId,
         late_at: UnixMs,
+        /// Since when it has been at it without being paused or away.
+        #[serde(default)]
+        since: UnixMs,
     },
     BackingOff {
         until_secs: u64,
     },
+}
+
+impl Abilities {
+    const fn silence_at_work_secs(self, rules: &OnDemandRules) -> u64 {
+        if self.heartbeats { rules.absent_secs } else { rules.silent_secs }
+    }
+}
+
+impl Activity {
+    fn working(task: TaskId, since: UnixMs, performance: &Performance, rules: &OnDemandRules) -> Self {
+        Self::Working { task, late_at: since.plus_ms(performance.late_after_ms(rules)), since }
+    }
 }
 
 impl Presence {
@@ -76,12 +104,11 @@ impl Presence {
         rules: &OnDemandRules,
     ) -> Option<Self> {
         let ((_, session), (_, record)) = view.session(&hotkey).zip(view.record(&hotkey))?;
-        let until_secs = session.cooldown_until.max(performance.backoff_until(rules));
+        let until_secs = session.cooldown_until.max(performance.backoff_until(now, rules));
         let (activity, until) = match &session.assignment {
             Some(held) => {
-                let late_at = held.assigned_at.plus_ms(performance.late_after_ms(rules));
-                let secs = if abilities.heartbeats { rules.absent_secs } else { rules.silent_secs };
-                (Activity::Working { task: held.task, late_at }, now.plus_secs(secs))
+                let working = Activity::working(held.task, held.assigned_at, performance, rules);
+                (working, now.plus_secs(abilities.silence_at_work_secs(rules)))
             }
             None if is_on_cooldown(until_secs, now) => (
                 Activity::BackingOff { until_secs },
@@ -89,13 +116,20 @@ impl Presence {
             ),
             None => (Activity::Free, now.plus_secs(rules.absent_secs)),
         };
-        Some(Self { hotkey, until, abilities, rating: record.rating.rating, activity })
+        Some(Self {
+            hotkey,
+            until,
+            abilities,
+            rating: record.rating.rating,
+            activity,
+            paused: Kinds::default(),
+        })
     }
 
     /// The presence of a miner that has just been registered, or whose server has just started. `old` is the stored one.
     pub fn expected(old: Option<Self>, hotkey: Hotkey, now: UnixMs, rules: &OnDemandRules) -> Self {
         let (until, activity) = (now.plus_secs(rules.absent_secs), Activity::Expected { since: now });
-        let expected = Self { hotkey, until, abilities: Abilities::default(), rating: 0.0, activity };
+        let expected = Self { until, activity, ..Self::unseen(hotkey) };
         old.filter(|old| old.until > until).unwrap_or(expected)
     }
 
@@ -119,5 +153,67 @@ impl Presence {
     /// The end of its backoff or cooldown in Unix seconds, if it has one.
     pub const fn backoff_until(&self) -> Option<u64> {
         if let Activity::BackingOff { until_secs } = self.activity { Some(until_secs) } else { None }
+    }
+
+    pub(super) fn unseen(hotkey: Hotkey) -> Self {
+        let never = UnixMs(0);
+        let activity = Activity::Expected { since: never };
+        Self {
+            hotkey,
+            until: never,
+            abilities: Abilities::default(),
+            rating: 0.0,
+            activity,
+            paused: Kinds::default(),
+        }
+    }
+
+    pub(super) fn working_on(
+        self,
+        task: TaskId,
+        performance: &Performance,
+        now: UnixMs,
+        rules: &OnDemandRules,
+    ) -> Self {
+        let until = now.plus_secs(self.abilities.silence_at_work_secs(rules));
+        Self { until, activity: Activity::working(task, now, performance, rules), ..self }
+    }
+
+    /// Takes over from `old` since when the miner works. After a pause, or a time without pulls, that is now: neither makes it late.
+    pub(super) fn continuing(self, old: &Self, now: UnixMs) -> Self {
+        let Activity::Working { task, late_at, since } = self.activity else { return self };
+        let is_same_task =
+            matches!(old.activity, Activity::Working { task: old_task, .. } if old_task == task);
+        let is_unbroken = now < old.until && old.is_paused() == self.is_paused();
+        if is_same_task && is_unbroken {
+            return Self { activity: old.activity, ..self };
+        }
+        let late_at = now.plus_ms(late_at.ms_since(since));
+        Self { activity: Activity::Working { task, late_at, since: now }, ..self }
+    }
+
+    /// The kinds that it takes, and that it is not paused for.
+    pub(super) const fn kinds_now(&self) -> Kinds {
+        Kinds {
+            texts: self.abilities.texts && !self.paused.texts,
+            pictures: self.abilities.pictures && !self.paused.pictures,
+        }
+    }
+
+    pub(super) const fn is_paused(&self) -> bool {
+        let kinds = self.kinds_now();
+        !kinds.texts && !kinds.pictures
+    }
+
+    /// Whether it takes the task's kind and has not had its try.
+    pub(super) fn could_ever_take(&self, task: &Task) -> bool {
+        let kinds = Kinds { texts: self.abilities.texts, pictures: self.abilities.pictures };
+        kinds.has(&task.prompt) && !task.has_holder(&self.hotkey) && !task.has_loan(&self.hotkey)
+    }
+
+    /// Whether it could get a task now, if that has a place.
+    pub(super) fn suits(&self, task: &Task, now: UnixMs) -> bool {
+        let is_open = task.state_at(now) == TaskState::Open && now <= task.assignable_until;
+        is_open && self.could_ever_take(task) && self.kinds_now().has(&task.prompt)
     }
 }

@@ -22,6 +22,8 @@ pub struct FullPolicy {
 #[serde(default, deny_unknown_fields)]
 #[non_exhaustive]
 pub struct OnDemandRules {
+    /// Seconds for which a task waits for a miner, unless its client asks for another time. The time of a stop is not counted.
+    pub queue_secs: u64,
     /// Seconds after which a miner without work pulls again.
     pub idle_secs: u64,
     /// For so many seconds after a result its miner pulls each second instead, since tasks often come in a row.
@@ -44,6 +46,10 @@ pub struct OnDemandRules {
     pub random_share: f64,
     /// Number of miners that may get a task in place of those that fail, vanish or are late.
     pub replacements_max: u8,
+    /// Number of failures after which a miner gives up a task, if its generator fails on no other.
+    pub tries_max: u32,
+    /// Seconds after which a generator that fails on every task costs one. The next one is given up after twice as long, and so on.
+    pub failing_secs: u64,
     /// Number of refused or empty results in a row without a backoff.
     pub failures_allowed: u32,
     /// Seconds of the first backoff. It doubles with each further failure.
@@ -52,9 +58,15 @@ pub struct OnDemandRules {
     pub backoff_secs_max: u64,
 }
 
+impl OnDemandRules {
+    /// The longest wait for a miner that a policy or a client can ask for: 30 days.
+    pub const QUEUE_SECS_MAX: u64 = 30 * 24 * 3600;
+}
+
 impl Default for OnDemandRules {
     fn default() -> Self {
         Self {
+            queue_secs: 7 * 24 * 3600,
             idle_secs: 4,
             eager_secs: 60,
             hold_secs: 8,
@@ -66,6 +78,8 @@ impl Default for OnDemandRules {
             reserve_secs: 6,
             random_share: 0.25,
             replacements_max: 3,
+            tries_max: 5,
+            failing_secs: 900,
             failures_allowed: 3,
             backoff_secs: 5,
             backoff_secs_max: 120,
@@ -124,7 +138,10 @@ impl FullPolicy {
         setting!(file, on_demand.late_factor).within(1_u64, 1000_u64)?;
         setting!(file, on_demand.random_share).within(0.0, 1.0)?;
         setting!(file, on_demand.replacements_max).at_most(16_u8)?;
+        setting!(file, on_demand.queue_secs).within(1_u64, OnDemandRules::QUEUE_SECS_MAX)?;
+        setting!(file, on_demand.tries_max).at_least(1_u32)?;
         let times = [
+            setting!(file, on_demand.failing_secs),
             setting!(file, on_demand.eager_secs),
             setting!(file, on_demand.absent_secs),
             setting!(file, on_demand.silent_secs),

@@ -1,24 +1,27 @@
 //! What must survive a restart so that nobody pays twice: a generator's open jobs, and its paid calls of the day.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
-use anyhow::{Context as _, ensure};
+use anyhow::Context as _;
+use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
+use sn17_core::on_demand::attendance::Pause;
+use sn17_core::on_demand::paid_job::JobState;
+use sn17_core::policy::OnDemandRules;
 use sn17_program::whole_file::write_secret;
-use sn17_wire::synapse::ProtocolTask;
 
-use crate::placeholders::Values;
-use crate::preset::Request;
+use super::calls::Calls;
+use super::progress::Progress;
+use crate::failure::{LostAnswer, Permanent, Unavailable};
 use crate::prompt::short_hash;
 
-const DAY_SECS: u64 = 86_400;
-/// Nobody comes back for an older job.
-const ABANDONED_AFTER: Duration = Duration::from_secs(7 * DAY_SECS);
+/// No task waits for an older job.
+const ABANDONED_AFTER: Duration = Duration::from_secs(OnDemandRules::QUEUE_SECS_MAX);
 const JOB: &str = "job";
 const RESULT: &str = "result";
 const CALLS: &str = "calls.json";
@@ -28,40 +31,19 @@ const CALLS: &str = "calls.json";
 pub(crate) struct Journal {
     folder: PathBuf,
     pub(super) calls_per_day: u32,
+    /// The jobs that could not be written, by their files. A full disk must not lose what is paid for.
+    unsaved: Mutex<BTreeMap<PathBuf, Progress>>,
 }
 
-/// How far the job for a task and seed has come.
-#[derive(Debug, Default, Deserialize, Serialize)]
-pub(super) struct Progress {
-    pub(super) task: String,
-    seed: Option<u32>,
-    /// The index of the next step.
-    pub(super) step: usize,
-    /// Whether that step is a paid one whose request may have arrived.
-    pub(super) is_sent: bool,
-    pub(super) saved: Values,
-    /// Whether its task is gone, and it is kept only until it can be cancelled.
-    pub(super) is_released: bool,
-    /// Set while a job runs at the service.
-    pub(super) cancel: Option<Request>,
-}
-
-#[derive(Default, Deserialize, Serialize)]
-struct Calls {
-    /// Since 1970, in UTC.
-    day: u64,
-    count: u32,
-}
-
-impl Progress {
-    pub(super) fn new(task: &ProtocolTask) -> Self {
-        Self { task: task.id.clone(), seed: task.seed, ..Self::default() }
-    }
+/// A job in the folder.
+pub(super) struct Entry {
+    pub(super) job: Progress,
+    pub(super) is_abandoned: bool,
 }
 
 impl Journal {
     pub(super) fn open(folder: PathBuf, calls_per_day: u32) -> anyhow::Result<Self> {
-        let journal = Self { folder, calls_per_day };
+        let journal = Self { folder, calls_per_day, unsaved: Mutex::default() };
         let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(&journal.folder);
         made.and_then(|()| journal.lock()).with_context(|| {
             format!(
@@ -72,99 +54,171 @@ impl Journal {
         Ok(journal)
     }
 
+    pub(super) fn calls_left(&self) -> anyhow::Result<u32> {
+        Ok(self.calls_per_day.saturating_sub(self.calls()?.count))
+    }
+
+    /// Why no job of so many calls can begin now, if none can.
+    pub(super) fn shortage(&self, needed: u32) -> Option<Pause> {
+        match self.calls() {
+            Ok(calls) => calls.shortage(needed, self.calls_per_day),
+            Err(error) => Some(Pause { cause: format!("{error:#}"), ..Pause::default() }),
+        }
+    }
+
+    pub(super) fn check_calls_left(&self, needed: u32) -> anyhow::Result<()> {
+        let (left, limit) = (self.calls_left().map_err(unusable)?, self.calls_per_day);
+        if left >= needed {
+            return Ok(());
+        }
+        let detail = format!(
+            "{left} of {limit} paid calls are left until midnight UTC, and an object takes {needed}; --calls-per-day raises it"
+        );
+        Err(Permanent::of(detail).context(Unavailable("the daily limit is reached".to_owned())))
+    }
+
+    /// Counts all calls of a new job together, so that the limit never stops one half way.
+    pub(super) fn reserve(&self, job: &mut Progress, needed: u32) -> anyhow::Result<()> {
+        let _lock = self.lock().map_err(unusable)?;
+        if let Some(stored) = self.load(job)? {
+            *job = stored;
+            return Ok(());
+        }
+        self.check_calls_left(needed)?;
+        let before = self.calls().map_err(unusable)?;
+        // The count first: a kill in between then wastes calls of the day, and never exceeds them.
+        self.write_calls(Calls { count: before.count + needed, ..before }).map_err(unusable)?;
+        job.reserved = Calls { day: before.day, count: needed };
+        self.save(job).map_err(unusable).inspect_err(|_| drop(self.write_calls(before)))
+    }
+
+    /// Notes a paid request before it is sent.
+    pub(super) fn start(&self, job: &mut Progress) -> anyhow::Result<()> {
+        let _lock = self.lock().map_err(unusable)?;
+        let is_overtaken = |stored: Progress| stored.state == JobState::Starting || stored.step > job.step;
+        if self.load(job)?.is_some_and(is_overtaken) {
+            return Err(LostAnswer::earlier());
+        }
+        // What was reserved yesterday is sent today, and counts today. A job of release 0.5 has reserved nothing.
+        let today = self.calls().map_err(unusable)?;
+        if job.reserved.day != today.day || job.reserved.count == 0 {
+            let count = job.reserved.count.max(1);
+            self.write_calls(Calls { count: today.count + count, ..today }).map_err(unusable)?;
+            job.reserved = Calls { day: today.day, count };
+        }
+        let reserved = Calls { count: job.reserved.count - 1, ..job.reserved };
+        let started = Progress { state: JobState::Starting, reserved, ..job.clone() };
+        self.save(&started).map_err(unusable)?;
+        *job = started;
+        Ok(())
+    }
+
+    /// Finds the job of the same task and seed.
+    pub(super) fn load(&self, job: &Progress) -> anyhow::Result<Option<Progress>> {
+        self.load_file(&self.file(job, JOB)).map_err(Permanent::of)
+    }
+
+    /// Writes a job, or else remembers it for as long as the process runs.
+    pub(super) fn keep(&self, job: &Progress) {
+        if let Err(error) = self.save(job) {
+            tracing::warn!("a job could not be resumed after a restart: {error:#}");
+            self.unsaved.lock().insert(self.file(job, JOB), job.clone());
+        }
+    }
+
+    pub(super) fn result(&self, job: &Progress) -> anyhow::Result<Vec<u8>> {
+        let file = self.file(job, RESULT);
+        fs::read(&file).with_context(|| format!("cannot read {}", file.display())).map_err(Permanent::of)
+    }
+
+    /// A job whose file cannot be written stays as it is, so that the file is fetched again if need be.
+    pub(super) fn keep_result(&self, job: &Progress, result: &[u8]) {
+        match write_secret(&self.file(job, RESULT), result) {
+            Ok(()) => self.keep(&Progress { state: JobState::Fetched, cancel: None, ..job.clone() }),
+            Err(error) => tracing::warn!("an object would not outlast a restart: {error:#}"),
+        }
+    }
+
+    pub(super) fn entries(&self) -> Vec<Entry> {
+        let files = fs::read_dir(&self.folder).into_iter().flatten().flatten().map(|entry| entry.path());
+        let mut files: Vec<_> =
+            files.filter(|file| file.extension().is_some_and(|ending| ending == JOB)).collect();
+        files.extend(self.unsaved.lock().keys().filter(|file| !file.exists()).cloned());
+        let entry = |file: PathBuf| {
+            let age =
+                file.metadata().and_then(|about| about.modified()).ok().and_then(|time| time.elapsed().ok());
+            Some(Entry { job: self.load_file(&file).ok()??, is_abandoned: age > Some(ABANDONED_AFTER) })
+        };
+        files.into_iter().filter_map(entry).collect()
+    }
+
+    /// Gives a job's unsent calls back to the day's limit. It is written without them first, so that they come back once.
+    pub(super) fn cancel(&self, job: &mut Progress) {
+        let reserved = std::mem::take(&mut job.reserved);
+        job.state = JobState::Cancelling;
+        self.keep(job);
+        if reserved.count > 0
+            && let Err(error) = self.give_back(reserved)
+        {
+            tracing::warn!("calls that were not sent stay counted for today: {error:#}");
+        }
+    }
+
+    pub(super) fn forget(&self, job: &Progress) {
+        self.unsaved.lock().remove(&self.file(job, JOB));
+        for extension in [JOB, RESULT] {
+            // A job that stays is cancelled again.
+            let _ = fs::remove_file(self.file(job, extension));
+        }
+    }
+
+    fn give_back(&self, reserved: Calls) -> anyhow::Result<()> {
+        let _lock = self.lock()?;
+        let today = self.calls()?;
+        if today.day != reserved.day {
+            return Ok(());
+        }
+        self.write_calls(Calls { count: today.count.saturating_sub(reserved.count), ..today })
+    }
+
     fn lock(&self) -> std::io::Result<File> {
         let file = File::create(self.folder.join("lock"))?;
         file.lock().map(|()| file)
     }
 
     fn calls(&self) -> anyhow::Result<Calls> {
-        let day = SystemTime::UNIX_EPOCH.elapsed()?.as_secs() / DAY_SECS;
-        let stored: Calls = read(&self.folder.join(CALLS))?.unwrap_or_default();
-        // A clock that is set back over midnight starts no new day.
-        Ok(if (day..=day + 1).contains(&stored.day) { stored } else { Calls { day, count: 0 } })
+        Ok(read::<Calls>(&self.folder.join(CALLS))?.unwrap_or_default().of_today())
     }
 
-    pub(super) fn calls_left(&self) -> anyhow::Result<u32> {
-        Ok(self.calls_per_day.saturating_sub(self.calls()?.count))
+    fn write_calls(&self, calls: Calls) -> anyhow::Result<()> {
+        write_secret(&self.folder.join(CALLS), &serde_json::to_vec(&calls)?)
     }
 
-    pub(super) fn check_calls_left(&self, needed: u32) -> anyhow::Result<()> {
-        let (left, limit) = (self.calls_left()?, self.calls_per_day);
-        ensure!(
-            left >= needed,
-            "the daily limit is reached: {left} of {limit} paid calls are left until midnight UTC, and an object takes \
-             {needed}; --calls-per-day raises it"
-        );
+    fn save(&self, job: &Progress) -> anyhow::Result<()> {
+        let file = self.file(job, JOB);
+        write_secret(&file, &serde_json::to_vec(job)?)?;
+        self.unsaved.lock().remove(&file);
         Ok(())
     }
 
-    /// Notes a paid request before it is sent. `needed` counts it and those that the job still needs after it.
-    pub(super) fn charge(&self, progress: &mut Progress, needed: u32) -> anyhow::Result<()> {
-        let _lock = self.lock()?;
-        let stored: Option<Progress> = read(&self.file(progress, JOB))?;
-        ensure!(
-            stored.is_none_or(|stored| !stored.is_sent && stored.step <= progress.step),
-            "an earlier request may have started a paid job for this task, so it is not sent again"
-        );
-        self.check_calls_left(needed)?;
-        self.count(progress, true)
+    fn load_file(&self, file: &Path) -> anyhow::Result<Option<Progress>> {
+        if let Some(unsaved) = self.unsaved.lock().get(file) {
+            return Ok(Some(unsaved.clone()));
+        }
+        let Some(stored) = read::<Progress>(file)? else { return Ok(None) };
+        let has_result = stored.state != JobState::Cancelling && file.with_extension(RESULT).exists();
+        Ok(Some(stored.upgraded(has_result)))
     }
 
-    /// Takes a charge back, after a request that has certainly started nothing.
-    pub(super) fn refund(&self, progress: &mut Progress) -> anyhow::Result<()> {
-        let _lock = self.lock()?;
-        self.count(progress, false)
-    }
-
-    fn count(&self, progress: &mut Progress, is_sent: bool) -> anyhow::Result<()> {
-        let mut calls = self.calls()?;
-        calls.count = calls.count.saturating_add_signed(if is_sent { 1 } else { -1 });
-        write_secret(&self.folder.join(CALLS), &serde_json::to_vec(&calls)?)?;
-        progress.is_sent = is_sent;
-        self.save(progress)
-    }
-
-    fn file(&self, progress: &Progress, extension: &str) -> PathBuf {
-        let name = short_hash(serde_json::json!([progress.task, progress.seed]).to_string());
+    fn file(&self, job: &Progress, extension: &str) -> PathBuf {
+        let name = short_hash(serde_json::json!([job.task, job.seed]).to_string());
         self.folder.join(name).with_extension(extension)
     }
+}
 
-    pub(super) fn load(&self, task: &ProtocolTask) -> anyhow::Result<Option<Progress>> {
-        read(&self.file(&Progress::new(task), JOB))
-    }
-
-    pub(super) fn save(&self, progress: &Progress) -> anyhow::Result<()> {
-        write_secret(&self.file(progress, JOB), &serde_json::to_vec(progress)?)
-    }
-
-    pub(super) fn result(&self, progress: &Progress) -> Option<Vec<u8>> {
-        fs::read(self.file(progress, RESULT)).ok()
-    }
-
-    pub(super) fn save_result(&self, progress: &Progress, result: &[u8]) -> anyhow::Result<()> {
-        self.save(progress)?;
-        write_secret(&self.file(progress, RESULT), result)
-    }
-
-    /// All jobs, each with whether it is abandoned.
-    pub(super) fn jobs(&self) -> Vec<(Progress, bool)> {
-        let job = |file: PathBuf| {
-            let age = file.metadata().ok()?.modified().ok()?.elapsed().unwrap_or_default();
-            Some((read(&file).ok()??, age > ABANDONED_AFTER))
-        };
-        let files = fs::read_dir(&self.folder).into_iter().flatten().flatten().map(|entry| entry.path());
-        files
-            .filter(|file| file.extension().is_some_and(|extension| extension == JOB))
-            .filter_map(job)
-            .collect()
-    }
-
-    pub(super) fn forget(&self, progress: &Progress) {
-        for extension in [RESULT, JOB] {
-            // What stays is removed when it is abandoned.
-            let _ = fs::remove_file(self.file(progress, extension));
-        }
-    }
+/// Nothing is paid that cannot be noted first.
+fn unusable(error: impl std::fmt::Display) -> anyhow::Error {
+    Permanent::of(error).context(Unavailable("paid calls cannot be kept track of".to_owned()))
 }
 
 /// A damaged file is an error: taking it for a missing one could pay again.
@@ -181,26 +235,4 @@ fn read<T: DeserializeOwned>(file: &Path) -> anyhow::Result<Option<T>> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_limit_holds_for_all_who_share_the_folder_until_the_next_day() {
-        let folder = tempfile::tempdir().unwrap();
-        let open = || Journal::open(folder.path().to_owned(), 3).unwrap();
-        let charge =
-            |seed| open().charge(&mut Progress { seed: Some(seed), ..Progress::default() }, 1).is_ok();
-        let charged = std::thread::scope(|scope| {
-            [1, 2, 3, 4, 5, 6]
-                .map(|seed| scope.spawn(move || charge(seed)))
-                .map(|thread| thread.join().unwrap())
-        });
-        assert_eq!(charged.iter().filter(|is_charged| **is_charged).count(), 3);
-
-        let yesterday = Calls { day: open().calls().unwrap().day - 1, count: 3 };
-        fs::write(folder.path().join(CALLS), serde_json::to_vec(&yesterday).unwrap()).unwrap();
-        assert_eq!([charge(7), charge(7)], [true, false]);
-        fs::write(folder.path().join(CALLS), "").unwrap();
-        assert!(open().calls_left().unwrap_err().to_string().contains("delete it"));
-    }
-}
+mod tests;

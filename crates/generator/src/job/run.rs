@@ -7,46 +7,47 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use reqwest::{Method, RequestBuilder};
 use serde_json::Value;
+use sn17_core::on_demand::paid_job::{self, Action, Demand, JobState, Remaining};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
+use tokio::time::Instant;
 
-use super::journal::{Journal, Progress};
+use super::journal::Journal;
+use super::progress::Progress;
 use crate::backoff::Backoff;
 use crate::download;
-use crate::failure::Permanent;
+use crate::failure::{AccountTrouble, LostAnswer, Permanent, Withdrawn};
+use crate::order::Order;
 use crate::placeholders::{Values, plain};
 use crate::preset::{Request, Step};
 use crate::prompt::{extension_of, png_or_jpeg};
 use crate::service::{POLL_TIMEOUT, Reply, Service, Unreachable};
 
-/// After so many failures in a row, about a minute's, a poll is reported as failed. The job can still be resumed.
-const LOST_POLLS_MAX: u32 = 30;
+/// Polls that have failed for so long are reported as a failure. The job can still be resumed.
+const POLLS_LOST_AFTER: Duration = Duration::from_secs(50);
 /// How often a request is sent to a service that says that it is busy, as Cog does for a moment after each answer.
 const BUSY_TRIES: u32 = 10;
 
-/// The context of a failure that the next task would meet too.
-#[derive(Debug, thiserror::Error)]
-#[error("the account cannot be used")]
-pub(super) struct AccountTrouble;
-
-pub(super) struct Run<'a> {
+pub(super) struct Run<'a, 'o> {
     service: &'a Service,
     journal: Option<&'a Journal>,
     steps: &'a [Step],
+    order: &'a Order<'o>,
     values: Values,
     picture: Vec<u8>,
     progress: Progress,
 }
 
-impl<'a> Run<'a> {
+impl<'a, 'o> Run<'a, 'o> {
+    /// `progress` is that of a job that is reserved or resumed.
     pub(super) fn new(
         service: &'a Service,
         journal: Option<&'a Journal>,
         steps: &'a [Step],
         constants: &Values,
         task: &ProtocolTask,
+        mut progress: Progress,
+        order: &'a Order<'o>,
     ) -> anyhow::Result<Self> {
-        let stored = journal.map(|journal| journal.load(task)).transpose().map_err(Permanent::of)?;
-        let progress = stored.flatten().unwrap_or_else(|| Progress::new(task));
         let (mut values, mut picture) = (Values::of(task), Vec::new());
         if task.kind == PromptKind::Image {
             picture = png_or_jpeg(task).map_err(Permanent::of)?;
@@ -54,48 +55,70 @@ impl<'a> Run<'a> {
             values.set("image", format!("data:image/{};base64,{encoded}", extension_of(&picture)));
             values.set("image_base64", encoded);
         }
+        if progress.state == JobState::Reserved {
+            // Until something is started, beginning anew is better than resuming with an upload that has expired.
+            progress.step = 0;
+            progress.saved = Values::default();
+        }
         values.0.extend(constants.0.clone().into_iter().chain(progress.saved.0.clone()));
-        Ok(Self { service, journal, steps, values, picture, progress })
+        Ok(Self { service, journal, steps, order, values, picture, progress })
     }
 
     pub(super) async fn finish(mut self) -> anyhow::Result<Vec<u8>> {
-        if let Some(result) = self.journal.and_then(|journal| journal.result(&self.progress)) {
-            return Ok(result);
+        if self.next(self.order.latest())? == Action::HandIn
+            && let Some(journal) = self.journal
+        {
+            return journal.result(&self.progress);
         }
         if self.progress.step > 0 {
             tracing::info!("resuming a job of {}", self.service.name);
         }
         let (last, others) = self.steps.split_last().context("the preset has no steps")?;
         while let Some(step) = others.get(self.progress.step) {
-            // Such as the lookup of a version that the user has named.
-            let is_known =
-                |name| self.values.0.contains_key(name) && !self.progress.saved.0.contains_key(name);
-            if step.request.method != Method::GET || step.save.is_empty() || !step.save.keys().all(is_known) {
+            if !self.is_needless(step) {
                 let reply = self.ask(step).await?;
                 self.note(step, &reply)?;
             }
-            (self.progress.step, self.progress.is_sent) = (self.progress.step + 1, false);
-            // Until something is started, beginning anew is better than resuming with an upload that has expired.
-            if others[..self.progress.step].iter().any(|step| step.paid || step.cancel.is_some()) {
-                self.keep(|journal| journal.save(&self.progress));
+            self.progress.step += 1;
+            if self.has_started_a_job() {
+                self.progress.state = JobState::Running;
+                self.journal.inspect(|journal| journal.keep(&self.progress));
             }
         }
         let reply = self.ask(last).await?;
-        self.progress.cancel = None;
         let file = match (&last.file[..], self.service.stated_error(&reply.json)) {
             ([], Some(error)) => return Err(self.service.failure(&format!("has failed: {error}"))),
             ([], None) => reply.body,
             (pointers, _) => download::file_in(self.service, &reply.json, pointers).await?,
         };
-        self.keep(|journal| journal.save_result(&self.progress, &file));
+        self.journal.inspect(|journal| journal.keep_result(&self.progress, &file));
         Ok(file)
     }
 
-    /// A full disk must not lose a job that is paid for.
-    fn keep(&self, write: impl FnOnce(&Journal) -> anyhow::Result<()>) {
-        if let Some(Err(error)) = self.journal.map(write) {
-            tracing::warn!("a job could not be resumed after a restart: {error:#}");
+    /// What follows in the job's state. The error is that of a job that cannot go on.
+    fn next(&self, demand: Demand) -> anyhow::Result<Action> {
+        let remaining = match self.steps.get(self.progress.step..).unwrap_or_default() {
+            [first, ..] if first.paid => Remaining::PaidNext,
+            steps if paid_calls(steps) > 0 => Remaining::PaidLater,
+            _ => Remaining::Free,
+        };
+        match paid_job::next(self.progress.state, demand, remaining) {
+            Action::Cancel => Err(Withdrawn.into()),
+            Action::Abandon => Err(LostAnswer::earlier()),
+            action @ (Action::Pay | Action::Continue | Action::HandIn | Action::ConfirmOriginal) => {
+                Ok(action)
+            }
         }
+    }
+
+    /// Such as the lookup of a version that the user has named.
+    fn is_needless(&self, step: &Step) -> bool {
+        let is_known = |name| self.values.0.contains_key(name) && !self.progress.saved.0.contains_key(name);
+        step.request.method == Method::GET && !step.save.is_empty() && step.save.keys().all(is_known)
+    }
+
+    fn has_started_a_job(&self) -> bool {
+        self.steps[..self.progress.step].iter().any(|step| step.paid || step.cancel.is_some())
     }
 
     fn note(&mut self, step: &Step, reply: &Reply) -> anyhow::Result<()> {
@@ -123,10 +146,10 @@ impl<'a> Run<'a> {
             };
             let Err(error) = check_reply(self.service, step, &reply) else { return Ok(reply) };
             if reply.is_about_account() {
-                return Err(error.context(AccountTrouble));
+                return Err(error.context(AccountTrouble { is_certain: reply.status != 403 }));
             }
-            if self.progress.is_sent {
-                return Err(if reply.status.is_success() { error } else { in_doubt(&error) });
+            if self.progress.state == JobState::Starting {
+                return Err(if reply.status.is_success() { error } else { LostAnswer::after(&error) });
             }
             if reply.is_transient()
                 && (matches!(reply.status.as_u16(), 409 | 429) || !reply.retry_after.is_zero())
@@ -153,40 +176,57 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Sends a request once. A paid one counts unless it has certainly started nothing.
+    /// Sends a request once.
     async fn send(&mut self, step: &Step, body: Option<&Value>) -> anyhow::Result<Reply> {
         let request = self.request(step, body)?;
-        let Some(journal) = self.journal.filter(|_| step.paid) else {
-            return self.service.send(request).await;
-        };
-        let needed = self.steps.get(self.progress.step..).map_or(1, paid_calls);
-        journal
-            .charge(&mut self.progress, needed)
-            .context(self.service.name.clone())
-            .map_err(Permanent::of)?;
+        let action = self.next(self.order.latest())?;
+        match self.journal {
+            Some(journal) if action == Action::Pay => self.pay(journal, request).await,
+            // Only its answer tells how to cancel the job that it starts.
+            Some(_) if step.cancel.is_some() => self.service.send(request).await,
+            Some(_) | None => self.order.unless_gone(self.service.send(request)).await,
+        }
+    }
+
+    /// Sends a paid request, which counts unless it has certainly started nothing.
+    async fn pay(&mut self, journal: &Journal, request: RequestBuilder) -> anyhow::Result<Reply> {
+        self.next(self.order.confirmed().await?)?;
+        let before = self.progress.state;
+        journal.start(&mut self.progress)?;
         let sent = self.service.send(request).await;
         let is_refused = match &sent {
-            // A timeout or a conflict may be that of a job that runs.
-            Ok(reply) => reply.status.is_client_error() && !matches!(reply.status.as_u16(), 408 | 409),
+            Ok(reply) => self.has_started_nothing(reply),
             Err(error) => error.is::<Unreachable>(),
         };
         if !is_refused {
-            return sent.map_err(|error| in_doubt(&error));
+            return sent.map_err(|error| LostAnswer::after(&error));
         }
-        journal.refund(&mut self.progress).map_err(Permanent::of)?;
-        if self.steps.iter().take(self.progress.step).all(|step| !step.paid && step.cancel.is_none()) {
-            journal.forget(&self.progress);
-        }
+        self.progress.state = before;
+        self.progress.reserved.count += 1;
+        journal.keep(&self.progress);
         sent
+    }
+
+    fn has_started_nothing(&self, reply: &Reply) -> bool {
+        match reply.status.as_u16() {
+            // A timeout or a conflict may be that of a job that runs.
+            408 | 409 => false,
+            // A proxy may say so after it has passed the request on. The service itself explains it.
+            503 => self.service.stated_error(&reply.json).is_some(),
+            _ => reply.status.is_client_error(),
+        }
     }
 
     /// Repeats a request that starts nothing while the job runs, and when its answer is lost.
     async fn poll(&self, step: &Step, body: Option<&Value>) -> anyhow::Result<Reply> {
-        let (mut backoff, mut lost) = (Backoff::default(), 0);
+        let mut backoff = Backoff::default();
+        let mut lost_since: Option<Instant> = None;
         let is_file = step.file.is_empty() && self.progress.step + 1 >= self.steps.len();
         loop {
+            self.next(self.order.latest())?;
             let request = self.request(step, body)?;
-            let sent = self.service.send(if is_file { request } else { request.timeout(POLL_TIMEOUT) }).await;
+            let request = if is_file { request } else { request.timeout(POLL_TIMEOUT) };
+            let sent = self.order.unless_gone(self.service.send(request)).await;
             let asked = sent.as_ref().map_or(Duration::ZERO, |reply| reply.retry_after);
             let error = match sent {
                 Ok(reply) if reply.is_transient() => self.service.check_status(&reply).err(),
@@ -203,11 +243,17 @@ impl<'a> Run<'a> {
                 Ok(reply) => return Ok(reply),
                 Err(error) => Some(error),
             };
-            lost = if error.is_some() { lost + 1 } else { 0 };
+            let has_lasted = lost_since.is_some_and(|since| since.elapsed() >= POLLS_LOST_AFTER);
             match error {
-                Some(error) if lost >= LOST_POLLS_MAX || error.is::<Permanent>() => return Err(error),
-                Some(error) if lost == 1 => tracing::warn!("polling again: {error:#}"),
-                Some(_) | None => {}
+                Some(error) if has_lasted || error.is::<Permanent>() || error.is::<Withdrawn>() => {
+                    return Err(error);
+                }
+                Some(error) if lost_since.is_none() => {
+                    tracing::warn!("polling again: {error:#}");
+                    lost_since = Some(Instant::now());
+                }
+                Some(_) => {}
+                None => lost_since = None,
             }
             backoff.wait(asked).await;
         }
@@ -233,10 +279,6 @@ pub(super) fn check_reply(service: &Service, step: &Step, reply: &Reply) -> anyh
     let cause =
         service.stated_error(&reply.json).filter(|cause| *cause != found).map(|cause| format!(": {cause}"));
     Err(service.failure(&format!("reports {member} `{found}`{}", cause.unwrap_or_default())))
-}
-
-fn in_doubt(error: &anyhow::Error) -> anyhow::Error {
-    Permanent(format!("{error:#}; the request may have started a paid job, so it is not sent again")).into()
 }
 
 /// Removes the optional member that a refusal names first, in quotes or as a "property".

@@ -1,7 +1,14 @@
 //! Resuming, cancelling and counting paid jobs.
 
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
 use serde_json::{Value, json};
+use sn17_core::on_demand::paid_job::Demand;
+use sn17_generator::{Failure, Order};
 use sn17_test_support::mock_server::answer;
+use sn17_wire::synapse::PromptKind;
 
 use crate::service::{CANCEL, POLL, START, Service, reply, task};
 
@@ -37,11 +44,16 @@ async fn the_last_job_of_the_day_is_resumed_after_a_restart_and_no_other_is_star
 async fn a_job_is_cancelled_when_its_own_task_is_gone_until_that_succeeds() {
     let service = Service::start().await;
     service.interrupt("mine/1").await;
-    service.answers(CANCEL, answer(503, "", b""));
+    for refusal in [503, 401, 403, 408] {
+        service.answers(CANCEL, answer(refusal, "", b""));
+    }
     for (prefix, current, cancels) in [
         ("others/", None, 0),
         ("mine/", Some("mine/1"), 0),
         ("mine/", Some("mine/2"), 1),
+        ("mine/", None, 1),
+        ("mine/", None, 1),
+        ("mine/", None, 1),
         ("mine/", None, 1),
         ("mine/", None, 0),
     ] {
@@ -95,4 +107,67 @@ async fn a_paid_picture_is_made_once_however_often_the_generator_fails() {
         assert!(error.to_string().contains("`false` has failed"), "{error:#}");
     }
     assert_eq!(service.count(route), 1);
+}
+
+/// How a job of a shape and a texture ends if the network gives these answers before the paid steps; and the calls that were sent.
+async fn meshy_when(answers: [Option<Demand>; 2]) -> (Failure, usize, Option<u32>) {
+    let service = Service::start().await;
+    let route = "POST /openapi/v2/text-to-3d";
+    service.answers(route, reply(200, &json!({ "result": "1" })));
+    service.answers("GET /openapi/v2/text-to-3d/1", reply(200, &json!({ "status": "SUCCEEDED" })));
+    let generator = service.named(&format!("meshy@{}", service.api.url())).unwrap();
+    let asked = AtomicUsize::new(0);
+    let ask = || -> BoxFuture<'_, Option<Demand>> {
+        std::future::ready(answers[asked.fetch_add(1, Ordering::Relaxed)]).boxed()
+    };
+    let error = generator.make_for(&task("a"), &Order { latest: None, ask: Some(&ask) }).await.unwrap_err();
+    generator.release("a", None).await;
+    (Failure::of(&error), service.count(route), generator.calls_left())
+}
+
+#[tokio::test]
+async fn the_task_is_asked_for_before_each_paid_step() {
+    use Demand::{Gone, Late, Wanted};
+
+    assert_eq!(meshy_when([Some(Gone), None]).await, (Failure::Withdrawn, 0, Some(20)));
+    assert_eq!(meshy_when([Some(Wanted), Some(Gone)]).await, (Failure::Withdrawn, 1, Some(19)));
+    assert_eq!(meshy_when([Some(Wanted), Some(Late)]).await, (Failure::Withdrawn, 1, Some(19)));
+    assert_eq!(meshy_when([Some(Wanted), None]).await, (Failure::Unavailable, 1, Some(19)));
+}
+
+#[tokio::test]
+async fn a_paid_request_that_is_under_way_is_finished_and_then_cancelled_or_handed_in() {
+    for (demand, is_made, cancels) in [(Demand::Gone, false, 1), (Demand::Late, true, 0)] {
+        let service = Service::start().await;
+        let (latest, receiver) = tokio::sync::watch::channel(Demand::Wanted);
+        // The task ends just after the network has allowed the request.
+        let ask = || -> BoxFuture<'_, Option<Demand>> {
+            std::future::ready(Some(latest.send_replace(demand))).boxed()
+        };
+        let generator = service.generator();
+        let made = generator.make_for(&task("a"), &Order { latest: Some(receiver), ask: Some(&ask) }).await;
+        generator.release("a", None).await;
+        let lines: Vec<String> = service.api.asked().into_iter().map(|asked| asked.line).collect();
+        let count = |line| lines.iter().filter(|asked| *asked == line).count();
+        assert_eq!((made.is_ok(), count(START), count(CANCEL)), (is_made, 1, cancels), "{demand:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_last_call_goes_to_a_picture() {
+    let mut service = Service::start().await;
+    service.args.calls_per_day = 1;
+    let generator = service.named(&format!("meshy@{}", service.api.url())).unwrap();
+    assert_eq!(generator.shortage(PromptKind::Image), None);
+    let cause = generator.shortage(PromptKind::Text).unwrap().cause;
+    assert_eq!(cause, "an object takes 2 paid calls, and --calls-per-day allows 1");
+}
+
+#[tokio::test]
+async fn a_service_that_says_that_it_is_busy_has_not_been_paid() {
+    let service = Service::start().await;
+    service.answers(START, reply(503, &json!({ "message": "maintenance" })));
+    let error = service.generator().make(&task("a")).await.unwrap_err();
+    assert_eq!((Failure::of(&error), service.generator().calls_left()), (Failure::Unavailable, Some(20)));
+    assert!(service.generator().make(&task("a")).await.unwrap().is_some());
 }

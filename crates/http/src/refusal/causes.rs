@@ -143,6 +143,9 @@ impl From<AddTaskError> for Refusal {
             AddTaskError::Prompt(PromptRefusal::Unchecked { retry_after_secs }) => {
                 Self::from(ClientError::PromptUnchecked).retry_after(retry_after_secs)
             }
+            AddTaskError::HasClock => {
+                Self::field(sn17_wire::v1::WrongField::new("queue_secs", error.to_string()))
+            }
             AddTaskError::OtherRequest => Self {
                 kind: ProblemKind::KeyReused,
                 ..Self::new(

@@ -61,6 +61,7 @@ impl From<OriginalError> for Refusal {
         let (status, reason) = match error {
             OriginalError::Port(error) => return error.into(),
             OriginalError::Ticket => (StatusCode::FORBIDDEN, "ticket"),
+            OriginalError::TaskGone => (StatusCode::GONE, "unknown_task"),
             OriginalError::Refused(_) => (StatusCode::UNPROCESSABLE_ENTITY, "original_refused"),
             OriginalError::NotExpected => (StatusCode::CONFLICT, "original_not_expected"),
             OriginalError::Length(_) => (StatusCode::BAD_REQUEST, "original_length"),

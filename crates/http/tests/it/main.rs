@@ -40,4 +40,5 @@ mod switches;
 mod tricks;
 mod v1;
 mod validators;
+mod waiting;
 mod world;

@@ -16,7 +16,7 @@ use sn17_core::random::mix;
 
 use crate::world::{World, measured, miner, world_on_demand};
 
-const PROMPT: &str = "a secret chair";
+pub(crate) const PROMPT: &str = "a secret chair";
 const OURS: &str = "text,image,heartbeat";
 
 async fn pull_with(world: &World, number: u8, abilities: Option<&str>) -> Value {
@@ -25,7 +25,7 @@ async fn pull_with(world: &World, number: u8, abilities: Option<&str>) -> Value 
     world.send_synapse(request).await.json()
 }
 
-async fn pull(world: &World, number: u8) -> Option<String> {
+pub(crate) async fn pull(world: &World, number: u8) -> Option<String> {
     pull_with(world, number, Some(OURS)).await["task"]["id"].as_str().map(str::to_owned)
 }
 
@@ -38,25 +38,25 @@ async fn takers(world: &World, miners: u8) -> Vec<u8> {
     takers
 }
 
-async fn present(miners: u8) -> World {
+pub(crate) async fn present(miners: u8) -> World {
     let world = world_on_demand(miners, identity).await;
     assert!(takers(&world, miners).await.is_empty());
     world
 }
 
-async fn ask(world: &World, results: u8) -> String {
+pub(crate) async fn ask(world: &World, results: u8) -> String {
     let request =
         Request::post("/v1/tasks").header("x-api-key", &world.key).header("content-type", "application/json");
     let body = Body::from(json!({ "prompt": PROMPT, "results": results }).to_string());
     world.send(request.body(body).unwrap()).await.json()["id"].as_str().unwrap().to_owned()
 }
 
-async fn task(world: &World, id: &str) -> Value {
+pub(crate) async fn task(world: &World, id: &str) -> Value {
     world.app.sweep().await.unwrap();
     world.get(&format!("/v1/tasks/{id}")).await.json()
 }
 
-async fn submit(world: &World, number: u8, id: &str) {
+pub(crate) async fn submit(world: &World, number: u8, id: &str) {
     assert_eq!(
         world.send_synapse(world.submit_request(&miner(number), id, PROMPT, &[number])).await.status,
         200
@@ -77,7 +77,7 @@ impl Judge for NeverAsked {
 }
 
 /// Each verdict of the judge is committed twice.
-async fn deliver(world: &World, number: u8, id: &str, quality: f64) {
+pub(crate) async fn deliver(world: &World, number: u8, id: &str, quality: f64) {
     submit(world, number, id).await;
     world.settle_next(measured(quality, false).0).await;
     while let Some(delivery) = world.store.receive(QueueName::Judging, 1, 60, 0).await.unwrap().pop() {
@@ -104,10 +104,11 @@ async fn od_1_an_idle_hour_brings_no_task_duel_or_violation() {
 
 #[tokio::test]
 async fn od_3_a_task_that_nobody_can_answer_ends_at_once() {
-    let world = world_on_demand(1, identity).await;
+    let world = world_on_demand(0, identity).await;
     for reason in ["no miner is present", "no present miner takes texts"] {
         let answer = world.get(&format!("/v1/tasks/{}", ask(&world, 1).await)).await;
         assert!(answer.json()["failure"].as_str().unwrap().starts_with(reason), "{}", answer.text());
+        world.app.add_member("m1", miner(1).hotkey()).await.unwrap();
         pull_with(&world, 1, Some("image")).await;
     }
 }
@@ -134,21 +135,23 @@ async fn od_2_another_gets_the_task_of_a_miner_that_vanishes_or_is_removed() {
 }
 
 #[tokio::test]
-async fn od_3_a_task_outlasts_a_restart_and_slow_scoring_but_not_its_miners() {
+async fn od_3_a_task_outlasts_a_restart_slow_scoring_and_its_miners_absence() {
     let world = present(1).await;
     let first = ask(&world, 1).await;
     world.advance(1);
     let second = ask(&world, 1).await;
     world.advance(600);
-    world.app.expect_miners().await.unwrap();
+    world.app.resume().await.unwrap();
     world.advance(29);
     assert_eq!(task(&world, &first).await["status"], "queued");
     submit(&world, 1, &pull(&world, 1).await.unwrap()).await;
     assert_eq!(pull(&world, 1).await.unwrap(), second, "without a cooldown or a verdict");
     world.advance(30);
-    assert_eq!(task(&world, &second).await["failure"], "its only miner has gone");
+    assert_eq!(task(&world, &second).await["waiting"]["miners"][0]["state"], "away");
     world.settle_next(measured(0.9, false).0).await;
     assert_eq!(task(&world, &first).await["status"], "succeeded");
+    deliver(&world, 1, &pull(&world, 1).await.unwrap(), 0.9).await;
+    assert_eq!(task(&world, &second).await["status"], "succeeded");
 }
 
 #[tokio::test]

@@ -37,7 +37,7 @@ pub(crate) struct World {
     pub(crate) router: Router,
     pub(crate) key: String,
     pub(crate) store: Embedded,
-    now: Arc<AtomicU64>,
+    pub(crate) now: Arc<AtomicU64>,
     nonces: AtomicU64,
 }
 
@@ -233,7 +233,7 @@ impl World {
         let app = App::new(ports, host, policy.base, validator(), KeySecret([7; 32]), prompts());
         let world = Self::of(app.with_on_demand(policy.on_demand), options(), self.key, self.store, self.now);
         world.advance(1);
-        world.app.expect_miners().await.unwrap();
+        world.app.resume().await.unwrap();
         world
     }
 

@@ -65,7 +65,9 @@ async fn validator() -> Mock {
 /// All that a miner sends for one task if its generator answers with this file.
 async fn sent_for(file: Vec<u8>) -> Vec<Asked> {
     let server = Mock::start(move |_| answer(200, "", &file)).await;
-    let generator = Generator::all_of(&[server.url()], &GeneratorArgs::default()).unwrap();
+    let state = tempfile::tempdir().unwrap();
+    let args = GeneratorArgs { paid_jobs: Some(state.path().to_owned()), ..GeneratorArgs::default() };
+    let generator = Generator::all_of(&[server.url()], &args).unwrap();
     let validator = validator().await;
     let keypair = Keypair::from_mini_secret(&[1; 32]);
     let axon = Axon { ip: "127.0.0.1".to_owned(), port: validator.address.port(), hotkey: keypair.hotkey() };

@@ -4,7 +4,12 @@ use sn17_test_support::steady_clock;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::Axon;
 
+use sn17_core::policy::SubmissionRules;
+use sn17_wire::synapse::AnswerError;
+use tokio::sync::mpsc;
+
 use super::*;
+use crate::requests::{may_pass, retry};
 
 #[test]
 fn only_what_may_pass_is_asked_again() {
@@ -74,7 +79,16 @@ async fn a_result_that_is_too_large_is_thinned_or_skipped() {
             prompt: "a lamp".into(),
         };
         let mut ending = Ending::Object(lamp.clone(), None);
-        submit(&link(&validator), &task, &mut ending, &SubmissionRules::default(), &|_| ()).await.unwrap();
+        submit(
+            &link(&validator),
+            &task,
+            &mut ending,
+            &SubmitNotes::default(),
+            &SubmissionRules::default(),
+            &|_| (),
+        )
+        .await
+        .unwrap();
         let sent = validator.asked().pop().unwrap().body.len();
         assert_eq!([matches!(ending, Ending::Object(..)), sent > body_bytes_max / 2], [arrives; 2], "{sent}");
     }

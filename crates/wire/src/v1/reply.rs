@@ -9,6 +9,7 @@ use sn17_core::state::{Task, Verdict};
 
 use super::meshes::Original;
 use super::task::{Pictures, Splats, TaskBody};
+use super::waiting::Waiting;
 use crate::ss58;
 
 /// The frozen [`TaskBody`], and what came after it.
@@ -27,6 +28,9 @@ pub struct TaskReply {
     /// The generators' own meshes, by the hotkeys of their results.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub originals: BTreeMap<String, Original>,
+    /// What an open task waits for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waiting: Option<Waiting>,
 }
 
 /// A result that the network has refused, and that its client may fetch all the same.
@@ -48,12 +52,21 @@ pub struct RefusedResult {
     pub pictures: Option<Pictures>,
     /// None if it could not be rendered.
     pub splats: Option<Splats>,
+    /// The generator's own mesh, if it has made one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub original: Option<Original>,
 }
 
 impl TaskReply {
     /// A reply with nothing added.
     pub const fn new(body: TaskBody) -> Self {
-        Self { body, refused: Vec::new(), miner_names: BTreeMap::new(), originals: BTreeMap::new() }
+        Self {
+            body,
+            refused: Vec::new(),
+            miner_names: BTreeMap::new(),
+            originals: BTreeMap::new(),
+            waiting: None,
+        }
     }
 
     /// Gives the addresses of splats also while the task is open.
@@ -79,6 +92,7 @@ impl TaskReply {
             file: splats.spz.clone(),
             pictures: verdict.map(|_| Pictures::in_folder(&folder)),
             splats: verdict.map(|_| splats),
+            original: None,
         });
     }
 }

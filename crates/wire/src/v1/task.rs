@@ -248,7 +248,7 @@ impl TaskBody {
         let has_splats = ended.is_some();
         let mut results: Vec<(usize, &sn17_core::state::TaskResult)> =
             task.results.iter().enumerate().collect();
-        results.sort_by(|(_, a), (_, b)| sn17_core::task::best_first(a, b));
+        results.sort_by(|(_, a), (_, b)| task.order(a, b));
         let results = results.into_iter().enumerate().map(|(rank, (index, result))| {
             let folder = format!("{url}/results/{}", index + 1);
             let (uid, rating) = result.registration().unzip();

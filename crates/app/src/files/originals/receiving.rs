@@ -1,4 +1,4 @@
-//! An original's way in: announced with its splat, uploaded once that is accepted, and checked by a scoring worker.
+//! An original's way in: announced with its splat, uploaded once that has its verdict, and checked by a scoring worker.
 
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
@@ -11,7 +11,10 @@ use sn17_wire::originals::Next;
 use super::record::{Original, Stage, checked_key, upload_key};
 use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, Blobs, Disposition, PortError, PortErrorKind, PortResult, UploadId};
-use crate::{App, Scorer, records, sha256};
+use crate::records::RecordWrite;
+use crate::{App, Scorer, sha256};
+
+const UNCHECKED: [Stage; 2] = [Stage::Announced, Stage::Uploaded];
 
 #[derive(Debug, thiserror::Error)]
 pub enum OriginalError {
@@ -19,6 +22,8 @@ pub enum OriginalError {
         "this ticket is not for this task, or has expired; announce the mesh with a submission of your own"
     )]
     Ticket,
+    #[error("the task has been deleted or has expired")]
+    TaskGone,
     #[error("the mesh is refused: {0}")]
     Refused(String),
     #[error(
@@ -40,19 +45,65 @@ impl Drop for OpenUpload<'_> {
     }
 }
 
-fn is_result(view: &View, task: TaskId, hotkey: Hotkey) -> bool {
-    view.task(task).is_some_and(|(_, task)| task.results.iter().any(|result| result.hotkey == hotkey))
+/// A miner's notice that its generator's own mesh will follow.
+#[derive(Clone, Debug)]
+pub struct Announcement {
+    pub bytes: u64,
+    /// The secret that allows the upload.
+    pub ticket: String,
 }
 
 impl App {
-    /// Returns the ticket for the upload; none if this miner's original has been sent already.
+    /// The announcement of a mesh of so many bytes, with the ticket that its miner proposes if that is long enough.
+    pub fn announcement(&self, bytes: u64, proposed: Option<&str>) -> Announcement {
+        let is_secret = |ticket: &&str| (32..=128).contains(&ticket.len());
+        let ticket =
+            proposed.filter(is_secret).map_or_else(|| format!("{:032x}", self.random()), str::to_owned);
+        Announcement { bytes, ticket }
+    }
+
+    /// Returns whether the ticket is valid, which it is not if this miner's original has been sent with another.
     pub(crate) async fn announce_original(
         &self,
         task: TaskId,
         hotkey: Hotkey,
-        bytes: u64,
-    ) -> PortResult<Option<String>> {
-        let (now, ticket) = (self.now(), format!("{:032x}", self.random()));
+        new: &Announcement,
+    ) -> PortResult<bool> {
+        let mut is_known = false;
+        let add = |all: Option<Vec<Original>>| {
+            let all = all.unwrap_or_default();
+            is_known = all
+                .iter()
+                .any(|one| one.hotkey == hotkey && one.ticket_sha256 == sha256(new.ticket.as_bytes()));
+            self.with_announced(all, hotkey, new).filter(|_| !is_known)
+        };
+        let is_added = self.update_record(&task.to_string(), add).await?;
+        Ok(is_added || is_known)
+    }
+
+    /// The same as a write that joins the submission's commit.
+    pub(crate) async fn announcing_write(
+        &self,
+        task: TaskId,
+        hotkey: Hotkey,
+        new: &Announcement,
+    ) -> PortResult<Option<RecordWrite>> {
+        let slot = self.slot::<Vec<Original>>(task.to_string()).await?;
+        Ok(self.with_announced(slot.value.clone().unwrap_or_default(), hotkey, new).map(|all| slot.put(&all)))
+    }
+
+    /// None if this miner's original has been sent already.
+    fn with_announced(
+        &self,
+        mut all: Vec<Original>,
+        hotkey: Hotkey,
+        new: &Announcement,
+    ) -> Option<Vec<Original>> {
+        all.retain(|one| one.hotkey != hotkey || one.stage != Stage::Announced);
+        if all.iter().any(|one| one.hotkey == hotkey) {
+            return None;
+        }
+        let bytes = new.bytes;
         let stage = if (1..=BYTES_MAX).contains(&bytes) {
             Stage::Announced
         } else {
@@ -60,24 +111,45 @@ impl App {
                 "it has {bytes} bytes, and 1 to {BYTES_MAX} are taken; let the generator make smaller textures or fewer triangles"
             ))
         };
-        let new = Original {
+        let within_secs = if self.regime.waits_for_originals() {
+            self.policy.submissions.lifetime_secs
+        } else {
+            WITHIN_SECS.into()
+        };
+        let until = self.now().plus_secs(within_secs);
+        all.push(Original {
             hotkey,
             bytes,
-            ticket_sha256: sha256(ticket.as_bytes()),
+            ticket_sha256: sha256(new.ticket.as_bytes()),
             stage,
-            until: now.plus_secs(WITHIN_SECS.into()),
+            until,
+            check_due: None,
+        });
+        Some(all)
+    }
+
+    fn is_delivered(&self, view: &View, task: TaskId, hotkey: Hotkey) -> bool {
+        view.task(task).is_some_and(|(_, task)| self.delivers_object_of(task, hotkey))
+    }
+
+    /// Sends an upload to its check.
+    async fn ask_for_check(&self, task: TaskId, hotkey: Hotkey) -> PortResult<()> {
+        // First the message, so that a crash between the two loses nothing.
+        self.ports.queue.send(Effect::Score { task, hotkey }, None).await?;
+        let due = self.now().plus_secs(self.policy.submissions.resend_secs);
+        let note = |all: Option<Vec<Original>>| {
+            let mut all = all?;
+            let own = all.iter_mut().find(|one| one.hotkey == hotkey && UNCHECKED.contains(&one.stage))?;
+            own.stage = Stage::Uploaded;
+            own.check_due = Some(due);
+            Some(all)
         };
-        let add = |all: Option<Vec<Original>>| {
-            let mut all = all.unwrap_or_default();
-            all.retain(|one| one.hotkey != hotkey || one.stage != Stage::Announced);
-            all.iter().all(|one| one.hotkey != hotkey).then(|| [all, vec![new.clone()]].concat())
-        };
-        Ok(records::update(&*self.ports.ledger, now, &task.to_string(), add).await?.then_some(ticket))
+        self.update_record(&task.to_string(), note).await.map(drop)
     }
 
     /// Moves an original on as far as it can go now, and says what its miner does next. Safe to repeat.
     pub async fn next_for_original(&self, task: TaskId, ticket: &str) -> Result<Next, OriginalError> {
-        let (Original { hotkey, bytes, stage, until, .. }, view) =
+        let (Original { hotkey, bytes, stage, check_due, .. }, view) =
             self.original_of_ticket(task, ticket).await?;
         let (blobs, key) = (&*self.ports.blobs, upload_key(task, hotkey));
         if view
@@ -86,21 +158,23 @@ impl App {
         {
             return Ok(Next::Wait);
         }
-        if !is_result(&view, task, hotkey) {
+        if !self.is_delivered(&view, task, hotkey) {
             self.delete_blobs(&[key, checked_key(task, hotkey)]).await?;
+            if view.task(task).is_none() {
+                return Err(OriginalError::TaskGone);
+            }
             return Err(OriginalError::Refused("its splat is not among the task's results".to_owned()));
         }
         match stage {
             Stage::Announced if self.blob_if_any(&key).await?.is_none() => {
                 Ok(Next::Upload { url: blobs.presign_upload(&key, WITHIN_SECS, bytes).await? })
             }
-            Stage::Announced => {
-                // First the message, so that a crash between the two loses nothing.
-                self.ports.queue.send(Effect::Score { task, hotkey }, None).await?;
-                self.advance_original(task, hotkey, &[Stage::Announced], Stage::Uploaded, until).await?;
+            Stage::Uploaded if check_due.is_some_and(|due| self.now() < due) => Ok(Next::Wait),
+            // It has just arrived, or the message about it is lost.
+            Stage::Announced | Stage::Uploaded => {
+                self.ask_for_check(task, hotkey).await?;
                 Ok(Next::Wait)
             }
-            Stage::Uploaded => Ok(Next::Wait),
             Stage::Checked | Stage::Kept => {
                 blobs.delete(&key).await?;
                 if let Some((_, kept)) = view.task(task).filter(|(_, task)| task.extras().kept.is_some()) {
@@ -126,7 +200,7 @@ impl App {
         let (Original { hotkey, bytes, stage, .. }, view) = self.original_of_ticket(task, ticket).await?;
         let (blobs, key) = (&*self.ports.blobs, upload_key(task, hotkey));
         if stage != Stage::Announced
-            || !is_result(&view, task, hotkey)
+            || !self.is_delivered(&view, task, hotkey)
             || self.blob_if_any(&key).await?.is_some()
         {
             return Err(OriginalError::NotExpected);
@@ -148,12 +222,12 @@ impl App {
         hotkey: Hotkey,
         scorer: &dyn Scorer,
     ) -> PortResult<Disposition> {
-        let (unchecked, blobs) = ([Stage::Announced, Stage::Uploaded], &*self.ports.blobs);
+        let blobs = &*self.ports.blobs;
         if !self
             .stored_originals(task)
             .await?
             .iter()
-            .any(|one| one.hotkey == hotkey && unchecked.contains(&one.stage))
+            .any(|one| one.hotkey == hotkey && UNCHECKED.contains(&one.stage))
         {
             return Ok(Disposition::Done);
         }
@@ -183,7 +257,7 @@ impl App {
             stage => stage?,
         };
         let until = self.now().plus_secs(self.policy.submissions.lifetime_secs);
-        self.advance_original(task, hotkey, &unchecked, stage, until).await?;
+        self.advance_original(task, hotkey, &UNCHECKED, stage, until).await?;
         Ok(Disposition::Done)
     }
 

@@ -16,6 +16,9 @@ pub(super) struct Original {
     pub(super) ticket_sha256: [u8; 32],
     pub(super) stage: Stage,
     pub(super) until: UnixMs,
+    /// When its check is asked for again.
+    #[serde(default)]
+    pub(super) check_due: Option<UnixMs>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -13,7 +13,10 @@ use sn17_wire::submission::{ScanLimits, SubmissionFields, SubmissionScanner};
 
 use super::SubmitError;
 use super::upload::SplatUpload;
+use sn17_core::UnixMs;
+
 use crate::App;
+use crate::on_demand::SubmitNotes;
 use crate::ports::{PortErrorKind, PortResult};
 
 /// The only supported compression: SPZ, one zstd frame around a v2 header.
@@ -24,17 +27,25 @@ const DATA_FORMAT: &str = "ply";
 pub(super) struct Intake<'a> {
     app: &'a App,
     caller: &'a VerifiedDendrite,
+    notes: &'a SubmitNotes,
     scanner: SubmissionScanner,
     decoded: Vec<u8>,
     upload: Option<SplatUpload>,
 }
 
 impl<'a> Intake<'a> {
-    pub(super) fn new(app: &'a App, caller: &'a VerifiedDendrite) -> Self {
+    pub(super) fn new(app: &'a App, caller: &'a VerifiedDendrite, notes: &'a SubmitNotes) -> Self {
         let rules = &app.policy.submissions;
         let limits =
             ScanLimits { body_bytes_max: rules.body_bytes_max, results_bytes_max: rules.splat_bytes_max };
-        Self { app, caller, scanner: SubmissionScanner::new(limits), decoded: Vec::new(), upload: None }
+        Self {
+            app,
+            caller,
+            notes,
+            scanner: SubmissionScanner::new(limits),
+            decoded: Vec::new(),
+            upload: None,
+        }
     }
 
     /// Receives the body, decides on the submission and commits the decision, which is durable when this returns. After
@@ -106,15 +117,36 @@ impl<'a> Intake<'a> {
             refusal: refusal(&fields),
             payload,
         };
-        let (policy, note) = (self.app.policy, self.app.note(None));
-        let load = submit::load(hotkey, task);
-        let load = if request.needs_scoring() { load } else { verdicts::load(load, hotkey) };
-        let decide = move |view: &_| {
-            verdicts::keeping(view, submit::decide(view, &request, now, &policy), &note, now, &policy)
-        };
-        let reply = self.app.transact(now, load, decide).await?;
+        let reply = self.commit(request, held.map(|held| held.assigned_at), now).await?;
         self.discard_unless_kept(&reply).await;
         Ok((fields, reply))
+    }
+
+    async fn commit(
+        &self,
+        request: Submit,
+        assigned_at: Option<UnixMs>,
+        now: UnixMs,
+    ) -> PortResult<SubmitReply> {
+        let (app, hotkey) = (self.app, request.hotkey);
+        let (mut policy, note) = (app.policy, app.note(None));
+        let rules = app.regime.presence_rules();
+        if let Some(assigned_at) = assigned_at.filter(|_| rules.is_some()) {
+            // A clock that was set back during the work must not cost an object that is paid for.
+            policy.submissions.clock_skew_secs += assigned_at.ms_since(now) / 1000;
+        }
+        let load = submit::load(hotkey, request.task);
+        let load = if request.needs_scoring() { load } else { verdicts::load(load, hotkey) };
+        let decided = request.clone();
+        let decide = move |view: &_| {
+            verdicts::keeping(view, submit::decide(view, &decided, now, &policy), &note, now, &policy)
+        };
+        match rules {
+            Some(rules) => {
+                Box::pin(app.submit_on_demand(&request, self.notes, now, load, decide, rules)).await
+            }
+            None => app.transact(now, load, decide).await,
+        }
     }
 
     async fn check_signature(

@@ -13,6 +13,7 @@ use sn17_app::{Admission, PullAnswer, PullOptions};
 use sn17_core::Hotkey;
 use sn17_core::policy::Policy;
 use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
+use sn17_wire::report::{ABSENT_AFTER_HEADER, LATE_HEADER, REPORT_HEADER, Report};
 use sn17_wire::synapse::{
     GetVersionReply, ORIGINAL_VERSION, PromptKind, ProtocolTask, PullTaskReply, SUCCESS, SynapseResponse,
     check_body,
@@ -50,7 +51,7 @@ async fn pull_task(
     request: Request,
 ) -> Result<Response, Refusal> {
     let may_lose_results = server.options.body_limit.is_some();
-    let options = PullOptions { may_lose_results, ..pull_options(&caller, request.headers()) };
+    let options = PullOptions { may_lose_results, ..pull_options(&caller, request.headers())? };
     server.admit(&caller, request).await?;
     let policy = server.app.policy();
     let mut room = None;
@@ -67,6 +68,7 @@ async fn pull_task(
     let answer = answer?;
     let assigned = if let PullAnswer::Task(task) = &answer { Some(task.id) } else { None };
     let is_withdrawn = matches!(&answer, PullAnswer::Task(task) if task.is_withdrawn);
+    let takes_late_object = matches!(&answer, PullAnswer::Task(task) if task.takes_late_object);
     let reply = match answer {
         PullAnswer::Wait { cooldown_until, violations } => PullTaskReply {
             cooldown_until,
@@ -94,23 +96,40 @@ async fn pull_task(
         let state = HeaderValue::from_static(if is_withdrawn { "withdrawn" } else { "wanted" });
         response.headers_mut().insert("x-sn17-task", state);
     }
+    if takes_late_object {
+        response.headers_mut().insert(LATE_HEADER, HeaderValue::from_static("1"));
+    }
     if let Some(rules) = server.app.on_demand() {
-        response.headers_mut().insert("x-sn17-absent-after", rules.absent_secs.into());
+        response.headers_mut().insert(ABSENT_AFTER_HEADER, rules.absent_secs.into());
     }
     Ok(server.about(assigned, response))
 }
 
-fn pull_options(caller: &VerifiedDendrite, headers: &HeaderMap) -> PullOptions {
+fn pull_options(caller: &VerifiedDendrite, headers: &HeaderMap) -> Result<PullOptions, Refusal> {
     let timeout = std::time::Duration::try_from_secs_f64(caller.timeout_secs()).unwrap_or_default();
     let is_heartbeat = headers.contains_key("x-sn17-heartbeat");
-    let mut options = PullOptions { is_heartbeat, timeout_secs: timeout.as_secs(), ..PullOptions::default() };
+    let mut options = PullOptions {
+        is_heartbeat,
+        timeout_secs: timeout.as_secs(),
+        report: report_of(headers)?,
+        ..PullOptions::default()
+    };
     if let Some(list) = headers.get("x-sn17-abilities").and_then(|list| list.to_str().ok()) {
         let (has, abilities) =
             (|name| list.split(',').any(|word| word.trim() == name), &mut options.abilities);
         (abilities.texts, abilities.pictures, abilities.heartbeats) =
             (has("text"), has("image"), has("heartbeat"));
+        abilities.paid = has("paid");
     }
-    options
+    Ok(options)
+}
+
+fn report_of(headers: &HeaderMap) -> Result<Report, Refusal> {
+    let Some(header) = headers.get(REPORT_HEADER) else { return Ok(Report::default()) };
+    let unreadable = |error| {
+        Refusal::bad_request("miner_report", format!("the header {REPORT_HEADER} is unreadable: {error}"))
+    };
+    Report::parse(header.as_bytes()).map_err(unreadable)
 }
 
 /// `POST /GetVersion`: for every hotkey with a valid signature, as the version is no secret.

@@ -4,9 +4,9 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use axum::extract::{Request, State};
-use axum::http::{HeaderValue, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
-use sn17_app::{SubmitAnswer, SubmitError, SubmitOutcome};
+use sn17_app::{SubmitAnswer, SubmitError, SubmitNotes, SubmitOutcome};
 use sn17_core::Hotkey;
 use sn17_core::state::{SubmissionState, Verdict};
 use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
@@ -14,7 +14,7 @@ use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
 use sn17_wire::ss58;
 use sn17_wire::synapse::{Feedback, SUCCESS, SubmitResultsReply};
 
-use super::respond;
+use super::{report_of, respond};
 use crate::access::Known;
 use crate::body::BodyError;
 use crate::observer::VerdictLabel;
@@ -36,8 +36,7 @@ pub(super) async fn submit_results(
 ) -> Result<Response, Refusal> {
     let ip = remote_ip(request.extensions());
     let hotkey = caller.hotkey();
-    let original_bytes =
-        request.headers().get(BYTES_HEADER).and_then(|bytes| bytes.to_str().ok()?.parse().ok());
+    let notes = notes_of(&server, request.headers())?;
     let mut shortage = None;
     let reserve = || {
         server.count_synapse(hotkey);
@@ -46,7 +45,8 @@ pub(super) async fn submit_results(
         let room = server.uploads.take(Holder::Unknown, UPLOAD_MEMORY_BYTES);
         room.map_err(|found| shortage = Some(found)).ok()
     };
-    let taken = server.app.submit(caller.clone(), request.into_body().into_data_stream(), reserve).await;
+    let taken =
+        server.app.submit(caller.clone(), &notes, request.into_body().into_data_stream(), reserve).await;
     if let Some(shortage) = shortage {
         let message = "too many submissions are being received";
         return Err(Refusal::short_of(shortage, "submission_memory", message, UPLOAD_RETRY_SECS));
@@ -57,7 +57,10 @@ pub(super) async fn submit_results(
     }
     let refuse = |error| refusal_of(error, &hotkey, ip);
     let taken = taken.map_err(refuse)?;
-    let ticket = taken.announce_original(original_bytes).await;
+    let ticket = match notes.original {
+        Some(original) => taken.ticket_for(original).await,
+        None => None,
+    };
     let answer = taken.answer().await.map_err(refuse)?;
     let label = VerdictLabel(verdict_label(&answer.outcome));
     let message = status_message(&answer.outcome);
@@ -76,6 +79,13 @@ pub(super) async fn submit_results(
         }
     }
     Ok(server.about(task, response))
+}
+
+fn notes_of(server: &Server, headers: &HeaderMap) -> Result<SubmitNotes, Refusal> {
+    let header = |name| headers.get(name).and_then(|value| value.to_str().ok());
+    let original_bytes = header(BYTES_HEADER).and_then(|bytes| bytes.parse().ok());
+    let original = original_bytes.map(|bytes| server.app.announcement(bytes, header(TICKET_HEADER)));
+    Ok(SubmitNotes { original, error: report_of(headers)?.error })
 }
 
 fn refusal_of(error: SubmitError, hotkey: &Hotkey, ip: Option<IpAddr>) -> Refusal {

@@ -9,7 +9,7 @@ use sn17_app::{AddTask, Caller};
 use sn17_wire::client::read_json;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::BatchBody;
-use sn17_wire::v1::{BatchItem, BatchReply, CreateTask, WrongField};
+use sn17_wire::v1::{BatchItem, BatchReply, CreateTask, WrongField, take_queue_secs};
 
 use super::create::{accept, repeat_key};
 use super::{body_of, unknown_task};
@@ -44,12 +44,13 @@ pub(super) async fn batch(
     let mut body = body::read(&parts, body, &server.prompts, holder).await?;
     let tasks = read_tasks(&body.bytes)?;
     let mut items = Vec::with_capacity(tasks.len());
-    for (index, task) in tasks.into_iter().enumerate() {
+    for (index, mut task) in tasks.into_iter().enumerate() {
         let accepted = async {
+            let queue_secs = take_queue_secs(&mut task)?;
             let task =
                 server.check_request(&parts.headers, CreateTask::of(task)?, &mut body.share, holder).await?;
             let repeat_key = name.as_ref().map(|name| format!("{name}#{index}"));
-            let id = accept(&server, &caller, AddTask { repeat_key, ..task }).await?;
+            let id = accept(&server, &caller, AddTask { repeat_key, queue_secs, ..task }).await?;
             server.app.task_details(&caller, id).await?.ok_or_else(unknown_task)
         };
         items.push(match accepted.await {

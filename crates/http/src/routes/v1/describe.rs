@@ -1,5 +1,6 @@
 //! Makes the description of `/v1` from the code of its handlers and bodies.
 
+use sn17_core::policy::OnDemandRules;
 use utoipa::openapi::path::{Operation, ParameterBuilder, ParameterIn};
 use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, OneOfBuilder, Schema, Type};
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
@@ -49,7 +50,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::miners::alerts,
             super::rules::rules
         ),
-        components(schemas(sn17_wire::v1::Meshes, sn17_wire::v1::Original, sn17_wire::v1::Problem, sn17_wire::v1::RefusedResult, sn17_wire::v1::WebhookBody)),
+        components(schemas(sn17_wire::v1::Meshes, sn17_wire::v1::Original, sn17_wire::v1::Problem, sn17_wire::v1::RefusedResult, sn17_wire::v1::Waiting, sn17_wire::v1::WebhookBody)),
         security(("key" = [])),
         tags(
             (name = "tasks", description = "Ask for objects, and follow them"),
@@ -84,6 +85,14 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
     let components = api.components.get_or_insert_default();
     for_generators::join(&mut components.schemas, "CreateTaskBody", EITHER);
     for_generators::join(&mut components.schemas, "CreateTaskForm", EITHER);
+    for name in ["CreateTaskBody", "CreateTaskForm"] {
+        let Some(RefOr::T(Schema::Object(request))) = components.schemas.get_mut(name) else { continue };
+        let secs = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(1));
+        let secs = secs.maximum(Some(OnDemandRules::QUEUE_SECS_MAX)).description(Some(
+            "How long the task may wait for a miner, a week by default. Only a network on demand takes it.",
+        ));
+        request.properties.insert("queue_secs".to_owned(), secs.into());
+    }
     // The members that are no fields of their frozen structs.
     if let Some(RefOr::T(Schema::Object(task))) = components.schemas.get_mut("TaskBody") {
         let refused = ArrayBuilder::new().items(Ref::from_schema_name("RefusedResult"));
@@ -96,6 +105,11 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         let originals = ObjectBuilder::new().additional_properties(Some(Ref::from_schema_name("Original")));
         let originals = originals
             .description(Some("The generators' own meshes, by the hotkeys of their results. Not in lists."));
+        let waiting = OneOfBuilder::new().item(ObjectBuilder::new().schema_type(Type::Null));
+        let waiting = waiting.item(Ref::from_schema_name("Waiting"));
+        let waiting =
+            waiting.description(Some("What an open task waits for. Only from a network on demand."));
+        task.properties.insert("waiting".to_owned(), Schema::OneOf(waiting.build()).into());
         task.properties.insert("originals".to_owned(), originals.into());
         task.properties
             .extend([("refused".to_owned(), refused.into()), ("miner_names".to_owned(), names.into())]);

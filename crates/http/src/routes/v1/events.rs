@@ -23,7 +23,7 @@ use crate::{Reserved, Server};
 
 /// How often something is sent at least, in seconds, so that nobody on the way takes the connection for dead.
 const SILENCE_SECS_MAX: u64 = 15;
-/// How often the place in line is looked up, in seconds: it changes without the task.
+/// How often the place in line and the miners' states are looked up, in seconds: they change without the task.
 const LINE_SECS: u64 = 2;
 /// The first line: how long clients wait before they connect again, in milliseconds.
 const RETRY: &str = "retry: 1000\n\n";
@@ -147,7 +147,8 @@ impl Follower {
                 self.spoke = now;
                 return Some((": nothing new\n\n".to_owned(), Some(self)));
             }
-            let looks = if details.ahead.is_some() { now.plus_secs(LINE_SECS) } else { speaks };
+            let changes_by_itself = details.ahead.is_some() || details.waiting.is_some();
+            let looks = if changes_by_itself { now.plus_secs(LINE_SECS) } else { speaks };
             let until = looks.min(speaks).min(self.until).min(details.task.due()).min(valid_until);
             self.next = self.server.app.task_after(&self.caller, self.id, self.rev, until).await.ok()?;
         }

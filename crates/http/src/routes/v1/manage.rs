@@ -10,8 +10,8 @@ use axum::response::Response;
 use sn17_app::Caller;
 use sn17_core::index::OpenPosition;
 #[cfg(feature = "openapi")]
-use sn17_wire::v1::{Status, TaskBody};
-use sn17_wire::v1::{TaskPage, Usage, WrongField, read_status};
+use sn17_wire::v1::{Status, TaskBody, TaskPage};
+use sn17_wire::v1::{TaskReply, Usage, WrongField, read_status};
 
 use super::{answer, body_of, number, read_id, unknown_task};
 use crate::Server;
@@ -23,6 +23,13 @@ use crate::reply::{json, parameter};
 /// Number of tasks on a page if the request does not say how many, and the largest.
 const PAGE_TASKS: u64 = 20;
 const PAGE_TASKS_MAX: u64 = 100;
+
+/// The frozen `TaskPage`, whose tasks also say what they wait for.
+#[derive(serde::Serialize)]
+struct Page {
+    tasks: Vec<TaskReply>,
+    next_cursor: Option<String>,
+}
 
 /// List tasks
 ///
@@ -64,12 +71,9 @@ pub(super) async fn list(
     };
     let limit = usize::try_from(limit).unwrap_or(usize::MAX);
     let (found, next) = server.app.tasks(&caller, before, limit).await?;
-    let tasks = found
-        .iter()
-        .map(|details| body_of(details).body)
-        .filter(|task| status.is_none_or(|status| task.status == status));
+    let tasks = found.iter().map(body_of).filter(|task| status.is_none_or(|status| task.status == status));
     let next_cursor = next.map(cursor);
-    let mut response = json(&TaskPage { tasks: tasks.collect(), next_cursor: next_cursor.clone() });
+    let mut response = json(&Page { tasks: tasks.collect(), next_cursor: next_cursor.clone() });
     if let Some(cursor) = next_cursor {
         let status =
             parameter(&parts, "status").map_or_else(String::new, |status| format!("&status={status}"));

@@ -27,7 +27,7 @@ use sn17_core::TaskId;
 use sn17_core::policy::Policy;
 use sn17_wire::names::{Name, meant};
 use sn17_wire::ss58;
-use sn17_wire::v1::{ProblemKind, TaskBody, TaskReply, WrongField};
+use sn17_wire::v1::{Original, ProblemKind, TaskBody, TaskReply, WrongField};
 
 use super::Route;
 use super::client::prompt;
@@ -129,15 +129,22 @@ fn body_of(details: &TaskDetails) -> TaskReply {
     }
     for refused in &details.refused {
         reply.add_refused(refused.number, &refused.result.hotkey, &refused.reason, refused.verdict.as_ref());
+        let offer = details.originals.get(&refused.result.hotkey);
+        let original =
+            offer.map(|offer| Original::of_refused(&reply.url, refused.number, offer.bytes, offer.is_ready));
+        if let Some(added) = reply.refused.last_mut() {
+            added.original = original;
+        }
     }
     reply.miner_names =
         details.miner_names.iter().map(|(hotkey, name)| (ss58::encode(hotkey), name.clone())).collect();
     for (number, result) in (1..).zip(&task.results) {
         if let Some(offer) = details.originals.get(&result.hotkey) {
-            let original = sn17_wire::v1::Original::new(&reply.url, number, offer.bytes, offer.is_ready);
+            let original = Original::new(&reply.url, number, offer.bytes, offer.is_ready);
             reply.originals.insert(ss58::encode(&result.hotkey), original);
         }
     }
+    reply.waiting.clone_from(&details.waiting);
     reply
 }
 

@@ -110,7 +110,7 @@ pub(super) async fn file(
     get, path = super::paths::REFUSED, tag = "files", operation_id = "refused_file",
     params(
         ("number" = u64, Path, description = "The number of the result's miner in this task", example = 1),
-        ("file" = String, Path, description = "As for an accepted result; only `splat.spz` if it could not be rendered", example = "splat.spz"),
+        ("file" = String, Path, description = "As for an accepted result; only `splat.spz` and `original.glb` if it could not be rendered", example = "splat.spz"),
         ("direct" = Option<String>, Query, description = "`1` for no redirect"),
     ),
     responses(
@@ -134,7 +134,9 @@ pub(super) async fn refused(
     let refused =
         refused.ok_or_else(|| Refusal::not_found("no_result", "the task has no such refused result"))?;
     // Only the scoring process opens a file that has not passed its checks.
-    if refused.verdict.is_none() && FileKind::named(&file) != Ok(FileKind::Splat(Export::Network)) {
+    let is_sent_as_it_is =
+        matches!(FileKind::named(&file), Ok(FileKind::Splat(Export::Network) | FileKind::Original));
+    if refused.verdict.is_none() && !is_sent_as_it_is {
         return Err(Refusal::not_found(
             "no_result",
             "this result could not be rendered: there is only splat.spz",

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
+use sn17_wire::report::ABSENT_AFTER_HEADER;
 use sn17_wire::rules::RulesReply;
 
 use crate::Server;
@@ -33,6 +34,10 @@ pub(super) async fn rules(State(server): State<Arc<Server>>) -> Response {
     let version = server.options.models_version.get();
     if let Some(version) = version.and_then(|version| HeaderValue::from_str(version).ok()) {
         response.headers_mut().insert(MODELS_VERSION, version);
+    }
+    // So that a miner can say that it is paused before its first pull, which a competition would answer with a task.
+    if let Some(rules) = server.app.on_demand() {
+        response.headers_mut().insert(ABSENT_AFTER_HEADER, rules.absent_secs.into());
     }
     response
 }

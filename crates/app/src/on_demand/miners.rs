@@ -1,0 +1,160 @@
+//! The records of the miners, and what is made of them: the crowd for decisions, and the states that people are told.
+
+use std::collections::BTreeMap;
+
+use futures_util::future::try_join;
+use sn17_core::ledger::{LoadSpec, Step, View};
+use sn17_core::on_demand::attendance::Attendance;
+use sn17_core::on_demand::uptime::Uptime;
+use sn17_core::on_demand::waiting::Wait;
+use sn17_core::on_demand::{Crowd, GeneratorErrors, Performance, Presence};
+use sn17_core::policy::OnDemandRules;
+use sn17_core::state::{Task, TaskState};
+use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_wire::ss58;
+use sn17_wire::v1::{MinerState, Waiting};
+
+use crate::App;
+use crate::ports::{Joined, PortResult};
+use crate::records::{self, ONLY, Record, Slot, retrying};
+use crate::transact::Work;
+
+/// By miner.
+impl Record for Attendance {
+    const KIND: &'static str = "presence";
+}
+
+/// By miner.
+impl Record for Performance {
+    const KIND: &'static str = "performance";
+}
+
+/// By task.
+impl Record for GeneratorErrors {
+    const KIND: &'static str = "generator-errors";
+
+    fn expires(&self) -> Option<UnixMs> {
+        Some(self.until)
+    }
+}
+
+impl Record for Uptime {
+    const KIND: &'static str = "uptime";
+
+    fn expires(&self) -> Option<UnixMs> {
+        self.ended
+    }
+}
+
+/// All miners at an instant, to tell clients and operators of.
+pub(crate) struct Lineup {
+    miners: Vec<Attendance>,
+    names: BTreeMap<Hotkey, String>,
+    now: UnixMs,
+}
+
+impl Lineup {
+    pub(crate) fn waiting(&self, id: TaskId, task: &Task) -> Waiting {
+        let fails_at = task.queue_times().map_or(task.deadline, |times| times.waits_until);
+        let wait = Wait::of(id, task, &self.miners, self.now);
+        Waiting::new(&wait, task.results.is_empty().then_some(fails_at), |hotkey| self.name_of(hotkey))
+    }
+
+    /// By address.
+    pub(crate) fn states(&self) -> BTreeMap<String, MinerState> {
+        let state_of = |miner: &Attendance| {
+            let Presence { hotkey, until, .. } = miner.presence;
+            let mut state = MinerState::new(self.name_of(&hotkey), &miner.availability(None, self.now));
+            // It is ready or working, but cannot take every task.
+            if let Some(pause) = miner.pause.as_ref().filter(|_| self.now < until) {
+                state.cause = Some(pause.cause.clone());
+                state.until = pause.until.map(sn17_wire::v1::timestamp);
+            }
+            (ss58::encode(&hotkey), state)
+        };
+        self.miners.iter().map(state_of).collect()
+    }
+
+    fn name_of(&self, hotkey: &Hotkey) -> String {
+        self.names.get(hotkey).cloned().unwrap_or_else(|| ss58::encode(hotkey))
+    }
+}
+
+impl App {
+    pub(crate) async fn miner_slot<T: Record>(&self, hotkey: Hotkey) -> PortResult<Slot<T>> {
+        self.slot(ss58::encode(&hotkey)).await
+    }
+
+    pub(super) async fn crowd(&self, rules: &OnDemandRules) -> PortResult<Crowd> {
+        let now = self.now();
+        let presences = self.attendances().await?.into_iter().map(|miner| miner.presence);
+        let crowd = Crowd::of_network(presences, now, *rules, &self.policy);
+        if !crowd.misses_a_holder() {
+            return Ok(crowd);
+        }
+        let is_starting =
+            self.record::<Uptime>(ONLY).await?.is_some_and(|uptime| uptime.is_starting(now, rules));
+        Ok(if is_starting { crowd.starting() } else { crowd })
+    }
+
+    /// None unless the network keeps track of who is present.
+    pub(crate) async fn lineup(&self) -> PortResult<Option<Lineup>> {
+        if self.regime.presence_rules().is_none() {
+            return Ok(None);
+        }
+        let (miners, names) = try_join(self.attendances(), self.miner_names()).await?;
+        Ok(Some(Lineup { miners, names, now: self.now() }))
+    }
+
+    /// What these tasks wait for, for those of them that have something to say.
+    pub(crate) async fn waiting_of(
+        &self,
+        tasks: &[(TaskId, &Task)],
+    ) -> PortResult<BTreeMap<TaskId, Waiting>> {
+        let open: Vec<_> = tasks.iter().filter(|(_, task)| task.state == TaskState::Open).collect();
+        let lineup = if open.is_empty() { None } else { self.lineup().await? };
+        let waiting = |(id, task): &(TaskId, &Task)| match &lineup {
+            Some(lineup) => Some((*id, lineup.waiting(*id, task))),
+            None => task.queue_times().map(|_| (*id, Waiting::for_competition())),
+        };
+        Ok(open.into_iter().filter_map(waiting).collect())
+    }
+
+    /// Runs the decision by which a miner leaves the network. Its records go in the same commit.
+    pub(crate) async fn transact_leaving(
+        &self,
+        hotkey: Hotkey,
+        load: LoadSpec,
+        decide: impl Fn(&View) -> Step<()> + Clone + Send + Sync + 'static,
+    ) -> PortResult<()> {
+        if self.regime.presence_rules().is_none() {
+            return self.transact(self.now(), load, decide).await;
+        }
+        let attempt = || async {
+            let slots =
+                try_join(self.miner_slot::<Attendance>(hotkey), self.miner_slot::<Performance>(hotkey));
+            let (attendance, performance) = slots.await?;
+            let records: Vec<_> = attendance.delete().into_iter().chain(performance.delete()).collect();
+            let decide = decide.clone();
+            let joined =
+                move |view: &View| decide(view).map(|reply| Joined { reply, records: records.clone() });
+            self.transact_joined(Work::Other, self.now(), load.clone(), joined).await
+        };
+        retrying(attempt).await?;
+        // Its task has a place again. If that task must end instead, the next sweep sees to it.
+        self.announce_place();
+        Ok(())
+    }
+
+    /// All registered miners. One that the chain has registered counts only once it has pulled, since most never will.
+    async fn attendances(&self) -> PortResult<Vec<Attendance>> {
+        let stored = records::list::<Attendance>(&*self.ports.ledger, self.now());
+        let (roster, stored) = try_join(self.noted_roster(), stored).await?;
+        let mut stored: BTreeMap<Hotkey, Attendance> =
+            stored.into_values().map(|miner| (miner.presence.hotkey, miner)).collect();
+        let is_own = roster.block.is_none();
+        let attendance =
+            |hotkey| stored.remove(&hotkey).or_else(|| is_own.then(|| Attendance::unseen(hotkey)));
+        Ok(roster.neurons.iter().map(|neuron| neuron.hotkey).filter_map(attendance).collect())
+    }
+}

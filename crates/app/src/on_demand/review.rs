@@ -1,0 +1,69 @@
+//! Looks at a task after it has changed, and ends it if no miner can add to it.
+
+use futures_util::future::try_join;
+use sn17_core::TaskId;
+use sn17_core::ledger::{LoadSpec, View};
+use sn17_core::on_demand::{Crowd, GeneratorErrors, clockless};
+use sn17_core::policy::OnDemandRules;
+use sn17_core::state::{Key, Task, TaskState};
+
+use super::arrivals::Arrivals;
+use crate::App;
+use crate::ports::PortResult;
+
+impl App {
+    /// For use cases that have just changed a task. Their work is done whatever happens here: the sweep looks at the task too.
+    pub(crate) async fn review_after_commit(&self, id: TaskId) {
+        self.try_to_review(id, false).await;
+    }
+
+    /// The same for a task that has just been accepted. It fails at once if no miner could ever take it.
+    pub(crate) async fn review_new_task(&self, id: TaskId) {
+        self.try_to_review(id, true).await;
+    }
+
+    /// Wakes the pulls that are held open.
+    pub(super) fn announce_place(&self) {
+        self.arrivals.iter().for_each(Arrivals::announce);
+    }
+
+    pub(super) async fn review(&self, crowd: &Crowd, id: TaskId, task: &Task) -> PortResult<()> {
+        let load = LoadSpec::keys([Key::Task(id)]);
+        if crowd.is_done_with(id, task, &self.policy) {
+            let may_fail = task.results.is_empty() && !task.holders.is_empty();
+            let errors = if may_fail { self.record::<GeneratorErrors>(&id.to_string()).await? } else { None };
+            let (crowd, now, errors, policy) =
+                (crowd.clone(), crowd.now, errors.unwrap_or_default(), self.policy);
+            return self.transact(now, load, move |view| crowd.end_with(view, id, &errors, &policy)).await;
+        }
+        let has_progress = task.queue_times().is_some_and(|times| times.progress.is_some());
+        if has_progress && clockless::needs_a_miner(task) {
+            self.transact(crowd.now, load, move |view| Crowd::shelve(view, id)).await?;
+        }
+        Ok(())
+    }
+
+    async fn try_to_review(&self, id: TaskId, is_new: bool) {
+        let Some(rules) = self.regime.presence_rules() else { return };
+        if let Err(error) = Box::pin(self.load_and_review(id, is_new, rules)).await {
+            tracing::warn!(task.id = %id, %error, "nobody knows yet whether a task has miners left to wait for");
+        }
+    }
+
+    async fn load_and_review(&self, id: TaskId, is_new: bool, rules: &OnDemandRules) -> PortResult<()> {
+        let load = LoadSpec::keys([Key::Task(id)]);
+        let (view, crowd) =
+            try_join(self.ports.ledger.read(self.now(), load.clone()), self.crowd(rules)).await?;
+        let Some((_, task)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {
+            return Ok(());
+        };
+        if is_new && crowd.is_hopeless(task) {
+            let (now, policy) = (crowd.now, self.policy);
+            return self.transact(now, load, move |view: &View| crowd.refuse(view, id, &policy)).await;
+        }
+        if crowd.places(id, task) > 0 {
+            self.announce_place();
+        }
+        self.review(&crowd, id, task).await
+    }
+}

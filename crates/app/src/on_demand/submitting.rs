@@ -1,0 +1,118 @@
+//! The records that change with a submission, and with its verdict.
+
+use futures_util::future::try_join;
+use sn17_core::ledger::{LoadSpec, Step, View};
+use sn17_core::on_demand::attendance::Attendance;
+use sn17_core::on_demand::{GeneratorErrors, Performance};
+use sn17_core::policy::OnDemandRules;
+use sn17_core::submit::{Submit, SubmitReply};
+use sn17_core::{Hotkey, TaskId, UnixMs};
+
+use crate::App;
+use crate::files::originals::Announcement;
+use crate::ports::{Joined, PortResult};
+use crate::records::{RecordWrite, Slot, retrying};
+use crate::transact::Work;
+
+/// What a miner says with a submission.
+#[derive(Clone, Debug, Default)]
+pub struct SubmitNotes {
+    /// The generator's own mesh, if that will follow.
+    pub original: Option<Announcement>,
+    /// Why the submission is empty.
+    pub error: Option<String>,
+}
+
+impl App {
+    /// Runs the decision on a submission. If that takes it, the same commit frees the miner and keeps its notes.
+    pub(crate) async fn submit_on_demand(
+        &self,
+        request: &Submit,
+        notes: &SubmitNotes,
+        now: UnixMs,
+        load: LoadSpec,
+        decide: impl Fn(&View) -> Step<SubmitReply> + Clone + Send + Sync + 'static,
+        rules: &OnDemandRules,
+    ) -> PortResult<SubmitReply> {
+        let (hotkey, task) = (request.hotkey, request.task);
+        let attempt = || async {
+            let records = self.records_of_submission(request, notes, now, rules);
+            let (records, performance) = try_join(records, self.miner_slot(hotkey)).await?;
+            let decide = decide.clone();
+            let joined = move |view: &View| {
+                let step = decide(view);
+                let mut records = records.clone();
+                records.extend(performance_write(&performance, &step, view, task, hotkey));
+                step.map(|reply| Joined { reply, records })
+            };
+            self.transact_joined(Work::Other, now, load.clone(), joined).await
+        };
+        let reply = retrying(attempt).await?;
+        if !request.needs_scoring() {
+            self.review_after_commit(task).await;
+        }
+        Ok(reply)
+    }
+
+    /// Runs the decision that settles a submission. The same commit adds it to its miner's performance.
+    pub(crate) async fn settle_on_demand(
+        &self,
+        work: Work,
+        (task, hotkey): (TaskId, Hotkey),
+        now: UnixMs,
+        load: LoadSpec,
+        decide: impl Fn(&View) -> Step<bool> + Clone + Send + Sync + 'static,
+    ) -> PortResult<bool> {
+        let attempt = || async {
+            let performance = self.miner_slot(hotkey).await?;
+            let decide = decide.clone();
+            let joined = move |view: &View| {
+                let step = decide(view);
+                let records = Vec::from_iter(performance_write(&performance, &step, view, task, hotkey));
+                step.map(|reply| Joined { reply, records })
+            };
+            self.transact_joined(work, now, load.clone(), joined).await
+        };
+        let is_first = retrying(attempt).await?;
+        self.review_after_commit(task).await;
+        Ok(is_first)
+    }
+
+    async fn records_of_submission(
+        &self,
+        request: &Submit,
+        notes: &SubmitNotes,
+        now: UnixMs,
+        rules: &OnDemandRules,
+    ) -> PortResult<Vec<RecordWrite>> {
+        let (hotkey, task) = (request.hotkey, request.task);
+        let mut records = Vec::new();
+        let attendance = self.miner_slot::<Attendance>(hotkey).await?;
+        if let Some(old) = &attendance.value {
+            let mut new = old.done_with(task, now, rules);
+            if request.payload.is_some() {
+                new.suspects.note_object(task);
+            }
+            records.push(attendance.put(&new));
+        }
+        if let Some(original) = notes.original.as_ref().filter(|_| request.needs_scoring()) {
+            records.extend(self.announcing_write(task, hotkey, original).await?);
+        }
+        if let Some(error) = notes.error.clone().filter(|_| request.payload.is_none()) {
+            let errors: Slot<GeneratorErrors> = self.slot(task.to_string()).await?;
+            records.push(errors.put(&errors.value.clone().unwrap_or_default().with(hotkey, error, now)));
+        }
+        Ok(records)
+    }
+}
+
+fn performance_write<R>(
+    performance: &Slot<Performance>,
+    step: &Step<R>,
+    view: &View,
+    task: TaskId,
+    hotkey: Hotkey,
+) -> Option<RecordWrite> {
+    let old = performance.value.clone().unwrap_or_default();
+    old.after(step, view, task, hotkey).map(|new| performance.put(&new))
+}

@@ -1,0 +1,166 @@
+//! What a sweep does for tasks without a clock: it makes up for stops, keeps their files, and ends those whose time has come.
+
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use sn17_core::ledger::LoadSpec;
+use sn17_core::on_demand::clockless;
+use sn17_core::on_demand::uptime::{RENEWED_FROM_SECS, Round, Uptime};
+use sn17_core::policy::OnDemandRules;
+use sn17_core::pull::SEARCH_MAX;
+use sn17_core::state::{Key, Prompt, Task, TaskState};
+use sn17_core::task::times::calendar_horizon;
+use sn17_core::{TaskId, UnixMs};
+
+use crate::App;
+use crate::files::blobs::copy;
+use crate::files::pictures::bundle_key;
+use crate::ports::{BlobKey, PortResult};
+use crate::records::{ONLY, Slot};
+
+/// Number of tasks that are worked on at the same time.
+const PARALLEL: usize = 8;
+/// Number of pages of open tasks that one sweep visits. A round goes on in the next.
+const PAGES_MAX: usize = 4;
+/// Number of tasks that are read together.
+const TASKS_AT_ONCE: usize = 64;
+
+impl App {
+    /// For the start of a network's only process, before it answers requests or deletes anything that has expired.
+    pub async fn resume(&self) -> PortResult<()> {
+        let is_on_demand = self.regime.presence_rules().is_some();
+        let now = self.now();
+        let started = |old: Uptime| old.swept(now, is_on_demand).restarted(now);
+        let mut uptime = self.advance_uptime(started).await?;
+        while uptime.is_some_and(|uptime| uptime.round.is_some()) {
+            uptime = self.advance_uptime(|same| same).await?;
+        }
+        Ok(())
+    }
+
+    /// For a paused network, whose files go on ageing.
+    pub async fn preserve_open_tasks(&self) -> PortResult<()> {
+        let now = self.now();
+        self.advance_uptime(|old| old.renewing_if_due(now)).await.map(drop)
+    }
+
+    /// Looks at up to `items_max` tasks.
+    pub(crate) async fn sweep_queue(&self, items_max: usize) -> PortResult<()> {
+        let now = self.now();
+        let rules = self.regime.presence_rules();
+        let Some(uptime) = self.advance_uptime(|old| old.swept(now, rules.is_some())).await? else {
+            return Ok(());
+        };
+        if uptime.owes_time() {
+            return Ok(());
+        }
+        if let Some(rules) = rules {
+            return self.review_due_tasks(items_max, rules).await;
+        }
+        if !self.hand_over_to_competition().await? && !uptime.was_on_demand_lately(now) {
+            // It expires instead of being deleted, which a sweeper on AWS may not do.
+            let end = |old: Option<Uptime>| old.map(|old| old.ending(now));
+            self.update_record(ONLY, end).await?;
+        }
+        Ok(())
+    }
+
+    /// Stores what `change` makes of the record, and goes on with the round that is under way. None for a competition that has no
+    /// tasks without a clock.
+    async fn advance_uptime(&self, change: impl Fn(Uptime) -> Uptime + Sync) -> PortResult<Option<Uptime>> {
+        let slot: Slot<Uptime> = self.slot(ONLY.to_owned()).await?;
+        let first = || self.regime.presence_rules().map(|_| Uptime::new(self.now()));
+        let Some(mut uptime) = slot.value.or_else(first).map(&change) else { return Ok(None) };
+        if slot.value != Some(uptime) {
+            self.write_record(slot.put(&uptime)).await?;
+        }
+        for _ in 0..PAGES_MAX {
+            let Some(round) = uptime.round else { break };
+            uptime.round = self.visit_page(round).await?;
+            let advance = |old: Option<Uptime>| {
+                let mut stored = old.filter(|old| old.round == Some(round))?;
+                stored.round = uptime.round;
+                Some(stored)
+            };
+            self.update_record(ONLY, advance).await?;
+        }
+        Ok(Some(uptime))
+    }
+
+    /// Returns what is left of the round. A page that is visited twice only makes its tasks wait longer.
+    async fn visit_page(&self, round: Round) -> PortResult<Option<Round>> {
+        let page = self.open_tasks_after(round.after, SEARCH_MAX).await?;
+        let mut tasks = page.tasks;
+        tasks.retain(|position, task| {
+            page.seen_to.is_none_or(|end| *position <= end) && task.queue_times().is_some()
+        });
+        let visit =
+            |(position, task): (sn17_core::index::OpenPosition, Task)| self.visit(position.task, task, round);
+        stream::iter(tasks).map(Ok).try_for_each_concurrent(PARALLEL, visit).await?;
+        Ok(page.seen_to.map(|after| Round { after: Some(after), ..round }))
+    }
+
+    async fn visit(&self, id: TaskId, task: Task, round: Round) -> PortResult<()> {
+        let now = self.now();
+        if round.renews && now >= task.created.plus_secs(RENEWED_FROM_SECS) {
+            // What has expired during a stop is still there, and is read as of the time before.
+            self.renew(id, &task, round.downtime.map_or(now, |downtime| downtime.since)).await?;
+        }
+        let Some(downtime) = round.downtime else { return Ok(()) };
+        self.transact(now, LoadSpec::keys([Key::Task(id)]), move |view| {
+            clockless::make_up_for(view, id, downtime)
+        })
+        .await
+    }
+
+    /// Starts the lifetime of all that belongs to an open task anew (BL-1).
+    async fn renew(&self, id: TaskId, task: &Task, as_of: UnixMs) -> PortResult<()> {
+        let mut blobs = Vec::new();
+        if let Prompt::Image { blob, .. } = &task.prompt {
+            blobs.push(BlobKey(blob.clone()));
+        }
+        if !task.holders.is_empty() {
+            let (now, policy) = (self.now(), self.policy);
+            let decide = move |view: &_| clockless::renew_submissions(view, now, &policy);
+            let splats = self.transact(as_of, clockless::load_submissions(id, task), decide).await?;
+            blobs.extend(splats.into_iter().map(BlobKey));
+            blobs.extend(task.holders.iter().map(|holder| bundle_key(id, holder.hotkey)));
+            blobs.extend(self.renew_originals(id, as_of).await?);
+        }
+        // A store deletes files by their age, and one that is copied onto itself is new.
+        for key in blobs {
+            if let Some(blob) = self.blob_if_any(&key).await? {
+                copy(&*self.ports.blobs, blob, &key).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Reviews the tasks that miners have worked on, those whose wait is over, and those that have a clock.
+    async fn review_due_tasks(&self, items_max: usize, rules: &OnDemandRules) -> PortResult<()> {
+        let due = self.ports.ledger.due(calendar_horizon(self.now()), items_max).await?;
+        let task_of = |key: Key| if let Key::Task(id) = key { Some(id) } else { None };
+        let ids: Vec<TaskId> = due.into_iter().filter_map(|due| task_of(due.key)).collect();
+        for some in ids.chunks(TASKS_AT_ONCE) {
+            let view = self
+                .ports
+                .ledger
+                .read(self.now(), LoadSpec::keys(some.iter().copied().map(Key::Task)))
+                .await?;
+            // After the tasks, so that it knows the miners that have got them.
+            let crowd = self.crowd(rules).await?;
+            for id in some.iter().copied() {
+                let Some((_, task)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {
+                    continue;
+                };
+                let now = crowd.now;
+                match self.regime.queue_secs(&self.policy).filter(|_| clockless::is_adoptable(task, now)) {
+                    Some(secs) => {
+                        let adopt = move |view: &_| clockless::adopt(view, id, secs, now);
+                        self.transact(now, LoadSpec::keys([Key::Task(id)]), adopt).await?;
+                    }
+                    None => self.review(&crowd, id, task).await?,
+                }
+            }
+        }
+        Ok(())
+    }
+}

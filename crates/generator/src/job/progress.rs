@@ -1,0 +1,60 @@
+//! How far a job has come, as it is written to disk.
+
+use serde::{Deserialize, Serialize};
+use sn17_core::on_demand::paid_job::JobState;
+use sn17_wire::synapse::ProtocolTask;
+
+use super::calls::Calls;
+use crate::placeholders::Values;
+use crate::preset::Request;
+
+/// The job for a task and seed.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+pub(super) struct Progress {
+    pub(super) task: String,
+    pub(super) seed: Option<u32>,
+    #[serde(default = "running")]
+    pub(super) state: JobState,
+    /// The index of the next step.
+    pub(super) step: usize,
+    pub(super) saved: Values,
+    /// Its calls that are counted and not sent yet.
+    #[serde(default)]
+    pub(super) reserved: Calls,
+    /// Set while a job runs at the service.
+    pub(super) cancel: Option<Request>,
+    /// Release 0.5 wrote these two in place of a state.
+    #[serde(default, skip_serializing)]
+    pub(super) is_sent: bool,
+    #[serde(default, skip_serializing)]
+    pub(super) is_released: bool,
+}
+
+const fn running() -> JobState {
+    JobState::Running
+}
+
+impl Progress {
+    pub(super) fn new(task: &ProtocolTask) -> Self {
+        Self { task: task.id.clone(), seed: task.seed, ..Self::default() }
+    }
+
+    /// With the state that a file of release 0.5 stands for.
+    pub(super) fn upgraded(self, has_result: bool) -> Self {
+        let state = if self.is_released {
+            JobState::Cancelling
+        } else if has_result {
+            JobState::Fetched
+        } else if self.is_sent {
+            JobState::Starting
+        } else {
+            self.state
+        };
+        Self { state, is_sent: false, is_released: false, ..self }
+    }
+
+    /// Whether the service has been asked for anything that its task still waits for.
+    pub(super) const fn is_open(&self) -> bool {
+        matches!(self.state, JobState::Starting | JobState::Running | JobState::Fetched)
+    }
+}
