@@ -20,7 +20,11 @@ pub(crate) async fn ask(world: &World, host: usize, wish: Wish, number: u64) {
     } else {
         LoadedPrompt::Text(text.clone())
     };
-    let request = AddTask { repeat_key: wish.is_named.then_some(text), ..AddTask::new(prompt, Origin::Api) };
+    let request = AddTask {
+        repeat_key: wish.is_named.then_some(text),
+        results: wish.results,
+        ..AddTask::new(prompt, Origin::Api)
+    };
     let accepted = if wish.is_named {
         let retried = async {
             for tried in 0..4 {

@@ -72,7 +72,10 @@ impl Link {
         self.unless(Trouble::Unreachable, PortErrorKind::Unavailable, "calls that did not arrive")?;
         let answer = effect.await;
         if let Err(error) = &answer {
-            let is_faults_own = matches!(error.kind, PortErrorKind::Unavailable | PortErrorKind::NotFound);
+            let is_stale_record =
+                error.kind == PortErrorKind::Conflict && error.message.starts_with("the record");
+            let is_faults_own =
+                is_stale_record || matches!(error.kind, PortErrorKind::Unavailable | PortErrorKind::NotFound);
             self.world.observer.lock().expect("the store", is_faults_own, || error.to_string());
         }
         self.travel().await;
@@ -128,7 +131,14 @@ impl Records for Link {
     }
 
     async fn write_record(&self, now: UnixMs, write: RecordWrite) -> PortResult<bool> {
-        self.call(Changes, async { self.store()?.write_record(now, write).await }).await
+        // As a commit, so that the observer sees it in its place among the others.
+        let id = DecisionId(self.world.random.lock().wide());
+        let decide: Decide =
+            Box::new(move |_| Step::Commit { writes: Vec::new(), reply: vec![write.clone()] });
+        match self.transact(id, now, LoadSpec::default(), decide).await {
+            Err(PortError { kind: PortErrorKind::Conflict, .. }) => Ok(false),
+            written => written.map(|()| true),
+        }
     }
 }
 
@@ -144,8 +154,13 @@ impl Ledger for Link {
         let world = Arc::clone(&self.world);
         let observed: Decide = Box::new(move |view| {
             let step = decide(view);
-            if let Step::Commit { writes, .. } = &step {
-                world.observer.lock().stage(Commit { id, now, writes: writes.clone() });
+            if let Step::Commit { writes, reply: records } = &step {
+                world.observer.lock().stage(Commit {
+                    id,
+                    now,
+                    writes: writes.clone(),
+                    records: records.clone(),
+                });
             }
             step
         });

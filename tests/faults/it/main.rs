@@ -14,6 +14,7 @@ mod miners;
 mod observer;
 mod plan;
 mod run;
+mod studio;
 mod workers;
 mod world;
 
@@ -51,6 +52,16 @@ const MUST_HAPPEN: [&str; 20] = [
     "throttled calls",
 ];
 
+const MUST_HAPPEN_IN_STUDIOS: [&str; 7] = [
+    "confirmed originals",
+    "crashes of a host",
+    "empty accounts",
+    "kills of a miner",
+    "lost answers",
+    "outages of a generator",
+    "stops of the network",
+];
+
 fn chosen_seeds() -> Option<Range<u64>> {
     let text = std::env::var("SN17_SEEDS").ok()?;
     let number = |text: &str| text.parse().expect("SN17_SEEDS is a number or FIRST..END");
@@ -79,10 +90,34 @@ fn shortest(mut plan: Plan, fails: impl Fn(&Plan) -> bool) -> Plan {
 #[test]
 fn no_fault_breaks_an_invariant() {
     let usual = if std::env::var_os("SN17_FULL").is_some() { 0..10_000 } else { 0..100 };
+    play_seeds(usual, Plan::of, &MUST_HAPPEN);
+}
+
+#[test]
+fn od_5_od_6_a_studio_loses_no_task_and_pays_for_nothing_in_vain() {
+    let usual = if std::env::var_os("SN17_FULL").is_some() { 0..3000 } else { 0..40 };
+    play_seeds(usual, Plan::of_studio, &MUST_HAPPEN_IN_STUDIOS);
+}
+
+#[test]
+fn a_night_delivers_200_objects_with_their_originals_and_pays_for_no_other() {
+    let Outcome { broken, tally, .. } = play(&Plan::of_night(), Rows::Memory);
+    eprintln!("{tally:#?}");
+    assert_eq!(broken, None);
+    assert_eq!(
+        ["tasks succeeded", "confirmed originals", "paid calls"].map(|what| tally[what]),
+        [200, 200, 400]
+    );
+    for what in ["daily limits", "outages of a generator", "stops of the network"] {
+        assert!(tally.contains_key(what), "there were no {what}");
+    }
+}
+
+fn play_seeds(usual: Range<u64>, plan_of: fn(u64) -> Plan, must_happen: &[&str]) {
     let seeds = chosen_seeds().unwrap_or(usual);
     let total = parking_lot::Mutex::new(BTreeMap::<_, u64>::new());
     let failed = Vec::from_iter(seeds.clone()).into_par_iter().by_uniform_blocks(16).find_map_first(|seed| {
-        let plan = Plan::of(seed);
+        let plan = plan_of(seed);
         let Outcome { broken, digest, tally } = play(&plan, Rows::Memory);
         tally.into_iter().for_each(|(what, count)| *total.lock().entry(what).or_default() += count);
         if broken.is_none() && seed % FOLDER_EVERY == 0 {
@@ -107,7 +142,7 @@ fn no_fault_breaks_an_invariant() {
     }
     let total = total.into_inner();
     eprintln!("seeds {seeds:?}: {total:#?}");
-    for what in MUST_HAPPEN.iter().filter(|_| chosen_seeds().is_none()) {
+    for what in must_happen.iter().filter(|_| chosen_seeds().is_none()) {
         assert!(total.contains_key(what), "there were no {what}");
     }
 }

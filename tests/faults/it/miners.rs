@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use futures_util::future::join;
 use futures_util::stream;
-use sn17_app::{Admission, App, AssignedTask, PullAnswer, SubmitError, SubmitOutcome};
+use sn17_app::{Admission, App, AssignedTask, PullAnswer, SubmitError, SubmitNotes, SubmitOutcome};
 use sn17_wire::dendrite::{DendriteHeaders, NonceWindow, VerifiedDendrite};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::{self, Axon, DendriteRequest, Signing, Submission};
@@ -17,11 +17,12 @@ const GOOD: Make = Make::Measured(92);
 struct Miner<'a> {
     world: &'a World,
     key: &'a Keypair,
+    notes: &'a SubmitNotes,
 }
 
 pub(crate) async fn mine(world: &World, host: usize, miner: usize, work_ms: u64, conduct: Conduct) {
     let key = &KEYS[if miner == STRANGER { STRANGER } else { world.roster.lock()[miner].0 }];
-    let miner = Miner { world, key };
+    let miner = Miner { world, key, notes: &SubmitNotes::default() };
     let request = synapse::pull_task(&axon(), &miner.signing());
     let replay = async {
         if let Conduct::Replayed { after_ms, held_ms } = conduct {
@@ -36,6 +37,18 @@ pub(crate) async fn mine(world: &World, host: usize, miner: usize, work_ms: u64,
         }
     };
     Box::pin(join(work, replay)).await;
+}
+
+/// Returns whether the network has answered.
+pub(crate) async fn submit_once(
+    world: &World,
+    miner: usize,
+    task: &AssignedTask,
+    file: &[u8],
+    notes: &SubmitNotes,
+) -> bool {
+    let miner = Miner { world, key: &KEYS[miner], notes };
+    miner.submit(world.dice(21).index(3), &miner.submission(task, &task.prompt, file), 0).await.is_some()
 }
 
 fn axon() -> Axon {
@@ -157,7 +170,8 @@ impl Miner<'_> {
             self.world.observer.lock().admitted(&caller);
             Some(())
         };
-        let submitted = async { process.app.submit(caller.clone(), body, reserve).await?.answer().await };
+        let submitted =
+            async { process.app.submit(caller.clone(), self.notes, body, reserve).await?.answer().await };
         match process.run(Box::pin(submitted)).await?.map(|answer| answer.outcome) {
             Ok(SubmitOutcome::Taken(state)) => {
                 self.world.observer.lock().acknowledged_submission(sent, &state);

@@ -1,10 +1,12 @@
 //! Sees every commit and every answer, and checks the invariants of ARCHITECTURE.md on them.
 //!
 //! It repeats each commit on a ledger of its own, which the store must agree with. The laws of the simulated season are
-//! checked there. `commits` adds those that need to know what was sent, and `answers` what clients and miners are told.
+//! checked there. `commits` adds those that need to know what was sent, `answers` what clients and miners are told, and
+//! `money` what a studio gets for its paid calls.
 
 mod answers;
 mod commits;
+mod money;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -12,6 +14,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use futures_util::FutureExt as _;
 use sn17_app::AssignedTask;
 use sn17_app::ports::Ledger as _;
+use sn17_app::records::RecordWrite;
 use sn17_core::ledger::{DecisionId, Effect, LoadSpec, Write};
 use sn17_core::policy::Policy;
 use sn17_core::state::{Item, Key, KeyHash, Prompt, Session, Submission, Task};
@@ -28,6 +31,7 @@ pub(crate) struct Commit {
     pub(crate) id: DecisionId,
     pub(crate) now: UnixMs,
     pub(crate) writes: Vec<Write>,
+    pub(crate) records: Vec<RecordWrite>,
 }
 
 /// A submission as its miner made it.
@@ -45,7 +49,11 @@ pub(crate) struct Observer {
     policy: Policy,
     is_calm: bool,
     ledger: MapLedger,
+    /// The last write of each record.
+    records: BTreeMap<(&'static str, String), RecordWrite>,
     laws: Laws,
+    is_studio: bool,
+    bills: money::Bills,
     /// What the writer has run and not yet committed.
     staged: Vec<Commit>,
     /// Effects that were committed and have not come out of the queue yet.
@@ -72,7 +80,13 @@ impl Observer {
     pub(crate) fn new(plan: &Plan) -> Self {
         let mut laws = Laws::default();
         laws.on_demand = plan.on_demand;
-        Self { policy: plan.policy, laws, is_calm: plan.is_calm(), ..Self::default() }
+        Self {
+            policy: plan.policy,
+            laws,
+            is_calm: plan.is_calm(),
+            is_studio: plan.studio.is_some(),
+            ..Self::default()
+        }
     }
 
     pub(crate) fn count(&mut self, what: &'static str) {
@@ -119,7 +133,15 @@ impl Observer {
     }
 
     fn repeat(&mut self, world: &World, commit: &Commit) {
-        let Commit { id, now, writes } = commit;
+        let Commit { id, now, writes, records } = commit;
+        if !records.iter().all(|record| self.rev_of(record, *now) == record.expect) {
+            // If the store has written the items all the same, it no longer agrees with this ledger.
+            return self.count("commits with a stale record");
+        }
+        self.records.extend(records.iter().map(|record| ((record.kind, record.id.clone()), record.clone())));
+        if writes.is_empty() {
+            return;
+        }
         (id.0, now.0, world.now().0).hash(&mut self.digest);
         self.count("commits");
         self.check_before(world, commit);
@@ -131,6 +153,12 @@ impl Observer {
         // No host's clock is later than this.
         let latest = world.now().plus_ms(SKEW_MS);
         self.note_lawful(|laws, ledger, policy| laws.check_everybody(ledger, latest, policy));
+    }
+
+    fn rev_of(&self, record: &RecordWrite, now: UnixMs) -> Option<u64> {
+        let last = self.records.get(&(record.kind, record.id.clone()))?;
+        let is_live = last.json.is_some() && last.expires.is_none_or(|expires| now < expires);
+        is_live.then(|| last.next_rev())
     }
 
     fn note_lawful(&mut self, check: impl FnOnce(&mut Laws, &MapLedger, &Policy) -> Result<(), Broken>) {
@@ -156,6 +184,10 @@ impl Observer {
 
     /// At the end: nothing waits any more, and no message has vanished.
     pub(crate) fn close(&mut self, now: UnixMs) -> Outcome {
+        if self.is_studio {
+            self.check_deliveries();
+            self.check_bills();
+        }
         self.note_lawful(|laws, ledger, _| laws.check_over(ledger, now));
         let vanished = self.undelivered.pop();
         self.expect("TK-1", vanished.is_none(), || format!("{vanished:?} was never delivered"));

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use sn17_core::policy::{OnDemandRules, Policy};
+use sn17_core::policy::{FullPolicy, OnDemandRules, Policy};
 use sn17_model::Random;
 use sn17_store::stepped::Crash;
 
@@ -16,6 +16,8 @@ pub(crate) const NEWCOMERS: usize = 2;
 pub(crate) const SKEW_MS: u64 = 2000;
 /// Events begin within this time.
 pub(crate) const BUSY_MS: u64 = 400_000;
+/// Time after the last event in which everything must end: a region comes back, a duel closes, both are sent again.
+const CALM_MS: u64 = 1_000_000;
 /// The tasks that the second API key may ask for.
 pub(crate) const QUOTA: u32 = 4;
 
@@ -24,9 +26,20 @@ pub(crate) struct Plan {
     pub(crate) seed: u64,
     pub(crate) policy: Policy,
     pub(crate) on_demand: Option<OnDemandRules>,
+    /// With it, the miners are those of `studio`.
+    pub(crate) studio: Option<Studio>,
+    /// The time within which everything must end.
+    pub(crate) length_ms: u64,
     pub(crate) skews_ms: [i64; HOSTS],
     /// In the order of their times.
     pub(crate) events: Vec<Event>,
+}
+
+/// The rented generators of a team.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Studio {
+    pub(crate) object_ms: u64,
+    pub(crate) calls_per_day: u32,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -67,10 +80,29 @@ pub(crate) enum What {
         down_secs: u64,
     },
     StoreCrash(Crash),
+    /// Something happens to one of a studio's generators for so long.
+    Setback {
+        generator: usize,
+        setback: Setback,
+        secs: u64,
+    },
+    /// All hosts are off for so long.
+    Stop {
+        secs: u64,
+    },
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
+pub(crate) enum Setback {
+    Outage,
+    EmptyAccount,
+    /// Its miner is killed, and started again afterwards.
+    Kill,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Wish {
+    pub(crate) results: Option<u8>,
     pub(crate) key: usize,
     pub(crate) is_picture: bool,
     /// With an `Idempotency-Key`, it is sent to two hosts at once, and again after a failure.
@@ -141,22 +173,57 @@ impl Plan {
             newcomer: Some(number).filter(|number| *number < NEWCOMERS && random.per_mille(600)),
         }));
         whats.extend((0..if is_calm { 0 } else { random.between(4, 30) }).map(|_| fault(random)));
-        let on_demand = (seed % 5 == 3).then(OnDemandRules::default);
+        // These miners come by chance, so a task must not wait for longer than the run.
+        let mut impatient = OnDemandRules::default();
+        impatient.queue_secs = policy.tasks.deadline_secs;
+        let on_demand = (seed % 5 == 3).then_some(impatient);
         if on_demand.is_some() {
             (policy.miners.cooldown_secs, policy.miners.throttle_secs, policy.miners.penalty_secs) =
                 (0, 0, 0);
             whats.extend((0..4).map(What::Invite));
         }
-        // Events come in bursts, so that they race.
-        let bursts: Vec<u64> = (0..30).map(|_| random.between(1000, BUSY_MS - 3000)).collect();
-        let event = |what| {
-            let spread_ms = pick(random, &[30, 30, 3000]);
-            let at_ms = pick(random, &bursts) + random.between(0, spread_ms);
-            Event { at_ms, host: random.index(HOSTS), what }
+        let events = in_bursts(whats, random);
+        Self { seed, policy, on_demand, studio: None, length_ms: BUSY_MS + CALM_MS, skews_ms, events }
+    }
+
+    /// A team's queue, while its generators are down, paused and killed, and its network stops and suffers all other faults.
+    pub(crate) fn of_studio(seed: u64) -> Self {
+        let random = &mut Random::new(!seed);
+        let ask = |random: &mut Random| {
+            What::Ask(Wish { results: Some(pick(random, &[1, 1, 2])), key: 0, ..wish(random) })
         };
-        let mut events: Vec<Event> = whats.into_iter().map(event).collect();
-        events.sort_by_key(|event| event.at_ms);
-        Self { seed, policy, on_demand, skews_ms, events }
+        let mut whats: Vec<What> = (0..random.between(2, 12)).map(|_| ask(random)).collect();
+        whats.extend((0..random.between(2, 16)).map(|_| What::Setback {
+            generator: random.index(2),
+            setback: pick(random, &[Setback::Outage, Setback::EmptyAccount, Setback::Kill, Setback::Kill]),
+            secs: pick(random, &[1, 20, 120, 600]),
+        }));
+        whats.extend((0..random.index(3)).map(|_| What::Stop { secs: pick(random, &[10, 100, 400]) }));
+        whats.extend((0..random.index(10)).map(|_| fault(random)));
+        let studio =
+            Studio { object_ms: pick(random, &[10_000, 60_000, 200_000]), calls_per_day: u32::MAX / 2 };
+        let length_ms = BUSY_MS + 2 * CALM_MS + 12 * studio.object_ms;
+        Self::on_demand(seed, studio, length_ms, in_bursts(whats, random))
+    }
+
+    /// From 08:00 on: 200 tasks for two generators of four minutes, which may make 80 objects a day each. Their service is down for an
+    /// hour, and the network is off for eight.
+    pub(crate) fn of_night() -> Self {
+        const HOUR_MS: u64 = 3_600_000;
+        let event = |at_ms, what| Event { at_ms, host: 0, what };
+        let wish = Wish { results: Some(1), ..Wish::default() };
+        let mut events: Vec<Event> = (1..=200).map(|number| event(1000 * number, What::Ask(wish))).collect();
+        let outage = |generator| What::Setback { generator, setback: Setback::Outage, secs: 3600 };
+        events.extend([0, 1].map(|generator| event(2 * HOUR_MS, outage(generator))));
+        events.push(event(5 * HOUR_MS, What::Stop { secs: 8 * 3600 }));
+        Self::on_demand(0, Studio { object_ms: 240_000, calls_per_day: 160 }, 18 * HOUR_MS, events)
+    }
+
+    fn on_demand(seed: u64, studio: Studio, length_ms: u64, events: Vec<Event>) -> Self {
+        let FullPolicy { base: mut policy, on_demand, .. } = FullPolicy::on_demand();
+        policy.judge.enabled = true;
+        policy.submissions.resend_secs = 240;
+        Self { seed, policy, on_demand, studio: Some(studio), length_ms, skews_ms: [0, 700, -700], events }
     }
 
     pub(crate) fn is_calm(&self) -> bool {
@@ -174,6 +241,19 @@ impl fmt::Display for Plan {
             writeln!(formatter, "{at_ms:>7} ms, host {host}: {what:?}")
         })
     }
+}
+
+/// Events come in bursts, so that they race.
+fn in_bursts(whats: Vec<What>, random: &mut Random) -> Vec<Event> {
+    let bursts: Vec<u64> = (0..30).map(|_| random.between(1000, BUSY_MS - 3000)).collect();
+    let event = |what| {
+        let spread_ms = pick(random, &[30, 30, 3000]);
+        let at_ms = pick(random, &bursts) + random.between(0, spread_ms);
+        Event { at_ms, host: random.index(HOSTS), what }
+    };
+    let mut events: Vec<Event> = whats.into_iter().map(event).collect();
+    events.sort_by_key(|event| event.at_ms);
+    events
 }
 
 fn pick<T: Copy>(random: &mut Random, among: &[T]) -> T {
@@ -201,6 +281,7 @@ fn policy(random: &mut Random) -> Policy {
 fn wish(random: &mut Random) -> Wish {
     let withdrawal = (pick(random, &[Withdrawal::Cancel, Withdrawal::Delete]), random.between(0, 60_000));
     Wish {
+        results: None,
         key: random.index(2),
         is_picture: random.per_mille(300),
         is_named: random.per_mille(400),

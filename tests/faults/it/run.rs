@@ -10,12 +10,10 @@ use sn17_store::stepped::{Crash, Disk};
 use sn17_store::{Clock, Options};
 
 use crate::link::PlannedCrash;
-use crate::plan::{BUSY_MS, Event, HOSTS, MINERS, Plan, QUOTA, What};
+use crate::plan::{Event, HOSTS, MINERS, Plan, QUOTA, Setback, What};
 use crate::world::{KEYS, World, pause};
-use crate::{clients, guests, hosts, miners};
+use crate::{clients, guests, hosts, miners, studio};
 
-/// Time after the last event in which everything must end: a region comes back, a duel closes, both are sent again.
-const CALM_MS: u64 = 1_000_000;
 /// The store's indexes are recomputed after every so many commits, and after each start.
 const VERIFY_EVERY: u64 = 64;
 
@@ -46,10 +44,13 @@ pub(crate) fn play(plan: &Plan, rows: Rows) -> Outcome {
         }
         pause(1).await;
         set_up(&world).await;
+        for (number, studio) in (0..studio::GENERATORS).zip(plan.studio.iter().cycle()) {
+            world.spawn(studio::keep_mining(Arc::clone(&world), number, *studio));
+        }
         for event in &plan.events {
             world.spawn(happen(Arc::clone(&world), event.clone()));
         }
-        while world.elapsed_ms() < BUSY_MS + CALM_MS && !world.observer.lock().has_failed() {
+        while world.elapsed_ms() < plan.length_ms && !world.observer.lock().has_failed() {
             pause(20_000).await;
         }
         // They hold the world, as it holds them.
@@ -61,7 +62,13 @@ pub(crate) fn play(plan: &Plan, rows: Rows) -> Outcome {
 
 async fn set_up(world: &World) {
     let app = &world.process(0).unwrap().app;
-    app.apply_roster(neurons(world)).await.unwrap();
+    if world.plan.studio.is_some() {
+        for (number, key) in KEYS[..studio::GENERATORS].iter().enumerate() {
+            app.add_member(&format!("generator {number}"), key.hotkey()).await.unwrap();
+        }
+    } else {
+        app.apply_roster(neurons(world)).await.unwrap();
+    }
     for hourly in [None, Some(QUOTA)] {
         let key = app.add_key("client", KeyLimits { hourly, daily: None }).await.unwrap().text;
         let caller = app.authenticate(&key).await.unwrap().unwrap();
@@ -106,6 +113,26 @@ async fn happen(world: Arc<World>, Event { at_ms, host, what }: Event) {
             }
         }
         What::StoreCrash(crash) => *world.store_crash.lock() = Some(crash),
+        What::Setback { generator, setback, secs } => {
+            let rig = &world.rigs[generator];
+            let mut state = rig.state.lock();
+            match setback {
+                Setback::Outage => state.outage_until_ms = at_ms + secs * 1000,
+                Setback::EmptyAccount => state.paused_until_ms = at_ms + secs * 1000,
+                Setback::Kill => {
+                    state.down_secs = secs;
+                    rig.killed.notify_waiters();
+                }
+            }
+        }
+        What::Stop { secs } => {
+            world.count("stops of the network");
+            let processes = world.processes.lock().clone();
+            for process in processes.into_iter().flatten() {
+                // It has crashed this moment otherwise.
+                let _ = process.link.down_secs.set(secs);
+            }
+        }
     }
 }
 

@@ -84,6 +84,11 @@ impl Scorer for Models {
             thumbnail: Some(Bytes::from_static(b"small")),
         }
     }
+
+    async fn check_original(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
+        self.compute().await;
+        if glb == splat { Ok(()) } else { Err("it is another object".to_owned()) }
+    }
 }
 
 #[async_trait]

@@ -14,6 +14,7 @@ use tokio::time::Instant;
 use crate::hosts::Process;
 use crate::observer::Observer;
 use crate::plan::{HOSTS, MINERS, NEWCOMERS, Plan, Trouble};
+use crate::studio::{GENERATORS, Rig};
 
 const START: UnixMs = UnixMs(1_800_000_000_000);
 
@@ -38,6 +39,7 @@ pub(crate) struct World {
     pub(crate) roster: Mutex<[(usize, u8); MINERS]>,
     /// Held while a metagraph is applied.
     pub(crate) applying: tokio::sync::Mutex<()>,
+    pub(crate) rigs: [Rig; GENERATORS],
     pub(crate) api_keys: Mutex<Vec<String>>,
     /// For ids and nonces, which must never repeat.
     pub(crate) random: Mutex<Random>,
@@ -56,6 +58,7 @@ impl World {
             troubles: Mutex::default(),
             roster: Mutex::new(std::array::from_fn(|uid| (uid, u8::try_from(uid).unwrap() + 1))),
             applying: tokio::sync::Mutex::default(),
+            rigs: Default::default(),
             api_keys: Mutex::default(),
             random: Mutex::new(Random::new(!plan.seed)),
             observer: Mutex::new(Observer::new(plan)),

@@ -129,6 +129,7 @@ impl Laws {
             (Some(held), Some(new)) => {
                 broken("AS-1", format!("{:?} took the place of {:?}", new.task, held.task))
             }
+            (Some(held), None) if commit.takes_back(held.task, hotkey) => Ok(()),
             (Some(held), None) => {
                 broken("SB-3", format!("{hotkey:?} lost {:?} without handing it in", held.task))
             }
@@ -211,7 +212,11 @@ impl Laws {
     ) -> Checked {
         if let Some(old) = old.filter(|old| !matches!(old.state, SubmissionState::Submitted { .. })) {
             // Its client may delete the prompt and the splat.
-            if *new == (Submission { prompt: Prompt::Text(String::new()), blob: None, ..old.clone() }) {
+            let is_forgotten =
+                *new == (Submission { prompt: Prompt::Text(String::new()), blob: None, ..old.clone() });
+            // On demand it is written again as it is, to live for as long as its task is open.
+            let is_renewed = self.on_demand.is_some() && new == old;
+            if is_forgotten || is_renewed {
                 return Ok(());
             }
             return broken("SB-1", format!("the settled submission of {hotkey:?} for {task} has changed"));

@@ -83,7 +83,7 @@ pub(crate) async fn submit<'a>(
 ) -> sn17_app::TakenSubmission<'a> {
     let (caller, body) = network.submission(miner, task);
     let body = stream::iter([Ok::<_, Infallible>(Bytes::from(body))]);
-    app.submit(caller, body, || Some(())).await.expect("it is taken")
+    app.submit(caller, &Default::default(), body, || Some(())).await.expect("it is taken")
 }
 
 pub(crate) async fn settle(app: &sn17_app::App, task: TaskId, hotkey: sn17_core::Hotkey) {
@@ -192,6 +192,7 @@ pub(crate) async fn measure() -> Vec<Operation> {
     operations.push(network.measure("end a task by its timer").await);
     operations.push(with_a_profile().await);
     operations.push(idle_on_demand().await);
+    operations.extend(crate::waiting::measure().await);
     operations.extend(crate::duels::measure().await);
     operations
 }

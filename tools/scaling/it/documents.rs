@@ -29,6 +29,8 @@ async fn the_costs_are_as_documented_and_within_their_budgets() {
     assert!(idle <= 10.0, "a new stack costs ${idle:.2} a month while nothing happens");
     let miner = costs::idle_miner(&operations, &stacks.lambda);
     assert!(miner <= 5.0, "an idle miner on demand costs ${miner:.2} a month");
+    let waiting = costs::waiting::week(&operations, &stacks.lambda);
+    assert!(waiting <= 2.0, "1,000 tasks that wait a week cost ${waiting:.2}");
     let million = costs::million_tasks(&operations, &stacks.lambda);
     assert!(million <= 200.0, "a million tasks cost ${million:.2}");
 }

@@ -15,3 +15,4 @@ mod network;
 #[expect(dead_code, clippy::unwrap_used, reason = "it is written for the tests of the templates")]
 mod parse;
 mod templates;
+mod waiting;

@@ -3,6 +3,7 @@
 mod million;
 mod month;
 mod stack;
+pub mod waiting;
 
 use std::collections::BTreeMap;
 
@@ -113,6 +114,7 @@ pub fn document(operations: &[Operation], stacks: &Stacks) -> String {
         chain = month(with_chain, full) - month(lambda, full),
         weights = month(with_weights, full) - month(with_chain, full),
         idle_miner = idle_miner(operations, lambda),
+        waiting = waiting::week(operations, lambda),
         front = month::front(front),
         model_wait = lambda.function("Scorer").busy(full.pairs()),
         duelist = month(with_model, idle) - month(fargate, idle),

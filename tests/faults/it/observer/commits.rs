@@ -114,7 +114,8 @@ impl Observer {
     /// TK-2: no client's task that the miner could have had comes before the one that it gets.
     fn new_assignment(&mut self, commit: &Commit, hotkey: Hotkey, is_strong: bool, new: &Assignment) {
         let is_new = self.assigned.insert((new.task, hotkey), new.prompt.clone()).is_none();
-        self.expect("AS-2", is_new, || format!("{hotkey:?} gets {} again", new.task));
+        // A studio's miners give tasks back.
+        self.expect("AS-2", is_new || self.is_studio, || format!("{hotkey:?} gets {} again", new.task));
         // There the order depends on who is present, which the tests of `http` play through.
         if self.laws.on_demand.is_some() {
             return self.count("assignments on demand");

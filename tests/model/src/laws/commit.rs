@@ -3,8 +3,8 @@
 use sn17_core::ledger::{Change, Write};
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::state::{
-    Assignment, Duel, DuelState, Item, Key, Prompt, Record, Roster, Session, Submission, SubmissionState,
-    Task, TaskState,
+    Assignment, Duel, DuelState, Holder, Item, Key, Prompt, Record, Roster, Session, Submission,
+    SubmissionState, Task, TaskState,
 };
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
@@ -165,9 +165,27 @@ impl Commit<'_> {
         broken("DU-2", format!("duel {nonce} pairs {uids:?}, not {:?}", [uid(0), uid(4)]))
     }
 
-    /// TK-1: an ended task stays as it is, and no deadline moves.
+    /// On demand: whether a miner's part of a task ends without a submission, since the miner gives it back or is overdue.
+    pub(super) fn takes_back(&self, task: TaskId, hotkey: Hotkey) -> bool {
+        let item = self.ledger.live(self.now, &Key::Task(task)).map(|stored| &stored.item);
+        let is_at_work =
+            |task: &Task| task.holders.iter().any(|holder| holder.hotkey == hotkey && !holder.finished);
+        self.on_demand.is_some() && matches!(item, Some(Item::Task(task)) if !is_at_work(task))
+    }
+
+    /// TK-1: an ended task stays as it is, and no deadline moves. One without a clock may wait longer, and gain a late result.
     pub(super) fn task(&self, old: &Task, new: &Task) -> Checked {
-        if old.state != TaskState::Open || old.deadline != new.deadline {
+        let has_clock = old.queue_times().is_none();
+        if !has_clock && old.state != TaskState::Open {
+            let only_gains = old.state == new.state && new.results.starts_with(&old.results);
+            let keeps_its_best =
+                old.best().is_none_or(|best| old.state.failure().is_some() || new.best() == Some(best));
+            if only_gains && keeps_its_best {
+                return self.holders(old, new);
+            }
+        }
+        let has_moved = if has_clock { old.deadline != new.deadline } else { new.deadline < old.deadline };
+        if old.state != TaskState::Open || has_moved {
             return broken("TK-1", format!("an ended task of {} has changed", old.created.0));
         }
         let ended_well = match &new.state {
@@ -194,8 +212,14 @@ impl Commit<'_> {
                 || new.holders[position].strong && !before.iter().any(|holder| holder.strong);
             has_place && !hotkeys[..position].contains(hotkey)
         };
-        let has_all =
-            old.holders.iter().map(|holder| &holder.hotkey).eq(hotkeys.iter().take(old.holders.len()));
+        // On demand a miner that has not finished may give its place back.
+        let has_given_back = |holder: &&Holder| {
+            let is_freed = self.writes_key(&Key::Session(holder.hotkey)) && !hotkeys.contains(&holder.hotkey);
+            self.on_demand.is_some() && !holder.finished && is_freed
+        };
+        let staying: Vec<Hotkey> =
+            old.holders.iter().filter(|holder| !has_given_back(holder)).map(|holder| holder.hotkey).collect();
+        let has_all = hotkeys.starts_with(&staying);
         let has_results = new.results.iter().all(|result| hotkeys.contains(&result.hotkey));
         if has_all && has_results && hotkeys.iter().enumerate().all(is_lawful) {
             return Ok(());
