@@ -15,5 +15,7 @@ pub fn init() {
         .with_span_list(false)
         .with_env_filter(filter)
         .with_writer(std::io::stderr)
+        // Its report of a line that cannot be written would panic, if standard error cannot be written either.
+        .log_internal_errors(false)
         .init();
 }

@@ -13,6 +13,7 @@ mod pause;
 mod restore;
 mod table;
 
+use std::io::{self, Write as _};
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
@@ -52,7 +53,8 @@ enum Command {
 
 fn main() -> ExitCode {
     let Err(error) = run(Arguments::parse().command) else { return ExitCode::SUCCESS };
-    eprintln!("error: {error:#}");
+    // Where this cannot be written, the exit code still tells.
+    let _ = writeln!(io::stderr(), "error: {error:#}");
     ExitCode::FAILURE
 }
 

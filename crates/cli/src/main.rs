@@ -1,23 +1,23 @@
 //! The `sn17` binary: every role of the network in one program.
 
-#![expect(
-    clippy::print_stdout,
-    clippy::print_stderr,
-    reason = "a command-line program speaks on its terminal"
-)]
+#![expect(clippy::print_stdout, reason = "a command-line program speaks on its terminal")]
+
+// Its `eprintln!` replaces the standard one, so that a log that cannot be written ends no command.
+#[macro_use]
+extern crate sn17_program;
 
 mod demo;
 mod help;
 mod manual;
 mod own_network;
 
-use std::io::{IsTerminal as _, Write as _};
+use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 use sn17_client::{login, make, mcp, spz};
 use sn17_console::{admin, backup, bench, judge, keys, miners, models, policy, prompts, render, score};
-use sn17_program::log::Log;
+use sn17_program::log::{self, Log};
 use sn17_program::terminal;
 use sn17_score::runtime;
 use sn17_serve::signer;
@@ -144,8 +144,7 @@ fn main() -> ExitCode {
         Command::Manual(args) => manual::write(&args, Cli::command()),
         Command::ScoringProcess(args) => sn17_jobs::run_child(&args).map_err(Into::into),
     };
-    // An error means that nobody reads the log any more.
-    let _ = Log.flush();
+    log::flush();
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -177,8 +176,7 @@ fn end_when_nothing_can_be_printed() {
             std::process::exit(0);
         }
         if let Some(cause) = words.strip_prefix("failed printing to stdout: ") {
-            // Where even this cannot be written, a panic would abort the program.
-            let _ = writeln!(std::io::stderr(), "error: cannot write to standard output: {cause}");
+            eprintln!("error: cannot write to standard output: {cause}");
             std::process::exit(1);
         }
         report(panic);

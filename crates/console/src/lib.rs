@@ -1,7 +1,11 @@
 //! The commands of operators, and the tools for splats, generators, judges and prompts. Each public module is the command
 //! of its name.
 
-#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command speaks on its terminal")]
+#![expect(clippy::print_stdout, reason = "a command speaks on its terminal")]
+
+// Its `eprintln!` replaces the standard one, so that a log that cannot be written ends no command.
+#[macro_use]
+extern crate sn17_program;
 
 pub mod admin;
 pub mod backup;

@@ -2,7 +2,7 @@
 //!
 //! [`deploy::run`] is the whole command. The templates and programs come from a [`source::Source`].
 
-#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
+#![expect(clippy::print_stdout, reason = "a command line talks to its user")]
 
 pub mod account;
 pub mod architecture;

@@ -1,5 +1,6 @@
 //! Tells an operator what a deployment is doing.
 
+use std::io::{self, Write as _};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -28,7 +29,8 @@ impl Progress {
     pub fn say(self, step: &str, words: &str) {
         if let Some(start) = self.start {
             let secs = start.elapsed().as_secs();
-            eprintln!("{:>2}:{:02}  {step:<8} {words}", secs / 60, secs % 60);
+            // A deployment is not broken off for a line that cannot be written.
+            let _ = writeln!(io::stderr(), "{:>2}:{:02}  {step:<8} {words}", secs / 60, secs % 60);
         }
     }
 

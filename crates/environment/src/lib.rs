@@ -59,9 +59,10 @@ fn as_meant<T: From<OsString> + Clone + Send + Sync + 'static>(command: clap::Co
     command.mut_args(pasted::as_pasted).mut_subcommands(as_meant::<T>)
 }
 
-#[expect(clippy::print_stderr, reason = "the program's log starts after its arguments are read")]
+/// The program's log starts only after its arguments are read. A warning that cannot be written does not keep it from starting.
 fn warn(words: &str) {
-    eprintln!("warning: {words}");
+    use io::Write as _;
+    let _ = writeln!(io::stderr(), "warning: {words}");
 }
 
 /// Starts the program again in place, with the same arguments and further variables. Returns only if that fails.

@@ -1,5 +1,4 @@
 //! Shows how far a download of models is, on a command's terminal.
-#![expect(clippy::print_stderr, reason = "that is its job")]
 
 use std::io::{IsTerminal as _, Write as _, stderr};
 use std::path::PathBuf;
@@ -42,18 +41,16 @@ impl ProgressLine {
             return;
         }
         if state.printed.is_none() {
-            eprintln!("{}", announcement(progress));
+            say(&format!("{}\n", announcement(progress)));
         }
         let is_whole = progress.bytes_there == progress.bytes_total;
         if self.is_terminal {
-            eprint!("\r\u{1b}[K{progress}");
+            say(&format!("\r\u{1b}[K{progress}"));
             if is_whole {
-                eprintln!();
+                say("\n");
             }
-            // A terminal that does not take it misses nothing else.
-            let _ = stderr().flush();
         } else if is_whole || state.printed.is_some_and(|printed| printed.elapsed() >= EVERY) {
-            eprintln!("{progress}");
+            say(&format!("{progress}\n"));
         } else if state.printed.is_some() {
             return;
         }
@@ -65,9 +62,14 @@ impl ProgressLine {
         let mut state = self.state.lock();
         state.is_muted = true;
         if self.is_terminal && state.printed.is_some() {
-            eprintln!();
+            say("\n");
         }
     }
+}
+
+/// The download goes on if this cannot be written.
+fn say(text: &str) {
+    let _ = stderr().write_all(text.as_bytes());
 }
 
 fn announcement(progress: Progress) -> String {
@@ -87,7 +89,7 @@ pub async fn for_scoring(named: Option<&Choice>) -> Result<PathBuf, SetError> {
     let line = ProgressLine::default();
     let Ready { folder, unreachable, .. } = sets::ready(named, &|progress| line.show(progress)).await?;
     if let Some(error) = unreachable {
-        eprintln!("{}", without_network(&error));
+        say(&format!("{}\n", without_network(&error)));
     }
     Ok(folder)
 }

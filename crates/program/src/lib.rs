@@ -1,8 +1,6 @@
 //! What a command-line program takes from its machine: the terminal, signals, files to write, the clock and random numbers,
 //! and the way to a server.
 
-#![expect(clippy::print_stderr, reason = "a command-line program speaks on its terminal")]
-
 pub mod apart;
 pub mod asked_pause;
 pub mod host;

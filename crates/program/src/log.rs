@@ -28,37 +28,59 @@ pub struct Log;
 impl io::Write for Log {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         let mut batch = BATCH.lock();
-        batch.add(line, Instant::now(), write_out)?;
+        batch.add(line, Instant::now(), write_out);
         if !batch.bytes.is_empty() {
             if *HAS_FLUSHER {
                 BEGUN.notify_one();
             } else {
-                batch.flush(write_out)?;
+                batch.flush(write_out);
             }
         }
         Ok(line.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        BATCH.lock().flush(write_out)
+        flush();
+        Ok(())
     }
+}
+
+/// Writes the lines that still wait.
+pub fn flush() {
+    BATCH.lock().flush(write_out);
+}
+
+/// Takes the place of the standard macro, which panics if standard error cannot be written. This one drops the line.
+#[macro_export]
+macro_rules! eprintln {
+    () => {
+        $crate::log::write_out(b"\n")
+    };
+    ($($words:tt)+) => {
+        $crate::log::write_out((::std::format!($($words)+) + "\n").as_bytes())
+    };
+}
+
+/// The same without a line break.
+#[macro_export]
+macro_rules! eprint {
+    ($($words:tt)+) => {
+        $crate::log::write_out(::std::format!($($words)+).as_bytes())
+    };
 }
 
 fn flush_late_lines() {
     loop {
         BEGUN.wait_while(&mut BATCH.lock(), |batch| batch.bytes.is_empty());
         thread::sleep(DELAY_MAX);
-        // The next direct line meets the same error, and reports it.
-        let _ = Log.flush();
+        flush();
     }
 }
 
-/// Once the terminal is gone, lines are dropped: a failure to log is a panic, which would keep the program from stopping in order.
-fn write_out(bytes: &[u8]) -> io::Result<()> {
-    const EIO: i32 = 5;
-    io::stderr()
-        .write_all(bytes)
-        .or_else(|error| if error.raw_os_error() == Some(EIO) { Ok(()) } else { Err(error) })
+/// Writes to standard error. What a full disk, a full pipe or a reader that has gone does not take is dropped: the work matters
+/// more than its log, and there is no other place to say so.
+pub fn write_out(bytes: &[u8]) {
+    let _ = io::stderr().write_all(bytes);
 }
 
 struct Batch {
@@ -72,27 +94,24 @@ impl Batch {
         Self { bytes: Vec::new(), second_began: now, lines_in_second: 0 }
     }
 
-    fn add(
-        &mut self,
-        line: &[u8],
-        now: Instant,
-        mut write: impl FnMut(&[u8]) -> io::Result<()>,
-    ) -> io::Result<()> {
+    fn add(&mut self, line: &[u8], now: Instant, mut write: impl FnMut(&[u8])) {
         if now - self.second_began >= Duration::from_secs(1) {
-            (self.second_began, self.lines_in_second) = (now, 0);
+            self.second_began = now;
+            self.lines_in_second = 0;
         }
         self.lines_in_second += 1;
         if self.bytes.len() + line.len() > BATCH_BYTES {
-            self.flush(&mut write)?;
+            self.flush(&mut write);
         }
         self.bytes.extend_from_slice(line);
-        if self.lines_in_second <= DIRECT_LINES { self.flush(write) } else { Ok(()) }
+        if self.lines_in_second <= DIRECT_LINES {
+            self.flush(write);
+        }
     }
 
-    fn flush(&mut self, write: impl FnOnce(&[u8]) -> io::Result<()>) -> io::Result<()> {
-        let written = write(&self.bytes);
+    fn flush(&mut self, write: impl FnOnce(&[u8])) {
+        write(&self.bytes);
         self.bytes.clear();
-        written
     }
 }
 
@@ -120,11 +139,8 @@ mod tests {
         let mut batch = Batch::new(start);
         let lines: Vec<String> = (0..=1000).map(|number| format!("{number:099}\n")).collect();
         for (number, line) in (0..).zip(&lines) {
-            let write = |bytes: &[u8]| {
-                writes.push(String::from_utf8(bytes.to_vec()).unwrap());
-                Ok(())
-            };
-            batch.add(line.as_bytes(), start + Duration::from_millis(number), write).unwrap();
+            let write = |bytes: &[u8]| writes.push(String::from_utf8(bytes.to_vec()).unwrap());
+            batch.add(line.as_bytes(), start + Duration::from_millis(number), write);
         }
         let counts: Vec<usize> = writes.iter().map(|write| write.lines().count()).collect();
         assert_eq!(counts, [&[1; 200][..], &[40; 20], &[1]].concat());

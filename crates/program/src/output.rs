@@ -72,7 +72,7 @@ impl Output {
         if self.file().is_some() {
             return crate::terminal::print(&format!("{line}\n"));
         }
-        eprintln!("{line}");
+        crate::eprintln!("{line}");
         Ok(())
     }
 }

@@ -13,6 +13,11 @@ struct Arguments {
 
 fn main() -> anyhow::Result<()> {
     let Arguments { redirector } = sn17_environment::parse();
-    tracing_subscriber::fmt().with_env_filter(EnvFilter::from_default_env()).with_ansi(false).init();
+    tracing_subscriber::fmt()
+        .with_env_filter(EnvFilter::from_default_env())
+        .with_ansi(false)
+        // Its report of a line that cannot be written would panic, if standard error cannot be written either.
+        .log_internal_errors(false)
+        .init();
     sn17_redirector::run(redirector)
 }
