@@ -122,6 +122,16 @@ impl KeyCache {
         format!("whsec_{}", STANDARD.encode(hasher.finalize().as_bytes()))
     }
 
+    /// A UUID that begins with these 32 bits, which are its stored prefix. The rest follows from them and the secret.
+    fn recoverable_text(&self, prefix: u32) -> String {
+        let mut hasher = blake3::Hasher::new_derive_key("sn17 recoverable API key");
+        hasher.update(&self.secret.0).update(&prefix.to_be_bytes());
+        let mut bits = [0; 16];
+        hasher.finalize_xof().fill(&mut bits);
+        bits[..4].copy_from_slice(&prefix.to_be_bytes());
+        uuid(u128::from_be_bytes(bits), 4).to_string()
+    }
+
     /// A valid key, and until when it counts as that.
     fn get(&self, hash: &KeyHash, now: UnixMs) -> Option<(Arc<ApiKey>, UnixMs)> {
         let known = self.known.lock();
@@ -191,8 +201,25 @@ impl App {
     /// # Errors
     /// See [`AddKeyError`]. Keys of earlier releases may have names that are refused now; they stay valid.
     pub async fn add_key(&self, owner: &str, limits: KeyLimits) -> Result<NewKey, AddKeyError> {
+        self.store_key(uuid(self.random(), 4).to_string(), owner, limits).await
+    }
+
+    /// Creates a key that [`App::recover_key`] can tell again, wherever the store and its secret are. Its beginning is random, so
+    /// no later call brings a revoked key back.
+    pub async fn add_recoverable_key(&self, owner: &str, limits: KeyLimits) -> Result<NewKey, AddKeyError> {
+        let prefix = (self.random() >> 96) as u32;
+        self.store_key(self.keys.recoverable_text(prefix), owner, limits).await
+    }
+
+    /// The text of a key that [`App::add_recoverable_key`] has made. None for any other key.
+    pub fn recover_key(&self, row: &KeyRow) -> Option<String> {
+        let prefix = u32::from_str_radix(&row.key.prefix, 16).ok()?;
+        let text = self.keys.recoverable_text(prefix);
+        (self.keys.hash(&text) == row.hash).then_some(text)
+    }
+
+    async fn store_key(&self, text: String, owner: &str, limits: KeyLimits) -> Result<NewKey, AddKeyError> {
         check_owner(owner)?;
-        let text = uuid(self.random(), 4).to_string();
         let hash = self.keys.hash(&text);
         let now = self.now();
         let rules = self.policy.tasks;

@@ -11,9 +11,10 @@ use sn17_wire::metagraph::NEURONS_MAX;
 use sn17_wire::ss58;
 
 use crate::App;
-use crate::ports::{PortError, PortErrorKind, PortResult};
+use crate::ports::{Joined, PortError, PortErrorKind, PortResult};
 use crate::prompts::synthetic::sha256;
 use crate::records::{self, Record, Versioned};
+use crate::transact::Work;
 
 /// How often a change of the roster is tried. Each round has a winner, so a whole network can join at once.
 pub(crate) const ROSTER_TRIES: usize = NEURONS_MAX;
@@ -175,6 +176,37 @@ impl App {
         Err(roster_conflict().into())
     }
 
+    /// Gives a miner another name, in place of an unused invitation of that name. It keeps its hotkey, and so all else.
+    pub async fn rename_member(&self, old_name: &str, new_name: &str) -> Result<(), MemberError> {
+        let new_name = read_name(new_name).map_err(MemberError::BadName)?;
+        let policy = self.policy;
+        for _ in 0..ROSTER_TRIES {
+            let (fence, _) = self.fenced_roster().await?;
+            let old = self.slot::<Member>(old_name.to_owned()).await?;
+            let new = self.slot::<Member>(new_name.clone()).await?;
+            let Some(member @ Member::Joined { hotkey, .. }) = old.value else {
+                return Err(MemberError::Unknown(old_name.to_owned()));
+            };
+            if new.value.is_some_and(|other| other.hotkey().is_some()) {
+                return Err(MemberError::NameTaken(new_name));
+            }
+            // In one commit, so that no crash leaves the miner with two names or none.
+            let writes: Vec<_> = old.delete().into_iter().chain([new.put(&member)]).collect();
+            let decide = move |view: &_| {
+                members::admit(view, hotkey, fence, &policy).map(|is_admitted| Joined {
+                    reply: is_admitted,
+                    records: if is_admitted { writes.clone() } else { Vec::new() },
+                })
+            };
+            match self.transact_joined(Work::Other, self.now(), LoadSpec::keys([Key::Roster]), decide).await {
+                Ok(true) => return Ok(()),
+                Ok(false) | Err(PortError { kind: PortErrorKind::Conflict, .. }) => {}
+                Err(error) => return Err(error.into()),
+            }
+        }
+        Err(roster_conflict().into())
+    }
+
     /// Removes a miner with its rating, or takes an invitation back. Another miner gets the task that it holds.
     pub async fn remove_member(&self, name: &str) -> Result<(), MemberError> {
         let (name, store, policy) =
@@ -203,6 +235,14 @@ impl App {
     pub async fn miner_names(&self) -> PortResult<BTreeMap<Hotkey, String>> {
         let members = records::list::<Member>(&*self.ports.ledger, self.now()).await?;
         Ok(members.into_iter().filter_map(|(name, member)| Some((member.hotkey()?, name))).collect())
+    }
+
+    /// The miners that have joined by an invitation.
+    pub async fn guests(&self) -> PortResult<Vec<Hotkey>> {
+        let members = records::list::<Member>(&*self.ports.ledger, self.now()).await?;
+        let guests =
+            members.values().filter(|member| matches!(member, Member::Joined { proof: Some(_), .. }));
+        Ok(guests.filter_map(Member::hotkey).collect())
     }
 }
 
