@@ -52,7 +52,8 @@ fn a_restart_and_a_restore_keep_a_network_on_demand() {
     assert!(operator.is_on_demand("--policy limit.json"));
 
     operator.succeeds("backup saved");
-    assert_eq!(operator.succeeds("restore saved --data back"), "next: sn17 serve --data back\n");
+    let said = operator.succeeds("restore saved --data back");
+    assert!(said.ends_with("next: sn17 serve --data back\n"), "{said}");
     assert!(operator.is_on_demand("--data back"));
 }
 

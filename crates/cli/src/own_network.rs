@@ -1,20 +1,26 @@
 //! `sn17 serve`, and with `--generator` also its miners, a first API key and the login.
 
+mod identities;
+mod names;
+mod operator_key;
+mod restarts;
+
 use std::sync::Arc;
 
 use clap::Args;
-use sn17_app::{KeyLimits, MemberError};
 use sn17_client::login;
-use sn17_core::Hotkey;
 use sn17_generator::{Generator, GeneratorArgs};
 use sn17_miner::link::Link;
 use sn17_miner::{events, work};
 use sn17_serve::data::DataFolder;
 use sn17_serve::{ServeArgs, Server};
 use sn17_wire::members::read_name;
+use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 use sn17_wire::synapse::Axon;
 use tracing::Instrument as _;
+
+use identities::Wanted;
 
 #[derive(Args, Debug)]
 pub(crate) struct NetworkArgs {
@@ -34,95 +40,105 @@ pub(crate) struct NetworkArgs {
     generating: GeneratorArgs,
 }
 
-struct OwnMiner {
-    generator: Generator,
-    name: String,
-    /// What its hotkey follows from. It does not depend on the order of the options.
-    identity: String,
-}
-
 pub(crate) fn run(args: NetworkArgs) -> anyhow::Result<()> {
-    let miners = args.miners()?;
+    let wanted = args.wanted()?;
+    let generators = args.generators()?;
     let config =
-        if miners.is_empty() { args.serve.into_config()? } else { args.serve.into_config_on_demand()? };
+        if wanted.is_empty() { args.serve.into_config()? } else { args.serve.into_config_on_demand()? };
     sn17_serve::run(&config, async |server| {
-        if miners.is_empty() && !args.open {
-            return Ok(format!("  next       sn17 keys add --owner me --data {}\n", config.data.display()));
+        let folder = DataFolder::at(&config.data);
+        let mut lines = start_miners(server, &folder, &wanted, generators).await?;
+        if wanted.is_empty() && !args.open {
+            lines += &format!("  next       sn17 keys add --owner me --data {}\n", config.data.display());
+        } else {
+            lines += &log_in(server, &folder, args.open).await?;
         }
-        for miner in miners {
-            miner.start(server, &DataFolder::at(&config.data)).await?;
-        }
-        log_in(server, args.open).await
+        Ok(lines)
     })
 }
 
 impl NetworkArgs {
-    fn miners(&self) -> anyhow::Result<Vec<OwnMiner>> {
-        let (count, names) = (self.generator.len(), self.name.len());
+    fn wanted(&self) -> anyhow::Result<Vec<Wanted>> {
+        let count = self.generator.len();
+        let names = self.name.len();
         anyhow::ensure!(
             [0, count].contains(&names),
             "--name is given {names} times: give it once for each of the {count} generators"
         );
-        let labels = if names == 0 { &self.generator } else { &self.name };
-        let miner = |(at, options): (usize, GeneratorArgs)| {
-            let (spec, label) = (&self.generator[at], &labels[at]);
-            let twins = labels[..at].iter().filter(|other| *other == label).count();
-            let name =
-                self.name.get(at).map_or_else(|| Generator::public_name(spec), String::as_str).to_owned();
-            Ok(OwnMiner {
-                generator: Generator::named(spec, &options)?,
-                name,
-                identity: format!("{twins} {label}"),
-            })
+        let wanted = |(at, generator): (usize, &String)| Wanted {
+            generator: generator.clone(),
+            name: self.name.get(at).cloned(),
         };
-        self.generating.for_each(count)?.into_iter().enumerate().map(miner).collect()
+        Ok(self.generator.iter().enumerate().map(wanted).collect())
+    }
+
+    fn generators(&self) -> anyhow::Result<Vec<Generator>> {
+        let options = self.generating.for_each(self.generator.len())?;
+        self.generator.iter().zip(&options).map(|(name, options)| Generator::named(name, options)).collect()
     }
 }
 
-impl OwnMiner {
-    /// It mines until the runtime ends.
-    async fn start(self, server: &Server, folder: &DataFolder) -> anyhow::Result<()> {
-        let keypair = Arc::new(folder.miner_keypair(&self.identity)?);
-        let name = register(server, &self.name, keypair.hotkey()).await?;
-        let address = server.local_address();
-        let ip = if address.is_ipv6() { format!("[{}]", address.ip()) } else { address.ip().to_string() };
-        let link = Link::new(Axon { ip, port: address.port(), hotkey: server.app.validator() }, keypair)?;
-        let options = work::Options { submissions_max: None, report: Arc::new(events::log) };
-        tokio::spawn(
-            work::mine(link, Arc::new(self.generator), options)
-                .instrument(tracing::warn_span!("miner", name)),
+/// Registers and starts a miner for each generator. Returns what the summary says of them.
+async fn start_miners(
+    server: &Server,
+    folder: &DataFolder,
+    wanted: &[Wanted],
+    generators: Vec<Generator>,
+) -> anyhow::Result<String> {
+    let own = identities::settle(&server.app, folder, wanted).await?;
+    let names = names::register(&server.app, wanted, &own).await?;
+    for ((keypair, generator), name) in own.started.into_iter().zip(generators).zip(&names) {
+        start_miner(server, name, keypair, generator)?;
+    }
+
+    let mut lines = String::new();
+    if names.len() > 1 {
+        lines += &format!("  own        {} (in the order of --generator)\n", names.join(", "));
+    }
+    let registered = server.app.miner_names().await?;
+    let idle: Vec<&str> =
+        own.idle.iter().filter_map(|hotkey| registered.get(hotkey)).map(String::as_str).collect();
+    if !idle.is_empty() {
+        let effect = if server.app.on_demand().is_some() { ", and tasks may wait for them" } else { "" };
+        lines += &format!(
+            "  away       {}: own miners that are not started now{effect}. `sn17 miners remove NAME` drops one\n",
+            idle.join(", ")
         );
-        Ok(())
     }
+    Ok(lines)
 }
 
-/// Returns the name that the hotkey has had, or else the first free one of `wanted`, `wanted-2` and so on.
-async fn register(server: &Server, wanted: &str, hotkey: Hotkey) -> anyhow::Result<String> {
-    let (mut name, mut number) =
-        (server.app.miner_names().await?.remove(&hotkey).unwrap_or_else(|| wanted.to_owned()), 1);
-    loop {
-        match server.app.add_member(&name, hotkey).await {
-            Err(MemberError::NameTaken(_)) => number += 1,
-            added => return Ok(added.map(|()| name)?),
-        }
-        name = format!("{wanted}-{number}");
-    }
-}
+/// It mines until the runtime ends.
+fn start_miner(server: &Server, name: &str, keypair: Keypair, generator: Generator) -> anyhow::Result<()> {
+    let address = server.local_address();
+    let ip = if address.is_ipv6() { format!("[{}]", address.ip()) } else { address.ip().to_string() };
+    let axon = Axon { ip, port: address.port(), hotkey: server.app.validator() };
+    let keypair = Arc::new(keypair);
+    let generator = Arc::new(generator);
+    let new_link = move || Link::new(axon.clone(), Arc::clone(&keypair));
+    // What keeps a miner from ever starting is an error of `serve`.
+    new_link()?;
 
-async fn saved_or_new_key(server: &Server, network: &str) -> anyhow::Result<String> {
-    for key in login::saved_keys(network) {
-        if server.app.authenticate(&key).await?.is_some() {
-            return Ok(key);
+    let mine = move || {
+        let link = new_link();
+        let generator = Arc::clone(&generator);
+        async move {
+            let options = work::Options { submissions_max: None, report: events::log_without_prompts() };
+            work::mine(link?, generator, options).await;
+            Ok(())
         }
-    }
-    Ok(server.app.add_key("operator", KeyLimits::default()).await?.text)
+    };
+    tokio::spawn(restarts::keep_running(mine).instrument(tracing::warn_span!("miner", name)));
+    Ok(())
 }
 
 /// Gives this user an API key, and returns the lines that say how to use it.
-async fn log_in(server: &Server, opens_page: bool) -> anyhow::Result<String> {
-    let (url, network) =
-        (format!("http://{}", server.local_address()), ss58::encode(&server.app.validator()));
-    let key = saved_or_new_key(server, &network).await?;
+async fn log_in(server: &Server, folder: &DataFolder, opens_page: bool) -> anyhow::Result<String> {
+    let url = format!("http://{}", server.local_address());
+    let network = ss58::encode(&server.app.validator());
+    let found = operator_key::find_or_make(&server.app, folder, &network).await?;
+    let key = found.text;
+    let news = found.news.map(|news| format!("  key        {news}\n")).unwrap_or_default();
     let next = match login::save_own(&network, &url, &key) {
         Ok(true) => "sn17 make \"a red wooden robot\"".to_owned(),
         Ok(false) => {
@@ -134,11 +150,13 @@ async fn log_in(server: &Server, opens_page: bool) -> anyhow::Result<String> {
         }
     };
     if !opens_page {
-        return Ok(format!("  page       {url} (--open opens it with your key)\n  next       {next}\n"));
+        return Ok(format!(
+            "{news}  page       {url} (--open opens it with your key)\n  next       {next}\n"
+        ));
     }
     let page = format!("{url}/#key={key}");
     if let Err(error) = open::that_detached(&page) {
         tracing::warn!("no browser can be opened ({error}): open the page's address yourself");
     }
-    Ok(format!("  page       {page}\n  next       {next}\n"))
+    Ok(format!("{news}  page       {page}\n  next       {next}\n"))
 }

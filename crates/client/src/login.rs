@@ -147,7 +147,7 @@ fn file() -> Option<PathBuf> {
 }
 
 /// The logins that `sn17 serve` has made for this user, each with its network's validator, the latest last. They have a file of
-/// their own, so that of `sn17 login` is never overwritten. If it is damaged, the next start makes a new key.
+/// their own, so that of `sn17 login` is never overwritten. If it is damaged, the next start writes it anew.
 fn own_logins() -> Vec<(String, Login)> {
     let read = || TextFile::read_secret(&settings_folder()?.join(OWN_LOGINS)).ok()?.json().ok();
     read().unwrap_or_default()
@@ -157,6 +157,11 @@ fn own_logins() -> Vec<(String, Login)> {
 pub fn saved_keys(network: &str) -> Vec<String> {
     let own = own_logins().into_iter().filter(|(other, _)| other == network).map(|(_, login)| login);
     saved().ok().flatten().into_iter().chain(own).map(|login| login.key).collect()
+}
+
+/// Whether `sn17 serve` has logged this user in to this network before.
+pub fn has_own(network: &str) -> bool {
+    own_logins().iter().any(|(other, _)| other == network)
 }
 
 /// Saves the login to a network that this user runs. Returns whether commands go there without `--url`.

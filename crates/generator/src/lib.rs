@@ -27,6 +27,7 @@ mod gradio;
 mod job;
 mod key;
 mod line;
+mod naming;
 mod nearest;
 mod order;
 mod pictures;
@@ -61,6 +62,7 @@ use external::{External, Limits};
 pub use failure::{Failure, OtherKindOnly, Permanent};
 use job::Job;
 pub use key::Environment;
+pub use naming::{PublicName, plain_spelling};
 pub use order::{Ask, Order};
 use pool::Pool;
 pub use secrets::words_for_clients;
@@ -156,18 +158,6 @@ impl Generator {
         let passes =
             kind == PromptKind::Image && matches!(self, Self::Procedural(Composer { picture_of: None, .. }));
         !passes && self.may_take(kind)
-    }
-
-    /// A public name for what `--generator` names. It shows no address, argument or key.
-    pub fn public_name(name: &str) -> &str {
-        match (name.strip_prefix(BUILT_IN), catalogue::Spec::parse(name)) {
-            (Some(name), _) => {
-                name.split(|letter: char| !letter.is_alphanumeric() && letter != '-').next().unwrap_or(name)
-            }
-            (None, Some(spec)) => spec.name,
-            (None, None) if command::Command::is_meant(name) => "command",
-            (None, None) => "server",
-        }
     }
 
     /// The most paid calls that one object takes.

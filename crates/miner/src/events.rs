@@ -3,6 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
+use sn17_generator::words_for_clients;
 use sn17_program::terminal::printable;
 use sn17_wire::ss58;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
@@ -53,6 +55,24 @@ pub fn log(link: &Link, event: Event<'_>) {
         // The notifier logs those that it has not told lately.
         Event::Alert(_) => {}
     }
+}
+
+/// Like [`log`], for a miner that writes to its network's log. A prompt that is taken down could not be removed from there.
+pub fn log_without_prompts() -> Observer {
+    let latest_text = Mutex::new(None::<ProtocolTask>);
+    Arc::new(move |link, event| {
+        if let Event::Pulled(task) = event {
+            *latest_text.lock() = (task.kind == PromptKind::Text).then(|| task.clone());
+            tracing::info!(task.id, "pulled");
+        } else if let Event::Failed(reason) = &event
+            && let Some(task) = &*latest_text.lock()
+        {
+            // A generator's error may quote what it was asked for.
+            log(link, Event::Failed(words_for_clients(&anyhow::anyhow!("{reason}"), task)));
+        } else {
+            log(link, event);
+        }
+    })
 }
 
 fn prompt_for_log(task: &ProtocolTask) -> String {

@@ -40,6 +40,7 @@ const ADMIN_KEY: &str = "admin-key";
 const HOTKEY: &str = "validator-hotkey";
 const JUDGED_BY: &str = "judged-by";
 const METAGRAPH: &str = "metagraph.json";
+const OPERATOR_KEY: &str = "operator-key";
 const POLICY_KIND: &str = "policy-kind";
 const RUNNING: &str = "running.json";
 const SCORED_BY: &str = "scored-by";
@@ -47,12 +48,13 @@ const SECRET: &str = "api-key-secret";
 const SECRET_HASH: &str = "api-key-secret-hash";
 const TLS: &str = "tls";
 /// What a backup has of a data folder besides the store, as far as it is there.
-pub const COPIED: [&str; 11] = [
+pub const COPIED: [&str; 12] = [
     ADMIN_KEY,
     SECRET,
     SECRET_HASH,
     JUDGED_BY,
     METAGRAPH,
+    OPERATOR_KEY,
     POLICY_KIND,
     SCORED_BY,
     STARTED_WITH,
@@ -193,11 +195,19 @@ impl DataFolder {
     }
 
     /// The key of one of the operator's own miners. It follows from the folder's secret, so a backup has it too.
-    pub fn miner_keypair(&self, identity: &str) -> anyhow::Result<sr25519::Keypair> {
-        let material =
-            [&b"sn17 own miner"[..], &sn17_app::sha256(identity.as_bytes())[..], &self.read_key_secret()?]
-                .concat();
+    pub fn miner_keypair(&self, seed: &[u8; 32]) -> anyhow::Result<sr25519::Keypair> {
+        let material = [&b"sn17 own miner"[..], seed, &self.read_key_secret()?].concat();
         Ok(sr25519::Keypair::from_mini_secret(&sn17_app::sha256(&material)))
+    }
+
+    /// The operator's API key, if it is one that does not follow from the folder's secret. It may have been revoked.
+    pub fn operator_key(&self) -> anyhow::Result<Option<String>> {
+        self.has(OPERATOR_KEY).then(|| self.read(OPERATOR_KEY)).transpose()
+    }
+
+    /// Keeps such a key where backups find it.
+    pub fn keep_operator_key(&self, key: &str) -> anyhow::Result<()> {
+        write_secret(&self.root.join(OPERATOR_KEY), key.as_bytes())
     }
 
     /// The secret of the admin routes, for a start.

@@ -1,11 +1,19 @@
-//! `serve --generator`, with a guest from another home folder.
+//! `serve --generator`: its miners, its API key and its log, over restarts and moves.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
-use std::io::{BufRead as _, BufReader};
+use std::collections::BTreeMap;
+use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
 use std::process::{Child, Stdio};
 
-use crate::user::User;
+use serde_json::{Value, json};
+use sn17_app::sha256;
+use sn17_wire::{sr25519, ss58};
+
+use crate::user::{User, closed};
 
 /// It is killed when this is dropped.
 struct Running(Child);
@@ -16,17 +24,78 @@ impl Drop for Running {
     }
 }
 
-/// Returns the last line of its summary too.
+/// Returns its summary too.
 fn serve(operator: &User) -> (Running, String) {
     serve_with(operator, "--generator builtin:procedural --simulate")
 }
 
 fn serve_with(operator: &User, options: &str) -> (Running, String) {
+    serve_logging_to(operator, options, Stdio::null())
+}
+
+fn serve_logging_to(operator: &User, options: &str, log: Stdio) -> (Running, String) {
     let mut command = operator.command(&format!("serve --listen 127.0.0.1:0 {options}"));
-    let mut server = Running(command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap());
-    let lines = BufReader::new(server.0.stdout.as_mut().unwrap()).lines();
-    let next = lines.map(Result::unwrap).find(|line| line.starts_with("  next")).unwrap();
-    (server, next)
+    let mut server = Running(command.stdout(Stdio::piped()).stderr(log).spawn().unwrap());
+    let mut lines = BufReader::new(server.0.stdout.as_mut().unwrap());
+    let mut summary = String::new();
+    while !summary.contains("\n  next") {
+        assert!(lines.read_line(&mut summary).unwrap() > 0, "`serve {options}` has ended:\n{summary}");
+    }
+    (server, summary)
+}
+
+/// Starts and ends a network. Returns its summary.
+fn start_once(operator: &User, generators: &str) -> String {
+    serve_with(operator, &format!("--simulate {generators}")).1
+}
+
+fn printed_json(user: &User, line: &str) -> Value {
+    let output = user.run(line);
+    assert!(output.status.success(), "sn17 {line}: {output:?}");
+    serde_json::from_slice(&output.stdout).unwrap()
+}
+
+/// The hotkeys of the registered miners, by name.
+fn miners(operator: &User) -> BTreeMap<String, String> {
+    let list = printed_json(operator, "miners list --json");
+    let text = |value: &Value| value.as_str().unwrap().to_owned();
+    list["rows"].as_array().unwrap().iter().map(|row| (text(&row["name"]), text(&row["hotkey"]))).collect()
+}
+
+/// The miners after a start with these options.
+fn miners_with(operator: &User, generators: &str) -> BTreeMap<String, String> {
+    let _server = serve_with(operator, &format!("--simulate {generators}"));
+    miners(operator)
+}
+
+fn rows<const N: usize>(rows: [(&str, &String); N]) -> BTreeMap<String, String> {
+    rows.into_iter().map(|(name, hotkey)| (name.to_owned(), hotkey.clone())).collect()
+}
+
+const OWN_LOGINS: &str = ".config/sn17/own-networks.json";
+
+fn saved_key(user: &User) -> String {
+    let logins: Value = serde_json::from_slice(&fs::read(user.path(OWN_LOGINS)).unwrap()).unwrap();
+    logins[0][1]["key"].as_str().unwrap().to_owned()
+}
+
+/// Backs the network up, and restores it under another home folder.
+fn moved(operator: &User, backup: &str) -> User {
+    operator.is_told(&format!("backup {backup}"), 0, &["is written"]);
+    let successor = User::new();
+    let restore = format!("restore {}", operator.path(backup).display());
+    successor.is_told(&restore, 0, &["left behind", "paid jobs", "--paid-jobs"]);
+    successor
+}
+
+/// Registers a miner as release 0.5.0 did for a `--name` or a `--generator`. Returns its hotkey.
+fn add_released_miner(operator: &User, name: &str, label: &str) -> String {
+    let digits = fs::read_to_string(operator.path("data/api-key-secret")).unwrap();
+    let secret: Vec<u8> = (0..32).map(|at| u8::from_str_radix(&digits[2 * at..][..2], 16).unwrap()).collect();
+    let material = [b"sn17 own miner", &sha256(format!("0 {label}").as_bytes())[..], &secret].concat();
+    let hotkey = ss58::encode(&sr25519::Keypair::from_mini_secret(&sha256(&material)).hotkey());
+    operator.is_told(&format!("miners add {name} {hotkey}"), 0, &["added"]);
+    hotkey
 }
 
 #[test]
@@ -46,12 +115,135 @@ fn one_command_is_a_network_that_guests_join_and_that_outlasts_a_kill() {
     drop(server);
     let elsewhere = r#"{"url": "https://elsewhere.example", "key": "k"}"#;
     operator.write(".config/sn17/login.json", elsewhere);
-    let (_server, next) = serve(&operator);
+    let (_server, summary) = serve(&operator);
     operator.is_told("miners list", 0, &["Zoë"]);
     operator.is_told("miners remove Zoë", 0, &["removed"]);
-    let url = next.split(' ').find(|word| word.starts_with("http")).unwrap();
+    let url = summary.split(' ').rfind(|word| word.starts_with("http")).unwrap();
     operator.is_told(&format!("make 'a chair' --url {url}"), 0, &["by miner procedural\n"]);
-    assert_eq!(std::fs::read_to_string(operator.path(".config/sn17/login.json")).unwrap(), elsewhere);
+    assert_eq!(fs::read_to_string(operator.path(".config/sn17/login.json")).unwrap(), elsewhere);
+}
+
+#[test]
+fn the_operator_reaches_the_same_objects_after_a_move() {
+    let operator = User::new();
+    let (_server, _) = serve(&operator);
+    let task = printed_json(&operator, "make 'a red robot' --keep --json");
+
+    let successor = moved(&operator, "saved");
+    let (_moved_server, summary) = serve(&successor);
+    assert!(!summary.contains("  key "), "{summary}");
+    successor.is_told(&format!("make --task {}", task["id"]), 0, &["by miner procedural"]);
+    assert_eq!(miners(&successor), miners(&operator));
+}
+
+#[test]
+fn the_random_key_of_release_0_5_moves_once_it_was_used_and_is_missed_aloud_before() {
+    let operator = User::new();
+    start_once(&operator, "");
+    let key = String::from_utf8(operator.run("keys add --owner operator").stdout).unwrap().trim().to_owned();
+    let network = fs::read_to_string(operator.path("data/validator-hotkey")).unwrap();
+    operator.write(OWN_LOGINS, json!([[network, { "url": "http://127.0.0.1:1", "key": key }]]).to_string());
+
+    let (_, summary) = serve(&moved(&operator, "early"));
+    assert!(summary.contains("a second one is made") && summary.contains(&key[..8]), "{summary}");
+
+    drop(serve(&operator));
+    assert_eq!(saved_key(&operator), key);
+    let successor = moved(&operator, "later");
+    drop(serve(&successor));
+    assert_eq!(saved_key(&successor), key);
+}
+
+#[test]
+fn a_revoked_key_stays_so_and_its_return_with_a_backup_is_told() {
+    let operator = User::new();
+    drop(serve(&operator));
+    let revoked = saved_key(&operator);
+    operator.is_told("backup before", 0, &["is written"]);
+    operator.is_told(&format!("keys revoke {revoked}"), 0, &["revoked 1"]);
+
+    let (_, summary) = serve(&operator);
+    assert!(summary.contains("a new one is made for `operator`, since"), "{summary}");
+    assert_ne!(saved_key(&operator), revoked);
+    operator.is_told(&format!("keys revoke {revoked}"), 0, &["revoked 0"]);
+
+    operator.is_told("restore before --data back", 0, &["is restored"]);
+    let summary = start_once(&operator, "--generator builtin:procedural --data back");
+    assert!(summary.contains(&format!("`sn17 keys revoke {}` again", &revoked[..8])), "{summary}");
+}
+
+#[test]
+fn a_generator_keeps_its_miner_however_it_is_written_or_named() {
+    let operator = User::new();
+    let [one, two, three] = [(); 3].map(|()| closed());
+    let first = miners_with(&operator, &format!("--generator {one} --generator {two}"));
+    let hotkey_of = |url: &str| &first[&format!("server-{}", url.rsplit(':').next().unwrap())];
+    let [of_one, of_two] = [hotkey_of(&one), hotkey_of(&two)];
+
+    assert_eq!(miners_with(&operator, &format!("--generator {two}/ --generator {one}")), first);
+    let named = rows([("server", of_one), ("b", of_two)]);
+    assert_eq!(
+        miners_with(&operator, &format!("--generator {one} --name server --generator {two} --name b")),
+        named
+    );
+    assert_eq!(miners_with(&operator, &format!("--generator {three} --name b")), named);
+    assert_eq!(miners_with(&operator, &format!("--generator {three}")), named);
+
+    let summary = start_once(&operator, &format!("--generator {three}"));
+    assert!(summary.contains("  away       server: ") && summary.contains("miners remove NAME"), "{summary}");
+    operator.is_told("miners remove server", 0, &["removed"]);
+    assert!(!start_once(&operator, &format!("--generator {three}")).contains("  away"));
+}
+
+#[test]
+fn the_miners_of_release_0_5_are_found_and_renamed() {
+    let operator = User::new();
+    let [one, two] = [(); 2].map(|()| closed());
+    start_once(&operator, "");
+    let of_one = add_released_miner(&operator, "server", &one);
+    let of_two = add_released_miner(&operator, "server-2", &format!("{two}/"));
+    let named = add_released_miner(&operator, "old", "old");
+    let stranger = add_released_miner(&operator, "ann", "not of this folder");
+
+    let options = format!("--generator {two} --name server --generator {one}/ --name other");
+    let (_server, summary) = serve_with(&operator, &format!("--simulate {options}"));
+    assert_eq!(
+        miners(&operator),
+        rows([("server", &of_two), ("other", &of_one), ("old", &named), ("ann", &stranger)])
+    );
+    assert!(summary.contains("  away       old: "), "{summary}");
+}
+
+#[test]
+fn the_log_has_no_prompt() {
+    let operator = User::new();
+    let log = fs::File::create(operator.path("log")).unwrap();
+    let _server = serve_logging_to(&operator, "--generator builtin:procedural --simulate", log.into());
+    operator.is_told("make 'a confidential robot'", 0, &["by miner procedural"]);
+    let log = fs::read_to_string(operator.path("log")).unwrap();
+    assert!(log.contains("pulled") && !log.contains("confidential"), "{log}");
+}
+
+#[test]
+fn a_log_that_cannot_be_written_ends_neither_network_nor_client() {
+    let closed_pipe = || Stdio::from(std::io::pipe().unwrap().1);
+    // It takes no write, like a full disk or a full pipe that does not block.
+    let full = || {
+        let (socket, peer) = UnixStream::pair().unwrap();
+        socket.set_nonblocking(true).unwrap();
+        while (&socket).write(&[0]).is_ok() {}
+        // The other end has to stay open.
+        std::mem::forget(peer);
+        Stdio::from(OwnedFd::from(socket))
+    };
+    for unwritable in [closed_pipe, full] {
+        let operator = User::new();
+        let _server = serve_logging_to(&operator, "--generator builtin:procedural --simulate", unwritable());
+        let made = operator.command("make 'a red robot' -o robot.spz").stderr(unwritable()).output().unwrap();
+        assert!(made.status.success() && operator.path("robot.spz").exists(), "{made:?}");
+        let failed = operator.command("restore nowhere").stderr(unwritable()).status().unwrap();
+        assert_eq!(failed.code(), Some(1));
+    }
 }
 
 #[test]
@@ -67,8 +259,8 @@ fn a_generators_own_mesh_reaches_the_client_and_a_backup() {
     );
     user.is_told("make 'a pyramid' --mesh --keep -o fetched.glb", 0, &["this is the generator's own mesh"]);
     user.is_told("backup saved", 0, &["saved"]);
-    let kept = std::fs::read_dir(user.path("saved/blobs/kept")).unwrap().next().unwrap().unwrap().path();
+    let kept = fs::read_dir(user.path("saved/blobs/kept")).unwrap().next().unwrap().unwrap().path();
     let [own, fetched, saved] = [user.path("own.glb"), user.path("fetched.glb"), kept.join("1.original.glb")]
-        .map(|file| std::fs::read(file).unwrap());
+        .map(|file| fs::read(file).unwrap());
     assert!(own == fetched && own == saved);
 }

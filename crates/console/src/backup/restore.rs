@@ -19,6 +19,9 @@ use super::{check, files, sums};
 
 /// Only the backup of a stack has this file: the stack's parameter `Policy`.
 const STACK_POLICY: &str = "policy.json";
+/// Miners keep these outside of the data folder.
+const LEFT_BEHIND: &str = "left behind, if the network had --generator: open paid jobs, the day's count of paid calls, and \
+    generators' meshes that are not uploaded yet. To take them along, copy the folder of --paid-jobs (~/.local/state/sn17/paid-jobs)";
 
 #[derive(Args, Debug)]
 pub struct RestoreArgs {
@@ -56,8 +59,11 @@ pub fn restore(args: &RestoreArgs) -> anyhow::Result<()> {
     }
     contents.items = Some(stop.explain(fill(data, backup, &sums, &stop), left)?);
     contents.print(args.json, &findings, [(); 2].map(|()| format!("{data_shown} is restored")))?;
-    let policy =
-        stack_policy(data).map(|policy| format!(" --policy {}", policy.display())).unwrap_or_default();
+    let stack_policy = stack_policy(data);
+    if stack_policy.is_none() {
+        eprintln!("{LEFT_BEHIND}");
+    }
+    let policy = stack_policy.map(|policy| format!(" --policy {}", policy.display())).unwrap_or_default();
     eprintln!("next: sn17 serve --data {data_shown}{policy}");
     Ok(())
 }

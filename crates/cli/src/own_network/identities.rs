@@ -1,0 +1,222 @@
+//! Finds each generator's miner among those of earlier starts, so that it keeps its hotkey, and with that its rating.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use sn17_app::records::{ONLY, Record};
+use sn17_app::{App, sha256};
+use sn17_core::Hotkey;
+use sn17_generator::{PublicName, plain_spelling};
+use sn17_serve::data::DataFolder;
+use sn17_wire::sr25519::Keypair;
+
+/// A miner that this start's options ask for.
+pub(super) struct Wanted {
+    /// The value of `--generator`.
+    pub(super) generator: String,
+    pub(super) name: Option<String>,
+}
+
+impl Wanted {
+    /// A hash, since a generator's address or command may hold a key.
+    fn fingerprint(&self) -> [u8; 32] {
+        sha256(plain_spelling(&self.generator).as_bytes())
+    }
+}
+
+/// The miners that `serve` runs or has run.
+pub(super) struct OwnMiners {
+    /// One for each that is wanted, in that order.
+    pub(super) started: Vec<Keypair>,
+    /// Those that are still registered, and not wanted now.
+    pub(super) idle: Vec<Hotkey>,
+}
+
+/// A miner as it was last started.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Note {
+    hotkey: Hotkey,
+    /// What its key follows from, with the folder's secret.
+    seed: [u8; 32],
+    /// The fingerprint of its generator.
+    generator: [u8; 32],
+    /// The last `--name` that it was given.
+    name: Option<String>,
+}
+
+/// It is in the store, so that it moves with the miners' names and ratings.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Notes {
+    miners: Vec<Note>,
+}
+
+impl Record for Notes {
+    const KIND: &'static str = "own-miners";
+}
+
+/// How a miner of an earlier start is recognised.
+#[derive(Clone, Copy)]
+enum Sign {
+    NameAndGenerator,
+    GivenName,
+    /// Release 0.5.0 noted nothing, and derived a hotkey from the name if there was one.
+    HotkeyOfName,
+    Generator,
+    /// Otherwise it derived it from the generator, as that was written.
+    HotkeyOfGenerator,
+    /// `--name` repeats a name that was chosen for the operator.
+    DefaultName,
+}
+
+/// The surest first. A name outweighs the generator, which may change under it.
+const SIGNS: [Sign; 6] = [
+    Sign::NameAndGenerator,
+    Sign::GivenName,
+    Sign::HotkeyOfName,
+    Sign::Generator,
+    Sign::HotkeyOfGenerator,
+    Sign::DefaultName,
+];
+
+/// Chooses the keys of this start's miners, and notes them for the next.
+pub(super) async fn settle(app: &App, folder: &DataFolder, wanted: &[Wanted]) -> anyhow::Result<OwnMiners> {
+    let names = app.miner_names().await?;
+    let stored = app.record::<Notes>(ONLY).await?.unwrap_or_default().miners;
+    let mut earlier = stored.clone();
+    // A miner that was removed has lost its rating.
+    earlier.retain(|note| names.contains_key(&note.hotkey));
+
+    let mut search = Search { folder, names: &names, earlier: &earlier, found: vec![None; wanted.len()] };
+    search.find_all(wanted)?;
+    let started: Vec<Note> = search.found.into_iter().flatten().collect();
+    let is_started = |hotkey: &Hotkey| started.iter().any(|note| note.hotkey == *hotkey);
+
+    let guests = app.guests().await?;
+    let mut idle = Vec::new();
+    for (hotkey, name) in names.iter().filter(|(hotkey, _)| !is_started(hotkey) && !guests.contains(hotkey)) {
+        let is_noted = earlier.iter().any(|note| note.hotkey == *hotkey);
+        if is_noted || is_of_release_0_5(folder, *hotkey, name)? {
+            idle.push(*hotkey);
+        }
+    }
+
+    earlier.retain(|note| !is_started(&note.hotkey));
+    let notes = Notes { miners: [started.as_slice(), &earlier].concat() };
+    if notes.miners != stored {
+        app.update_record(ONLY, |_| Some(notes.clone())).await?;
+    }
+    let started = started.iter().map(|note| folder.miner_keypair(&note.seed)).collect::<Result<_, _>>()?;
+    Ok(OwnMiners { started, idle })
+}
+
+struct Search<'a> {
+    folder: &'a DataFolder,
+    /// Of all registered miners.
+    names: &'a BTreeMap<Hotkey, String>,
+    earlier: &'a [Note],
+    /// For each wanted miner.
+    found: Vec<Option<Note>>,
+}
+
+impl Search<'_> {
+    fn find_all(&mut self, all: &[Wanted]) -> anyhow::Result<()> {
+        for sign in SIGNS {
+            for (at, wanted) in all.iter().enumerate() {
+                if self.found[at].is_none() {
+                    self.found[at] = self.by_sign(sign, wanted)?;
+                }
+            }
+        }
+        for (at, wanted) in all.iter().enumerate() {
+            if self.found[at].is_none() {
+                self.found[at] = Some(self.new_miner(wanted)?);
+            }
+        }
+        Ok(())
+    }
+
+    fn by_sign(&self, sign: Sign, wanted: &Wanted) -> anyhow::Result<Option<Note>> {
+        let generator = wanted.fingerprint();
+        let is_called_so = |name: Option<&String>| name.is_some() && name == wanted.name.as_ref();
+        let noted = |fits: &dyn Fn(&Note) -> bool| {
+            let note = self.earlier.iter().find(|note| self.is_free(note.hotkey) && fits(note))?;
+            let name = wanted.name.clone().or_else(|| note.name.clone());
+            Some(Note { generator, name, ..*note })
+        };
+        Ok(match sign {
+            Sign::NameAndGenerator => {
+                noted(&|note| is_called_so(note.name.as_ref()) && note.generator == generator)
+            }
+            Sign::GivenName => noted(&|note| is_called_so(note.name.as_ref())),
+            Sign::HotkeyOfName => self.not_noted(wanted, wanted.name.as_slice())?,
+            Sign::Generator => noted(&|note| note.generator == generator),
+            Sign::HotkeyOfGenerator => self.not_noted(wanted, &spellings(&wanted.generator))?,
+            Sign::DefaultName => noted(&|note| is_called_so(self.names.get(&note.hotkey))),
+        })
+    }
+
+    /// A registered miner without a note, whose hotkey follows from one of these labels.
+    fn not_noted(&self, wanted: &Wanted, labels: &[String]) -> anyhow::Result<Option<Note>> {
+        let is_unknown = |hotkey: Hotkey| {
+            let is_noted = self.earlier.iter().any(|note| note.hotkey == hotkey);
+            self.names.contains_key(&hotkey) && !is_noted && self.is_free(hotkey)
+        };
+        for label in labels {
+            for twin in 0..self.found.len() {
+                let note = self.derived(wanted, twin, label)?;
+                if is_unknown(note.hotkey) {
+                    return Ok(Some(note));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Its key is not random: after the restore of an older backup, the miner still finds the jobs that it has paid for.
+    fn new_miner(&self, wanted: &Wanted) -> anyhow::Result<Note> {
+        let label = wanted.name.as_ref().unwrap_or(&wanted.generator);
+        let mut twin = 0;
+        loop {
+            let note = self.derived(wanted, twin, label)?;
+            if !self.names.contains_key(&note.hotkey) && self.is_free(note.hotkey) {
+                return Ok(note);
+            }
+            twin += 1;
+        }
+    }
+
+    fn derived(&self, wanted: &Wanted, twin: usize, label: &str) -> anyhow::Result<Note> {
+        let seed = seed(twin, label);
+        let hotkey = self.folder.miner_keypair(&seed)?.hotkey();
+        Ok(Note { hotkey, seed, generator: wanted.fingerprint(), name: wanted.name.clone() })
+    }
+
+    fn is_free(&self, hotkey: Hotkey) -> bool {
+        self.found.iter().flatten().all(|note| note.hotkey != hotkey)
+    }
+}
+
+/// `twin` counts the miners with this label that came before.
+fn seed(twin: usize, label: &str) -> [u8; 32] {
+    sha256(format!("{twin} {label}").as_bytes())
+}
+
+/// The generator as it is written, and with or without a last slash if that means the same.
+fn spellings(generator: &str) -> Vec<String> {
+    let bare = generator.trim_end_matches('/');
+    let mut all = vec![generator.to_owned(), bare.to_owned(), format!("{bare}/")];
+    all.retain(|other| plain_spelling(other) == plain_spelling(generator));
+    all
+}
+
+/// Whether a miner without a note is one that release 0.5.0 has run. It called those by `--name` or by their generator's kind, with
+/// a number if that was taken.
+fn is_of_release_0_5(folder: &DataFolder, hotkey: Hotkey, name: &str) -> anyhow::Result<bool> {
+    let numbered = name.rsplit_once('-').filter(|(_, number)| number.parse::<u16>().is_ok());
+    for label in [name].into_iter().chain(numbered.map(|(label, _)| label)) {
+        if PublicName::is_kind(label) || folder.miner_keypair(&seed(0, label))?.hotkey() == hotkey {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
