@@ -1,11 +1,13 @@
 //! `sn17-aws pause` and `resume`. The queues' consumers keep running, so no message expires during a pause.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use serde_json::json;
 use sn17_app::Mode;
-use sn17_core::state::Key;
+use sn17_core::Hotkey;
+use sn17_core::state::{Key, Task};
 use sn17_deploy::stack::Stack;
 use sn17_deploy::target::Target;
 
@@ -72,15 +74,11 @@ pub(crate) fn check_release(stack: &Stack) -> anyhow::Result<()> {
 }
 
 pub(crate) fn begin(cloud: &Cloud, table: &Table<'_>, wait_secs: u64) -> anyhow::Result<()> {
-    let (start, mode) = (Instant::now(), table.mode()?);
-    let wait_for = |what: &str, are_submissions: bool| {
+    let start = Instant::now();
+    let wait_for = |what: &str, count: &dyn Fn() -> anyhow::Result<usize>| {
         cloud.progress.during("pause", &format!("waiting for {what}"), |state| {
             loop {
-                let left = table
-                    .unfinished()?
-                    .iter()
-                    .filter(|key| matches!(key, Key::Submission(..)) == are_submissions)
-                    .count();
+                let left = count()?;
                 if left == 0 || start.elapsed().as_secs() >= wait_secs {
                     return anyhow::Ok(());
                 }
@@ -89,19 +87,78 @@ pub(crate) fn begin(cloud: &Cloud, table: &Table<'_>, wait_secs: u64) -> anyhow:
             }
         })
     };
-    if mode < Mode::Paused {
+    if table.mode()? < Mode::Paused {
         if wait_secs > 0 {
             table.set_mode(Mode::Draining)?;
-            wait_for("open tasks and duels", false)?;
+            let queue = Queue::read(table, &table.unfinished()?)?;
+            wait_for("open tasks and duels", &|| queue.count_awaited(table))?;
         }
         table.set_mode(Mode::Paused)?;
     }
-    wait_for("verdicts", true)?;
-    if let left @ 1.. = table.unfinished()?.len() {
-        cloud.progress.say(
-            "warning",
-            &format!("tasks, duels and submissions that are still open, and keep their deadlines: {left}"),
-        );
+    wait_for("verdicts", &|| Ok(table.unfinished()?.iter().filter(|key| is_submission(key)).count()))?;
+    tell_what_is_open(cloud, table)
+}
+
+/// The open tasks of a network on demand, at one moment. They have no clock, and working them off may take days.
+struct Queue {
+    tasks: BTreeSet<Key>,
+    /// Those that miners were working on, with these miners.
+    in_work: BTreeMap<Key, Vec<Hotkey>>,
+}
+
+impl Queue {
+    fn read(table: &Table<'_>, unfinished: &[Key]) -> anyhow::Result<Self> {
+        let mut queue = Self { tasks: BTreeSet::new(), in_work: BTreeMap::new() };
+        for (key, task) in table.tasks(unfinished)? {
+            if task.queue_times().is_none() {
+                continue;
+            }
+            queue.tasks.insert(key);
+            let miners: Vec<Hotkey> = miners_at_work(&task).collect();
+            if !miners.is_empty() {
+                queue.in_work.insert(key, miners);
+            }
+        }
+        Ok(queue)
+    }
+
+    /// Counts the open tasks and duels that have a clock, and those of the queue that the same miners still work on. Work that has
+    /// begun since is not awaited, since a busy network would never be without.
+    fn count_awaited(&self, table: &Table<'_>) -> anyhow::Result<usize> {
+        let mut open = table.unfinished()?;
+        let with_clock = open.iter().filter(|key| !is_submission(key) && !self.tasks.contains(key)).count();
+        open.retain(|key| self.in_work.contains_key(key));
+        let is_still_in_work =
+            |(key, task): &(Key, Task)| miners_at_work(task).any(|miner| self.in_work[key].contains(&miner));
+        Ok(with_clock + table.tasks(&open)?.into_iter().filter(is_still_in_work).count())
+    }
+}
+
+fn miners_at_work(task: &Task) -> impl Iterator<Item = Hotkey> {
+    task.holders.iter().filter(|holder| !holder.finished).map(|holder| holder.hotkey)
+}
+
+const fn is_submission(key: &Key) -> bool {
+    matches!(key, Key::Submission(..))
+}
+
+fn tell_what_is_open(cloud: &Cloud, table: &Table<'_>) -> anyhow::Result<()> {
+    let mut open = table.unfinished()?;
+    let queue = Queue::read(table, &open)?;
+    if !queue.tasks.is_empty() {
+        let count = queue.tasks.len();
+        cloud.progress.say("pause", &format!("tasks that stay queued, and go on after `resume`: {count}"));
+    }
+    open.retain(|key| !queue.tasks.contains(key));
+    let submissions = open.iter().filter(|key| is_submission(key)).count();
+    if submissions > 0 {
+        cloud
+            .progress
+            .say("warning", &format!("submissions that are still open, and being scored: {submissions}"));
+    }
+    if let left @ 1.. = open.len() - submissions {
+        let words = format!("tasks and duels that are still open, and keep their deadlines: {left}");
+        cloud.progress.say("warning", &words);
     }
     Ok(())
 }
@@ -111,6 +168,7 @@ pub(crate) fn end(cloud: &Cloud, stack: &Stack, table: &Table<'_>) -> anyhow::Re
         let cap = stack.parameter(&format!("{function}Concurrency")).parse().ok();
         limit(cloud, stack, function, cap.filter(|cap| *cap > 0))?;
     }
+    table.note_restart()?;
     table.set_mode(Mode::Running)
 }
 

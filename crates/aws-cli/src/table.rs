@@ -7,6 +7,7 @@ use anyhow::Context;
 use aws_sdk_dynamodb::Client;
 use aws_sdk_dynamodb::types::{AttributeValue, DeleteRequest, PutRequest, WriteRequest};
 use futures_util::{StreamExt, TryStreamExt, stream};
+use sn17_app::ports::Ledger as _;
 use sn17_app::records::{self, ONLY, Record, Versioned};
 use sn17_app::{Mode, Switches};
 use sn17_aws::ledger::{DynamoLedger, LedgerOptions};
@@ -15,14 +16,17 @@ use sn17_aws::schema::names::Place;
 use sn17_aws::schema::row::{self, Attribute};
 use sn17_aws::schema::{DUE_INDEX, EFFECTS, EXPIRES, PARTITION_KEY, REVISION, SORT_KEY, VALUE};
 use sn17_core::UnixMs;
-use sn17_core::ledger::Effect;
-use sn17_core::state::Key;
+use sn17_core::ledger::{Effect, LoadSpec};
+use sn17_core::on_demand::uptime::Uptime;
+use sn17_core::state::{Item, Key, Task};
 use sn17_store::transfer::Entry;
 
 use crate::cloud::Cloud;
 
 /// The most that `BatchWriteItem` takes.
 const BATCH_ROWS: usize = 25;
+/// The most that `BatchGetItem` takes.
+const READ_ROWS: usize = 100;
 const BATCHES_AT_ONCE: usize = 8;
 /// Rounds for the rows that a throttled batch leaves. Each one writes at least one.
 const ROUNDS_MAX: u64 = 30;
@@ -70,6 +74,15 @@ impl<'a> Table<'a> {
         Ok(())
     }
 
+    /// Gives the miners of a network on demand time to come back, before their tasks go to others.
+    pub(crate) fn note_restart(&self) -> anyhow::Result<()> {
+        // Each process sees the switch only after this time.
+        let answers_from = now().plus_secs(Switches::CACHE_SECS);
+        let restart = |old: Option<Uptime>| old.map(|old| old.restarted(answers_from));
+        self.cloud.runtime.block_on(records::update(&self.ledger, now(), ONLY, restart))?;
+        Ok(())
+    }
+
     /// Visits all that moves with the network, a page of at most 1 MB at a time.
     pub(crate) fn read(&self, mut visit: impl FnMut(Vec<Entry>) -> anyhow::Result<()>) -> anyhow::Result<()> {
         self.scan(None, |rows| {
@@ -90,6 +103,21 @@ impl<'a> Table<'a> {
             Ok(())
         })?;
         Ok(keys)
+    }
+
+    /// Those of these keys that name a task, with that.
+    pub(crate) fn tasks(&self, keys: &[Key]) -> anyhow::Result<Vec<(Key, Task)>> {
+        let keys: Vec<Key> = keys.iter().copied().filter(|key| matches!(key, Key::Task(_))).collect();
+        let mut tasks = Vec::new();
+        for some in keys.chunks(READ_ROWS) {
+            let read = self.ledger.read(now(), LoadSpec::keys(some.iter().copied()));
+            for (key, stored) in self.cloud.runtime.block_on(read)?.items() {
+                if let Some(Item::Task(task)) = stored.map(|stored| &stored.item) {
+                    tasks.push((*key, task.clone()));
+                }
+            }
+        }
+        Ok(tasks)
     }
 
     /// Writes items, with their index entries, and records.

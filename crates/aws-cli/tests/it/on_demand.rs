@@ -1,6 +1,6 @@
 //! A network on demand stays so on AWS, since a competition would make work that rented generators charge for.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::operator::Operator;
 
@@ -22,6 +22,14 @@ fn a_released_network_stays_on_demand_until_a_competition_is_named() {
     let limited = policy(&operator);
     assert!(limited["on_demand"].is_object(), "{limited}");
     assert_eq!(limited["tasks"]["kept_days"], 9);
+
+    // No miner runs, so this task would wait for a week.
+    let logins: Value = serde_json::from_str(&operator.read("home/.config/sn17/own-networks.json")).unwrap();
+    let key = ("x-api-key", logins[0][1]["key"].as_str().unwrap());
+    assert_eq!(operator.deployed().send("POST /add_task", key, &json!({ "prompt": "a red robot" })).0, 200);
+    let said = operator.succeeds("sn17-aws pause --wait 60", "tasks that stay queued");
+    assert!(!said.contains("keep their deadlines") && !said.contains("open tasks and duels: "), "{said}");
+    operator.succeeds("sn17-aws resume", "is running");
 
     operator.succeeds("sn17-aws backup again", "again is written and checked");
     operator.succeeds("sn17 restore again --data back", "is restored");
