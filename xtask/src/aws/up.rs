@@ -7,9 +7,10 @@ use anyhow::Context;
 use clap::Args;
 use sn17_aws_emulator::engine;
 use sn17_deploy::account::Account;
+use sn17_deploy::plan::HOTKEY;
 use sn17_deploy::policy::{self, POLICY, Wishes};
 use sn17_deploy::progress::Progress;
-use sn17_deploy::sn17::Sn17;
+use sn17_deploy::sn17::{Access, Sn17};
 use sn17_deploy::source::Source;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::target::{STACK, Target};
@@ -112,6 +113,13 @@ pub(crate) fn print_variables(local: &Local, target: &Target, is_local: bool) ->
         anyhow::ensure!(!is_local, "no emulator runs: `cargo xtask aws up` starts one");
         return deploy::print_variables(target);
     };
-    print!("{}", deploy::variables(running.access(), &running.validator));
+    // A restore replaces both, so they are not taken from what `aws up` has noted.
+    let account = Account::open(engine::variables(&running.endpoint))?;
+    let stack = Stack::get(&account, STACK)?;
+    let admin_key = stack.secret(&account, "AdminKeySecret")?;
+    print!(
+        "{}",
+        deploy::variables(Access { url: &running.url, admin_key: &admin_key }, stack.parameter(HOTKEY))
+    );
     Ok(())
 }
