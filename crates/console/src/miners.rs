@@ -13,6 +13,7 @@ use sn17_program::runtime;
 use sn17_program::terminal::{print_json, printable};
 use sn17_wire::members::{JoinLink, read_name};
 use sn17_wire::ss58;
+use sn17_wire::v1::MinerState;
 
 use crate::admin::{Admin, Target};
 
@@ -139,7 +140,7 @@ pub fn run(args: MinersArgs) -> anyhow::Result<()> {
                 if json {
                     return print_json(&list);
                 }
-                print_list(&list);
+                println!("{}", list_lines(&list).join("\n"));
             }
             Action::Add { name, hotkey, network } => {
                 match network.open()? {
@@ -160,29 +161,40 @@ pub fn run(args: MinersArgs) -> anyhow::Result<()> {
     })
 }
 
-fn print_list(MinerList { ranking, invited, .. }: &MinerList) {
-    let print = |[state, rating, compared, accepted, median, name]: [&str; 6]| {
-        println!("{state:<8} {rating:>10} {compared:>9} {accepted:>12} {median:>8}  {}", printable(name));
+/// A table, and below it what keeps miners from working. A cause is too long for a column.
+fn list_lines(MinerList { ranking, invited, states }: &MinerList) -> Vec<String> {
+    let line = |[state, rating, compared, accepted, median, name]: [&str; 6]| {
+        format!("{state:<8} {rating:>10} {compared:>9} {accepted:>12} {median:>8}  {name}")
     };
-    print(["STATE", "RATING", "COMPARED", "ACCEPTED", "MEDIAN", "NAME"]);
+    let mut lines = vec![line(["STATE", "RATING", "COMPARED", "ACCEPTED", "MEDIAN", "NAME"])];
+    let mut causes = Vec::new();
     for RankedMiner { row, name, work } in &ranking.rows {
         let work = work.as_ref();
         let accepted =
             work.and_then(|work| Some(format!("{:.0} % of {}", 100.0 * work.accepted_share?, work.tasks)));
         let median = work.and_then(|work| Some(format!("{:.1} s", work.median_secs?)));
-        print([
-            work.map_or("-", |work| if work.present { "present" } else { "absent" }),
+        let state = states.get(&row.hotkey);
+        causes.extend(state.filter(|state| state.detail().is_some()).map(MinerState::words));
+        // An older network says only whether a miner is there.
+        let presence = work.map_or("-", |work| if work.present { "present" } else { "absent" });
+        lines.push(line([
+            state.map_or(presence, |state| &state.state),
             &format!("{:.0} ± {:.0}", row.rating, row.deviation),
             &row.duels.to_string(),
             accepted.as_deref().unwrap_or("-"),
             median.as_deref().unwrap_or("-"),
             name.as_ref().unwrap_or(&row.hotkey),
-        ]);
+        ]));
     }
     for name in invited.keys() {
-        print(["invited", "-", "-", "-", "-", name]);
+        lines.push(line(["invited", "-", "-", "-", "-", name]));
+    }
+    if !causes.is_empty() {
+        lines.push(String::new());
+        lines.extend(causes);
     }
     if ranking.synthetic {
-        println!("SYNTHETIC models have scored, so the ratings mean nothing.");
+        lines.push("SYNTHETIC models have scored, so the ratings mean nothing.".to_owned());
     }
+    lines.iter().map(|line| printable(line).into_owned()).collect()
 }

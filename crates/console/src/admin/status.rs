@@ -8,8 +8,12 @@ use sn17_app::{ChainWeights, FullStatus, StatusScope};
 use sn17_program::host::SystemClock;
 use sn17_program::terminal::{print_json, printable};
 use sn17_wire::status::{SettledSubmission, Status};
+use sn17_wire::v1::MinerState;
 
 use super::{Admin, Target};
+
+/// Number of miners whose cause is shown.
+const CAUSES_MAX: usize = 10;
 
 #[derive(Args, Debug)]
 pub(super) struct StatusArgs {
@@ -32,6 +36,7 @@ pub(super) async fn run(args: StatusArgs, data: &Path) -> anyhow::Result<()> {
     if let Some(weights) = status.weights {
         println!("{:<24} {}", "weights on the chain", age(weights, now));
     }
+    print!("{}", miner_text(&status.miner_states, status.figures.open_tasks > 0));
     print!("{}", text(&status.figures, now));
     Ok(())
 }
@@ -47,6 +52,36 @@ impl Admin {
             }
         }
     }
+}
+
+/// Why tasks wait, how many miners are in each state, and what keeps miners from working. Empty in a competition.
+fn miner_text(miners: &[MinerState], has_open_tasks: bool) -> String {
+    if miners.is_empty() {
+        return String::new();
+    }
+    let mut text = String::new();
+    let mut add = |name: &str, words: &str| {
+        // Writing to a string cannot fail.
+        let _ = writeln!(text, "{name:<24} {}", printable(words));
+    };
+    let count = |state: &str| miners.iter().filter(|miner| miner.state == state).count();
+    let can_work = count("ready") + count("working") > 0;
+    if has_open_tasks && !can_work {
+        add("TASKS WAIT", "no miner can work until one comes back or its pause ends");
+    }
+    let states = ["ready", "working", "paused", "away"].into_iter().filter(|state| count(state) > 0);
+    let counts: Vec<String> = states.map(|state| format!("{} {state}", count(state))).collect();
+    add("miners now", &counts.join(", "));
+    let mut hindered: Vec<&MinerState> = miners.iter().filter(|miner| miner.detail().is_some()).collect();
+    // Guests that have left long ago must not hide a pause.
+    hindered.sort_by_key(|miner| miner.cause.is_none());
+    for miner in hindered.iter().take(CAUSES_MAX) {
+        add("", &miner.words());
+    }
+    if hindered.len() > CAUSES_MAX {
+        add("", &format!("and {} more, which `sn17 miners list` shows", hindered.len() - CAUSES_MAX));
+    }
+    text
 }
 
 /// A line for each figure, then a table of the last verdicts, with their age at `now` in Unix seconds.
@@ -126,6 +161,27 @@ mod tests {
     fn a_span_has_its_two_largest_units() {
         let spans = [0, 59, 60, 3599, 3600, 86_399, 86_400, 1_000_000].map(span);
         assert_eq!(spans, ["0s", "59s", "1m 0s", "59m 59s", "1h 0m", "23h 59m", "1d 0h", "11d 13h"]);
+    }
+
+    #[test]
+    fn the_status_says_why_tasks_wait() {
+        let miner = |state: &str, cause: Option<&str>| -> MinerState {
+            let until = cause.map(|_| "2026-01-02T00:00:00Z");
+            let miner = serde_json::json!({ "name": "a\nb", "state": state, "cause": cause, "until": until });
+            serde_json::from_value(miner).unwrap()
+        };
+        let mut miners = vec![miner("away", None); CAUSES_MAX];
+        miners.push(miner("paused", Some("20 of 20 paid calls used")));
+        let text = miner_text(&miners, true);
+        let lines: Vec<&str> = text.lines().map(str::trim).collect();
+        assert!(lines[0].starts_with("TASKS WAIT") && lines[1].ends_with(" 1 paused, 10 away"), "{text}");
+        assert_eq!(lines[2], "a\\nb is paused: 20 of 20 paid calls used, until 00:00 UTC");
+        assert_eq!(lines[2 + CAUSES_MAX..], ["and 1 more, which `sn17 miners list` shows"]);
+
+        assert!(miner_text(&miners, false).starts_with("miners now"));
+        miners.push(miner("working", None));
+        assert!(miner_text(&miners, true).starts_with("miners now"));
+        assert_eq!(miner_text(&[], true), "");
     }
 
     #[test]
