@@ -86,6 +86,12 @@ test("a picture's name or address is used as a picture, or refused", options, as
     }
 });
 
+test("a competition's refusal of --wait-for says what to do", options, async () => {
+    const { asked, refuses } = await user();
+    await refuses(["a red robot", "--wait-for", "8h"], /competition.*leave out --wait-for/);
+    assert.equal((await asked("--wait", "a red robot"))?.prompt, "a red robot");
+});
+
 test("seeds have up to 64 bits, and -1 is any", options, async () => {
     const { asked } = await user();
     assert.equal((await asked("a red robot", "--seed", "18446744069414584327"))?.seed, 7);

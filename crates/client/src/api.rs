@@ -10,16 +10,13 @@ use sn17_core::TaskId;
 use sn17_program::host;
 use sn17_program::proxy::{self, Proxy};
 use sn17_program::trust::{self, Trust};
-use sn17_wire::v1::{Problem, ShareBody, Status, TaskBody, TaskReply, TaskResult};
+use sn17_wire::v1::{Problem, ShareBody, Status, TaskBody, TaskReply, TaskResult, Waiting};
+use tokio::time::Instant;
 
 use super::picture::Source;
-use super::saved::Saved;
-use crate::mesh::Files;
 
 /// Maximum size of an answer: eight times the largest result by the default policy.
 const ANSWER_BYTES_MAX: usize = 256 << 20;
-/// How many seconds a generator's own mesh is waited for. Assistants give up on a call after a minute.
-const ORIGINAL_POLLS: u32 = 40;
 /// The longest time without a byte from the server.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 /// Seconds before each further try, which together outlast a restart.
@@ -37,6 +34,17 @@ pub struct Api {
     shown: String,
     key: String,
     client: Client,
+}
+
+/// What a new task asks for.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Order<'a> {
+    pub(super) prompt: Option<&'a str>,
+    pub(super) image: Option<&'a Source>,
+    pub(super) results: Option<u8>,
+    pub(super) seed: Option<i64>,
+    pub(super) webhook: Option<&'a str>,
+    pub(super) queue_secs: Option<u64>,
 }
 
 struct Failure {
@@ -65,42 +73,78 @@ impl Api {
     }
 
     /// Adds a task. It is made once, however often the request is repeated.
-    pub(super) async fn create(
-        &self,
-        prompt: Option<&str>,
-        image: Option<&Source>,
-        results: Option<u8>,
-        seed: Option<i64>,
-        webhook: Option<&str>,
-    ) -> anyhow::Result<TaskReply> {
+    pub(super) async fn create(&self, order: Order<'_>) -> anyhow::Result<TaskReply> {
+        let Order { prompt, image, results, seed, webhook, queue_secs } = order;
         let is_fetched = matches!(image, Some(Source::Web(_)));
         let image = image.map(Source::field).transpose()?;
+        let mut body =
+            json!({ "prompt": prompt, "image": image, "results": results, "seed": seed, "webhook": webhook });
+        // Older networks refuse the member even if it is null.
+        if let Some(secs) = queue_secs {
+            body["queue_secs"] = secs.into();
+        }
         // A wrong address is told at once, not after all tries.
         self.usage().await?;
         let request = self
             .request(Method::POST, "/v1/tasks")?
             .header("idempotency-key", format!("{:x}", host::random()));
-        self.call(
-            request.json(&json!({ "prompt": prompt, "image": image, "results": results, "seed": seed, "webhook": webhook })),
-        )
-        .await
-        .map_err(|error| match error.to_string().strip_prefix("`#/image`: ") {
-            Some(reason) if is_fetched => {
-                anyhow::anyhow!("the network cannot use this address; download the picture, and give its file: {reason}")
+        self.call(request.json(&body)).await.map_err(|error| {
+            let words = error.to_string();
+            if words.starts_with("`#/queue_secs`: ") {
+                return anyhow::anyhow!(
+                    "this network is a competition or an older release, and ends tasks by its own clock: leave out --wait-for"
+                );
             }
-            _ => error,
+            match words.strip_prefix("`#/image`: ") {
+                Some(reason) if is_fetched => anyhow::anyhow!(
+                    "the network cannot use this address; download the picture, and give its file: {reason}"
+                ),
+                _ => error,
+            }
         })
     }
 
     /// A task once it has ended, or as it is after a moment.
     pub(super) async fn task(&self, id: &str) -> anyhow::Result<TaskReply> {
-        let not_before = tokio::time::sleep(Duration::from_secs(1));
-        let task: TaskReply = self.call(self.about(Method::GET, id, &format!("?wait={WAIT_SECS}"))?).await?;
-        if is_open(&task) {
-            // For a server that does not wait.
-            not_before.await;
+        let asked_at = Instant::now();
+        let task = self.call(self.task_request(id)?).await?;
+        Ok(paced(task, asked_at).await)
+    }
+
+    /// The same for a task that is known to exist, and that outlasts a stop of its network. It tries for as long as
+    /// `outage_max`, or else for ever, and calls `on_failure` after each try that fails.
+    pub(super) async fn task_despite_outage(
+        &self,
+        id: &str,
+        outage_max: Option<Duration>,
+        mut on_failure: impl FnMut(),
+    ) -> anyhow::Result<TaskReply> {
+        let begun = Instant::now();
+        let mut pauses = PAUSES_SECS.into_iter();
+        let mut pause_secs = 0;
+        let mut told = String::new();
+        loop {
+            let asked_at = Instant::now();
+            let Failure { error, retry_secs } = match self.send(self.task_request(id)?).await {
+                Ok(body) => return Ok(paced(self.parse(&body)?, asked_at).await),
+                Err(failure) => failure,
+            };
+            on_failure();
+            let is_too_long = outage_max.is_some_and(|limit| begun.elapsed() >= limit);
+            let Some(asked_secs) = retry_secs.filter(|_| !is_too_long) else { return Err(error) };
+            // A night without the network is one line.
+            if told != error.to_string() {
+                told = error.to_string();
+                tracing::warn!("{error:#}; trying again");
+            }
+            pause_secs = pauses.next().unwrap_or(pause_secs);
+            tokio::time::sleep(Duration::from_secs(asked_secs.clamp(pause_secs, PAUSE_SECS_MAX))).await;
         }
-        Ok(task)
+    }
+
+    /// Ends an open task. One that has ended stays as it is.
+    pub(super) async fn cancel(&self, id: &str) -> anyhow::Result<TaskReply> {
+        self.call(self.about(Method::POST, id, "/cancel")?).await
     }
 
     pub(super) async fn keep(&self, id: &str) -> anyhow::Result<TaskReply> {
@@ -116,50 +160,8 @@ impl Api {
         self.send_often(self.request(Method::GET, &format!("{path}?direct=1"))?, 0).await
     }
 
-    /// A result as it is saved under `path`. Splats are converted here: the download is smaller, and every version of the network
-    /// has it.
-    pub(super) async fn saved_as(
-        &self,
-        task: &TaskReply,
-        result: &TaskResult,
-        format: Saved,
-        path: Option<&std::path::Path>,
-    ) -> anyhow::Result<Files> {
-        let splats = result.splats.as_ref().context("the task has not ended yet")?;
-        if format.prefers_original() && task.originals.contains_key(&result.hotkey) {
-            match self.original(task, &result.hotkey).await {
-                Ok(main) => {
-                    let note =
-                        "this is the generator's own mesh; choose triangles or a size for a closed one";
-                    return Ok(Files { main, note: Some(note.to_owned()), ..Files::default() });
-                }
-                Err(error) => eprintln!(
-                    "making a mesh of the splats: {}",
-                    sn17_program::terminal::printable(&error.to_string())
-                ),
-            }
-        }
-        format.encode(self.file(&splats.spz).await?, path)
-    }
-
-    /// A generator's own mesh, which its miner sends after the task may have ended.
-    async fn original(&self, task: &TaskReply, hotkey: &str) -> anyhow::Result<Vec<u8>> {
-        let mut original = task.originals.get(hotkey).cloned();
-        for polls in 0..ORIGINAL_POLLS {
-            let offered = original.context("the generator's own mesh was refused")?;
-            if offered.ready {
-                return self.file(&offered.glb).await;
-            }
-            if polls == 0 {
-                eprintln!("waiting for the generator's own mesh");
-            }
-            tokio::time::sleep(Duration::from_secs(1)).await;
-            original = self.task(&task.id).await?.originals.remove(hotkey);
-        }
-        anyhow::bail!(
-            "the generator's own mesh has not arrived; `sn17 make --task {} --mesh` asks again",
-            task.id
-        )
+    fn task_request(&self, id: &str) -> anyhow::Result<RequestBuilder> {
+        self.about(Method::GET, id, &format!("?wait={WAIT_SECS}"))
     }
 
     fn about(&self, method: Method, id: &str, rest: &str) -> anyhow::Result<RequestBuilder> {
@@ -230,12 +232,33 @@ impl Api {
     }
 }
 
+/// Holds an open task back until a second after it was asked for, since a server may not wait.
+async fn paced(task: TaskReply, asked_at: Instant) -> TaskReply {
+    if is_open(&task) {
+        tokio::time::sleep_until(asked_at + Duration::from_secs(1)).await;
+    }
+    task
+}
+
 pub(super) const fn is_open(task: &TaskBody) -> bool {
     matches!(task.status, Status::Queued | Status::Running)
 }
 
-/// How far a task is, in words.
-pub(super) fn progress(task: &TaskBody) -> String {
+/// What a task waits for, if nothing happens until a miner comes back or its pause ends.
+pub(super) fn blocked(task: &TaskReply) -> Option<&Waiting> {
+    task.waiting.as_ref().filter(|waiting| waiting.blocked)
+}
+
+/// How far a task is and what it waits for, in words. They may quote a generator.
+pub(super) fn progress(task: &TaskReply) -> String {
+    let stage = stage(task);
+    match &task.waiting {
+        Some(waiting) => format!("{stage}; {}", waiting.reason),
+        None => stage,
+    }
+}
+
+fn stage(task: &TaskBody) -> String {
     let (results, at_work) = (task.results.len(), task.miners_at_work);
     match (task.status, task.position) {
         (Status::Queued, Some(position)) => format!("waiting for a miner, number {position} in line"),
@@ -262,6 +285,23 @@ mod tests {
 
     use super::*;
     use sn17_test_support::mock_server::{Mock, answer};
+
+    #[tokio::test]
+    async fn an_outage_is_outlasted_unless_it_is_too_long_or_the_task_is_gone() {
+        for (status, outage_max, is_outlasted) in
+            [(503, None, true), (503, Some(Duration::ZERO), false), (404, None, false)]
+        {
+            let task = crate::examples::task(json!({ "status": "failed" }));
+            let body = serde_json::to_vec(&task).unwrap();
+            let has_failed = OnceLock::new();
+            let server =
+                Mock::start(move |_| answer(has_failed.set(()).map_or(200, |()| status), "", &body)).await;
+            let api = Api::new(&server.url(), "key", &Trust::default()).unwrap();
+            let mut failures = 0;
+            let found = api.task_despite_outage(&task.id, outage_max, || failures += 1).await;
+            assert_eq!((found.is_ok(), failures), (is_outlasted, 1));
+        }
+    }
 
     #[tokio::test]
     async fn a_pause_until_a_date_is_kept_unless_it_is_long() {

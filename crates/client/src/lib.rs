@@ -1,14 +1,23 @@
 //! The commands of those who want objects: a client of `/v1`, on the command line and for assistants.
 
-#![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command speaks on its terminal")]
+#![expect(clippy::print_stdout, reason = "a command speaks on its terminal")]
+
+// Its `eprintln!` replaces the standard one, so that a log that cannot be written ends no command.
+#[macro_use]
+extern crate sn17_program;
 
 pub mod api;
+mod download;
+#[cfg(test)]
+mod examples;
 mod extension;
+mod follow;
 pub mod login;
 pub mod make;
 pub mod mcp;
 mod mesh;
 mod numbers;
+mod patience;
 mod picture;
 mod saved;
 pub mod spz;

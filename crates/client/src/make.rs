@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::time::Instant;
+use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::{ArgGroup, Args, ValueHint};
@@ -10,15 +10,21 @@ use serde_json::{Value, json};
 use sn17_program::output::{Output, check_file, check_folder};
 use sn17_program::terminal::{print_json, printable};
 use sn17_program::{runtime, stop_signal};
-use sn17_wire::v1::{TaskReply, TaskResult};
+use sn17_wire::v1::{RefusedResult, Status, TaskReply, TaskResult};
 
-use super::api::{Api, describe, is_open, progress};
+use super::api::{Api, Order, describe, is_open, progress};
 use super::login::AccessArgs;
 use super::picture::Source;
 use super::{numbers, picture};
+use crate::download::Download;
+use crate::follow::{Followed, Terms, follow};
 use crate::mesh::MeshArgs;
 use crate::saved::Saved;
 use crate::spz::Target;
+
+/// How long a generator's own mesh is waited for without `--wait`. Its check may stand behind a long scoring queue, but a miner
+/// that has gone never sends it.
+const ORIGINAL_WITHIN: Duration = Duration::from_secs(30 * 60);
 
 #[derive(Args, Debug)]
 #[command(group = ArgGroup::new("wish").required(true))]
@@ -29,7 +35,7 @@ pub struct MakeArgs {
     /// A picture of what to make: PNG, JPEG or WebP, as a file, an https or `data:` address, or `-` for standard input.
     #[arg(long, value_name = "FILE", group = "wish", value_hint = ValueHint::FilePath)]
     image: Option<OsString>,
-    /// Resume this task instead of creating one.
+    /// Resume this task instead of creating one. It is never cancelled.
     #[arg(long, value_name = "ID", group = "wish")]
     task: Option<String>,
     /// The file to write: .spz, .glb, .sog, .splat or .ply, or a mesh as .obj, .stl, .3mf or .usdz; `-` is standard output [default: a new .spz, named after the task].
@@ -52,6 +58,12 @@ pub struct MakeArgs {
     /// Have the network post a signed message to this address when the task has ended.
     #[arg(long, value_name = "URL", conflicts_with = "task")]
     webhook: Option<String>,
+    /// Wait while every miner is paused or away, or the network is off, for as long as it keeps the task: on demand a week [default: give up after two minutes, and cancel a task that no miner can serve].
+    #[arg(long)]
+    wait: bool,
+    /// The same, but the task fails if it has waited this long for a miner: 90s, 30m, 8h, up to 30d. Only on demand.
+    #[arg(long, value_name = "TIME", conflicts_with = "task", value_parser = numbers::queue_secs)]
+    wait_for: Option<u64>,
     /// If every result is refused, save the one with the highest score all the same. Only a network on demand hands it out.
     #[arg(long, conflicts_with_all = ["keep", "share", "json"])]
     refused: bool,
@@ -68,6 +80,16 @@ pub struct MakeArgs {
     access: AccessArgs,
 }
 
+impl MakeArgs {
+    const fn terms(&self) -> Terms {
+        Terms {
+            waits: self.wait || self.wait_for.is_some(),
+            is_own: self.task.is_none(),
+            takes_refused: self.refused,
+        }
+    }
+}
+
 pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
     let image = image(args)?;
     let out = args.out.as_ref().and_then(Output::file);
@@ -80,19 +102,57 @@ pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
         let task = match &args.task {
             Some(id) => api.task(id).await?,
             None => {
-                api.create(prompt, image.as_ref(), args.results, args.seed, args.webhook.as_deref()).await?
+                let order = Order {
+                    prompt,
+                    image: image.as_ref(),
+                    results: args.results,
+                    seed: args.seed,
+                    webhook: args.webhook.as_deref(),
+                    queue_secs: args.wait_for,
+                };
+                api.create(order).await?
             }
         };
-        let again = format!("`sn17 make --task {}` goes on", task.id);
-        let task = tokio::select! {
-            task = follow(&api, task) => task.context(again.clone())?,
+        let again = format!("`sn17 make --task {}` goes on", printable(&task.id));
+        tokio::select! {
+            delivered = deliver(args, &api, task, format, &again) => delivered,
             _ = stop_signal() => anyhow::bail!("stopped; {again}"),
-        };
-        if task.results.is_empty() {
-            return save_refused(args, &api, &task, format).await;
         }
-        finish(args, &api, task, format).await.context(again)
     })
+}
+
+/// Waits for a task, and saves what it brings. `again` says how to go on after an error.
+async fn deliver(
+    args: &MakeArgs,
+    api: &Api,
+    task: TaskReply,
+    format: Saved,
+    again: &str,
+) -> anyhow::Result<()> {
+    let terms = args.terms();
+    let Followed { task, cancelled_for } =
+        follow(api, task, terms).await.with_context(|| again.to_owned())?;
+    let original_within = (!terms.waits).then_some(ORIGINAL_WITHIN);
+    let download = Download { api, task: &task, format, original_within };
+    let outcome = printable(&progress(&task)).into_owned();
+    if is_open(&task) {
+        eprintln!(
+            "saving what is there, since no miner can go on; the task stays open, and {again} with --wait"
+        );
+    }
+    if task.results.is_empty() {
+        let failure = cancelled_for.map_or(outcome, |reason| {
+            format!(
+                "no miner could serve the task for two minutes, so it is cancelled: {reason}; ask again with --wait to wait \
+                 for a miner"
+            )
+        });
+        return save_refused(args, download, failure).await;
+    }
+    if matches!(task.status, Status::Failed | Status::Cancelled) {
+        eprintln!("{outcome}; there is a result all the same");
+    }
+    finish(args, download).await.with_context(|| again.to_owned())
 }
 
 /// The picture of `--image`, or the one that the words name.
@@ -133,49 +193,45 @@ fn check_output(args: &MakeArgs, image: Option<&Path>) -> anyhow::Result<()> {
     Ok(())
 }
 
-async fn follow(api: &Api, mut task: TaskReply) -> anyhow::Result<TaskReply> {
-    eprintln!("task {}", printable(&task.id));
-    let (begun, mut shown) = (Instant::now(), String::new());
-    while is_open(&task) {
-        if shown != progress(&task) {
-            shown = progress(&task);
-            eprintln!("{:>4} s  {shown}", begun.elapsed().as_secs());
-        }
-        task = api.task(&task.id).await?;
-    }
-    Ok(task)
-}
-
 fn first_output(args: &MakeArgs, task: &TaskReply, format: Saved) -> anyhow::Result<Output> {
     let id: sn17_core::TaskId = task.id.parse()?;
     let named = || Output::File(format!("object-{:08x}.{}", id.0 & 0xffff_ffff, format.ending()).into());
     Ok(args.out.clone().unwrap_or_else(named))
 }
 
-/// Fails with the task's reason, unless it has a refused result and that is asked for.
-async fn save_refused(args: &MakeArgs, api: &Api, task: &TaskReply, format: Saved) -> anyhow::Result<()> {
-    let best = task.refused.iter().max_by(|a, b| a.score.unwrap_or(-1.0).total_cmp(&b.score.unwrap_or(-1.0)));
-    let best = best.with_context(|| progress(task))?;
+/// Fails with the words of `failure`, unless the task has a refused result and that is asked for.
+async fn save_refused(args: &MakeArgs, download: Download<'_>, failure: String) -> anyhow::Result<()> {
+    let Download { task, format, .. } = download;
+    let score = |refused: &RefusedResult| refused.score.unwrap_or(-1.0);
+    let Some(best) = task.refused.iter().max_by(|a, b| score(a).total_cmp(&score(b))) else {
+        anyhow::bail!(failure);
+    };
     anyhow::ensure!(
         args.refused,
-        "{}; `sn17 make --task {} --refused` saves what was refused",
-        progress(task),
+        "{failure}; `sn17 make --task {} --refused` saves what was refused",
         task.id
     );
     let file = first_output(args, task, format)?;
-    format.encode(api.file(&best.file).await?, file.file())?.write(&file)?;
+    download.refused(best, file.file()).await?.write(&file)?;
     file.say(&printable(&format!("{file}  REFUSED: {}", best.reason)))
 }
 
-async fn finish(args: &MakeArgs, api: &Api, mut task: TaskReply, format: Saved) -> anyhow::Result<()> {
-    let first = first_output(args, &task, format)?;
+async fn finish(args: &MakeArgs, download: Download<'_>) -> anyhow::Result<()> {
+    let api = download.api;
+    let mut task = download.task.clone();
+    let first = first_output(args, &task, download.format)?;
     let say = |line: String| if args.json { Ok(()) } else { first.say(&printable(&line)) };
     let mut files = Vec::new();
     for (rank, result) in (1..=args.results.unwrap_or(1)).zip(&task.results) {
         let file = numbered(&first, rank);
-        files.push(save(api, &task, result, format, &file).await?);
+        files.push(save(download, result, &file).await?);
         say(format!("{file}  {}", describe(&task, result)))?;
     }
+    let needs_the_end = args.keep || args.share;
+    anyhow::ensure!(
+        !(needs_the_end && is_open(&task)),
+        "the files are saved, but an open task can be neither kept nor shared: wait for its end with --wait, or cancel it"
+    );
     if args.keep {
         task = api.keep(&task.id).await?;
         say(format!("kept until {}", task.expires_at.as_deref().unwrap_or_default()))?;
@@ -190,14 +246,9 @@ async fn finish(args: &MakeArgs, api: &Api, mut task: TaskReply, format: Saved) 
 }
 
 /// Writes a result, and a picture of it.
-async fn save(
-    api: &Api,
-    task: &TaskReply,
-    result: &TaskResult,
-    format: Saved,
-    file: &Output,
-) -> anyhow::Result<Value> {
-    api.saved_as(task, result, format, file.file()).await?.write(file)?;
+async fn save(download: Download<'_>, result: &TaskResult, file: &Output) -> anyhow::Result<Value> {
+    let Download { api, format, .. } = download;
+    download.result(result, file.file()).await?.write(file)?;
     let mut written = None;
     if let Some(picture) = picture_of(file).map(Output::File) {
         match api.file(&result.pictures.front).await {

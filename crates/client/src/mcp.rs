@@ -23,11 +23,13 @@ use serde_json::json;
 use sn17_picture::{Frame, Picture};
 use sn17_program::output::check_file;
 use sn17_program::runtime;
+use sn17_program::terminal::printable;
 use sn17_wire::v1::{TaskReply, TaskResult};
 
-use super::api::{Api, describe, is_open, progress};
+use super::api::{Api, Order, blocked, describe, is_open, progress};
 use super::login::AccessArgs;
 use super::picture::{self, DECODED_BYTES_MAX, Source};
+use crate::download::Download;
 use crate::mesh::{Files, MeshArgs};
 use crate::saved::Saved;
 use folder::Folder;
@@ -36,6 +38,8 @@ use folder::Folder;
 const TOOLS: &str = include_str!("tools.json");
 /// How long a call waits for a task. Many assistants give up after a minute.
 const WAIT: Duration = Duration::from_secs(45);
+/// The same for a generator's own mesh, which leaves time to make one of the splats.
+const ORIGINAL_WITHIN: Duration = Duration::from_secs(40);
 /// Some assistants refuse a result above 1 MB, and lose the task's id with it. Base64 makes a picture a third longer.
 const PICTURE: Frame = Frame { side_max: 2048, bytes_max: 600_000 };
 /// The rest is for a text, whose characters take up to six bytes in JSON. An error may repeat a long argument.
@@ -147,7 +151,8 @@ impl Tools {
         let mut said = match call {
             Call::Make { prompt, image, results, seed } => {
                 let (prompt, image) = self.wish(prompt.as_deref(), image.as_deref())?;
-                let task = api.create(prompt, image.as_ref(), results, seed, None).await?;
+                let order = Order { prompt, image: image.as_ref(), results, seed, ..Order::default() };
+                let task = api.create(order).await?;
                 let id = task.id.clone();
                 look(&api, task, None, context).await.with_context(|| format!("task {id}"))?
             }
@@ -208,7 +213,8 @@ impl Tools {
         let result = ranked(&task, rank)?;
         file.parent().map(std::fs::create_dir_all).transpose().with_context(taken)?;
         check_file(&file).context("`file`")?;
-        let Files { main, beside, note } = api.saved_as(&task, result, format, Some(&file)).await?;
+        let download = Download { api, task: &task, format, original_within: Some(ORIGINAL_WITHIN) };
+        let Files { main, beside, note } = download.result(result, Some(&file)).await?;
         anyhow::ensure!(
             beside.iter().all(|(path, _)| !path.exists()),
             "{}: its material or texture exists",
@@ -239,19 +245,39 @@ async fn look(
     while is_open(&task) && begun.elapsed() < WAIT && !context.ct.is_cancelled() {
         if let Some(token) = context.meta.get_progress_token() {
             let note = ProgressNotificationParam::new(token, begun.elapsed().as_secs_f64());
-            context.peer.notify_progress(note.with_message(progress(&task))).await?;
+            context.peer.notify_progress(note.with_message(printable(&progress(&task)))).await?;
         }
         task = api.task(&task.id).await?;
     }
-    let mut lines = vec![format!("task {}: {}", task.id, progress(&task))];
-    if is_open(&task) {
-        return Ok(vec![text(&(lines.concat() + ". Call look_at_object to wait for it."))]);
+    let mut lines = vec![summary(&task)];
+    // What is there is shown if nothing more comes for now.
+    let has_something_to_show = blocked(&task).is_some() && !task.results.is_empty();
+    if is_open(&task) && !has_something_to_show {
+        return Ok(vec![text(&lines.concat())]);
     }
     lines.extend(
         (1..).zip(&task.results).map(|(rank, result)| format!("rank {rank}: {}", describe(&task, result))),
     );
     let picture = api.file(&ranked(&task, rank)?.pictures.grid).await.and_then(|png| picture(&png));
     Ok(vec![text(&lines.join("\n")), picture.unwrap_or_else(|error| text(&error.to_string()))])
+}
+
+/// How far a task is, and what the assistant should do next.
+fn summary(task: &TaskReply) -> String {
+    let state = format!("task {}: {}", task.id, printable(&progress(task)));
+    match blocked(task) {
+        // An assistant that is told to wait would call again for a week.
+        Some(waiting) => {
+            let end = waiting.fails_at.as_ref().map(|time| format!(" until {}", printable(time)));
+            format!(
+                "{state}. No miner can work on it now, which may last for hours: tell the user why, and do not ask for the \
+                 object again. The task stays open{}; call look_at_object when the user wants to know more.",
+                end.unwrap_or_default()
+            )
+        }
+        None if is_open(task) => format!("{state}. Call look_at_object to wait for it."),
+        None => state,
+    }
 }
 
 fn text(words: &str) -> ContentBlock {
@@ -269,12 +295,23 @@ fn ranked(task: &TaskReply, rank: Option<usize>) -> anyhow::Result<&TaskResult> 
     let rank = rank.unwrap_or(1);
     task.results
         .get(rank.wrapping_sub(1))
-        .with_context(|| format!("there is no result of `rank` {rank}; {}", progress(task)))
+        .with_context(|| format!("there is no result of `rank` {rank}; {}", printable(&progress(task))))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_assistant_is_told_to_wait_only_while_a_miner_can_work() {
+        use crate::examples::{paused, task};
+
+        assert!(summary(&task(json!({}))).ends_with("Call look_at_object to wait for it."));
+        let said = summary(&task(paused("20 of 20 paid calls used", "00:00:00")));
+        for words in ["20 of 20 paid calls used", "tell the user why", "open until 2026-01-08T08:00:00Z"] {
+            assert!(said.contains(words), "{said}");
+        }
+    }
 
     #[test]
     fn a_result_stays_under_a_megabyte_whatever_it_shows() {

@@ -1,0 +1,28 @@
+//! Tasks as a network describes them, for tests.
+
+use serde_json::{Value, json};
+use sn17_wire::v1::TaskReply;
+
+/// A queued task, with these members changed.
+pub(crate) fn task(changes: Value) -> TaskReply {
+    let id = "0197c0de-5000-70af-9ce6-0302e76e41a8";
+    let mut task = json!({
+        "id": id, "url": format!("/v1/tasks/{id}"), "status": "queued", "created_at": "2026-01-01T08:00:00Z",
+        "wanted_results": 1, "miners_at_work": 0, "results": [],
+    });
+    let Value::Object(changes) = changes else { panic!("changes are an object") };
+    task.as_object_mut().unwrap().extend(changes);
+    serde_json::from_value(task).unwrap()
+}
+
+pub(crate) fn result() -> Value {
+    let pictures = json!({ "front": "/front.png", "grid": "/grid.png", "turntable": "/turntable.webp" });
+    json!({ "hotkey": "5F", "best": true, "score": 0.8, "synthetic": false, "splat_bytes": 1, "pictures": pictures })
+}
+
+/// The changes of a task whose only miner is paused until this time of day.
+pub(crate) fn paused(cause: &str, until: &str) -> Value {
+    let miner = json!({ "name": "studio", "state": "paused", "cause": cause, "until": format!("2026-01-01T{until}Z") });
+    let reason = format!("studio is paused: {cause}, until {until} UTC");
+    json!({ "waiting": { "reason": reason, "blocked": true, "fails_at": "2026-01-08T08:00:00Z", "miners": [miner] } })
+}

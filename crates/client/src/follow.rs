@@ -1,0 +1,201 @@
+//! Follows a task for `make`: says how far it is, and stops waiting for one that no miner can serve.
+
+use std::time::Duration;
+
+use anyhow::Context as _;
+use sn17_program::terminal::printable;
+use sn17_wire::v1::{MinerState, Status, TaskReply, Waiting};
+use tokio::time::Instant;
+
+use crate::api::{Api, blocked, is_open, progress};
+use crate::patience::{Blockage, PATIENCE};
+
+/// The further pause between looks at a task that has been blocked for long. It may stay so for days, and on AWS a request
+/// costs money for as long as it is open.
+const REST: Duration = Duration::from_secs(10);
+
+/// What the user has asked for.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Terms {
+    /// To wait as long as the network does.
+    pub(crate) waits: bool,
+    /// Whether this command has added the task, and so may cancel it.
+    pub(crate) is_own: bool,
+    /// Whether a refused result will do.
+    pub(crate) takes_refused: bool,
+}
+
+#[derive(Debug)]
+pub(crate) struct Followed {
+    /// Still open if it is blocked, but has something to save.
+    pub(crate) task: TaskReply,
+    /// Why it was blocked, if it has been cancelled for that.
+    pub(crate) cancelled_for: Option<String>,
+}
+
+/// What is done about a task that has been blocked for too long.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Remedy {
+    Wait,
+    SaveWhatIsThere,
+    Cancel,
+}
+
+impl Terms {
+    /// How long the network may fail to answer; none for any time.
+    pub(crate) fn outage_max(self) -> Option<Duration> {
+        (!self.waits).then_some(PATIENCE)
+    }
+
+    fn remedy(self, task: &TaskReply) -> Remedy {
+        let has_refused = self.takes_refused && !task.refused.is_empty();
+        if self.waits {
+            Remedy::Wait
+        } else if has_refused || !task.results.is_empty() {
+            Remedy::SaveWhatIsThere
+        } else if self.is_own {
+            Remedy::Cancel
+        } else {
+            Remedy::Wait
+        }
+    }
+}
+
+pub(crate) async fn follow(api: &Api, mut task: TaskReply, terms: Terms) -> anyhow::Result<Followed> {
+    eprintln!("task {}", printable(&task.id));
+    let begun = Instant::now();
+    let mut blockage = Blockage::default();
+    let mut lines = Lines::default();
+    while is_open(&task) {
+        let now = begun.elapsed();
+        match blocked(&task) {
+            Some(_) => blockage.note_blocked(now),
+            None => blockage.note_clear(now),
+        }
+        if let Some(line) = lines.next(&task, &blockage, terms) {
+            eprintln!("{:>4} s  {}", now.as_secs(), printable(&line));
+        }
+        if blockage.is_too_long(now) {
+            match terms.remedy(&task) {
+                Remedy::Wait => tokio::time::sleep(REST).await,
+                Remedy::SaveWhatIsThere => return Ok(Followed { task, cancelled_for: None }),
+                Remedy::Cancel => return cancel(api, &task).await,
+            }
+        }
+        // After a stop of the network its miners need a moment to come back.
+        let on_failure = || blockage.note_clear(begun.elapsed());
+        task = api.task_despite_outage(&task.id, terms.outage_max(), on_failure).await?;
+    }
+    Ok(Followed { task, cancelled_for: None })
+}
+
+async fn cancel(api: &Api, task: &TaskReply) -> anyhow::Result<Followed> {
+    let reason = blocked(task).map(|waiting| printable(&waiting.reason).into_owned()).unwrap_or_default();
+    let ended = api.cancel(&task.id).await;
+    let task =
+        ended.with_context(|| format!("cannot cancel the task, which no miner can serve ({reason})"))?;
+    // It may have ended by itself, or got a result, since it was last seen.
+    let is_given_up = task.status == Status::Cancelled && task.results.is_empty();
+    Ok(Followed { task, cancelled_for: is_given_up.then_some(reason) })
+}
+
+/// The lines of progress: one for each change that means something.
+#[derive(Debug, Default)]
+struct Lines {
+    /// What the last one was about.
+    gist: String,
+    has_told_the_end: bool,
+}
+
+impl Lines {
+    fn next(&mut self, task: &TaskReply, blockage: &Blockage, terms: Terms) -> Option<String> {
+        let waiting = blocked(task);
+        let gist = waiting.map_or_else(|| progress(task), gist_of);
+        if blockage.is_in_doubt() || gist == self.gist {
+            return None;
+        }
+        self.gist = gist;
+        let line = progress(task);
+        let Some(waiting) = waiting.filter(|_| !self.has_told_the_end) else { return Some(line) };
+        self.has_told_the_end = true;
+        Some(match (terms.remedy(task), &waiting.fails_at) {
+            (Remedy::Cancel, _) => format!("{line} (giving up in two minutes; --wait would wait)"),
+            (Remedy::SaveWhatIsThere, _) => format!("{line} (saving what is there in two minutes)"),
+            (Remedy::Wait, Some(time)) => format!("{line} (the task waits until {time})"),
+            (Remedy::Wait, None) => line,
+        })
+    }
+}
+
+/// Why a task is blocked, without the times: a failing generator's pause gets a new end at each try.
+fn gist_of(waiting: &Waiting) -> String {
+    let of_miner = |MinerState { name, state, cause, .. }: &MinerState| format!("{name} {state} {cause:?}");
+    waiting.miners.iter().map(of_miner).chain(["blocked".to_owned()]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+    use sn17_program::trust::Trust;
+    use sn17_test_support::mock_server::{Mock, answer};
+
+    use super::*;
+    use crate::examples::{paused, result, task};
+
+    const PLAIN: Terms = Terms { waits: false, is_own: true, takes_refused: false };
+
+    #[test]
+    fn patience_ends_in_a_cancel_only_for_an_own_task_without_results() {
+        let empty = task(json!({}));
+        let with_result = task(json!({ "results": [result()] }));
+        let following = Terms { is_own: false, ..PLAIN };
+        let waiting = Terms { waits: true, ..PLAIN };
+        assert_eq!(PLAIN.remedy(&empty), Remedy::Cancel);
+        assert_eq!(PLAIN.remedy(&with_result), Remedy::SaveWhatIsThere);
+        assert_eq!(following.remedy(&empty), Remedy::Wait);
+        assert_eq!(following.remedy(&with_result), Remedy::SaveWhatIsThere);
+        assert_eq!(waiting.remedy(&empty), Remedy::Wait);
+        assert_eq!(waiting.remedy(&with_result), Remedy::Wait);
+    }
+
+    #[test]
+    fn a_failing_generator_is_one_line_of_progress_for_each_cause() {
+        let mut blockage = Blockage::default();
+        let mut lines = Lines::default();
+        let mut see = |second, changes: Value| {
+            let task = task(changes);
+            match blocked(&task) {
+                Some(_) => blockage.note_blocked(Duration::from_secs(second)),
+                None => blockage.note_clear(Duration::from_secs(second)),
+            }
+            lines.next(&task, &blockage, PLAIN)
+        };
+        let working = || json!({ "status": "running", "miners_at_work": 1 });
+        let first = see(0, paused("out of memory", "08:00:05")).unwrap();
+        assert!(first.contains("out of memory, until 08:00:05") && first.contains("--wait"), "{first}");
+        assert_eq!(see(5, working()), None);
+        assert_eq!(see(7, paused("out of memory", "08:00:17")), None);
+        assert!(see(9, paused("disk full", "08:00:17")).unwrap().contains("disk full"));
+        assert_eq!(see(20, working()), None);
+        assert_eq!(see(35, working()).unwrap(), "miners at work: 1, results: 0");
+        assert_eq!(see(37, working()), None);
+    }
+
+    #[tokio::test]
+    async fn a_result_that_beats_the_cancel_is_not_given_up() {
+        for (ended, is_given_up) in [
+            (json!({ "status": "cancelled" }), true),
+            (json!({ "status": "cancelled", "results": [result()] }), false),
+            (json!({ "status": "succeeded", "results": [result()] }), false),
+            (json!({ "status": "failed" }), false),
+        ] {
+            let body = serde_json::to_vec(&task(ended)).unwrap();
+            let server = Mock::start(move |_| answer(200, "", &body)).await;
+            let api = Api::new(&server.url(), "key", &Trust::default()).unwrap();
+            let followed = cancel(&api, &task(paused("no\u{1b}[2J", "08:00:05"))).await.unwrap();
+            let reason = "studio is paused: no\\u{1b}[2J, until 08:00:05 UTC";
+            assert_eq!(followed.cancelled_for.as_deref(), is_given_up.then_some(reason));
+            assert!(server.asked()[0].line.ends_with("/cancel"));
+        }
+    }
+}
