@@ -15,9 +15,10 @@ import { key } from "./key.js";
 /**
  * @typedef {{
  *     hotkey: string, reason: string, synthetic: boolean, file: string,
- *     pictures: Result["pictures"] | null, splats: Result["splats"]
+ *     pictures: Result["pictures"] | null, splats: Result["splats"], original?: Original
  * }} Refused
  */
+/** @typedef {{ glb: string, ready: boolean }} Original A generator's own mesh. */
 /** @typedef {{ alignment: number, iqa: number, lpips: number, ssim: number }} Metrics */
 /**
  * A client's wish and what has become of it.
@@ -26,8 +27,8 @@ import { key } from "./key.js";
  *     prompt: string | null, image: string | null, created_at: string, expires_at: string | null,
  *     position: number | null, miners_at_work: number, failure: string | null, results: Result[],
  *     kept: boolean, share: { url: string, result: number } | null, miner_names?: Record<string, string>,
- *     originals?: Record<string, { glb: string }>,
- *     refused?: Refused[]
+ *     originals?: Record<string, Original>, refused?: Refused[],
+ *     waiting?: { reason: string, blocked: boolean, fails_at: string | null }
  * }} Task
  */
 /**
@@ -40,6 +41,8 @@ import { key } from "./key.js";
 /** A stream that is silent for so long is broken: a comment comes every 15 seconds. */
 const SILENCE_MS_MAX = 40_000;
 const PAUSE_MS = 2_000;
+/** How often a task that has ended is asked for what comes late. */
+const LATE_PAUSE_MS = 10_000;
 
 /** A call that did not succeed. The message says to a person what was wrong. */
 export class Problem extends Error {
@@ -131,6 +134,38 @@ export async function follow(id, report, signal) {
         }
         return isOpen;
     });
+}
+
+/**
+ * Reports what is added to a task after its end, which has no events: late results, and generators' own meshes.
+ * @param {Task} ended
+ * @param {(task: Task) => void} report
+ * @param {AbortSignal} signal
+ */
+export async function followLate(ended, report, signal) {
+    let known = ended;
+    await repeat(LATE_PAUSE_MS, signal, async () => {
+        if (!mayGrow(known)) {
+            return false;
+        }
+        /** @type {Task} */
+        const task = await json(known.url, { signal }).catch((error) => {
+            const isGone = error instanceof Problem && [401, 404].includes(error.status);
+            return isGone ? Promise.reject(error) : known;
+        });
+        if (!signal.aborted && JSON.stringify(task) !== JSON.stringify(known)) {
+            report(task);
+        }
+        known = task;
+    });
+}
+
+/** @param {Task} task one that has ended */
+function mayGrow({ results, refused = [], originals = {}, miner_names: miners = {} }) {
+    const meshes = [...Object.values(originals), ...refused.map((one) => one.original)];
+    const delivered = [...results, ...refused].map((one) => one.hotkey);
+    const isOwed = results.length === 0 || Object.keys(miners).some((one) => !delivered.includes(one));
+    return isOwed || meshes.some((mesh) => mesh?.ready === false);
 }
 
 /**

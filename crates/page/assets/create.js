@@ -7,6 +7,7 @@ import { ago, counted, size } from "./format.js";
 import { gallery } from "./gallery.js";
 import { changes, key } from "./key.js";
 import { attempts, commandBox, failure, loading, note, quoted } from "./parts.js";
+import { causeOnCard, isBlocked } from "./waiting.js";
 
 /** @typedef {import("./api.js").Task} Task */
 
@@ -231,21 +232,27 @@ function taskCard(task, pictures) {
     if (path) {
         void pictures.show(image, path);
     }
-    const plate = span(`plate ${hasEnded(task) || path ? "" : "working"}`, image);
+    const isIdle = hasEnded(task) || isBlocked(task);
+    const plate = span(`plate ${isIdle || path ? "" : "working"}`, image);
     const title = span("title", task.prompt ?? "From a picture");
     const state = span("soft", stateOf(task), " · ", ago(task.created_at));
-    return element("li", {}, element("a", { href: `#/tasks/${task.id}` }, plate, title, state));
+    const parts = [plate, title, state, ...causeOnCard(task)];
+    return element("li", {}, element("a", { href: `#/tasks/${task.id}` }, parts));
 }
 
 /** @type {(task: Task) => string} */
-function stateOf({ status, results }) {
+function stateOf(task) {
+    const { status, results } = task;
     const made = counted(results.length, "result");
     const words = {
         queued: "In line",
         running: "Being made",
         succeeded: made,
-        failed: "Not made",
+        failed: results.length > 0 ? `${made}, late` : "Not made",
         cancelled: "Cancelled",
     };
-    return status === "running" && results.length > 0 ? `${made} so far` : words[status];
+    if (status === "running" && results.length > 0) {
+        return `${made} so far`;
+    }
+    return isBlocked(task) ? "Waiting" : words[status];
 }

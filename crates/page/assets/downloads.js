@@ -9,6 +9,8 @@ import { attempts } from "./parts.js";
 
 /** @typedef {import("./api.js").Task} Task */
 
+export const ON_ITS_WAY = "being sent and checked";
+
 /** Each file with its field in the API, its name and its use. */
 const GROUPS = /** @type {const} */ ([
     ["Mesh, as its generator made it", "original", ["glb", "GLB", "with materials"]],
@@ -82,10 +84,12 @@ export function downloads(task, result) {
     const original = task.originals?.[result.hotkey];
     const groups = GROUPS.flatMap(([purpose, field, ...files]) => {
         /** @type {Record<string, string> | null | undefined} */
-        const paths = field === "original" ? original : result[field];
+        const paths = field === "original" ? original && { glb: original.glb } : result[field];
+        const disabled = field === "original" && !original?.ready;
         const buttons = files.map(([format, name, use]) => {
             const onclick = attempt(() => download(paths?.[format] ?? "", field, format));
-            return element("button", { type: "button", onclick }, element("strong", {}, name), span("", use));
+            const words = [element("strong", {}, name), span("", disabled ? ON_ITS_WAY : use)];
+            return element("button", { type: "button", onclick, disabled }, words);
         });
         return paths ? [field === "splats" && choices.node, element("h3", {}, purpose), ...buttons] : [];
     });

@@ -2,7 +2,7 @@
 
 import { secretForm } from "./access.js";
 import { json, Problem, repeat } from "./api.js";
-import { aside, block, button, element, fill, heading, section } from "./dom.js";
+import { aside, block, button, element, fill, heading, section, span } from "./dom.js";
 import { ago, count, duration } from "./format.js";
 import { facts, loading, miner, note, table, verdictTable, wordsOf } from "./parts.js";
 
@@ -12,6 +12,7 @@ import { facts, loading, miner, note, table, verdictTable, wordsOf } from "./par
  *     version: string, uptime_secs?: number, open_tasks: number, scoring?: number, judging?: number,
  *     dead_letters?: number, miners: number, active_miners?: number, scoring_ms?: number,
  *     verdicts?: import("./parts.js").Verdict[], judge_trouble?: { kind: string, message: string },
+ *     miner_states?: { name: string, state: string, cause: string | null, until: string | null }[],
  *     mode?: string, weights?: { set_at: number, expire_at: number },
  *     errors?: { route: string, reason: string, status: number, count: number, last: number }[]
  * }} Status
@@ -53,7 +54,7 @@ export async function show(place, signal) {
             const letters = status.dead_letters ? await ask("/admin/dead-letters") : [];
             const uptime = status.uptime_secs === undefined ? "" : `, up for ${duration(status.uptime_secs)}`;
             state.textContent = `Version ${status.version}${uptime}.${notices(status)} Refreshed every few seconds.`;
-            const lists = [refused(status), deadLetters(letters), verdicts(status)];
+            const lists = [states(status), refused(status), deadLetters(letters), verdicts(status)];
             fill(content, trouble(status), figures(status), ...lists);
         } catch (error) {
             if (error instanceof Problem && error.status === 401) {
@@ -106,6 +107,16 @@ function figures({ open_tasks, scoring, judging, miners, active_miners, dead_let
             "results whose scoring was given up",
         ],
     ]);
+}
+
+/** @param {Status} status */
+function states({ miner_states }) {
+    const rows = miner_states?.map(({ name, state, cause, until }) => [
+        name,
+        [state, cause && span("reason", cause)],
+        until ? ago(until) : "–",
+    ]);
+    return rows ? section("Miners now", table("Miners now", ["Miner", "State", "Pause ends"], rows)) : null;
 }
 
 /** @param {Status} status */

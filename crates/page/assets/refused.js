@@ -2,7 +2,7 @@
 
 import { call } from "./api.js";
 import { aside, block, button, element, span } from "./dom.js";
-import { fileName, save } from "./downloads.js";
+import { fileName, ON_ITS_WAY, save } from "./downloads.js";
 import { attempts, miner, syntheticLabel } from "./parts.js";
 
 /**
@@ -12,10 +12,13 @@ import { attempts, miner, syntheticLabel } from "./parts.js";
 export function refusedResults(task, pictures) {
     const cards = (task.refused ?? []).map((result) => {
         const { error, attempt } = attempts();
-        const download = attempt(async () => {
-            const answer = await call(`${result.splats?.spz_v2 ?? result.file}?direct=1`);
-            save(await answer.blob(), `${fileName(task)}-refused.spz`);
-        });
+        /** @type {(path: string, ending: string) => (event: Event) => void} */
+        const download = (path, ending) =>
+            attempt(async () => {
+                const answer = await call(`${path}?direct=1`);
+                save(await answer.blob(), `${fileName(task)}-refused.${ending}`);
+            });
+        const { original } = result;
         const image = element("img", { alt: "" });
         if (result.pictures) {
             void pictures.show(image, result.pictures.front);
@@ -26,7 +29,9 @@ export function refusedResults(task, pictures) {
             result.pictures && block("pick plate", image, span("label", "Refused")),
             element("h3", {}, miner(result.hotkey, null)),
             aside(result.reason, " ", result.synthetic && syntheticLabel()),
-            button("Download anyway", download),
+            button("Download anyway", download(result.splats?.spz_v2 ?? result.file, "spz")),
+            original?.ready && button("Generator's own mesh", download(original.glb, "glb")),
+            original?.ready === false && aside(`Its generator's own mesh is ${ON_ITS_WAY}.`),
             error,
         );
     });

@@ -1,7 +1,7 @@
 // One wish: how far it is, what the miners have made of it, and the files to download.
 
 import { confirm, keyForm } from "./access.js";
-import { call, follow, hasEnded, json, Pictures, Problem } from "./api.js";
+import { call, follow, followLate, hasEnded, json, Pictures, Problem } from "./api.js";
 import { aside, block, button, element, fill, heading, link, paragraph, rename } from "./dom.js";
 import { downloads, meshOf } from "./downloads.js";
 import { ago, counted } from "./format.js";
@@ -11,6 +11,7 @@ import { refusedResults } from "./refused.js";
 import { nameOf, Results } from "./results.js";
 import { sharing } from "./sharing.js";
 import { Stage } from "./stage.js";
+import { isBlocked, whyItWaits } from "./waiting.js";
 
 /** @typedef {import("./api.js").Task} Task */
 /** @typedef {import("./api.js").Result} Result */
@@ -35,6 +36,7 @@ export async function show(place, signal, id) {
     let chosen = "";
     /** @type {Task | undefined} */
     let shown;
+    let wasBlocked = false;
     const results = new Results(pictures, (name) => {
         chosen = name;
         update(/** @type {Task} */ (shown));
@@ -49,7 +51,8 @@ export async function show(place, signal, id) {
         const result = task.results.find((one) => nameOf(one) === chosen) ?? best;
         const isOpen = !hasEnded(task);
         state.textContent = stateOf(task, oldBest !== undefined && nameOf(oldBest) !== nameOf(best));
-        fill(about, isOpen && steps(task), result ? aboutResult(task, result, update) : aboutWish(task));
+        const details = result ? aboutResult(task, result, update) : aboutWish(task);
+        fill(about, whyItWaits(task), isOpen && steps(task), details);
         if (shown?.status !== task.status) {
             rename(title, task.prompt ?? "From a picture");
             if (task.image) {
@@ -59,9 +62,11 @@ export async function show(place, signal, id) {
             fill(actions, actionsFor(task, update));
         }
         stage.show(result, isOpen, (path) => meshOf(task, path));
-        stage.node.hidden = !isOpen && !result;
+        // An empty stage would push the cause off a phone's screen. It stays away, or each try of a generator would move the page.
+        wasBlocked ||= isBlocked(task);
+        stage.node.hidden = !result && (!isOpen || wasBlocked);
         results.show(task.results, nameOf(result));
-        if (shown?.refused?.length !== task.refused?.length) {
+        if (JSON.stringify(shown?.refused) !== JSON.stringify(task.refused)) {
             fill(refused, refusedResults(task, pictures));
             refused.hidden = !task.refused;
         }
@@ -75,6 +80,9 @@ export async function show(place, signal, id) {
     results.show([], chosen);
     try {
         await follow(id, update, signal);
+        if (shown) {
+            await followLate(shown, update, signal);
+        }
     } catch (error) {
         const status = error instanceof Problem ? error.status : 0;
         if (status === 401) {
@@ -95,11 +103,15 @@ export async function show(place, signal, id) {
  * @param {Task} task
  * @param {boolean} isBetter whether another result is the best one now
  */
-function stateOf({ status, results, position, miners_at_work: miners, failure }, isBetter) {
+function stateOf(task, isBetter) {
+    const { status, results, position, miners_at_work: miners, failure } = task;
     const made = results.length;
     const atWork = `${counted(miners, "miner")} ${miners === 1 ? "is" : "are"}`;
     const count = made === 1 ? "The first result is here." : `${made} results are here.`;
     const news = isBetter ? "A better result is here." : count;
+    if (isBlocked(task)) {
+        return made === 0 ? "No miner can make it right now." : `${news} No miner can go on right now.`;
+    }
     switch (status) {
         case "queued":
             return placeInLine(position ?? 1);
@@ -111,9 +123,12 @@ function stateOf({ status, results, position, miners_at_work: miners, failure },
         case "succeeded":
             return made === 1 ? "Done: one miner delivered." : `Done: ${made} miners delivered.`;
         case "failed":
+            if (made > 0) {
+                return "It had failed, but a result came later.";
+            }
             return failure ?? "No miner delivered a result that is good enough.";
         case "cancelled":
-            return "You cancelled this.";
+            return made > 0 ? "You cancelled this. What miners made is here." : "You cancelled this.";
     }
 }
 

@@ -86,6 +86,7 @@ const ASSETS: &[Asset] = assets![
     "viewer-sort.js",
     "viewer-sorter.js",
     "viewer.js",
+    "waiting.js",
 ];
 
 /// The page itself, which names the others. Its scripts read the network's name, the contact and the most results of a task from its head.
@@ -128,7 +129,7 @@ mod tests {
     use super::*;
 
     /// The page stays small enough for a slow connection.
-    const BYTES_MAX: usize = 192_000;
+    const BYTES_MAX: usize = 200_000;
 
     #[test]
     fn every_file_is_sent() {

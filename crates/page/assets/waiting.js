@@ -1,0 +1,30 @@
+// Why a task waits. The words may quote a generator, so only the task's client and the operator see them.
+
+import { aside, block, span } from "./dom.js";
+import { ago } from "./format.js";
+
+/** @typedef {import("./api.js").Task} Task */
+
+/** Whether nothing happens until a miner comes back or its pause ends. @param {Task} task */
+export const isBlocked = (task) => task.waiting?.blocked === true;
+
+/** For the task's page. @param {Task} task */
+export function whyItWaits({ waiting }) {
+    if (!waiting) {
+        return null;
+    }
+    if (!waiting.blocked) {
+        return aside(span("cause", waiting.reason));
+    }
+    const end = waiting.fails_at && [" If none has made it, it fails ", ago(waiting.fails_at), "."];
+    const next = aside("It goes on by itself once a miner can work.", end);
+    return block("note stack", span("cause", waiting.reason), next);
+}
+
+/** For its card: what blocks it, or why it has failed. @param {Task} task */
+export function causeOnCard(task) {
+    const hasFailed = task.status === "failed" && task.results.length === 0;
+    const cause = isBlocked(task) ? task.waiting?.reason : hasFailed && task.failure;
+    const failsAt = isBlocked(task) && task.waiting?.fails_at;
+    return [cause && span("soft cause", cause), failsAt && span("soft", "Gives up ", ago(failsAt))];
+}
