@@ -21,7 +21,7 @@ async function blockedMake(/** @type {string[]} */ ...words) {
     make.stderr.on("data", (piece) => {
         said += piece;
     });
-    await until(async () => said.includes("is away: it has never connected") || make.exitCode !== null);
+    await until(async () => said.includes("is away: it has not been seen yet") || make.exitCode !== null);
     return {
         network,
         said: () => said,
@@ -37,7 +37,7 @@ test(
     async () => {
         const { network, said, exitCode, run } = await blockedMake();
         assert.match(said(), /is away.*giving up in two minutes; --wait/);
-        assert.match(run("miners", "list"), /^away .*^\w+ is away: it has never connected$/ms);
+        assert.match(run("miners", "list"), /^away .*^\w+ is away: it has not been seen yet$/ms);
         assert.match(run("status"), /^TASKS WAIT .*^miners now +2 away$/ms);
         (await network.startMiner(0))(ball(8000, [0.01, 0.05]));
         assert.equal(await exitCode(), 0, said());

@@ -51,7 +51,7 @@ for (const { threshold, button, file } of [
 test("a task and its card say why it waits, and until when", { skip }, async () => {
     const { network, page } = await askWithoutMiners(0);
     await page.getByText("No miner can make it right now.").waitFor();
-    await page.getByText(/is away: it has never connected/).waitFor();
+    await page.getByText(/is away: it has not been seen yet/).waitFor();
     await page.getByText(/it fails in [67] days/).waitFor();
     await page.goto(`${network.url}/#/`);
     await page.getByRole("link", { name: /a lantern ?Waiting.*is away.*Gives up in [67] days/ }).waitFor();

@@ -87,8 +87,11 @@ impl App {
 
     pub(super) async fn crowd(&self, rules: &OnDemandRules) -> PortResult<Crowd> {
         let now = self.now();
-        let presences = self.attendances().await?.into_iter().map(|miner| miner.presence);
-        let crowd = Crowd::of_network(presences, now, *rules, &self.policy);
+        let miners = self.attendances().await?;
+        let cause_of = |miner: &Attendance| Some((miner.presence.hotkey, miner.pause.clone()?.cause));
+        let pause_causes = miners.iter().filter_map(cause_of).collect();
+        let presences = miners.iter().map(|miner| miner.presence);
+        let crowd = Crowd::of_network(presences, now, *rules, &self.policy).with_pause_causes(pause_causes);
         if !crowd.misses_a_holder() {
             return Ok(crowd);
         }

@@ -1,5 +1,7 @@
 //! The miners of a network, and the places that a task has for them.
 
+use alloc::collections::BTreeMap;
+use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::presence::{Activity, Presence};
@@ -21,6 +23,8 @@ pub struct Crowd {
     pub(super) work_secs: u64,
     /// Whether the network has just come back, so that its miners have had no time to pull.
     is_starting: bool,
+    /// Why miners are paused, for the reason of a task that fails.
+    pub(super) pause_causes: BTreeMap<Hotkey, String>,
 }
 
 /// How a miner stands that has a task and has not finished it.
@@ -43,7 +47,8 @@ impl Crowd {
     /// Those of these miners that are present at `now`.
     pub fn new(miners: impl IntoIterator<Item = Presence>, now: UnixMs, rules: OnDemandRules) -> Self {
         let miners = miners.into_iter().filter(|miner| now < miner.until).collect();
-        Self { miners, away: Vec::new(), now, rules, work_secs: u64::MAX, is_starting: false }
+        let pause_causes = BTreeMap::new();
+        Self { miners, away: Vec::new(), now, rules, work_secs: u64::MAX, is_starting: false, pause_causes }
     }
 
     /// All miners of a network. A task waits also for those that are away.
@@ -55,7 +60,15 @@ impl Crowd {
         policy: &Policy,
     ) -> Self {
         let (miners, away) = registered.partition(|miner| now < miner.until);
-        Self { miners, away, now, rules, work_secs: policy.tasks.deadline_secs, is_starting: false }
+        let work_secs = policy.tasks.deadline_secs;
+        Self { miners, away, now, rules, work_secs, is_starting: false, pause_causes: BTreeMap::new() }
+    }
+
+    /// The same with the causes that paused miners have given.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_pause_causes(self, pause_causes: BTreeMap<Hotkey, String>) -> Self {
+        Self { pause_causes, ..self }
     }
 
     /// Whether a miner is away that may have a task. Only then does it matter whether the network [is starting](Self::starting).

@@ -182,6 +182,10 @@ impl Crowd {
     }
 
     fn why_untaken(&self, task: &Task) -> String {
+        let mut present_takers = self.miners.iter().filter(|miner| miner.could_ever_take(task));
+        if let Some(cause) = present_takers.find_map(|miner| self.pause_causes.get(&miner.hotkey)) {
+            return format!("no miner took the task in time; one is paused: {cause}");
+        }
         let mut takers = self.registered().filter(|miner| miner.could_ever_take(task)).peekable();
         let has_takers = takers.peek().is_some();
         let reason = match task.prompt {
@@ -211,7 +215,10 @@ impl Crowd {
             (Some(_), _) => "made a result that could not be scored".to_string(),
             (None, None) => match self.progress(id, holder) {
                 Progress::Overdue => format!("has not finished within {} s", self.work_secs),
-                Progress::Paused => "was paused until the task's time was up".to_string(),
+                Progress::Paused => match self.pause_causes.get(&holder.hotkey) {
+                    Some(cause) => format!("was paused until the task's time was up: {cause}"),
+                    None => "was paused until the task's time was up".to_string(),
+                },
                 Progress::HandedIn | Progress::OnTime | Progress::Paying | Progress::Late => {
                     "has handed in nothing".to_string()
                 }

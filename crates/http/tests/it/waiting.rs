@@ -94,6 +94,21 @@ async fn a_client_says_how_long_its_task_may_wait_and_a_stop_does_not_count() {
 }
 
 #[tokio::test]
+async fn a_task_whose_time_ends_during_a_pause_fails_with_its_cause() {
+    let world = present(1).await;
+    world.app.sweep().await.unwrap();
+    let asked = world.ask_for(&json!({ "prompt": PROMPT, "queue_secs": 60 })).await;
+    for _ in 0..6 {
+        world.pause(1, "the account has no credit").await;
+        world.run_for(20, 20).await;
+    }
+    assert_eq!(
+        task(&world, asked["id"].as_str().unwrap()).await["failure"],
+        "no miner took the task in time; one is paused: the account has no credit"
+    );
+}
+
+#[tokio::test]
 async fn a_wait_has_limits_and_needs_a_network_on_demand() {
     let on_demand = present(1).await;
     for (secs, status) in [

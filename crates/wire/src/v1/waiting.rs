@@ -70,7 +70,7 @@ impl MinerState {
                 let day = since.split('T').next().unwrap_or_default();
                 Some(format!("last seen on {day} at {} UTC", time_of_day(since)))
             }
-            (None, _, None) => (self.state == "away").then(|| "it has never connected".to_owned()),
+            (None, _, None) => (self.state == "away").then(|| "it has not been seen yet".to_owned()),
         }
     }
 
