@@ -65,7 +65,7 @@ pub use key::Environment;
 pub use naming::{PublicName, plain_spelling};
 pub use order::{Ask, Order};
 use pool::Pool;
-pub use secrets::words_for_clients;
+pub use secrets::{without_public_addresses, words_for_clients};
 
 #[derive(Debug)]
 pub enum Generator {

@@ -201,7 +201,7 @@ mod tests {
                 |name: String| Generator::named_in(&name, &args, &|_| Some("made-up".into())).unwrap();
             let pool = Pool::new([format!("meshy@{}", rented.url()), sound.url()].map(named).into());
             for _ in 0..2 {
-                assert_eq!(pool.make(&task()).await.is_ok(), is_passed_on, "{status}");
+                assert_eq!(pool.make(&task(), &Order::default()).await.is_ok(), is_passed_on, "{status}");
             }
             assert_eq!(posts(&rented), 1);
         }

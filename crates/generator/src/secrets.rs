@@ -1,5 +1,8 @@
 //! Keeps secrets out of what a generator's failure says. On demand, clients read that.
 
+use std::net::Ipv4Addr;
+
+use reqwest::Url;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 /// A shorter value is a setting, such as `KEYFRAMES=24`.
@@ -46,6 +49,30 @@ pub fn words_for_clients(error: &anyhow::Error, task: &ProtocolTask) -> String {
     cleaned + &words[copied..]
 }
 
+/// Replaces the addresses that can be reached from outside: that of a rented GPU is often its only protection.
+pub fn without_public_addresses(text: &str) -> String {
+    let shown = |word: &str| {
+        let Some(start) = word.find("http://").or_else(|| word.find("https://")) else {
+            return word.to_owned();
+        };
+        let (before, rest) = word.split_at(start);
+        let address = rest.trim_end_matches([':', ';', ',', '.', ')', '"', '\'']);
+        if Url::parse(address).is_ok_and(|url| is_local(&url)) {
+            return word.to_owned();
+        }
+        format!("{before}<address>{}", &rest[address.len()..])
+    };
+    text.split(' ').map(shown).collect::<Vec<_>>().join(" ")
+}
+
+fn is_local(url: &Url) -> bool {
+    let host = url.host_str().unwrap_or_default();
+    match host.parse::<Ipv4Addr>() {
+        Ok(ip) => ip.is_loopback() || ip.is_private(),
+        Err(_) => host == "[::1]" || !host.contains(['.', ':']),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -60,6 +87,14 @@ mod tests {
         ];
         let said = "hf_made_up_1 made-up-2: 24 trellis-2 'Bearer made-up-3' failed";
         assert_eq!(without_secrets(said, settings.into_iter()), "*** ***: 24 trellis-2 'Bearer *** failed");
+    }
+
+    #[test]
+    fn only_local_addresses_are_told() {
+        let local = "http://127.0.0.1:1/a, (http://gpu:7860) and http://10.0.0.2: down";
+        assert_eq!(without_public_addresses(local), local);
+        let public = "at https://secret.gradio.example/run: see (http://203.0.113.7:8000).";
+        assert_eq!(without_public_addresses(public), "at <address>: see (<address>).");
     }
 
     #[test]

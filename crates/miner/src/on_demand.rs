@@ -9,7 +9,7 @@ use sn17_core::alerts::{Alert, IN_A_ROW, Watch};
 use sn17_core::on_demand::attendance::Pause;
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_core::scoring::PromptKind as Kind;
-use sn17_generator::{Failure, Generator, Made, Order, words_for_clients};
+use sn17_generator::{Failure, Generator, Made, Order, without_public_addresses, words_for_clients};
 use sn17_wire::report::Report;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use tokio::sync::{Semaphore, watch};
@@ -95,6 +95,7 @@ impl Shift<'_> {
             }
             memory.logged = cause;
         }
+        let pause = pause.map(|pause| Pause { cause: without_public_addresses(&pause.cause), ..pause });
         Report { pause, keeps, failed: memory.setbacks.take_failed(), error: None }
     }
 
@@ -316,7 +317,7 @@ impl Shift<'_> {
         }
         (self.report)(Event::Failed(format!("skipping the task with an empty result: {cause}")));
         let ending = if self.generator.is_built_in() { Ending::Passed } else { Ending::Failed };
-        Outcome::Submit(ending, Some(cause))
+        Outcome::Submit(ending, Some(without_public_addresses(&cause)))
     }
 
     async fn hand_in(
