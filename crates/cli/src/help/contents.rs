@@ -27,7 +27,7 @@ pub(super) const READERS: [(&str, &[&str], &[&str]); 4] = [
 /// The options that `-h` shows of commands that have many.
 pub(super) const MAIN_OPTIONS: [(&str, &str); 9] = [
     ("serve", "generator open listen data policy models"),
-    ("make", "image out mesh results share url"),
+    ("make", "image out mesh results wait share url"),
     ("miner", "hotkey validator join generator"),
     ("miner doctor", "hotkey validator join generator splat prompt"),
     ("bench", "generator against prompts count out open"),
@@ -53,7 +53,7 @@ pub(super) const TOPICS: [(&str, &str); 17] = [
     ("Cluster", "peers gateways signer"),
     ("Development", "private-webhooks simulate"),
     ("Mesh", "triangles size origin"),
-    ("Task", "task webhook refused keep"),
+    ("Task", "task wait-for webhook refused keep"),
     ("Generation", "seed attempts at-once"),
     ("When to stop", "submissions forever within"),
     ("Output", "to json report picture notify"),

@@ -8,6 +8,8 @@ mod models;
 #[cfg(unix)]
 mod own_network;
 #[cfg(unix)]
+mod paid_queue;
+#[cfg(unix)]
 mod paths;
 #[cfg(unix)]
 mod service_manager;

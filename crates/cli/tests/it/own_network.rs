@@ -16,7 +16,7 @@ use sn17_wire::{sr25519, ss58};
 use crate::user::{User, closed};
 
 /// It is killed when this is dropped.
-struct Running(Child);
+pub(crate) struct Running(Child);
 
 impl Drop for Running {
     fn drop(&mut self) {
@@ -29,7 +29,7 @@ fn serve(operator: &User) -> (Running, String) {
     serve_with(operator, "--generator builtin:procedural --simulate")
 }
 
-fn serve_with(operator: &User, options: &str) -> (Running, String) {
+pub(crate) fn serve_with(operator: &User, options: &str) -> (Running, String) {
     serve_logging_to(operator, options, Stdio::null())
 }
 
@@ -49,7 +49,7 @@ fn start_once(operator: &User, generators: &str) -> String {
     serve_with(operator, &format!("--simulate {generators}")).1
 }
 
-fn printed_json(user: &User, line: &str) -> Value {
+pub(crate) fn printed_json(user: &User, line: &str) -> Value {
     let output = user.run(line);
     assert!(output.status.success(), "sn17 {line}: {output:?}");
     serde_json::from_slice(&output.stdout).unwrap()
@@ -74,7 +74,7 @@ fn rows<const N: usize>(rows: [(&str, &String); N]) -> BTreeMap<String, String> 
 
 const OWN_LOGINS: &str = ".config/sn17/own-networks.json";
 
-fn saved_key(user: &User) -> String {
+pub(crate) fn saved_key(user: &User) -> String {
     let logins: Value = serde_json::from_slice(&fs::read(user.path(OWN_LOGINS)).unwrap()).unwrap();
     logins[0][1]["key"].as_str().unwrap().to_owned()
 }
