@@ -252,7 +252,8 @@ pub(super) fn blocked(task: &TaskReply) -> Option<&Waiting> {
 /// How far a task is and what it waits for, in words. They may quote a generator.
 pub(super) fn progress(task: &TaskReply) -> String {
     let stage = stage(task);
-    match &task.waiting {
+    // A place in line already says that the task waits for its turn.
+    match task.waiting.as_ref().filter(|waiting| waiting.blocked || task.position.is_none()) {
         Some(waiting) => format!("{stage}; {}", waiting.reason),
         None => stage,
     }
