@@ -78,10 +78,10 @@ Resources:
                 Effect: Allow
                 Action: [s3:AbortMultipartUpload, s3:GetObject]
                 Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/duels/*"
-              # Those of a task that its client deletes go with it.
+              # Those of a task that its client deletes go with it. The sweep renews those of a task that still waits.
               - Sid: Previews
                 Effect: Allow
-                Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject]
+                Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]
                 Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/previews/*"
               # Without the first S3 answers 403 for a blob that is not there; stale uploads are found by the second.
               - Sid: MissingBlobsAndStaleUploads

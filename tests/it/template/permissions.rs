@@ -275,7 +275,8 @@ fn secrets_and_calendars_are_for_those_who_need_them() {
     // Only operators remove keys, only they and the chain remove miners, and only clients' tasks have quotas.
     assert_eq!(holders("dynamodb:DeleteItem", arn("Table")), ["Gateway", "Chain"]);
     assert_eq!(holders("dynamodb:UpdateItem", arn("Table")), ["Gateway"]);
-    assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/submissions/*")), ["Gateway", "Miner"]);
+    // The sweeper renews the files of tasks that wait.
+    assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/submissions/*")), ["Gateway", "Miner", "Sweeper"]);
     assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/prompts/*")), ["Gateway", "Sweeper"]);
     assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/own/*")), ["Sweeper"]);
     assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/library/*")), ["Sweeper"]);
