@@ -27,6 +27,7 @@ RIGHTLY_REFUSED = [
     "Prompt is too short",  # without the spaces around it
     "the task was made from a text",  # so it has no picture
     "this verdict has no picture",
+    "only a network on demand",  # the description is the same for a competition
 ]
 
 
