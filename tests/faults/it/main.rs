@@ -113,6 +113,7 @@ fn a_night_delivers_200_objects_with_their_originals_and_pays_for_no_other() {
     }
 }
 
+#[expect(clippy::print_stderr, reason = "a long test says what it has found")]
 fn play_seeds(usual: Range<u64>, plan_of: fn(u64) -> Plan, must_happen: &[&str]) {
     let seeds = chosen_seeds().unwrap_or(usual);
     let total = parking_lot::Mutex::new(BTreeMap::<_, u64>::new());

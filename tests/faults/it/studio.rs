@@ -171,7 +171,7 @@ impl Miner<'_> {
                     Some(Job { state: JobState::Running, paid: job.paid + 1, done_at_ms, ..job });
             }
             Action::Continue if is_step_done => {
-                self.state().job = Some(Job { state: JobState::Fetched, ..job })
+                self.state().job = Some(Job { state: JobState::Fetched, ..job });
             }
             Action::Continue | Action::ConfirmOriginal => {}
             Action::Abandon => {
@@ -191,7 +191,8 @@ impl Miner<'_> {
     }
 
     async fn hand_in(&self, task: &AssignedTask) {
-        let file = Make::Measured(if self.number == 0 { 88 } else { 96 }).file(task.id.0 as u64);
+        let variant = u64::try_from(task.id.0 & u128::from(u64::MAX)).unwrap();
+        let file = Make::Measured(if self.number == 0 { 88 } else { 96 }).file(variant);
         let ticket = format!("{}-{}", task.id, self.number);
         let original = Announcement { bytes: file.len() as u64, ticket: ticket.clone() };
         self.world.spawn(confirm_original(
