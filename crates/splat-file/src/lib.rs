@@ -33,6 +33,9 @@ pub use metadata::glb_without_metadata;
 pub use original::{splats_of_glb, upright_glb};
 pub use up::{Up, UpAxes};
 
+/// Of the binary form, and of the text.
+const FBX_BEGINNINGS: [&[u8]; 2] = [b"Kaydara FBX Binary", b"; FBX "];
+
 /// What a file holds.
 enum Content {
     /// With whether their reader has turned them, since their format has y down.
@@ -109,6 +112,9 @@ fn content(
     limits: &Limits,
 ) -> anyhow::Result<Content> {
     let start = source.fill_buf()?;
+    if FBX_BEGINNINGS.iter().any(|beginning| start.starts_with(beginning)) {
+        return Err(anyhow::anyhow!("it is FBX, which is not read: export it as GLB or OBJ").context(BadMesh));
+    }
     let as_mesh = mesh::Format::detect(without_mark(&start[..start.len().min(mesh::START_BYTES)]));
     if start.starts_with(b"PK\x03\x04") {
         if let Some(archive) = sog::open(&mut source) {

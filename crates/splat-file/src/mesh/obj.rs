@@ -1,15 +1,31 @@
 //! Wavefront OBJ, with vertex colours or with materials beside it.
 
+mod mtl;
+
+use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
-use std::io::Write as _;
 
 use anyhow::{Context as _, ensure};
-use glam::{Vec2, Vec3};
+use glam::{DVec3, Vec2, Vec3};
 
-use super::material::{Alpha, Material};
+use super::material::Material;
 use super::triangles::{Mesh, Vertex};
+use mtl::{Added, Library};
 
 const LIBRARIES_MAX: usize = 256;
+/// Generators that bake a texture write it under this name, beside an OBJ that names no material.
+const BAKED_TEXTURE: &str = "texture.png";
+
+/// A file as tobj reads it, and the names that were taken out of it.
+#[derive(Default)]
+struct Simplified<'a> {
+    geometry: Vec<u8>,
+    libraries: Vec<&'a str>,
+    /// In `geometry`, a material is called by its place in this list.
+    materials: Vec<&'a str>,
+    has_colours: bool,
+    has_coordinates: bool,
+}
 
 pub(super) fn is_one(start: &[u8]) -> bool {
     let is_vertex =
@@ -18,29 +34,70 @@ pub(super) fn is_one(start: &[u8]) -> bool {
 }
 
 pub(super) fn read(file: &[u8], mesh: &mut Mesh<'_>) -> anyhow::Result<()> {
-    let text = String::from_utf8_lossy(file);
-    let text =
-        if text.contains('\\') { text.replace("\\\r\n", " ").replace("\\\n", " ").into() } else { text };
-    let (geometry, libraries) = simplified(&text, mesh)?;
-    let (materials, names) = materials_of(&libraries, mesh)?;
+    let text = with_lines_joined(String::from_utf8_lossy(file));
+    let Simplified { geometry, libraries, materials, has_colours, has_coordinates } =
+        simplified(&text, mesh)?;
+    let library = Library::read(&libraries, mesh)?;
     let options =
         tobj::LoadOptions { ignore_points: true, ignore_lines: true, ..tobj::LoadOptions::default() };
-    let (models, _) =
-        tobj::load_obj_buf(&mut &geometry[..], &options, |_| Ok((materials.clone(), names.clone())))
-            .context("its OBJ is damaged; export it again")?;
+    let placeholders = |_: &std::path::Path| {
+        let numbers: HashMap<_, _> =
+            (0..materials.len()).map(|number| (number.to_string(), number)).collect();
+        Ok((vec![tobj::Material::default(); materials.len()], numbers))
+    };
+    let (models, _) = tobj::load_obj_buf(&mut &geometry[..], &options, placeholders)
+        .context("its OBJ is damaged; export it again")?;
     drop(geometry);
+
+    let may_be_baked = libraries.is_empty() && has_coordinates && !has_colours;
+    let fallback = if may_be_baked { baked_texture(mesh)? } else { None };
     // Only the materials that are used get their textures read.
-    let mut added = BTreeMap::from([(None, 0)]);
+    let mut added = BTreeMap::new();
+    let mut missed = Vec::new();
     for tobj::Model { mesh: part, .. } in models {
-        if let Some(id) = part.material_id.filter(|id| !added.contains_key(&Some(*id))) {
-            let material = material(&materials[id], mesh)?;
-            added.insert(Some(id), mesh.materials.len());
-            mesh.materials.push(material);
+        if let Some(id) = part.material_id.filter(|id| !added.contains_key(id)) {
+            let material = library.add(materials[id], mesh)?;
+            if material.is_none() && fallback.is_none() && library.is_missed(materials[id]) {
+                missed.push(materials[id]);
+            }
+            added.insert(id, material);
         }
-        add_part(&part, added[&part.material_id], mesh)?;
+        let material = part.material_id.and_then(|id| added[&id]).or(fallback);
+        add_part(&part, material.unwrap_or(Added::NONE), mesh)?;
+    }
+    if let [first, others @ ..] = &missed[..] {
+        let more = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
+        let name = first.escape_debug();
+        mesh.notes.push(format!("no MTL file has the material `{name}`{more}, so its colours are missing"));
     }
     mesh.scale_byte_colours();
     Ok(())
+}
+
+/// A backslash at the end of a line continues it, except in a comment such as `# from C:\models\`.
+fn with_lines_joined(text: Cow<'_, str>) -> Cow<'_, str> {
+    if !text.contains('\\') {
+        return text;
+    }
+    let mut joined = String::with_capacity(text.len());
+    for line in text.split_inclusive('\n') {
+        match line.trim_end_matches(['\r', '\n']).strip_suffix('\\') {
+            Some(beginning) if !beginning.contains('#') => joined.extend([beginning, " "]),
+            Some(_) | None => joined.push_str(line),
+        }
+    }
+    joined.into()
+}
+
+fn baked_texture(mesh: &mut Mesh<'_>) -> anyhow::Result<Option<Added>> {
+    if !mesh.has_beside(BAKED_TEXTURE) {
+        return Ok(None);
+    }
+    let image = mesh.optional_image(BAKED_TEXTURE)?;
+    let index = mesh.materials.len();
+    mesh.materials.push(Material { image, ..Material::WHITE });
+    mesh.notes.push(format!("it names no MTL file, so `{BAKED_TEXTURE}` beside it is taken as its texture"));
+    Ok(Some(Added { index, ..Added::NONE }))
 }
 
 /// The keyword and the rest of each line.
@@ -50,16 +107,18 @@ fn statements(text: &str) -> impl Iterator<Item = (&str, &str)> {
     statements.map(|(keyword, rest)| (keyword, rest.trim_ascii_start()))
 }
 
-/// What tobj needs of a file, and the names of its material libraries. Checks the limits, and mends what tobj would refuse:
-/// comments after numbers, an alpha after a vertex's colour, and colours on only some vertices.
-fn simplified<'a>(text: &'a str, mesh: &Mesh<'_>) -> anyhow::Result<(Vec<u8>, Vec<&'a str>)> {
-    let (mut kept, mut libraries) = (Vec::with_capacity(text.len()), Vec::new());
-    kept.extend(b"mtllib all\n");
+/// Checks the limits, and mends what tobj would refuse or round: comments after numbers, an alpha after a vertex's colour, colours on
+/// only some vertices, and map coordinates.
+fn simplified<'a>(text: &'a str, mesh: &mut Mesh<'_>) -> anyhow::Result<Simplified<'a>> {
+    let mut file = Simplified { geometry: Vec::with_capacity(text.len()), ..Simplified::default() };
+    file.geometry.extend(b"mtllib all\n");
+    let mut material_numbers = BTreeMap::new();
     let (mut vertices, mut coordinates, mut triangles) = (0, 0, 0);
     for (keyword, rest) in statements(text) {
         let numbers = rest.split('#').next().unwrap_or_default();
         let mut words = numbers.split_ascii_whitespace();
-        let mut keep = |parts: &[&str]| parts.iter().for_each(|part| kept.extend_from_slice(part.as_bytes()));
+        let mut keep =
+            |parts: &[&str]| parts.iter().for_each(|part| file.geometry.extend_from_slice(part.as_bytes()));
         match keyword {
             "v" => {
                 vertices += 1;
@@ -68,8 +127,14 @@ fn simplified<'a>(text: &'a str, mesh: &Mesh<'_>) -> anyhow::Result<(Vec<u8>, Ve
                     !z.is_empty(),
                     "its vertex {vertices} has fewer than three coordinates: export it again"
                 );
+                let may_move = vertices == 1 || mesh.is_moved();
+                match may_move.then(|| moved([x, y, z], mesh)).flatten() {
+                    Some(position) => keep(&["v ", &position]),
+                    None => keep(&["v ", x, " ", y, " ", z]),
+                }
+                file.has_colours |= !blue.is_empty();
                 let [red, green, blue] = if blue.is_empty() { ["1"; 3] } else { [red, green, blue] };
-                keep(&["v ", x, " ", y, " ", z, " ", red, " ", green, " ", blue, "\n"]);
+                keep(&[" ", red, " ", green, " ", blue, "\n"]);
             }
             "vt" => {
                 coordinates += 1;
@@ -79,69 +144,36 @@ fn simplified<'a>(text: &'a str, mesh: &Mesh<'_>) -> anyhow::Result<(Vec<u8>, Ve
                 triangles += words.count().saturating_sub(2).max(1);
                 keep(&["f ", numbers, "\n"]);
             }
-            "usemtl" => keep(&["usemtl ", rest, "\n"]),
-            "mtllib" if !libraries.contains(&rest) => {
+            "usemtl" => {
+                let number = *material_numbers.entry(rest).or_insert(file.materials.len());
+                if number == file.materials.len() {
+                    file.materials.push(rest);
+                }
+                keep(&["usemtl ", &number.to_string(), "\n"]);
+            }
+            "mtllib" if !file.libraries.contains(&rest) => {
                 ensure!(
-                    libraries.len() < LIBRARIES_MAX,
+                    file.libraries.len() < LIBRARIES_MAX,
                     "it names more than {LIBRARIES_MAX} MTL files: merge them"
                 );
-                libraries.push(rest);
+                file.libraries.push(rest);
             }
             _ => {}
         }
     }
     mesh.check_room(usize::max(vertices, coordinates), triangles)?;
-    Ok((kept, libraries))
+    file.has_coordinates = coordinates > 0;
+    Ok(file)
 }
 
-/// Only the base colour is passed on: tobj panics on a colour of fewer than three numbers.
-fn materials_of(
-    libraries: &[&str],
-    mesh: &mut Mesh<'_>,
-) -> anyhow::Result<(Vec<tobj::Material>, HashMap<String, usize>)> {
-    let mut kept = Vec::new();
-    for library in libraries {
-        let Some(file) = mesh.read_optional(library)? else { continue };
-        for (keyword, rest) in statements(String::from_utf8_lossy(&file).trim_start_matches('\u{feff}')) {
-            let numbers: Vec<f32> = rest.split_whitespace().map_while(|word| word.parse().ok()).collect();
-            match (keyword.to_lowercase().as_str(), &numbers[..]) {
-                ("newmtl", _) => writeln!(kept, "newmtl {rest}")?,
-                ("kd", [red, green, blue, ..]) => writeln!(kept, "Kd {red} {green} {blue}")?,
-                ("kd", [grey, ..]) => writeln!(kept, "Kd {grey} {grey} {grey}")?,
-                ("d", [opacity, ..]) => writeln!(kept, "d {opacity}")?,
-                ("map_kd", _) => writeln!(kept, "map_Kd {}", without_options(rest))?,
-                ("map_d", _) => writeln!(kept, "map_d {}", without_options(rest))?,
-                _ => {}
-            }
-        }
-    }
-    tobj::load_mtl_buf(&mut &kept[..]).context("its MTL file is damaged; export it again")
+/// A vertex's coordinates near the origin. None if they are no numbers, which tobj then reports.
+fn moved(coordinates: [&str; 3], mesh: &mut Mesh<'_>) -> Option<String> {
+    let [x, y, z] = coordinates.map(|coordinate| coordinate.parse().ok());
+    let position = mesh.near_origin(DVec3::new(x?, y?, z?));
+    Some(format!("{} {} {}", position.x, position.y, position.z))
 }
 
-/// The file name in `-s 1 1 1 -clamp on my wood.png`.
-fn without_options(mut map: &str) -> &str {
-    let has_options = map.starts_with('-');
-    while let Some((word, rest)) = map.split_once([' ', '\t'])
-        && has_options
-        && (word.starts_with('-') || word.parse::<f32>().is_ok() || ["on", "off"].contains(&word))
-    {
-        map = rest.trim_start();
-    }
-    map
-}
-
-fn material(given: &tobj::Material, mesh: &mut Mesh<'_>) -> anyhow::Result<Material> {
-    let image = given.diffuse_texture.as_ref().map(|name| mesh.optional_image(name)).transpose()?.flatten();
-    // Beside a texture, exporters write a grey or black that they do not mean.
-    let colour = given.diffuse.filter(|_| image.is_none()).map_or(Vec3::ONE, Vec3::from);
-    // Some write 0 for opaque.
-    let opacity = given.dissolve.filter(|opacity| *opacity > 0.0).unwrap_or(1.0);
-    let has_alpha = opacity < 1.0 || image.is_some() && given.dissolve_texture == given.diffuse_texture;
-    let alpha = if has_alpha { Alpha::Blend } else { Alpha::Opaque };
-    Ok(Material { factor: colour.extend(opacity), image, alpha, ..Material::WHITE })
-}
-
-fn add_part(part: &tobj::Mesh, material: usize, mesh: &mut Mesh<'_>) -> anyhow::Result<()> {
+fn add_part(part: &tobj::Mesh, material: Added, mesh: &mut Mesh<'_>) -> anyhow::Result<()> {
     let first = mesh.vertices.len();
     let vertices = part.positions.as_chunks().0.iter().zip(part.vertex_color.as_chunks().0);
     mesh.vertices.extend(vertices.map(|(position, &[red, green, blue])| Vertex {
@@ -151,7 +183,8 @@ fn add_part(part: &tobj::Mesh, material: usize, mesh: &mut Mesh<'_>) -> anyhow::
     }));
     let mut corners = part.indices.clone();
     for (corner, coordinates) in corners.iter_mut().zip(&part.texcoord_indices) {
-        let [u, v] = part.texcoords.as_chunks().0[*coordinates as usize];
+        let given = Vec2::from_array(part.texcoords.as_chunks().0[*coordinates as usize]);
+        let [u, v] = material.uv_transform.transform_point2(given).to_array();
         let (uv, shared) = (Vec2::new(u, 1.0 - v), &mut mesh.vertices[first + *corner as usize]);
         if shared.uv.is_nan() {
             shared.uv = uv;
@@ -166,7 +199,7 @@ fn add_part(part: &tobj::Mesh, material: usize, mesh: &mut Mesh<'_>) -> anyhow::
     let mut sizes = part.face_arities.iter();
     let mut rest = &corners[..];
     while let Some((face, others)) = rest.split_at_checked(sizes.next().map_or(3, |size| *size as usize)) {
-        mesh.add_face(first, face, material)?;
+        mesh.add_face(first, face, material.index)?;
         rest = others;
     }
     Ok(())

@@ -1,7 +1,7 @@
 //! PLY with faces: coloured by vertex, by face, or by a texture that a comment names.
 
 use anyhow::{Context as _, ensure};
-use glam::Vec2;
+use glam::{DVec3, Vec2};
 use ply_rs_bw::parser::{Parser, Reader};
 use ply_rs_bw::ply::{ElementDef, Encoding, Property, PropertyAccess, PropertyAccessResult};
 
@@ -13,6 +13,7 @@ const DAMAGED: &str = "its PLY is damaged or cut off; fetch or export it again";
 /// A vertex or a face.
 struct Row {
     vertex: Vertex,
+    position: DVec3,
     has_colour: bool,
     corners: Vec<u32>,
     /// Two for each corner.
@@ -24,6 +25,7 @@ impl PropertyAccess for Row {
     fn new() -> Self {
         Self {
             vertex: Vertex::WHITE,
+            position: DVec3::ZERO,
             has_colour: false,
             corners: Vec::new(),
             coordinates: Vec::new(),
@@ -39,10 +41,11 @@ impl PropertyAccess for Row {
             Property::UShort(_) => number / 65_535.0,
             _ => number,
         };
+        let exact = if let Property::Double(exact) = property { exact } else { f64::from(number) };
         match (name, property) {
-            ("x", _) => self.vertex.position.x = number,
-            ("y", _) => self.vertex.position.y = number,
-            ("z", _) => self.vertex.position.z = number,
+            ("x", _) => self.position.x = exact,
+            ("y", _) => self.position.y = exact,
+            ("z", _) => self.position.z = exact,
             ("s" | "u" | "texture_u", _) => self.vertex.uv.x = number,
             ("t" | "v" | "texture_v", _) => self.vertex.uv.y = 1.0 - number,
             ("red" | "r" | "diffuse_red", _) => (self.vertex.colour[0], self.has_colour) = (share, true),
@@ -53,6 +56,11 @@ impl PropertyAccess for Row {
                 self.corners = list.to_u32_list().unwrap_or_else(|| vec![u32::MAX]);
             }
             ("texcoord", Property::ListFloat(coordinates)) => self.coordinates = coordinates,
+            ("texcoord", Property::ListDouble(coordinates)) => {
+                let pairs =
+                    coordinates.as_chunks().0.iter().map(|pair| glam::DVec2::from_array(*pair).as_vec2());
+                self.coordinates = pairs.flat_map(|pair| pair.to_array()).collect();
+            }
             ("texnumber", Property::Int(texture)) => self.texture = texture.try_into().unwrap_or(usize::MAX),
             _ => return PropertyAccessResult::Ignored,
         }
@@ -94,7 +102,10 @@ pub(super) fn read(file: &[u8], mesh: &mut Mesh<'_>) -> anyhow::Result<()> {
             let row = read_row(&mut body, element, header.encoding);
             let row = row.with_context(|| format!("{DAMAGED}: {} {number}", element.name.escape_debug()))?;
             match element.name.as_str() {
-                "vertex" => mesh.vertices.push(row.vertex),
+                "vertex" => {
+                    let position = mesh.near_origin(row.position);
+                    mesh.vertices.push(Vertex { position, ..row.vertex });
+                }
                 "face" => add_face(row, count("vertex"), mesh)?,
                 _ => {}
             }

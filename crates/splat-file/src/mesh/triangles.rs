@@ -5,7 +5,7 @@ use std::path::Path;
 use anyhow::{Context as _, ensure};
 use earcut::Earcut;
 use earcut::utils3d::project3d_to_2d;
-use glam::{Mat3, Vec2, Vec3};
+use glam::{DVec3, Mat3, Vec2, Vec3};
 use sn17_splat::Limits;
 
 use super::material::Material;
@@ -16,6 +16,8 @@ use crate::beside;
 const TRIANGLES_MAX: u32 = 10_000_000;
 /// Polygons with more corners are taken to be convex, since ear clipping may take quadratic time.
 const CLIPPED_CORNERS_MAX: usize = 512;
+/// A mesh whose first vertex lies within this range is in map coordinates, which 32 bits would round to a metre or so.
+const FAR_AWAY: std::ops::Range<f64> = 1e3..1e8;
 
 #[derive(Clone, Copy)]
 pub(super) struct Vertex {
@@ -44,6 +46,8 @@ pub(super) struct Mesh<'a> {
     pub(super) images: Vec<Image>,
     pub(super) notes: Vec<String>,
     folder: Option<&'a Path>,
+    /// What is subtracted from every position. The first one decides it.
+    origin: Option<DVec3>,
     triangles_max: usize,
     /// For all textures and other files that the mesh names.
     bytes_left: u64,
@@ -58,6 +62,7 @@ impl<'a> Mesh<'a> {
             images: Vec::new(),
             notes: Vec::new(),
             folder,
+            origin: None,
             triangles_max: TRIANGLES_MAX.min(limits.splats_max) as usize,
             bytes_left: limits.compressed_bytes_max,
         }
@@ -72,6 +77,28 @@ impl<'a> Mesh<'a> {
             "it has more than {triangles_max} triangles or {vertices_max} vertices: decimate it"
         );
         Ok(())
+    }
+
+    /// Fails for more vertices than a whole mesh may have.
+    pub(super) fn check_vertices(&self, count: usize) -> anyhow::Result<()> {
+        let vertices_max = 3 * self.triangles_max;
+        ensure!(count <= vertices_max, "it has more than {vertices_max} vertices: decimate it");
+        Ok(())
+    }
+
+    /// A position as it is stored: a mesh that lies far away is moved to the origin before it is rounded.
+    pub(super) fn near_origin(&mut self, position: DVec3) -> Vec3 {
+        let shift = |coordinate: f64| if FAR_AWAY.contains(&coordinate.abs()) { coordinate } else { 0.0 };
+        let origin = self.origin.get_or_insert_with(|| position.map(shift));
+        (position - *origin).as_vec3()
+    }
+
+    pub(super) fn is_moved(&self) -> bool {
+        self.origin.is_some_and(|origin| origin != DVec3::ZERO)
+    }
+
+    pub(super) fn has_beside(&self, name: &str) -> bool {
+        beside::check_name(name).is_ok() && self.folder.is_some_and(|folder| folder.join(name).is_file())
     }
 
     /// Counts data that is copied, since a small file can name the same data many times.
@@ -99,9 +126,7 @@ impl<'a> Mesh<'a> {
     /// Reads a file that the mesh can do without. Exporters write paths of their own machine, so the bare name is tried too.
     pub(super) fn read_optional(&mut self, name: &str) -> anyhow::Result<Option<Vec<u8>>> {
         let name = name.trim_matches('"').replace('\\', "/");
-        let is_here = |name: &&str| {
-            beside::check_name(name).is_ok() && self.folder.is_some_and(|folder| folder.join(name).is_file())
-        };
+        let is_here = |name: &&str| self.has_beside(name);
         if let Some(found) = [&name, name.rsplit('/').next().unwrap_or_default()].into_iter().find(is_here) {
             return self.read_beside(found).map(Some);
         }

@@ -136,3 +136,52 @@ fn what_cannot_be_read_is_refused_with_its_cause() {
         assert_refused(square(&[(pointer, value)]), words);
     }
 }
+
+#[test]
+fn primitives_that_share_an_accessor_take_only_the_vertices_that_they_use() {
+    // Each of them names all vertices, which together would be twice the limit.
+    let mut positions = data()[..128].to_vec();
+    positions.resize(32 * 12_000, 0);
+    let primitive = json!({ "attributes": { "POSITION": 0, "TEXCOORD_0": 1 }, "indices": 3, "material": 0 });
+    let changes = [
+        (
+            "/buffers",
+            json!([{ "byteLength": 136, "uri": uri(&data()) }, { "byteLength": positions.len(), "uri": uri(&positions) }]),
+        ),
+        ("/bufferViews/0/buffer", json!(1)),
+        ("/bufferViews/0/byteLength", json!(positions.len())),
+        ("/accessors/0/count", json!(12_000)),
+        ("/meshes/0/primitives", json!(vec![primitive; 20])),
+    ];
+    let with_used_vertices_only = &changes[4..];
+    assert!(read(square(&changes)) == read(square(with_used_vertices_only)));
+}
+
+#[test]
+fn each_instance_is_drawn() {
+    // The square's own corners place four of them, side by side.
+    let instancing = json!({ "EXT_mesh_gpu_instancing": { "attributes": { "TRANSLATION": 0 } } });
+    let splats = read(square(&[("/nodes/0/extensions", instancing)]));
+    for (x, y) in [(-0.375, 0.375), (0.125, 0.375), (-0.375, -0.125), (0.125, -0.125)] {
+        assert!(colour_at(&splats, x, y).unwrap().abs_diff_eq(RED, 0.04), "{x} {y}");
+    }
+    let unknown = json!({ "EXT_mesh_gpu_instancing": { "attributes": { "SCALE": 9 } } });
+    assert_refused(square(&[("/nodes/0/extensions", unknown)]), "accessor that does not exist");
+}
+
+#[test]
+fn morph_targets_count_by_their_weights_at_rest() {
+    // The colours' accessor raises the right side by its weight, and so makes a slanted band of the square.
+    let target = ("/meshes/0/primitives/0/targets", json!([{ "POSITION": 2 }]));
+    let of_mesh = ("/meshes/0/weights", json!([64]));
+    let slanted = read(square(&[target.clone(), of_mesh.clone()]));
+    assert_eq!([-0.2, 0.2].map(|x| colour_at(&slanted, x, 0.3).is_some()), [false, true]);
+    assert!(read(square(&[target, of_mesh, ("/nodes/0/weights", json!([0]))])) == read(square(&[])));
+}
+
+#[test]
+fn a_node_in_map_coordinates_keeps_its_shape() {
+    let far =
+        [("/nodes/0/translation", json!([4e5, 5.3e6, 0])), ("/nodes/0/scale", json!([0.001, 0.001, 0.001]))];
+    assert_colours(&read(square(&far)), [RED, GREEN, BLUE]);
+}

@@ -104,3 +104,73 @@ fn the_number_of_material_libraries_is_limited() {
     assert!(!read(naming(256)).is_empty());
     assert_refused(naming(257), "more than 256 MTL files");
 }
+
+/// The square with texture coordinates, after these lines.
+fn mapped_square(start: &str) -> String {
+    format!("{start}\n{SQUARE}vt 0 0\nvt 1 0\nvt 1 1\nvt 0 1\nf 1/1 2/2 3/3 4/4")
+}
+
+#[test]
+fn a_material_is_found_however_it_is_written() {
+    let folder = tempfile::tempdir().unwrap();
+    let utf16: Vec<u8> =
+        "\u{feff}newmtl red\nKd 0.8 0.1 0.1".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let plain = b"newmtl red\nKd 0.8 0.1 0.1".as_slice();
+    for (start, library) in [
+        ("# from C:\\models\\\nmtllib m.mtl\nusemtl red", plain),
+        ("mtllib m.mtl\nusemtl red # body", plain),
+        ("mtllib m.mtl\nusemtl Red", plain),
+        ("mtllib m.mtl\nusemtl red", b"newmtl red\nKd 0,8 0,1 0,1"),
+        ("mtllib m.mtl\nusemtl red", &utf16),
+        ("mtllib m.mtl\nusemtl M #1", b"newmtl M #1\nKd 0.8 0.1 0.1\nnewmtl M #2\nKd 0 0 1"),
+    ] {
+        std::fs::write(folder.path().join("m.mtl"), library).unwrap();
+        let (splats, notes) = read_in(Some(folder.path()), mapped_square(start)).unwrap();
+        let colour = colour_at(&splats, 0.0, 0.0).unwrap();
+        assert!(colour.x > 4.0 * colour.z && notes.is_empty(), "{start}: {colour} {notes}");
+    }
+    let (_, notes) = read_in(Some(folder.path()), mapped_square("mtllib m.mtl\nusemtl M #3")).unwrap();
+    assert!(notes.contains("no MTL file has the material `M #3`"), "{notes}");
+}
+
+#[test]
+fn a_texture_is_scaled_and_moved_and_found_without_a_library() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("texture.png"), texture(ImageFormat::Png)).unwrap();
+    for (options, colours) in [("-o -0.5 0 0", [GREEN, RED, Vec3::ZERO]), ("-s 0.5 1 1", [RED, RED, BLUE])] {
+        std::fs::write(folder.path().join("m.mtl"), format!("newmtl a\nmap_Kd {options} texture.png"))
+            .unwrap();
+        assert_colours(
+            &read_in(Some(folder.path()), mapped_square("mtllib m.mtl\nusemtl a")).unwrap().0,
+            colours,
+        );
+    }
+    let (splats, notes) = read_in(Some(folder.path()), mapped_square("")).unwrap();
+    assert_colours(&splats, [RED, GREEN, BLUE]);
+    assert!(notes.contains("`texture.png` beside it"), "{notes}");
+
+    let header = format!("ply\nformat ascii 1.0\ncomment TextureFile texture.png\n{XYZ}{FACE}");
+    let rows = format!("{}4 0 1 2 3 8 0 0 1 0 1 1 0 1", SQUARE.replace("v ", ""));
+    let ply = format!("{header}property list uchar double texcoord\nend_header\n{rows}");
+    assert_colours(&read_in(Some(folder.path()), ply).unwrap().0, [RED, GREEN, BLUE]);
+}
+
+#[test]
+fn map_coordinates_keep_their_shape() {
+    let corners = [
+        "400000.0 5300000.0 0 0 0 0",
+        "400000.1 5300000.0 0 R 0 0",
+        "400000.1 5300000.1 0 R R 0",
+        "400000.0 5300000.1 0 0 R 0",
+    ];
+    let obj = format!("v {}\nf 1 2 3 4", corners.join("\nv ").replace('R', "1"));
+    assert_colours(&read(obj), GRADIENT);
+    let header = format!("ply\nformat ascii 1.0\n{}{RGB}{FACE}end_header\n", XYZ.replace("float", "double"));
+    assert_colours(&read(header + &corners.join("\n").replace('R', "255") + "\n4 0 1 2 3"), GRADIENT);
+}
+
+#[test]
+fn fbx_is_refused_by_name() {
+    assert_refused(b"Kaydara FBX Binary  \0", "it is FBX");
+    assert_refused("; FBX 7.4.0 project file\n", "it is FBX");
+}

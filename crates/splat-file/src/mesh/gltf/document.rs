@@ -9,13 +9,12 @@ use gltf::{Document, Glb};
 
 const HEADER_BYTES: u32 = 12;
 /// Extensions without which a file that requires them would look wrong, and what they are to a user.
-const UNSUPPORTED: [(&str, &str); 6] = [
+const UNSUPPORTED: [(&str, &str); 5] = [
     ("KHR_draco_mesh_compression", "Draco compression"),
     ("EXT_meshopt_compression", "meshopt compression"),
     ("KHR_meshopt_compression", "meshopt compression"),
     ("KHR_texture_basisu", "KTX2 textures"),
     ("EXT_texture_avif", "AVIF textures"),
-    ("EXT_mesh_gpu_instancing", "GPU instancing"),
 ];
 
 /// The document, and the binary chunk of a GLB.
