@@ -2,14 +2,16 @@
 
 use std::path::{Path, PathBuf};
 
+use anyhow::Context as _;
 use clap::Args;
 use sn17_app::{LoadedPrompt, Scored};
 use sn17_core::acceptance::Assessment;
-use sn17_core::policy::SubmissionRules;
+use sn17_core::policy::{SubmissionRules, TaskRules};
 use sn17_core::scoring::{MetricRules, Metrics};
 use sn17_core::settle::Finding;
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_jobs::{DeviceArgs, JobError, measure};
+use sn17_library::pictures::fitted;
 use sn17_models::Choice;
 use sn17_program::runtime;
 use sn17_program::terminal::printable;
@@ -50,6 +52,12 @@ pub struct ScoreArgs {
     json: bool,
 }
 
+fn picture_as_miners_get_it(file: &Path) -> anyhow::Result<Vec<u8>> {
+    let bytes = read_within(file, PICTURE_BYTES_MAX)?;
+    let picture = fitted(&bytes, &TaskRules::default());
+    Ok(picture.with_context(|| format!("{} cannot be a prompt", file.display()))?.into_owned())
+}
+
 /// Measures the file and prints the result.
 ///
 /// # Errors
@@ -58,7 +66,7 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     let splat = submission(&args.file, args.upside_down, args.up)?;
     let prompt = match (&args.prompt, &args.image) {
         (Some(text), _) => LoadedPrompt::Text(text.clone()),
-        (None, Some(path)) => LoadedPrompt::Image(read_within(path, PICTURE_BYTES_MAX)?.into()),
+        (None, Some(path)) => LoadedPrompt::Image(picture_as_miners_get_it(path)?.into()),
         (None, None) => anyhow::bail!("give --prompt or --image"),
     };
     let folder = runtime()?.block_on(sn17_models::for_scoring(args.models.as_ref()))?;
