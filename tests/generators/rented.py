@@ -153,31 +153,40 @@ class Replicate(Rented):
 
 
 class Meshy(Rented):
+    """The second API."""
+
     states = ("PENDING", "IN_PROGRESS", "SUCCEEDED", "FAILED", "CANCELED")
-    no_credit = (402, {"message": "the balance is exhausted"})
+    no_credit = (402, {"code": "insufficient_credits", "message": "the balance is exhausted"})
 
     def routes(self) -> dict[str, Callable[..., Answer]]:
-        route = "/openapi/(?:v2/text|v1/image)-to-3d"
         return {
-            "GET /openapi/v1/balance": lambda _: (200, {"balance": 100 * self.has_credit}),
-            f"POST {route}": self.create,
-            rf"GET {route}/(\d+)": self.task,
-            rf"DELETE {route}/(\d+)": self.cancel,
+            "GET /openapi/v2/balance": lambda _: (200, {"balance": 100 * self.has_credit}),
+            "POST /openapi/v2/(text|image)-to-3d": self.create,
+            r"GET /openapi/v2/tasks/(\d+)": self.task,
+            r"DELETE /openapi/v2/tasks/(\d+)": self.delete,
+            ".*": lambda _: (404, {"code": "route_not_found", "message": "no such route"}),
         }
 
-    def create(self, request: Request) -> Answer:
-        if "image" in request.line:
-            check_data_uri(request.json["image_url"])
-        elif request.json["mode"] == "refine":
-            assert self.state(request.json["preview_task_id"]) == "SUCCEEDED"
+    def create(self, request: Request, kind: str) -> Answer:
+        given = request.json
+        assert given.keys() <= {"prompt" if kind == "text" else "image_url", "texture_model", "target_formats"}
+        assert given["texture_model"] in ("meshy-7", "meshy-n1", "meshy-6-lite")
+        if kind == "image":
+            check_data_uri(given["image_url"])
         else:
-            assert request.json["mode"] == "preview" and 0 < len(request.json["prompt"]) <= 600
-        return self.start(lambda number: (202, {"result": number}))
+            assert 0 < len(given["prompt"]) <= 800
+        return self.start(lambda number: (202, {"id": number, "status": "PENDING", "output": None}))
 
     def task(self, _: Request, number: str) -> Answer:
         status = self.state(number)
-        files = {"glb": self.downloads.link()} if status == "SUCCEEDED" else {}
-        return 200, {"status": status, "model_urls": files, "task_error": {"message": self.failure or ""}}
+        output = {"model_urls": {"glb": self.downloads.link()}} if status == "SUCCEEDED" else None
+        error = {"message": self.failure} if status == "FAILED" else None
+        return 200, {"id": number, "status": status, "output": output, "task_error": error}
+
+    def delete(self, request: Request, number: str) -> Answer:
+        if self.state(number) == "IN_PROGRESS":
+            return 409, {"code": "task_in_progress", "message": "a task that has begun is not refunded"}
+        return self.cancel(request, number)
 
 
 class Tripo(Rented):

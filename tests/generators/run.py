@@ -25,7 +25,7 @@ FAL = "fal:tripo3d/triposplat"
 RENTED = [
     (Fal, FAL, "splats.ply", 1),
     (Replicate, "replicate:firtoz/trellis", "splats.ply", 1),
-    (Meshy, "meshy", "mesh.glb", 2),
+    (Meshy, "meshy", "mesh.glb", 1),
     (Tripo, "tripo", "mesh.glb", 1),
 ]
 
@@ -109,7 +109,7 @@ def rented_generators_make_an_object_or_say_why_not() -> None:
             assert_fails(generator, service.failure)
             service.is_held = True
             assert_fails(f"{generator} --timeout 5", "not finished within 5 s")
-            assert service.jobs[-1].is_cancelled or kind is Tripo
+            assert service.jobs[-1].is_cancelled == (kind not in (Meshy, Tripo))
             service.has_credit = False
             assert_fails(generator, "the balance is exhausted", "credit")
             assert len(service.jobs) == calls + 2, name

@@ -51,7 +51,11 @@ impl Adapter {
         }
         let file =
             preset.comfyui.and_then(|comfyui| comfyui.workflow).context("the preset names no `workflow`")?;
-        Ok(Self::ComfyUi(ComfyUi { service, workflow: Workflow::read(&file)? }))
+        ComfyUi::new(service, Workflow::read(&file)?, environment).map(Self::ComfyUi)
+    }
+
+    pub(crate) fn advice(&self) -> Option<String> {
+        if let Self::ComfyUi(comfyui) = self { comfyui.advice() } else { None }
     }
 
     /// `None` if only trying tells.

@@ -8,12 +8,13 @@ use anyhow::Context as _;
 use sn17_cleanup::Scratch;
 use sn17_input_file::read_within;
 use sn17_splat::{Container, Dialect, Format, Limits};
-use sn17_splat_file::{Up, UpAxes, encode_for_network, glb_without_metadata, import_upright, upright_glb};
+use sn17_splat_file::{
+    BadMesh, Up, UpAxes, encode_for_network, glb_without_metadata, import_upright, upright_glb,
+};
 
-use crate::bare_spz;
+use crate::formats::ANSWER_BYTES_MAX;
+use crate::{archive, bare_spz};
 
-/// Maximum size of an answer: 2 million splats with all their harmonics have half as much as PLY.
-pub(super) const ANSWER_BYTES_MAX: usize = 1 << 30;
 /// Number of characters that an error shows of an answer.
 const SHOWN_MAX: usize = 200;
 /// Maximum number of bytes of log lines before a file.
@@ -21,8 +22,6 @@ const LOG_BYTES_MAX: usize = 64 << 10;
 /// How files begin: PLY, GLB, and SPZ in zstd, in gzip and in version 4.
 const BEGINNINGS: [&[u8]; 6] =
     [b"ply\n", b"ply\r", b"glTF\x02", b"\x28\xb5\x2f\xfd", b"\x1f\x8b\x08", b"NGSP"];
-/// Of the files that are read, the preferred first. PLY is the last, since beside a mesh it may be a point cloud.
-pub(crate) const EXTENSIONS: [&str; 8] = ["spz", "splat", "ksplat", "sog", "glb", "gltf", "obj", "ply"];
 
 /// What a generator has made. Neither file has the generator's metadata, which may hold its keys.
 #[derive(Debug, PartialEq, Eq)]
@@ -59,18 +58,19 @@ impl Answer {
     }
 
     pub(crate) async fn convert(self, up: UpAxes, took: Duration) -> anyhow::Result<Made> {
-        let (spz, original) =
-            tokio::task::spawn_blocking(move || upright_splat(&self.file, self.folder.as_deref(), up))
-                .await??;
-        drop(self.scratch);
+        let Self { file, folder, scratch } = self;
+        let convert = move || {
+            if !archive::is_to_unpack(&file) {
+                return upright_splat(&file, folder.as_deref(), up);
+            }
+            let unpacked = tempfile::tempdir().context("cannot make a folder for its ZIP archive")?;
+            let object = archive::unpack(&file, unpacked.path()).context(BadMesh)?;
+            upright_splat(&read_within(&object, ANSWER_BYTES_MAX as u64)?, object.parent(), up)
+        };
+        let (spz, original) = tokio::task::spawn_blocking(convert).await??;
+        drop(scratch);
         Ok(Made { spz, original, took })
     }
-}
-
-/// The place of a file's extension in [`EXTENSIONS`].
-pub(crate) fn rank_by_extension(name: &str) -> Option<usize> {
-    let (_, extension) = name.rsplit_once('.')?;
-    EXTENSIONS.iter().position(|known| extension.eq_ignore_ascii_case(known))
 }
 
 /// Converts any splat file or mesh to the network's SPZ format. A file that has this format already is returned unchanged,

@@ -26,7 +26,7 @@ pub struct GeneratorArgs {
     /// needs one, is read from `SN17_PICTURE_KEY`, and for OpenAI itself from `OPENAI_API_KEY`.
     #[arg(long, value_name = "URL", env = "SN17_PICTURE_SERVER", hide_env_values = true)]
     pub picture_server: Option<String>,
-    /// The model that the picture server is asked for [default: the server's own choice].
+    /// The model that the picture server is asked for. OpenAI needs one, such as `gpt-image-2.6-flare` [default: the server's own choice].
     #[arg(long, value_name = "NAME", requires = "picture_server")]
     pub picture_model: Option<String>,
     /// The size that the picture server is asked for.

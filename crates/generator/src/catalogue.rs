@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sn17_input_file::TextFile;
 
-use crate::preset::Preset;
+use crate::preset::{Checked, Preset};
 
 /// A workflow may hold pictures in base64.
 const FILE_BYTES_MAX: u64 = 64 << 20;
@@ -136,11 +136,13 @@ pub struct Listed {
     /// The form of the value of `--generator`.
     pub usage: String,
     pub about: String,
+    pub checked: Option<Checked>,
 }
 
 pub fn list_presets() -> anyhow::Result<Vec<Listed>> {
     let listed = |(name, needs, text)| {
-        Ok(Listed { name, usage: [name, needs].concat(), about: serde_json::from_str::<Preset>(text)?.about })
+        let Preset { about, checked, .. } = serde_json::from_str(text)?;
+        Ok(Listed { name, usage: [name, needs].concat(), about, checked })
     };
     PRESETS.into_iter().map(listed).collect()
 }
@@ -202,7 +204,8 @@ mod tests {
     #[test]
     fn every_preset_can_be_printed_and_read_from_a_file() {
         let file = tempfile::NamedTempFile::new().unwrap();
-        for Listed { usage, about, .. } in list_presets().unwrap() {
+        for Listed { usage, about, checked, .. } in list_presets().unwrap() {
+            assert!(checked.is_some(), "{usage} does not say what it was checked against");
             let printed = preset_text(&usage).unwrap();
             std::fs::write(&file, format!("\u{feff}{printed}")).unwrap();
             assert_eq!(read_own(file.path()).unwrap().about, about);

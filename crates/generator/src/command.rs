@@ -14,7 +14,8 @@ use sn17_cleanup::Scratch;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
-use super::answer::{ANSWER_BYTES_MAX, Answer, EXTENSIONS};
+use super::answer::Answer;
+use super::formats::{ANSWER_BYTES_MAX, EXTENSIONS};
 use super::line::{Line, WITH_A_SHELL};
 use crate::failure::OtherKindOnly;
 use crate::prompt::{decode_picture, extension_of, random_seed};

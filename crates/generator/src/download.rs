@@ -9,8 +9,8 @@ use reqwest::{Client, Url};
 use serde_json::Value;
 use sn17_program::proxy::Proxy;
 
-use crate::answer::rank_by_extension;
 use crate::failure::Permanent;
+use crate::formats::{EXTENSIONS, rank_by_extension};
 use crate::placeholders::descendants;
 use crate::preset::Request;
 use crate::service::{POLL_TIMEOUT, Service, builder_for, host_of};
@@ -28,10 +28,19 @@ pub(crate) async fn file_in(
     answer: &Value,
     pointers: &[String],
 ) -> anyhow::Result<Vec<u8>> {
-    let Some(found) = pointers.iter().find_map(|pointer| choose(answer.pointer(pointer)?)) else {
+    fetch(service, find(service, answer, pointers)?).await
+}
+
+/// What stands for the file. An archive or FBX is taken only if no pointer leads to anything else.
+pub(crate) fn find<'a>(service: &Service, answer: &'a Value, pointers: &[String]) -> anyhow::Result<&'a str> {
+    let found = pointers.iter().filter_map(|pointer| choose(answer.pointer(pointer)?));
+    found.min_by_key(|found| is_last_resort(found)).ok_or_else(|| {
         let said = service.stated_error(answer).unwrap_or_else(|| service.quote(answer.to_string()));
-        return Err(service.failure(&format!("answers with no file at {pointers:?}: {said}")));
-    };
+        service.failure(&format!("answers with no file at {pointers:?}: {said}"))
+    })
+}
+
+pub(crate) async fn fetch(service: &Service, found: &str) -> anyhow::Result<Vec<u8>> {
     // Base64 may begin with a slash too, but has no dot.
     if is_url(found) || found.starts_with('/') && found.contains('.') {
         return download(service, found).await;
@@ -47,6 +56,12 @@ fn is_url(text: &str) -> bool {
     text.starts_with("http://") || text.starts_with("https://")
 }
 
+fn is_last_resort(found: &str) -> bool {
+    let extension = found.split(['?', '#']).next().and_then(|url| url.rsplit_once('.'));
+    extension
+        .is_some_and(|(_, extension)| ["zip", "fbx"].iter().any(|one| extension.eq_ignore_ascii_case(one)))
+}
+
 /// A string itself; in a list or an object, the 3D file among previews and videos.
 fn choose(value: &Value) -> Option<&str> {
     if let Some(text) = value.as_str() {
@@ -57,6 +72,7 @@ fn choose(value: &Value) -> Option<&str> {
         Some(rest) => {
             (!["image/", "video/", "application/json"].iter().any(|kind| rest.starts_with(kind))).then_some(1)
         }
+        None if is_url(text) && is_last_resort(text) => Some(EXTENSIONS.len()),
         None => text.split(['?', '#']).next().filter(|url| is_url(url)).and_then(rank_by_extension),
     };
     let texts = descendants(value).into_iter().filter_map(Value::as_str);

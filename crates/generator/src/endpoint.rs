@@ -15,7 +15,8 @@ use sn17_program::proxy::Proxy;
 use sn17_program::{host, proxy};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
-use super::answer::{ANSWER_BYTES_MAX, shown};
+use super::answer::shown;
+use super::formats::ANSWER_BYTES_MAX;
 use crate::failure::{OtherKindOnly, Unavailable};
 use crate::prompt::{decode_picture, extension_of, random_seed};
 use crate::service::{RETRY_AFTER_MAX, host_of, is_busy};

@@ -43,6 +43,8 @@ pub struct External {
     pub(crate) state_folder: Option<PathBuf>,
     /// Added to a failed check, if the name may have been meant as a preset's.
     advice: Option<String>,
+    /// What the doctor tells its user.
+    pub(crate) remarks: Vec<String>,
 }
 
 impl External {
@@ -56,6 +58,7 @@ impl External {
         let timeout = args.timeout.or(preset.timeout_secs).map_or(GENERATED_WITHIN, Duration::from_secs);
         let up = args.up.first().map_or(preset.up, |up| Some(*up).into());
         let (may_refuse_texts, mut advice) = (preset.may_refuse_texts, None);
+        let mut remarks = Vec::from_iter(preset.advice.clone());
         let adapter = match spec {
             Some(spec) => Adapter::of_preset(spec.name, preset, args, environment)?,
             None if Command::is_meant(name) => Adapter::Command(Command::new(name, timeout)?),
@@ -66,6 +69,7 @@ impl External {
                 Adapter::Endpoint(Endpoint::new(name, timeout).map_err(unknown)?)
             }
         };
+        remarks.extend(adapter.advice());
         let may_need_pictures = may_refuse_texts || adapter.takes(PromptKind::Text) != Some(true);
         let url = args.picture_server.as_ref().filter(|_| may_need_pictures);
         let picture_server = url.map(|url| pictures::server(url, args, environment)).transpose()?;
@@ -77,6 +81,7 @@ impl External {
             timeout,
             state_folder: args.journals(environment),
             advice,
+            remarks,
         })
     }
 

@@ -43,6 +43,11 @@ pub(crate) struct AccountTrouble {
     pub(crate) is_certain: bool,
 }
 
+/// The context of an answer that the preset's route or model no longer exists.
+#[derive(Debug, thiserror::Error)]
+#[error("the preset's route or model is retired")]
+pub(crate) struct Retired;
+
 /// The context of a paid request that may have started a job.
 #[derive(Debug, thiserror::Error)]
 #[error("a paid request has no usable answer")]
@@ -82,11 +87,12 @@ pub enum Failure {
 impl Failure {
     pub fn of(error: &anyhow::Error) -> Self {
         let account = error.downcast_ref::<AccountTrouble>();
+        let is_unusable = error.is::<Retired>() || account.is_some_and(|account| account.is_certain);
         if error.is::<Withdrawn>() {
             Self::Withdrawn
         } else if error.is::<LostAnswer>() {
             Self::LostAnswer
-        } else if error.is::<Unavailable>() || account.is_some_and(|account| account.is_certain) {
+        } else if error.is::<Unavailable>() || is_unusable {
             Self::Unavailable
         } else if account.is_some() || is_out_of_memory(error) {
             Self::Uncertain

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 
-use crate::answer::EXTENSIONS;
+use crate::formats::EXTENSIONS;
 
 /// The splat files of a folder, by name; at least one.
 pub(super) fn splats_in(folder: &Path) -> anyhow::Result<Vec<PathBuf>> {

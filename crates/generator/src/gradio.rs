@@ -1,6 +1,9 @@
 //! The adapter for Gradio apps, versions 4 to 6. It calls an app's functions as its web page would, in one session.
 
+mod login;
+
 use anyhow::{Context as _, ensure};
+use reqwest::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sn17_program::host;
@@ -11,7 +14,7 @@ use crate::download;
 use crate::placeholders::Values;
 use crate::preset::{Call, Request, Steps};
 use crate::prompt::png_or_jpeg;
-use crate::service::Service;
+use crate::service::{POLL_TIMEOUT, Service};
 
 /// TRELLIS.2 sends its previews within an event.
 const EVENT_BYTES_MAX: usize = 128 << 20;
@@ -45,8 +48,18 @@ impl Gradio {
     }
 
     async fn config(&self) -> anyhow::Result<Config> {
-        serde_json::from_value(self.service.get("/config").await?)
-            .map_err(|_| self.service.failure("is no Gradio app"))
+        let service = &self.service;
+        let ask =
+            async || service.send(service.request(&Request::get("/config"))?.timeout(POLL_TIMEOUT)).await;
+        let mut reply = ask().await?;
+        // An app forgets its logins when it is restarted.
+        if reply.status == StatusCode::UNAUTHORIZED && !service.has_key() {
+            login::log_in(service).await?;
+            reply = ask().await?;
+        }
+        service.check_status(&reply)?;
+        let config = serde_json::from_value(reply.json.take());
+        config.map_err(|_| service.failure(&format!("is no Gradio app: {}", service.message(&reply))))
     }
 
     /// Its index, and the defaults of its inputs.
@@ -72,12 +85,32 @@ impl Gradio {
     }
 
     pub(crate) async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
-        let (service, calls) = (&self.service, self.steps.of(task.kind)?);
+        let calls = self.steps.of(task.kind)?;
         let config = self.config().await?;
-        let (prefix, session) = (&config.api_prefix, format!("{:032x}", host::random()));
-        // When this closes, the app frees the session's state and files.
-        let _heartbeat =
-            service.open(service.request(&Request::get(format!("{prefix}/heartbeat/{session}")))?).await?;
+        let session = format!("{:032x}", host::random());
+        let heartbeat =
+            self.service.request(&Request::get(format!("{}/heartbeat/{session}", config.api_prefix)))?;
+        // When this closes, the app frees the session's state and files. Nothing waits for its answer, which a proxy may hold back.
+        let keep_session = async {
+            let _open = self.service.open(heartbeat).await;
+            std::future::pending().await
+        };
+        tokio::select! {
+            biased;
+            never = keep_session => never,
+            file = self.run(task, calls, &config, &session) => file,
+        }
+    }
+
+    async fn run(
+        &self,
+        task: &ProtocolTask,
+        calls: &[Call],
+        config: &Config,
+        session: &str,
+    ) -> anyhow::Result<Vec<u8>> {
+        let service = &self.service;
+        let prefix = &config.api_prefix;
         let mut values = Values::of(task);
         if task.kind == PromptKind::Image {
             let upload =
@@ -87,12 +120,17 @@ impl Gradio {
         }
         let mut outputs = Value::Null;
         for call in calls {
-            outputs = self.call(&config, &session, call, &values).await?;
+            outputs = self.call(config, session, call, &values).await?;
             let missing = |at| service.failure(&format!("returns nothing at `{at}` from `{}`", call.call));
             values.0.extend(values.found_in(&outputs, &call.save).map_err(missing)?.0);
         }
         let pointers = calls.last().map(|last| &last.file[..]).filter(|pointers| !pointers.is_empty());
-        download::file_in(service, &outputs, pointers.unwrap_or(&[String::new()])).await
+        let found = download::find(service, &outputs, pointers.unwrap_or(&[String::new()]))?;
+        // Behind a proxy, an app does not know the address at which we reach it.
+        match found.split_once("/file=") {
+            Some((_, path)) => download::download(service, &format!("{prefix}/file={path}")).await,
+            None => download::fetch(service, found).await,
+        }
     }
 
     /// The function's outputs.

@@ -14,7 +14,7 @@ use sn17_core::on_demand::attendance::Pause;
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
-use crate::failure::AccountTrouble;
+use crate::failure::{AccountTrouble, Retired};
 use crate::order::Order;
 use crate::placeholders::Values;
 use crate::preset::{Request, Step, Steps};
@@ -27,6 +27,8 @@ use run::{Run, check_reply, paid_calls};
 /// After a wrong key or an empty account, checks fail for so long. Otherwise a miner would take one task after the other, and
 /// skip each.
 const ACCOUNT_PAUSE: Duration = Duration::from_secs(60);
+/// The same after an answer that a route or a model is retired, which seldom changes.
+const RETIRED_PAUSE: Duration = Duration::from_secs(900);
 
 #[derive(Debug)]
 pub(crate) struct Job {
@@ -35,7 +37,8 @@ pub(crate) struct Job {
     /// The placeholders that are the same for all tasks.
     constants: Values,
     journal: Option<Journal>,
-    account_trouble: Mutex<Option<(Instant, String)>>,
+    /// Until when checks fail, and why.
+    trouble: Mutex<Option<(Instant, String)>>,
 }
 
 impl Job {
@@ -61,7 +64,7 @@ impl Job {
         let needs_journal =
             steps.text.iter().chain(&steps.picture).any(|step| step.paid || step.cancel.is_some());
         let journal = needs_journal.then(open_journal).transpose()?;
-        Ok(Self { service, steps, constants, journal, account_trouble: Mutex::default() })
+        Ok(Self { service, steps, constants, journal, trouble: Mutex::default() })
     }
 
     pub(crate) fn paid_calls(&self, kind: PromptKind) -> u32 {
@@ -94,15 +97,20 @@ impl Job {
 
     /// Fails if the service cannot be used now.
     pub(crate) async fn check(&self) -> anyhow::Result<()> {
-        if let Some((_, trouble)) =
-            self.account_trouble.lock().as_ref().filter(|(at, _)| at.elapsed() < ACCOUNT_PAUSE)
+        if let Some((_, trouble)) = self.trouble.lock().as_ref().filter(|(until, _)| Instant::now() < *until)
         {
             bail!("{trouble}");
         }
         let check = self.steps.check.as_ref();
         let request =
             check.map_or_else(|| Request::get("/"), |check| run::filled(&check.request, &self.constants));
-        match (self.service.send(self.service.request(&request)?.timeout(POLL_TIMEOUT)).await, check) {
+        let sent = self.service.send(self.service.request(&request)?.timeout(POLL_TIMEOUT)).await;
+        if let (Ok(reply), Some(_)) = (&sent, check)
+            && let Some(retired) = self.service.retirement(reply, "")
+        {
+            return Err(retired);
+        }
+        match (sent, check) {
             // A proxy may pass on only the routes that make objects.
             (Ok(reply), Some(check)) if !matches!(reply.status.as_u16(), 404 | 405) => {
                 check_reply(&self.service, check, &reply)
@@ -131,8 +139,9 @@ impl Job {
                 .await
         };
         finished.await.inspect_err(|error| {
-            if error.is::<AccountTrouble>() {
-                *self.account_trouble.lock() = Some((Instant::now(), format!("{error:#}")));
+            if error.is::<AccountTrouble>() || error.is::<Retired>() {
+                let pause = if error.is::<Retired>() { RETIRED_PAUSE } else { ACCOUNT_PAUSE };
+                *self.trouble.lock() = Some((Instant::now() + pause, format!("{error:#}")));
             }
             if is_new {
                 self.drop_reservation(task);
@@ -214,11 +223,17 @@ impl Job {
         if reply.status.is_success() {
             tracing::info!("cancelled a job of {}, since its task is gone", self.service.name);
         }
-        // Other refusals mean that the job has ended, or is past the point where it could be cancelled.
-        if reply.status.is_server_error() || matches!(reply.status.as_u16(), 401..=403 | 408 | 429) {
-            self.service.check_status(&reply)
-        } else {
-            Ok(())
+        let may_work_later =
+            reply.status.is_server_error() || matches!(reply.status.as_u16(), 401..=403 | 408 | 429);
+        if may_work_later {
+            return self.service.check_status(&reply);
         }
+        // The job has ended, or is past the point where it could be cancelled.
+        if let Err(refusal) = self.service.check_status(&reply) {
+            tracing::warn!(
+                "a job whose task is gone cannot be cancelled, and may be charged for: {refusal:#}"
+            );
+        }
+        Ok(())
     }
 }

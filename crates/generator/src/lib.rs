@@ -9,6 +9,7 @@
 
 mod adapter;
 mod answer;
+mod archive;
 mod args;
 mod backoff;
 mod bare_spz;
@@ -23,6 +24,7 @@ mod endpoint;
 mod external;
 mod failure;
 mod folder;
+mod formats;
 mod gradio;
 mod job;
 mod key;
@@ -35,6 +37,7 @@ mod placeholders;
 mod pool;
 mod preset;
 mod prompt;
+mod retirement;
 mod secrets;
 mod service;
 mod workflow;
@@ -65,6 +68,7 @@ pub use key::Environment;
 pub use naming::{PublicName, plain_spelling};
 pub use order::{Ask, Order};
 use pool::Pool;
+pub use preset::Checked;
 pub use secrets::{without_public_addresses, words_for_clients};
 
 #[derive(Debug)]
@@ -137,6 +141,11 @@ impl Generator {
 
     fn has_job(&self, prefix: &str) -> bool {
         self.externals().iter().any(|external| external.has_job(prefix))
+    }
+
+    /// What its user should know before relying on it, each with what to change.
+    pub fn advice(&self) -> Vec<String> {
+        self.externals().into_iter().flat_map(|external| external.remarks.clone()).collect()
     }
 
     /// The longest that one object may take.

@@ -23,6 +23,10 @@ const OPENAI: (&str, &str) = ("api.openai.com", "OPENAI_API_KEY");
 /// A server that has a key counts as rented.
 pub(crate) fn server(url: &str, args: &GeneratorArgs, environment: Environment<'_>) -> anyhow::Result<Job> {
     let url = parse_url(url)?;
+    anyhow::ensure!(
+        host_of(&url) != OPENAI.0 || args.picture_model.is_some(),
+        "OpenAI has no default model for images: name one with --picture-model, such as gpt-image-2.6-flare"
+    );
     // As in OpenAI's clients, a base URL with a path has the version in it.
     let route = if url.path() == "/" { "POST /v1/images/generations" } else { "POST /images/generations" };
     let own = environment(KEY_VARIABLE).filter(|key| !key.trim().is_empty()).map(|_| KEY_VARIABLE);

@@ -19,6 +19,9 @@ pub(crate) const TIMEOUT_SECS_MAX: u64 = 86_400;
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct Preset {
     pub(crate) about: String,
+    pub(crate) checked: Option<Checked>,
+    /// What the doctor tells the user of this generator.
+    pub(crate) advice: Option<String>,
     pub(crate) url: Option<String>,
     /// `NAME` or `NAME:VERSION`.
     pub(crate) model: Option<String>,
@@ -29,9 +32,19 @@ pub(crate) struct Preset {
     pub(crate) may_refuse_texts: bool,
     /// Pointers to the message in the answer of a failure.
     pub(crate) errors: Vec<String>,
+    /// Words in an answer with status 403 that refuses one task, and is not about the key or the account.
+    pub(crate) task_refusals: Vec<String>,
     pub(crate) job: Option<Steps<Step>>,
     pub(crate) gradio: Option<Steps<Call>>,
     pub(crate) comfyui: Option<WorkflowFile>,
+}
+
+/// When a preset was last compared with its service, and with which version.
+#[derive(Debug, Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+pub struct Checked {
+    pub on: String,
+    pub against: String,
 }
 
 #[derive(Clone, Debug, Deserialize)]

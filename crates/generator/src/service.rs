@@ -1,20 +1,25 @@
 //! The HTTP client of all presets. Its key goes only to the origin that the user has named.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
+use parking_lot::Mutex;
+use reqwest::header::{COOKIE, HeaderValue};
 use reqwest::multipart::{Form, Part};
 use reqwest::{Client, ClientBuilder, RequestBuilder, Response, StatusCode, Url, redirect};
 use serde_json::Value;
 use sn17_outbound::address;
 use sn17_program::proxy::{self, Proxy};
 
-use crate::answer::{ANSWER_BYTES_MAX, shown};
-use crate::failure::{Permanent, Unavailable};
+use crate::answer::shown;
+use crate::failure::{Permanent, Retired, Unavailable};
+use crate::formats::ANSWER_BYTES_MAX;
 use crate::key::{ApiKey, Environment};
 use crate::placeholders::plain;
 use crate::preset::{Preset, Request};
 use crate::prompt::{extension_of, short_hash};
+use crate::retirement::is_retirement;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Of a request that starts no work, and of a pause within a download.
@@ -34,6 +39,9 @@ pub(crate) struct Service {
     client: Client,
     key: Option<ApiKey>,
     errors: Vec<String>,
+    task_refusals: Vec<String>,
+    /// Those of a login. Like the key, they go only to the base's origin.
+    cookies: Arc<Mutex<Option<HeaderValue>>>,
 }
 
 #[derive(Debug)]
@@ -43,6 +51,8 @@ pub(crate) struct Reply {
     /// `null` if the body is no JSON.
     pub(crate) json: Value,
     pub(crate) retry_after: Duration,
+    /// Whether the preset knows it as the refusal of one task.
+    pub(crate) refuses_task: bool,
 }
 
 /// No connection was made, so the service has not seen the request.
@@ -59,7 +69,8 @@ impl Reply {
 
     /// A wrong key or an empty account, which OpenAI reports as a rate limit.
     pub(crate) fn is_about_account(&self) -> bool {
-        matches!(self.status.as_u16(), 401..=403) || self.json["error"]["code"] == "insufficient_quota"
+        matches!(self.status.as_u16(), 401..=403) && !self.refuses_task
+            || self.json["error"]["code"] == "insufficient_quota"
     }
 }
 
@@ -84,7 +95,24 @@ impl Service {
         let client = builder_for(&base).redirect(within_origin).pool_max_idle_per_host(0).build()?;
         let (shown, proxy) = (address::shown(base.as_str()), Proxy::of(base.as_str()));
         let name = format!("{name} at {}{}", shown.trim_end_matches('/'), proxy::note(proxy.as_ref()));
-        Ok(Self { name, base, client, key, errors: preset.errors.clone() })
+        Ok(Self {
+            name,
+            base,
+            client,
+            key,
+            errors: preset.errors.clone(),
+            task_refusals: preset.task_refusals.clone(),
+            cookies: Arc::default(),
+        })
+    }
+
+    pub(crate) const fn has_key(&self) -> bool {
+        self.key.is_some()
+    }
+
+    pub(crate) fn keep_cookies(&self, mut cookies: HeaderValue) {
+        cookies.set_sensitive(true);
+        *self.cookies.lock() = Some(cookies);
     }
 
     /// A path lies below the base URL. Within its origin, a URL gets the base's user and query.
@@ -122,7 +150,10 @@ impl Service {
                 "wants a request sent to {other}; if you trust that, make it the address"
             )));
         }
-        let builder = self.client.request(request.method.clone(), url);
+        let mut builder = self.client.request(request.method.clone(), url);
+        if let Some(cookies) = self.cookies.lock().clone() {
+            builder = builder.header(COOKIE, cookies);
+        }
         Ok(match &self.key {
             Some(key) => builder.header(&key.header, &key.value),
             None => builder,
@@ -158,11 +189,15 @@ impl Service {
         let body =
             body.ok_or_else(|| self.failure(&format!("answers with over {ANSWER_BYTES_MAX} bytes")))?;
         let retry_after = sn17_outbound::retry_after(&response).min(RETRY_AFTER_MAX);
+        let status = response.status();
+        let has = |words: &String| String::from_utf8_lossy(&body).contains(words.as_str());
+        let refuses_task = status == StatusCode::FORBIDDEN && self.task_refusals.iter().any(has);
         Ok(Reply {
-            status: response.status(),
+            status,
             json: serde_json::from_slice(&body).unwrap_or_default(),
             body,
             retry_after,
+            refuses_task,
         })
     }
 
@@ -189,6 +224,7 @@ impl Service {
                 format!("; check the account's credit, and the key in {}", key.variable)
             }
             (_, 300..=399) => "; give the address that it redirects to".to_owned(),
+            (_, 413) => "; let its proxy take larger requests, in nginx with client_max_body_size".to_owned(),
             _ => String::new(),
         };
         let words = format!("answers with status {}: {}{advice}", reply.status, self.message(reply));
@@ -196,6 +232,20 @@ impl Service {
             return Err(Unavailable(format!("{} {words}", self.name)).into());
         }
         Err(if reply.is_transient() { anyhow!("{} {words}", self.name) } else { self.failure(&words) })
+    }
+
+    /// The failure of an answer that says that its route or model is retired. `prompt` is the task's text, if any.
+    pub(crate) fn retirement(&self, reply: &Reply, prompt: &str) -> Option<anyhow::Error> {
+        if !reply.status.is_client_error() {
+            return None;
+        }
+        let message = self.message(reply);
+        let words = format!(
+            "answers with status {}: {message}; update sn17, or copy the preset and change it",
+            reply.status
+        );
+        is_retirement(reply.status.as_u16(), &reply.json, &message, prompt)
+            .then(|| self.failure(&words).context(Retired))
     }
 
     /// A permanent failure; `words` follow the service's name.

@@ -1,5 +1,6 @@
 //! A user's workflow for ComfyUI, and the places in it that take a prompt.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
@@ -9,22 +10,29 @@ use sn17_wire::synapse::PromptKind;
 use crate::catalogue::read_json;
 use crate::placeholders::names_in;
 
-const SEED_INPUTS: [&str; 2] = ["/inputs/seed", "/inputs/noise_seed"];
+/// A seed may come through reroutes and switches.
+const LINKS_MAX: usize = 16;
 
 #[derive(Debug)]
 pub(crate) struct Workflow {
     /// With placeholders.
     pub(crate) graph: Value,
     pub(crate) takes: PromptKind,
+    /// The id of the node whose file is the object, if the user has named one.
+    pub(crate) output: Option<String>,
 }
 
 impl Workflow {
-    pub(crate) fn read(file: &Path) -> anyhow::Result<Self> {
-        Self::new(read_json(file)?).with_context(|| format!("the workflow {} cannot be used", file.display()))
+    /// `FILE`, or `FILE#NODE` with a node's id or title.
+    pub(crate) fn read(named: &Path) -> anyhow::Result<Self> {
+        let parts = named.to_str().filter(|_| !named.exists()).and_then(|named| named.rsplit_once('#'));
+        let file = parts.map_or(named, |(file, _)| Path::new(file));
+        Self::new(read_json(file)?, parts.map(|(_, node)| node))
+            .with_context(|| format!("the workflow {} cannot be used", file.display()))
     }
 
     /// A workflow as it was exported needs no placeholders: its only `LoadImage` gets the picture, and its samplers the seed.
-    fn new(mut graph: Value) -> anyhow::Result<Self> {
+    pub(crate) fn new(mut graph: Value, output: Option<&str>) -> anyhow::Result<Self> {
         let [has_text, has_picture, has_seed] =
             ["prompt", "image", "seed"].map(|name| names_in(&graph).any(|one| one == name));
         let nodes =
@@ -41,16 +49,81 @@ impl Workflow {
             );
             *inputs[0] = "{image}".into();
         }
-        for node in nodes.values_mut().filter(|_| !has_seed) {
-            for input in SEED_INPUTS {
-                // A list is a link to another node.
-                if let Some(seed) = node.pointer_mut(input).filter(|seed| seed.is_number()) {
-                    *seed = "{seed}".into();
-                }
+        if !has_seed {
+            for (id, input) in seed_inputs(&graph) {
+                graph[&id]["inputs"][&input] = "{seed}".into();
             }
         }
-        Ok(Self { graph, takes: if has_text && !has_picture { PromptKind::Text } else { PromptKind::Image } })
+        let output = output.map(|named| id_of(&graph, named)).transpose()?;
+        Ok(Self {
+            graph,
+            takes: if has_text && !has_picture { PromptKind::Text } else { PromptKind::Image },
+            output,
+        })
     }
+
+    pub(crate) fn takes_seed(&self) -> bool {
+        names_in(&self.graph).any(|name| name == "seed")
+    }
+
+    /// The number of nodes that this one needs, directly or not.
+    pub(crate) fn nodes_before(&self, id: &str) -> usize {
+        let mut found = BTreeSet::new();
+        let mut next = vec![id];
+        while let Some(id) = next.pop() {
+            let sources = inputs_of(&self.graph[id]).filter_map(|(_, value)| source_of(value));
+            next.extend(sources.filter(|source| found.insert(*source)));
+        }
+        found.len()
+    }
+}
+
+fn inputs_of(node: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    node["inputs"].as_object().into_iter().flatten()
+}
+
+/// A link is a list that begins with the id of the node that it comes from.
+fn source_of(input: &Value) -> Option<&str> {
+    input.as_array()?.first()?.as_str()
+}
+
+/// The node and the input of each number that is a seed.
+fn seed_inputs(graph: &Value) -> Vec<(String, String)> {
+    let mut found = Vec::new();
+    for (id, node) in graph.as_object().into_iter().flatten() {
+        let seeds = inputs_of(node).filter(|(name, _)| *name == "seed" || name.ends_with("_seed"));
+        found.extend(seeds.filter_map(|(name, _)| origin_of(graph, id, name)));
+    }
+    found
+}
+
+/// Follows an input's link back through nodes that only hold or pass on one value, such as `PrimitiveInt`.
+fn origin_of<'a>(graph: &'a Value, mut id: &'a str, mut input: &'a str) -> Option<(String, String)> {
+    for _ in 0..LINKS_MAX {
+        let value = &graph[id]["inputs"][input];
+        if value.is_number() {
+            return Some((id.to_owned(), input.to_owned()));
+        }
+        id = source_of(value)?;
+        let mut candidates = inputs_of(&graph[id]).filter(|(_, value)| value.is_number() || value.is_array());
+        input = candidates.next().filter(|_| candidates.next().is_none())?.0;
+    }
+    None
+}
+
+fn id_of(graph: &Value, named: &str) -> anyhow::Result<String> {
+    if graph[named].is_object() {
+        return Ok(named.to_owned());
+    }
+    let nodes = graph.as_object().into_iter().flatten();
+    let titled: Vec<&String> =
+        nodes.filter(|(_, node)| node["_meta"]["title"] == named).map(|(id, _)| id).collect();
+    ensure!(
+        titled.len() == 1,
+        "{} of its nodes have the id or title `{named}`: after `#`, name exactly one",
+        titled.len()
+    );
+    Ok(titled[0].clone())
 }
 
 #[cfg(test)]
@@ -58,6 +131,28 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    fn with_seed_from(inputs: &Value, output: Option<&str>) -> anyhow::Result<Workflow> {
+        let sampler = json!({ "class_type": "KSampler", "inputs": { "seed": ["2", 0], "text": "{prompt}" } });
+        let source = json!({ "class_type": "Source", "inputs": inputs, "_meta": { "title": "Mine" } });
+        Workflow::new(json!({ "1": sampler, "2": source }), output)
+    }
+
+    #[test]
+    fn a_linked_seed_is_set_where_it_comes_from_if_that_is_certain() {
+        let plain = with_seed_from(&json!({ "value": 42, "control": "fixed" }), None).unwrap();
+        assert_eq!(plain.graph["2"]["inputs"]["value"], "{seed}");
+        for unclear in [json!({ "low": 1, "high": 9 }), json!({ "value": ["2", 0] })] {
+            assert!(!with_seed_from(&unclear, None).unwrap().takes_seed(), "{unclear}");
+        }
+    }
+
+    #[test]
+    fn a_node_is_named_by_its_id_or_its_title() {
+        let output = |named| with_seed_from(&json!({}), Some(named)).map(|workflow| workflow.output.unwrap());
+        assert_eq!([output("2").unwrap(), output("Mine").unwrap()], ["2", "2"]);
+        assert!(output("7").unwrap_err().to_string().contains("0 of its nodes"));
+    }
 
     #[test]
     fn a_workflow_that_cannot_take_a_prompt_says_what_to_do() {
@@ -67,7 +162,7 @@ mod tests {
             (json!({ "1": load, "2": load }), "2 LoadImage nodes: write {image}"),
             (json!({}), "0 LoadImage nodes"),
         ] {
-            assert!(Workflow::new(graph).unwrap_err().to_string().contains(words), "{words}");
+            assert!(Workflow::new(graph, None).unwrap_err().to_string().contains(words), "{words}");
         }
     }
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use walkdir::WalkDir;
 
-use crate::answer::{EXTENSIONS, rank_by_extension};
+use crate::formats::{EXTENSIONS, rank_by_extension};
 
 /// Scripts make a folder for each input or run.
 const DEPTH_MAX: usize = 6;

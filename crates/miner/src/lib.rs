@@ -276,9 +276,10 @@ pub fn run(args: &MinerArgs) -> anyhow::Result<()> {
         }
         Some(Action::Presets { name: Some(name), .. }) => print(&preset_text(name)?),
         Some(Action::Presets { json: true, .. }) => print_json(&list_presets()?),
-        Some(Action::Presets { .. }) => list_presets()?
-            .iter()
-            .try_for_each(|preset| print(&format!("{:<17} {}\n", preset.usage, preset.about))),
+        Some(Action::Presets { .. }) => list_presets()?.iter().try_for_each(|preset| {
+            let checked = preset.checked.as_ref().map(|checked| format!(" (checked on {})", checked.on));
+            print(&format!("{:<17} {}{}\n", preset.usage, preset.about, checked.unwrap_or_default()))
+        }),
         Some(Action::Doctor(doctor)) => runtime()?.block_on(doctor::run(doctor)),
         None => runtime()?.block_on(mine(&args.run)),
     }

@@ -11,7 +11,7 @@ use sn17_render::{
     BBOX_DEFAULT, DUEL_VIEWS, Frame, RenderBudget, WHITE, duel_grid, normalise, render, scoring_views,
 };
 use sn17_splat::procedural::{Quality, object};
-use sn17_splat::{Limits, Splats};
+use sn17_splat::{Limits, SH_C0, Splats};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::precheck;
@@ -20,6 +20,10 @@ use crate::precheck;
 const PROMPT: &str = "a wooden chair";
 /// Always the same, so that a doctor resumes the paid job of one that was interrupted.
 const TASK: &str = "doctor/";
+/// The difference between a colour's channels that rounding explains.
+const GREY_WITHIN: f32 = 0.03;
+const BARE_SHAPE: &str = "it is a bare shape without colours, which scores lower: turn on the generator's stage for textures, or in \
+                          ComfyUI name the node that saves the textured file, as in comfyui:FILE#NODE";
 
 /// What a generator has made, and the words for it.
 #[derive(Debug)]
@@ -64,10 +68,21 @@ pub(super) async fn sample(generator: &Generator, picture: &Path) -> anyhow::Res
     };
     precheck::check(&spz, &SubmissionRules::default()).await?;
     let (count, secs, bytes) = (splats.len(), took.as_secs_f32(), spz.len());
-    Ok(Sample {
-        spz,
-        words: format!("made {count} splats in {secs:.1} s ({bytes} bytes when compressed) of {of}; {saved}"),
-    })
+    let mut words =
+        format!("made {count} splats in {secs:.1} s ({bytes} bytes when compressed) of {of}; {saved}");
+    let bare = is_grey(&splats).then(|| BARE_SHAPE.to_owned());
+    for warning in bare.into_iter().chain(generator.advice()) {
+        words.extend(["\nwarning: ", &warning]);
+    }
+    Ok(Sample { spz, words })
+}
+
+/// A wooden chair is brown.
+fn is_grey(splats: &Splats) -> bool {
+    let has_hue = |&[red, green, blue]: &[f32; 3]| {
+        (red.max(green).max(blue) - red.min(green).min(blue)) * SH_C0 > GREY_WITHIN
+    };
+    !splats.colors.iter().any(has_hue)
 }
 
 fn views(splats: &Splats) -> anyhow::Result<[Frame; 4]> {

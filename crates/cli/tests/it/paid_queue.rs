@@ -1,4 +1,4 @@
-//! `serve --generator meshy`: what tasks, clients and the bill do through outages, limits, cancellations and kills.
+//! `serve` with a rented generator: what tasks, clients and the bill do through outages, limits, cancellations and kills.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
@@ -76,7 +76,7 @@ impl Service {
     }
 }
 
-/// An operator with an account at a stand-in for Meshy.
+/// An operator with an account at a stand-in for Meshy's first API, where a text takes two paid calls.
 struct Studio {
     user: User,
     service: Arc<Service>,
@@ -88,6 +88,7 @@ impl Studio {
     fn new() -> Self {
         let mut user = User::new();
         user.variables.push(("MESHY_API_KEY", KEY.to_owned()));
+        user.write("meshy.json", include_str!("../../../../tests/fixtures/meshy-v1.json"));
         user.write("a.obj", "v 0 0 0\nv 1 0 0\nv 0 1 0\nv 0 0 1\nf 1 3 2\nf 1 2 4\nf 1 4 3\nf 2 3 4\n");
         user.is_told("spz mesh a.obj own.glb --triangles 200", 0, &["triangles"]);
         // No miner seems away, however slow the machine is.
@@ -100,7 +101,7 @@ impl Studio {
             tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
         let mock =
             runtime.block_on(Mock::start(move |asked| block_in_place(|| answering.answer(asked, &mesh))));
-        Self { user, service, generator: format!("--generator meshy@{}", mock.url()), runtime }
+        Self { user, service, generator: format!("--generator preset:meshy.json@{}", mock.url()), runtime }
     }
 
     fn serve(&self, options: &str) -> Network<'_> {

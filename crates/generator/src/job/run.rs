@@ -151,6 +151,11 @@ impl<'a, 'o> Run<'a, 'o> {
             if self.progress.state == JobState::Starting {
                 return Err(if reply.status.is_success() { error } else { LostAnswer::after(&error) });
             }
+            // What is gone for a poll is its job, not the route.
+            let prompt = self.values.0.get("prompt").and_then(Value::as_str).unwrap_or_default();
+            if let Some(retired) = self.service.retirement(&reply, prompt).filter(|_| !is_poll) {
+                return Err(retired);
+            }
             if reply.is_transient()
                 && (matches!(reply.status.as_u16(), 409 | 429) || !reply.retry_after.is_zero())
                 && tries < BUSY_TRIES

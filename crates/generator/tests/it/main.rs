@@ -4,5 +4,6 @@
 
 mod paid;
 mod secrecy;
+mod self_hosted;
 mod service;
 mod timeouts;

@@ -115,7 +115,7 @@ async fn meshy_when(answers: [Option<Demand>; 2]) -> (Failure, usize, Option<u32
     let route = "POST /openapi/v2/text-to-3d";
     service.answers(route, reply(200, &json!({ "result": "1" })));
     service.answers("GET /openapi/v2/text-to-3d/1", reply(200, &json!({ "status": "SUCCEEDED" })));
-    let generator = service.named(&format!("meshy@{}", service.api.url())).unwrap();
+    let generator = service.meshy_v1();
     let asked = AtomicUsize::new(0);
     let ask = || -> BoxFuture<'_, Option<Demand>> {
         std::future::ready(answers[asked.fetch_add(1, Ordering::Relaxed)]).boxed()
@@ -157,7 +157,7 @@ async fn a_paid_request_that_is_under_way_is_finished_and_then_cancelled_or_hand
 async fn a_last_call_goes_to_a_picture() {
     let mut service = Service::start().await;
     service.args.calls_per_day = 1;
-    let generator = service.named(&format!("meshy@{}", service.api.url())).unwrap();
+    let generator = service.meshy_v1();
     assert_eq!(generator.shortage(PromptKind::Image), None);
     let cause = generator.shortage(PromptKind::Text).unwrap().cause;
     assert_eq!(cause, "an object takes 2 paid calls, and --calls-per-day allows 1");
@@ -170,4 +170,28 @@ async fn a_service_that_says_that_it_is_busy_has_not_been_paid() {
     let error = service.generator().make(&task("a")).await.unwrap_err();
     assert_eq!((Failure::of(&error), service.generator().calls_left()), (Failure::Unavailable, Some(20)));
     assert!(service.generator().make(&task("a")).await.unwrap().is_some());
+}
+
+#[tokio::test]
+async fn a_retired_model_pauses_the_generator_and_costs_neither_a_call_nor_a_try() {
+    let service = Service::start().await;
+    let generator = service.generator();
+    service.answers(START, reply(400, &json!({ "message": "model 2.0 has been retired" })));
+    let error = generator.make(&task("a")).await.unwrap_err();
+    assert_eq!((Failure::of(&error), generator.calls_left()), (Failure::Unavailable, Some(20)));
+    assert!(generator.check_running().await.unwrap_err().to_string().contains("2.0 has been retired"));
+
+    service.answers("GET /openapi/v1/balance", reply(404, &json!({ "code": "route_not_found" })));
+    assert!(service.meshy_v1().check_running().await.unwrap_err().to_string().contains("retired"));
+}
+
+#[tokio::test]
+async fn a_prompt_that_moderation_blocks_stops_no_other_task() {
+    let service = Service::start().await;
+    let generator = service.named(&format!("meshy@{}", service.api.url())).unwrap();
+    let blocked = json!({ "code": "moderation_blocked", "message": "not allowed" });
+    service.answers("POST /openapi/v2/text-to-3d", reply(403, &blocked));
+    let error = generator.make(&task("a")).await.unwrap_err();
+    assert_eq!((Failure::of(&error), format!("{error:#}").contains("key")), (Failure::Final, false));
+    generator.check_running().await.unwrap();
 }

@@ -45,3 +45,11 @@ async fn a_key_must_be_set_and_cannot_travel_unencrypted() {
     assert!(format!("{:#}", unset.unwrap_err()).contains("set the environment variable MESHY_API_KEY"));
     assert!(service.named("meshy@http://proxy.invalid").unwrap_err().to_string().contains("use https"));
 }
+
+/// Nothing is sent here either.
+#[tokio::test]
+async fn openai_needs_the_name_of_a_model() {
+    let mut service = Service::start().await;
+    service.args.picture_server = Some("https://api.openai.com".to_owned());
+    assert!(service.named("false {image}").unwrap_err().to_string().contains("--picture-model"));
+}

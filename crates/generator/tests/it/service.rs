@@ -73,6 +73,12 @@ impl Service {
         self.named(&format!("preset:{}", self.home.path().join("own.json").display())).unwrap()
     }
 
+    /// A user's copy of the preset of release 0.5.0, for which a text takes two paid calls.
+    pub(crate) fn meshy_v1(&self) -> Generator {
+        let copy = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures/meshy-v1.json");
+        self.named(&format!("preset:{copy}@{}", self.api.url())).unwrap()
+    }
+
     pub(crate) fn named(&self, name: &str) -> anyhow::Result<Generator> {
         Generator::named_in(name, &self.args, &|variable| {
             variable.ends_with("_KEY").then(|| format!(" {KEY}\n"))
