@@ -7,6 +7,7 @@ use sn17_core::ledger::{DecisionId, LoadSpec, Step, Write};
 use sn17_core::state::{Item, Key, Roster};
 
 use super::Harness;
+use super::samples::decision_id;
 
 const KIND: &str = "thing";
 const ANSWERS: &str = "the ledger answers";
@@ -86,7 +87,7 @@ pub async fn concurrent_updates_of_a_record_lose_nothing(harness: &mut impl Harn
 /// Commits these records with the creation of an item, which can succeed only once.
 async fn commit(
     harness: &impl Harness,
-    decision: u128,
+    decision: DecisionId,
     records: Vec<RecordWrite>,
 ) -> Result<(), PortErrorKind> {
     let decide: Decide = Box::new(move |_| {
@@ -94,7 +95,7 @@ async fn commit(
         Step::Commit { writes: vec![item], reply: records.clone() }
     });
     let ledger = harness.ledger();
-    let committed = ledger.transact(DecisionId(decision), harness.now(), LoadSpec::default(), decide).await;
+    let committed = ledger.transact(decision, harness.now(), LoadSpec::default(), decide).await;
     committed.map_err(|error| error.kind)
 }
 
@@ -113,7 +114,7 @@ pub async fn records_are_committed_with_their_items(harness: &mut impl Harness) 
         put("changed", Some(1), "3"),
         RecordWrite { json: None, ..put("deleted", Some(1), "") },
     ];
-    assert_eq!(commit(harness, 1, records).await, Ok(()));
+    assert_eq!(commit(harness, decision_id(), records).await, Ok(()));
 
     harness.reopen().await;
     assert!(has_item(harness).await);
@@ -125,20 +126,24 @@ pub async fn records_are_committed_with_their_items(harness: &mut impl Harness) 
 pub async fn a_stale_record_or_item_fails_the_whole_commit(harness: &mut impl Harness) {
     assert!(write(harness, put("a", None, "1")).await);
     for stale in [put("a", None, "2"), put("a", Some(2), "2"), put("missing", Some(1), "2")] {
-        assert_eq!(commit(harness, 1, vec![put("b", None, "2"), stale]).await, Err(PortErrorKind::Conflict));
+        assert_eq!(
+            commit(harness, decision_id(), vec![put("b", None, "2"), stale]).await,
+            Err(PortErrorKind::Conflict)
+        );
         assert!(!has_item(harness).await);
     }
 
-    assert_eq!(commit(harness, 2, Vec::new()).await, Ok(()));
+    assert_eq!(commit(harness, decision_id(), Vec::new()).await, Ok(()));
     let beside_a_stale_item = vec![put("b", None, "2")];
-    assert_eq!(commit(harness, 3, beside_a_stale_item).await, Err(PortErrorKind::Conflict));
+    assert_eq!(commit(harness, decision_id(), beside_a_stale_item).await, Err(PortErrorKind::Conflict));
     assert_eq!(ids(harness).await, ["a"]);
     assert_eq!(read(harness, "a").await, Some((1, "1".to_owned())));
 }
 
 pub async fn a_repeated_decision_writes_its_records_once(harness: &mut impl Harness) {
+    let decision = decision_id();
     for _try in 0..2 {
-        assert_eq!(commit(harness, 1, vec![put("a", None, "1")]).await, Ok(()));
+        assert_eq!(commit(harness, decision, vec![put("a", None, "1")]).await, Ok(()));
     }
     assert_eq!(read(harness, "a").await, Some((1, "1".to_owned())));
 }
@@ -148,8 +153,8 @@ pub async fn records_in_a_commit_have_limits(harness: &mut impl Harness) {
     let twice = vec![put("a", None, "1"), put("a", None, "2")];
     let too_large = vec![put("a", None, &"1".repeat(VALUE_BYTES_MAX + 1))];
     for beyond in [records(JOINED_MAX + 1), twice, too_large] {
-        assert_eq!(commit(harness, 1, beyond).await, Err(PortErrorKind::Corrupt));
+        assert_eq!(commit(harness, decision_id(), beyond).await, Err(PortErrorKind::Corrupt));
     }
-    assert_eq!(commit(harness, 1, records(JOINED_MAX)).await, Ok(()));
+    assert_eq!(commit(harness, decision_id(), records(JOINED_MAX)).await, Ok(()));
     assert_eq!(ids(harness).await.len(), JOINED_MAX);
 }
