@@ -20,7 +20,9 @@ pub(crate) fn is_retirement(status: u16, answer: &Value, message: &str, prompt: 
     let message = message.to_lowercase();
     let prompt = prompt.to_lowercase();
     let says_so = WORDS.iter().any(|words| message.contains(words) && !prompt.contains(words));
-    status == GONE || matches!(status, 400 | 404 | 405 | 422) && (has_code || says_so)
+    let is_refusal = matches!(status, 400 | 404 | 405 | 422);
+    let is_explained_so = is_refusal && (has_code || says_so);
+    status == GONE || is_explained_so
 }
 
 #[cfg(test)]

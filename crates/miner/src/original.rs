@@ -84,7 +84,8 @@ fn after_failure(
 ) {
     let Some(Refusal { status, .. }) = error.downcast_ref() else { return };
     let was_never_submitted = original.state == JobState::Fetched && *status == StatusCode::FORBIDDEN;
-    if *status == StatusCode::GONE || was_never_submitted && schedule.began.elapsed() >= SUBMITTED_WITHIN {
+    let is_orphaned = was_never_submitted && schedule.began.elapsed() >= SUBMITTED_WITHIN;
+    if *status == StatusCode::GONE || is_orphaned {
         return outbox.remove(original);
     }
     schedule.refusals += u32::from(!was_never_submitted);

@@ -74,7 +74,8 @@ impl App {
             (keeping::check(&view, task, sizes.sum(), now, &rules), keeping::until(now, &rules));
         let has_all_files = task.results.iter().all(|result| result.blob.starts_with(keeping::FOLDER))
             && originals.values().all(|original| original.is_kept);
-        if checked.is_err() || stored.expires >= Some(until) && has_all_files {
+        let is_kept_already = stored.expires >= Some(until) && has_all_files;
+        if checked.is_err() || is_kept_already {
             return Ok(checked);
         }
         // What is kept already is copied onto itself, which makes it new for the store.

@@ -52,7 +52,8 @@ impl App {
     fn delivers_object_of(&self, task: &Task, hotkey: Hotkey) -> bool {
         let is_accepted = task.results.iter().any(|result| result.hotkey == hotkey);
         let is_settled = task.holders.iter().any(|holder| holder.hotkey == hotkey && holder.finished);
-        is_accepted || is_settled && self.regime.delivers_refused_results()
+        let is_delivered_anyway = is_settled && self.regime.delivers_refused_results();
+        is_accepted || is_delivered_anyway
     }
 
     /// A result's original, after a short wait if it is on its way.

@@ -168,7 +168,8 @@ impl App {
         let alone = Crowd::of_network(std::iter::once(presence), now, *rules, &policy);
         let is_overdue = task.is_some_and(|task| alone.is_overdue(id, task, hotkey));
         let goes_on = if is_kept { is_wanted || takes_late_object } else { is_wanted && !is_overdue };
-        if options.is_heartbeat || lost != Some(id) && goes_on {
+        let can_go_on = lost != Some(id) && goes_on;
+        if options.is_heartbeat || can_go_on {
             let reply = PullReply::Task { id, prompt: held.prompt.clone() };
             let seed = task.and_then(|task| task.extras().seed);
             return Ok(Some(Pulled { reply, seed, is_withdrawn: !is_wanted, takes_late_object }));
