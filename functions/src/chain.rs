@@ -78,7 +78,7 @@ impl Chain {
         let fetch = async |now, known| {
             let snapshot = self.metagraph.fetch(now, known).await?;
             made_at = Some(snapshot.made_at);
-            self.app.note_weights(sn17_chain::weights::validity(&snapshot, &self.app.validator())).await;
+            self.app.note_weights(self.metagraph.weights_of(&snapshot, &self.app.validator()).await).await;
             Ok::<_, sn17_chain::Unavailable>(snapshot.roster())
         };
         let Refreshed { miners, block } = self.app.refresh_roster(fetch).await?;

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use reqwest::Method;
 use serde_json::{Value, json};
-use sn17_test_support::chain_node::{Chain, FakeNode, WireNeuron, scale, status};
+use sn17_test_support::chain_node::{Chain, FakeNode, Reveal, WireNeuron, scale, status};
 
 use crate::miner::Miner;
 use crate::server::{Server, Setup};
@@ -91,6 +91,35 @@ async fn who_is_on_the_chain_is_served_and_nobody_else() {
     assert_eq!(hotkeys(&known), [miners[0].address(), miners[3].address(), miners[2].address()]);
     assert_eq!(miners[1].pull(&server).await.task(), None, "it is a stranger by now");
     assert!(miners[2].pull(&server).await.task().is_some());
+}
+
+#[tokio::test]
+async fn the_status_tells_committed_weights_from_applied_ones() {
+    let node = FakeNode::truthful(chain_of(&[&Miner::new(0)])).await;
+    let server = following(&node.endpoint.to_string()).await;
+    let validator = WireNeuron { hotkey: server.validator.0, validator_permit: true, ..WireNeuron::at(0) };
+    node.change(|chain| *chain = Chain::of_now(&[validator, WireNeuron::at(1)]));
+    let weights_after = async |epochs: usize, reveal: Reveal<'_>| {
+        let mut block = 0;
+        node.change(|chain| {
+            for _ in 0..epochs {
+                chain.commit(0);
+                chain.next_epoch(0, reveal);
+            }
+            block = chain.number;
+        });
+        until_block(&server, block).await;
+        server.operate(Method::GET, "/admin/status", &Value::Null).await.json()["weights"].take()
+    };
+
+    let applied = weights_after(1, Reveal::Applied(&[(1, 65_535)])).await;
+    assert!(applied["applied_at"].as_u64() > applied["set_at"].as_u64(), "{applied}");
+    assert!(applied["alarm"] == false && applied["problem"].is_null(), "{applied}");
+
+    let dropped = weights_after(7, Reveal::Dropped).await;
+    assert!(dropped["applied_at"].as_u64().unwrap() < dropped["set_at"].as_u64().unwrap(), "{dropped}");
+    assert!(dropped["problem"].as_str().unwrap().starts_with("the chain has dropped"), "{dropped}");
+    assert_eq!(dropped["alarm"], true);
 }
 
 /// What a node may say that is not so: in words, and done to a later block with another miner in it.

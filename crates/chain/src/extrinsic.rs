@@ -20,7 +20,7 @@ use crate::neurons::Axon;
 use crate::weights::vector::Weights;
 
 /// The index of the pallet `SubtensorModule` in the runtime.
-const PALLET: u8 = 7;
+pub(crate) const PALLET: u8 = 7;
 /// Index of the call `set_weights`.
 pub const SET_WEIGHTS: u8 = 0;
 /// Index of the call `serve_axon`.

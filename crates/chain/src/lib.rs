@@ -8,6 +8,7 @@
 mod call_error;
 mod chain_name;
 mod endpoint;
+pub mod epochs;
 pub mod extrinsic;
 mod header;
 mod hex_text;
@@ -16,6 +17,7 @@ pub mod neurons;
 mod node;
 mod questions;
 mod reader;
+mod reveals;
 pub mod sending;
 mod settings;
 pub mod storage;

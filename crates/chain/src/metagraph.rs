@@ -10,8 +10,10 @@ use std::sync::Once;
 
 use sn17_core::state::{Block, Neuron as RosterNeuron, Roster};
 use sn17_core::{Hotkey, UnixMs};
+use sn17_wire::metagraph::NEURONS_MAX;
 
 use crate::call_error::{CallError, shortened};
+use crate::endpoint::Endpoint;
 use crate::header::Header;
 use crate::hex_text::{BlockHash, Hex};
 use crate::neurons::Neuron;
@@ -30,6 +32,8 @@ const SAMPLED_SLOTS: usize = 3;
 const NEURONS_FUNCTION: &str = "NeuronInfoRuntimeApi_get_neurons_lite";
 /// The runtime function that returns the subnet's rules and stakes.
 const SUBNET_FUNCTION: &str = "SubnetInfoRuntimeApi_get_selective_metagraph";
+/// Index of the variant `EpochConsensus::Null`.
+const NULL_CONSENSUS: u8 = 1;
 
 /// A subnet at one block.
 #[derive(Clone, Debug, PartialEq)]
@@ -49,6 +53,12 @@ pub struct Snapshot {
     pub last_epoch_block: Option<u64>,
     /// The chain's requirements for setting weights.
     pub weight_rules: WeightRules,
+    /// Whether the subnet runs Null consensus instead of Yuma. It then has a single validator.
+    pub has_null_consensus: bool,
+    /// The number of incentive mechanisms, each of which has weights of its own.
+    pub mechanisms: u8,
+    /// The node that answered.
+    pub endpoint: Endpoint,
 }
 
 /// The chain's requirements for setting weights, which are the same on all subnets.
@@ -75,6 +85,17 @@ impl Snapshot {
         let neurons = self.neurons.iter().zip(stakes).map(neuron).collect();
         let block = Block { made_at: self.made_at, number: self.block };
         Roster { neurons, block: Some(block) }
+    }
+
+    /// A warning for whoever sets weights, if they reach only a part of the subnet's emission.
+    pub fn mechanisms_warning(&self) -> Option<String> {
+        let Self { netuid, mechanisms, .. } = *self;
+        (mechanisms > 1).then(|| {
+            format!(
+                "subnet {netuid} has {mechanisms} mechanisms, and sn17 sets weights only for mechanism 0: set the others' \
+                 with another program"
+            )
+        })
     }
 
     /// The neuron with this hotkey.
@@ -166,6 +187,12 @@ pub enum FetchError {
     /// The subnet has no neurons, or the storage has no count of them.
     #[error("the subnet has no neurons")]
     Empty,
+    /// The subnet has more neurons than a network takes.
+    #[error(
+        "the subnet has {count} uids, and sn17 takes at most {NEURONS_MAX}: larger subnets, which Null consensus allows, are \
+         not supported; check the netuid, or list your miners in a metagraph file"
+    )]
+    TooManyUids { count: u16 },
     /// Two answers give different numbers of neurons.
     #[error("the number of neurons is {listed} by the runtime's list, {stated} by {by}")]
     Counts {
@@ -232,6 +259,11 @@ impl Metagraph {
         })
     }
 
+    /// The node that gave a snapshot, and so knows its block.
+    pub(crate) fn node_of(&self, snapshot: &Snapshot) -> Option<&Node> {
+        self.nodes.iter().find(|node| node.endpoint == snapshot.endpoint)
+    }
+
     /// Fetches everything from one node, at its current finalized block. This takes three requests, since the later
     /// ones need data from the earlier ones.
     async fn ask(&self, node: &Node, now: UnixMs, known: Option<Block>) -> Result<Snapshot, FetchError> {
@@ -263,20 +295,33 @@ impl Metagraph {
     async fn read(&self, node: &Node, mut answers: Answers, head: Head) -> Result<Snapshot, FetchError> {
         let netuid = self.settings.netuid;
         let Head { block, block_hash, made_at, spec_version } = head;
-        let bytes: Hex = answers.take()?;
-        let neurons = neurons::decode(&bytes.0, netuid)
+        let neuron_bytes: Hex = answers.take()?;
+        let subnet_bytes: Hex = answers.take()?;
+        let counted: Option<u16> = stored("SubnetworkN", &mut answers)?;
+        if let Some(count) = counted.filter(|count| usize::from(*count) > NEURONS_MAX) {
+            return Err(FetchError::TooManyUids { count });
+        }
+        let neurons = neurons::decode(&neuron_bytes.0, netuid)
             .map_err(|error| FetchError::Decode { what: NEURONS_FUNCTION, error })?;
-        let bytes: Hex = answers.take()?;
-        let subnet = subnet::decode(&bytes.0, netuid)
+        let subnet = subnet::decode(&subnet_bytes.0, netuid)
             .map_err(|error| FetchError::Decode { what: SUBNET_FUNCTION, error })?;
-        check_counts(stored("SubnetworkN", &mut answers)?, &neurons, &subnet)?;
+        check_counts(counted, &neurons, &subnet)?;
         let last_epoch_block = stored("LastEpochBlock", &mut answers)?;
         let weight_rules = WeightRules {
             // A threshold that was never set is absent; the runtime's default is 0.
             stake_rao_min: stored("StakeThreshold", &mut answers)?.unwrap_or(0),
             commit_version: stored("CommitRevealWeightsVersion", &mut answers)?,
         };
-        check_slots(node, netuid, &neurons, block_hash).await?;
+
+        let sampled = sample_slots(&neurons, block_hash);
+        let slots = sampled.iter().map(|neuron| storage::hotkey_at(netuid, neuron.uid));
+        let keys = slots.chain([storage::mechanism_count(netuid)]).chain(storage::consensus(netuid));
+        let questions = keys.fold(Questions::default(), |questions, key| questions.storage(key, block_hash));
+        let mut answers = node.answers(questions).await?;
+        check_slots(&sampled, &mut answers)?;
+        let mechanisms = stored("MechanismCountCurrent", &mut answers)?.unwrap_or(1);
+        let by_plain_key: Option<u8> = stored("SubnetEpochConsensus", &mut answers)?;
+        let by_hashed_key = stored("SubnetEpochConsensus", &mut answers)?;
         Ok(Snapshot {
             netuid,
             block,
@@ -287,6 +332,9 @@ impl Metagraph {
             subnet,
             last_epoch_block,
             weight_rules,
+            has_null_consensus: by_plain_key.or(by_hashed_key) == Some(NULL_CONSENSUS),
+            mechanisms,
+            endpoint: node.endpoint.clone(),
         })
     }
 
@@ -355,6 +403,7 @@ impl FetchError {
             | Self::Older { .. }
             | Self::Decode { .. }
             | Self::Empty
+            | Self::TooManyUids { .. }
             | Self::Counts { .. }
             | Self::Slot { .. } => false,
         }
@@ -385,24 +434,18 @@ fn check_counts(counted: Option<u16>, neurons: &[Neuron], subnet: &Subnet) -> Re
     Ok(())
 }
 
-/// Checks that a few slots have the same hotkeys in the storage as in the list. The block's hash selects the slots, so
-/// that they change from block to block.
-async fn check_slots(
-    node: &Node,
-    netuid: u16,
-    neurons: &[Neuron],
-    block: BlockHash,
-) -> Result<(), FetchError> {
+/// Selects a few slots by the block's hash, so that they change from block to block.
+fn sample_slots(neurons: &[Neuron], block: BlockHash) -> Vec<&Neuron> {
     let sampled = block.0.chunks_exact(2).take(SAMPLED_SLOTS);
-    let sampled: Vec<&Neuron> = sampled
+    sampled
         .map(|bytes| &neurons[usize::from(u16::from_le_bytes([bytes[0], bytes[1]])) % neurons.len()])
-        .collect();
-    let questions = sampled.iter().fold(Questions::default(), |questions, neuron| {
-        questions.storage(storage::hotkey_at(netuid, neuron.uid), block)
-    });
-    let mut answers = node.answers(questions).await?;
+        .collect()
+}
+
+/// Checks that the slots have the same hotkeys in the storage as in the list.
+fn check_slots(sampled: &[&Neuron], answers: &mut Answers) -> Result<(), FetchError> {
     for neuron in sampled {
-        let hotkey: Option<[u8; 32]> = stored("Keys", &mut answers)?;
+        let hotkey: Option<[u8; 32]> = stored("Keys", answers)?;
         if hotkey != Some(neuron.hotkey.0) {
             return Err(FetchError::Slot { uid: neuron.uid });
         }
@@ -411,7 +454,7 @@ async fn check_slots(
 }
 
 /// Decodes the next answer as a storage value, to its last byte; `None` if the storage has no such value.
-fn stored<T: parity_scale_codec::Decode>(
+pub(crate) fn stored<T: parity_scale_codec::Decode>(
     what: &'static str,
     answers: &mut Answers,
 ) -> Result<Option<T>, FetchError> {

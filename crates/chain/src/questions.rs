@@ -29,6 +29,11 @@ impl Questions {
         self.and("chain_getHeader", rpc_params![block])
     }
 
+    /// Asks for the hash of the block with this number; the answer is null if the node does not know the block.
+    pub(crate) fn block_hash(self, number: u64) -> Self {
+        self.and("chain_getBlockHash", rpc_params![number])
+    }
+
     /// Asks for the runtime version in the state after a block: the one that executes the next block.
     pub(crate) fn runtime_version(self, block: BlockHash) -> Self {
         self.and("state_getRuntimeVersion", rpc_params![block])

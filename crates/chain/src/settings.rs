@@ -56,9 +56,10 @@ pub enum SpecVersions {
 }
 
 impl SpecVersions {
-    /// The versions known by default. The layouts in this crate are those of version 425, read in its source. Most new
-    /// versions keep them, and a changed layout shows in decoding or in the check against the storage.
-    pub const KNOWN: Self = Self::Within(425, 499);
+    /// The versions known by default. The layouts in this crate are those of version 425, read in its source. The calls and
+    /// storage items were compared with the Python SDK 11.3.11, when the main network ran 497. A changed layout shows in decoding
+    /// or in the check against the storage.
+    pub const KNOWN: Self = Self::Within(425, 497);
 
     /// Whether a version is older than all that are known.
     pub const fn is_older(self, version: u32) -> bool {

@@ -6,10 +6,11 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use parity_scale_codec::Encode as _;
-use sn17_core::{Hotkey, UnixMs};
+use sn17_core::Hotkey;
 
 use crate::extrinsic::{COMMIT_TIMELOCKED_WEIGHTS, SET_WEIGHTS};
 use crate::metagraph::Snapshot;
+use crate::neurons::Neuron;
 pub use vector::{Weights, WeightsError};
 
 /// The plain text of a timelocked commit: the chain's `WeightsTlockPayload`, in SCALE.
@@ -30,18 +31,13 @@ pub enum Route {
         commit_version: u16,
         /// Epochs until the weights are revealed.
         reveal_period: u64,
-        /// When the chain reveals the weights, if its blocks are on time.
-        read_at: UnixMs,
     },
 }
 
 /// The commit version if the chain's storage does not set one: the runtime's default in spec 425.
 const COMMIT_VERSION_DEFAULT: u16 = 4;
-
-/// Seconds from one block to the next.
-const BLOCK_SECS: u64 = 12;
-/// Seconds within which a round's key is on the chain after drand has published it, as the Python SDK assumes.
-pub const KEY_KNOWN_WITHIN_SECS: u64 = 72;
+/// Under Null consensus, the weights that all mechanisms of a subnet may have together.
+const NULL_WEIGHTS_MAX: usize = 2500;
 
 /// The weights to send, and how.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -94,12 +90,20 @@ pub enum Obstacle {
     /// `NeuronNoValidatorPermit`.
     #[error("uid {uid} has no validator permit")]
     NoPermit { uid: u16 },
+    /// The same under Null consensus, which exempts neither the owner nor a weight on oneself.
+    #[error(
+        "the subnet runs Null consensus, where only the uid with the most stake may set weights, and that is not uid {uid}"
+    )]
+    NoNullPermit { uid: u16 },
     /// `DuplicateUids`.
     #[error("uid {uid} has two weights")]
     Duplicate { uid: u16 },
     /// `UidVecContainInvalidOne`.
     #[error("uid {uid} is not on the subnet")]
     NoSuchUid { uid: u16 },
+    /// `TooManyWeightsForNullMechanism`.
+    #[error("{weights} weights, and Null consensus allows each of the subnet's mechanisms {most}")]
+    TooManyForNull { weights: usize, most: usize },
     /// `WeightVecLengthIsLow`.
     #[error("{weights} weights, and {least} are asked for")]
     TooFew {
@@ -119,7 +123,7 @@ pub enum Obstacle {
 /// Checks on a snapshot of the chain whether the chain would accept weights from this hotkey, and plans how to send
 /// them.
 ///
-/// The subnet's owner needs neither stake nor permit; this holds in every known version of the runtime.
+/// The subnet's owner needs no stake, and under Yuma consensus no permit.
 ///
 /// Two of the chain's checks cannot be made here: the limit of 10 unrevealed commits per epoch, and anything that
 /// changes between the snapshot's block and the one that includes the call.
@@ -146,12 +150,7 @@ pub fn preflight(
     }
     let setter = snapshot.neuron(hotkey).ok_or(Obstacle::NotRegistered)?;
     let uid = setter.uid;
-    let is_owner = subnet.owner == *hotkey;
-    let stake_rao = subnet.stakes_rao.get(usize::from(uid)).copied().unwrap_or(0);
-    let least_rao = snapshot.weight_rules.stake_rao_min;
-    if stake_rao < least_rao && !is_owner {
-        return Err(Obstacle::Stake { stake_rao, least_rao });
-    }
+    check_stake(snapshot, setter)?;
     let least = subnet.weights_version;
     if least != 0 && version_key < least {
         return Err(Obstacle::VersionKey { version_key, least });
@@ -162,9 +161,7 @@ pub fn preflight(
     if last_update != 0 && snapshot.block.saturating_add(1) < next {
         return Err(Obstacle::TooFast { last_update, next });
     }
-    if !weights.is_of_self(uid) && !setter.validator_permit && !is_owner {
-        return Err(Obstacle::NoPermit { uid });
-    }
+    check_permit(snapshot, setter, weights.is_of_self(uid))?;
     check_entries(snapshot, &weights, uid)?;
 
     let route = if subnet.commit_reveal_weights_enabled {
@@ -172,7 +169,6 @@ pub fn preflight(
             payload: commit_payload(hotkey, &weights, version_key),
             commit_version: snapshot.weight_rules.commit_version.unwrap_or(COMMIT_VERSION_DEFAULT),
             reveal_period: subnet.commit_reveal_period,
-            read_at: read_at(snapshot),
         }
     } else {
         Route::Set
@@ -180,28 +176,25 @@ pub fn preflight(
     Ok(Plan { netuid: snapshot.netuid, uid, route, weights, version_key, block: snapshot.block })
 }
 
-/// From when this hotkey last set weights, or else registered, until consensus ignores them. None if it is not registered.
-pub fn validity(snapshot: &Snapshot, hotkey: &Hotkey) -> Option<std::ops::Range<UnixMs>> {
-    let blocks = snapshot.block.saturating_sub(snapshot.neuron(hotkey)?.last_update);
-    let set_at = UnixMs(snapshot.made_at.0.saturating_sub(blocks.saturating_mul(BLOCK_SECS * 1000)));
-    Some(set_at..set_at.plus_secs(snapshot.subnet.activity_cutoff.saturating_mul(BLOCK_SECS)))
+pub(crate) fn check_stake(snapshot: &Snapshot, setter: &Neuron) -> Result<(), Obstacle> {
+    let is_owner = snapshot.subnet.owner == setter.hotkey;
+    let stake_rao = snapshot.subnet.stakes_rao.get(usize::from(setter.uid)).copied().unwrap_or(0);
+    let least_rao = snapshot.weight_rules.stake_rao_min;
+    if stake_rao < least_rao && !is_owner {
+        return Err(Obstacle::Stake { stake_rao, least_rao });
+    }
+    Ok(())
 }
 
-/// When the chain reveals commits that are sent now: at the first block of an epoch, `commit_reveal_period` epochs from
-/// now. As in the Python SDK, further epochs are added until the key to the commits can be on the chain.
-fn read_at(snapshot: &Snapshot) -> UnixMs {
-    let tempo = u64::from(snapshot.subnet.tempo);
-    let (since_epoch, epoch_blocks) = match snapshot.last_epoch_block {
-        Some(last) => (snapshot.block.saturating_sub(last), tempo.max(1)),
-        // In such runtimes, the epochs of different subnets begin at different blocks.
-        None => (snapshot.block.saturating_add(u64::from(snapshot.netuid) + 1), tempo + 1),
-    };
-    let until_next = epoch_blocks - since_epoch % epoch_blocks;
-    let later_epochs = snapshot.subnet.commit_reveal_period.saturating_sub(1);
-    let blocks = until_next.saturating_add(later_epochs.saturating_mul(epoch_blocks));
-    let missing = KEY_KNOWN_WITHIN_SECS.div_ceil(BLOCK_SECS).saturating_sub(blocks);
-    let blocks = blocks.saturating_add(missing.div_ceil(epoch_blocks).saturating_mul(epoch_blocks));
-    snapshot.made_at.plus_secs(blocks.saturating_mul(BLOCK_SECS))
+pub(crate) fn check_permit(snapshot: &Snapshot, setter: &Neuron, is_of_self: bool) -> Result<(), Obstacle> {
+    if setter.validator_permit {
+        return Ok(());
+    }
+    if snapshot.has_null_consensus {
+        return Err(Obstacle::NoNullPermit { uid: setter.uid });
+    }
+    let is_owner = snapshot.subnet.owner == setter.hotkey;
+    if is_owner || is_of_self { Ok(()) } else { Err(Obstacle::NoPermit { uid: setter.uid }) }
 }
 
 /// The chain's checks on the weights themselves, after those on the setter.
@@ -217,7 +210,14 @@ fn check_entries(snapshot: &Snapshot, weights: &Weights, setter: u16) -> Result<
     if weights.is_of_self(setter) {
         return Ok(());
     }
-    let least = usize::from(snapshot.subnet.min_allowed_weights).min(neurons);
+    let mut least = usize::from(snapshot.subnet.min_allowed_weights).min(neurons);
+    if snapshot.has_null_consensus {
+        let most = NULL_WEIGHTS_MAX / usize::from(snapshot.mechanisms.max(1));
+        if weights.uids.len() > most {
+            return Err(Obstacle::TooManyForNull { weights: weights.uids.len(), most });
+        }
+        least = least.min(most);
+    }
     if weights.uids.len() < least {
         return Err(Obstacle::TooFew { weights: weights.uids.len(), least });
     }
@@ -248,7 +248,7 @@ impl fmt::Display for Plan {
                 formatter,
                 "set_weights (call {SET_WEIGHTS}): netuid {netuid}, version_key {version_key}"
             )?,
-            Route::CommitTimelocked { payload, commit_version, reveal_period, .. } => writeln!(
+            Route::CommitTimelocked { payload, commit_version, reveal_period } => writeln!(
                 formatter,
                 "commit_timelocked_weights (call {COMMIT_TIMELOCKED_WEIGHTS}): netuid {netuid}, \
                  commit_reveal_version {commit_version}, revealed after {reveal_period} epochs, \

@@ -54,6 +54,8 @@ pub mod random;
 pub mod regime;
 pub mod repeats;
 pub mod request;
+#[doc(hidden)]
+pub mod reveals;
 pub mod scoring;
 pub mod settle;
 pub mod sharing;

@@ -13,7 +13,8 @@ import { facts, loading, miner, note, table, verdictTable, wordsOf } from "./par
  *     dead_letters?: number, miners: number, active_miners?: number, scoring_ms?: number,
  *     verdicts?: import("./parts.js").Verdict[], judge_trouble?: { kind: string, message: string },
  *     miner_states?: { name: string, state: string, cause: string | null, until: string | null }[],
- *     mode?: string, weights?: { set_at: number, expire_at: number },
+ *     mode?: string,
+ *     weights?: { set_at: number, expire_at: number, applied_at?: number | null, problem?: string | null },
  *     errors?: { route: string, reason: string, status: number, count: number, last: number }[]
  * }} Status
  */
@@ -76,7 +77,11 @@ function notices({ mode, weights }) {
     const now = Math.floor(Date.now() / 1000);
     const age = duration(Math.max(0, now - weights.set_at));
     const expired = now > weights.expire_at ? " and have expired" : "";
-    return `${stopped} The weights on the chain are ${age} old${expired}.`;
+    const applied = weights.applied_at
+        ? `The chain last applied weights ${duration(Math.max(0, now - weights.applied_at))} ago`
+        : "The chain was not yet seen to apply any";
+    const problem = weights.problem ? `; ${weights.problem}` : "";
+    return `${stopped} The committed weights are ${age} old${expired}. ${applied}${problem}.`;
 }
 
 /** @param {Status} status */

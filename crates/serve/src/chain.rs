@@ -99,7 +99,7 @@ impl Chain {
         loop {
             let fetch = async |now, known| {
                 let snapshot = self.metagraph.fetch(now, known).await?;
-                app.note_weights(sn17_chain::weights::validity(&snapshot, &app.validator())).await;
+                app.note_weights(self.metagraph.weights_of(&snapshot, &app.validator()).await).await;
                 Ok::<_, sn17_chain::Unavailable>(snapshot.roster())
             };
             let pause = match app.refresh_roster(fetch).await {

@@ -15,6 +15,7 @@ use sn17_chain::extrinsic::Call;
 use sn17_chain::sending::{Mode, Sender};
 use sn17_chain::{Axon, Endpoint, Metagraph, Settings, SpecVersions};
 use sn17_core::UnixMs;
+use sn17_core::reveals::Watch;
 use sn17_weights::{SetArgs, print};
 use sn17_wire::ss58;
 
@@ -85,20 +86,26 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
     let Chain { endpoint, netuid, spec_versions } = arguments.chain;
     let settings = Settings { netuid, spec_versions, ..Settings::new(vec![endpoint.clone()]) };
     let answer_within = settings.answer_within;
-    let snapshot = Metagraph::new(settings)?.fetch(now()?, None).await?;
+    let metagraph = Metagraph::new(settings)?;
+    let snapshot = metagraph.fetch(now()?, None).await?;
     if spec_versions.is_newer(snapshot.spec_version) {
         let found = snapshot.spec_version;
-        // If it cannot be written, the call is sent all the same.
-        let _ = writeln!(
-            io::stderr(),
-            "warning: the chain's runtime {found} is newer than the known {spec_versions}; its answers fit all the same"
-        );
+        warn(&format!(
+            "the chain's runtime {found} is newer than the known {spec_versions}; its answers fit all the same"
+        ));
     }
     let hotkey = ss58::encode(&keypair.hotkey());
     print(format_args!("{hotkey} at block {} ({})\n", snapshot.block, snapshot.block_hash))?;
 
     let call = match arguments.action {
-        Action::Set(set) => set.call(&snapshot, &keypair.hotkey(), now()?, mode).await?,
+        Action::Set(set) => {
+            let reading = metagraph.weights_of(&snapshot, &keypair.hotkey()).await;
+            let problem = reading.and_then(|reading| Watch::after(None, &reading).problem);
+            for warning in problem.into_iter().chain(snapshot.mechanisms_warning()) {
+                warn(&warning);
+            }
+            set.call(&snapshot, &keypair.hotkey(), now()?, mode).await?
+        }
         Action::ServeAxon { ip, port, software } => {
             print(format_args!("serve_axon: netuid {netuid}, {ip} port {port}, version {software}\n"))?;
             Call::serve_axon(netuid, &Axon { ip, port, protocol: AXON_PROTOCOL }, software)
@@ -114,6 +121,11 @@ async fn run(arguments: Arguments) -> anyhow::Result<()> {
     };
     let nonce = outcome.binding.nonce;
     print(format_args!("nonce {nonce}, runtime says: {}\n{sent}\n", outcome.verdict)).context(sent)
+}
+
+fn warn(warning: &str) {
+    // If it cannot be written, the call is sent all the same.
+    let _ = writeln!(io::stderr(), "warning: {warning}");
 }
 
 fn now() -> anyhow::Result<UnixMs> {

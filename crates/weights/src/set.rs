@@ -4,10 +4,10 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::Args;
-use sn17_chain::Snapshot;
 use sn17_chain::extrinsic::Call;
 use sn17_chain::sending::Mode;
 use sn17_chain::weights::{self, Plan, Route, Weights};
+use sn17_chain::{Snapshot, epochs};
 use sn17_core::{Hotkey, UnixMs};
 
 use crate::leaderboard::{Scheme, Source};
@@ -64,19 +64,25 @@ impl SetArgs {
         let plan = weights::preflight(snapshot, hotkey, weights, self.version_key)
             .context("the chain would refuse them")?;
         print(&plan)?;
-        call_of(&plan, self.reveal_round, now)
+        call_of(&plan, snapshot, self.reveal_round, now)
     }
 }
 
 /// Builds the call of a plan. Timelocked weights are revealed at `reveal_round`, or else at the last round possible.
-pub(crate) fn call_of(plan: &Plan, reveal_round: Option<u64>, now: UnixMs) -> anyhow::Result<Call> {
+pub(crate) fn call_of(
+    plan: &Plan,
+    snapshot: &Snapshot,
+    reveal_round: Option<u64>,
+    now: UnixMs,
+) -> anyhow::Result<Call> {
     match &plan.route {
         Route::Set => {
             anyhow::ensure!(reveal_round.is_none(), "the subnet takes weights as they are, and no commits");
             Ok(Call::set_weights(plan.netuid, &plan.weights, plan.version_key))
         }
-        Route::CommitTimelocked { payload, commit_version, read_at, .. } => {
-            let (published, last) = (timelock::round_at(now), timelock::last_round_before(*read_at));
+        Route::CommitTimelocked { payload, commit_version, .. } => {
+            let published = timelock::round_at(now);
+            let last = timelock::last_round_before(epochs::reveal_time(snapshot, now));
             let round = reveal_round.unwrap_or(last);
             anyhow::ensure!(
                 round > published,

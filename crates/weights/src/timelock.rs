@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use ark_serialize::{CanonicalDeserialize as _, CanonicalSerialize as _};
 use rand_core::{OsRng, RngCore as _};
 use sha2::{Digest as _, Sha256};
-use sn17_chain::weights::KEY_KNOWN_WITHIN_SECS;
+use sn17_chain::epochs::KEY_KNOWN_WITHIN_SECS;
 use sn17_core::UnixMs;
 use timelock::block_ciphers::AESGCMBlockCipherProvider;
 use timelock::engines::EngineBLS;

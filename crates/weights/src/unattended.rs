@@ -28,12 +28,15 @@ impl Unattended {
         );
         let snapshot = Metagraph::new(self.nodes.clone())?.fetch(now, None).await;
         let snapshot = snapshot.context("the chain cannot be read; name other nodes if that lasts")?;
+        if let Some(warning) = snapshot.mechanisms_warning() {
+            tracing::warn!("{warning}");
+        }
         let relative = Weights::relative(&board.paid(Scheme::Network, &snapshot)?)?;
         let plan = match weights::preflight(&snapshot, &self.keypair.hotkey(), relative, self.version_key) {
             Err(Obstacle::TooFast { .. }) => return Ok(None),
             plan => plan.context("the chain would refuse them (docs/operations.md#weights)")?,
         };
-        let (call, mut failures) = (call_of(&plan, None, now)?, Vec::new());
+        let (call, mut failures) = (call_of(&plan, &snapshot, None, now)?, Vec::new());
         for endpoint in &self.nodes.endpoints {
             let mut randomness = [0; 32];
             getrandom::fill(&mut randomness).map_err(|error| anyhow::anyhow!("no randomness: {error}"))?;

@@ -9,7 +9,7 @@ use sn17_core::state::Neuron;
 use crate::names::{self, Name};
 use crate::ss58::{self, Ss58Error};
 
-/// Maximum number of slots in a subnet; the chain's own limit.
+/// Maximum number of slots in a network: the chain's limit under Yuma consensus. Null consensus allows more, which sn17 refuses.
 pub const NEURONS_MAX: usize = 256;
 
 /// The metagraph as JSON: `{"neurons": [{"uid": 0, "hotkey": "5…", "stake": 1000.0, "incentive": 0.1}]}`.

@@ -4,9 +4,11 @@
 //! or as a test wants it. What it says is encoded by [`scale`], which shares nothing with the decoder under test.
 
 mod chain;
+mod epochs;
 mod node;
 pub mod scale;
 
 pub use chain::{Chain, MADE_AT_MS, hex};
+pub use epochs::Reveal;
 pub use node::{FakeNode, Fault, never, status};
 pub use scale::WireNeuron;

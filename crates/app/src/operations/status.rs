@@ -140,7 +140,7 @@ impl App {
         Ok(FullStatus {
             figures,
             mode,
-            weights: self.record(ONLY).await?,
+            weights: self.record(ONLY).await?.map(|note: weights::WeightsNote| note.shown),
             miner_states: states.into_values().collect(),
         })
     }

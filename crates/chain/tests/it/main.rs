@@ -7,6 +7,7 @@ mod extrinsic;
 mod fixtures;
 mod metagraph;
 mod neurons;
+mod reveals;
 mod sending;
 mod storage;
 mod subnet;

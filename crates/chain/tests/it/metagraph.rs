@@ -92,15 +92,35 @@ async fn a_chain_that_is_not_understood_is_refused() {
     let other = Chain { spec_name: "polkadot".to_owned(), ..chain() };
     check_refused(other, "it runs `polkadot`, not `node-subtensor`").await;
     let older = Chain { spec_version: 424, ..chain() };
-    check_refused(older.clone(), "the runtime's spec version 424 is not among 425-499").await;
+    check_refused(older.clone(), "the runtime's spec version 424 is not among 425-497").await;
     let node = FakeNode::truthful(older).await;
     let told = Settings { spec_versions: SpecVersions::Any, ..settings(&[&node.endpoint]) };
     assert_eq!(Metagraph::new(told).unwrap().fetch(NOW, None).await.unwrap().spec_version, 424);
 }
 
 #[tokio::test]
+async fn a_subnet_with_more_uids_than_a_network_takes_is_refused_by_name() {
+    check_refused(Chain::of(&neurons(257)), "has 257 uids, and sn17 takes at most 256").await;
+    check_refused(Chain::of(&neurons(2500)), "which Null consensus allows, are not supported").await;
+}
+
+#[tokio::test]
+async fn the_consensus_and_the_mechanisms_are_read() {
+    for key in storage::consensus(17) {
+        let node = FakeNode::truthful(Chain::of(&neurons(3))).await;
+        let usual = fetch(&[&node]).await.unwrap();
+        assert!(!usual.has_null_consensus && usual.mechanisms_warning().is_none());
+        node.change(|chain| chain.store(key, &[1]));
+        node.change(|chain| chain.store(storage::mechanism_count(17), &[2]));
+        let changed = fetch(&[&node]).await.unwrap();
+        assert!(changed.has_null_consensus);
+        assert!(changed.mechanisms_warning().unwrap().starts_with("subnet 17 has 2 mechanisms"));
+    }
+}
+
+#[tokio::test]
 async fn a_newer_runtime_is_read_while_its_answers_fit() {
-    for spec_version in [499, 500, 1_000, u32::MAX] {
+    for spec_version in [497, 498, 1_000, u32::MAX] {
         let node = FakeNode::truthful(Chain { spec_version, ..Chain::of(&neurons(3)) }).await;
         let snapshot = fetch(&[&node]).await.unwrap();
         assert_eq!((snapshot.spec_version, snapshot.neurons.len()), (spec_version, 3));
@@ -109,7 +129,7 @@ async fn a_newer_runtime_is_read_while_its_answers_fit() {
     longer.neurons.push(0);
     check_refused(
         longer,
-        "its spec version 500 is newer than the known 425-499: a newer release may read it",
+        "its spec version 500 is newer than the known 425-497: a newer release may read it",
     )
     .await;
 }

@@ -33,3 +33,12 @@ fn names_hash_as_in_substrate() {
     let timestamp = "f0c365c3cf59d671eb72da0e7a4113c49f1f0515f462cdcf84e0f1d6045dfcbb";
     assert_eq!(hex::encode(storage::timestamp()), timestamp);
 }
+
+#[test]
+fn hashed_arguments_follow_their_hashes() {
+    // `Twox64Concat` of 17 as a `u16` and of 5 as a `u64`, by Python's xxhash.
+    let netuid = "eaf82da66ec670491100";
+    let epoch = "3d59c2d52d0bbe890500000000000000";
+    assert_eq!(hex::encode(&storage::mechanism_count(17)[32..]), netuid);
+    assert_eq!(hex::encode(&storage::commits(17, 5)[32..]), [netuid, epoch].concat());
+}

@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 use sn17_chain::metagraph::WeightRules;
 use sn17_chain::weights::{Obstacle, Route, Weights, WeightsError, commit_payload, preflight};
-use sn17_chain::{BlockHash, Snapshot, neurons, subnet};
+use sn17_chain::{BlockHash, Snapshot, epochs, neurons, subnet};
 use sn17_core::{Hotkey, UnixMs};
 use sn17_test_support::chain_node::{WireNeuron, scale};
 
@@ -26,6 +26,9 @@ fn snapshot(commit_reveal: bool) -> Snapshot {
         subnet: subnet::decode(&scale::subnet(17, commit_reveal, &stakes), 17).unwrap(),
         last_epoch_block: None,
         weight_rules: WeightRules { stake_rao_min: STAKE_RAO_MIN, commit_version: Some(4) },
+        has_null_consensus: false,
+        mechanisms: 1,
+        endpoint: "https://node.example".parse().unwrap(),
     }
 }
 
@@ -116,6 +119,42 @@ fn the_subnets_owner_needs_neither_stake_nor_permit() {
 }
 
 #[test]
+fn null_consensus_exempts_nobody_from_the_permit() {
+    let mut snapshot = Snapshot { has_null_consensus: true, ..snapshot(true) };
+    snapshot.subnet.owner = hotkey(2);
+    for uid in [0, 2] {
+        let refused = preflight(&snapshot, &hotkey(2), weights(&[(uid, 1)]), 0);
+        assert_eq!(refused, Err(Obstacle::NoNullPermit { uid: 2 }));
+    }
+    assert!(preflight(&snapshot, &hotkey(0), weights(&[(2, 1)]), 0).is_ok());
+}
+
+#[test]
+fn null_consensus_shares_its_weights_among_the_mechanisms() {
+    let mut snapshot = Snapshot { has_null_consensus: true, mechanisms: 16, ..snapshot(true) };
+    snapshot.neurons.resize(200, snapshot.neurons[2].clone());
+    let of_length = |count: u16| {
+        let entries: Vec<_> = (0..count).map(|uid| (uid, 1)).collect();
+        preflight(&snapshot, &hotkey(0), weights(&entries), 0)
+    };
+    assert!(of_length(156).is_ok());
+    assert_eq!(of_length(157), Err(Obstacle::TooManyForNull { weights: 157, most: 156 }));
+}
+
+#[test]
+fn a_commits_key_is_secret_for_another_block_however_far_finality_lags() {
+    for into_epoch in 0..360 {
+        let snapshot = Snapshot { last_epoch_block: Some(BLOCK - into_epoch), ..snapshot(true) };
+        for lag_secs in 0..=600 {
+            let now = snapshot.made_at.plus_secs(lag_secs);
+            let secret_secs =
+                epochs::reveal_time(&snapshot, now).secs() - epochs::KEY_KNOWN_WITHIN_SECS - now.secs();
+            assert!((12..=362 * 12).contains(&secret_secs), "block {into_epoch}, {lag_secs} s later");
+        }
+    }
+}
+
+#[test]
 fn the_rate_limit_ends_with_the_block_that_may_take_the_call() {
     let mut snapshot = snapshot(false);
     let allowed = |snapshot: &Snapshot| preflight(snapshot, &hotkey(1), weights(&[(2, 1)]), 0).is_ok();
@@ -149,8 +188,7 @@ fn what_would_be_sent_is_told() {
             .contains("commit_timelocked_weights (call 113): netuid 17, commit_reveal_version 4,")
     );
     assert!(plan.to_string().contains(&format!("payload of {} bytes", payload.len())));
-    let Route::CommitTimelocked { payload: hidden, commit_version: 4, reveal_period: 1, .. } = plan.route
-    else {
+    let Route::CommitTimelocked { payload: hidden, commit_version: 4, reveal_period: 1 } = plan.route else {
         panic!("{:?}", plan.route)
     };
     assert_eq!(hidden, payload);
@@ -161,10 +199,8 @@ fn commits_are_read_with_an_epochs_first_block() {
     let read_after = |block: u64, last_epoch_block: Option<u64>, commit_reveal_period: u64| {
         let mut snapshot = snapshot(true);
         (snapshot.block, snapshot.last_epoch_block) = (block, last_epoch_block);
-        snapshot.neurons[0].last_update = 0;
         snapshot.subnet.commit_reveal_period = commit_reveal_period;
-        let plan = preflight(&snapshot, &hotkey(0), weights(&[(2, 1)]), 0).unwrap();
-        let Route::CommitTimelocked { read_at, .. } = plan.route else { panic!("{:?}", plan.route) };
+        let read_at = epochs::reveal_time(&snapshot, snapshot.made_at);
         (read_at.0 - snapshot.made_at.0) / 12_000
     };
     let read_after_blocks = |block: u64, period: u64| read_after(block, None, period);
@@ -173,8 +209,8 @@ fn commits_are_read_with_an_epochs_first_block() {
     assert_eq!(read_after_blocks(first, 1), 361);
     assert_eq!(read_after_blocks(first - 100, 1), 100);
     assert_eq!(read_after_blocks(first - 100, 3), 100 + 2 * 361);
-    assert_eq!(read_after_blocks(first - 6, 1), 6);
-    assert_eq!(read_after_blocks(first - 5, 1), 5 + 361, "the key would come too late");
+    assert_eq!(read_after_blocks(first - 8, 1), 8);
+    assert_eq!(read_after_blocks(first - 7, 1), 7 + 361, "the key would come too late");
     // Where the chain keeps a schedule, an epoch has 360.
     assert_eq!(read_after(BLOCK, Some(BLOCK), 1), 360);
     assert_eq!(read_after(BLOCK, Some(BLOCK - 260), 1), 100);

@@ -33,8 +33,9 @@ pub(super) async fn run(args: StatusArgs, data: &Path) -> anyhow::Result<()> {
     if let Some(mode) = status.mode {
         println!("{:<24} {}", "mode", mode.name());
     }
-    if let Some(weights) = status.weights {
-        println!("{:<24} {}", "weights on the chain", age(weights, now));
+    if let Some(weights) = &status.weights {
+        println!("{:<24} {}", "weights committed", age(weights, now));
+        println!("{:<24} {}", "weights applied", applied(weights, now));
     }
     print!("{}", miner_text(&status.miner_states, status.figures.open_tasks > 0));
     print!("{}", text(&status.figures, now));
@@ -134,7 +135,18 @@ fn text(status: &Status, now: u64) -> String {
     text
 }
 
-fn age(weights: ChainWeights, now: u64) -> String {
+fn applied(weights: &ChainWeights, now: u64) -> String {
+    let when = match weights.applied_at {
+        Some(at) => format!("{} ago", span(now.saturating_sub(at))),
+        None => "not seen yet".to_owned(),
+    };
+    match &weights.problem {
+        Some(problem) => format!("{when}; {problem}"),
+        None => when,
+    }
+}
+
+fn age(weights: &ChainWeights, now: u64) -> String {
     let age = span(now.saturating_sub(weights.set_at));
     match weights.expire_at.checked_sub(now) {
         Some(left) => format!("{age} old, expire in {}", span(left)),
@@ -186,7 +198,10 @@ mod tests {
 
     #[test]
     fn weights_have_an_age_and_an_end() {
-        let weights = ChainWeights { set_at: 100, expire_at: 60_100, seen_at: 200 };
+        let weights = &ChainWeights { set_at: 100, expire_at: 60_100, ..ChainWeights::default() };
+        assert_eq!(applied(weights, 3700), "not seen yet");
+        let dropped = ChainWeights { applied_at: Some(40), problem: Some("dropped".to_owned()), ..*weights };
+        assert_eq!(applied(&dropped, 3700), "1h 1m ago; dropped");
         assert_eq!(age(weights, 3700), "1h 0m old, expire in 15h 40m");
         assert!(age(weights, 60_101).starts_with("16h 40m old and EXPIRED"));
     }

@@ -7,8 +7,9 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use parity_scale_codec::{Decode as _, Encode as _};
 use serde_json::{Value, json};
+use sn17_chain::storage;
 use sn17_core::Hotkey;
-use sn17_test_support::chain_node::{Chain, FakeNode, WireNeuron, scale};
+use sn17_test_support::chain_node::{Chain, FakeNode, Reveal, WireNeuron, scale};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 
@@ -250,4 +251,28 @@ async fn what_the_chain_would_refuse_is_not_sent() {
     let (succeeded, printed) = run(&node, &["--send", "set", "weights.json"]).await;
     assert!(!succeeded && printed.contains("not sent: invalid: the nonce has been used"), "{printed}");
     assert_eq!(node.asked_for("author_submitExtrinsic"), 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_commit_is_sent_shortly_before_an_epoch_ends() {
+    let mut chain = chain(&Keypair::from_mini_secret(&[3; 32]), true);
+    // Eight blocks are left after the finalized one, and three of them are made already.
+    chain.store(storage::last_epoch_block(17), &(chain.number - 352).to_le_bytes());
+    chain.make_ago(36);
+    let (succeeded, printed) =
+        run(&FakeNode::truthful(chain).await, &["--send", "set", "weights.json"]).await;
+    assert!(succeeded, "{printed}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_dropped_reveal_and_further_mechanisms_are_warned_of() {
+    let mut chain = chain(&Keypair::from_mini_secret(&[3; 32]), true);
+    chain.commit(0);
+    chain.next_epoch(0, Reveal::Dropped);
+    chain.store(storage::mechanism_count(17), &[2]);
+    let (succeeded, printed) =
+        run(&FakeNode::truthful(chain).await, &["--send", "set", "weights.json"]).await;
+    for words in ["warning: the chain has dropped the weights", "warning: subnet 17 has 2 mechanisms"] {
+        assert!(succeeded && printed.contains(words), "{printed}");
+    }
 }

@@ -27,7 +27,14 @@ pub struct Chain {
     pub storage: BTreeMap<String, Vec<u8>>,
     /// What the runtime says of an extrinsic that it is shown, encoded.
     pub verdict: Vec<u8>,
+    /// The neurons from which [`Chain::commit`] encodes the list anew.
+    pub registered: Vec<WireNeuron>,
+    /// The events of the blocks that have any, encoded, by the block's number.
+    pub events: BTreeMap<u64, Vec<u8>>,
 }
+
+/// A node that is no archive keeps the state of so many blocks.
+const STATES_KEPT: u64 = 256;
 
 /// When the block of [`Chain::of`] was made, in milliseconds since 1970.
 pub const MADE_AT_MS: u64 = 1_790_000_000_000;
@@ -46,6 +53,8 @@ impl Chain {
             neurons: scale::neurons(neurons),
             subnet: scale::subnet(17, true, &stakes),
             storage: BTreeMap::new(),
+            registered: neurons.to_vec(),
+            events: BTreeMap::new(),
             // Valid, with priority 1, one tag, for 64 blocks, and to be passed on.
             verdict: [&[0][..], &1_u64.to_le_bytes(), &[0, 4, 4, 9], &64_u64.to_le_bytes(), &[1]].concat(),
         };
@@ -90,6 +99,10 @@ impl Chain {
         scale::compact(self.logs.len() as u64, &mut header);
         header.extend(self.logs.concat());
         hex(&Blake2b::<U32>::digest(&header))
+    }
+
+    fn hash_of(&self, number: u64) -> String {
+        if number == self.number { self.head() } else { format!("{number:#066x}") }
     }
 
     fn header(&self) -> Value {
@@ -142,11 +155,23 @@ impl Chain {
                     (function, _) => Err((4003, format!("Client error: {function} is not found"))),
                 }
             }
+            "state_getStorage" if text(0)? == hex(&storage::events()) => {
+                let hash = text(1)?;
+                let mut kept = self.number.saturating_sub(STATES_KEPT)..=self.number;
+                let number = kept.find(|number| self.hash_of(*number) == hash);
+                let number = number.ok_or((4003, "Client error: State already discarded".to_owned()))?;
+                Ok(json!(self.events.get(&number).map_or_else(|| hex(&[0]), |events| hex(events))))
+            }
             "state_getStorage" => {
                 at_head(1)?;
                 Ok(self.storage.get(text(0)?).map_or(Value::Null, |value| json!(hex(value))))
             }
             "chain_getBlockHash" if arguments == [json!(0)] => Ok(json!(hex(&[0x11; 32]))),
+            "chain_getBlockHash" => {
+                let number =
+                    arguments.first().and_then(Value::as_u64).filter(|number| *number <= self.number);
+                Ok(json!(number.map(|number| self.hash_of(number))))
+            }
             "system_accountNextIndex" => {
                 ss58::decode(text(0)?).map_err(|error| (-32602, error.to_string()))?;
                 Ok(json!(5))
