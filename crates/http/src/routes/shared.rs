@@ -56,7 +56,10 @@ async fn file(
     let Some((_, found)) = find(&server, &name).await? else {
         let is_for_a_person = page::is_wanted(&parts.headers);
         return if is_for_a_person {
-            Ok(public((StatusCode::NOT_FOUND, Html(shared::gone(network))).into_response()))
+            let mut page = public((StatusCode::NOT_FOUND, Html(shared::gone(network))).into_response());
+            // `Accept` is not in CloudFront's cache key, so a program would get this page from the cache.
+            page.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
+            Ok(page)
         } else {
             Err(gone())
         };

@@ -57,6 +57,9 @@ async fn a_shared_result_is_public_until_it_is_taken_back() {
     assert_eq!(world.act(Method::DELETE, &id, "/share", "").await.status, 204);
     let second = world.share(&id, "{}").await;
     assert_eq!(world.as_stranger(&url, "").await.status, 404, "an address is not used again");
+    let gone =
+        world.send(Request::get(&url).header("accept", "text/html").body(Body::empty()).unwrap()).await;
+    assert_eq!((gone.status, gone.header("cache-control")), (404, "no-store"), "programs get JSON there");
     assert_eq!(world.act(Method::DELETE, &id, "", "").await.status, 204);
     assert_eq!(world.as_stranger(&second, "").await.status, 404);
 }
