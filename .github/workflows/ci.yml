@@ -32,10 +32,13 @@ jobs:
     container:
       image: rust:1.95-bookworm
       options: --privileged --init
-      volumes: ["/usr/local/lib/android:/unused"]
+      volumes:
+        - /usr/local/lib/android:/unused/android
+        - /usr/share/dotnet:/unused/dotnet
+        - /opt/hostedtoolcache:/unused/tools
     steps:
       - name: Free the disk that a build needs
-        run: find /unused -mindepth 1 -delete
+        run: find /unused -mindepth 2 -delete && df -h .
       - run: apt-get update && apt-get install --yes python3-pip python3-venv zstd
       - uses: actions/setup-node@v5
         with:
@@ -54,6 +57,9 @@ jobs:
           path: ~/.cache/sn17
           key: edge-tools-${{ hashFiles('xtask/src/edge/*.rs', 'edge/worker/package-lock.json') }}
       - run: .ci/run ${{ matrix.job }}
+      - name: Show the disk that is left
+        if: always()
+        run: df -h .
 
   macos:
     runs-on: macos-15

@@ -14,11 +14,24 @@ jobs:
   archive:
     strategy:
       matrix:
-        # The older the system, the older the glibc that its programs run with.
-        system: [ubuntu-22.04, ubuntu-22.04-arm, macos-15]
+        # The older the container's system, the older the glibc that its programs run with.
+        include:
+          - { system: ubuntu-24.04, container: "buildpack-deps:22.04" }
+          - { system: ubuntu-24.04-arm, container: "buildpack-deps:22.04" }
+          - { system: macos-15, container: "" }
     runs-on: ${{ matrix.system }}
+    container: ${{ matrix.container }}
     timeout-minutes: 180
     steps:
+      - name: Install what the container lacks
+        if: matrix.container != ''
+        shell: bash
+        run: |
+          apt-get update
+          apt-get install --yes python3-pip python3-venv zstd
+          curl --proto '=https' --silent --show-error --fail https://sh.rustup.rs | sh -s -- -y --default-toolchain none
+          echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
         with:
