@@ -21,6 +21,13 @@ Parameters:
     Description: >-
       prod protects the table from deletion and shifts traffic to a new version by a canary with roll-back; dev
       replaces versions at once, because a canary proves nothing where nobody calls.
+  TableProtection:
+    Type: String
+    Default: "true"
+    AllowedValues: ["true", "false"]
+    Description: >-
+      false leaves the table of prod unprotected, so that a first deployment that fails can be rolled back.
+      `sn17-aws deploy` creates a stack with false, and then sets true.
   ValidatorHotkey:
     Type: String
     AllowedPattern: ^5[1-9A-HJ-NP-Za-km-z]{47}$
@@ -142,6 +149,11 @@ Parameters:
     Default: 1
     AllowedValues: [0, 1]
     Description: Containers that run while nothing waits. With 0 the first submission waits until one has started.
+  Spot:
+    Type: String
+    Default: "true"
+    AllowedValues: ["true", "false"]
+    Description: Whether most further containers run on Spot capacity, which is cheaper. An AWS project forbids Spot instances.
   Judge:
     Type: String
     Default: auto
@@ -207,7 +219,7 @@ Parameters:
     Description: The subnet on that chain.
   SpecVersions:
     Type: String
-    Default: 425-499
+    Default: 425-497
     AllowedPattern: ^([0-9]+(-[0-9]+)?|any)$
     Description: Versions of the chain's runtime that are known, or any. Newer ones are read with a warning, older ones are not.
   WeightsHotkeySecretArn:
@@ -350,7 +362,7 @@ Mappings:
     prod: { Canary: "true" }
 
 Conditions:
-  IsProd: !Equals [!Ref Stage, prod]
+  ProtectsTable: !And [!Equals [!Ref Stage, prod], !Equals [!Ref TableProtection, "true"]]
   HasModeration: !Not [!Equals [!Ref ModerationUrl, ""]]
   HasModerationKey: !And [!Condition HasModeration, !Not [!Equals [!Ref ModerationKeySecretArn, ""]]]
   HasDomains: !And [!Not [!Equals [!Ref Domains, ""]], !Not [!Equals [!Ref CertificateArn, ""]]]
@@ -440,7 +452,7 @@ Resources:
       TimeToLiveSpecification: { AttributeName: ttl, Enabled: true }
       PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true }
       SSESpecification: { SSEEnabled: true }
-      DeletionProtectionEnabled: !If [IsProd, true, false]
+      DeletionProtectionEnabled: !If [ProtectsTable, true, false]
 
   Bucket:
     Type: AWS::S3::Bucket
@@ -1450,7 +1462,7 @@ Resources:
     Type: AWS::CloudWatch::Alarm
     Condition: HasChain
     Properties:
-      AlarmDescription: Half of the time is over after which the chain ignores our weights. docs/runbooks/aws.md#weights-old
+      AlarmDescription: The chain has applied none of our weights for too long. docs/runbooks/aws.md#weights-old
       Namespace: !Sub "sn17/${AWS::StackName}"
       MetricName: WeightsOld
       Statistic: Sum
@@ -1958,6 +1970,7 @@ Resources:
         Worker: !If [IsGpu, GPU, CPU]
         WorkerImage: !Ref WorkerImage
         WorkerMin: !Ref WorkerMin
+        Spot: !Ref Spot
         Models: !Ref Models
         LogRetentionDays: !Ref LogRetentionDays
         AlarmTopic: !Ref Alarms

@@ -1,7 +1,7 @@
 AWSTemplateFormatVersion: "2010-09-09"
 Description: >-
   Who the edges of sn17 are to AWS. Cloudflare Workers and Spin have no roles of their own, so each has a user without a
-  password, in a group that may do with the network's table and bucket what the HTTP functions may, and nothing else.
+  password, who may do with the network's table and bucket what the HTTP functions may, and nothing else.
 
 # `sn17-aws deploy --edge` deploys this. By hand, with the outputs TableName and BucketName of the network's stack:
 #
@@ -28,66 +28,65 @@ Resources:
 
   Worker:
     Type: AWS::IAM::User
-    Properties: { Groups: [!Ref Edges] }
+    Properties: { ManagedPolicyArns: [!Ref EdgePolicy] }
 
   Spin:
     Type: AWS::IAM::User
-    Properties: { Groups: [!Ref Edges] }
+    Properties: { ManagedPolicyArns: [!Ref EdgePolicy] }
 
   # No queues, since effects leave by the table's stream; no secrets, since the platforms keep their own.
-  Edges:
-    Type: AWS::IAM::Group
+  # It is attached to each user, since an AWS project may create no group.
+  EdgePolicy:
+    Type: AWS::IAM::ManagedPolicy
     Properties:
-      Policies:
-        - PolicyName: edge
-          PolicyDocument:
-            Version: "2012-10-17"
-            Statement:
-              - Sid: Items
-                Effect: Allow
-                # A transaction needs the permissions of what is in it.
-                Action:
-                  - dynamodb:BatchGetItem
-                  - dynamodb:DeleteItem
-                  - dynamodb:GetItem
-                  - dynamodb:PutItem
-                  - dynamodb:UpdateItem
-                Resource: !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}"
-              - Sid: Indexes
-                Effect: Allow
-                Action: dynamodb:Query
-                Resource:
-                  - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}"
-                  - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}/index/open"
-                  - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}/index/due"
-                  - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}/index/owned"
-              - Sid: Uploads
-                Effect: Allow
-                Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]
-                Resource:
-                  - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/submissions/*"
-                  - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/prompts/*"
-                  - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/kept/*"
-              # The operator's prompts and pictures, which the sweeper function alone imports.
-              - Sid: Library
-                Effect: Allow
-                Action: [s3:AbortMultipartUpload, s3:GetObject]
-                Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/library/*"
-              # Workers write previews and duelists copy them; the sweep aborts those that were left unfinished.
-              - Sid: Duels
-                Effect: Allow
-                Action: [s3:AbortMultipartUpload, s3:GetObject]
-                Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/duels/*"
-              # Those of a task that its client deletes go with it. The sweep renews those of a task that still waits.
-              - Sid: Previews
-                Effect: Allow
-                Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]
-                Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/previews/*"
-              # Without the first S3 answers 403 for a blob that is not there; stale uploads are found by the second.
-              - Sid: MissingBlobsAndStaleUploads
-                Effect: Allow
-                Action: [s3:ListBucket, s3:ListBucketMultipartUploads]
-                Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}"
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Sid: Items
+            Effect: Allow
+            # A transaction needs the permissions of what is in it.
+            Action:
+              - dynamodb:BatchGetItem
+              - dynamodb:DeleteItem
+              - dynamodb:GetItem
+              - dynamodb:PutItem
+              - dynamodb:UpdateItem
+            Resource: !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}"
+          - Sid: Indexes
+            Effect: Allow
+            Action: dynamodb:Query
+            Resource:
+              - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}"
+              - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}/index/open"
+              - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}/index/due"
+              - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}/index/owned"
+          - Sid: Uploads
+            Effect: Allow
+            Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]
+            Resource:
+              - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/submissions/*"
+              - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/prompts/*"
+              - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/kept/*"
+          # The operator's prompts and pictures, which the sweeper function alone imports.
+          - Sid: Library
+            Effect: Allow
+            Action: [s3:AbortMultipartUpload, s3:GetObject]
+            Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/library/*"
+          # Workers write previews and duelists copy them; the sweep aborts those that were left unfinished.
+          - Sid: Duels
+            Effect: Allow
+            Action: [s3:AbortMultipartUpload, s3:GetObject]
+            Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/duels/*"
+          # Those of a task that its client deletes go with it. The sweep renews those of a task that still waits.
+          - Sid: Previews
+            Effect: Allow
+            Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]
+            Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/previews/*"
+          # Without the first S3 answers 403 for a blob that is not there; stale uploads are found by the second.
+          - Sid: MissingBlobsAndStaleUploads
+            Effect: Allow
+            Action: [s3:ListBucket, s3:ListBucketMultipartUploads]
+            Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}"
 
 Outputs:
   WorkerUser:

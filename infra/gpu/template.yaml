@@ -34,6 +34,11 @@ Parameters:
     Default: 10
     MinValue: 1
     Description: Waiting submissions per worker that scaling aims at.
+  Spot:
+    Type: String
+    Default: "true"
+    AllowedValues: ["true", "false"]
+    Description: Whether most further containers run on Spot capacity, which is cheaper. An AWS project forbids Spot instances.
   OnDemandPercent:
     Type: Number
     Default: 30
@@ -65,6 +70,7 @@ Parameters:
   ValidatorHotkey: { Type: String, Description: The validator's address (ss58). }
 
 Conditions:
+  UsesSpot: !Equals [!Ref Spot, "true"]
   IsGpu: !Equals [!Ref Worker, GPU]
 
 Resources:
@@ -235,7 +241,7 @@ Resources:
         - - { CapacityProvider: !Ref GpuCapacity, Weight: 1 }
         - # The first worker stays; of the others four in five are Spot.
           - { CapacityProvider: FARGATE, Base: 1, Weight: 1 }
-          - { CapacityProvider: FARGATE_SPOT, Weight: 4 }
+          - !If [UsesSpot, { CapacityProvider: FARGATE_SPOT, Weight: 4 }, !Ref "AWS::NoValue"]
       NetworkConfiguration: !If
         - IsGpu
         - !Ref AWS::NoValue
@@ -553,7 +559,7 @@ Resources:
       CapacityRebalance: true
       MixedInstancesPolicy:
         InstancesDistribution:
-          OnDemandPercentageAboveBaseCapacity: !Ref OnDemandPercent
+          OnDemandPercentageAboveBaseCapacity: !If [UsesSpot, !Ref OnDemandPercent, 100]
           SpotAllocationStrategy: price-capacity-optimized
         LaunchTemplate:
           LaunchTemplateSpecification:

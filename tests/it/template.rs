@@ -101,7 +101,7 @@ fn table_is_the_one_of_the_schema() {
     assert_eq!(table["BillingMode"], "PAY_PER_REQUEST");
     assert_eq!(table["SSESpecification"]["SSEEnabled"], true);
     assert_eq!(table["PointInTimeRecoverySpecification"]["PointInTimeRecoveryEnabled"], true);
-    assert_eq!(table["DeletionProtectionEnabled"], json!({ "Fn::If": ["IsProd", true, false] }));
+    assert_eq!(table["DeletionProtectionEnabled"], json!({ "Fn::If": ["ProtectsTable", true, false] }));
 }
 
 #[test]

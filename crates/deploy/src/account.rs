@@ -49,7 +49,7 @@ impl Account {
         let sdk = Sdk::start(command(&programs.join("python"), &variables))?;
         let region = sdk.call("local", "region", json!({})).map_err(explained)?;
         let region = region.as_str().map(str::to_owned).context(
-            "no region is set: give one with --region (such as `--region us-east-1`), or set AWS_REGION",
+            "no region is set: give one with --region, or set AWS_REGION. AWS's console shows your account's",
         )?;
         let caller = sdk.call("sts", "get_caller_identity", json!({})).map_err(explained)?;
         Ok(Self { id: sdk::text(&caller, "/Account")?, sdk, region, emulator, programs, variables })

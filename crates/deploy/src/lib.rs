@@ -5,6 +5,7 @@
 #![expect(clippy::print_stdout, reason = "a command line talks to its user")]
 
 pub mod account;
+mod advice;
 pub mod architecture;
 mod budget;
 pub mod delete;

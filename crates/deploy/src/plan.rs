@@ -21,6 +21,8 @@ use crate::{budget, edition, hotkey, models, quotas, revision, sam};
 
 /// The parameter that every network's stack has.
 pub const HOTKEY: &str = "ValidatorHotkey";
+/// The parameter that keeps the table of `prod` unprotected while the stack is created.
+const TABLE_PROTECTION: &str = "TableProtection";
 
 /// A deployment that has been checked, and of which nothing is built or changed yet.
 #[derive(Debug)]
@@ -54,7 +56,7 @@ impl<'a> Plan<'a> {
         let template = account.sdk.template(&source.root().join("template.yaml"))?;
         anyhow::ensure!(
             !account.lacks("AWS::Lambda::Url"),
-            "CloudFormation cannot make function URLs in {}: choose another region, such as us-east-1 or eu-central-1",
+            "CloudFormation cannot make function URLs in {}: choose another region that your account may use",
             account.region
         );
         if account.lacks("AWS::Budgets::Budget") {
@@ -69,6 +71,8 @@ impl<'a> Plan<'a> {
         if let Some(failed) = present.as_ref().filter(|stack| stack.status == "UPDATE_ROLLBACK_COMPLETE") {
             named.entry(REVISION.to_owned()).or_insert_with(|| failed.updated.clone());
         }
+        // A first deployment may have been interrupted before it protected the table.
+        named.entry(TABLE_PROTECTION.to_owned()).or_insert_with(|| "true".to_owned());
         let mut parameters =
             Parameters::new(&template, present.map(|stack| stack.parameters).unwrap_or_default(), named)?;
         edition::choose(&mut parameters, || edition::noted(account, stack))?;
@@ -131,9 +135,15 @@ impl<'a> Plan<'a> {
         }
         let mut parameters = self.parameters.set.clone();
         parameters.insert(REVISION.to_owned(), revision::of(template, &self.parameters, &secrets)?);
+        let is_prod = |parameters: &Parameters| parameters.get("Stage") == "prod";
+        if is_prod(&self.parameters) && self.parameters.before().is_none() {
+            // A protected table would block the rollback of a first deployment.
+            let mut unprotected = parameters.clone();
+            unprotected.insert(TABLE_PROTECTION.to_owned(), "false".to_owned());
+            sam::deploy(account, Change { stack, template, parameters: &unprotected, bucket }, progress)?;
+        }
         sam::deploy(account, Change { stack, template, parameters: &parameters, bucket }, progress)?;
         let stack = Stack::get(account, stack)?;
-        let is_prod = |parameters: &Parameters| parameters.get("Stage") == "prod";
         if is_prod(&self.parameters) || self.parameters.before().as_ref().is_some_and(is_prod) {
             stack.protect(account, is_prod(&self.parameters))?;
         }

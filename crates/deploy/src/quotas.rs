@@ -42,6 +42,7 @@ pub(crate) fn fit(account: &Account, parameters: &mut Parameters, anew: bool) ->
     let mut notes = fit_concurrency(unreserved(account)?, parameters, anew)?;
     let quotas: &[Quota] = match parameters.worker() {
         Worker::Cpu => &[FARGATE],
+        Worker::Gpu if parameters.get("Spot") == "false" => &[GPU],
         Worker::Gpu => &[GPU, GPU_SPOT],
         Worker::Lambda | Worker::None => &[],
     };

@@ -10,40 +10,13 @@ use serde_json::{Value, json};
 use sn17_installer::process;
 
 use crate::account::Account;
+use crate::advice;
 use crate::parameters::Values;
 use crate::progress::Progress;
 use crate::stack::{self, CHANGE_LIMIT, Stack};
 
 /// The stack that the SAM CLI makes for the bucket that it uploads to.
 const BUCKET_STACK: &str = "aws-sam-cli-managed-default";
-/// Words in AWS's reasons, and what to do about them.
-const ADVICE: [(&str, &str); 8] = [
-    ("KMS validation error", "AWS is still making this account's key for DynamoDB: wait a minute"),
-    (
-        "must be verified before you can add new CloudFront",
-        "AWS has not verified this account for CloudFront yet: ask for that in a free case of the kind \"Account and \
-         billing\" at AWS Support, quoting the reason above",
-    ),
-    (
-        "'MemorySize' value failed to satisfy constraint",
-        "this account's functions may have less memory than the stack needs, 3,008 MB: ask AWS Support to raise that",
-    ),
-    (
-        "UnreservedConcurrentExecution",
-        "the account's concurrency is too small for what the stack reserves: add GatewayConcurrency=0 \
-         MinerConcurrency=0 ReservedConcurrency=0",
-    ),
-    ("4KB limit", "a function's variables exceed Lambda's 4 KB: shorten Policy or RefusedWords"),
-    ("ALARM_ACTIVE", "an alarm has stopped the new version: if it is about the old one, add RollBack=never"),
-    (
-        "activated alarm",
-        "an alarm has stopped the new version: if it is about the old one, add RollBack=never",
-    ),
-    (
-        "not authorized to perform",
-        "these credentials lack a permission: deploy with those of an administrator",
-    ),
-];
 
 /// What is to be deployed.
 #[derive(Clone, Copy, Debug)]
@@ -171,8 +144,8 @@ impl Heard {
     /// AWS's reasons, or else SAM's, and what to do.
     fn failure(&self, said: &str) -> String {
         let reasons = if self.faults.is_empty() { said.trim().to_owned() } else { self.faults.join("\n") };
-        let advice = ADVICE.iter().find(|(words, _)| reasons.contains(words));
-        format!("{reasons}\n{}, then run this again", advice.map_or("mend that", |(_, advice)| advice))
+        let advice = advice::for_deployment(&reasons).unwrap_or("mend that");
+        format!("{reasons}\n{advice}, then run this again")
     }
 }
 

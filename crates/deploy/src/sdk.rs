@@ -12,6 +12,8 @@ use parking_lot::Mutex;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use crate::advice;
+
 const PROGRAM: &str = include_str!("sdk.py");
 
 #[derive(Debug)]
@@ -110,7 +112,11 @@ impl Refusal {
 
 impl fmt::Display for Refusal {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{} ({})", self.message, self.code)
+        write!(formatter, "{} ({})", self.message, self.code)?;
+        match advice::for_control_policy(&self.message) {
+            Some(advice) => write!(formatter, ": {advice}"),
+            None => Ok(()),
+        }
     }
 }
 

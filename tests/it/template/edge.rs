@@ -30,7 +30,7 @@ fn edges_may_do_what_the_http_functions_may_and_no_more() {
     };
     let expected: BTreeSet<&Permission> = http.union(&sweeper).filter(is_kept).collect();
     let edge = Template::load(EDGE);
-    let edges: BTreeSet<Permission> = permissions(edge.properties("Edges")).collect();
+    let edges: BTreeSet<Permission> = permissions(edge.properties("EdgePolicy")).collect();
     let surplus: Vec<&Permission> =
         edges.iter().filter(|permission| !expected.contains(permission)).collect();
     let missing: Vec<&&Permission> =
@@ -39,15 +39,15 @@ fn edges_may_do_what_the_http_functions_may_and_no_more() {
 }
 
 #[test]
-fn edges_are_users_in_that_group_without_passwords_or_keys() {
+fn edges_are_users_with_that_policy_and_without_passwords_or_keys() {
     let template = Template::load(EDGE);
     let mut kinds: Vec<(&str, &str)> =
         template.resources().map(|(id, resource)| (id, resource["Type"].as_str().unwrap())).collect();
     kinds.sort_unstable();
     let user = "AWS::IAM::User";
-    assert_eq!(kinds, [("Edges", "AWS::IAM::Group"), ("Spin", user), ("Worker", user)]);
+    assert_eq!(kinds, [("EdgePolicy", "AWS::IAM::ManagedPolicy"), ("Spin", user), ("Worker", user)]);
     for (id, resource) in template.of_type(user) {
-        assert_eq!(resource["Properties"], json!({ "Groups": [{ "Ref": "Edges" }] }), "{id}");
+        assert_eq!(resource["Properties"], json!({ "ManagedPolicyArns": [{ "Ref": "EdgePolicy" }] }), "{id}");
     }
 }
 
@@ -129,7 +129,7 @@ fn the_front_leads_to_an_edge_with_tls() {
     assert_eq!(actions, &json!([{ "Type": "forward", "TargetGroupArn": { "Ref": "Targets" } }]));
 }
 
-/// What a role or group allows, by the network's own names for its table and bucket.
+/// What a role or policy allows, by the network's own names for its table and bucket.
 fn permissions(holder: &Value) -> impl Iterator<Item = Permission> {
     statements(holder).flat_map(|statement| {
         assert_eq!(statement["Effect"], "Allow");

@@ -296,7 +296,10 @@ fn wildcards(template: &Template, used: &mut BTreeSet<(&'static str, &'static st
         if !kind.starts_with("AWS::IAM::") && !kind.ends_with("Policy") {
             continue;
         }
-        if resource["Properties"].get("ManagedPolicyArns").is_some() {
+        // The template's own managed policies are checked here like any other.
+        let is_own =
+            |policy: &Value| template.of_type("AWS::IAM::ManagedPolicy").any(|(own, _)| policy["Ref"] == own);
+        if !list(&resource["Properties"]["ManagedPolicyArns"]).all(is_own) {
             faults.push(format!("{id} has managed policies, which AWS may widen"));
         }
         for statement in

@@ -48,3 +48,17 @@ fn workers_do_not_keep_their_stack_from_being_deleted() {
     assert_eq!(capacity["ManagedTerminationProtection"], "DISABLED");
     assert!(workers.properties("GpuInstances").get("NewInstancesProtectedFromScaleIn").is_none());
 }
+
+/// An AWS project forbids Spot instances.
+#[test]
+fn workers_can_do_without_spot() {
+    let template = Template::load(WORKERS);
+    let (_, group) = template.of_type("AWS::AutoScaling::AutoScalingGroup").next().unwrap();
+    let shares = &group["Properties"]["MixedInstancesPolicy"]["InstancesDistribution"];
+    assert_eq!(
+        shares["OnDemandPercentageAboveBaseCapacity"],
+        json!({ "Fn::If": ["UsesSpot", { "Ref": "OnDemandPercent" }, 100] })
+    );
+    let root = Template::load(ROOT);
+    assert_eq!(root.properties("WorkerStack")["Parameters"]["Spot"], json!({ "Ref": "Spot" }));
+}

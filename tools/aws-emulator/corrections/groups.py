@@ -1,4 +1,4 @@
-"""Groups of IAM in a template, as `infra/edge` has one. ministack knows groups, but not in CloudFormation."""
+"""Groups of IAM in a template, as `infra/edge` had up to 0.5.0. ministack knows groups, but not in CloudFormation."""
 
 import json
 from typing import Any

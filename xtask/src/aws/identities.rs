@@ -47,10 +47,11 @@ pub(super) fn create(
     let read =
         |name: &str| account.sdk.template(&workspace.root.join("infra").join(name).join("template.yaml"));
     let (scorer, duelist, edge) = (read("gpu")?, read("judge")?, read("edge")?);
+    let edge_policy = &edge["Resources"]["EdgePolicy"]["Properties"]["PolicyDocument"];
     let users = [
         ("scorer", policies(&scorer, "TaskRole")?),
         ("duelist", policies(&duelist, "TaskRole")?),
-        ("edge", policies(&edge, "Edges")?),
+        ("edge", json!([{ "PolicyName": "edge", "PolicyDocument": edge_policy }])),
     ];
     let parameters = named.parameters();
     let values =
@@ -95,7 +96,7 @@ impl Named<'_> {
     }
 }
 
-/// The policies of a role or a group, as its template has them.
+/// The policies of a role, as its template has them.
 fn policies(template: &Value, holder: &str) -> anyhow::Result<Value> {
     let policies = &template["Resources"][holder]["Properties"]["Policies"];
     anyhow::ensure!(policies.is_array(), "the template gives {holder} no policies");

@@ -8,7 +8,7 @@ use sn17_core::ledger::{DecisionId, Stored, View};
 use sn17_core::policy::Policy;
 use sn17_core::state::{Item, Key, Leaderboard, Neuron, Record};
 use sn17_deploy::stack::Stack;
-use sn17_test_support::chain_node::{Chain, FakeNode, WireNeuron, scale};
+use sn17_test_support::chain_node::{Chain, FakeNode, Reveal, WireNeuron, scale};
 use sn17_wire::ss58;
 
 use crate::operator::Operator;
@@ -44,8 +44,14 @@ fn it_has_names_and_a_front_pays_its_miners_and_is_deleted_on_purpose_only() {
          Domains=eu.example.org,us.example.org CertificateArn=arn:aws:acm:us-east-1:{CERTIFICATE} --hotkey hotkey --weights --front --edge worker",
         node.endpoint.url().trim_end_matches('/')
     );
+    // CloudFront refuses long after the table is made.
+    operator.fails(&deploy.replace("us.example.org", "elsewhere.example.org"), "deploy without Domains");
+    assert_eq!(operator.stack().status, "ROLLBACK_COMPLETE");
     let said = operator.succeeds(&deploy, "point eu.example.org,us.example.org to");
     let (stack, front) = (operator.stack(), Stack::get(account, "production-front").unwrap());
+    let table = json!({ "TableName": stack.output("TableName").unwrap() });
+    let table = account.sdk.call("dynamodb", "describe_table", table).unwrap();
+    assert_eq!(table["Table"]["DeletionProtectionEnabled"], true);
     let dollars = if stack.parameter("Architecture") == "arm64" { 8681 } else { 10_852 };
     assert!(
         said.contains(&format!("--ip {}", front.output("AddressToPublish").unwrap()))
@@ -106,6 +112,21 @@ fn check_weights(operator: &Operator, stack: &Stack, node: &FakeNode) {
     assert!(hex::encode(&node.submitted()[0]).ends_with("110004010004ffff0000000000000000"));
     node.change(|chain| chain.verdict = vec![1, 0, 1]);
     fails("no node has taken them");
+
+    let status_after = |reveal| {
+        node.change(|chain| {
+            chain.subnet = scale::subnet(17, true, &[1_000_000_000_000, 0]);
+            chain.commit(0);
+            chain.next_epoch(0, reveal);
+        });
+        invoke("Chain").unwrap();
+        operator.deployed().json("/admin/status", "")["weights"].take()
+    };
+    let dropped = status_after(Reveal::Dropped);
+    assert!(dropped["alarm"] == true && dropped["problem"].is_string(), "{dropped}");
+    let applied = status_after(Reveal::Applied(&[(1, 65_535)]));
+    assert!(applied["alarm"] == false && applied["applied_at"].is_u64(), "{applied}");
+
     node.answer_with(|_, _, _| Some(sn17_test_support::chain_node::status(503)));
     fails("name other nodes");
 }
