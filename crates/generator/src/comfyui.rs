@@ -5,6 +5,7 @@ mod outputs;
 use std::time::Duration;
 
 use anyhow::ensure;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
 use sn17_program::host;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
@@ -16,7 +17,7 @@ use crate::failure::{OtherKindOnly, Permanent};
 use crate::key::{ApiKey, Environment};
 use crate::placeholders::{Values, descendants, plain};
 use crate::preset::{Key, Request};
-use crate::prompt::png_or_jpeg;
+use crate::prompt::{png_or_jpeg, seed_of};
 use crate::service::Service;
 use crate::workflow::Workflow;
 
@@ -138,8 +139,27 @@ impl ComfyUi {
         self.service.quote(self.partner_key.as_ref().map_or_else(|| said.to_owned(), |key| key.redact(said)))
     }
 
+    /// The largest seed that all nodes take, as far as the server tells. It refuses a larger one, and Rodin's end at 65,535.
+    async fn seed_max(&self) -> u64 {
+        let mut seed_max = u64::from(u32::MAX);
+        for (class, inputs) in self.workflow.seeds_by_class() {
+            let route = format!("/object_info/{}", utf8_percent_encode(class, NON_ALPHANUMERIC));
+            let Ok(described) = self.service.get(&route).await else { continue };
+            for group in ["required", "optional"] {
+                // An input is described by a list of its type and its options.
+                let limits = inputs
+                    .iter()
+                    .filter_map(|input| described[class]["input"][group][input][1]["max"].as_u64());
+                seed_max = limits.fold(seed_max, u64::min);
+            }
+        }
+        seed_max
+    }
+
     async fn queue(&self, task: &ProtocolTask) -> anyhow::Result<Queued> {
         let (service, mut values) = (&self.service, Values::of(task));
+        let seed_max = self.seed_max().await;
+        values.set("seed", u64::from(seed_of(task)) % (seed_max + 1));
         if task.kind == PromptKind::Image {
             let stored = service
                 .json(service.upload(&Request::post("/upload/image"), "image", &png_or_jpeg(task)?)?)

@@ -1,9 +1,9 @@
 //! A user's workflow for ComfyUI, and the places in it that take a prompt.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use serde_json::Value;
 use sn17_wire::synapse::PromptKind;
 
@@ -31,39 +31,51 @@ impl Workflow {
             .with_context(|| format!("the workflow {} cannot be used", file.display()))
     }
 
-    /// A workflow as it was exported needs no placeholders: its only `LoadImage` gets the picture, and its samplers the seed.
+    /// A workflow as it was exported needs no placeholders: its only `LoadImage` gets the picture, or else its only input
+    /// called `prompt` the text, and its samplers get the seed.
     pub(crate) fn new(mut graph: Value, output: Option<&str>) -> anyhow::Result<Self> {
+        // ComfyUI exports a node that it does not know with its inputs, but without a class.
+        let is_unknown = |node: &Value| node["inputs"].is_object() && node["class_type"].is_null();
+        if let Some((id, _)) = nodes_of(&graph).find(|(_, node)| is_unknown(node)) {
+            bail!(
+                "its node {id} has no `class_type`: install the missing nodes in ComfyUI, and export it again"
+            );
+        }
+        let is_api_format =
+            graph.as_object().is_some_and(|nodes| nodes.values().all(|node| node["class_type"].is_string()));
+        ensure!(is_api_format, "it is not in API format: save it in ComfyUI with Export (API)");
         let [has_text, has_picture, has_seed] =
             ["prompt", "image", "seed"].map(|name| names_in(&graph).any(|one| one == name));
-        let nodes =
-            graph.as_object_mut().filter(|nodes| nodes.values().all(|node| node["class_type"].is_string()));
-        let nodes = nodes.context("it is not in API format: save it in ComfyUI with Export (API)")?;
-        if !has_text && !has_picture {
-            let loaders = nodes.values_mut().filter(|node| node["class_type"] == "LoadImage");
-            let mut inputs: Vec<&mut Value> =
-                loaders.filter_map(|node| node.pointer_mut("/inputs/image")).collect();
-            ensure!(
-                inputs.len() == 1,
-                "it has {} LoadImage nodes: write {{image}} where the picture's name goes, or {{prompt}} where the text goes",
-                inputs.len()
-            );
-            *inputs[0] = "{image}".into();
-        }
+        let takes = if has_picture {
+            PromptKind::Image
+        } else if has_text {
+            PromptKind::Text
+        } else {
+            place_prompt(&mut graph)?
+        };
         if !has_seed {
             for (id, input) in seed_inputs(&graph) {
                 graph[&id]["inputs"][&input] = "{seed}".into();
             }
         }
         let output = output.map(|named| id_of(&graph, named)).transpose()?;
-        Ok(Self {
-            graph,
-            takes: if has_text && !has_picture { PromptKind::Text } else { PromptKind::Image },
-            output,
-        })
+        Ok(Self { graph, takes, output })
     }
 
     pub(crate) fn takes_seed(&self) -> bool {
         names_in(&self.graph).any(|name| name == "seed")
+    }
+
+    /// The names of the inputs that may get the seed, by the class of their node.
+    pub(crate) fn seeds_by_class(&self) -> BTreeMap<&str, Vec<&str>> {
+        let mut classes: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (_, node) in nodes_of(&self.graph) {
+            let class = node["class_type"].as_str().unwrap_or_default();
+            for (name, _) in inputs_of(node).filter(|(name, value)| is_seed(name) || *value == "{seed}") {
+                classes.entry(class).or_default().push(name.as_str());
+            }
+        }
+        classes
     }
 
     /// The number of nodes that this one needs, directly or not.
@@ -78,6 +90,53 @@ impl Workflow {
     }
 }
 
+/// Writes a placeholder into the one input that can take a prompt.
+fn place_prompt(graph: &mut Value) -> anyhow::Result<PromptKind> {
+    let mut loaders = nodes_with_input(graph, "image");
+    loaders.retain(|id| graph[id]["class_type"] == "LoadImage");
+    if loaders.len() > 1 {
+        // Templates keep loaders for further views, which lead nowhere until their user connects them.
+        let inputs = nodes_of(graph).flat_map(|(_, node)| inputs_of(node));
+        let used: BTreeSet<_> = inputs.filter_map(|(_, value)| source_of(value)).collect();
+        if loaders.iter().any(|id| used.contains(id.as_str())) {
+            loaders.retain(|id| used.contains(id.as_str()));
+        }
+    }
+    let mut prompted = nodes_with_input(graph, "prompt");
+    prompted.retain(|id| graph[id]["inputs"]["prompt"].is_string());
+
+    match (loaders.as_slice(), prompted.as_slice()) {
+        ([id], _) => {
+            graph[id]["inputs"]["image"] = "{image}".into();
+            Ok(PromptKind::Image)
+        }
+        ([], [id]) => {
+            graph[id]["inputs"]["prompt"] = "{prompt}".into();
+            Ok(PromptKind::Text)
+        }
+        _ => bail!(
+            "it has {} LoadImage nodes: write {{image}} where the picture's name goes, or {{prompt}} where the text goes",
+            loaders.len()
+        ),
+    }
+}
+
+fn nodes_with_input(graph: &Value, input: &str) -> Vec<String> {
+    nodes_of(graph)
+        .filter(|(_, node)| node["inputs"].get(input).is_some())
+        .map(|(id, _)| id.clone())
+        .collect()
+}
+
+fn nodes_of(graph: &Value) -> impl Iterator<Item = (&String, &Value)> {
+    graph.as_object().into_iter().flatten()
+}
+
+fn is_seed(input: &str) -> bool {
+    let name = input.to_ascii_lowercase();
+    name == "seed" || name.ends_with("_seed")
+}
+
 fn inputs_of(node: &Value) -> impl Iterator<Item = (&String, &Value)> {
     node["inputs"].as_object().into_iter().flatten()
 }
@@ -90,8 +149,8 @@ fn source_of(input: &Value) -> Option<&str> {
 /// The node and the input of each number that is a seed.
 fn seed_inputs(graph: &Value) -> Vec<(String, String)> {
     let mut found = Vec::new();
-    for (id, node) in graph.as_object().into_iter().flatten() {
-        let seeds = inputs_of(node).filter(|(name, _)| *name == "seed" || name.ends_with("_seed"));
+    for (id, node) in nodes_of(graph) {
+        let seeds = inputs_of(node).filter(|(name, _)| is_seed(name));
         found.extend(seeds.filter_map(|(name, _)| origin_of(graph, id, name)));
     }
     found
@@ -115,7 +174,7 @@ fn id_of(graph: &Value, named: &str) -> anyhow::Result<String> {
     if graph[named].is_object() {
         return Ok(named.to_owned());
     }
-    let nodes = graph.as_object().into_iter().flatten();
+    let nodes = nodes_of(graph);
     let titled: Vec<&String> =
         nodes.filter(|(_, node)| node["_meta"]["title"] == named).map(|(id, _)| id).collect();
     ensure!(
@@ -160,9 +219,29 @@ mod tests {
         for (graph, words) in [
             (json!({ "nodes": [], "links": [], "version": 0.4 }), "Export (API)"),
             (json!({ "1": load, "2": load }), "2 LoadImage nodes: write {image}"),
+            (json!({ "1": load, "2": { "inputs": { "UNKNOWN": 1 } } }), "node 2 has no `class_type`"),
             (json!({}), "0 LoadImage nodes"),
         ] {
             assert!(Workflow::new(graph, None).unwrap_err().to_string().contains(words), "{words}");
         }
+    }
+
+    #[test]
+    fn without_a_picture_the_only_prompt_gets_the_text() {
+        let make =
+            json!({ "class_type": "Make", "inputs": { "prompt": "a fox", "negative_prompt": "ugly" } });
+        let workflow = Workflow::new(json!({ "1": make }), None).unwrap();
+        assert_eq!(workflow.takes, PromptKind::Text);
+        assert_eq!(workflow.graph["1"]["inputs"], json!({ "prompt": "{prompt}", "negative_prompt": "ugly" }));
+        assert!(Workflow::new(json!({ "1": make, "2": make }), None).is_err());
+    }
+
+    #[test]
+    fn a_loader_that_leads_nowhere_does_not_count() {
+        let load = json!({ "class_type": "LoadImage", "inputs": { "image": "a.png" } });
+        let make = json!({ "class_type": "Make", "inputs": { "image": ["2", 0], "prompt": "shiny" } });
+        let graph = Workflow::new(json!({ "1": load, "2": load, "3": make }), None).unwrap().graph;
+        assert_eq!(graph["2"]["inputs"]["image"], "{image}");
+        assert_eq!([&graph["1"], &graph["3"]], [&load, &make]);
     }
 }

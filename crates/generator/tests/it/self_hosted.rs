@@ -108,3 +108,32 @@ async fn an_archive_is_opened_but_a_plain_file_beside_it_comes_first() {
         assert_eq!(files.asked()[0].line, fetched);
     }
 }
+
+#[tokio::test]
+async fn a_seed_stays_within_the_range_of_its_node() {
+    let server = Mock::start(|asked| match asked.line.as_str() {
+        "GET /object_info/Make%203D" => {
+            let inputs = json!({ "optional": { "Seed": ["INT", { "max": 65_535 }] } });
+            reply(200, &json!({ "Make 3D": { "input": inputs } }))
+        }
+        "POST /prompt" => reply(200, &json!({ "prompt_id": "1" })),
+        "GET /history/1" => reply(200, &json!({ "1": { "outputs": { "1": { "result": ["a.obj"] } } } })),
+        line if line.starts_with("GET /view") => answer(200, "", TRIANGLE),
+        _ => reply(200, &json!({})),
+    })
+    .await;
+    let graph = json!({ "1": { "class_type": "Make 3D", "inputs": { "prompt": "a fox", "Seed": 7 } } });
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, graph.to_string()).unwrap();
+    let name = format!("comfyui:{}@{}", file.path().display(), server.url());
+    let generator = Generator::named_in(&name, &GeneratorArgs::default(), &|_| None).unwrap();
+
+    for (seed, sent) in [(65_535, 65_535), (65_536, 0)] {
+        let mut task = task("a");
+        task.seed = Some(seed);
+        generator.make(&task).await.unwrap();
+        let queued = server.asked().into_iter().find(|asked| asked.line == "POST /prompt").unwrap();
+        let queued: Value = serde_json::from_slice(&queued.body).unwrap();
+        assert_eq!(queued["prompt"]["1"]["inputs"]["Seed"], sent);
+    }
+}
