@@ -9,7 +9,7 @@ use sn17_cleanup::Scratch;
 use sn17_input_file::read_within;
 use sn17_splat::{Container, Dialect, Format, Limits};
 use sn17_splat_file::{
-    BadMesh, Up, UpAxes, encode_for_network, glb_without_metadata, import_upright, upright_glb,
+    BadMesh, Turn, Up, UpAxes, encode_for_network, glb_without_metadata, import_upright, upright_glb,
 };
 
 use crate::formats::ANSWER_BYTES_MAX;
@@ -64,7 +64,7 @@ impl Answer {
                 return upright_splat(&file, folder.as_deref(), up);
             }
             let unpacked = tempfile::tempdir().context("cannot make a folder for its ZIP archive")?;
-            let object = archive::unpack(&file, unpacked.path()).context(BadMesh)?;
+            let object = archive::unpack(&file, unpacked.path(), ANSWER_BYTES_MAX as u64).context(BadMesh)?;
             upright_splat(&read_within(&object, ANSWER_BYTES_MAX as u64)?, object.parent(), up)
         };
         let (spz, original) = tokio::task::spawn_blocking(convert).await??;
@@ -87,6 +87,7 @@ fn upright_splat(
     let bytes = without_log(bytes);
     let is_upright = matches!(up.splats, None | Some(Up::Y));
     if is_upright
+        && up.turn == Turn::NONE
         && let Ok(info) = sn17_splat::inspect(bytes)
         && info.format == Format::Spz(Container::Network)
     {
@@ -98,7 +99,7 @@ fn upright_splat(
         tracing::warn!("{note}");
     }
     let original = (imported.dialect == Dialect::Mesh && bytes.starts_with(b"glTF")).then(|| {
-        let glb = for_clients(bytes, up.meshes.unwrap_or(Up::Y));
+        let glb = for_clients(bytes, up);
         glb.inspect_err(|error| tracing::warn!("clients will not get the generator's own mesh: {error:#}"))
             .ok()
     });
@@ -106,7 +107,7 @@ fn upright_splat(
 }
 
 /// A generator's own mesh as it may be sent.
-fn for_clients(glb: &[u8], up: Up) -> anyhow::Result<Vec<u8>> {
+fn for_clients(glb: &[u8], up: UpAxes) -> anyhow::Result<Vec<u8>> {
     let cleaned =
         glb_without_metadata(glb).context("its metadata, which may hold keys, cannot be removed")?;
     upright_glb(&cleaned, up)

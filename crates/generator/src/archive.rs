@@ -8,14 +8,13 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, bail, ensure};
 use zip::ZipArchive;
 
-use crate::formats::{ANSWER_BYTES_MAX, rank_by_extension};
+use crate::formats::rank_by_extension;
 
 const ENTRIES_MAX: usize = 1000;
-const UNPACKED_BYTES_MAX: u64 = ANSWER_BYTES_MAX as u64;
 const DAMAGED: &str = "its ZIP archive is damaged, encrypted, or packed with another method than Deflate";
 
 /// A `.sog` is a ZIP archive too, but is read as it is.
-pub(crate) fn is_to_unpack(file: &[u8]) -> bool {
+pub fn is_to_unpack(file: &[u8]) -> bool {
     let is_sog = || {
         let Ok(archive) = ZipArchive::new(Cursor::new(file)) else { return false };
         let names: Vec<_> = archive.file_names().flatten().collect();
@@ -25,12 +24,12 @@ pub(crate) fn is_to_unpack(file: &[u8]) -> bool {
     file.starts_with(b"PK\x03\x04") && !is_sog()
 }
 
-/// Returns the object's file, which has its textures beside it.
-pub(crate) fn unpack(file: &[u8], folder: &Path) -> anyhow::Result<PathBuf> {
+/// Unpacks a ZIP archive of up to `bytes_max`. Returns the object's file, which has its textures beside it.
+pub fn unpack(file: &[u8], folder: &Path, bytes_max: u64) -> anyhow::Result<PathBuf> {
     let mut archive = ZipArchive::new(Cursor::new(file)).context(DAMAGED)?;
     ensure!(archive.len() <= ENTRIES_MAX, "its ZIP archive has more than {ENTRIES_MAX} files");
     let mut names = Vec::new();
-    let mut bytes_left = UNPACKED_BYTES_MAX;
+    let mut bytes_left = bytes_max;
     for index in 0..archive.len() {
         let mut entry = archive.by_index(index).context(DAMAGED)?;
         let written = entry.name().context(DAMAGED)?.replace('\\', "/");
@@ -42,7 +41,7 @@ pub(crate) fn unpack(file: &[u8], folder: &Path) -> anyhow::Result<PathBuf> {
             continue;
         }
         let size = entry.size();
-        let too_large = || format!("its ZIP archive has more than {UNPACKED_BYTES_MAX} bytes when unpacked");
+        let too_large = || format!("its ZIP archive has more than {bytes_max} bytes when unpacked");
         bytes_left = bytes_left.checked_sub(size).with_context(too_large)?;
         let path = folder.join(&written);
         let made = fs::create_dir_all(path.parent().unwrap_or(folder)).and_then(|()| File::create(&path));
@@ -85,6 +84,8 @@ mod tests {
 
     use super::*;
 
+    const BYTES_MAX: u64 = crate::formats::ANSWER_BYTES_MAX as u64;
+
     fn packed(names: &[&str]) -> Vec<u8> {
         let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
         for name in names {
@@ -99,7 +100,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = packed(&["a/vase.obj", "a/vase.glb", "a/vase.fbx", "a/wood.png", "__MACOSX/a/._vase.glb"]);
         assert!(is_to_unpack(&file));
-        assert_eq!(fs::read(unpack(&file, folder.path()).unwrap()).unwrap(), b"a/vase.glb");
+        assert_eq!(fs::read(unpack(&file, folder.path(), BYTES_MAX).unwrap()).unwrap(), b"a/vase.glb");
         assert!(folder.path().join("a/wood.png").is_file());
         assert!(!is_to_unpack(&packed(&["meta.json", "means_l.webp"])));
     }
@@ -122,8 +123,21 @@ mod tests {
             (b"PK\x03\x04".to_vec(), "damaged"),
         ] {
             let folder = tempfile::tempdir().unwrap();
-            let said = unpack(&file, &folder.path().join("in")).unwrap_err().to_string();
+            let said = unpack(&file, &folder.path().join("in"), BYTES_MAX).unwrap_err().to_string();
             assert!(said.contains(words) && !folder.path().join("a.glb").exists(), "{said}");
         }
+    }
+
+    #[test]
+    fn an_archive_may_reach_both_limits() {
+        let textures: Vec<String> = (1..ENTRIES_MAX).map(|number| format!("{number}.png")).collect();
+        let names: Vec<&str> = textures.iter().map(String::as_str).chain(["a.glb"]).collect();
+        let bytes = names.concat().len() as u64;
+        let file = packed(&names);
+        let folder = tempfile::tempdir().unwrap();
+
+        let said = unpack(&file, folder.path(), bytes - 1).unwrap_err().to_string();
+        assert!(said.contains("when unpacked") && !folder.path().join("a.glb").exists(), "{said}");
+        assert!(unpack(&file, folder.path(), bytes).unwrap().is_file());
     }
 }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::bail;
 use clap::Args;
-use sn17_splat_file::Up;
+use sn17_splat_file::{Turn, Up, UpAxes};
 
 use crate::key::Environment;
 use crate::preset::TIMEOUT_SECS_MAX;
@@ -19,6 +19,10 @@ pub struct GeneratorArgs {
     /// each [default: the preset's, or else the format's].
     #[arg(long, value_name = "AXIS", allow_hyphen_values = true)]
     pub up: Vec<Up>,
+    /// Turn the upright object by 90, 180 or 270 degrees, anticlockwise as seen from above, so that it shows its front. Give it
+    /// once for all generators, or once for each [default: the preset's, or else 0].
+    #[arg(long, value_name = "DEG", allow_hyphen_values = true)]
+    pub turn: Vec<Turn>,
     /// Timeout in seconds for generating one object [default: 280; for a rented generator 570].
     #[arg(long, value_name = "SECS", value_parser = clap::value_parser!(u64).range(1..=TIMEOUT_SECS_MAX))]
     pub timeout: Option<u64>,
@@ -44,6 +48,7 @@ impl Default for GeneratorArgs {
     fn default() -> Self {
         Self {
             up: Vec::new(),
+            turn: Vec::new(),
             timeout: None,
             picture_server: None,
             picture_model: None,
@@ -57,15 +62,15 @@ impl Default for GeneratorArgs {
 impl GeneratorArgs {
     /// The options of each of so many generators.
     pub fn for_each(&self, generators: usize) -> anyhow::Result<Vec<Self>> {
-        match self.up.len() {
-            0 | 1 => Ok(vec![self.clone(); generators]),
-            given if given == generators => {
-                Ok(self.up.iter().map(|up| Self { up: vec![*up], ..self.clone() }).collect())
-            }
-            given => bail!(
-                "--up is given {given} times: give it once, or once for each of the {generators} generators"
-            ),
-        }
+        let ups = one_for_each("--up", &self.up, generators)?;
+        let turns = one_for_each("--turn", &self.turn, generators)?;
+        Ok(ups.into_iter().zip(turns).map(|(up, turn)| Self { up, turn, ..self.clone() }).collect())
+    }
+
+    /// The axes and the turn that were given, and for the rest those of `preset`.
+    pub fn axes_or(&self, preset: UpAxes) -> UpAxes {
+        let axes = self.up.first().map_or(preset, |up| Some(*up).into());
+        UpAxes { turn: self.turn.first().copied().unwrap_or(preset.turn), ..axes }
     }
 
     pub(crate) fn journals(&self, environment: Environment<'_>) -> Option<PathBuf> {
@@ -73,5 +78,16 @@ impl GeneratorArgs {
             |variable| environment(variable).map(PathBuf::from).filter(|folder| Path::is_absolute(folder));
         let state = || folder("XDG_STATE_HOME").or_else(|| Some(folder("HOME")?.join(".local/state")));
         self.paid_jobs.clone().or_else(|| Some(state()?.join("sn17/paid-jobs")))
+    }
+}
+
+/// Each generator's values of an option that is given once for all, or once for each.
+fn one_for_each<T: Copy>(option: &str, values: &[T], generators: usize) -> anyhow::Result<Vec<Vec<T>>> {
+    match values.len() {
+        0 | 1 => Ok(vec![values.to_vec(); generators]),
+        given if given == generators => Ok(values.iter().map(|value| vec![*value]).collect()),
+        given => bail!(
+            "{option} is given {given} times: give it once, or once for each of the {generators} generators"
+        ),
     }
 }

@@ -37,7 +37,7 @@ pub struct External {
     /// Only if the generator may need it.
     picture_server: Option<Job>,
     may_refuse_texts: bool,
-    up: UpAxes,
+    pub(crate) up: UpAxes,
     pub(crate) timeout: Duration,
     /// Where its miner keeps what must outlast a restart.
     pub(crate) state_folder: Option<PathBuf>,
@@ -56,7 +56,7 @@ impl External {
         let spec = Spec::parse(name);
         let preset = spec.as_ref().map(Spec::preset).transpose()?.unwrap_or_default();
         let timeout = args.timeout.or(preset.timeout_secs).map_or(GENERATED_WITHIN, Duration::from_secs);
-        let up = args.up.first().map_or(preset.up, |up| Some(*up).into());
+        let up = args.axes_or(preset.up);
         let (may_refuse_texts, mut advice) = (preset.may_refuse_texts, None);
         let mut remarks = Vec::from_iter(preset.advice.clone());
         let adapter = match spec {

@@ -51,11 +51,12 @@ use sn17_core::Hotkey;
 use sn17_core::on_demand::attendance::Pause;
 use sn17_splat::procedural::Quality;
 use sn17_splat::{Damage, Splats};
-use sn17_splat_file::{Up, encode_for_network};
+use sn17_splat_file::{Turn, UpAxes, encode_for_network};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use answer::Answer;
 pub use answer::{Made, network_splat};
+pub use archive::{is_to_unpack, unpack};
 pub use args::GeneratorArgs;
 use built_in::{BUILT_IN, Composer};
 pub use catalogue::{Listed, list_presets, preset_text};
@@ -76,7 +77,7 @@ pub enum Generator {
     /// A server, a command or a rented service.
     External(Box<External>),
     Several(Pool),
-    Folder(Vec<PathBuf>, Option<Up>),
+    Folder(Vec<PathBuf>, UpAxes),
     /// Objects composed from simple shapes.
     Procedural(Composer),
     /// Whatever a function makes of a text, for the maker of this number. `None` passes on the task.
@@ -123,8 +124,8 @@ impl Generator {
         Self::Procedural(Composer { quality: Quality::Intact, seed, picture_of: None, damage, is_known_only })
     }
 
-    pub fn folder(folder: &Path, up: Option<Up>) -> anyhow::Result<Self> {
-        Ok(Self::Folder(folder::splats_in(folder)?, up))
+    pub fn folder(folder: &Path, up: impl Into<UpAxes>) -> anyhow::Result<Self> {
+        Ok(Self::Folder(folder::splats_in(folder)?, up.into()))
     }
 
     fn externals(&self) -> Vec<&External> {
@@ -146,6 +147,11 @@ impl Generator {
     /// What its user should know before relying on it, each with what to change.
     pub fn advice(&self) -> Vec<String> {
         self.externals().into_iter().flat_map(|external| external.remarks.clone()).collect()
+    }
+
+    /// How its objects are turned. `None` for a folder and the built-in generators.
+    pub fn turn(&self) -> Option<Turn> {
+        self.externals().first().map(|external| external.up.turn)
     }
 
     /// The longest that one object may take.
@@ -275,8 +281,7 @@ impl Generator {
             Self::Several(pool) => pool.make(task, order).await,
             Self::Folder(files, up) => {
                 let (file, started) = (folder::best_match(files, &task.prompt), Instant::now());
-                let made =
-                    Answer::read(file.to_owned(), None).await?.convert((*up).into(), started.elapsed()).await;
+                let made = Answer::read(file.to_owned(), None).await?.convert(*up, started.elapsed()).await;
                 made.map(Some).with_context(|| format!("{} cannot be used as a splat", file.display()))
             }
             &Self::Procedural(composer) => composed(task, move |task| composer.make(task)).await,

@@ -5,6 +5,7 @@ use std::error::Error;
 use sn17_core::originals::check_likeness;
 use sn17_render::{BBOX_DEFAULT, Camera, CpuRenderer, RenderBudget, Renderer as _, Views, WHITE};
 use sn17_splat::{Limits, Splats};
+use sn17_splat_file::{Shading, splats_of_glb};
 
 /// Azimuth and elevation of each view, in degrees.
 const SIDES: [(f32, f32); 6] =
@@ -21,17 +22,37 @@ pub fn check_original(glb: &[u8], splat: &[u8], budget: &RenderBudget) -> Result
 }
 
 fn compare(glb: &[u8], splat: &[u8], budget: &RenderBudget) -> Result<(), Box<dyn Error>> {
-    let mesh = sn17_splat_file::splats_of_glb(glb).map_err(|error| format!("{error:#}"))?;
-    let mesh = views(&mesh, &RenderBudget::default())?;
+    let mesh = views_of_mesh(glb, Shading::WhereNeeded)?;
     let limits = Limits::default().with_splats_max(u32::try_from(budget.splats_max).unwrap_or(u32::MAX));
     let splat = views(&sn17_splat::decode(splat, &limits)?, budget)?;
+    let Likeness { overlap, mut colour_difference } = likeness(&mesh, &splat);
+    let has_the_shape = check_likeness(overlap, 0.0).is_ok();
+    if has_the_shape && check_likeness(overlap, colour_difference).is_err() {
+        // Miners up to 0.5.0, and others' converters, bake no light into pale meshes and metal.
+        let unlit = views_of_mesh(glb, Shading::BareShapesOnly)?;
+        colour_difference = colour_difference.min(likeness(&unlit, &splat).colour_difference);
+    }
+    Ok(check_likeness(overlap, colour_difference)?)
+}
+
+struct Likeness {
+    overlap: f32,
+    colour_difference: f32,
+}
+
+fn likeness(mesh: &Views, splat: &Views) -> Likeness {
     let (mut both, mut either, mut difference) = (0.0, 0.0, 0.0);
     for (pixel, (one, other)) in mesh.coverage.iter().zip(&splat.coverage).enumerate() {
         let channels = (3 * pixel..3 * pixel + 3).map(|at| mesh.pixels[at].abs_diff(splat.pixels[at]));
         difference += one.min(*other) * f32::from(channels.max().unwrap_or(0)) / 255.0;
         (both, either) = (both + one.min(*other), either + one.max(*other));
     }
-    Ok(check_likeness(both / either, difference / both)?)
+    Likeness { overlap: both / either, colour_difference: difference / both }
+}
+
+fn views_of_mesh(glb: &[u8], shading: Shading) -> Result<Views, Box<dyn Error>> {
+    let splats = splats_of_glb(glb, shading).map_err(|error| format!("{error:#}"))?;
+    views(&splats, &RenderBudget::default())
 }
 
 /// Centred by its bounding box, which does not depend on where the splats are dense.
@@ -52,10 +73,12 @@ fn views(splats: &Splats, budget: &RenderBudget) -> Result<Views, Box<dyn Error>
 
 #[cfg(test)]
 mod tests {
+    use std::io::Cursor;
+
     use sn17_mesh::{Mesh, Options};
     use sn17_splat::MeshFormat;
     use sn17_splat::procedural::{Quality, object};
-    use sn17_splat_file::{Up, encode_for_network, splats_of_glb, upright_glb};
+    use sn17_splat_file::{Turn, Up, UpAxes, encode_for_network, import_upright, upright_glb};
 
     use super::*;
 
@@ -68,10 +91,13 @@ mod tests {
     #[ignore = "makes and renders meshes; `cargo xtask ci long` runs it"]
     fn only_the_whole_and_self_contained_mesh_of_a_splat_passes() {
         let (robot, budget) = (glb_of("a red robot"), RenderBudget::default());
-        let mut splats = splats_of_glb(&robot).unwrap();
+        let mut splats = splats_of_glb(&robot, Shading::WhereNeeded).unwrap();
         let splat = encode_for_network(&splats).unwrap();
-        let lying = upright_glb(&robot, Up::Z).unwrap();
-        assert_eq!(check_original(&upright_glb(&lying, Up::MinusZ).unwrap(), &splat, &budget), Ok(()));
+        let lying = upright_glb(&robot, Some(Up::Z).into()).unwrap();
+        assert_eq!(
+            check_original(&upright_glb(&lying, Some(Up::MinusZ).into()).unwrap(), &splat, &budget),
+            Ok(())
+        );
 
         let mut linking = robot.clone();
         let at = linking.windows(10).position(|bytes| bytes == br#""mimeType""#).unwrap();
@@ -92,5 +118,41 @@ mod tests {
                 .unwrap_err()
                 .contains("the colours")
         );
+    }
+
+    fn overwrite(glb: &mut [u8], old: &str, new: &str) {
+        let at = glb.windows(old.len()).position(|bytes| bytes == old.as_bytes()).unwrap();
+        glb[at..at + old.len()].copy_from_slice(new.as_bytes());
+    }
+
+    #[test]
+    #[ignore = "makes and renders meshes; `cargo xtask ci long` runs it"]
+    fn a_metal_mesh_passes_with_the_shading_of_either_release() {
+        let mut robot = glb_of("a yellow robot");
+        overwrite(&mut robot, r#""metallicFactor":0"#, r#""metallicFactor":1"#);
+        overwrite(&mut robot, r#""roughnessFactor":1"#, r#""roughnessFactor":0"#);
+        let shadings = [Shading::WhereNeeded, Shading::BareShapesOnly];
+
+        let [lit, unlit] = shadings.map(|shading| views_of_mesh(&robot, shading).unwrap());
+        let difference = likeness(&lit, &unlit).colour_difference;
+        assert!(check_likeness(1.0, difference).is_err(), "one shading would do for {difference}");
+
+        for shading in shadings {
+            let splat = encode_for_network(&splats_of_glb(&robot, shading).unwrap()).unwrap();
+            assert_eq!(check_original(&robot, &splat, &RenderBudget::default()), Ok(()), "{shading:?}");
+        }
+    }
+
+    #[test]
+    #[ignore = "makes and renders meshes; `cargo xtask ci long` runs it"]
+    fn a_mesh_is_turned_like_its_splat() {
+        let chair = glb_of("a red chair");
+        let up = UpAxes { turn: Turn::QUARTER, ..UpAxes::from(Some(Up::Z)) };
+        let (turned, _) = import_upright(Cursor::new(&chair), None, &Limits::default(), up).unwrap();
+        let splat = encode_for_network(&turned.splats).unwrap();
+        let check = |up| check_original(&upright_glb(&chair, up).unwrap(), &splat, &RenderBudget::default());
+
+        assert_eq!(check(up), Ok(()));
+        assert!(check(UpAxes { turn: Turn::NONE, ..up }).is_err());
     }
 }

@@ -8,6 +8,7 @@ mod crew;
 mod doctor;
 mod ending;
 pub mod events;
+mod facing;
 mod guest;
 pub mod link;
 mod network;
@@ -258,7 +259,8 @@ impl RunArgs {
     }
 
     fn folder(&self) -> Option<anyhow::Result<Generator>> {
-        self.splats.as_deref().map(|folder| Generator::folder(folder, self.generating.up.first().copied()))
+        let up = self.generating.axes_or(sn17_splat_file::UpAxes::default());
+        self.splats.as_deref().map(|folder| Generator::folder(folder, up))
     }
 
     fn built_in(&self, miner: Hotkey) -> Generator {

@@ -14,7 +14,7 @@ use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Limits, SH_C0, Splats};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
-use crate::precheck;
+use crate::{facing, precheck};
 
 /// Anyone sees whether it stands upright.
 const PROMPT: &str = "a wooden chair";
@@ -71,7 +71,8 @@ pub(super) async fn sample(generator: &Generator, picture: &Path) -> anyhow::Res
     let mut words =
         format!("made {count} splats in {secs:.1} s ({bytes} bytes when compressed) of {of}; {saved}");
     let bare = is_grey(&splats).then(|| BARE_SHAPE.to_owned());
-    for warning in bare.into_iter().chain(generator.advice()) {
+    let turned_away = generator.turn().and_then(|applied| facing::warning(&splats, applied));
+    for warning in bare.into_iter().chain(turned_away).chain(generator.advice()) {
         words.extend(["\nwarning: ", &warning]);
     }
     Ok(Sample { spz, words })

@@ -14,6 +14,7 @@ mod sog;
 mod sphere;
 mod srgb;
 mod thin;
+mod turn;
 mod up;
 
 use std::fs::File;
@@ -28,9 +29,10 @@ use sn17_splat::{Dialect, ImportError, Imported, Limits, SplatError, Splats};
 pub use fit::fit;
 pub use given::{encode_for_network, read_and_tell, read_for_network, read_upright_and_tell};
 pub use memory::limits as own_limits;
-pub use mesh::BadMesh;
+pub use mesh::{BadMesh, Shading};
 pub use metadata::glb_without_metadata;
 pub use original::{splats_of_glb, upright_glb};
+pub use turn::Turn;
 pub use up::{Up, UpAxes};
 
 /// Of the binary form, and of the text.
@@ -78,17 +80,20 @@ pub fn import_upright(
     limits: &Limits,
     up: UpAxes,
 ) -> anyhow::Result<(Imported, Vec<String>)> {
+    import_shaded(source, folder, limits, up, Shading::WhereNeeded)
+}
+
+fn import_shaded(
+    source: impl BufRead + Seek,
+    folder: Option<&Path>,
+    limits: &Limits,
+    up: UpAxes,
+    shading: Shading,
+) -> anyhow::Result<(Imported, Vec<String>)> {
     let mut notes = Vec::new();
     let imported = match content(source, folder, limits)? {
         Content::Mesh(format, file) => {
-            let splats = mesh::read(
-                format,
-                without_mark(&file),
-                folder,
-                limits,
-                up.meshes.unwrap_or(Up::Y),
-                &mut notes,
-            );
+            let splats = mesh::read(format, without_mark(&file), folder, limits, up, shading, &mut notes);
             Imported::new(splats.context(BadMesh)?, Dialect::Mesh)?
         }
         Content::Splats { mut imported, is_turned } => {
@@ -98,6 +103,7 @@ pub fn import_upright(
                 }
                 up.make_upright(&mut imported.splats);
             }
+            up.apply_turn(&mut imported.splats);
             imported
         }
     };

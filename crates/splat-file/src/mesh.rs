@@ -2,7 +2,7 @@
 //!
 //! A reader fills a `Mesh`. `lattice` finds where the lines of a cubic lattice cross its triangles, `visibility` drops the
 //! points that cannot be seen from outside, `wires` adds those of parts that fit between the lines, and `discs` makes a flat
-//! splat of each.
+//! splat of each, with light from `shading`.
 
 mod discs;
 mod gltf;
@@ -10,6 +10,7 @@ mod lattice;
 mod material;
 mod obj;
 mod ply;
+mod shading;
 mod texture;
 mod triangles;
 mod visibility;
@@ -20,8 +21,10 @@ use std::path::Path;
 use anyhow::ensure;
 use sn17_splat::{Limits, Splats};
 
-use crate::up::Up;
+use crate::up::{UpAxes, rounded_matrix};
 use lattice::Sample;
+use material::{Textures, UNREAD_METAL_MAP};
+pub use shading::Shading;
 use triangles::Mesh;
 
 /// Number of splats that a mesh becomes, roughly. Fewer look soft; more hardly raise a score.
@@ -61,7 +64,8 @@ pub(crate) fn read(
     file: &[u8],
     folder: Option<&Path>,
     limits: &Limits,
-    up: Up,
+    up: UpAxes,
+    shading: Shading,
     notes: &mut Vec<String>,
 ) -> anyhow::Result<Splats> {
     let mut mesh = Mesh::new(folder, limits);
@@ -70,12 +74,17 @@ pub(crate) fn read(
         Format::Obj => obj::read(file, &mut mesh)?,
         Format::Ply => ply::read(file, &mut mesh)?,
     }
-    mesh.normalise(up.matrix())?;
+    mesh.normalise(rounded_matrix(up.rotation_of_meshes()))?;
     let count = SPLATS.min(limits.splats_max / 4).max(1) as usize;
-    let (textures, sampled) = rayon::join(|| texture::decode_all(&mesh.images), || sample(&mesh, count));
+    let (textures, sampled) =
+        rayon::join(|| Textures::decode(&mesh.images, &mesh.metal_maps), || sample(&mesh, count));
     let (mut samples, step) = sampled?;
     samples.truncate(limits.splats_max as usize);
-    let splats = discs::of(&mesh, &textures?, &samples, step);
+    let textures = textures?;
+    if textures.lacks_metal_maps {
+        mesh.note_once(UNREAD_METAL_MAP);
+    }
+    let splats = discs::of(&mesh, &textures, &samples, step, shading);
     ensure!(!splats.is_empty(), "all of it is transparent: check the alpha of its materials");
     notes.append(&mut mesh.notes);
     Ok(splats)

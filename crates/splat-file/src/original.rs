@@ -8,31 +8,33 @@ use anyhow::{Context as _, bail, ensure};
 use serde_json::{Value, json};
 use sn17_splat::{Dialect, Limits, Splats};
 
-use crate::up::Up;
+use crate::mesh::Shading;
+use crate::up::UpAxes;
 
 /// Parsed JSON takes up to 32 times its size. That of a generated mesh has some kilobytes.
 const JSON_BYTES_MAX: usize = 8 << 20;
 
-/// The file with y up. It is unchanged if it has that already.
-pub fn upright_glb(file: &[u8], up: Up) -> anyhow::Result<Vec<u8>> {
+/// The file with y up, and turned. It is unchanged if it needs neither.
+pub fn upright_glb(file: &[u8], up: UpAxes) -> anyhow::Result<Vec<u8>> {
     let (glb, mut document) = self_contained(file)?;
-    if up == Up::Y {
+    let rotation = up.rotation_of_meshes();
+    if rotation.is_near_identity() {
         return Ok(file.to_vec());
     }
     let roots = format!("/scenes/{}/nodes", document["scene"].as_u64().unwrap_or(0));
     let number = document["nodes"].as_array().map_or(0, Vec::len);
     let children =
         std::mem::replace(document.pointer_mut(&roots).context("it has no scene")?, json!([number]));
-    let root = json!({ "rotation": up.rotation().to_array(), "children": children });
+    let root = json!({ "rotation": rotation.to_array(), "children": children });
     document["nodes"].as_array_mut().context("it has no nodes")?.push(root);
     Ok(Glb { json: Cow::Owned(serde_json::to_vec(&document)?), ..glb }.to_vec()?)
 }
 
 /// The splats of a mesh that needs no other file.
-pub fn splats_of_glb(file: &[u8]) -> anyhow::Result<Splats> {
+pub fn splats_of_glb(file: &[u8], shading: Shading) -> anyhow::Result<Splats> {
     self_contained(file)?;
-    let imported =
-        crate::import(Cursor::new(file), &Limits { compressed_bytes_max: 256 << 20, ..Limits::default() })?;
+    let limits = Limits { compressed_bytes_max: 256 << 20, ..Limits::default() };
+    let (imported, _) = crate::import_shaded(Cursor::new(file), None, &limits, UpAxes::default(), shading)?;
     ensure!(imported.dialect == Dialect::Mesh, "it holds splats, not a mesh");
     Ok(imported.splats)
 }

@@ -9,6 +9,7 @@ use serde::Deserialize;
 use sn17_splat::Splats;
 
 use crate::harmonics;
+use crate::turn::Turn;
 
 /// The axis that points up in a file's own coordinates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -29,11 +30,26 @@ pub struct UpAxes {
     pub splats: Option<Up>,
     /// Also of splats in glTF, which has one axis for all.
     pub meshes: Option<Up>,
+    /// Of either kind, once it is upright.
+    #[serde(default)]
+    pub turn: Turn,
+}
+
+impl UpAxes {
+    pub(crate) fn rotation_of_meshes(self) -> Quat {
+        self.turn.rotation() * self.meshes.unwrap_or(Up::Y).rotation()
+    }
+
+    pub(crate) fn apply_turn(self, upright: &mut Splats) {
+        if self.turn != Turn::NONE {
+            rotate(upright, self.turn.rotation());
+        }
+    }
 }
 
 impl From<Option<Up>> for UpAxes {
     fn from(up: Option<Up>) -> Self {
-        Self { splats: up, meshes: up }
+        Self { splats: up, meshes: up, turn: Turn::NONE }
     }
 }
 
@@ -65,7 +81,7 @@ impl TryFrom<String> for Up {
 }
 
 impl Up {
-    pub(crate) fn rotation(self) -> Quat {
+    fn rotation(self) -> Quat {
         match self {
             Self::X => Quat::from_rotation_z(FRAC_PI_2),
             Self::MinusX => Quat::from_rotation_z(-FRAC_PI_2),
@@ -76,31 +92,31 @@ impl Up {
         }
     }
 
-    /// Rounded, so that coordinates are only swapped and negated.
-    pub(crate) fn matrix(self) -> Mat3 {
-        Mat3::from_cols_array(&Mat3::from_quat(self.rotation()).to_cols_array().map(f32::round))
-    }
-
     pub(crate) fn make_upright(self, splats: &mut Splats) {
         match self {
             Self::Y => {}
             Self::MinusY => splats.turn_upside_down(),
-            Self::X | Self::MinusX | Self::Z | Self::MinusZ => self.rotate(splats),
+            Self::X | Self::MinusX | Self::Z | Self::MinusZ => rotate(splats, self.rotation()),
         }
     }
+}
 
-    fn rotate(self, splats: &mut Splats) {
-        let (matrix, turn) = (self.matrix(), self.rotation());
-        for position in &mut splats.positions {
-            *position = (matrix * Vec3::from(*position)).into();
-        }
-        for rotation in &mut splats.rotations {
-            let [w, x, y, z] = *rotation;
-            let turned = turn * Quat::from_xyzw(x, y, z, w);
-            *rotation = [turned.w, turned.x, turned.y, turned.z];
-        }
-        harmonics::rotate(splats, matrix);
+/// Rounded, so that coordinates are only swapped and negated.
+pub(crate) fn rounded_matrix(turn: Quat) -> Mat3 {
+    Mat3::from_cols_array(&Mat3::from_quat(turn).to_cols_array().map(f32::round))
+}
+
+fn rotate(splats: &mut Splats, turn: Quat) {
+    let matrix = rounded_matrix(turn);
+    for position in &mut splats.positions {
+        *position = (matrix * Vec3::from(*position)).into();
     }
+    for rotation in &mut splats.rotations {
+        let [w, x, y, z] = *rotation;
+        let turned = turn * Quat::from_xyzw(x, y, z, w);
+        *rotation = [turned.w, turned.x, turned.y, turned.z];
+    }
+    harmonics::rotate(splats, matrix);
 }
 
 #[cfg(test)]
@@ -125,7 +141,7 @@ mod tests {
     fn each_axis_becomes_y_without_a_mirror() {
         for (name, axis) in [("x", Vec3::X), ("Y", Vec3::Y), ("z", Vec3::Z)] {
             for (sign, axis) in [("", axis), ("+", axis), ("-", -axis)] {
-                let matrix = format!("{sign}{name}").parse::<Up>().unwrap().matrix();
+                let matrix = rounded_matrix(format!("{sign}{name}").parse::<Up>().unwrap().rotation());
                 assert!(matrix * axis == Vec3::Y && matrix.determinant() > 0.0, "{sign}{name}");
             }
         }

@@ -62,10 +62,11 @@ impl Settings {
         }
     }
 
-    /// Another up axis or picture server makes other objects, so it counts as another generator.
+    /// Another up axis, turn or picture server makes other objects, so it counts as another generator.
     pub(super) fn with_options(mut self, options: &[GeneratorArgs]) -> Self {
         for (name, options) in self.generator.iter_mut().zip(options) {
             name.extend(options.up.first().map(|up| format!(" --up {up}")));
+            name.extend(options.turn.first().map(|turn| format!(" --turn {turn}")));
             name.extend(
                 options
                     .picture_server

@@ -133,3 +133,24 @@ fn the_doctor_takes_every_option_and_variable_of_the_miner() {
         assert!(doctor.contains(&option), "{option}");
     }
 }
+
+#[tokio::test]
+async fn a_grey_chair_that_shows_its_back_is_warned_of_until_it_is_turned() {
+    let mut chair = sn17_splat::procedural::object("a chair", sn17_splat::procedural::Quality::Intact, 1);
+    chair.positions.iter_mut().for_each(|position| position[2] = -position[2]);
+    chair.colors.fill([0.0; 3]);
+    let file = sn17_splat_file::encode_for_network(&chair).unwrap();
+    let server = Mock::start(move |_| answer(200, "", &file)).await;
+    let picture = tempfile::NamedTempFile::new().unwrap();
+
+    for (turn, shows) in [("0", Some("its back")), ("90", Some("its side")), ("180", None)] {
+        let args = sn17_generator::GeneratorArgs { turn: vec![turn.parse().unwrap()], ..Default::default() };
+        let generator = Generator::named(&server.url(), &args).unwrap();
+        let words = sample(&generator, picture.path()).await.unwrap().words;
+        assert!(words.contains("bare shape"), "{words}");
+        match shows {
+            Some(side) => assert!(words.contains(side) && words.contains("set --turn 180"), "{words}"),
+            None => assert!(!words.contains("--turn"), "{words}"),
+        }
+    }
+}

@@ -7,7 +7,8 @@ use rayon::prelude::*;
 use sn17_splat::{SH_C0, Splats};
 
 use super::lattice::Sample;
-use super::texture::Texture;
+use super::material::Textures;
+use super::shading::{Light, Shading, Surface};
 use super::triangles::{Mesh, Triangle};
 
 /// A disc's standard deviation in steps. At 0.65 a tenth of the background shows through, at 0.8 a thirtieth.
@@ -19,33 +20,33 @@ const OPACITY_MAX: f32 = 0.995;
 const OPACITY_MIN: f32 = 0.01;
 /// Where a disc takes its colour, in steps from its centre: a rotated grid, against aliasing.
 const TAPS: [[f32; 2]; 4] = [[0.125, 0.375], [0.375, -0.125], [-0.125, -0.375], [-0.375, 0.125]];
-/// An object whose colours differ by less would be only an outline, since nothing lights splats. So light is baked in.
-const ONE_COLOUR_WITHIN: f32 = 0.02;
-const TOWARDS_LIGHT: Vec3 = Vec3::new(0.15, 0.8, 0.58);
-/// The brightness of the side that faces away from the light.
-const SHADOW: f32 = 0.4;
-/// Shaded colours stay within this, so that white stands out from the background and black shows its form.
-const SHADED_RANGE: [f32; 2] = [0.12, 0.85];
 
 struct Disc {
     position: Vec3,
-    normal: Vec3,
     rotation: Quat,
     log_scales: [f32; 3],
-    colour: Vec3,
+    surface: Surface,
     opacity: f32,
 }
 
-pub(super) fn of(mesh: &Mesh<'_>, textures: &[Texture], samples: &[Sample], step: f32) -> Splats {
+/// The mean of a material over a disc.
+struct Paint {
+    colour: Vec3,
+    alpha: f32,
+    metalness: f32,
+}
+
+pub(super) fn of(
+    mesh: &Mesh<'_>,
+    textures: &Textures,
+    samples: &[Sample],
+    step: f32,
+    shading: Shading,
+) -> Splats {
     let mut discs: Vec<Disc> = samples.par_iter().map(|sample| disc(mesh, textures, sample, step)).collect();
     discs.retain(|disc| disc.opacity >= OPACITY_MIN);
-    if discs.iter().all(|disc| disc.colour.abs_diff_eq(discs[0].colour, ONE_COLOUR_WITHIN)) {
-        let [darkest, brightest] = SHADED_RANGE.map(Vec3::splat);
-        for disc in &mut discs {
-            let light = SHADOW + (1.0 - SHADOW) * f32::midpoint(1.0, disc.normal.dot(TOWARDS_LIGHT));
-            disc.colour = disc.colour.clamp(darkest, brightest) * light;
-        }
-    }
+    let surfaces: Vec<Surface> = discs.iter().map(|disc| disc.surface).collect();
+    let light = Light::for_mesh(&surfaces, shading);
     Splats {
         positions: discs.iter().map(|disc| disc.position.into()).collect(),
         scales: discs.iter().map(|disc| disc.log_scales).collect(),
@@ -55,12 +56,12 @@ pub(super) fn of(mesh: &Mesh<'_>, textures: &[Texture], samples: &[Sample], step
             .map(|[x, y, z, w]| [w, x, y, z])
             .collect(),
         opacities: discs.iter().map(|disc| (disc.opacity / (1.0 - disc.opacity)).ln()).collect(),
-        colors: discs.iter().map(|disc| ((disc.colour - 0.5) / SH_C0).into()).collect(),
+        colors: surfaces.iter().map(|surface| ((light.colour_of(surface) - 0.5) / SH_C0).into()).collect(),
         ..Splats::default()
     }
 }
 
-fn disc(mesh: &Mesh<'_>, textures: &[Texture], sample: &Sample, step: f32) -> Disc {
+fn disc(mesh: &Mesh<'_>, textures: &Textures, sample: &Sample, step: f32) -> Disc {
     let (position, triangle) = (sample.position, &mesh.triangles[sample.triangle as usize]);
     let [a, b, c] = mesh.positions(triangle);
     // Meshes disagree about the winding of their faces, so the visible side counts as the front.
@@ -75,13 +76,12 @@ fn disc(mesh: &Mesh<'_>, textures: &[Texture], sample: &Sample, step: f32) -> Di
         None => [WIRE_DEVIATION; 3],
     };
     let taps = TAPS.map(|[x, y]| position + (level * x + uphill * y) * step);
-    let (colour, alpha) = mean_colour(mesh, textures, triangle, taps);
+    let Paint { colour, alpha, metalness } = mean_paint(mesh, textures, triangle, taps);
     Disc {
         position,
-        normal,
         rotation: Quat::from_mat3(&Mat3::from_cols(level, uphill, normal)),
         log_scales: scales.map(|scale| (scale * step).ln()),
-        colour,
+        surface: Surface { normal, colour, metalness },
         // Discs overlap, so each has only a share of the surface's opacity.
         opacity: if alpha > 0.98 {
             OPACITY_MAX
@@ -92,20 +92,24 @@ fn disc(mesh: &Mesh<'_>, textures: &[Texture], sample: &Sample, step: f32) -> Di
 }
 
 /// Taps are moved into the triangle, since the texture beside it may belong to another part.
-fn mean_colour(mesh: &Mesh<'_>, textures: &[Texture], triangle: &Triangle, taps: [Vec3; 4]) -> (Vec3, f32) {
+fn mean_paint(mesh: &Mesh<'_>, textures: &Textures, triangle: &Triangle, taps: [Vec3; 4]) -> Paint {
     let [a, b, c] = mesh.corners(triangle);
     let (to_b, to_c) = (b.position - a.position, c.position - a.position);
     let normal = to_b.cross(to_c);
     let gradients = [to_c.cross(normal), normal.cross(to_b)].map(|across| across / normal.length_squared());
+    let material = mesh.material(triangle);
     let mut sum = Vec4::ZERO;
+    let mut metalness = 0.0;
     for tap in taps {
         let [of_b, of_c] = gradients.map(|gradient| gradient.dot(tap - a.position));
         let weights = Vec3::new(1.0 - of_b - of_c, of_b, of_c).max(Vec3::splat(1e-3));
         let weights = weights / weights.element_sum();
         let [x, y, z] = if weights.is_finite() { weights.into() } else { [1.0, 0.0, 0.0] };
         let of_vertices = Vec4::from(a.colour) * x + Vec4::from(b.colour) * y + Vec4::from(c.colour) * z;
-        let colour = mesh.material(triangle).colour(textures, a.uv * x + b.uv * y + c.uv * z, of_vertices);
+        let uv = a.uv * x + b.uv * y + c.uv * z;
+        let colour = material.colour(textures, uv, of_vertices);
+        metalness += material.metalness(textures, uv) / TAPS.len() as f32;
         sum += colour.with_w(1.0) * colour.w;
     }
-    (sum.truncate() / sum.w, sum.w / TAPS.len() as f32)
+    Paint { colour: sum.truncate() / sum.w, alpha: sum.w / TAPS.len() as f32, metalness }
 }

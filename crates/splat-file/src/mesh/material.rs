@@ -1,9 +1,16 @@
-//! The base colour of a surface. Splats have no metal, roughness or relief.
+//! The base colour of a surface, and where it is metal. Splats have no roughness or relief.
 
 use glam::{Vec2, Vec4};
 
-use super::texture::{Texture, Wrap};
+use super::texture::{Image, Texture, Wrap, decode_all};
 use crate::srgb::from_linear;
+
+/// Beyond this, all textures are scaled down as they are decoded. It leaves 200 texels for a splat.
+const KEPT_PIXELS_MAX: u64 = 32 << 20;
+/// The same for metal maps, which need less detail.
+const KEPT_METAL_PIXELS_MAX: u64 = 16 << 20;
+pub(super) const UNREAD_METAL_MAP: &str =
+    "a metallic-roughness texture cannot be used, so its metal may look pale";
 
 #[derive(Clone, Copy)]
 pub(super) struct Material {
@@ -12,6 +19,28 @@ pub(super) struct Material {
     pub(super) image: Option<usize>,
     pub(super) wrap: [Wrap; 2],
     pub(super) alpha: Alpha,
+    /// From 0 to 1.
+    pub(super) metallic_factor: f32,
+    pub(super) metal_map: Option<usize>,
+}
+
+/// The decoded images of a mesh.
+pub(super) struct Textures {
+    colours: Vec<Texture>,
+    metal_maps: Vec<Texture>,
+    /// Whether the metal maps could not be decoded. A mesh can do without them.
+    pub(super) lacks_metal_maps: bool,
+}
+
+impl Textures {
+    pub(super) fn decode(colours: &[Image], metal_maps: &[Image]) -> anyhow::Result<Self> {
+        let metal_maps = decode_all(metal_maps, KEPT_METAL_PIXELS_MAX);
+        Ok(Self {
+            colours: decode_all(colours, KEPT_PIXELS_MAX)?,
+            lacks_metal_maps: metal_maps.is_err(),
+            metal_maps: metal_maps.unwrap_or_default(),
+        })
+    }
 }
 
 /// As glTF's `alphaMode`.
@@ -23,12 +52,24 @@ pub(super) enum Alpha {
 }
 
 impl Material {
-    pub(super) const WHITE: Self =
-        Self { factor: Vec4::ONE, image: None, wrap: [Wrap::Repeat; 2], alpha: Alpha::Opaque };
+    pub(super) const WHITE: Self = Self {
+        factor: Vec4::ONE,
+        image: None,
+        wrap: [Wrap::Repeat; 2],
+        alpha: Alpha::Opaque,
+        metallic_factor: 0.0,
+        metal_map: None,
+    };
+
+    /// From 0 to 1. glTF keeps it in the map's blue channel.
+    pub(super) fn metalness(&self, textures: &Textures, uv: Vec2) -> f32 {
+        let Some(map) = self.metal_map else { return self.metallic_factor };
+        textures.metal_maps.get(map).map_or(0.0, |map| self.metallic_factor * map.at(uv, self.wrap).z)
+    }
 
     /// sRGB and opacity, from 0 to 1.
-    pub(super) fn colour(&self, textures: &[Texture], uv: Vec2, of_vertices: Vec4) -> Vec4 {
-        let texel = self.image.map_or(Vec4::ONE, |image| textures[image].at(uv, self.wrap));
+    pub(super) fn colour(&self, textures: &Textures, uv: Vec2, of_vertices: Vec4) -> Vec4 {
+        let texel = self.image.map_or(Vec4::ONE, |image| textures.colours[image].at(uv, self.wrap));
         let colour = self.factor * texel * of_vertices;
         let colour = Vec4::select(colour.is_nan_mask(), Vec4::ONE, colour).clamp(Vec4::ZERO, Vec4::ONE);
         colour.with_w(match self.alpha {

@@ -10,8 +10,6 @@ const PIXELS_MAX: u64 = 8192 * 8192;
 /// Bounds the time for decoding all textures of a mesh.
 const ALL_PIXELS_MAX: u64 = 16 * PIXELS_MAX;
 const IMAGES_MAX: usize = 4096;
-/// Beyond this, all textures are scaled down as they are decoded. It leaves 200 texels for a splat.
-const KEPT_PIXELS_MAX: u64 = 32 << 20;
 
 /// The file of a texture, whose size was checked.
 pub(super) struct Image {
@@ -45,11 +43,11 @@ impl Image {
             "its texture `{}` has {width} x {height} pixels: scale it to at most 8192 x 8192",
             name.escape_debug()
         );
-        images.push(Self { name: name.to_owned(), file, pixels });
         ensure!(
-            images.len() <= IMAGES_MAX && all_pixels(images) <= ALL_PIXELS_MAX,
+            images.len() < IMAGES_MAX && all_pixels(images) + pixels <= ALL_PIXELS_MAX,
             "it has more than {IMAGES_MAX} textures or {ALL_PIXELS_MAX} pixels in them: bake them into one"
         );
+        images.push(Self { name: name.to_owned(), file, pixels });
         Ok(images.len() - 1)
     }
 }
@@ -63,8 +61,8 @@ fn unreadable(name: &str) -> String {
 }
 
 /// One after the other, so that only one is in memory at its full size.
-pub(super) fn decode_all(images: &[Image]) -> anyhow::Result<Vec<Texture>> {
-    let divisor = u32::try_from((all_pixels(images).saturating_sub(1) / KEPT_PIXELS_MAX).isqrt() + 1)?;
+pub(super) fn decode_all(images: &[Image], kept_pixels_max: u64) -> anyhow::Result<Vec<Texture>> {
+    let divisor = u32::try_from((all_pixels(images).saturating_sub(1) / kept_pixels_max).isqrt() + 1)?;
     let decode = |image: &Image| {
         let decoded = Picture::new(&image.file).and_then(|file| file.decode_as_stored());
         let decoded = decoded.with_context(|| unreadable(&image.name))?;

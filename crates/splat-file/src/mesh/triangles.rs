@@ -44,6 +44,7 @@ pub(super) struct Mesh<'a> {
     /// The first is that of triangles without one.
     pub(super) materials: Vec<Material>,
     pub(super) images: Vec<Image>,
+    pub(super) metal_maps: Vec<Image>,
     pub(super) notes: Vec<String>,
     folder: Option<&'a Path>,
     /// What is subtracted from every position. The first one decides it.
@@ -60,11 +61,18 @@ impl<'a> Mesh<'a> {
             triangles: Vec::new(),
             materials: vec![Material::WHITE],
             images: Vec::new(),
+            metal_maps: Vec::new(),
             notes: Vec::new(),
             folder,
             origin: None,
             triangles_max: TRIANGLES_MAX.min(limits.splats_max) as usize,
             bytes_left: limits.compressed_bytes_max,
+        }
+    }
+
+    pub(super) fn note_once(&mut self, note: &str) {
+        if !self.notes.iter().any(|known| known == note) {
+            self.notes.push(note.to_owned());
         }
     }
 

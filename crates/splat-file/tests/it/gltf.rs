@@ -185,3 +185,36 @@ fn a_node_in_map_coordinates_keeps_its_shape() {
         [("/nodes/0/translation", json!([4e5, 5.3e6, 0])), ("/nodes/0/scale", json!([0.001, 0.001, 0.001]))];
     assert_colours(&read(square(&far)), [RED, GREEN, BLUE]);
 }
+
+const METALLIC_FACTOR: &str = "/materials/0/pbrMetallicRoughness/metallicFactor";
+const ROUGHNESS_FACTOR: &str = "/materials/0/pbrMetallicRoughness/roughnessFactor";
+const METAL_MAP: &str = "/materials/0/pbrMetallicRoughness/metallicRoughnessTexture";
+/// What metal that faces the front keeps of its base colour.
+const METAL: f32 = 0.75;
+
+#[test]
+fn metal_is_darker_than_its_base_colour_unless_it_is_only_the_default() {
+    let polished = (ROUGHNESS_FACTOR, json!(0.3));
+    let unlit = ("/materials/0/extensions", json!({ "KHR_materials_unlit": {} }));
+    assert_colours(&read(square(&[(ROUGHNESS_FACTOR, json!(0.9))])), [RED, GREEN, BLUE]);
+    assert_colours(&read(square(&[polished.clone(), (METALLIC_FACTOR, json!(0))])), [RED, GREEN, BLUE]);
+    assert_colours(&read(square(&[polished.clone(), unlit])), [RED, GREEN, BLUE]);
+    assert_colours(&read(square(&[polished])), [RED * METAL, GREEN * METAL, BLUE * METAL]);
+    // The texture is its own map, in which blue means metal.
+    assert_colours(&read(square(&[(METAL_MAP, json!({ "index": 0 }))])), [RED, GREEN, BLUE * METAL]);
+}
+
+#[test]
+fn a_metal_map_that_cannot_be_read_is_left_out_with_a_warning() {
+    let png = texture(ImageFormat::Png);
+    for map in ["absent.png".to_owned(), uri(b"no picture"), uri(&png[..png.len() / 2])] {
+        let changes = [
+            ("/images", json!([{ "uri": uri(&png) }, { "uri": map }])),
+            ("/textures", json!([{ "source": 0 }, { "source": 1 }])),
+            (METAL_MAP, json!({ "index": 1 })),
+        ];
+        let (splats, notes) = read_in(None, square(&changes)).unwrap();
+        assert_colours(&splats, [RED, GREEN, BLUE]);
+        assert!(notes.contains("metal may look pale"), "{notes}");
+    }
+}

@@ -81,3 +81,31 @@ fn an_up_axis_is_that_of_the_file_even_if_its_format_is_turned_anyway() {
     turned.turn_upside_down();
     assert!(turned == upright(&ply, None));
 }
+
+/// A box with a slim post of another grey through it.
+fn box_with_post(grey: f32, post: f32) -> Splats {
+    let post = cuboid(Vec3::new(2.0, 0.3, 0.3), Quat::IDENTITY, Vec3::splat(post), 6);
+    read(cuboid(Vec3::ONE, Quat::IDENTITY, Vec3::splat(grey), 6) + &post)
+}
+
+fn top_and_bottom(splats: &Splats) -> [f32; 2] {
+    [0.25, -0.25].map(|height| {
+        let index = splats.positions.iter().position(|at| Vec3::from(*at).distance(Vec3::Y * height) < 0.03);
+        colour(splats, index.unwrap()).x
+    })
+}
+
+#[test]
+fn a_plain_or_pale_mesh_gets_light_and_keeps_its_tone() {
+    for (grey, post) in [(0.83, 0.78), (0.4, 0.45), (0.85, 0.0)] {
+        let [top, bottom] = top_and_bottom(&box_with_post(grey, post));
+        assert!(bottom < 0.7 * top, "{grey}: {top} and {bottom}");
+        assert!((top.midpoint(bottom) - grey).abs() < 0.08, "{grey}: {top} and {bottom}");
+    }
+}
+
+#[test]
+fn a_mesh_whose_colours_show_its_form_gets_no_light() {
+    let found = top_and_bottom(&box_with_post(0.6, 0.1));
+    assert!(found.iter().all(|grey| (grey - 0.6).abs() < 1e-4), "{found:?}");
+}

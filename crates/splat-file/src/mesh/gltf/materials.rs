@@ -9,16 +9,22 @@ use gltf::texture::{Info, WrappingMode};
 use gltf::{Document, Texture};
 
 use super::data::{Buffers, read_uri};
-use crate::mesh::material::{Alpha, Material, to_srgb};
+use crate::mesh::material::{Alpha, Material, UNREAD_METAL_MAP, to_srgb};
 use crate::mesh::texture::{Image, Wrap};
 use crate::mesh::triangles::Mesh;
+
+/// `metallicFactor` and `roughnessFactor` are 1 by default, and generators leave them at or near that for fur and wood too.
+/// So without a map, only a material that somebody has made this smooth counts as metal.
+const METAL_ROUGHNESS_MAX: f32 = 0.7;
 
 pub(super) struct Materials<'a> {
     document: &'a Document,
     buffers: &'a Buffers<'a>,
-    /// Both by their index in the document.
+    /// All by their index in the document.
     added: BTreeMap<Option<usize>, Added>,
     images: BTreeMap<usize, usize>,
+    /// `None` for one that cannot be read.
+    metal_maps: BTreeMap<usize, Option<usize>>,
 }
 
 /// A material of the mesh, and the texture coordinates that it takes.
@@ -31,7 +37,13 @@ pub(super) struct Added {
 
 impl<'a> Materials<'a> {
     pub(super) const fn new(document: &'a Document, buffers: &'a Buffers<'a>) -> Self {
-        Self { document, buffers, added: BTreeMap::new(), images: BTreeMap::new() }
+        Self {
+            document,
+            buffers,
+            added: BTreeMap::new(),
+            images: BTreeMap::new(),
+            metal_maps: BTreeMap::new(),
+        }
     }
 
     pub(super) fn get(&mut self, given: &gltf::Material<'_>, mesh: &mut Mesh<'_>) -> anyhow::Result<Added> {
@@ -62,33 +74,84 @@ impl<'a> Materials<'a> {
                 added.uv_set = transform.tex_coord().unwrap_or(added.uv_set);
             }
         }
+        self.add_metal(given, added.uv_set, &mut material, mesh);
         mesh.materials.push(material);
         self.added.insert(given.index(), added);
         Ok(added)
     }
 
+    fn add_metal(
+        &mut self,
+        given: &gltf::Material<'_>,
+        uv_set: u32,
+        material: &mut Material,
+        mesh: &mut Mesh<'_>,
+    ) {
+        let metallic = given.pbr_metallic_roughness();
+        let factor = metallic.metallic_factor().clamp(0.0, 1.0);
+        let is_unlit = given.extension_value("KHR_materials_unlit").is_some();
+        if factor <= 0.0 || is_unlit || given.pbr_specular_glossiness().is_some() {
+            return;
+        }
+        let Some(info) = metallic.metallic_roughness_texture() else {
+            if metallic.roughness_factor() <= METAL_ROUGHNESS_MAX {
+                material.metallic_factor = factor;
+            }
+            return;
+        };
+        // A vertex keeps only the base colour's texture coordinates.
+        if info.tex_coord() == uv_set {
+            material.metal_map = self.metal_map(&info.texture(), mesh);
+        }
+        if material.metal_map.is_some() {
+            material.metallic_factor = factor;
+        } else {
+            mesh.note_once(UNREAD_METAL_MAP);
+        }
+    }
+
+    fn metal_map(&mut self, texture: &Texture<'_>, mesh: &mut Mesh<'_>) -> Option<usize> {
+        let index = self.source_of(texture);
+        if let Some(added) = self.metal_maps.get(&index) {
+            return *added;
+        }
+        let file = self.file_of(texture, mesh);
+        let added =
+            file.and_then(|file| Image::add(&mut mesh.metal_maps, &format!("images[{index}]"), file)).ok();
+        self.metal_maps.insert(index, added);
+        added
+    }
+
     fn image(&mut self, texture: &Texture<'_>, mesh: &mut Mesh<'_>) -> anyhow::Result<usize> {
-        let missing =
-            || format!("its texture {} has no PNG, JPEG or WebP: export it with one", texture.index());
-        let root = self.document.as_json();
-        let webp = texture
-            .extension_value("EXT_texture_webp")
-            .and_then(|webp| webp["source"].as_u64()?.try_into().ok());
-        let index = webp.unwrap_or_else(|| root.textures[texture.index()].source.value());
+        let index = self.source_of(texture);
         if let Some(added) = self.images.get(&index) {
             return Ok(*added);
         }
-        let image = root.images.get(index).with_context(missing)?;
-        let file = match image.buffer_view.and_then(|view| self.document.views().nth(view.value())) {
-            Some(view) => {
-                mesh.count_bytes(view.length())?;
-                self.buffers.view(&view)?.to_vec()
-            }
-            None => read_uri(image.uri.as_ref().with_context(missing)?, mesh)?,
-        };
+        let file = self.file_of(texture, mesh)?;
         let added = Image::add(&mut mesh.images, &format!("images[{index}]"), file)?;
         self.images.insert(index, added);
         Ok(added)
+    }
+
+    /// The index of a texture's image in the document.
+    fn source_of(&self, texture: &Texture<'_>) -> usize {
+        let webp = texture
+            .extension_value("EXT_texture_webp")
+            .and_then(|webp| webp["source"].as_u64()?.try_into().ok());
+        webp.unwrap_or_else(|| self.document.as_json().textures[texture.index()].source.value())
+    }
+
+    fn file_of(&self, texture: &Texture<'_>, mesh: &mut Mesh<'_>) -> anyhow::Result<Vec<u8>> {
+        let missing =
+            || format!("its texture {} has no PNG, JPEG or WebP: export it with one", texture.index());
+        let image = self.document.as_json().images.get(self.source_of(texture)).with_context(missing)?;
+        match image.buffer_view.and_then(|view| self.document.views().nth(view.value())) {
+            Some(view) => {
+                mesh.count_bytes(view.length())?;
+                Ok(self.buffers.view(&view)?.to_vec())
+            }
+            None => read_uri(image.uri.as_ref().with_context(missing)?, mesh),
+        }
     }
 }
 

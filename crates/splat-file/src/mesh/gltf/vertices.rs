@@ -114,3 +114,32 @@ impl Renumbering {
         Ok(used)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use gltf::Gltf;
+    use sn17_splat::Limits;
+
+    use super::*;
+
+    const TWO_VECTORS: &str = r#"{
+        "asset": { "version": "2.0" },
+        "buffers": [{ "byteLength": 24 }],
+        "bufferViews": [{ "buffer": 0, "byteLength": 24 }],
+        "accessors": [{ "bufferView": 0, "componentType": 5126, "count": 2, "type": "VEC3" }]
+    }"#;
+
+    #[test]
+    fn the_vectors_that_are_read_are_limited_in_all() {
+        let document = Gltf::from_slice(TWO_VECTORS.as_bytes()).unwrap().document;
+        let mut mesh = Mesh::new(None, &Limits::default());
+        let buffers = Buffers::load(&document, &[0; 24], &mut mesh).unwrap();
+        let terms = [Term::whole(document.accessors().next().unwrap())];
+        let load_after = |read_so_far| {
+            Decoded { read_so_far, ..Decoded::default() }.load(&terms, 2, false, &buffers, &mesh)
+        };
+
+        load_after(READ_VECTORS_MAX - 2).unwrap();
+        assert!(load_after(READ_VECTORS_MAX - 1).unwrap_err().to_string().contains("vertices in all"));
+    }
+}
