@@ -4,6 +4,7 @@
 //! `cargo xtask fuzz` lets libFuzzer search on from them, guided by coverage. An input that shows a fault joins the corpus.
 //! The names of the files that must be refused begin with `bad_`.
 
+mod archives;
 mod chain;
 mod documents;
 mod keys;
@@ -31,7 +32,8 @@ use tokio::runtime::{Builder, Runtime};
 pub type Check = fn(&[u8]) -> bool;
 
 /// The targets, by name.
-pub const TARGETS: [(&str, Check); 24] = [
+pub const TARGETS: [(&str, Check); 25] = [
+    ("archive", archives::archive),
     ("backup", stores::backup),
     ("chain", chain::answer),
     ("completion", language_models::completion),
