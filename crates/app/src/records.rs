@@ -129,6 +129,29 @@ impl<T: Record> Slot<T> {
     }
 }
 
+/// A request for some of the records of a kind, in the order of their ids.
+#[derive(Clone, Debug)]
+pub struct RecordRange {
+    pub kind: &'static str,
+    /// The ids come after this one, which is not empty.
+    pub after: String,
+    /// The last id that belongs to the range.
+    pub last: String,
+    /// The JSON must contain one text of each group. A store checks that before it copies or sends a record.
+    pub containing: Vec<Vec<String>>,
+    /// Number of records that are looked at, whether they match or not. At least 1.
+    pub examined_max: usize,
+}
+
+/// The matching records at the start of a [`RecordRange`].
+#[derive(Clone, Debug, Default)]
+pub struct RecordPage {
+    /// Their JSON, by id.
+    pub found: BTreeMap<String, String>,
+    /// The `after` of the next page. None if the range has been read to its end.
+    pub resume: Option<String>,
+}
+
 /// Every call MUST see all writes that have returned, and MUST treat a record with `expires <= now` as absent.
 #[async_trait]
 pub trait Records: Send + Sync {
@@ -136,6 +159,9 @@ pub trait Records: Send + Sync {
 
     /// The JSON of all records of a kind, by id.
     async fn list_records(&self, now: UnixMs, kind: &str) -> PortResult<BTreeMap<String, String>>;
+
+    /// One page of a range. It may end before `examined_max`, but MUST advance.
+    async fn page_of_records(&self, now: UnixMs, range: &RecordRange) -> PortResult<RecordPage>;
 
     /// Returns false, and changes nothing, if the condition does not hold. MUST be durable before it returns true, and MUST
     /// [check the limits](RecordWrite::check_limits).
@@ -224,7 +250,7 @@ pub async fn count_up(
     update(store, now, id, add).await
 }
 
-fn parse<T: Record>(id: &str, json: &str) -> PortResult<T> {
+pub(crate) fn parse<T: Record>(id: &str, json: &str) -> PortResult<T> {
     serde_json::from_str(json).map_err(|error| corrupt::<T>(id, &error))
 }
 

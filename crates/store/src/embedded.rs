@@ -10,7 +10,7 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use futures_util::stream::BoxStream;
 use sn17_app::ports::{Decide, Due, Ledger, Nonce, PortError, PortErrorKind, PortResult, QuotaWindow};
-use sn17_app::records::{RecordWrite, Records, Versioned};
+use sn17_app::records::{RecordPage, RecordRange, RecordWrite, Records, Versioned};
 use sn17_core::index::{OpenPosition, OpenQueue, due_entry, judged_entry};
 use sn17_core::ledger::{DecisionId, LoadSpec, Stored, View};
 use sn17_core::state::{DuelNonce, Key, KeyHash};
@@ -215,6 +215,11 @@ impl Records for Embedded {
     async fn list_records(&self, now: UnixMs, kind: &str) -> PortResult<BTreeMap<String, String>> {
         self.shared().watchdog.check()?;
         records::list(&*self.shared().rows, now, kind)
+    }
+
+    async fn page_of_records(&self, now: UnixMs, range: &RecordRange) -> PortResult<RecordPage> {
+        self.shared().watchdog.check()?;
+        records::page(&*self.shared().rows, now, range)
     }
 
     async fn write_record(&self, now: UnixMs, write: RecordWrite) -> PortResult<bool> {

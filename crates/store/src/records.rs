@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use memchr::memmem::Finder;
 use serde::{Deserialize, Serialize};
 use sn17_app::ports::PortResult;
-use sn17_app::records::{RecordWrite, Versioned};
+use sn17_app::records::{RecordPage, RecordRange, RecordWrite, Versioned};
 use sn17_core::UnixMs;
 
 use crate::codec::{decode, encode, expiry_row, record_row};
@@ -44,6 +45,37 @@ pub(crate) fn list(rows: &dyn Rows, now: UnixMs, kind: &str) -> PortResult<BTree
         Ok(true)
     })?;
     Ok(all)
+}
+
+pub(crate) fn page(rows: &dyn Rows, now: UnixMs, range: &RecordRange) -> PortResult<RecordPage> {
+    let mut page = RecordPage::default();
+    if range.after >= range.last {
+        return Ok(page);
+    }
+    let id_start = record_row(range.kind, "").len();
+    let id_of = |row: &[u8]| String::from_utf8_lossy(&row[id_start..]).into_owned();
+    let row_behind = |id: &str| [&record_row(range.kind, id)[..], &[0]].concat();
+    let groups: Vec<Vec<Finder<'_>>> =
+        range.containing.iter().map(|texts| texts.iter().map(Finder::new).collect()).collect();
+    let matches =
+        |bytes: &[u8]| groups.iter().all(|group| group.iter().any(|text| text.find(bytes).is_some()));
+
+    let mut examined = 0;
+    try_scan(&*rows.snapshot(), &row_behind(&range.after), &row_behind(&range.last), |row, value| {
+        // The JSON stands in the value as it is, so most rows need no decoding.
+        if matches(value) {
+            let Value { expires, json, .. } = decode(value)?;
+            if now < expires && matches(json.as_bytes()) {
+                page.found.insert(id_of(row), json);
+            }
+        }
+        examined += 1;
+        if examined >= range.examined_max {
+            page.resume = Some(id_of(row));
+        }
+        Ok(page.resume.is_none())
+    })?;
+    Ok(page)
 }
 
 pub(crate) fn write(batch: &mut Batch<'_>, now: UnixMs, write: &RecordWrite) -> PortResult<bool> {

@@ -10,7 +10,7 @@ use sn17_app::ports::{
     BlobKey, BlobRead, Blobs, Decide, Delivery, Due, Ledger, Nonce, PortError, PortErrorKind, PortResult,
     Queue, QuotaWindow, Receipt, UploadId,
 };
-use sn17_app::records::{RecordWrite, Records, Versioned};
+use sn17_app::records::{RecordPage, RecordRange, RecordWrite, Records, Versioned};
 use sn17_core::UnixMs;
 use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{DecisionId, Effect, LoadSpec, QueueName, Step, Stored, View};
@@ -128,6 +128,10 @@ impl Records for Link {
 
     async fn list_records(&self, now: UnixMs, kind: &str) -> PortResult<BTreeMap<String, String>> {
         self.call(Reads, async { self.store()?.list_records(now, kind).await }).await
+    }
+
+    async fn page_of_records(&self, now: UnixMs, range: &RecordRange) -> PortResult<RecordPage> {
+        self.call(Reads, async { self.store()?.page_of_records(now, range).await }).await
     }
 
     async fn write_record(&self, now: UnixMs, write: RecordWrite) -> PortResult<bool> {

@@ -7,7 +7,7 @@ use aws_sdk_dynamodb::operation::delete_item::DeleteItemError;
 use aws_sdk_dynamodb::operation::put_item::PutItemError;
 use aws_sdk_dynamodb::types::ReturnValuesOnConditionCheckFailure;
 use sn17_app::ports::{PortError, PortErrorKind, PortResult};
-use sn17_app::records::{RecordWrite, Records, Versioned};
+use sn17_app::records::{RecordPage, RecordRange, RecordWrite, Records, Versioned};
 use sn17_core::UnixMs;
 use sn17_core::ledger::DecisionId;
 
@@ -52,6 +52,46 @@ impl Records for DynamoLedger {
                 return Ok(all);
             }
         }
+    }
+
+    async fn page_of_records(&self, now: UnixMs, range: &RecordRange) -> PortResult<RecordPage> {
+        let mut page = RecordPage::default();
+        if range.after >= range.last {
+            return Ok(page);
+        }
+        let start = Place::of_record(range.kind, &range.after);
+        let mut query = self
+            .client
+            .query()
+            .table_name(&self.options.table)
+            .key_condition_expression(format!("{PARTITION_KEY} = :pk AND {SORT_KEY} <= :last"))
+            .set_exclusive_start_key(Some(key_of(&start)))
+            .expression_attribute_values(":pk", text(start.partition))
+            .expression_attribute_values(":last", text(range.last.clone()))
+            .limit(i32::try_from(range.examined_max).unwrap_or(i32::MAX))
+            .consistent_read(true);
+        let mut conditions = Vec::new();
+        for (group, texts) in range.containing.iter().enumerate() {
+            let mut choices = Vec::new();
+            for (place, wanted) in texts.iter().enumerate() {
+                let name = format!(":text{group}_{place}");
+                choices.push(format!("contains({VALUE}, {name})"));
+                query = query.expression_attribute_values(name, text(wanted.clone()));
+            }
+            conditions.push(format!("({})", choices.join(" OR ")));
+        }
+        if !conditions.is_empty() {
+            query = query.filter_expression(conditions.join(" AND "));
+        }
+        let action = format!("read a page of the records `{}`", range.kind);
+        let answer = query.send().await.map_err(|error| port_error(&action, &error))?;
+
+        let id_of = |row: &Attributes| field(row, SORT_KEY).unwrap_or_default().to_owned();
+        for row in answer.items().iter().filter(|row| !is_expired(row, now)) {
+            page.found.insert(id_of(row), versioned(range.kind, row)?.value);
+        }
+        page.resume = answer.last_evaluated_key().map(id_of);
+        Ok(page)
     }
 
     async fn write_record(&self, now: UnixMs, write: RecordWrite) -> PortResult<bool> {

@@ -10,7 +10,7 @@ use sn17_app::ports::{
     BlobKey, BlobRead, Blobs, Decide, Due, Ledger, Nonce, PortError, PortErrorKind, PortResult, QuotaWindow,
     UploadId,
 };
-use sn17_app::records::{RecordWrite, Records, Versioned};
+use sn17_app::records::{RecordPage, RecordRange, RecordWrite, Records, Versioned};
 use sn17_app::{AddTask, AddTaskError, App, Host, KeyLimits, KeySecret, LoadedPrompt, Ports, PromptBook};
 use sn17_core::UnixMs;
 use sn17_core::index::OpenPosition;
@@ -42,6 +42,9 @@ impl Records for Broken {
         _: UnixMs,
         _: &str,
     ) -> PortResult<std::collections::BTreeMap<String, String>> {
+        self.fail()
+    }
+    async fn page_of_records(&self, _: UnixMs, _: &RecordRange) -> PortResult<RecordPage> {
         self.fail()
     }
     async fn write_record(&self, _: UnixMs, _: RecordWrite) -> PortResult<bool> {

@@ -175,7 +175,7 @@ macro_rules! ledger_conformance {
             a_record_changes_only_at_its_revision, an_expired_record_is_absent, records_are_listed_by_kind_after_a_restart,
             records_have_limits, concurrent_updates_of_a_record_lose_nothing, records_are_committed_with_their_items,
             a_stale_record_or_item_fails_the_whole_commit, a_repeated_decision_writes_its_records_once,
-            records_in_a_commit_have_limits
+            records_in_a_commit_have_limits, a_range_of_records_is_filtered_and_read_in_pages
         }
         $crate::conformance_tests! { $make, [$($reason)?], ledger_lending: a_validator_gets_the_one_task_that_it_has_not_had }
         $crate::conformance_tests! { $make, [$($reason)?], ledger_duels:

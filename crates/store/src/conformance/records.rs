@@ -2,7 +2,7 @@
 
 use futures_util::future::try_join_all;
 use sn17_app::ports::{Decide, PortErrorKind};
-use sn17_app::records::{ID_BYTES_MAX, JOINED_MAX, RecordWrite, VALUE_BYTES_MAX, count_up};
+use sn17_app::records::{ID_BYTES_MAX, JOINED_MAX, RecordRange, RecordWrite, VALUE_BYTES_MAX, count_up};
 use sn17_core::ledger::{DecisionId, LoadSpec, Step, Write};
 use sn17_core::state::{Item, Key, Roster};
 
@@ -60,6 +60,41 @@ pub async fn records_are_listed_by_kind_after_a_restart(harness: &mut impl Harne
     }
     harness.reopen().await;
     assert_eq!(ids(harness).await, ["a", "椅/#"]);
+}
+
+pub async fn a_range_of_records_is_filtered_and_read_in_pages(harness: &mut impl Harness) {
+    for (id, json) in [("a", "red"), ("b", "red 椅子"), ("c", "blue 椅子"), ("d", "red"), ("e", "red 椅子")]
+    {
+        assert!(write(harness, put(id, None, json)).await);
+    }
+    let later = harness.now().plus_secs(3600);
+    assert!(write(harness, RecordWrite { expires: Some(later), ..put("bb", None, "red 椅子") }).await);
+    assert!(write(harness, RecordWrite { kind: "things", ..put("c", None, "red") }).await);
+    let cases: [(&[&[&str]], &str); 4] =
+        [(&[], "bcd"), (&[&["red"]], "bd"), (&[&["red", "blue"], &["椅"]], "bc"), (&[&["green"]], "")];
+    for (groups, expected) in cases {
+        for examined_max in [1, 3, 100] {
+            let containing =
+                groups.iter().map(|group| group.iter().map(|text| (*text).to_owned()).collect()).collect();
+            let mut range = RecordRange {
+                kind: KIND,
+                after: "a".to_owned(),
+                last: "d".to_owned(),
+                containing,
+                examined_max,
+            };
+            let mut found = String::new();
+            loop {
+                let page = harness.ledger().page_of_records(later, &range).await.expect(ANSWERS);
+                assert!(page.found.len() <= examined_max);
+                found.extend(page.found.into_keys());
+                let Some(resume) = page.resume else { break };
+                assert!(resume > range.after);
+                range.after = resume;
+            }
+            assert_eq!(found, expected, "{groups:?} in pages of {examined_max}");
+        }
+    }
 }
 
 /// Five of the largest records are more than one page of `DynamoDB`.
