@@ -482,6 +482,7 @@ Resources:
           - { Id: duels, Status: Enabled, Prefix: duels/, ExpirationInDays: 31 }
           # What clients keep, until the start of the day after the last of the policy's tasks.kept_days.
           - { Id: kept, Status: Enabled, Prefix: kept/, ExpirationInDays: 367 }
+          # The tasks in the library of a network on demand never expire: objects/.
           # The operator's prompts and pictures never expire: own/, and library/, which the sweeper makes of it.
           # Deleted files stay as long as the table's history. For the short-lived ones above that would multiply the storage.
           - { Id: versions, Status: Enabled, NoncurrentVersionExpiration: { NoncurrentDays: 35 }, ExpiredObjectDeleteMarker: true }
@@ -730,7 +731,7 @@ Resources:
               - Sid: PromptsAndResults
                 Effect: Allow
                 Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]
-                Resource: [!Sub "${Bucket.Arn}/kept/*", !Sub "${Bucket.Arn}/prompts/*", !Sub "${Bucket.Arn}/submissions/*"]
+                Resource: [!Sub "${Bucket.Arn}/kept/*", !Sub "${Bucket.Arn}/objects/*", !Sub "${Bucket.Arn}/prompts/*", !Sub "${Bucket.Arn}/submissions/*"]
               # The pictures that were judged, which anybody may see.
               - Sid: Duels
                 Effect: Allow
@@ -1052,6 +1053,7 @@ Resources:
                 Resource:
                   - !Sub "${Bucket.Arn}/duels/*"
                   - !Sub "${Bucket.Arn}/kept/*"
+                  - !Sub "${Bucket.Arn}/objects/*"
                   - !Sub "${Bucket.Arn}/previews/*"
                   - !Sub "${Bucket.Arn}/prompts/*"
                   - !Sub "${Bucket.Arn}/submissions/*"
@@ -1059,7 +1061,7 @@ Resources:
               - Sid: Deliveries
                 Effect: Allow
                 Action: s3:GetObject
-                Resource: [!Sub "${Bucket.Arn}/kept/*", !Sub "${Bucket.Arn}/previews/*", !Sub "${Bucket.Arn}/submissions/*"]
+                Resource: [!Sub "${Bucket.Arn}/kept/*", !Sub "${Bucket.Arn}/objects/*", !Sub "${Bucket.Arn}/previews/*", !Sub "${Bucket.Arn}/submissions/*"]
               - Sid: MeshesToDeliver
                 Effect: Allow
                 Action: [s3:DeleteObject, s3:PutObject]
@@ -1068,7 +1070,12 @@ Resources:
               - Sid: Renewals
                 Effect: Allow
                 Action: s3:PutObject
-                Resource: [!Sub "${Bucket.Arn}/kept/*", !Sub "${Bucket.Arn}/previews/*", !Sub "${Bucket.Arn}/submissions/*"]
+                Resource: [!Sub "${Bucket.Arn}/kept/*", !Sub "${Bucket.Arn}/objects/*", !Sub "${Bucket.Arn}/previews/*", !Sub "${Bucket.Arn}/submissions/*"]
+              # It copies ended tasks into the library. Their kept files go then, and the copies of one that was deleted meanwhile.
+              - Sid: Filing
+                Effect: Allow
+                Action: s3:DeleteObject
+                Resource: [!Sub "${Bucket.Arn}/kept/*", !Sub "${Bucket.Arn}/objects/*"]
               # Batches of prompts are made of submissions, which go then.
               - Sid: Prompts
                 Effect: Allow
@@ -1232,6 +1239,8 @@ Resources:
                 Resource:
                   - !Sub "${Bucket.Arn}/library/*"
                   - !Sub "${Bucket.Arn}/models/*"
+                  # An original may be checked after its splat has been filed.
+                  - !Sub "${Bucket.Arn}/objects/*"
                   - !Sub "${Bucket.Arn}/previews/*"
                   - !Sub "${Bucket.Arn}/prompts/*"
                   - !Sub "${Bucket.Arn}/submissions/*"

@@ -67,6 +67,7 @@ Resources:
               - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/submissions/*"
               - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/prompts/*"
               - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/kept/*"
+              - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/objects/*"
           # The operator's prompts and pictures, which the sweeper function alone imports.
           - Sid: Library
             Effect: Allow

@@ -307,6 +307,8 @@ Resources:
                   - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/submissions/*"
                   - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/prompts/*"
                   - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/library/*"
+                  # An original may be checked after its splat has been filed.
+                  - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/objects/*"
               # Without it S3 answers 403 for a blob that is not there.
               - { Sid: MissingBlobs, Effect: Allow, Action: s3:ListBucket, Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}" }
               - Sid: Records

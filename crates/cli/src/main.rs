@@ -16,7 +16,9 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 use sn17_client::{login, make, mcp, spz};
-use sn17_console::{admin, backup, bench, judge, keys, miners, models, policy, prompts, render, score};
+use sn17_console::{
+    admin, backup, bench, judge, keys, library, miners, models, policy, prompts, render, score,
+};
 use sn17_program::log::{self, Log};
 use sn17_program::terminal;
 use sn17_score::runtime;
@@ -57,6 +59,8 @@ enum Command {
     Bench(Box<bench::BenchArgs>),
     /// Manage the API keys of a network.
     Keys(keys::KeysArgs),
+    /// Show and set the room for the objects of a network on demand.
+    Library(library::LibraryArgs),
     /// Show a network's queues, miners and latest verdicts.
     Status(admin::ShortStatusArgs),
     /// Administer a network, on this machine or deployed.
@@ -124,6 +128,7 @@ fn main() -> ExitCode {
         Command::Miner(args) => sn17_miner::run(&args),
         Command::Bench(args) => bench::run(&args),
         Command::Keys(args) => keys::run(args),
+        Command::Library(args) => library::run(args),
         Command::Status(args) => admin::run(args.into()),
         Command::Admin(args) => admin::run(args),
         Command::Backup(args) => backup::back_up(&args),

@@ -26,6 +26,7 @@ use sn17_store::OpenError;
 use sn17_wire::ss58;
 
 use server::AdminClient;
+pub(crate) use status::library_text;
 pub(crate) use target::Target;
 
 #[derive(Args, Debug)]

@@ -12,6 +12,7 @@ pub mod backup;
 pub mod bench;
 pub mod judge;
 pub mod keys;
+pub mod library;
 pub mod miners;
 pub mod models;
 mod picture_file;

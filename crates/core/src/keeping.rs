@@ -73,6 +73,9 @@ pub fn keep(
     rules: &TaskRules,
 ) -> Step<Result<(), NotKept>> {
     let Some((stored, before)) = view.task(id) else { return Step::Reply(Err(NotKept::NoResult)) };
+    if before.is_in_library() {
+        return Step::Reply(Ok(()));
+    }
     let kept = Kept { until: until(now, rules), bytes };
     let mut task = renamed(id, before);
     task.extras_mut().kept = Some(kept);

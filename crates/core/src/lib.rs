@@ -40,6 +40,8 @@ pub mod language;
 pub mod leaderboard;
 pub mod ledger;
 pub mod lending;
+#[doc(hidden)]
+pub mod library;
 pub mod likeness;
 pub mod matchmaking;
 pub mod members;

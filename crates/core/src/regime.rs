@@ -68,6 +68,11 @@ impl Regime {
         !self.is_competition()
     }
 
+    /// Whether each task has an [entry](crate::library::Entry) with its name and tags, and can be admitted to the library.
+    pub const fn has_entries(&self) -> bool {
+        !self.is_competition()
+    }
+
     /// Whether a client is told the names of its task's miners.
     pub const fn names_miners_to_clients(&self) -> bool {
         !self.is_competition()

@@ -5,6 +5,7 @@
 
 mod duels;
 mod extras;
+mod in_library;
 mod leaderboard;
 mod lending;
 mod models;

@@ -298,8 +298,9 @@ fn with_late_result(
     result: Option<TaskResult>,
     now: UnixMs,
 ) -> Write {
-    // The timer has the result's files copied to those that are kept.
-    let must_be_kept = result.is_some() && task.extras().kept.is_some();
+    // The timer has the result's files copied to those that are kept. The library keeps refused ones too.
+    let has_kept_result = result.is_some() && task.extras().kept.is_some();
+    let must_be_kept = has_kept_result || task.is_in_library();
     let timer = must_be_kept.then_some(Effect::Timer { task: id, at: now });
     task.results.extend(result.map(|result| TaskResult { contends: false, ..result }));
     timer.into_iter().fold(Write::replace(Key::Task(id), stored, Item::Task(task)), Write::causing)
@@ -430,7 +431,9 @@ pub fn delete(view: &View, id: TaskId, now: UnixMs) -> Step<Option<Task>> {
     }
     let mut writes = alloc::vec![Write::delete(Key::Task(id), stored)];
     writes.extend(task.share_key().and_then(|key| Some(Write::delete(key, view.get(&key)?))));
-    writes.extend(task.extras().kept.map(|_| keeping::storage(view, task, None, now)));
+    if task.extras().kept.is_some() && !task.is_in_library() {
+        writes.push(keeping::storage(view, task, None, now));
+    }
     Step::Commit { writes, reply: Some(task.clone()) }
 }
 
@@ -452,6 +455,13 @@ pub(crate) fn ended(id: TaskId, stored: &Stored, task: Task, now: UnixMs, policy
     let expires = task.expires_after(now, policy);
     let has_news = task.webhook.is_some() || task.next_delivery().is_some();
     let notify = has_news.then_some(Effect::Notify { task: id, attempt: 0, at: now });
-    let write = Write::replace(Key::Task(id), stored, Item::Task(task)).expiring(expires);
+    let is_in_library = task.is_in_library();
+    let write = Write::replace(Key::Task(id), stored, Item::Task(task));
+    // The timer has the task filed.
+    let write = if is_in_library {
+        write.causing(Effect::Timer { task: id, at: now })
+    } else {
+        write.expiring(expires)
+    };
     notify.into_iter().fold(write, Write::causing)
 }

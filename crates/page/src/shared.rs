@@ -54,7 +54,7 @@ pub struct Object<'a> {
     /// The network's name.
     pub network: &'a str,
     /// When the page is deleted, in UTC as RFC 3339 writes it.
-    pub expires: &'a str,
+    pub expires: Option<&'a str>,
     /// Scheme and host of its address.
     pub origin: &'a str,
     /// The rest of it.
@@ -83,10 +83,14 @@ impl Object<'_> {
 {}"#,
             linked("shared-page.js")
         );
-        let day = self.expires.split('T').next().unwrap_or_default();
-        let [expires, day, path] = [self.expires, day, self.path].map(escaped);
+        let expiry = self.expires.map(|expires| {
+            let day = escaped(expires.split('T').next().unwrap_or_default());
+            format!(r#"<p>This page expires on <time datetime="{}">{day}</time>.</p>"#, escaped(expires))
+        });
+        let expiry = expiry.unwrap_or_default();
+        let path = escaped(self.path);
         let more = format!(
-            r#"<p>This page expires on <time datetime="{expires}">{day}</time>.</p>
+            r#"{expiry}
 <h2>Download</h2>{}<p id="meshing" role="status" data-mesh="{path}/mesh.glb"></p>
 <h2>Pass it on</h2>
 <div class="copy"><code>{url}</code><button hidden>Copy link</button></div>
@@ -243,7 +247,7 @@ mod tests {
             prompt: Some(markup),
             maker: markup,
             network: markup,
-            expires: markup,
+            expires: Some(markup),
             origin: markup,
             path: markup,
         };

@@ -4,7 +4,10 @@ mod create;
 #[cfg(feature = "openapi")]
 mod description;
 mod extras;
+mod generators;
+mod library;
 mod meshes;
+mod options;
 mod problem;
 mod reply;
 mod task;
@@ -16,12 +19,16 @@ use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
 pub use create::{CreateTask, FieldError, ImageSource, chosen_seed, read_deliveries, read_results};
-#[doc(hidden)]
-pub use create::{read_queue_secs, take_queue_secs};
 #[cfg(feature = "openapi")]
 pub use description::{BatchBody, CreateTaskBody, CreateTaskForm, TaskEvent};
 pub use extras::{DeliveryBody, ShareBody, ShareRequest, SharedResult, Storage, TryBody, WebhookState};
+pub use generators::{Cost, Generator, GeneratorList};
+pub use library::LibraryState;
+#[doc(hidden)]
+pub use library::read_day;
 pub use meshes::{Meshes, Original};
+#[doc(hidden)]
+pub use options::TaskOptions;
 pub use problem::{Problem, ProblemKind, WrongField};
 pub use reply::{RefusedResult, TaskReply};
 pub use task::{
@@ -43,6 +50,32 @@ pub struct Usage {
     pub storage: Option<Storage>,
     /// The secret that signs the webhooks of its tasks (Standard Webhooks).
     pub webhook_secret: String,
+}
+
+/// The frozen [`Usage`], and what came after it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct UsageReply {
+    /// The members of every network.
+    #[serde(flatten)]
+    pub usage: Usage,
+    /// The key's team.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub team: Option<String>,
+    /// Only a network on demand has one, and takes names, tags and a choice of miners.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub library: Option<LibraryState>,
+    /// What the key's tasks have cost so far. None if none has had a paid call.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cost: Option<Cost>,
+}
+
+impl UsageReply {
+    /// A reply with nothing added.
+    #[must_use]
+    pub const fn new(usage: Usage) -> Self {
+        Self { usage, team: None, library: None, cost: None }
+    }
 }
 
 /// What a client's server is told when a task has ended.

@@ -14,7 +14,7 @@ use super::{FUNCTIONS, JUDGE, ROOT, TEMPLATES, WORKERS};
 /// Every kind of blob. A permission may end in one of these and a star, because a blob's name is made at run time.
 pub(super) const BLOB_PREFIXES: [&str; 5] = ["duels/", "kept/", "previews/", "prompts/", "submissions/"];
 /// The same for what never expires.
-const LASTING_PREFIXES: [&str; 3] = ["library/", "models/", "own/"];
+const LASTING_PREFIXES: [&str; 4] = ["library/", "models/", "objects/", "own/"];
 /// The one kind of preview that others than scorers write.
 const MESHES_PREFIX: &str = "previews/meshes/";
 

@@ -14,7 +14,7 @@ use crate::records::retrying;
 use crate::{App, Caller};
 
 /// The pictures that a client can fetch.
-const PICTURES: [Picture; 3] = [Picture::Front, Picture::Grid, Picture::Turntable];
+pub(crate) const PICTURES: [Picture; 3] = [Picture::Front, Picture::Grid, Picture::Turntable];
 
 impl App {
     /// Keeps a task that the caller [owns](App::owns), from today on.
@@ -22,9 +22,9 @@ impl App {
     /// # Errors
     /// Those of the ports; the call can be repeated.
     pub async fn keep_task(&self, caller: &Caller, id: TaskId) -> PortResult<Result<(), NotKept>> {
-        let kept = self.keep_files(caller.hash, id).await?;
+        let kept = self.keep_files(caller.library, id).await?;
         if kept.is_ok() {
-            self.keep_late_originals(caller.hash, id).await?;
+            self.keep_late_originals(caller.library, id).await?;
         }
         Ok(kept)
     }
@@ -39,15 +39,14 @@ impl App {
         Ok(())
     }
 
-    /// Adds the results that have come since the task's files were copied, if the storage has room.
-    pub(crate) async fn keep_late_results(&self, id: TaskId) -> PortResult<()> {
-        if self.regime.presence_rules().is_none() {
-            return Ok(());
+    /// Files a task of the library. To a kept one it adds the results that have come since its files were copied, if the storage
+    /// has room.
+    pub(crate) async fn keep_late_results(&self, id: TaskId, task: &Task) -> PortResult<()> {
+        if task.is_in_library() {
+            return self.file_task(id).await;
         }
-        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
-        if let Some((_, task)) = view.task(id).filter(|(_, task)| task.extras().kept.is_some())
-            && let Err(reason) = self.keep_files(task.owner, id).await?
-        {
+        let may_have_late_results = self.regime.presence_rules().is_some() && task.extras().kept.is_some();
+        if may_have_late_results && let Err(reason) = self.keep_files(task.owner, id).await? {
             tracing::warn!(task.id = %id, %reason, "a late result is not kept with its task");
         }
         Ok(())
@@ -62,6 +61,9 @@ impl App {
         let (now, rules) = (self.now(), self.policy.tasks);
         let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id), Key::Storage(owner)])).await?;
         let Some((stored, task)) = view.task(id) else { return Ok(Err(NotKept::NoResult)) };
+        if task.is_in_library() {
+            return self.file_task(id).await.map(Ok);
+        }
         let mut originals = self.originals(id, task).await?;
         let is_result = |hotkey: &Hotkey| task.results.iter().any(|result| result.hotkey == *hotkey);
         originals.retain(|hotkey, original| original.is_ready && is_result(hotkey));
@@ -96,6 +98,9 @@ impl App {
         if kept.is_err() && !was_kept {
             self.delete_blobs(&copies).await?;
         }
+        if kept.is_ok() {
+            self.prolong_entry(id, task, until).await?;
+        }
         for hotkey in originals.into_iter().filter(|_| kept.is_ok()) {
             self.note_original_kept(id, hotkey, until).await?;
         }
@@ -116,17 +121,17 @@ impl App {
             bytes += self.copy_if_any(splat, Some(BlobKey(kept.blob.clone()))).await?;
             if originals.contains(&result.hotkey) {
                 let original = self.result_original(id, task, result).await?.map(|(_, blob)| blob);
-                bytes += self.copy_if_any(original, kept_original_key(kept)).await?;
+                bytes += self.copy_if_any(original, kept_original_key(&kept.blob)).await?;
             }
             for picture in PICTURES {
                 let from = self.result_picture(id, result, picture).await?;
-                bytes += self.copy_if_any(from, kept_key(kept, picture)).await?;
+                bytes += self.copy_if_any(from, kept_key(&kept.blob, picture)).await?;
             }
         }
         Ok(bytes + self.copy_if_any(self.prompt_picture(task).await?, prompt_blob(kept)).await?)
     }
 
-    async fn copy_if_any(&self, from: Option<BlobRead>, to: Option<BlobKey>) -> PortResult<u64> {
+    pub(crate) async fn copy_if_any(&self, from: Option<BlobRead>, to: Option<BlobKey>) -> PortResult<u64> {
         let Some((from, to)) = from.zip(to) else { return Ok(0) };
         let bytes = from.bytes;
         copy(&*self.ports.blobs, from, &to).await.map(|()| bytes)
@@ -134,9 +139,9 @@ impl App {
 
     /// What the caller keeps, and may keep.
     pub async fn storage(&self, caller: &Caller) -> PortResult<Storage> {
-        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Storage(caller.hash)])).await?;
+        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Storage(caller.library)])).await?;
         Ok(Storage {
-            used_bytes: view.kept_bytes(caller.hash, self.now()),
+            used_bytes: view.kept_bytes(caller.library, self.now()),
             limit_bytes: self.policy.tasks.kept_bytes_max,
         })
     }
@@ -147,8 +152,8 @@ pub(crate) fn blobs_of(task: &Task) -> Vec<BlobKey> {
     let mut blobs = Vec::from_iter(prompt_blob(task));
     for result in &task.results {
         blobs.push(BlobKey(result.blob.clone()));
-        blobs.extend(kept_original_key(result));
-        blobs.extend(PICTURES.into_iter().filter_map(|picture| kept_key(result, picture)));
+        blobs.extend(kept_original_key(&result.blob));
+        blobs.extend(PICTURES.into_iter().filter_map(|picture| kept_key(&result.blob, picture)));
     }
     blobs
 }

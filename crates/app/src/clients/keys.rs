@@ -38,6 +38,8 @@ pub struct Caller {
     pub hash: KeyHash,
     /// The key's stored record: its owner and limits.
     pub key: Arc<ApiKey>,
+    /// The owner of the tasks that it sees and asks for.
+    pub library: KeyHash,
 }
 
 /// Task quotas of a new key: 0 means unlimited, none means the policy's default.
@@ -171,7 +173,7 @@ impl App {
         let is_lowercase = !text.bytes().any(|byte| byte.is_ascii_uppercase());
         let hash =
             if is_lowercase { self.keys.hash(text) } else { self.keys.hash(&text.to_ascii_lowercase()) };
-        Ok(self.valid_key(hash, now).await?.map(|(key, _)| Caller { hash, key }))
+        Ok(self.valid_key(hash, now).await?.map(|(key, _)| Caller { hash, key, library: hash }))
     }
 
     /// Until when the caller's key counts as valid without another look; none once it has been revoked. For requests that
@@ -251,6 +253,11 @@ impl App {
             }
         }
         Ok(keys)
+    }
+
+    /// The owners of all tasks that a valid key can see.
+    pub(crate) async fn libraries_of_keys(&self) -> PortResult<BTreeSet<KeyHash>> {
+        Ok(self.keys().await?.into_iter().map(|row| row.hash).collect())
     }
 
     /// Revokes keys and returns how many. `prefix` is either the first 8 characters of the keys, or the full text of

@@ -4,17 +4,21 @@ use std::sync::Arc;
 
 use futures_util::future;
 use sn17_core::ledger::LoadSpec;
+use sn17_core::library::{Asker, Entry, Fullness, Shelving};
 use sn17_core::on_demand::clockless;
 use sn17_core::policy::TaskRules;
-use sn17_core::state::{Extras, Key, ModelSet, Origin, Prompt, RequestName, Task, TaskState, Webhook};
+use sn17_core::state::{Extras, Kept, Key, ModelSet, Origin, Prompt, RequestName, Task, TaskState, Webhook};
 use sn17_core::task::{self, NewTask};
 use sn17_core::{Hotkey, TaskId, UnixMs, request};
+use sn17_wire::v1::{LibraryState, TaskOptions};
 
 use crate::clients::mesh_mode;
 use crate::files::blobs::{later, put};
 use crate::files::pictures::Picture;
+use crate::library::entries::entry_id;
 use crate::ports::{BlobKey, BlobRead, Joined, PortError, PortResult};
 use crate::prompts::synthetic::sha256;
+use crate::records::Slot;
 use crate::transact::Work;
 use crate::{App, Caller, LoadedPrompt, PromptRefusal};
 
@@ -38,8 +42,7 @@ pub struct AddTask {
     pub extras: Extras,
     /// Whether `/get_result` answers with a mesh, as 404-GEN's plug-ins expect in their mesh modes.
     pub has_mesh_mode: bool,
-    /// How long it waits for a miner. None for the policy's time.
-    pub queue_secs: Option<u64>,
+    pub options: TaskOptions,
 }
 
 impl AddTask {
@@ -53,7 +56,7 @@ impl AddTask {
             webhook: None,
             extras: Extras::default(),
             has_mesh_mode: false,
-            queue_secs: None,
+            options: TaskOptions::default(),
         }
     }
 }
@@ -79,6 +82,12 @@ pub enum AddTaskError {
     /// The request says how long to wait for a miner, but this network's tasks end by the clock.
     #[error("only a network on demand lets a task wait for a miner; leave it out")]
     HasClock,
+    /// The request has this field, for which a competition has no place.
+    #[error("only a network on demand takes this; leave it out")]
+    OnlyOnDemand(&'static str),
+    /// With the sentence that says so. No quota was charged.
+    #[error("{0}")]
+    LibraryFull(String),
     /// An earlier request with the same repeat key asked for something else.
     #[error("an earlier request with this key asked for something else")]
     OtherRequest,
@@ -140,8 +149,11 @@ impl App {
     /// # Errors
     /// See [`AddTaskError`]; a full queue charges no quota.
     pub async fn add_task(&self, caller: &Caller, request: AddTask) -> Result<TaskId, AddTaskError> {
-        if request.queue_secs.is_some() && self.regime.queue_secs(&self.policy).is_none() {
+        if request.options.queue_secs.is_some() && self.regime.queue_secs(&self.policy).is_none() {
             return Err(AddTaskError::HasClock);
+        }
+        if let Some(field) = request.options.field_for_entry().filter(|_| !self.regime.has_entries()) {
+            return Err(AddTaskError::OnlyOnDemand(field));
         }
         let now = self.now();
         let rules = self.policy.tasks;
@@ -151,7 +163,7 @@ impl App {
         let webhook = request.webhook.clone().map(|url| Webhook { url, secret: secret() });
         let id = TaskId::new(now, self.random());
         let prompt = described(&request.prompt, || prompt_key(id).0);
-        let new = NewTask { id, prompt, owner: caller.hash, origin: request.origin, webhook };
+        let new = NewTask { id, prompt, owner: caller.library, origin: request.origin, webhook };
         let name = request.repeat_key.as_ref().map(|name| self.keys.request_name(&caller.hash, name));
         let earlier = match name {
             Some(name) => self.task_of_request(name, now).await?,
@@ -187,7 +199,7 @@ impl App {
         &self,
         caller: &Caller,
         new: NewTask,
-        AddTask { prompt, extras, has_mesh_mode, queue_secs, .. }: AddTask,
+        AddTask { prompt, mut extras, has_mesh_mode, options, .. }: AddTask,
         name: Option<RequestName>,
         rules: TaskRules,
         now: UnixMs,
@@ -199,6 +211,11 @@ impl App {
         if let Some(retry_after_secs) = self.quota_wait(caller, now) {
             return Err(AddTaskError::QuotaExceeded { retry_after_secs });
         }
+        let library = self.library_for_new_task(caller).await?;
+        if let Some(full) = library.filter(|library| library.fullness() == Fullness::Full) {
+            return Err(AddTaskError::LibraryFull(LibraryState::new(&full).warning.unwrap_or_default()));
+        }
+        extras.kept = library.map(|_| Kept::NEW_IN_LIBRARY);
         self.prompt_check.check(&prompt).await?;
         if let (Prompt::Image { blob, .. }, LoadedPrompt::Image(bytes)) = (&new.prompt, prompt) {
             put(&*self.ports.blobs, &BlobKey(blob.clone()), bytes).await?;
@@ -212,13 +229,28 @@ impl App {
         let (id, picture) = (new.id, new.prompt.clone());
         let load = name.map_or_else(|| LoadSpec::keys([Key::Task(id)]), request::load);
         let add = if in_turn? { task::add } else { task::add_surplus };
-        let queue_secs = queue_secs.or(self.regime.queue_secs(&self.policy));
+        let queue_secs = options.queue_secs.or(self.regime.queue_secs(&self.policy));
         // The request's name and the mesh mode must last as long as the task may be open.
         let deadline_secs = queue_secs.map_or(rules.deadline_secs, |secs| secs + STOPS_SECS);
         let rules = TaskRules { deadline_secs, ..rules };
         let mode_until =
             now.plus_secs(rules.deadline_secs).plus_secs(2 * self.policy.submissions.lifetime_secs);
-        let records = Vec::from_iter(has_mesh_mode.then(|| mesh_mode::record_of(id, mode_until)));
+        let mut records = Vec::from_iter(has_mesh_mode.then(|| mesh_mode::record_of(id, mode_until)));
+        if self.regime.has_entries() {
+            let latest_expiry = now.plus_secs(rules.deadline_secs).plus_secs(rules.lifetime_secs);
+            let mut entry = Entry {
+                labels: options.labels,
+                asker: Some(Asker { owner: caller.key.owner.clone() }),
+                shelving: if library.is_some() {
+                    Shelving::Unfiled
+                } else {
+                    Shelving::Expiring(latest_expiry)
+                },
+                ..Entry::default()
+            };
+            entry.index(&new.prompt);
+            records.push(Slot::vacant(entry_id(new.owner, id)).put(&entry));
+        }
         let decide = move |view: &_| {
             let step = match name {
                 Some(name) => request::add_once(view, name, &new, now, &rules, add),
@@ -250,7 +282,7 @@ impl App {
     pub async fn status(&self, caller: &Caller, id: TaskId) -> PortResult<TaskStatus> {
         let now = self.now();
         let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?;
-        let Some((_, task)) = view.task(id).filter(|(_, task)| task.owner == caller.hash) else {
+        let Some((_, task)) = view.task(id).filter(|(_, task)| task.owner == caller.library) else {
             return Ok(TaskStatus::NoResult);
         };
         Ok(match task.state_at(now) {
@@ -283,7 +315,7 @@ impl App {
     /// A task of this caller. None if it does not exist or belongs to another key.
     pub async fn task_of(&self, caller: &Caller, id: TaskId) -> PortResult<Option<Task>> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
-        Ok(view.task(id).map(|(_, task)| task).filter(|task| task.owner == caller.hash).cloned())
+        Ok(view.task(id).map(|(_, task)| task).filter(|task| task.owner == caller.library).cloned())
     }
 
     /// The results of an ended task, best first, at most `max`. They can be read any number of times (BL-1). Only the

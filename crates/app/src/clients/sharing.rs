@@ -13,8 +13,8 @@ pub struct SharedResult {
     pub id: TaskId,
     pub task: Task,
     pub result: TaskResult,
-    /// When the task is deleted.
-    pub expires: UnixMs,
+    /// When the task is deleted. None in the library.
+    pub expires: Option<UnixMs>,
 }
 
 impl App {
@@ -38,6 +38,7 @@ impl App {
             let shared = task.extras().shared.filter(|shared| shared.name == name)?;
             let result = task.results.get(usize::from(shared.result))?.clone();
             let expires = stored.expires.unwrap_or_else(|| task.expires_after(self.now(), &self.policy));
+            let expires = (!task.is_in_library()).then_some(expires);
             Some(SharedResult { id, task: task.clone(), result, expires })
         }))
     }

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use futures_util::future;
-use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{LoadSpec, Step, Stored, View};
+use sn17_core::library::{Entry, filing};
 use sn17_core::state::{Item, Key, Prompt, Task, TaskResult, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs, index, task};
 use sn17_wire::v1::Waiting;
@@ -14,8 +14,11 @@ use crate::clients::keeping::blobs_of;
 use crate::clients::requests::prompt_key;
 use crate::files::originals::OriginalOffer;
 use crate::files::pictures::preview_keys;
+use crate::library::filed_blobs;
 use crate::on_demand::Refused;
-use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
+use crate::ports::{BlobKey, BlobRead, Joined, PortError, PortErrorKind, PortResult};
+use crate::records::retrying;
+use crate::transact::Work;
 use crate::{App, Caller};
 
 /// A task as its client sees it.
@@ -24,7 +27,7 @@ pub struct TaskDetails {
     pub id: TaskId,
     /// Its revision, which each change increments.
     pub rev: u64,
-    /// When its record and its files are deleted; none while it is open.
+    /// When its record and its files are deleted; none while it is open, and in the library.
     pub expires: Option<UnixMs>,
     /// The task. Its state is that of the present, see [`Task::state_at`].
     pub task: Task,
@@ -37,12 +40,14 @@ pub struct TaskDetails {
     pub withholds_files: bool,
     /// Only on demand, and empty in lists.
     pub refused: Vec<Refused>,
-    /// The same.
+    /// Only on demand.
     pub miner_names: BTreeMap<Hotkey, String>,
     /// Empty in lists.
     pub originals: BTreeMap<Hotkey, OriginalOffer>,
     /// What it waits for, while it is open on demand.
     pub waiting: Option<Waiting>,
+    /// Empty in a competition.
+    pub entry: Entry,
 }
 
 impl App {
@@ -50,7 +55,9 @@ impl App {
     pub async fn task_details(&self, caller: &Caller, id: TaskId) -> PortResult<Option<TaskDetails>> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
         match view.get(&Key::Task(id)) {
-            Some(stored) => self.with_verdicts(self.details_of(caller, id, stored.clone()).await?).await,
+            Some(stored) => {
+                self.with_verdicts(self.details_of(caller, id, stored.clone(), Entry::default()).await?).await
+            }
             None => Ok(None),
         }
     }
@@ -66,19 +73,22 @@ impl App {
     ) -> PortResult<Option<TaskDetails>> {
         let key = Key::Task(id);
         match self.leaving.unless(self.ports.ledger.watch(&key, rev, until)).await.transpose()?.flatten() {
-            Some(stored) => self.with_verdicts(self.details_of(caller, id, stored).await?).await,
+            Some(stored) => {
+                self.with_verdicts(self.details_of(caller, id, stored, Entry::default()).await?).await
+            }
             None => Ok(None),
         }
     }
 
-    async fn details_of(
+    pub(crate) async fn details_of(
         &self,
         caller: &Caller,
         id: TaskId,
         stored: Stored,
+        entry: Entry,
     ) -> PortResult<Option<TaskDetails>> {
         let Stored { rev, expires, item: Item::Task(mut task), .. } = stored else { return Ok(None) };
-        if task.owner != caller.hash {
+        if task.owner != caller.library {
             return Ok(None);
         }
         let now = self.now();
@@ -90,8 +100,8 @@ impl App {
         };
         task.state = task.state_at(now);
         // A task that has ended by the clock alone says already what is about to be written.
-        let has_ended = task.state != TaskState::Open;
-        let expires = expires.or_else(|| has_ended.then(|| task.expires_after(now, &self.policy)));
+        let is_expiring = task.state != TaskState::Open && !task.is_in_library();
+        let expires = expires.or_else(|| is_expiring.then(|| task.expires_after(now, &self.policy)));
         let (withholds_files, (verdicts, refused, miner_names, originals)) =
             (self.withholds_files(&task), Default::default());
         Ok(Some(TaskDetails {
@@ -106,22 +116,36 @@ impl App {
             miner_names,
             originals,
             waiting: None,
+            entry,
         }))
     }
 
     async fn with_verdicts(&self, details: Option<TaskDetails>) -> PortResult<Option<TaskDetails>> {
         let Some(details) = details else { return Ok(None) };
         let verdicts = self.verdicts(details.id, &details.task.results, self.now()).await?;
-        let (refused, mut miner_names) =
-            (self.refused_results(details.id, &details.task).await?, BTreeMap::new());
-        if self.regime.names_miners_to_clients() && details.task.holders.iter().any(|holder| holder.finished)
-        {
-            miner_names = self.miner_names().await?;
-            miner_names.retain(|hotkey, _| details.task.has_holder(hotkey));
-        }
+        let refused = self.refused_results(details.id, &details.task).await?;
+        let entry = self.entry_of(details.id, &details.task).await?;
         let originals = self.originals(details.id, &details.task).await?;
         let waiting = self.waiting_of(&[(details.id, &details.task)]).await?.remove(&details.id);
-        Ok(Some(TaskDetails { verdicts, refused, miner_names, originals, waiting, ..details }))
+        let mut details = TaskDetails { verdicts, refused, originals, waiting, entry, ..details };
+        self.name_miners(std::slice::from_mut(&mut details)).await?;
+        Ok(Some(details))
+    }
+
+    /// Adds the names of the tasks' miners: those of today, or else those that they had.
+    pub(crate) async fn name_miners(&self, tasks: &mut [TaskDetails]) -> PortResult<()> {
+        let has_answer = |details: &TaskDetails| details.task.holders.iter().any(|holder| holder.finished);
+        if !self.regime.names_miners_to_clients() || !tasks.iter().any(has_answer) {
+            return Ok(());
+        }
+        let names = self.miner_names().await?;
+        for details in tasks {
+            let former = details.entry.makers.iter().map(|maker| (maker.hotkey, maker.name.clone()));
+            let holders = details.task.holders.iter().map(|holder| holder.hotkey);
+            let present = holders.filter_map(|hotkey| Some((hotkey, names.get(&hotkey)?.clone())));
+            details.miner_names = former.chain(present).collect();
+        }
+        Ok(())
     }
 
     pub(crate) async fn verdicts(
@@ -140,25 +164,6 @@ impl App {
             Some((result.hotkey, *submission.state.verdict()?))
         };
         Ok(results.iter().filter_map(verdict).collect())
-    }
-
-    /// The caller's tasks that are older than `before`, the latest first, and where the next page begins.
-    pub async fn tasks(
-        &self,
-        caller: &Caller,
-        before: Option<OpenPosition>,
-        limit: usize,
-    ) -> PortResult<(Vec<TaskDetails>, Option<OpenPosition>)> {
-        let found = self.ports.ledger.tasks_of(self.now(), &caller.hash, before, limit).await?;
-        let next = found.last().filter(|_| found.len() == limit).map(|(position, _)| *position);
-        let details =
-            found.into_iter().map(|(position, stored)| self.details_of(caller, position.task, stored));
-        let mut all: Vec<TaskDetails> = future::try_join_all(details).await?.into_iter().flatten().collect();
-        let mut waiting = self.waiting_of(&Vec::from_iter(all.iter().map(|one| (one.id, &one.task)))).await?;
-        for details in &mut all {
-            details.waiting = waiting.remove(&details.id);
-        }
-        Ok((all, next))
     }
 
     /// Ends an open task of this caller without a result. False if it has none with this id.
@@ -189,8 +194,7 @@ impl App {
         self.cancel_any_task(id).await?;
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
         let Some(task) = view.task(id).map(|(_, task)| task.clone()) else { return Ok(false) };
-        let makers = task.holders.iter().map(|holder| holder.hotkey);
-        let makers: Vec<Hotkey> = makers.chain(task.loans.iter().map(|loan| loan.validator)).collect();
+        let makers: Vec<Hotkey> = filing::makers(&task).collect();
         let mut blobs: Vec<BlobKey> = makers.iter().flat_map(|hotkey| preview_keys(id, *hotkey)).collect();
         let refused = self.refused_results(id, &task).await?;
         let results = task.results.iter().chain(refused.iter().map(|refused| &refused.result));
@@ -201,18 +205,42 @@ impl App {
             blobs.extend(self.forget_submission(id, hotkey).await?.map(BlobKey));
         }
         blobs.extend(blobs_of(&task));
+        blobs.extend(filed_blobs(id, &task));
         blobs.push(prompt_key(id));
         blobs.sort_by(|one, other| one.0.cmp(&other.0));
         blobs.dedup();
         self.delete_blobs(&blobs).await?;
-        let now = self.now();
-        let decide = move |view: &_| task::delete(view, id, now);
-        let deleted = self.change_task(id, decide).await?;
-        // Another request may have kept it meanwhile.
+        let deleted = retrying(|| self.delete_with_records(id)).await?;
+        // It may have been kept or filed meanwhile.
         if let Some(kept) = deleted.filter(|deleted| deleted.extras().kept != task.extras().kept) {
-            self.delete_blobs(&blobs_of(&kept)).await?;
+            self.delete_blobs(&[blobs_of(&kept), filed_blobs(id, &kept)].concat()).await?;
         }
         Ok(true)
+    }
+
+    /// Deletes an ended task with its entry, and frees its room in the library.
+    async fn delete_with_records(&self, id: TaskId) -> PortResult<Option<Task>> {
+        let Some(seen) = self.latest_task(id).await? else { return Ok(None) };
+        let mut records = Vec::from_iter(self.entry_slot(id, &seen).await?.delete());
+        if seen.is_in_library() {
+            records.extend(self.resizing(0, seen.library_bytes()).await?);
+            records.extend(self.releasing_originals(id).await?);
+        }
+        let now = self.now();
+        let decide = move |view: &View| {
+            if view.task(id).is_some_and(|(_, task)| *task != seen) {
+                let changed =
+                    PortError::new(PortErrorKind::Conflict, "a task kept changing while it was deleted");
+                return Step::Reply(Joined::alone(Err(changed)));
+            }
+            task::delete(view, id, now).map(|deleted| Joined { reply: Ok(deleted), records: records.clone() })
+        };
+        self.transact_joined(Work::Other, now, LoadSpec::keys([Key::Task(id)]), decide).await?
+    }
+
+    /// A task as its last commit has left it. A plain read may lag behind.
+    pub(crate) async fn latest_task(&self, id: TaskId) -> PortResult<Option<Task>> {
+        self.change_task(id, move |view| Step::Reply(view.task(id).map(|(_, task)| task.clone()))).await
     }
 
     pub(crate) async fn delete_blobs(&self, blobs: &[BlobKey]) -> PortResult<()> {
@@ -240,7 +268,8 @@ impl App {
     /// Removes the prompt from the record of a submission. Returns its blob.
     async fn forget_submission(&self, id: TaskId, hotkey: Hotkey) -> PortResult<Option<String>> {
         let load = LoadSpec::keys([Key::Submission(id, hotkey)]);
-        let decide = move |view: &_| task::forget_submission(view, id, hotkey);
+        let expires = self.now().plus_secs(self.policy.submissions.lifetime_secs);
+        let decide = move |view: &_| filing::released(task::forget_submission(view, id, hotkey), expires);
         self.transact(self.now(), load, decide).await
     }
 

@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use sn17_core::keeping;
+use sn17_core::library::filing;
 
 use crate::ports::{BlobKey, BlobRead, Blobs, PortError, PortErrorKind, PortResult};
 
@@ -75,4 +77,10 @@ pub(crate) async fn copy(blobs: &dyn Blobs, mut from: BlobRead, to: &BlobKey) ->
         blobs.finish(&upload).await
     };
     copied.await.inspect_err(|_| blobs.forget(&upload))
+}
+
+/// The blob with this ending that lies beside a kept or filed splat. None for any other splat.
+pub(crate) fn beside_kept(splat: &str, ending: &str) -> Option<BlobKey> {
+    let is_kept = splat.starts_with(keeping::FOLDER) || splat.starts_with(filing::FOLDER);
+    is_kept.then(|| BlobKey(format!("{splat}.{ending}")))
 }

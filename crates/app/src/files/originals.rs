@@ -1,5 +1,6 @@
 //! Generators' own meshes as clients get them. `originals::receiving` takes them from miners.
 
+mod filing;
 mod receiving;
 mod record;
 
@@ -52,7 +53,8 @@ impl App {
     fn delivers_object_of(&self, task: &Task, hotkey: Hotkey) -> bool {
         let is_accepted = task.results.iter().any(|result| result.hotkey == hotkey);
         let is_settled = task.holders.iter().any(|holder| holder.hotkey == hotkey && holder.finished);
-        let is_delivered_anyway = is_settled && self.regime.delivers_refused_results();
+        let delivers_refused = self.regime.delivers_refused_results() || task.is_in_library();
+        let is_delivered_anyway = is_settled && delivers_refused;
         is_accepted || is_delivered_anyway
     }
 
@@ -66,7 +68,7 @@ impl App {
         let until = self.now().plus_secs(WAIT_SECS);
         while let Some(offer) = self.originals(id, task).await?.remove(&result.hotkey) {
             if offer.is_ready {
-                let key = kept_original_key(result)
+                let key = kept_original_key(&result.blob)
                     .filter(|_| offer.is_kept)
                     .unwrap_or_else(|| checked_key(id, result.hotkey));
                 return Ok(self.blob_if_any(&key).await?.map(|blob| (key, blob)));

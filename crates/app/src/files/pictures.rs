@@ -4,11 +4,11 @@ mod bundle;
 
 use bytes::Bytes;
 use sn17_core::state::TaskResult;
-use sn17_core::{Hotkey, TaskId, keeping};
+use sn17_core::{Hotkey, TaskId};
 use sn17_wire::ss58;
 
 use crate::App;
-use crate::files::blobs::{put, whole};
+use crate::files::blobs::{beside_kept, put, whole};
 use crate::ports::{BlobKey, BlobRead, PortResult};
 
 /// Largest picture that a judge is shown, in bytes.
@@ -66,9 +66,9 @@ pub(crate) fn preview_keys(task: TaskId, hotkey: Hotkey) -> impl Iterator<Item =
     pictures.map(|picture| single_key(task, hotkey, picture)).into_iter().chain([bundle_key(task, hotkey)])
 }
 
-/// The blob of a picture of a result that is kept. Each lies by itself beside the splat. None if the result is not kept.
-pub(crate) fn kept_key(result: &TaskResult, picture: Picture) -> Option<BlobKey> {
-    result.blob.starts_with(keeping::FOLDER).then(|| BlobKey(format!("{}.{}", result.blob, picture.name())))
+/// The blob of a picture that lies beside a kept or filed splat. None for any other splat.
+pub(crate) fn kept_key(splat: &str, picture: Picture) -> Option<BlobKey> {
+    beside_kept(splat, picture.name())
 }
 
 impl App {
@@ -115,9 +115,20 @@ impl App {
         result: &TaskResult,
         picture: Picture,
     ) -> PortResult<Option<BlobRead>> {
-        match kept_key(result, picture) {
+        self.picture_beside(id, result.hotkey, &result.blob, picture).await
+    }
+
+    /// The same for the object of this miner whose splat is in the blob `splat`.
+    pub(crate) async fn picture_beside(
+        &self,
+        id: TaskId,
+        hotkey: Hotkey,
+        splat: &str,
+        picture: Picture,
+    ) -> PortResult<Option<BlobRead>> {
+        match kept_key(splat, picture) {
             Some(key) => self.blob_if_any(&key).await,
-            None => self.submission_picture(id, result.hotkey, picture).await,
+            None => self.submission_picture(id, hotkey, picture).await,
         }
     }
 }

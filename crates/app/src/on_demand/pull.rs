@@ -171,7 +171,7 @@ impl App {
         let can_go_on = lost != Some(id) && goes_on;
         if options.is_heartbeat || can_go_on {
             let reply = PullReply::Task { id, prompt: held.prompt.clone() };
-            let seed = task.and_then(|task| task.extras().seed);
+            let seed = task.and_then(|task| task.seed_for(id, &hotkey));
             return Ok(Some(Pulled { reply, seed, is_withdrawn: !is_wanted, takes_late_object }));
         }
         let decide = move |view: &View| on_demand::release(view, id, hotkey, now, &policy);

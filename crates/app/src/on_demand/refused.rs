@@ -27,7 +27,8 @@ impl App {
         let load = LoadSpec::keys(
             task.holders.iter().filter(has_failed).map(|holder| Key::Submission(id, holder.hotkey)),
         );
-        if !self.regime.delivers_refused_results() || load.keys.is_empty() {
+        let is_delivered = self.regime.delivers_refused_results() || task.is_in_library();
+        if !is_delivered || load.keys.is_empty() {
             return Ok(Vec::new());
         }
         let view = self.ports.ledger.read(self.now(), load).await?;

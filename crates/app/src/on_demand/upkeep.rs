@@ -33,13 +33,16 @@ impl App {
         while uptime.is_some_and(|uptime| uptime.round.is_some()) {
             uptime = self.advance_uptime(|same| same).await?;
         }
-        Ok(())
+        Box::pin(self.file_all()).await
     }
 
     /// For a paused network, whose files go on ageing.
     pub async fn preserve_open_tasks(&self) -> PortResult<()> {
         let now = self.now();
-        self.advance_uptime(|old| old.renewing_if_due(now)).await.map(drop)
+        if self.advance_uptime(|old| old.renewing_if_due(now)).await?.is_some() {
+            Box::pin(self.advance_filing_round()).await?;
+        }
+        Ok(())
     }
 
     /// Looks at up to `items_max` tasks.
@@ -49,6 +52,9 @@ impl App {
         let Some(uptime) = self.advance_uptime(|old| old.swept(now, rules.is_some())).await? else {
             return Ok(());
         };
+        if let Err(error) = Box::pin(self.advance_filing_round()).await {
+            tracing::warn!(%error, "the library could not be searched for unfiled tasks; the next sweep does it");
+        }
         if uptime.owes_time() {
             return Ok(());
         }

@@ -16,7 +16,7 @@ use sn17_core::{Hotkey, UnixMs};
 use sn17_wire::history::verdict_of;
 use sn17_wire::ss58;
 use sn17_wire::status::{SettledSubmission, Status};
-use sn17_wire::v1::MinerState;
+use sn17_wire::v1::{LibraryState, MinerState};
 
 use crate::App;
 use crate::operations::switches::Mode;
@@ -52,6 +52,9 @@ pub struct FullStatus {
     /// What each miner is doing. Only on demand.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub miner_states: Vec<MinerState>,
+    /// None until the network has had a task on demand.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub library: Option<LibraryState>,
 }
 
 /// What a process remembers for its operators.
@@ -142,6 +145,7 @@ impl App {
             mode,
             weights: self.record(ONLY).await?.map(|note: weights::WeightsNote| note.shown),
             miner_states: states.into_values().collect(),
+            library: self.record(ONLY).await?.as_ref().map(LibraryState::new),
         })
     }
 

@@ -3,7 +3,7 @@
 use std::ops::Add;
 
 use futures_util::{StreamExt as _, stream};
-use sn17_core::ledger::{Effect, LoadSpec};
+use sn17_core::ledger::{Effect, LoadSpec, View};
 use sn17_core::state::{Key, Task};
 use sn17_core::{Hotkey, TaskId, settle, task, verdicts};
 
@@ -44,10 +44,10 @@ impl App {
     /// Those of the ledger; the timer is then to be retried.
     pub async fn timer(&self, effect: Effect) -> PortResult<()> {
         match effect {
-            Effect::Timer { task, .. } => {
-                self.finalise(task).await?;
-                self.keep_late_results(task).await
-            }
+            Effect::Timer { task: id, .. } => match self.finalise(id).await? {
+                Some(kept) => self.keep_late_results(id, &kept).await,
+                None => Ok(()),
+            },
             Effect::Notify { task, attempt, .. } => self.notify(task, attempt).await,
             Effect::Score { .. } | Effect::Judge(_) => Ok(()),
         }
@@ -90,7 +90,7 @@ impl App {
         match due.key {
             Key::Task(id) => {
                 let ended = self.finalise(id).await;
-                ended.map(|()| Upkeep { tasks_ended: 1, ..Upkeep::default() }).inspect_err(|error| {
+                ended.map(|_| Upkeep { tasks_ended: 1, ..Upkeep::default() }).inspect_err(|error| {
                     tracing::error!(task.id = %id, %error, "an overdue task could not be ended");
                 })
             }
@@ -125,10 +125,14 @@ impl App {
         }
     }
 
-    pub(crate) async fn finalise(&self, id: TaskId) -> PortResult<()> {
+    /// Returns the task as it was before, if it is kept or in the library.
+    pub(crate) async fn finalise(&self, id: TaskId) -> PortResult<Option<Task>> {
         let now = self.now();
         let policy = self.policy;
-        let decide = move |view: &_| task::finalise(view, id, now, &policy);
+        let decide = move |view: &View| {
+            let kept = view.task(id).map(|(_, task)| task).filter(|task| task.extras().kept.is_some());
+            task::finalise(view, id, now, &policy).map(|()| kept.cloned())
+        };
         let load = LoadSpec::keys([Key::Task(id)]);
         self.transact(now, load, decide).await
     }

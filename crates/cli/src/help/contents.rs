@@ -10,6 +10,7 @@ pub(super) const READERS: [(&str, &[&str], &[&str]); 4] = [
         &[
             "miners",
             "keys",
+            "library",
             "admin",
             "backup",
             "restore",

@@ -7,12 +7,16 @@ use anyhow::Context as _;
 use reqwest::StatusCode;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
-use sn17_app::{Invitation, KeyLimits, MinerList, RestoreMode, TakenDown, TaskOrPage};
+use sn17_app::{
+    Adopted, AdoptionCursor, Invitation, KeyLimits, LibraryChange, MinerList, RestoreMode, TakenDown,
+    TaskOrPage,
+};
 use sn17_core::standings::Snapshot;
 use sn17_outbound::address;
 use sn17_program::trust::{Trust, with_advice};
 use sn17_wire::metagraph::{Metagraph, NeuronEntry};
 use sn17_wire::standings::{RestoreReply, RestoreRow, Standings};
+use sn17_wire::v1::LibraryState;
 
 use super::{DeadLetter, ListedKey};
 
@@ -108,6 +112,18 @@ impl AdminClient {
 
     pub(crate) async fn remove_miner(&self, name: &str) -> anyhow::Result<()> {
         self.send::<IgnoredAny>(self.client.delete(self.url(&format!("miners/{name}")))).await.map(drop)
+    }
+
+    pub(crate) async fn library(&self) -> anyhow::Result<LibraryState> {
+        self.send(self.client.get(self.url("library"))).await
+    }
+
+    pub(crate) async fn change_library(&self, change: LibraryChange) -> anyhow::Result<LibraryState> {
+        self.send(self.client.put(self.url("library")).json(&change)).await
+    }
+
+    pub(crate) async fn adopt_tasks(&self, cursor: Option<AdoptionCursor>) -> anyhow::Result<Adopted> {
+        self.send(self.client.post(self.url("library/adopt")).json(&cursor)).await
     }
 
     pub(super) async fn take_down(&self, named: TaskOrPage) -> anyhow::Result<TakenDown> {

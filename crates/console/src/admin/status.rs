@@ -8,7 +8,7 @@ use sn17_app::{ChainWeights, FullStatus, StatusScope};
 use sn17_program::host::SystemClock;
 use sn17_program::terminal::{print_json, printable};
 use sn17_wire::status::{SettledSubmission, Status};
-use sn17_wire::v1::MinerState;
+use sn17_wire::v1::{LibraryState, MinerState};
 
 use super::{Admin, Target};
 
@@ -38,6 +38,7 @@ pub(super) async fn run(args: StatusArgs, data: &Path) -> anyhow::Result<()> {
         println!("{:<24} {}", "weights applied", applied(weights, now));
     }
     print!("{}", miner_text(&status.miner_states, status.figures.open_tasks > 0));
+    print!("{}", status.library.as_ref().map(library_text).unwrap_or_default());
     print!("{}", text(&status.figures, now));
     Ok(())
 }
@@ -52,6 +53,20 @@ impl Admin {
                 Ok(app.full_status(Status { uptime_secs: None, verdicts: None, ..status }).await?)
             }
         }
+    }
+}
+
+/// The library's size, its lifetime and its warning.
+pub(crate) fn library_text(state: &LibraryState) -> String {
+    let lifetime = if state.keeps {
+        "on demand, objects stay until they are deleted"
+    } else {
+        "new objects expire, unless you run `sn17 library --keep`"
+    };
+    let line = format!("{:<24} {}; {lifetime}\n", "library", state.size_in_words());
+    match &state.warning {
+        Some(warning) => format!("{line}{:<24} {}\n", "WARNING", printable(warning)),
+        None => line,
     }
 }
 

@@ -146,6 +146,10 @@ impl From<AddTaskError> for Refusal {
             AddTaskError::HasClock => {
                 Self::field(sn17_wire::v1::WrongField::new("queue_secs", error.to_string()))
             }
+            AddTaskError::OnlyOnDemand(field) => {
+                Self::field(sn17_wire::v1::WrongField::new(field, error.to_string()))
+            }
+            AddTaskError::LibraryFull(sentence) => Self::new(StatusCode::FORBIDDEN, "library_full", sentence),
             AddTaskError::OtherRequest => Self {
                 kind: ProblemKind::KeyReused,
                 ..Self::new(

@@ -99,6 +99,10 @@ impl<C> Methods<C> {
         self.on(MethodFilter::PUT, handler)
     }
 
+    pub(super) fn patch<T: Arguments<Caller = C>>(self, handler: impl AsyncFn<T>) -> Self {
+        self.on(MethodFilter::PATCH, handler)
+    }
+
     fn on<T>(mut self, method: MethodFilter, handler: impl AsyncFn<T>) -> Self {
         self.handlers.push((method, handle(handler)));
         self

@@ -64,10 +64,10 @@ async fn file(
             Err(gone())
         };
     };
-    let (prompt, maker, expires) = (prompt_of(&found), maker_of(&found), timestamp(found.expires));
+    let (prompt, maker, expires) = (prompt_of(&found), maker_of(&found), found.expires.map(timestamp));
     let (url, path) = (server.public_url(&parts), format!("/s/{name}"));
     let origin = url.as_ref().map_or("", PublicUrl::as_str);
-    let object = Object { prompt, maker: &maker, network, expires: &expires, origin, path: &path };
+    let object = Object { prompt, maker: &maker, network, expires: expires.as_deref(), origin, path: &path };
     let of = FileOf {
         id: found.id,
         task: &found.task,

@@ -6,6 +6,7 @@ use axum::body::Body;
 use axum::http::{Method, Request};
 use serde_json::{Value, json};
 use sn17_app::ports::BlobKey;
+use sn17_core::library::filing;
 use sn17_core::policy::FullPolicy;
 use sn17_core::settle::Finding;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
@@ -277,7 +278,13 @@ async fn od_6_one_result_pays_one_generator_while_that_is_alive() {
 
 #[tokio::test]
 async fn od_6_an_object_that_comes_late_is_added_to_its_task_and_kept_with_it() {
+    keep_late_object(false, |id| format!("kept/{id}/2")).await;
+    keep_late_object(true, |id| filing::splat_blob(id.parse().unwrap(), &miner(1).hotkey())).await;
+}
+
+async fn keep_late_object(has_library: bool, lasting_blob: fn(&str) -> String) {
     let world = world_on_demand(2, identity).await;
+    world.set_library(&json!({ "keeps": has_library })).await;
     let id = ask(&world, 1).await;
     world.report(1, &json!({})).await;
     world.run_for(30, 30).await;
@@ -293,7 +300,7 @@ async fn od_6_an_object_that_comes_late_is_added_to_its_task_and_kept_with_it() 
     let results = task(&world, &id).await["results"].clone();
     assert_eq!(results[0], first, "what its client was given stays the best");
     assert_eq!(world.get(results[1]["splats"]["spz"].as_str().unwrap()).await.body, [1]);
-    assert!(world.app.ports().blobs.get(&BlobKey(format!("kept/{id}/2"))).await.is_ok());
+    assert!(world.app.ports().blobs.get(&BlobKey(lasting_blob(&id))).await.is_ok());
 }
 
 #[tokio::test]
@@ -316,7 +323,7 @@ async fn what_waits_for_its_score_outlasts_a_stop_of_five_days() {
     assert_eq!(ended["originals"].as_object().unwrap().len(), 1);
 }
 
-struct AnyMesh;
+pub(crate) struct AnyMesh;
 
 #[async_trait::async_trait]
 impl sn17_app::Scorer for AnyMesh {

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use sn17_app::is_really_scored;
 use sn17_core::keeping::FOLDER as KEPT;
 use sn17_core::ledger::Stored;
+use sn17_core::library::filing::FOLDER as FILED;
 use sn17_core::state::{
     Duel, DuelNonce, DuelState, Entry, Item, Key, Prompt, SubmissionState, Task, TaskKind,
 };
@@ -104,7 +105,8 @@ impl Inventory {
             self.files.insert(blob.clone(), Content { bytes: None, sha256: Some(*sha256) });
         }
         let kept = task.extras().kept;
-        self.kept.extend(kept.map(|kept| (format!("{KEPT}{id}"), kept.bytes)));
+        let folder = if task.is_in_library() { FILED } else { KEPT };
+        self.kept.extend(kept.map(|kept| (format!("{folder}{id}"), kept.bytes)));
         for result in &task.results {
             let of = (id, result.hotkey);
             let sha256 = self.accepted.get(&of).map(|(sha256, _)| *sha256);

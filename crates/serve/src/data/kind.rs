@@ -24,7 +24,7 @@ const UPGRADE: &str = "ledger-upgrade-in-progress";
 /// What a network writes only after it has made its store.
 const AFTER_STORE: [&str; 5] = [SECRET_HASH, JUDGED_BY, SCORED_BY, RUNNING, "blobs/.uploads"];
 /// The blobs that no network has before its first commit.
-const RESULTS: [&str; 4] = ["kept", "submissions", "previews", "duels"];
+const RESULTS: [&str; 5] = ["kept", "objects", "submissions", "previews", "duels"];
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Kind {

@@ -51,7 +51,9 @@ impl Default for FolderOptions {
         const MIB: u64 = 1 << 20;
         let days = [("submissions", 2), ("prompts", 2), ("previews", 2), ("duels", 30)];
         // As the disk fills up, clients' pictures and kept copies are refused first. Miners can still submit results for a while.
-        let free = [("kept", 512 * MIB), ("prompts", 512 * MIB), ("submissions", 128 * MIB)];
+        // The library comes last, since it must take what was submitted.
+        let free =
+            [("kept", 512 * MIB), ("prompts", 512 * MIB), ("submissions", 128 * MIB), ("objects", 32 * MIB)];
         Self {
             upload_secs: 15 * 60,
             retention_secs: days.map(|(name, days)| (name.to_owned(), days * DAY_SECS)).to_vec(),

@@ -4,7 +4,6 @@ use base64::Engine as _;
 use base64::alphabet;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use serde_json::Value;
-use sn17_core::policy::OnDemandRules;
 use sn17_core::state::{Delivery, Extras};
 
 use super::WrongField;
@@ -20,13 +19,16 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
 const FILE_NAME_BYTES_MAX: usize = 1 << 10;
 
 /// The fields, and what callers take for them.
-const FIELDS: [Name; 7] = [
+const FIELDS: [Name; 10] = [
     ("prompt", &["text", "textprompt", "input", "description", "query"]),
     ("image", &["img", "picture", "photo", "file", "imagebase64", "base64", "imageurl"]),
     ("webhook", &["webhookurl", "callback", "callbackurl", "notifyurl"]),
     ("results", &["count", "n", "num", "numresults", "resultcount", "copies"]),
     ("seed", &["randomseed"]),
     ("queue_secs", &["queue", "queuetimeout", "timeout", "maxwait", "ttl"]),
+    ("name", &["title"]),
+    ("tags", &["tag", "labels"]),
+    ("miners", &["miner", "generator", "generators"]),
     ("deliver", &["delivery", "deliveries", "deliverto", "upload", "uploadurl", "output", "outputurl"]),
 ];
 
@@ -98,7 +100,7 @@ impl CreateTask {
                     let detail = match meant(other, &FIELDS) {
                         Some(right) => format!("there is no such field: did you mean `{right}`?"),
                         None => {
-                            "there is no such field; there are `prompt`, `image`, `results`, `seed`, `queue_secs`, `deliver` and `webhook`"
+                            "there is no such field; there are `prompt`, `image`, `results`, `seed`, `name`, `tags`, `miners`, `queue_secs`, `deliver` and `webhook`"
                                 .to_owned()
                         }
                     };
@@ -108,27 +110,6 @@ impl CreateTask {
         }
         Ok(task)
     }
-}
-
-/// Takes `queue_secs` out of a request's JSON. [`CreateTask`] is frozen, and has no place for it.
-///
-/// # Errors
-/// As [`read_queue_secs`].
-pub fn take_queue_secs(request: &mut Value) -> Result<Option<u64>, FieldError> {
-    let value = request.as_object_mut().and_then(|fields| fields.remove("queue_secs"));
-    // JSON has one kind of number: `60.0` is 60.
-    let as_text = |value: Value| value.as_f64().map(|number| number.to_string()).unwrap_or_default();
-    value.filter(|value| !value.is_null()).map(|value| read_queue_secs(&as_text(value))).transpose()
-}
-
-/// Reads how long a client wants its task to wait for a miner.
-///
-/// # Errors
-/// [`FieldError::Field`] if it is no whole number of seconds within the limit.
-pub fn read_queue_secs(text: &str) -> Result<u64, FieldError> {
-    let longest = OnDemandRules::QUEUE_SECS_MAX;
-    let secs = text.trim().parse().ok().filter(|secs| (1..=longest).contains(secs));
-    secs.ok_or_else(|| wrong("queue_secs", format!("must be a whole number of seconds from 1 to {longest}")))
 }
 
 /// The seed for generators, which take no negative ones. By their custom -1 stands for any.

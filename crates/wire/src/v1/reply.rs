@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use sn17_core::Hotkey;
 use sn17_core::state::{Task, Verdict};
 
+use super::generators::Cost;
 use super::meshes::Original;
 use super::task::{Pictures, Splats, TaskBody};
 use super::waiting::Waiting;
@@ -31,6 +32,24 @@ pub struct TaskReply {
     /// What an open task waits for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiting: Option<Waiting>,
+    /// The name that a client has given it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// Its tags.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tags: Vec<String>,
+    /// The owner of the key that has asked for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub asked_by: Option<String>,
+    /// The names of the miners that may answer it, if its request has named some.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub miners: Vec<String>,
+    /// The seeds that its miners have got, by hotkey. Only in the library.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub seeds: BTreeMap<String, u32>,
+    /// What it has cost so far. None without a paid call.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cost: Option<Cost>,
 }
 
 /// A result that the network has refused, and that its client may fetch all the same.
@@ -66,6 +85,12 @@ impl TaskReply {
             miner_names: BTreeMap::new(),
             originals: BTreeMap::new(),
             waiting: None,
+            name: None,
+            tags: Vec::new(),
+            asked_by: None,
+            miners: Vec::new(),
+            seeds: BTreeMap::new(),
+            cost: None,
         }
     }
 

@@ -53,7 +53,7 @@ pub struct TaskBody {
     pub created_at: String,
     /// When it ended.
     pub ended_at: Option<String>,
-    /// When it is deleted with all its files; none while it is open.
+    /// When it is deleted with all its files; none while it is open, and in the library.
     pub expires_at: Option<String>,
     /// Its place in line, 1 for the next; none once a miner has it, and on hosts that do not count.
     pub position: Option<u64>,

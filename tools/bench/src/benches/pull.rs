@@ -138,7 +138,7 @@ impl Bench {
             hourly: None,
             daily: None,
         };
-        let caller = Caller { hash: KeyHash([2; 32]), key: Arc::new(key) };
+        let caller = Caller { hash: KeyHash([2; 32]), key: Arc::new(key), library: KeyHash([2; 32]) };
         let mut adding = JoinSet::new();
         for _ in 0..TASKS {
             let (app, caller) = (Arc::clone(&self.app), caller.clone());

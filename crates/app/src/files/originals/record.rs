@@ -1,13 +1,16 @@
 //! The record and the blobs of a task's originals.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::state::TaskResult;
-use sn17_core::{Hotkey, TaskId, UnixMs, keeping};
+use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::ss58;
 
 use crate::App;
+use crate::files::blobs::beside_kept;
 use crate::ports::{BlobKey, PortResult};
 use crate::records::{self, Record};
+
+/// The `until` of an original in the library.
+pub(super) const FOR_EVER: UnixMs = UnixMs(u64::MAX);
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Original {
@@ -35,7 +38,7 @@ impl Record for Vec<Original> {
     const KIND: &'static str = "originals";
 
     fn expires(&self) -> Option<UnixMs> {
-        self.iter().map(|original| original.until).max()
+        self.iter().map(|original| original.until).max().filter(|until| *until != FOR_EVER)
     }
 }
 
@@ -48,9 +51,9 @@ pub(super) fn checked_key(task: TaskId, hotkey: Hotkey) -> BlobKey {
     BlobKey(format!("previews/{task}/{}.original.glb", ss58::encode(&hotkey)))
 }
 
-/// None if the result is not kept.
-pub(crate) fn kept_original_key(result: &TaskResult) -> Option<BlobKey> {
-    result.blob.starts_with(keeping::FOLDER).then(|| BlobKey(format!("{}.original.glb", result.blob)))
+/// None unless the splat is kept or filed.
+pub(crate) fn kept_original_key(splat: &str) -> Option<BlobKey> {
+    beside_kept(splat, "original.glb")
 }
 
 impl App {

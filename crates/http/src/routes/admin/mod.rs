@@ -1,6 +1,7 @@
 //! Admin routes for API keys and dead letters.
 
 pub(super) mod dump;
+pub(super) mod library;
 pub(super) mod metagraph;
 pub(super) mod standings;
 pub(super) mod status;

@@ -17,8 +17,7 @@ use sn17_wire::client::{
 };
 use sn17_wire::text;
 use sn17_wire::v1::{
-    CreateTask, FieldError, ImageSource, WrongField, read_deliveries, read_queue_secs, read_results,
-    take_queue_secs,
+    CreateTask, FieldError, ImageSource, TaskOptions, WrongField, read_deliveries, read_results,
 };
 
 use super::{CLIENT_ORIGIN, image};
@@ -71,11 +70,11 @@ pub(in crate::routes) async fn read(
     let content_type = headers.get(CONTENT_TYPE).ok_or(ClientError::MissingContentType)?;
     let content_type = content_type.to_str().unwrap_or_default();
     let media_type = content_type.split(';').next().unwrap_or_default().trim();
-    let mut queue_secs = None;
+    let mut options = TaskOptions::default();
     let (task, mut share) = if media_type.eq_ignore_ascii_case("application/json") {
         match fields {
             Fields::Original => server.read_original_json(headers, body, sender, model).await?,
-            Fields::V1 => server.read_v1_json(headers, body, sender, &mut queue_secs).await?,
+            Fields::V1 => server.read_v1_json(headers, body, sender, &mut options).await?,
         }
     } else if media_type.eq_ignore_ascii_case("multipart/form-data") {
         let boundary = multer::parse_boundary(content_type).map_err(|_| ClientError::MissingBoundary)?;
@@ -83,14 +82,14 @@ pub(in crate::routes) async fn read(
         let form_bytes_max = image_bytes_max as u64 + FORM_EXTRA_BYTES;
         let mut room = FormRoom::take(server, headers, form_bytes_max, sender)?;
         (
-            read_form(boundary, body, &mut room, image_bytes_max, fields, model, &mut queue_secs).await?,
+            read_form(boundary, body, &mut room, image_bytes_max, fields, model, &mut options).await?,
             room.share,
         )
     } else {
         return Err(unsupported("content-type must be application/json or multipart/form-data"));
     };
     let task = server.check_request(headers, task, &mut share, sender).await?;
-    Ok((AddTask { queue_secs, ..task }, share))
+    Ok((AddTask { options, ..task }, share))
 }
 
 /// Memory for a form: as much as it announces. A form that does not say its length has at first the memory that a prompt's
@@ -128,7 +127,7 @@ async fn read_form(
     image_bytes_max: usize,
     fields: Fields,
     model: &mut Option<String>,
-    queue_secs: &mut Option<u64>,
+    options: &mut TaskOptions,
 ) -> Result<CreateTask, Refusal> {
     let constraints = Constraints::new().size_limit(SizeLimit::new().whole_stream(room.bytes_max));
     let mut form = Multipart::with_constraints(body.into_data_stream(), boundary, constraints);
@@ -139,8 +138,9 @@ async fn read_form(
             once(&mut results, read_results(&read_text(field).await?)?, "results")?;
             continue;
         }
-        if fields == Fields::V1 && field.name() == Some("queue_secs") {
-            once(queue_secs, read_queue_secs(&read_text(field).await?)?, "queue_secs")?;
+        let option = TaskOptions::FIELDS.into_iter().find(|name| field.name() == Some(name));
+        if let Some(name) = option.filter(|_| fields == Fields::V1) {
+            options.add(name, &read_text(field).await?).map_err(Refusal::field)?;
             continue;
         }
         if fields == Fields::V1 && field.name() == Some("webhook") {
@@ -203,7 +203,7 @@ impl Server {
         headers: &HeaderMap,
         body: Body,
         sender: Holder,
-        queue_secs: &mut Option<u64>,
+        options: &mut TaskOptions,
     ) -> Result<(CreateTask, Reserved), Refusal> {
         let image_bytes_max = image::bytes_max(&self.options, &self.app.policy().tasks) as u64;
         let bytes_max = image_bytes_max.div_ceil(3) * 4 + FORM_EXTRA_BYTES;
@@ -214,7 +214,7 @@ impl Server {
             .grow(body.bytes.len().saturating_mul(JSON_COPIES))
             .map_err(|shortage| body_error(BodyError::NoMemory(shortage)))?;
         let mut json = sn17_wire::client::read_json(&body.bytes).map_err(FieldError::Body)?;
-        *queue_secs = take_queue_secs(&mut json)?;
+        *options = TaskOptions::take(&mut json).map_err(Refusal::field)?;
         Ok((CreateTask::of(json)?, body.share))
     }
 

@@ -9,7 +9,7 @@ use sn17_app::{AddTask, Caller};
 use sn17_wire::client::read_json;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::BatchBody;
-use sn17_wire::v1::{BatchItem, BatchReply, CreateTask, WrongField, take_queue_secs};
+use sn17_wire::v1::{BatchItem, BatchReply, CreateTask, TaskOptions, WrongField};
 
 use super::create::{accept, repeat_key};
 use super::{body_of, unknown_task};
@@ -46,11 +46,11 @@ pub(super) async fn batch(
     let mut items = Vec::with_capacity(tasks.len());
     for (index, mut task) in tasks.into_iter().enumerate() {
         let accepted = async {
-            let queue_secs = take_queue_secs(&mut task)?;
+            let options = TaskOptions::take(&mut task).map_err(Refusal::field)?;
             let task =
                 server.check_request(&parts.headers, CreateTask::of(task)?, &mut body.share, holder).await?;
             let repeat_key = name.as_ref().map(|name| format!("{name}#{index}"));
-            let id = accept(&server, &caller, AddTask { repeat_key, queue_secs, ..task }).await?;
+            let id = accept(&server, &caller, AddTask { repeat_key, options, ..task }).await?;
             server.app.task_details(&caller, id).await?.ok_or_else(unknown_task)
         };
         items.push(match accepted.await {

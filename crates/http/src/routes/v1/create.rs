@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::http::header::LOCATION;
+use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
 use sn17_app::{AddTask, Caller, FileKind};
@@ -58,14 +59,24 @@ pub(super) async fn create(
             prompt::read(&server, &parts, body, Holder::Key(caller.hash), Fields::V1, &mut None).await?;
         accept(&server, &caller, AddTask { repeat_key, ..task }).await?
     };
-    if let Ok(name) = server.own_name(&parts) {
+    accepted(&server, &caller, &parts, id).await
+}
+
+/// The answer to a request whose task has been stored.
+pub(super) async fn accepted(
+    server: &Arc<Server>,
+    caller: &Caller,
+    parts: &Parts,
+    id: TaskId,
+) -> Result<Response, Refusal> {
+    if let Ok(name) = server.own_name(parts) {
         server.app.enter_cluster(&name).await;
     }
     let wait = preferred_wait(&parts.headers).map(|secs| secs.min(server.options.following.wait_secs_max));
     // The task is accepted: if it cannot be waited for, the client still learns of it.
-    let details = match follow::ended_within(&server, &caller, id, wait.unwrap_or(0)).await {
+    let details = match follow::ended_within(server, caller, id, wait.unwrap_or(0)).await {
         Ok(details) => details,
-        Err(_) => follow::ended_within(&server, &caller, id, 0).await?,
+        Err(_) => follow::ended_within(server, caller, id, 0).await?,
     };
     let body = body_of(&details.ok_or_else(unknown_task)?);
     let mut response = answer(StatusCode::ACCEPTED, &body);
@@ -73,7 +84,7 @@ pub(super) async fn create(
         response.headers_mut().insert(LOCATION, url);
     }
     applied(&mut response, wait);
-    manage::say_limits(&server, &caller, response.headers_mut()).await;
+    manage::say_limits(server, caller, response.headers_mut()).await;
     Ok(server.about(Some(id), response))
 }
 

@@ -7,7 +7,7 @@ use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::openapi::{Content, Ref, RefOr, Required, ResponseBuilder};
 use utoipa::{OpenApi as _, PartialSchema as _};
 
-use super::{for_generators, paths};
+use super::{for_generators, later_members, paths};
 
 /// The parts of paths that many operations have: name, meaning and example.
 const PARTS: [[&str; 3]; 2] = [
@@ -31,7 +31,9 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         paths(
             super::create::create,
             super::batch::batch,
-            super::manage::list,
+            super::list::list,
+            super::labels::label,
+            super::again::again,
             super::follow::task,
             super::events::events,
             super::manage::cancel,
@@ -50,7 +52,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::miners::alerts,
             super::rules::rules
         ),
-        components(schemas(sn17_wire::v1::Meshes, sn17_wire::v1::Original, sn17_wire::v1::Problem, sn17_wire::v1::RefusedResult, sn17_wire::v1::Waiting, sn17_wire::v1::WebhookBody)),
+        components(schemas(sn17_wire::v1::Cost, sn17_wire::v1::LibraryState, sn17_wire::v1::Meshes, sn17_wire::v1::Original, sn17_wire::v1::Problem, sn17_wire::v1::RefusedResult, sn17_wire::v1::Waiting, sn17_wire::v1::WebhookBody)),
         security(("key" = [])),
         tags(
             (name = "tasks", description = "Ask for objects, and follow them"),
@@ -64,7 +66,9 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
 
     let mut api = Api::openapi();
     for (path, item) in &mut api.paths.paths {
-        for operation in [&mut item.get, &mut item.post, &mut item.delete].into_iter().flatten() {
+        for operation in
+            [&mut item.get, &mut item.post, &mut item.patch, &mut item.delete].into_iter().flatten()
+        {
             complete(path, operation);
             for_generators::operation(operation);
         }
@@ -99,9 +103,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         let refused = refused
             .description(Some("Results that were refused. Only from a network on demand, and not in lists."));
         let names = ObjectBuilder::new().additional_properties(Some(String::schema()));
-        let names = names.description(Some(
-            "Its miners' names, by hotkey. Only from a network on demand, and not in lists.",
-        ));
+        let names = names.description(Some("Its miners' names, by hotkey. Only from a network on demand."));
         let originals = ObjectBuilder::new().additional_properties(Some(Ref::from_schema_name("Original")));
         let originals = originals
             .description(Some("The generators' own meshes, by the hotkeys of their results. Not in lists."));
@@ -120,6 +122,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         let meshes = meshes.description(Some("The addresses of its mesh; none while the task is open."));
         result.properties.insert("meshes".to_owned(), Schema::OneOf(meshes.build()).into());
     }
+    later_members::add_to(&mut components.schemas);
     components.security_schemes.insert("key".to_owned(), SecurityScheme::Http(scheme.build()));
     api
 }
@@ -137,8 +140,11 @@ fn complete(path: &str, operation: &mut Operation) {
     }
     let has = |place| operation.parameters.iter().flatten().any(|parameter| parameter.parameter_in == place);
     let (has_body, has_part) = (operation.request_body.is_some(), has(ParameterIn::Path));
-    let waits_for_the_end = [paths::FILE, paths::SHARE, paths::KEEP, paths::WEBHOOK].contains(&path);
+    let waits_for_the_end =
+        [paths::AGAIN, paths::FILE, paths::SHARE, paths::KEEP, paths::WEBHOOK].contains(&path);
+    let adds_a_task = has_body && [paths::TASKS, paths::AGAIN].contains(&path);
     let problems = [
+        ("403", adds_a_task, "The library is full"),
         ("400", has_body || has_part, "The request cannot be read"),
         ("401", operation.security.is_none(), "The API key is missing or wrong"),
         ("403", [paths::KEEP, paths::WEBHOOK].contains(&path), "The key may not do this"),

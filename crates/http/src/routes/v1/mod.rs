@@ -1,5 +1,6 @@
 //! The API `/v1`: the same tasks as those of the original routes, with every result, and with the conventions of today.
 
+mod again;
 mod batch;
 mod create;
 #[cfg(feature = "openapi")]
@@ -9,6 +10,10 @@ mod events;
 mod follow;
 #[cfg(feature = "openapi")]
 mod for_generators;
+mod labels;
+#[cfg(feature = "openapi")]
+mod later_members;
+mod list;
 mod manage;
 mod meshes;
 mod miners;
@@ -45,10 +50,12 @@ const SMALL_BODY_BYTES: u64 = 1 << 10;
 pub(super) fn routes(policy: &Policy) -> Vec<Route> {
     let body_bytes_max = prompt::body_bytes_max(&policy.tasks);
     vec![
-        Route::client_with_task(paths::TASKS, post(create::create).and_get(manage::list))
+        Route::client_with_task(paths::TASKS, post(create::create).and_get(list::list))
             .with_body(body_bytes_max),
         Route::client_with_task(paths::BATCH, post(batch::batch)).with_body(body_bytes_max),
-        Route::client(paths::TASK, get(follow::task).and_delete(manage::delete)),
+        Route::client(paths::TASK, get(follow::task).patch(labels::label).and_delete(manage::delete))
+            .with_body(labels::BODY_BYTES_MAX),
+        Route::client_with_task(paths::AGAIN, post(again::again)).with_body(SMALL_BODY_BYTES),
         Route::client(paths::CANCEL, post(manage::cancel)),
         Route::client(paths::EVENTS, get(events::events)),
         Route::client(paths::IMAGE, get(results::image)),
@@ -70,7 +77,8 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
 }
 
 /// The parts of paths, what callers take for them, and the path that is meant.
-const PARTS: [(Name, &str); 11] = [
+const PARTS: [(Name, &str); 12] = [
+    (("again", &["retry", "repeat", "rerun"]), paths::AGAIN),
     (("share", &["publish", "unshare"]), paths::SHARE),
     (("keep", &["pin", "save"]), paths::KEEP),
     (("webhook", &["resend", "redeliver"]), paths::WEBHOOK),
@@ -82,7 +90,21 @@ const PARTS: [(Name, &str); 11] = [
     (("usage", &["limits", "quota", "quotas", "account", "key"]), paths::USAGE),
     (("miners", &["miner"]), paths::MINER),
     (
-        ("tasks", &["task", "addtask", "newtask", "createtask", "getstatus", "status", "jobs", "generate"]),
+        (
+            "tasks",
+            &[
+                "task",
+                "addtask",
+                "newtask",
+                "createtask",
+                "getstatus",
+                "status",
+                "jobs",
+                "generate",
+                "library",
+                "search",
+            ],
+        ),
         paths::TASKS,
     ),
 ];
@@ -145,6 +167,15 @@ fn body_of(details: &TaskDetails) -> TaskReply {
         }
     }
     reply.waiting.clone_from(&details.waiting);
+    let entry = &details.entry;
+    reply.name.clone_from(&entry.labels.name);
+    reply.tags.clone_from(&entry.labels.tags);
+    reply.asked_by = entry.asker.as_ref().map(|asker| asker.owner.clone());
+    reply.miners = entry.chosen_miners.iter().map(|miner| miner.name.clone()).collect();
+    if task.is_in_library() {
+        let seed_of = |hotkey| Some((ss58::encode(hotkey), task.seed_for(*id, hotkey)?));
+        reply.seeds = task.holders.iter().filter_map(|holder| seed_of(&holder.hotkey)).collect();
+    }
     reply
 }
 

@@ -4,6 +4,7 @@ pub(super) const TASKS: &str = "/v1/tasks";
 pub(super) const BATCH: &str = "/v1/tasks/batch";
 pub(super) const TASK: &str = "/v1/tasks/{id}";
 pub(super) const CANCEL: &str = "/v1/tasks/{id}/cancel";
+pub(super) const AGAIN: &str = "/v1/tasks/{id}/again";
 pub(super) const EVENTS: &str = "/v1/tasks/{id}/events";
 pub(super) const IMAGE: &str = "/v1/tasks/{id}/image";
 pub(super) const FILE: &str = "/v1/tasks/{id}/results/{number}/{file}";

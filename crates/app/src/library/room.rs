@@ -1,0 +1,97 @@
+//! The library's settings and its size.
+
+use serde::{Deserialize, Serialize};
+use sn17_core::library::Library;
+use sn17_core::on_demand::Performance;
+
+use crate::ports::PortResult;
+use crate::records::{ONLY, Record, RecordWrite};
+use crate::{App, Caller};
+
+/// A network with more API keys than this has been in use, whether they have tasks or not.
+const NEW_NETWORK_KEYS_MAX: usize = 32;
+/// The owner of the key that `sn17 admin smoke` makes and revokes. Nobody could ever delete its tasks.
+const SMOKE_OWNER: &str = "smoke";
+
+impl Record for Library {
+    const KIND: &'static str = "library";
+}
+
+/// The body of `PUT /admin/library`. What it leaves out stays as it is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct LibraryChange {
+    pub keeps: Option<bool>,
+    pub room_bytes: Option<u64>,
+}
+
+impl App {
+    /// The library as it is, or as the first task will find it.
+    pub async fn object_library(&self) -> PortResult<Library> {
+        match self.record(ONLY).await? {
+            Some(library) => Ok(library),
+            None => Ok(Library::new(self.is_unused().await?)),
+        }
+    }
+
+    /// None in a competition, whose tasks expire whatever the settings say.
+    pub async fn active_library(&self) -> PortResult<Option<Library>> {
+        if self.regime.has_entries() { self.object_library().await.map(Some) } else { Ok(None) }
+    }
+
+    pub async fn change_library(&self, change: LibraryChange) -> PortResult<Library> {
+        let mut library = self.object_library().await?;
+        let apply = |stored: Option<Library>| {
+            library = stored.unwrap_or(library);
+            library.keeps = change.keeps.unwrap_or(library.keeps);
+            library.room_bytes = change.room_bytes.unwrap_or(library.room_bytes);
+            (stored != Some(library)).then_some(library)
+        };
+        self.update_record(ONLY, apply).await?;
+        Ok(library)
+    }
+
+    /// The library that takes the caller's next task. None if that task expires.
+    pub(crate) async fn library_for_new_task(&self, caller: &Caller) -> PortResult<Option<Library>> {
+        if !self.regime.has_entries() || caller.key.owner == SMOKE_OWNER {
+            return Ok(None);
+        }
+        let library = match self.record::<Library>(ONLY).await? {
+            Some(library) => library,
+            // After this task the network would no longer look new.
+            None => Box::pin(self.change_library(LibraryChange::default())).await?,
+        };
+        Ok(library.keeps.then_some(library))
+    }
+
+    /// The write that changes the library's size. None if that stays the same, so that only tasks with files contend for it.
+    pub(crate) async fn resizing(
+        &self,
+        added_bytes: u64,
+        freed_bytes: u64,
+    ) -> PortResult<Option<RecordWrite>> {
+        if added_bytes == freed_bytes {
+            return Ok(None);
+        }
+        let slot = self.slot::<Library>(ONLY.to_owned()).await?;
+        let mut library = slot.value.unwrap_or(Library::new(true));
+        library.used_bytes = (library.used_bytes + added_bytes).saturating_sub(freed_bytes);
+        Ok(Some(slot.put(&library)))
+    }
+
+    /// A network that an earlier release has run keeps its lifetimes: its clients may count on their prompts being deleted.
+    async fn is_unused(&self) -> PortResult<bool> {
+        let ledger = &self.ports.ledger;
+        let has_had_results = !ledger.list_records(self.now(), Performance::KIND).await?.is_empty();
+        let keys = ledger.api_keys().await?;
+        if has_had_results || keys.len() > NEW_NETWORK_KEYS_MAX {
+            return Ok(false);
+        }
+        for (hash, _) in keys {
+            if !ledger.tasks_of(self.now(), &hash, None, 1).await?.is_empty() {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+}

@@ -1,0 +1,82 @@
+//! Files the tasks whose message was lost, or has failed too often, before their files expire.
+
+use sn17_core::TaskId;
+use sn17_core::ledger::LoadSpec;
+use sn17_core::library::filing::Round;
+use sn17_core::library::{Entry, Shelving};
+use sn17_core::state::{Key, TaskState};
+
+use super::entries::{as_stored, task_of_entry};
+use crate::App;
+use crate::ports::PortResult;
+use crate::records::{ONLY, Record, RecordRange};
+
+/// The ids of all entries lie between these two.
+const BEFORE_ALL: &str = "!";
+const BEHIND_ALL: &str = "~";
+/// Number of entries that one sweep looks at, and of the unfiled tasks among them that it reads.
+const ENTRIES_MAX: usize = 2000;
+const TASKS_MAX: usize = 100;
+/// Number of tasks that one sweep files, since an edge may make only so many calls.
+const FILINGS_MAX: usize = 4;
+
+impl Record for Round {
+    const KIND: &'static str = "filing-round";
+}
+
+impl App {
+    /// For the start of a network's only process, before it deletes old files.
+    pub(crate) async fn file_all(&self) -> PortResult<()> {
+        let mut after = Some(BEFORE_ALL.to_owned());
+        while let Some(position) = after {
+            after = self.file_some(position).await?;
+        }
+        Ok(())
+    }
+
+    /// Goes on with the round that is under way, or begins one if that is due.
+    pub(crate) async fn advance_filing_round(&self) -> PortResult<()> {
+        let slot = self.slot::<Round>(ONLY.to_owned()).await?;
+        let mut round = slot.value.clone().unwrap_or_default();
+        if round.is_due(self.now()) {
+            round = Round { began: self.now(), after: Some(BEFORE_ALL.to_owned()) };
+        }
+        let Some(after) = round.after else { return Ok(()) };
+        round.after = self.file_some(after).await?;
+        // If another sweep has written it meanwhile, that one has done the same work.
+        self.ports.ledger.write_record(self.now(), slot.put(&round)).await.map(drop)
+    }
+
+    /// Returns the last entry that it has visited, or none after the last of all.
+    async fn file_some(&self, after: String) -> PortResult<Option<String>> {
+        let range = RecordRange {
+            kind: Entry::KIND,
+            after,
+            last: BEHIND_ALL.to_owned(),
+            containing: vec![vec![as_stored(&Shelving::Unfiled)]],
+            examined_max: ENTRIES_MAX,
+        };
+        let page = self.ports.ledger.page_of_records(self.now(), &range).await?;
+        let entries: Vec<&String> = page.found.keys().take(TASKS_MAX).collect();
+        if entries.is_empty() {
+            return Ok(page.resume);
+        }
+        let keys = entries.iter().filter_map(|entry| task_of_entry(entry)).map(Key::Task);
+        let view = self.ports.ledger.read(self.now(), LoadSpec::keys(keys)).await?;
+        let has_ended = |id: &TaskId| view.task(*id).is_some_and(|(_, task)| task.state != TaskState::Open);
+        let mut filings = 0;
+        for (visited, entry) in (1..).zip(entries) {
+            if let Some(id) = task_of_entry(entry).filter(has_ended) {
+                filings += 1;
+                // One damaged file must not keep the other tasks out.
+                if let Err(error) = self.file_task(id).await {
+                    tracing::error!(task.id = %id, %error, "a task cannot be copied into the library; its files expire two days after its end");
+                }
+            }
+            if filings == FILINGS_MAX || visited == TASKS_MAX {
+                return Ok(Some(entry.clone()));
+            }
+        }
+        Ok(page.resume)
+    }
+}

@@ -1,0 +1,69 @@
+//! `POST /v1/tasks/{id}/again`.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use serde::Deserialize;
+use sn17_app::{AddTask, AgainError, AgainSeed, Caller};
+#[cfg(feature = "openapi")]
+use sn17_wire::v1::TaskBody;
+
+use super::create::{accepted, repeat_key};
+use super::{read_id, unknown_task};
+use crate::access::Known;
+use crate::body::BodyError;
+use crate::refusal::Refusal;
+use crate::{Holder, Server, body};
+
+/// How a task is repeated.
+#[derive(Default, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+struct AgainRequest {
+    /// Whether the miners get the seed of the task's best result. Otherwise they get new ones.
+    #[serde(default)]
+    same_seed: bool,
+}
+
+/// Ask again
+///
+/// A new task with the prompt or picture, number of results, name, tags and miners of this one, but without its webhook and
+/// deliveries.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = super::paths::AGAIN, tag = "tasks", operation_id = "again",
+    params(("idempotency-key" = Option<String>, Header, description = "Names the request, as for a new task", min_length = 1, max_length = 255)),
+    request_body(description = "Which seed", content = Option<AgainRequest>, example = json!({"same_seed": false})),
+    responses((status = 202, description = "The new task", body = TaskBody))
+))]
+pub(super) async fn again(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let first = read_id(&id)?;
+    let (parts, body) = request.into_parts();
+    let repeat_key = repeat_key(&parts.headers)?;
+    let mut body = body::read(&parts, body, &server.prompts, Holder::Key(caller.hash)).await?;
+    let wanted: Option<AgainRequest> = if body.bytes.is_empty() { None } else { body::parse(&body.bytes)? };
+    let seed = if wanted.unwrap_or_default().same_seed { AgainSeed::Same } else { AgainSeed::New };
+
+    // The task's picture is in memory until the new task is stored.
+    body.share.grow(server.app.policy().tasks.image_bytes_max).map_err(BodyError::NoMemory)?;
+    let task = server.app.request_like(&caller, first, seed).await.map_err(refusal)?;
+    let id = server.app.add_task(&caller, AddTask { repeat_key, ..task }).await?;
+    drop(body);
+    accepted(&server, &caller, &parts, id).await
+}
+
+fn refusal(error: AgainError) -> Refusal {
+    match error {
+        AgainError::NoTask => unknown_task(),
+        AgainError::NoPicture | AgainError::NoSeed => {
+            Refusal::new(StatusCode::CONFLICT, "again", error.to_string())
+        }
+        AgainError::Port(error) => error.into(),
+    }
+}

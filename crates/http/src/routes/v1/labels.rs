@@ -1,0 +1,73 @@
+//! `PATCH /v1/tasks/{id}`.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, Request, State};
+use axum::response::Response;
+use serde::Deserialize;
+use sn17_app::{AddTaskError, Caller, LabelChange};
+use sn17_core::library::{LabelError, labels};
+#[cfg(feature = "openapi")]
+use sn17_wire::v1::TaskBody;
+use sn17_wire::v1::WrongField;
+
+use super::{body_of, read_id, unknown_task};
+use crate::access::Known;
+use crate::refusal::Refusal;
+use crate::reply::json;
+use crate::{Holder, Server, body};
+
+/// The longest name and tags fit, even if each character is written as an escape.
+pub(super) const BODY_BYTES_MAX: u64 = 32 << 10;
+
+/// A task's new name or tags. What is left out stays as it is.
+#[derive(Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+struct LabelRequest {
+    /// An empty one removes the name.
+    #[cfg_attr(feature = "openapi", schema(max_length = 200))]
+    name: Option<String>,
+    /// They replace all its tags.
+    #[cfg_attr(feature = "openapi", schema(max_items = 32))]
+    tags: Option<Vec<String>>,
+}
+
+/// Name and tag a task
+///
+/// Only a network on demand has names and tags.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    patch, path = super::paths::TASK, tag = "tasks", operation_id = "label",
+    request_body(content = LabelRequest, example = json!({"name": "green chair", "tags": ["kitchen"]})),
+    responses((status = 200, description = "The task", body = TaskBody))
+))]
+pub(super) async fn label(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let id = read_id(&id)?;
+    let (parts, body) = request.into_parts();
+    let body = body::read(&parts, body, &server.prompts, Holder::Key(caller.hash)).await?;
+    let change = read_change(body::parse(&body.bytes)?)?;
+    let task = server.app.task_of(&caller, id).await?.ok_or_else(unknown_task)?;
+    if !server.app.takes_labels(&task) {
+        return Err(AddTaskError::OnlyOnDemand(if change.tags.is_some() { "tags" } else { "name" }).into());
+    }
+    server.app.relabel(&caller, id, &change).await?;
+    let details = server.app.task_details(&caller, id).await?.ok_or_else(unknown_task)?;
+    Ok(json(&body_of(&details)))
+}
+
+fn read_change(request: LabelRequest) -> Result<LabelChange, Refusal> {
+    let wrong = |field| move |error: LabelError| Refusal::field(WrongField::new(field, error.to_string()));
+    let mut change = LabelChange::default();
+    if let Some(name) = request.name {
+        change.name = Some(labels::read_name(&name).map_err(wrong("name"))?.unwrap_or_default());
+    }
+    if let Some(tags) = request.tags {
+        change.tags = Some(labels::read_tags(tags.iter().map(String::as_str)).map_err(wrong("tags"))?);
+    }
+    Ok(change)
+}

@@ -1,0 +1,181 @@
+//! `GET /v1/tasks`: lists and searches.
+
+use std::sync::Arc;
+
+use axum::extract::{Request, State};
+use axum::http::HeaderValue;
+use axum::http::request::Parts;
+use axum::response::Response;
+use sn17_app::Caller;
+use sn17_core::UnixMs;
+use sn17_core::index::OpenPosition;
+use sn17_core::library::{Filter, Progress, fold, labels};
+use sn17_wire::names::{Name, meant};
+#[cfg(feature = "openapi")]
+use sn17_wire::v1::TaskPage;
+use sn17_wire::v1::{Status, TaskReply, WrongField, read_day, read_status};
+
+use super::{body_of, number, paths};
+use crate::Server;
+use crate::access::Known;
+use crate::refusal::Refusal;
+use crate::reply::{json, parameter, parameter_names};
+
+/// Number of tasks on a page if the request does not say how many, and the largest.
+const PAGE_TASKS: u64 = 20;
+const PAGE_TASKS_MAX: u64 = 100;
+/// Maximum number of different words in a search. A pasted prompt fits, and DynamoDB's filter stays within its 4 KB.
+const WORDS_MAX: usize = 80;
+const DAY_SECS: u64 = 24 * 3600;
+
+/// The parameters, and what callers take for them.
+const PARAMETERS: [Name; 8] = [
+    ("q", &["query", "search", "text", "words", "name", "prompt"]),
+    ("tag", &["tags", "label"]),
+    ("miner", &["miners", "generator", "model"]),
+    ("status", &["state"]),
+    ("since", &["from", "after", "date"]),
+    ("until", &["to", "before"]),
+    ("limit", &["count", "perpage", "pagesize"]),
+    ("cursor", &["page", "offset", "next"]),
+];
+
+/// The frozen `TaskPage`, whose tasks have the members that came later.
+#[derive(serde::Serialize)]
+struct Page {
+    tasks: Vec<TaskReply>,
+    next_cursor: Option<String>,
+}
+
+/// List and search tasks
+///
+/// The tasks of the key or its team, the latest first. With a filter a page may have fewer than `limit`, or none; `next_cursor`
+/// leads on.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = paths::TASKS, tag = "tasks", operation_id = "list",
+    params(
+        ("limit" = Option<u64>, Query, description = "The number of tasks on a page", minimum = 1, maximum = 100, example = 20),
+        ("cursor" = Option<String>, Query, description = "`next_cursor` of the page before"),
+        ("status" = Option<Status>, Query, description = "Only tasks of this status", example = "succeeded"),
+        ("q" = Option<String>, Query, description = "Words, or parts of words, that are all in its prompt, name, tags or asker"),
+        ("tag" = Option<String>, Query, description = "Tags that it all has, separated by commas"),
+        ("miner" = Option<String>, Query, description = "The name or the address of a miner that has had it"),
+        ("since" = Option<String>, Query, format = Date, description = "The first day on which it may have been asked for, in UTC"),
+        ("until" = Option<String>, Query, format = Date, description = "The last such day"),
+    ),
+    responses(
+        (status = 200, description = "A page of tasks", body = TaskPage,
+            headers(("link" = String, description = "The next page, with `rel=\"next\"`"))),
+    )
+))]
+pub(super) async fn list(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let (parts, _) = request.into_parts();
+    let limit = match parameter(&parts, "limit") {
+        Some(text) => number("limit", &text, PAGE_TASKS_MAX)?,
+        None => PAGE_TASKS,
+    };
+    let before = parameter(&parts, "cursor").map(|text| read_cursor(&text)).transpose()?;
+    let mut filter = read_filter(&parts)?;
+    if let Some(name) = parameter(&parts, "miner").filter(|name| !name.is_empty()) {
+        filter.miner = Some(server.app.miner_filter(name.trim()).await?);
+    }
+    refuse_unknown(&server, &parts, &filter).await?;
+
+    let tasks_max = usize::try_from(limit).unwrap_or(usize::MAX);
+    let found = Box::pin(server.app.find_tasks(&caller, &filter, before, tasks_max)).await?;
+    let next_cursor = found.next.map(|position| format!("{}.{}", position.created.0, position.task));
+    let link = next_cursor.as_deref().and_then(|cursor| next_link(&parts, limit, cursor));
+    let mut response = json(&Page { tasks: found.tasks.iter().map(body_of).collect(), next_cursor });
+    if let Some(link) = link {
+        response.headers_mut().insert("link", link);
+    }
+    Ok(response)
+}
+
+fn read_filter(parts: &Parts) -> Result<Filter, Refusal> {
+    let values = |wanted: &str| -> Vec<String> {
+        pairs(parts).filter(|(name, _)| name == wanted).map(|(_, value)| value.into_owned()).collect()
+    };
+    let mut words: Vec<String> = fold(&values("q").join(" ")).split_whitespace().map(str::to_owned).collect();
+    // The longest first, since it rules out the most.
+    words.sort_by(|one, other| other.len().cmp(&one.len()).then(one.cmp(other)));
+    words.dedup();
+    if words.len() > WORDS_MAX {
+        return Err(wrong(
+            "q",
+            format!("has {} different words: search for at most {WORDS_MAX}", words.len()),
+        ));
+    }
+    let tags = labels::read_tags(values("tag").iter().map(String::as_str));
+    let day = |name: &str| {
+        let read = |text: &str| read_day(text).ok_or_else(|| wrong(name, "must be a day such as 2027-01-31"));
+        parameter(parts, name).map(|text| read(&text)).transpose()
+    };
+    Ok(Filter {
+        words,
+        tags: tags.map_err(|error| wrong("tag", error.to_string()))?,
+        miner: None,
+        progress: parameter(parts, "status").map(|text| read_progress(&text)).transpose()?,
+        since: day("since")?,
+        before: day("until")?.map(|start| start.plus_secs(DAY_SECS)),
+    })
+}
+
+fn read_progress(text: &str) -> Result<Progress, Refusal> {
+    let names = "must be `queued`, `running`, `succeeded`, `failed` or `cancelled`";
+    Ok(match read_status(text).ok_or_else(|| wrong("status", names))? {
+        Status::Queued => Progress::Queued,
+        Status::Running => Progress::Running,
+        Status::Succeeded => Progress::Succeeded,
+        Status::Failed => Progress::Failed,
+        Status::Cancelled => Progress::Cancelled,
+    })
+}
+
+/// A filter that is ignored lists everything, and a script may go on to delete that. Earlier releases did ignore it, so a request
+/// that they understood is still answered by a network without a library. Names that begin with `_` only defeat caches.
+async fn refuse_unknown(server: &Server, parts: &Parts, filter: &Filter) -> Result<(), Refusal> {
+    let is_known = |name: &str| name.starts_with('_') || PARAMETERS.iter().any(|(known, _)| *known == name);
+    let Some(unknown) = parameter_names(parts).into_iter().find(|name| !is_known(name)) else {
+        return Ok(());
+    };
+    let has_newer_filter = *filter != Filter { progress: filter.progress, ..Filter::default() };
+    let has_library = server.app.active_library().await?.is_some_and(|library| library.keeps);
+    if !has_newer_filter && !has_library {
+        return Ok(());
+    }
+    let detail = match meant(&unknown, &PARAMETERS) {
+        Some(right) => format!("there is no such filter: did you mean `{right}`?"),
+        None => {
+            "there is no such filter; there are `q`, `tag`, `miner`, `status`, `since` and `until`".to_owned()
+        }
+    };
+    Err(wrong(&unknown, detail))
+}
+
+fn next_link(parts: &Parts, limit: u64, cursor: &str) -> Option<HeaderValue> {
+    let mut query = form_urlencoded::Serializer::new(String::new());
+    query.append_pair("limit", &limit.to_string()).append_pair("cursor", cursor);
+    query.extend_pairs(pairs(parts).filter(|(name, _)| name != "limit" && name != "cursor"));
+    HeaderValue::try_from(format!("<{}?{}>; rel=\"next\"", paths::TASKS, query.finish())).ok()
+}
+
+fn pairs(parts: &Parts) -> form_urlencoded::Parse<'_> {
+    form_urlencoded::parse(parts.uri.query().unwrap_or_default().as_bytes())
+}
+
+fn read_cursor(text: &str) -> Result<OpenPosition, Refusal> {
+    let read = || {
+        let (created, task) = text.split_once('.')?;
+        Some(OpenPosition { created: UnixMs(created.parse().ok()?), task: task.parse().ok()? })
+    };
+    read().ok_or_else(|| wrong("cursor", "is none that a list has given"))
+}
+
+fn wrong(parameter: &str, detail: impl Into<String>) -> Refusal {
+    Refusal::field(WrongField { pointer: format!("?{parameter}"), detail: detail.into() })
+}
