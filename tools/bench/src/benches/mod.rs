@@ -7,6 +7,7 @@ mod edge;
 mod get_result;
 mod get_status;
 mod get_tasks;
+mod library;
 mod many_tasks;
 mod mesh;
 mod mesh_import;
@@ -23,7 +24,7 @@ mod submit;
 use crate::contest::Benchmark;
 
 /// Every measurement, in the order in which they are made.
-pub(crate) const BENCHMARKS: [Benchmark; 29] = [
+pub(crate) const BENCHMARKS: [Benchmark; 30] = [
     // First, since they measure the memory of this process.
     mesh_import::GLB,
     mesh_import::PLY,
@@ -39,6 +40,7 @@ pub(crate) const BENCHMARKS: [Benchmark; 29] = [
     score::BENCHMARK,
     score_networks::BENCHMARK,
     pull::BENCHMARK,
+    library::BENCHMARK,
     get_status::BENCHMARK,
     get_status::OVER_HTTP3,
     add_task::BENCHMARK,
