@@ -193,6 +193,7 @@ pub(crate) async fn measure() -> Vec<Operation> {
     operations.push(with_a_profile().await);
     operations.push(idle_on_demand().await);
     operations.extend(crate::waiting::measure().await);
+    operations.extend(crate::library::measure().await);
     operations.extend(crate::duels::measure().await);
     operations
 }

@@ -10,6 +10,7 @@ mod duels;
 mod dynamo;
 #[path = "../../../crates/aws/tests/it/intermediary.rs"]
 mod intermediary;
+mod library;
 mod network;
 #[path = "../../../tests/it/template/parse.rs"]
 #[expect(dead_code, clippy::unwrap_used, reason = "it is written for the tests of the templates")]

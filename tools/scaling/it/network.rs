@@ -310,7 +310,9 @@ impl Network {
         let changed = places.into_iter().filter(|place| self.before.get(place) != after.get(place));
         let reckoned = changed.map(|place| {
             // Nonces, quota windows and the like are never part of a transaction.
-            let commit = if place.key().is_some() { commit } else { Commit::Single };
+            let joins_commits =
+                place.key().is_some() || place.partition == Place::of_record("entry", "").partition;
+            let commit = if joins_commits { commit } else { Commit::Single };
             write(self.before.get(place), after.get(place), commit).write
         });
         let reckoned: usize = reckoned.sum();
@@ -333,8 +335,9 @@ impl Network {
     }
 
     async fn rows(&self) -> Rows {
-        let found = self.observer.scan().table_name(&self.table).send().await.expect("it can be scanned");
-        let rows = found.items().iter().map(|attributes| {
+        let scan = self.observer.scan().table_name(&self.table).into_paginator().items().send();
+        let found = scan.try_collect().await.expect("it can be scanned");
+        let rows = found.iter().map(|attributes| {
             let text = |name: &str| {
                 let value = attributes.get(name)?;
                 value.as_s().or_else(|_| value.as_n()).ok().cloned()

@@ -3,6 +3,7 @@
 mod million;
 mod month;
 mod stack;
+pub mod team;
 pub mod waiting;
 
 use std::collections::BTreeMap;
@@ -100,6 +101,7 @@ pub fn document(operations: &[Operation], stacks: &Stacks) -> String {
     let per_million =
         ALL.map(|price| row(price.what, [price.per_million.to_string(), price.page.to_owned()]));
     let for_one = BY_UNIT.map(|price| row(price.what, [price.dollars.to_string(), price.page.to_owned()]));
+    let team = team::lines(operations, lambda);
     format!(
         include_str!("costs/page.txt"),
         idle = month(lambda, idle),
@@ -115,6 +117,9 @@ pub fn document(operations: &[Operation], stacks: &Stacks) -> String {
         weights = month(with_weights, full) - month(with_chain, full),
         idle_miner = idle_miner(operations, lambda),
         waiting = waiting::week(operations, lambda),
+        team = team.iter().map(|line| line.dollars).sum::<f64>(),
+        team_bill =
+            team.iter().map(|line| row(line.what, [format!("{:.2}", line.dollars)])).collect::<String>(),
         front = month::front(front),
         model_wait = lambda.function("Scorer").busy(full.pairs()),
         duelist = month(with_model, idle) - month(fargate, idle),

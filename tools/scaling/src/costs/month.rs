@@ -27,8 +27,8 @@ const INVOCATION_LINES_GB: f64 = 0.35e-6;
 const ANSWER_GB: f64 = 2e-6;
 
 /// Seconds for which the scoring function is busy with a submission, and with a cold start.
-const FUNCTION_SECS: f64 = 2.5;
-const COLD_SECS: f64 = 20.0;
+pub(super) const FUNCTION_SECS: f64 = 2.5;
+pub(super) const COLD_SECS: f64 = 20.0;
 /// Cold starts of each execution in an hour.
 const COLD_STARTS: f64 = 0.5;
 /// Seconds for which a container on Fargate is busy with a submission, and the share of its time that it can be busy.
@@ -42,7 +42,7 @@ const CHAIN_SECS: f64 = 2.0;
 const FUNCTION_POLLS: f64 = 15.0;
 const CONTAINER_POLLS: f64 = 12.0;
 /// The functions' own metrics: four for each of the five routes that the tasks take.
-const ROUTE_METRICS: f64 = 20.0;
+pub(super) const ROUTE_METRICS: f64 = 20.0;
 /// The metrics of Container Insights for a cluster, and for each service with its task definition.
 const CLUSTER_METRICS: f64 = 8.0;
 const SERVICE_METRICS: f64 = 17.0;

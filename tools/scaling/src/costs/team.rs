@@ -1,0 +1,77 @@
+//! A month of a team of five with a library of 10,000 objects. Its assumptions are named in `page.txt`.
+
+use super::month::{COLD_SECS, FUNCTION_SECS, ROUTE_METRICS, Traffic, idle_miner, month};
+use super::stack::Stack;
+use super::{Operation, million, per_million};
+use crate::prices;
+
+/// The names of the operations.
+pub const OBJECT: &str = "a task on demand with one result, from its request into the library";
+pub const PAGE: &str = "a page of 20 tasks of a library";
+pub const SEARCH: &str = "a search that examines 100 tasks and finds none";
+/// The size of the library in which they are measured.
+pub const MEASURED_TASKS: u16 = 100;
+
+const PEOPLE: f64 = 5.0;
+const GENERATORS: f64 = 3.0;
+const OBJECTS: f64 = 10_000.0;
+const NEW_OBJECTS: f64 = 1000.0;
+const WORKING_DAYS: f64 = 21.0;
+/// An original of 7.5 MB with its splat and pictures; and a task with its submission and records.
+const OBJECT_GB: f64 = 10e-3;
+const ITEMS_GB: f64 = 4e-6;
+/// What each person does in a day.
+const PAGES: f64 = 2000.0;
+const SEARCHES: f64 = 50.0;
+const DOWNLOADS: f64 = 50.0;
+const THUMBNAILS: f64 = 500.0;
+const PAGE_GB: f64 = 40e-6;
+const THUMBNAIL_GB: f64 = 150e-6;
+/// The gateway's seconds for a page or a thumbnail, and for a search or a download.
+const SHORT_SECS: f64 = 0.05;
+const LONG_SECS: f64 = 0.5;
+/// Objects for each cold start of the scorer, and the sweeper's seconds for filing one.
+const OBJECTS_IN_A_ROW: f64 = 5.0;
+const FILING_SECS: f64 = 2.0;
+
+/// A line of the bill.
+#[derive(Debug)]
+pub(super) struct Line {
+    pub(super) what: &'static str,
+    pub(super) dollars: f64,
+}
+
+pub(super) fn lines(operations: &[Operation], stack: &Stack) -> Vec<Line> {
+    let one = |name| per_million(operations, name) / 1e6;
+    let request = |secs, gigabytes| {
+        stack.function("Gateway").invoked(secs)
+            + prices::FRONT_REQUEST.of(1.0)
+            + prices::DOWNLOADED.of(gigabytes)
+    };
+    let file = |secs, gigabytes| request(secs, gigabytes) + one("result");
+    let whole_search = one(SEARCH) * OBJECTS / f64::from(MEASURED_TASKS) + one(PAGE);
+    let person_days = PEOPLE * WORKING_DAYS;
+
+    // An original costs about as many requests and as much of the scorer's time as its splat.
+    let scoring = stack.function("Scorer").invoked(2.0 * FUNCTION_SECS + COLD_SECS / OBJECTS_IN_A_ROW);
+    let miner = million::miner(stack).iter().sum::<f64>() / 1e6;
+    let new_object = 2.0 * (one(OBJECT) + miner)
+        + scoring
+        + stack.function("Sweeper").invoked(FILING_SECS)
+        + prices::UPLOADED.of(OBJECT_GB);
+    let line = |what, dollars| Line { what, dollars };
+    vec![
+        line("the idle stack", month(operations, stack, Traffic::of(0))),
+        line("three miners that ask for work", GENERATORS * idle_miner(operations, stack)),
+        line("the metrics of five more routes", prices::METRIC.of(ROUTE_METRICS)),
+        line(
+            "keeping 10,000 objects, 100 GB",
+            prices::BLOBS_KEPT.of(OBJECTS * OBJECT_GB) + prices::TABLE_KEPT.of(OBJECTS * ITEMS_GB),
+        ),
+        line("1,000 new objects, scored and filed", NEW_OBJECTS * new_object),
+        line("pages of the library", person_days * PAGES * (one(PAGE) + request(SHORT_SECS, PAGE_GB))),
+        line("searches", person_days * SEARCHES * (whole_search + request(LONG_SECS, PAGE_GB))),
+        line("thumbnails", person_days * THUMBNAILS * file(SHORT_SECS, THUMBNAIL_GB)),
+        line("viewing and downloading", person_days * DOWNLOADS * file(LONG_SECS, OBJECT_GB)),
+    ]
+}
