@@ -52,10 +52,11 @@ const MUST_HAPPEN: [&str; 20] = [
     "throttled calls",
 ];
 
-const MUST_HAPPEN_IN_STUDIOS: [&str; 7] = [
+const MUST_HAPPEN_IN_STUDIOS: [&str; 8] = [
     "confirmed originals",
     "crashes of a host",
     "empty accounts",
+    "filed results",
     "kills of a miner",
     "lost answers",
     "outages of a generator",

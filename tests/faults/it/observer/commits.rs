@@ -4,6 +4,7 @@ use futures_util::{FutureExt as _, TryStreamExt as _};
 use sn17_app::ports::{BlobKey, Blobs as _};
 use sn17_app::sha256;
 use sn17_core::ledger::{Change, Write};
+use sn17_core::library::filing;
 use sn17_core::scoring::score;
 use sn17_core::state::{
     Assignment, Item, Key, Prompt, Submission, SubmissionState, Task, TaskKind, TaskState,
@@ -40,7 +41,9 @@ impl Observer {
                 (Key::Task(id), Change::Put(Item::Task(task), _)) if self.task(id).is_none() => {
                     self.new_task(world, id, task);
                 }
-                (Key::Task(id), Change::Put(Item::Task(task), _)) => self.changed_task(commit, id, task),
+                (Key::Task(id), Change::Put(Item::Task(task), _)) => {
+                    self.changed_task(world, commit, id, task)
+                }
                 (Key::Task(id), _) => {
                     self.expect("TK-1", self.deleted.contains(&id), || format!("{id} is deleted"));
                 }
@@ -90,9 +93,12 @@ impl Observer {
     }
 
     /// BL-1: a task's results are accepted submissions. TK-1: only its client cancels it.
-    fn changed_task(&mut self, commit: &Commit, id: TaskId, task: &Task) {
+    fn changed_task(&mut self, world: &World, commit: &Commit, id: TaskId, task: &Task) {
         let is_cancelled = matches!(task.state, TaskState::Cancelled { .. });
         self.expect("TK-1", !is_cancelled || self.cancelled.contains(&id), || format!("{id} is cancelled"));
+        if task.is_in_library() {
+            self.filed_task(world, commit, id, task);
+        }
         for result in &task.results {
             let written = commit.writes.iter().find_map(|write| match &write.change {
                 Change::Put(Item::Submission(new), _) if write.key == Key::Submission(id, result.hotkey) => {
@@ -108,6 +114,23 @@ impl Observer {
             let is_once = task.results.iter().filter(|other| other.hotkey == result.hotkey).count() == 1;
             let holds = is_once && (is_accepted || self.deleted.contains(&id));
             self.expect("BL-1", holds, || format!("{id} has {result:?}"));
+        }
+    }
+
+    /// LB-1: a task in the library gets no expiry, and names only whole copies of what its miners have sent.
+    fn filed_task(&mut self, world: &World, commit: &Commit, id: TaskId, task: &Task) {
+        let expires =
+            |write: &Write| write.key == Key::Task(id) && matches!(write.change, Change::Put(_, Some(_)));
+        self.expect("LB-1", !commit.writes.iter().any(expires), || format!("{id} expires"));
+        if self.deleted.contains(&id) {
+            return;
+        }
+        for result in task.results.iter().filter(|result| result.blob.starts_with(filing::FOLDER)) {
+            let sent = self.submission(id, result.hotkey).map(|submission| submission.sha256);
+            self.expect("LB-1", sent.is_some() && blob_hash(world, &result.blob) == sent, || {
+                format!("{id} has lost {result:?}")
+            });
+            self.count("filed results");
         }
     }
 
