@@ -1,6 +1,7 @@
 //! Reads the files that people give to the program: within a limit, as text in any usual encoding, and as a list or table.
 
 mod bounded;
+pub mod columns;
 pub mod policy_file;
 pub mod table;
 mod text;

@@ -5,9 +5,9 @@ use std::borrow::Cow;
 
 use anyhow::Context as _;
 
-const DELIMITERS: [char; 4] = [',', ';', '\t', '|'];
+pub(crate) const DELIMITERS: [char; 4] = [',', ';', '\t', '|'];
 /// The names of columns stand in one of this many first lines; a title may be above them.
-const LINES_ABOVE_MAX: usize = 10;
+pub(crate) const LINES_ABOVE_MAX: usize = 10;
 /// Maximum number of words in the name of a column. Longer texts are prompts that have commas.
 const NAME_WORDS_MAX: usize = 3;
 
@@ -102,12 +102,12 @@ fn column(text: &str, wanted: &[&str]) -> anyhow::Result<Option<Vec<Entry>>> {
 }
 
 /// The line in which a row begins. The reader's position is the end of the row before, and blank lines may follow that.
-fn first_line(rows: &str, at: &csv::Position) -> usize {
+pub(crate) fn first_line(rows: &str, at: &csv::Position) -> usize {
     let [line, byte] = [at.line(), at.byte()].map(|number| usize::try_from(number).unwrap_or(usize::MAX));
     line + rows.get(byte..).unwrap_or_default().bytes().take_while(|byte| *byte == b'\n').count()
 }
 
-fn reader(delimiter: char) -> csv::ReaderBuilder {
+pub(crate) fn reader(delimiter: char) -> csv::ReaderBuilder {
     let mut reader = csv::ReaderBuilder::new();
     let delimiter = u8::try_from(delimiter).unwrap_or(b',');
     reader.delimiter(delimiter).has_headers(false).flexible(true).trim(csv::Trim::All);
