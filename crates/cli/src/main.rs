@@ -15,7 +15,7 @@ use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
-use sn17_client::{login, make, mcp, spz};
+use sn17_client::{generators, login, make, mcp, objects, spz};
 use sn17_console::{
     admin, backup, bench, judge, keys, library, miners, models, policy, prompts, render, score,
 };
@@ -47,10 +47,15 @@ enum Command {
     Invite(miners::InviteArgs),
     /// List, add and remove the miners of your network by name.
     Miners(miners::MinersArgs),
-    /// Ask a network for an object, and save it.
-    Make(make::MakeArgs),
-    /// Save the address of a network and your API key, for `make` and `mcp`.
-    Login(login::AccessArgs),
+    /// Ask a network for an object or a list of them, and save the files.
+    Make(Box<make::MakeArgs>),
+    /// Find, name, tag and delete your objects.
+    #[command(subcommand)]
+    Objects(objects::ObjectsCommand),
+    /// List a network's generators with their state, rating and price.
+    Generators(generators::GeneratorsArgs),
+    /// Save the address of a network and your API key, or use a login link.
+    Login(login::LoginArgs),
     /// Run an MCP server (stdio) through which an assistant makes and saves objects.
     Mcp(mcp::McpArgs),
     /// Mine: pull tasks, generate, sign, submit.
@@ -123,6 +128,8 @@ fn main() -> ExitCode {
         Command::Invite(args) => miners::invite(args),
         Command::Miners(args) => miners::run(args),
         Command::Make(args) => make::run(&args),
+        Command::Objects(command) => objects::run(&command),
+        Command::Generators(args) => generators::run(&args),
         Command::Login(args) => login::run(&args),
         Command::Mcp(args) => mcp::run(args),
         Command::Miner(args) => sn17_miner::run(&args),
@@ -203,7 +210,7 @@ mod tests {
     }
 
     /// Commands whose output is no list for people: nothing, one line, a log, a script, or JSON in any case.
-    const WITHOUT_A_LIST: [&str; 30] = [
+    const WITHOUT_A_LIST: [&str; 36] = [
         "sn17 invite",
         "sn17 miners add",
         "sn17 miners remove",
@@ -214,6 +221,9 @@ mod tests {
         "sn17 admin remove",
         "sn17 completions",
         "sn17 keys add",
+        "sn17 keys invite",
+        "sn17 keys move",
+        "sn17 keys replace",
         "sn17 keys revoke",
         "sn17 login",
         "sn17 manual",
@@ -222,6 +232,9 @@ mod tests {
         "sn17 models get",
         "sn17 models remove",
         "sn17 models synthetic",
+        "sn17 objects delete",
+        "sn17 objects name",
+        "sn17 objects tag",
         "sn17 prompts pictures",
         "sn17 prompts serve",
         "sn17 redirector",

@@ -1,5 +1,8 @@
 //! Calls the API `/v1` of any network.
 
+pub(crate) mod error;
+pub(crate) mod library;
+
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
@@ -7,13 +10,20 @@ use reqwest::{Client, Method, RequestBuilder, Url, redirect};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use sn17_core::TaskId;
+use sn17_core::library::Labels;
 use sn17_program::host;
 use sn17_program::proxy::{self, Proxy};
+use sn17_program::terminal::printable;
 use sn17_program::trust::{self, Trust};
-use sn17_wire::v1::{Problem, ShareBody, Status, TaskBody, TaskReply, TaskResult, Waiting};
+use sn17_wire::v1::{Problem, ShareBody, Status, TaskBody, TaskReply, TaskResult, UsageReply, Waiting};
 use tokio::time::Instant;
 
 use super::picture::Source;
+use error::CallError;
+
+pub(crate) const NO_CHOICE: &str =
+    "this network is a competition or an older release, and has no generators to choose from: name none";
+pub(crate) const OWN_CLOCK: &str = "this network is a competition or an older release, and ends tasks by its own clock: leave out --wait-for";
 
 /// Maximum size of an answer: eight times the largest result by the default policy.
 const ANSWER_BYTES_MAX: usize = 256 << 20;
@@ -45,6 +55,8 @@ pub(super) struct Order<'a> {
     pub(super) seed: Option<i64>,
     pub(super) webhook: Option<&'a str>,
     pub(super) queue_secs: Option<u64>,
+    pub(super) labels: Option<&'a Labels>,
+    pub(super) generators: &'a [String],
 }
 
 struct Failure {
@@ -69,31 +81,49 @@ impl Api {
 
     /// Asks what the key may do. It tries again only if the server says when, so a wrong address is told at once.
     pub async fn usage(&self) -> anyhow::Result<sn17_wire::v1::Usage> {
-        self.parse(&self.send_often(self.request(Method::GET, "/v1/usage")?, 1).await?)
+        Ok(self.account().await?.usage)
     }
 
-    /// Adds a task. It is made once, however often the request is repeated.
-    pub(super) async fn create(&self, order: Order<'_>) -> anyhow::Result<TaskReply> {
-        let Order { prompt, image, results, seed, webhook, queue_secs } = order;
+    /// Adds a task, without its labels if the network takes none.
+    pub(super) async fn create(
+        &self,
+        mut order: Order<'_>,
+        account: &UsageReply,
+    ) -> anyhow::Result<TaskReply> {
+        if account.library.is_none() {
+            anyhow::ensure!(order.generators.is_empty(), NO_CHOICE);
+            order.labels = None;
+        }
+        self.create_once(order, &format!("{:x}", host::random())).await
+    }
+
+    /// Adds a task. It is made once, however often the request is repeated with this key.
+    pub(super) async fn create_once(
+        &self,
+        order: Order<'_>,
+        idempotency_key: &str,
+    ) -> anyhow::Result<TaskReply> {
+        let Order { prompt, image, results, seed, webhook, queue_secs, labels, generators } = order;
         let is_fetched = matches!(image, Some(Source::Web(_)));
         let image = image.map(Source::field).transpose()?;
         let mut body =
             json!({ "prompt": prompt, "image": image, "results": results, "seed": seed, "webhook": webhook });
-        // Older networks refuse the member even if it is null.
+        // Older networks refuse these members even if they are null.
         if let Some(secs) = queue_secs {
             body["queue_secs"] = secs.into();
         }
-        // A wrong address is told at once, not after all tries.
-        self.usage().await?;
-        let request = self
-            .request(Method::POST, "/v1/tasks")?
-            .header("idempotency-key", format!("{:x}", host::random()));
+        if let Some(labels) = labels {
+            body["name"] = json!(labels.name);
+            body["tags"] = json!(labels.tags);
+        }
+        if !generators.is_empty() {
+            body["miners"] = json!(generators);
+        }
+        let request = self.request(Method::POST, "/v1/tasks")?.header("idempotency-key", idempotency_key);
         self.call(request.json(&body)).await.map_err(|error| {
             let words = error.to_string();
             if words.starts_with("`#/queue_secs`: ") {
-                return anyhow::anyhow!(
-                    "this network is a competition or an older release, and ends tasks by its own clock: leave out --wait-for"
-                );
+                return anyhow::anyhow!(OWN_CLOCK);
             }
             match words.strip_prefix("`#/image`: ") {
                 Some(reason) if is_fetched => anyhow::anyhow!(
@@ -165,9 +195,7 @@ impl Api {
     }
 
     fn about(&self, method: Method, id: &str, rest: &str) -> anyhow::Result<RequestBuilder> {
-        // The address of a task, also that of its page, ends with the id.
-        let last = sn17_environment::trimmed(id).trim_end_matches('/').rsplit('/').next().unwrap_or_default();
-        let id: TaskId = last.parse().with_context(|| format!("{id} is not the id of a task"))?;
+        let id = task_id(id)?;
         self.request(method, &format!("/v1/tasks/{id}{rest}"))
     }
 
@@ -206,8 +234,9 @@ impl Api {
     async fn send(&self, request: RequestBuilder) -> Result<Vec<u8>, Failure> {
         let lost = |error: reqwest::Error| {
             let retry_secs = (!trust::is_untrusted(&error)).then_some(0);
-            let error = trust::with_advice(error.without_url())
-                .context(format!("{} cannot be reached (--url)", self.shown));
+            let words = format!("{} cannot be reached (--url)", self.shown);
+            let call = CallError { words, retry_secs, ..CallError::default() };
+            let error = trust::with_advice(error.without_url()).context(call);
             Failure { error, retry_secs }
         };
         let mut answer = request.send().await.map_err(lost)?;
@@ -216,20 +245,53 @@ impl Api {
         let target = target
             .map(|link| format!(" and points to {}", link.origin().ascii_serialization()))
             .unwrap_or_default();
-        let error = match sn17_outbound::read_within(&mut answer, ANSWER_BYTES_MAX).await.map_err(lost)? {
-            None => anyhow::anyhow!("the answer has more than {ANSWER_BYTES_MAX} bytes"),
+        let mut kind = String::new();
+        let words = match sn17_outbound::read_within(&mut answer, ANSWER_BYTES_MAX).await.map_err(lost)? {
+            None => format!("the answer has more than {ANSWER_BYTES_MAX} bytes"),
             Some(body) if status.is_success() => return Ok(body),
             Some(body) => match serde_json::from_slice::<Problem>(&body) {
-                Ok(problem) if status == 401 => {
-                    anyhow::anyhow!("{}; `sn17 login` saves another key", problem.detail)
+                Ok(problem) if status == 401 && !self.key.is_empty() => {
+                    format!("{}; `sn17 login` saves another key", problem.detail)
                 }
-                Ok(problem) => anyhow::anyhow!("{}", problem.detail),
-                Err(_) => anyhow::anyhow!("{} answers {status}{target}; check --url", self.shown),
+                Ok(problem) => {
+                    kind = problem.kind;
+                    problem.detail
+                }
+                Err(_) => format!("{} answers {status}{target}; check --url", self.shown),
             },
         };
         let asked = sn17_outbound::retry_after_secs(answer.headers(), SystemTime::now()).unwrap_or(0);
-        Err(Failure { error, retry_secs: (status == 429 || status.is_server_error()).then_some(asked) })
+        let retry_secs = (status == 429 || status.is_server_error()).then_some(asked);
+        let error = CallError { words, status: Some(status.as_u16()), kind, retry_secs };
+        Err(Failure { error: error.into(), retry_secs })
     }
+}
+
+/// The address of a task, also that of its page, ends with the id.
+pub(super) fn task_id(text: &str) -> anyhow::Result<TaskId> {
+    let last = sn17_environment::trimmed(text).trim_end_matches('/').rsplit('/').next().unwrap_or_default();
+    last.parse().with_context(|| format!("{text} is not the id of a task"))
+}
+
+/// That the library is nearly full, or full.
+pub(super) fn warning(account: &UsageReply) -> Option<String> {
+    Some(format!("warning: {}", printable(account.library.as_ref()?.warning.as_ref()?)))
+}
+
+pub(super) fn tell_warning(account: &UsageReply) {
+    if let Some(warning) = warning(account) {
+        eprintln!("{warning}");
+    }
+}
+
+/// What a user should know who asks for a task with these labels.
+pub(super) fn remark(account: &UsageReply, labels: &Labels) -> Option<String> {
+    if account.library.is_none() && *labels != Labels::default() {
+        return Some(
+            "this network is a competition or an older release, and keeps no names or tags".to_owned(),
+        );
+    }
+    warning(account)
 }
 
 /// Holds an open task back until a second after it was asked for, since a server may not wait.

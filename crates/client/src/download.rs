@@ -12,6 +12,9 @@ use crate::api::Api;
 use crate::mesh::Files;
 use crate::saved::Saved;
 
+/// How long a generator's own mesh is waited for without `--wait`. Its check may stand behind a long scoring queue, but a miner
+/// that has gone never sends it.
+pub(crate) const ORIGINAL_WITHIN: Duration = Duration::from_secs(30 * 60);
 /// The pause between looks at a generator's own mesh.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 /// The pause between the lines that say that it is still waited for.
@@ -110,6 +113,12 @@ impl Download<'_> {
              objects that wait for a score; --triangles makes a mesh of the splats at once"
         )
     }
+}
+
+/// The refused result with the highest score.
+pub(crate) fn best_refused(task: &TaskReply) -> Option<&RefusedResult> {
+    let score = |refused: &RefusedResult| refused.score.unwrap_or(-1.0);
+    task.refused.iter().max_by(|a, b| score(a).total_cmp(&score(b)))
 }
 
 fn original_of<'a>(task: &'a TaskReply, hotkey: &str) -> Option<&'a Original> {

@@ -11,13 +11,18 @@ mod download;
 #[cfg(test)]
 mod examples;
 mod extension;
+mod file_name;
 mod follow;
+pub mod generators;
+mod list;
 pub mod login;
 pub mod make;
 pub mod mcp;
 mod mesh;
 mod numbers;
+pub mod objects;
 mod patience;
 mod picture;
 mod saved;
 pub mod spz;
+mod wording;

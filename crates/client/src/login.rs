@@ -12,6 +12,7 @@ use sn17_environment::{trimmed, unseen_within};
 use sn17_input_file::TextFile;
 use sn17_outbound::address;
 use sn17_program::network_url::network_url;
+use sn17_program::output::check_folder;
 use sn17_program::runtime;
 use sn17_program::settings_folder::settings_folder;
 use sn17_program::terminal::printable;
@@ -19,9 +20,12 @@ use sn17_program::trust::{Trust, TrustArgs};
 use sn17_program::whole_file::write_secret;
 
 use super::api::Api;
+use super::api::library::Admission;
 
 /// Where `sn17 serve` listens by default.
 const HERE: &str = "http://127.0.0.1:4443";
+/// What stands between the address and the token in a login link.
+const LINK_MARK: &str = "#/login/";
 const OWN_LOGINS: &str = "own-networks.json";
 
 #[derive(Args, Debug, Default)]
@@ -37,6 +41,14 @@ pub struct AccessArgs {
     trust: TrustArgs,
 }
 
+#[derive(Args, Debug)]
+pub struct LoginArgs {
+    /// A login link, instead of address and key. It works once.
+    link: Option<String>,
+    #[command(flatten)]
+    access: AccessArgs,
+}
+
 #[derive(Debug, Serialize, Deserialize)]
 struct Login {
     url: String,
@@ -46,19 +58,38 @@ struct Login {
     certificate: Option<String>,
 }
 
-pub fn run(args: &AccessArgs) -> anyhow::Result<()> {
+pub fn run(LoginArgs { link, access: args }: &LoginArgs) -> anyhow::Result<()> {
     let file = file().context("there is no home folder: set XDG_CONFIG_HOME")?;
-    let (url, saved) = args.network(saved().ok().flatten());
-    let certificate = args.trust.read()?.0.or(saved.and_then(|saved| saved.certificate));
-    let key = match args.key() {
+    // Before a link is used up.
+    file.parent().map(check_folder).transpose()?;
+    anyhow::ensure!(
+        link.as_ref().is_none_or(|link| link.contains(LINK_MARK)),
+        "this is no login link, which has `{LINK_MARK}`: copy all of it, in quotes, or give an address with --url"
+    );
+    let (url, _) = args.network(saved().ok().flatten());
+    let named_certificate = args.trust.read()?.0;
+    let secret = match link.clone().or_else(|| args.key()) {
         Some(key) => key,
         None if stdin().is_terminal() => {
             rpassword::prompt_password(format!("API key for {}: ", address::shown(&url)))?
         }
         None => stdin().lines().next().context("give the API key on standard input, or in SN17_KEY")??,
     };
-    let login = Login { url, key: meant(&key).to_owned(), certificate };
-    let usage = runtime()?.block_on(async { login.api()?.usage().await })?;
+    // A link may also be pasted in place of the key, which keeps it out of the shell's history.
+    let link = meant(&secret).split_once(LINK_MARK);
+    let url = link.map_or(url, |(address, _)| network_url(address));
+    let earlier = saved().ok().flatten().filter(|saved| network_url(&saved.url) == url);
+    let certificate = named_certificate.or(earlier.and_then(|earlier| earlier.certificate));
+    let mut login = Login { url, key: String::new(), certificate };
+    let Admission { key, owner, team } = runtime()?.block_on(async {
+        if let Some((_, token)) = link {
+            return login.api()?.redeem(token.trim_end_matches(['/', '.'])).await;
+        }
+        login.key = meant(&secret).to_owned();
+        let account = login.api()?.account().await?;
+        Ok(Admission { key: login.key.clone(), owner: account.usage.key.owner, team: account.team })
+    })?;
+    login.key = key;
     file.parent()
         .map(std::fs::create_dir_all)
         .transpose()
@@ -68,10 +99,11 @@ pub fn run(args: &AccessArgs) -> anyhow::Result<()> {
     if !replaced.is_empty() {
         write_secret(&file.with_file_name(OWN_LOGINS), &serde_json::to_vec_pretty(&others)?)?;
     }
+    let team = team.map(|team| format!(" of the team {team}")).unwrap_or_default();
     println!(
         "logged in to {} as {}; the key is in {}",
         address::shown(&login.url),
-        printable(&usage.key.owner),
+        printable(&format!("{owner}{team}")),
         file.display()
     );
     Ok(())

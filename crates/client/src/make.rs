@@ -1,124 +1,95 @@
-//! `sn17 make`: from words or a picture to files.
+//! `sn17 make`: from words, a picture or a list to files.
 
-use std::ffi::OsString;
+mod arguments;
+mod list;
+
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use anyhow::Context as _;
-use clap::{ArgGroup, Args, ValueHint};
 use serde_json::{Value, json};
+use sn17_core::library::{Labels, labels};
 use sn17_program::output::{Output, check_file, check_folder};
 use sn17_program::terminal::{print_json, printable};
 use sn17_program::{runtime, stop_signal};
-use sn17_wire::v1::{RefusedResult, Status, TaskReply, TaskResult};
+use sn17_wire::v1::{Status, TaskReply, TaskResult};
 
-use super::api::{Api, Order, describe, is_open, progress};
-use super::login::AccessArgs;
+use super::api::{Api, Order, describe, is_open, progress, remark};
 use super::picture::Source;
-use super::{numbers, picture};
-use crate::download::Download;
-use crate::follow::{Followed, Terms, follow};
-use crate::mesh::MeshArgs;
+use super::{file_name, picture, wording};
+use crate::download::{Download, ORIGINAL_WITHIN, best_refused};
+use crate::follow::{Followed, follow};
 use crate::saved::Saved;
-use crate::spz::Target;
-
-/// How long a generator's own mesh is waited for without `--wait`. Its check may stand behind a long scoring queue, but a miner
-/// that has gone never sends it.
-const ORIGINAL_WITHIN: Duration = Duration::from_secs(30 * 60);
-
-#[derive(Args, Debug)]
-#[command(group = ArgGroup::new("wish").required(true))]
-pub struct MakeArgs {
-    /// What to make, in words. The name or address of a picture is taken for --image.
-    #[arg(group = "wish")]
-    prompt: Option<String>,
-    /// A picture of what to make: PNG, JPEG or WebP, as a file, an https or `data:` address, or `-` for standard input.
-    #[arg(long, value_name = "FILE", group = "wish", value_hint = ValueHint::FilePath)]
-    image: Option<OsString>,
-    /// Resume this task instead of creating one. It is never cancelled.
-    #[arg(long, value_name = "ID", group = "wish")]
-    task: Option<String>,
-    /// The file to write: .spz, .glb, .sog, .splat or .ply, or a mesh as .obj, .stl, .3mf or .usdz; `-` is standard output [default: a new .spz, named after the task].
-    #[arg(long, short, value_name = "FILE", value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
-    out: Option<Output>,
-    /// The format, if not that of the extension.
-    #[arg(long, conflicts_with_all = ["mesh", "triangles", "size", "origin"])]
-    to: Option<Target>,
-    /// Save a mesh instead of splats: a textured GLB, the generator's own if there is one, unless the extension names another format.
-    #[arg(long)]
-    mesh: bool,
-    #[command(flatten)]
-    shape: MeshArgs,
-    /// Ask this number of miners, and save all their results: FILE, FILE-2 and so on [default: the best of all].
-    #[arg(long, short = 'n', value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
-    results: Option<u8>,
-    /// The seed for the miners' generators: a whole number of up to 64 bits, of which the last 32 count; -1 for any.
-    #[arg(long, conflicts_with = "task", allow_negative_numbers = true, value_parser = numbers::seed)]
-    seed: Option<i64>,
-    /// Have the network post a signed message to this address when the task has ended.
-    #[arg(long, value_name = "URL", conflicts_with = "task")]
-    webhook: Option<String>,
-    /// Wait while every miner is paused or away, or the network is off, for as long as it keeps the task: on demand a week [default: give up after two minutes, and cancel a task that no miner can serve].
-    #[arg(long)]
-    wait: bool,
-    /// The same, but the task fails if it has waited this long for a miner: 90s, 30m, 8h, up to 30d. Only on demand.
-    #[arg(long, value_name = "TIME", conflicts_with = "task", value_parser = numbers::queue_secs)]
-    wait_for: Option<u64>,
-    /// If every result is refused, save the one with the highest score all the same. Only a network on demand hands it out.
-    #[arg(long, conflicts_with_all = ["keep", "share", "json"])]
-    refused: bool,
-    /// Have the network keep the task beyond a day.
-    #[arg(long)]
-    keep: bool,
-    /// Make the best result public, and print its address.
-    #[arg(long)]
-    share: bool,
-    /// Print the task as one JSON object, with `files` and `shared`.
-    #[arg(long)]
-    json: bool,
-    #[command(flatten)]
-    access: AccessArgs,
-}
-
-impl MakeArgs {
-    const fn terms(&self) -> Terms {
-        Terms {
-            waits: self.wait || self.wait_for.is_some(),
-            is_own: self.task.is_none(),
-            takes_refused: self.refused,
-        }
-    }
-}
+pub use arguments::MakeArgs;
 
 pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
+    if let Some(list) = list::named(args)? {
+        return list::run(args, list);
+    }
+    anyhow::ensure!(
+        !args.dry_run && !args.remake_missing,
+        "--dry-run and --remake-missing are for lists; `sn17 generators` shows what one object costs"
+    );
     let image = image(args)?;
-    let out = args.out.as_ref().and_then(Output::file);
-    let format = Saved::of(out, args.to, args.mesh, args.shape)?;
+    format_for(args, args.name.as_deref())?;
     runtime()?.block_on(async {
         let api = args.access.api()?;
         // What can be wrong with the files is found before a task is paid for.
         check_output(args, image.as_ref().and_then(Source::file))?;
-        let prompt = args.prompt.as_deref().filter(|_| image.is_none());
         let task = match &args.task {
             Some(id) => api.task(id).await?,
-            None => {
-                let order = Order {
-                    prompt,
-                    image: image.as_ref(),
-                    results: args.results,
-                    seed: args.seed,
-                    webhook: args.webhook.as_deref(),
-                    queue_secs: args.wait_for,
-                };
-                api.create(order).await?
-            }
+            None => create(args, &api, image.as_ref()).await?,
         };
+        let format = format_for(args, name_for_file(args, &task))?;
         let again = format!("`sn17 make --task {}` goes on", printable(&task.id));
         tokio::select! {
             delivered = deliver(args, &api, task, format, &again) => delivered,
             _ = stop_signal() => anyhow::bail!("stopped; {again}"),
         }
     })
+}
+
+async fn create(args: &MakeArgs, api: &Api, image: Option<&Source>) -> anyhow::Result<TaskReply> {
+    let name = labels::read_name(args.name.as_deref().unwrap_or_default());
+    let tags = labels::read_tags(args.tags.iter().map(String::as_str));
+    let labels = Labels { name: name.context("--name")?, tags: tags.context("--tag")? };
+    // A wrong address is told at once, not after all tries.
+    let account = api.account().await?;
+    let order = Order {
+        prompt: args.words.as_deref().or(args.prompt.as_deref()).filter(|_| image.is_none()),
+        image,
+        results: args.results,
+        seed: args.seed,
+        webhook: args.webhook.as_deref(),
+        queue_secs: args.wait_for,
+        labels: Some(&labels),
+        generators: &args.generators,
+    };
+    let task = match &args.again {
+        Some(id) => api.again(id, args.same_seed).await?,
+        None => api.create(order, &account).await?,
+    };
+    if let Some(remark) = remark(&account, &labels) {
+        eprintln!("{remark}");
+    }
+    Ok(task)
+}
+
+/// A plain `--task` has none, since scripts rely on the name of its file.
+fn name_for_file<'a>(args: &'a MakeArgs, task: &'a TaskReply) -> Option<&'a str> {
+    if args.again.is_some() { task.name.as_deref() } else { args.name.as_deref() }
+}
+
+fn format_for(args: &MakeArgs, name: Option<&str>) -> anyhow::Result<Saved> {
+    let file = args.out.as_ref().and_then(Output::file);
+    anyhow::ensure!(
+        file.is_none() || args.format.is_none(),
+        "the extension of --out chooses the format of one object: leave out --format"
+    );
+    let is_named_after_object = name.is_some() && args.out.is_none();
+    if is_named_after_object || args.format.is_some() {
+        return args.format_of_named();
+    }
+    Saved::of(file, args.to, args.mesh, args.shape)
 }
 
 /// Waits for a task, and saves what it brings. `again` says how to go on after an error.
@@ -132,6 +103,9 @@ async fn deliver(
     let terms = args.terms();
     let Followed { task, cancelled_for } =
         follow(api, task, terms).await.with_context(|| again.to_owned())?;
+    if let Some(cost) = task.cost {
+        eprintln!("cost: {}", wording::cost(cost));
+    }
     let original_within = (!terms.waits).then_some(ORIGINAL_WITHIN);
     let download = Download { api, task: &task, format, original_within };
     let outcome = printable(&progress(&task)).into_owned();
@@ -194,6 +168,16 @@ fn check_output(args: &MakeArgs, image: Option<&Path>) -> anyhow::Result<()> {
 }
 
 fn first_output(args: &MakeArgs, task: &TaskReply, format: Saved) -> anyhow::Result<Output> {
+    if let Some(name) = name_for_file(args, task).filter(|_| args.out.is_none()) {
+        let mut taken = file_name::TakenNames::default();
+        taken.read(Path::new("."))?;
+        let results = usize::from(args.results.unwrap_or(1));
+        let is_free = |first: &String| {
+            file_name::numbered(first).take(results).all(|stem| taken.is_free(&stem, format.ending()))
+        };
+        let stem = file_name::numbered(&file_name::stem_of(name)).find(is_free).unwrap_or_default();
+        return Ok(Output::File(format!("{stem}.{}", format.ending()).into()));
+    }
     let id: sn17_core::TaskId = task.id.parse()?;
     let named = || Output::File(format!("object-{:08x}.{}", id.0 & 0xffff_ffff, format.ending()).into());
     Ok(args.out.clone().unwrap_or_else(named))
@@ -202,8 +186,7 @@ fn first_output(args: &MakeArgs, task: &TaskReply, format: Saved) -> anyhow::Res
 /// Fails with the words of `failure`, unless the task has a refused result and that is asked for.
 async fn save_refused(args: &MakeArgs, download: Download<'_>, failure: String) -> anyhow::Result<()> {
     let Download { task, format, .. } = download;
-    let score = |refused: &RefusedResult| refused.score.unwrap_or(-1.0);
-    let Some(best) = task.refused.iter().max_by(|a, b| score(a).total_cmp(&score(b))) else {
+    let Some(best) = best_refused(task) else {
         anyhow::bail!(failure);
     };
     anyhow::ensure!(
@@ -227,14 +210,18 @@ async fn finish(args: &MakeArgs, download: Download<'_>) -> anyhow::Result<()> {
         files.push(save(download, result, &file).await?);
         say(format!("{file}  {}", describe(&task, result)))?;
     }
-    let needs_the_end = args.keep || args.share;
+    let is_in_library = task.kept && task.expires_at.is_none();
+    let must_be_kept = args.keep && !is_in_library;
+    let needs_the_end = must_be_kept || args.share;
     anyhow::ensure!(
         !(needs_the_end && is_open(&task)),
         "the files are saved, but an open task can be neither kept nor shared: wait for its end with --wait, or cancel it"
     );
-    if args.keep {
+    if must_be_kept {
         task = api.keep(&task.id).await?;
         say(format!("kept until {}", task.expires_at.as_deref().unwrap_or_default()))?;
+    } else if args.keep {
+        say("kept in the library until it is deleted".to_owned())?;
     }
     let shared = if args.share { Some(api.share(&task.id).await?) } else { None };
     if let Some(shared) = &shared {

@@ -2,6 +2,7 @@
 
 mod arguments;
 mod folder;
+mod several;
 
 use std::fs::File;
 use std::io::Write as _;
@@ -20,19 +21,24 @@ use rmcp::service::RequestContext;
 use rmcp::{ErrorData, RoleServer, ServerHandler, ServiceExt as _};
 use serde::Deserialize;
 use serde_json::json;
+use sn17_core::library::Labels;
 use sn17_picture::{Frame, Picture};
 use sn17_program::output::check_file;
 use sn17_program::runtime;
 use sn17_program::terminal::printable;
 use sn17_wire::v1::{TaskReply, TaskResult};
 
-use super::api::{Api, Order, blocked, describe, is_open, progress};
+use super::api::{Api, Order, blocked, describe, is_open, progress, remark, warning};
 use super::login::AccessArgs;
 use super::picture::{self, DECODED_BYTES_MAX, Source};
 use crate::download::Download;
+use crate::list::naming::looks_like_file;
 use crate::mesh::{Files, MeshArgs};
+use crate::objects::{self, Relabelling, Search};
 use crate::saved::Saved;
+use crate::{generators, wording};
 use folder::Folder;
+use several::Several;
 
 /// What an assistant is told of the tools.
 const TOOLS: &str = include_str!("tools.json");
@@ -60,7 +66,17 @@ pub struct McpArgs {
 #[serde(tag = "name", content = "arguments")]
 enum Call {
     #[serde(rename = "make_object")]
-    Make { prompt: Option<String>, image: Option<PathBuf>, results: Option<u8>, seed: Option<i64> },
+    Make {
+        prompt: Option<String>,
+        image: Option<PathBuf>,
+        results: Option<u8>,
+        seed: Option<i64>,
+        name: Option<String>,
+        #[serde(default)]
+        tags: Vec<String>,
+        #[serde(default)]
+        generators: Vec<String>,
+    },
     #[serde(rename = "look_at_object")]
     Look { task: String, rank: Option<usize> },
     #[serde(rename = "save_object")]
@@ -74,6 +90,27 @@ enum Call {
     },
     #[serde(rename = "share_object")]
     Share { task: String },
+    #[serde(rename = "make_objects")]
+    MakeSeveral(Several),
+    #[serde(rename = "make_again")]
+    Again { task: String, same_seed: Option<bool> },
+    #[serde(rename = "find_objects")]
+    Find {
+        words: Option<String>,
+        #[serde(flatten)]
+        search: Search,
+    },
+    #[serde(rename = "label_object")]
+    Label {
+        task: String,
+        name: Option<String>,
+        #[serde(default)]
+        tags: Vec<String>,
+        #[serde(default)]
+        remove_tags: Vec<String>,
+    },
+    #[serde(rename = "list_generators")]
+    Generators {},
 }
 
 /// Key and folder are looked at in each call. Of a server that ends at its start, assistants show only that it has gone.
@@ -95,6 +132,11 @@ pub fn run(args: McpArgs) -> anyhow::Result<()> {
         Tools { access: args.access, folder }.serve(rmcp::transport::stdio()).await?.waiting().await?;
         Ok(())
     })
+}
+
+/// Whether an unknown argument is meant as the words of a search, which would find everything without them.
+fn is_search(name: &str) -> bool {
+    ["q", "query", "search", "text", "name", "prompt"].contains(&name)
 }
 
 fn tools() -> serde_json::Result<Vec<Tool>> {
@@ -147,15 +189,49 @@ impl Tools {
         })?;
         let given = arguments::read(tool, request.arguments.unwrap_or_default())?;
         let call = serde_json::from_value(json!({ "name": request.name, "arguments": given.taken }))?;
+        if let (Call::Find { .. }, Some(unknown)) = (&call, given.ignored.iter().find(|name| is_search(name)))
+        {
+            anyhow::bail!("there is no argument `{unknown}`: did you mean `words`?");
+        }
         let api = self.access.api()?;
         let mut said = match call {
-            Call::Make { prompt, image, results, seed } => {
+            Call::Make { prompt, image, results, seed, name, tags, generators } => {
                 let (prompt, image) = self.wish(prompt.as_deref(), image.as_deref())?;
-                let order = Order { prompt, image: image.as_ref(), results, seed, ..Order::default() };
-                let task = api.create(order).await?;
-                let id = task.id.clone();
-                look(&api, task, None, context).await.with_context(|| format!("task {id}"))?
+                let labels = Labels { name, tags };
+                let order = Order {
+                    prompt,
+                    image: image.as_ref(),
+                    results,
+                    seed,
+                    labels: Some(&labels),
+                    generators: &generators,
+                    ..Order::default()
+                };
+                let account = api.account().await?;
+                let task = api.create(order, &account).await?;
+                look_at_new(&api, task, remark(&account, &labels), context).await?
             }
+            Call::Again { task, same_seed } => {
+                Folder::open(self.folder.as_deref())?.check_writable()?;
+                let account = api.account().await?;
+                let task = api.again(&task, same_seed == Some(true)).await?;
+                look_at_new(&api, task, warning(&account), context).await?
+            }
+            Call::MakeSeveral(several) => {
+                let folder = Folder::open(self.folder.as_deref())?;
+                vec![text(&Box::pin(several.make(&api, &folder, context.ct.cancelled())).await?)]
+            }
+            Call::Find { words, search } => {
+                let found = search.run(&api, &words.unwrap_or_default()).await?;
+                let more =
+                    if found.has_more { "There are more than these: narrow the search.\n" } else { "" };
+                vec![text(&format!("{more}{}", objects::described(&found.tasks)))]
+            }
+            Call::Label { task, name, tags, remove_tags } => {
+                let change = Relabelling { name: name.as_deref(), added: &tags, removed: &remove_tags };
+                vec![text(&objects::described(&[change.apply_to(&api, &task).await?]))]
+            }
+            Call::Generators {} => vec![text(&generators::described(&generators::fetch(&api).await?))],
             Call::Look { task, rank } => {
                 look(&api, api.task(&task).await.context("`task`")?, rank, context).await?
             }
@@ -185,6 +261,9 @@ impl Tools {
             (None, None) => anyhow::bail!("give `prompt` or `image`"),
             (Some(_), Some(_)) => anyhow::bail!("give `prompt` or `image`, not both"),
             (None, Some(image)) => ("`image`", image),
+            (Some(words), None) if looks_like_file(words) => {
+                anyhow::bail!("`prompt` names a file: describe one object, or give a list to make_objects")
+            }
             (Some(words), None) => match picture::named_by(words) {
                 Some(named) => ("`prompt` names a picture", Path::new(named)),
                 None => return Ok((prompt, None)),
@@ -234,6 +313,19 @@ impl Tools {
     }
 }
 
+/// The same as [`look`], but an error still tells the task's id.
+async fn look_at_new(
+    api: &Api,
+    task: TaskReply,
+    remark: Option<String>,
+    context: &RequestContext<RoleServer>,
+) -> anyhow::Result<Vec<ContentBlock>> {
+    let id = task.id.clone();
+    let mut said = look(api, task, None, context).await.with_context(|| format!("task {id}"))?;
+    said.extend(remark.as_deref().map(text));
+    Ok(said)
+}
+
 /// Waits a while for the task, and shows a result from four sides.
 async fn look(
     api: &Api,
@@ -258,6 +350,7 @@ async fn look(
     lines.extend(
         (1..).zip(&task.results).map(|(rank, result)| format!("rank {rank}: {}", describe(&task, result))),
     );
+    lines.extend(task.cost.map(|cost| format!("cost: {}", wording::cost(cost))));
     let picture = api.file(&ranked(&task, rank)?.pictures.grid).await.and_then(|png| picture(&png));
     Ok(vec![text(&lines.join("\n")), picture.unwrap_or_else(|error| text(&error.to_string()))])
 }

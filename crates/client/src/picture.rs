@@ -106,7 +106,7 @@ pub(super) fn is_picture(file: &Path) -> bool {
 }
 
 /// File managers put quotes around a path that is copied.
-fn meant(text: &str) -> &str {
+pub(super) fn meant(text: &str) -> &str {
     bare(trimmed(text))
 }
 

@@ -33,6 +33,28 @@ impl Saved {
             .map_err(|error| anyhow::anyhow!("{error}, or .obj, .stl, .3mf or .usdz for a mesh"))
     }
 
+    /// For a file that is named after its object. That is a mesh in GLB unless something else is asked for.
+    pub(crate) fn of_named(
+        extension: Option<&str>,
+        named: Option<Target>,
+        is_mesh: bool,
+        mesh: MeshArgs,
+    ) -> anyhow::Result<Self> {
+        let extension = extension.unwrap_or("glb").trim_start_matches('.');
+        let is_mesh = is_mesh || extension.eq_ignore_ascii_case("glb");
+        Self::of(Some(Path::new(&format!("object.{extension}"))), named, is_mesh, mesh)
+    }
+
+    /// It differs for all that gives another file. Lists' journals hold it.
+    pub(crate) fn description(self) -> String {
+        match self {
+            Self::Splats(format) => format!("splats {format:?}"),
+            Self::Mesh(format, MeshArgs { triangles, size, origin }) => {
+                format!("mesh {} {}", format.ending(), serde_json::json!([triangles, size, origin.is_some()]))
+            }
+        }
+    }
+
     /// Whether a generator's own mesh meets the wish.
     pub(crate) fn prefers_original(self) -> bool {
         self == Self::Mesh(MeshFormat::Glb, MeshArgs::default())

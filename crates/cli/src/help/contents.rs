@@ -2,7 +2,7 @@
 
 /// Each reader's main commands, and the others.
 pub(super) const READERS: [(&str, &[&str], &[&str]); 4] = [
-    ("For clients", &["make", "login"], &["mcp"]),
+    ("For clients", &["make", "login"], &["objects", "generators", "mcp"]),
     ("For miners", &["miner", "bench"], &["score"]),
     (
         "For operators",
@@ -28,7 +28,7 @@ pub(super) const READERS: [(&str, &[&str], &[&str]); 4] = [
 /// The options that `-h` shows of commands that have many.
 pub(super) const MAIN_OPTIONS: [(&str, &str); 9] = [
     ("serve", "generator open listen data policy models"),
-    ("make", "image out mesh results wait share url"),
+    ("make", "image name generator out mesh results wait share yes url"),
     ("miner", "hotkey validator join generator"),
     ("miner doctor", "hotkey validator join generator splat prompt"),
     ("bench", "generator against prompts count out open"),
@@ -39,7 +39,7 @@ pub(super) const MAIN_OPTIONS: [(&str, &str); 9] = [
 ];
 
 /// The headings of their other options. `*` stands for the rest of a name.
-pub(super) const TOPICS: [(&str, &str); 17] = [
+pub(super) const TOPICS: [(&str, &str); 18] = [
     (
         "Generators",
         "name up timeout picture-* calls-per-day paid-jobs yes splats procedural known-only flawed",
@@ -47,22 +47,23 @@ pub(super) const TOPICS: [(&str, &str); 17] = [
     ("Bittensor", "validator-hotkey metagraph subtensor* network netuid spec-versions wallet.*"),
     ("Scoring", "policy competition models renderer provider render-secs no-score no-worker"),
     ("Judge", "judge*"),
-    ("Prompts", "prompts prompt-* method categories"),
+    ("Prompts", "prompt prompts prompt-* method categories"),
     ("Moderation", "refused-words moderation-*"),
     ("Connections", "tls-* rate-limits trusted-proxies public-url key trust-certificate"),
     ("Web page", "network-name contact"),
     ("Cluster", "peers gateways signer"),
     ("Development", "private-webhooks simulate"),
     ("Mesh", "triangles size origin"),
-    ("Task", "task wait-for webhook refused keep"),
+    ("Task", "task again same-seed tag wait-for webhook refused keep"),
+    ("Lists", "dry-run remake-missing"),
     ("Generation", "seed attempts at-once"),
     ("When to stop", "submissions forever within"),
-    ("Output", "to json report picture notify"),
+    ("Output", "format to json report picture notify"),
     ("View", "azimuth elevation radius bbox center upside-down backend"),
     ("Language model", "model api-key plain-http timeout-secs"),
 ];
 
-pub(super) const EXAMPLES: [(&str, &[&str]); 13] = [
+pub(super) const EXAMPLES: [(&str, &[&str]); 14] = [
     (
         "",
         &["sn17 demo", "sn17 serve --generator builtin:procedural --open", "sn17 make 'a red wooden robot'"],
@@ -74,8 +75,19 @@ pub(super) const EXAMPLES: [(&str, &[&str]); 13] = [
             "sn17 serve --policy small --listen 0.0.0.0:4443",
         ],
     ),
-    ("make", &["sn17 make 'a red wooden robot'", "sn17 make --image chair.jpg -o chair.stl --size 80"]),
-    ("login", &["sn17 login --url https://network.example"]),
+    (
+        "make",
+        &[
+            "sn17 make 'a red wooden robot'",
+            "sn17 make --image chair.jpg -o chair.stl --size 80",
+            "sn17 make props.csv -n 1",
+        ],
+    ),
+    ("objects", &["sn17 objects list chair --tag props --since 2027-01-31"]),
+    (
+        "login",
+        &["sn17 login --url https://network.example", "sn17 login 'https://network.example/#/login/TOKEN'"],
+    ),
     ("invite", &["sn17 invite ann --address network.example:4443"]),
     ("miner", &["sn17 miner --network finney --wallet.name mine --generator triposplat:http://gpu:7860"]),
     ("miner doctor", &["sn17 miner doctor --generator triposplat:http://gpu:7860"]),
@@ -86,6 +98,6 @@ pub(super) const EXAMPLES: [(&str, &[&str]); 13] = [
         "spz",
         &["sn17 spz convert scan.ply scan.glb --upside-down", "sn17 spz mesh robot.spz robot.3mf --size 80"],
     ),
-    ("keys", &["sn17 keys add --owner ann --daily 100"]),
+    ("keys", &["sn17 keys add --owner ann --daily 100", "sn17 keys invite Bo --team props"]),
     ("policy", &["sn17 policy small --changes"]),
 ];

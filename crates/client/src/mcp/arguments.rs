@@ -15,8 +15,11 @@ pub(super) struct Arguments {
     pub(super) ignored: Vec<String>,
 }
 
-pub(super) fn read(tool: &Tool, mut given: JsonObject) -> anyhow::Result<Arguments> {
-    let schema = &tool.input_schema;
+pub(super) fn read(tool: &Tool, given: JsonObject) -> anyhow::Result<Arguments> {
+    read_by(&tool.input_schema, given)
+}
+
+fn read_by(schema: &JsonObject, mut given: JsonObject) -> anyhow::Result<Arguments> {
     let known = schema.get("properties").and_then(Value::as_object).context("the tool has no schema")?;
     // Some assistants fill in every argument, whether they need it or not.
     let is_blank = |text: &str| sn17_environment::trimmed(text).is_empty();
@@ -45,6 +48,12 @@ pub(super) fn read(tool: &Tool, mut given: JsonObject) -> anyhow::Result<Argumen
 }
 
 fn typed(name: &str, property: &Value, value: &Value) -> Result<Value, String> {
+    if property["type"] == "array" {
+        return typed_list(name, property, value);
+    }
+    if let Some(schema) = property.as_object().filter(|_| property["type"] == "object") {
+        return typed_object(schema, value);
+    }
     let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     if property["type"] == "string" {
         return if value.is_string() || value.is_number() {
@@ -68,9 +77,38 @@ fn typed(name: &str, property: &Value, value: &Value) -> Result<Value, String> {
     serde_json::to_value(number).map_err(|error| error.to_string())
 }
 
+/// Some assistants send a list as a text with its JSON, or one item without a list.
+fn typed_list(name: &str, property: &Value, value: &Value) -> Result<Value, String> {
+    let items = value.as_array().cloned().or_else(|| serde_json::from_str(value.as_str()?).ok());
+    let items = items.unwrap_or_else(|| vec![value.clone()]);
+    if let Some(most) = property["maxItems"].as_u64().filter(|most| items.len() as u64 > *most) {
+        return Err(format!("must have at most {most} items"));
+    }
+    let typed_item = |(number, item): (usize, &Value)| {
+        typed(name, &property["items"], item).map_err(|rule| format!("item {number} {rule}"))
+    };
+    (1..).zip(&items).filter(|(_, item)| item.as_str() != Some("")).map(typed_item).collect()
+}
+
+/// One of several objects to make. A text stands for its prompt.
+fn typed_object(schema: &JsonObject, value: &Value) -> Result<Value, String> {
+    let as_prompt = || JsonObject::from_iter([("prompt".to_owned(), value.clone())]);
+    let given = value.as_object().cloned().unwrap_or_else(as_prompt);
+    let read = read_by(schema, given).map_err(|error| format!("is wrong: {error}"))?;
+    match read.ignored.first() {
+        Some(unknown) => Err(format!("cannot have `{unknown}`")),
+        None => Ok(read.taken.into()),
+    }
+}
+
 /// Whether a name is another one mistyped, or with a word that callers put beside it: `promt`, `Seed`, `image_url`.
 fn is_like(name: &str, known: &str) -> bool {
     let name = name.to_ascii_lowercase().replace(['_', '-', ' '], "");
+    let known = &known.replace('_', "");
+    // Workflow programs add `fileName` or `game` to their calls, and mean no name or tags by that.
+    if ["name", "tags"].contains(&known.as_str()) {
+        return name.trim_end_matches('s') == known.trim_end_matches('s');
+    }
     let beside = name.strip_prefix(known).or_else(|| name.strip_suffix(known));
     beside
         .is_some_and(|word| ["url", "path", "file", "name", "text", "num", "count", "random"].contains(&word))
@@ -110,6 +148,20 @@ mod tests {
         ] {
             assert_eq!(taken("make_object", given), Ok(meant));
         }
+    }
+
+    #[test]
+    fn lists_are_taken_in_any_form_up_to_their_limit() {
+        let objects = |given: Value| taken("make_objects", json!({ "folder": "a", "objects": given }));
+        let read = objects(json!(r#"["a pot", {"prompt": "a cup", "tags": "red", "seed": "7"}]"#)).unwrap();
+        assert_eq!(
+            read["objects"],
+            json!([{ "prompt": "a pot" }, { "prompt": "a cup", "tags": ["red"], "seed": 7 }])
+        );
+        assert!(
+            objects(json!(["a", { "promt": "b" }])).unwrap_err().starts_with("`objects` item 2 is wrong")
+        );
+        assert_eq!([100, 101].map(|count| objects(json!(vec!["a pot"; count])).is_ok()), [true, false]);
     }
 
     #[test]

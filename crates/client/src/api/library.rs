@@ -1,0 +1,107 @@
+//! The calls about a network's library, its generators and its login links.
+
+use reqwest::{Method, Url};
+use serde::Deserialize;
+use serde_json::json;
+use sn17_program::host;
+use sn17_wire::v1::{GeneratorList, TaskReply, UsageReply};
+
+use super::Api;
+use super::error::CallError;
+
+/// The largest page of `GET /v1/tasks`.
+const PAGE_TASKS_MAX: usize = 100;
+
+#[derive(Deserialize)]
+struct Page {
+    tasks: Vec<TaskReply>,
+    next_cursor: Option<String>,
+}
+
+/// The latest tasks that a search finds.
+pub(crate) struct Found {
+    pub(crate) tasks: Vec<TaskReply>,
+    pub(crate) has_more: bool,
+}
+
+/// What a login link is exchanged for.
+#[derive(Deserialize)]
+pub(crate) struct Admission {
+    pub(crate) key: String,
+    pub(crate) owner: String,
+    pub(crate) team: Option<String>,
+}
+
+impl Api {
+    /// [`usage`](Self::usage), with the key's team and the library.
+    pub(crate) async fn account(&self) -> anyhow::Result<UsageReply> {
+        self.parse(&self.send_often(self.request(Method::GET, "/v1/usage")?, 1).await?)
+    }
+
+    /// None if the network is of a release without a library.
+    pub(crate) async fn generators(&self) -> anyhow::Result<Option<GeneratorList>> {
+        match self.call(self.request(Method::GET, "/v1/generators")?).await {
+            Err(error) if CallError::of(&error).is_some_and(|call| call.status == Some(404)) => Ok(None),
+            answer => answer.map(Some),
+        }
+    }
+
+    /// A task as it is now. The request is not held open, which costs money on AWS.
+    pub(crate) async fn task_now(&self, id: &str) -> anyhow::Result<TaskReply> {
+        self.call(self.about(Method::GET, id, "")?).await
+    }
+
+    /// Follows the pages of a search until it has `limit` tasks.
+    pub(crate) async fn find(&self, filters: &[(&str, String)], limit: usize) -> anyhow::Result<Found> {
+        let mut tasks = Vec::new();
+        let mut cursor: Option<String> = None;
+        // One more tells whether there are more.
+        let page_tasks = limit.saturating_add(1).min(PAGE_TASKS_MAX).to_string();
+        loop {
+            let mut url = Url::parse_with_params(&self.url, filters)?;
+            url.query_pairs_mut()
+                .append_pair("limit", &page_tasks)
+                .extend_pairs(cursor.iter().map(|cursor| ("cursor", cursor)));
+            let path = format!("/v1/tasks?{}", url.query().unwrap_or_default());
+            let page: Page = self.call(self.request(Method::GET, &path)?).await?;
+            tasks.extend(page.tasks);
+            let has_more = tasks.len() > limit;
+            if has_more || page.next_cursor.is_none() {
+                tasks.truncate(limit);
+                return Ok(Found { tasks, has_more });
+            }
+            anyhow::ensure!(page.next_cursor != cursor, "{} answers with the same page again", self.shown);
+            cursor = page.next_cursor;
+        }
+    }
+
+    /// What is none stays as it is, and an empty name removes the name.
+    pub(crate) async fn label(
+        &self,
+        id: &str,
+        name: Option<&str>,
+        tags: Option<&[String]>,
+    ) -> anyhow::Result<TaskReply> {
+        self.call(self.about(Method::PATCH, id, "")?.json(&json!({ "name": name, "tags": tags }))).await
+    }
+
+    /// Adds a task with the settings of another.
+    pub(crate) async fn again(&self, id: &str, same_seed: bool) -> anyhow::Result<TaskReply> {
+        anyhow::ensure!(
+            self.generators().await?.is_some(),
+            "this network is an older release, and cannot repeat a task: give its prompt or picture again"
+        );
+        let request = self.about(Method::POST, id, "/again")?.json(&json!({ "same_seed": same_seed }));
+        self.call(request.header("idempotency-key", format!("{:x}", host::random()))).await
+    }
+
+    pub(crate) async fn delete(&self, id: &str) -> anyhow::Result<()> {
+        self.send_often(self.about(Method::DELETE, id, "")?, 0).await.map(drop)
+    }
+
+    /// Uses a login link up. It needs no key.
+    pub(crate) async fn redeem(&self, token: &str) -> anyhow::Result<Admission> {
+        let request = self.client.post(format!("{}/v1/login", self.url)).json(&json!({ "token": token }));
+        self.parse(&self.send_often(request, 1).await?)
+    }
+}

@@ -1,0 +1,136 @@
+//! A row with its job, and how far it is in this run.
+
+use std::collections::BTreeMap;
+
+use tokio::time::Instant;
+
+use super::journal::Job;
+use super::row::{Cells, Locate, Wish};
+use crate::file_name::stem_of;
+use crate::wording;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum State {
+    /// It needs a task: its first, or another after a failure in an earlier run.
+    ToMake,
+    /// It has a task, whose object is still to come or to be fetched.
+    Open,
+    Saved,
+    /// This run does no more about it, for this reason.
+    Failed(String),
+}
+
+impl State {
+    pub(super) const fn has_ended(&self) -> bool {
+        matches!(self, Self::Saved | Self::Failed(_))
+    }
+
+    pub(super) const fn word(&self) -> &'static str {
+        match self {
+            Self::ToMake => "to make",
+            Self::Open => "open",
+            Self::Saved => "saved",
+            Self::Failed(_) => "failed",
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Item {
+    pub(super) line: usize,
+    pub(super) title: String,
+    /// Its prompt or picture, for people.
+    pub(super) subject: String,
+    pub(super) stem: String,
+    /// The name that its file has or will have.
+    pub(super) file: String,
+    /// Empty if the row is wrong.
+    pub(super) wish: Wish,
+    pub(super) job: Job,
+    pub(super) state: State,
+    /// Whether no miner had its task when that was last seen.
+    pub(super) is_queued: bool,
+    /// Since when only the generator's own mesh is missing.
+    pub(super) awaits_original_since: Option<Instant>,
+}
+
+impl Item {
+    pub(super) fn new(cells: &Cells, common_tags: &[String], locate: Locate<'_>) -> Self {
+        let wish = cells.wish(common_tags, locate);
+        let state = wish.as_ref().map_or_else(|error| State::Failed(format!("{error:#}")), |_| State::ToMake);
+        let wish = wish.unwrap_or_default();
+        let title = cells.title();
+        Self {
+            line: cells.line,
+            stem: stem_of(&title),
+            title,
+            subject: cells.subject(),
+            file: String::new(),
+            job: Job::new(wish.fingerprint.clone(), cells.line),
+            wish,
+            state,
+            is_queued: false,
+            awaits_original_since: None,
+        }
+    }
+
+    /// Why it has failed, or what there is to say about its object.
+    pub(super) fn note(&self) -> &str {
+        if let State::Failed(reason) = &self.state {
+            return reason;
+        }
+        self.job.object.as_ref().map_or("", |object| &object.note)
+    }
+
+    pub(super) fn score(&self) -> Option<String> {
+        let object = self.job.object.as_ref()?;
+        Some(wording::score(object.score?, object.is_synthetic))
+    }
+}
+
+/// Gives each row the job that asked for the same object, wherever the row stands now. Returns the jobs that have no row.
+pub(super) fn pair(items: &mut [Item], jobs: Vec<Job>) -> Vec<Job> {
+    let mut unpaired: BTreeMap<String, Vec<Job>> = BTreeMap::new();
+    for job in jobs {
+        unpaired.entry(job.fingerprint.clone()).or_default().push(job);
+    }
+    let mut items: Vec<&mut Item> = items.iter_mut().collect();
+    // Rows with one prompt keep their own objects by their names. What is left then has been renamed.
+    for needs_same_name in [true, false] {
+        items.retain_mut(|item| {
+            let Some(jobs) = unpaired.get_mut(&item.wish.fingerprint) else { return true };
+            let fits = |job: &Job| !needs_same_name || job.labels.name == item.wish.labels.name;
+            let Some(place) = jobs.iter().position(fits) else { return true };
+            item.job = jobs.remove(place);
+            false
+        });
+    }
+    unpaired.into_values().flatten().collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn item((name, prompt): (&str, &str)) -> Item {
+        let cells = Cells { name: name.into(), prompt: prompt.into(), ..Cells::default() };
+        Item::new(&cells, &[], &|file| Ok(file.to_owned()))
+    }
+
+    #[test]
+    fn rows_keep_their_tasks_when_others_are_added_moved_renamed_or_edited() {
+        let before = [("a", "a rock"), ("b", "a rock"), ("c", "a pot"), ("d", "a cup")].map(item);
+        let jobs = before.map(|Item { mut job, wish, title, .. }| {
+            job.labels = wish.labels;
+            job.task = Some(title);
+            job
+        });
+        let mut after =
+            [("new", "a rock"), ("d", "a red cup"), ("b", "a rock"), ("pot", "a pot"), ("a", "a rock")]
+                .map(item);
+        let left = pair(&mut after, jobs.into());
+        let tasks = after.map(|item| item.job.task.unwrap_or_default());
+        assert_eq!(tasks, ["", "", "b", "c", "a"]);
+        assert_eq!(left.into_iter().filter_map(|job| job.task).collect::<Vec<_>>(), ["d"]);
+    }
+}

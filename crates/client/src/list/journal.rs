@@ -1,0 +1,141 @@
+//! What has been asked for and saved: one small file for each object. It has no address and no key, so it outlasts a move of the
+//! network. Later releases must be able to read it.
+
+use std::io::ErrorKind;
+
+use anyhow::Context as _;
+use serde::{Deserialize, Serialize};
+use sn17_core::library::Labels;
+use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
+use sn17_program::host;
+use sn17_wire::v1::Cost;
+
+use super::folder::Folder;
+
+/// One object, through all the tasks that it takes.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(super) struct Job {
+    /// Random. It is the name of its file.
+    #[serde(skip)]
+    id: u128,
+    /// That of its row.
+    pub(super) fingerprint: String,
+    /// Where its row stood at first, which keeps equal rows in their order.
+    pub(super) line: usize,
+    /// Its row's name and tags, as the network last got them.
+    pub(super) labels: Labels,
+    /// The number of its tasks that were given up.
+    retries: u32,
+    /// A request that may have arrived, though its answer has not.
+    pub(super) unanswered: Option<Request>,
+    pub(super) task: Option<String>,
+    /// Whether that task was seen to end without an object.
+    pub(super) has_failed: bool,
+    /// What that task has cost.
+    pub(super) cost: Cost,
+    /// What the tasks before it have cost.
+    earlier_cost: Cost,
+    pub(super) object: Option<Object>,
+    /// Each is noted before it is written.
+    pub(super) files: Vec<SavedFile>,
+}
+
+/// What must be the same when a request is repeated, even if the command's options are not.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Request {
+    pub(super) results: Option<u8>,
+    pub(super) seed: Option<i64>,
+    pub(super) generators: Vec<String>,
+}
+
+/// What the reports say of a saved result.
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Object {
+    pub(super) maker: String,
+    pub(super) score: Option<f64>,
+    pub(super) is_synthetic: bool,
+    pub(super) seed: Option<u32>,
+    pub(super) note: String,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct SavedFile {
+    pub(super) name: String,
+    /// The name that was wanted, without number and extension.
+    pub(super) stem: String,
+    /// With the mesh's options.
+    pub(super) format: String,
+}
+
+impl Job {
+    pub(super) fn new(fingerprint: String, line: usize) -> Self {
+        Self { id: host::random(), fingerprint, line, ..Self::default() }
+    }
+
+    /// It changes only when a task is given up, so no request that is sent twice makes two tasks.
+    pub(super) fn idempotency_key(&self) -> String {
+        format!("list-{:032x}-{}", self.id, self.retries)
+    }
+
+    /// Forgets its task, if it has one, so that the next request makes another.
+    pub(super) fn give_up_task(&mut self) {
+        if self.task.take().is_none() {
+            return;
+        }
+        self.retries += 1;
+        self.has_failed = false;
+        self.earlier_cost = self.total_cost();
+        self.cost = Cost::default();
+        self.object = None;
+        self.files.clear();
+    }
+
+    pub(super) const fn is_retry(&self) -> bool {
+        self.retries > 0
+    }
+
+    pub(super) fn total_cost(&self) -> Cost {
+        sum_of([self.earlier_cost, self.cost])
+    }
+
+    /// The name of its picture for the contact sheet.
+    pub(super) fn thumbnail(&self) -> String {
+        format!("{:032x}-{}.jpg", self.id, self.retries)
+    }
+
+    pub(super) fn write(&self, folder: &Folder) -> anyhow::Result<()> {
+        folder.write_own(&format!("{:032x}.json", self.id), &serde_json::to_vec_pretty(self)?)
+    }
+}
+
+pub(super) fn sum_of(costs: impl IntoIterator<Item = Cost>) -> Cost {
+    let mut sum = Cost::default();
+    for cost in costs {
+        sum.calls = sum.calls.saturating_add(cost.calls);
+        if let Some(usd) = cost.usd {
+            *sum.usd.get_or_insert(0.0) += usd;
+        }
+    }
+    sum
+}
+
+/// The jobs of earlier runs. Of equal rows, those that were paid for come first.
+pub(super) fn read(folder: &Folder) -> anyhow::Result<Vec<Job>> {
+    let entries = match std::fs::read_dir(folder.own()) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+        entries => entries.with_context(|| format!("cannot read {}", folder.own().display()))?,
+    };
+    let mut jobs = Vec::new();
+    for entry in entries {
+        let file = entry?.path();
+        let stem = file.file_name().and_then(|name| name.to_str()?.strip_suffix(".json"));
+        let Some(id) = stem.and_then(|stem| u128::from_str_radix(stem, 16).ok()) else { continue };
+        let job: Job =
+            TextFile::read(&file, WRITTEN_BYTES_MAX).and_then(|text| text.json()).with_context(|| {
+                format!("{} is damaged; restore it, or delete it to have its row made again", file.display())
+            })?;
+        jobs.push(Job { id, ..job });
+    }
+    jobs.sort_by_key(|job| (job.has_failed, job.task.is_none(), job.line, job.id));
+    Ok(jobs)
+}

@@ -1,0 +1,93 @@
+//! Tells the name of a file or a folder from a prompt.
+
+use std::path::{Path, PathBuf};
+
+use crate::picture;
+
+const LISTS: [&str; 8] = ["csv", "tsv", "tab", "txt", "text", "md", "list", "lst"];
+/// Files that people may take for lists.
+const DOCUMENTS: [&str; 15] = [
+    "doc", "docx", "gz", "json", "jsonl", "numbers", "ods", "odt", "pdf", "rtf", "xls", "xlsx", "yaml",
+    "yml", "zip",
+];
+const OBJECTS: [&str; 11] = ["3mf", "fbx", "glb", "gltf", "obj", "ply", "sog", "splat", "spz", "stl", "usdz"];
+
+pub(super) fn has_extension(file: &Path, among: &[&str]) -> bool {
+    file.extension().is_some_and(|extension| among.iter().any(|known| extension.eq_ignore_ascii_case(known)))
+}
+
+pub(crate) fn is_object_file(file: &Path) -> bool {
+    has_extension(file, &OBJECTS) && !file.is_dir()
+}
+
+/// Whether words are the name of a file other than a picture, by their look alone.
+pub(crate) fn looks_like_file(words: &str) -> bool {
+    let words = picture::meant(words);
+    let file = Path::new(words);
+    let is_one_word = !words.contains(char::is_whitespace);
+    // "a chair as .glb" is a prompt.
+    let has_stem = !words.rsplit_once('.').is_some_and(|(stem, _)| stem.ends_with(' '));
+    let is_document = has_stem && (has_extension(file, &LISTS) || has_extension(file, &DOCUMENTS));
+    let is_other = is_one_word && (has_extension(file, &OBJECTS) || words.ends_with('/'));
+    (is_document || is_other) && !words.contains("://")
+}
+
+/// The list that the words name. None if they are a prompt, or name a picture.
+pub(crate) fn list_named_by(words: &str) -> anyhow::Result<Option<PathBuf>> {
+    let Ok(path) = picture::path_of(Path::new(picture::meant(words))) else { return Ok(None) };
+    if path.is_dir() {
+        return Ok(Some(path));
+    }
+    if !path.is_file() {
+        anyhow::ensure!(!looks_like_file(words), "there is no file or folder {}", path.display());
+        return Ok(None);
+    }
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    // "node.js" and "three.js" are names of things, also in a folder that has them.
+    if picture::is_picture(&path) || picture::named_by(&name).is_some() || has_extension(&path, &["js"]) {
+        return Ok(None);
+    }
+    check_is_list(&path)?;
+    Ok(Some(path))
+}
+
+/// Each line of any other text would be paid for as a prompt.
+pub(crate) fn check_is_list(path: &Path) -> anyhow::Result<()> {
+    anyhow::ensure!(
+        path.is_dir() || path.extension().is_none() || has_extension(path, &LISTS),
+        "{} is neither a list nor a picture: save a list as .csv or .txt",
+        path.display()
+    );
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_missing_file_is_no_prompt() {
+        for name in ["props.csv", "'my props.TXT' ", "props.xlsx", "photos/", "chair.glb", "./a/b.csv"] {
+            assert!(list_named_by(name).unwrap_err().to_string().starts_with("there is no file"), "{name}");
+        }
+        for words in
+            ["a chair", "node.js", "AC/DC", "an icon for .csv", "mug.png", "https://a.example/7/", ""]
+        {
+            assert_eq!(list_named_by(words).unwrap(), None, "{words}");
+        }
+    }
+
+    #[test]
+    fn an_existing_file_is_a_list_or_a_picture_or_refused() {
+        let folder = tempfile::tempdir().unwrap();
+        let is_list = |name: &str| {
+            let file = folder.path().join(name);
+            std::fs::write(&file, "a chair").unwrap();
+            list_named_by(file.to_str().unwrap()).ok().map(|list| list.is_some())
+        };
+        assert_eq!(
+            ["a.csv", "props", "a.png", "a.py"].map(is_list),
+            [Some(true), Some(true), Some(false), None]
+        );
+    }
+}

@@ -1,0 +1,203 @@
+//! What has become of each row: as a table, as JSON, and as CSV.
+
+use std::path::PathBuf;
+
+use serde::Serialize;
+use serde_json::{Value, json};
+use sn17_program::terminal::printable;
+use sn17_wire::v1::Cost;
+
+use super::batch::Batch;
+use super::item::{Item, State};
+use super::journal::sum_of;
+use super::sheet;
+use crate::wording::{self, shortened};
+
+const CSV_COLUMNS: [&str; 14] = [
+    "row",
+    "name",
+    "status",
+    "file",
+    "prompt",
+    "tags",
+    "made_by",
+    "score",
+    "synthetic",
+    "used_seed",
+    "paid_calls",
+    "usd",
+    "task",
+    "note",
+];
+
+#[derive(Debug, Default, Serialize)]
+struct Outcome<'a> {
+    row: usize,
+    name: &'a str,
+    status: &'static str,
+    /// None until it is saved.
+    file: Option<&'a str>,
+    prompt: &'a str,
+    tags: &'a [String],
+    made_by: Option<&'a str>,
+    score: Option<f64>,
+    synthetic: Option<bool>,
+    used_seed: Option<u32>,
+    paid_calls: u64,
+    usd: Option<f64>,
+    task: Option<&'a str>,
+    note: &'a str,
+}
+
+impl<'a> Outcome<'a> {
+    fn of(item: &'a Item) -> Self {
+        let object = item.job.object.as_ref();
+        let cost = item.job.total_cost();
+        let rounded = |number: f64| (number * 1e4).round() / 1e4;
+        Self {
+            row: item.line,
+            name: &item.title,
+            status: item.state.word(),
+            file: (item.state == State::Saved).then_some(item.file.as_str()),
+            prompt: &item.subject,
+            tags: &item.wish.labels.tags,
+            made_by: object.map(|object| object.maker.as_str()),
+            score: object.and_then(|object| object.score).map(rounded),
+            synthetic: object.map(|object| object.is_synthetic),
+            used_seed: object.and_then(|object| object.seed),
+            paid_calls: cost.calls,
+            usd: cost.usd.map(rounded),
+            task: item.job.task.as_deref(),
+            note: item.note(),
+        }
+    }
+}
+
+/// The reports in the folder.
+#[derive(Debug)]
+pub(crate) struct Reports {
+    pub(crate) table: PathBuf,
+    pub(crate) sheet: PathBuf,
+}
+
+impl Batch<'_> {
+    pub(crate) fn is_complete(&self) -> bool {
+        self.items.iter().all(|item| item.state == State::Saved)
+    }
+
+    fn cost(&self) -> Cost {
+        sum_of(self.items.iter().map(|item| item.job.total_cost()))
+    }
+
+    /// The rows by their states, and what they have cost in all runs.
+    pub(crate) fn summary(&self) -> String {
+        let mut parts = vec![self.tally()];
+        let cost = self.cost();
+        if cost.calls > 0 {
+            parts.push(format!("so far {}", wording::cost(cost)));
+        }
+        if self.items.iter().filter_map(|item| item.job.object.as_ref()).any(|object| object.is_synthetic) {
+            parts.push("SYNTHETIC scores mean nothing".to_owned());
+        }
+        parts.join("; ")
+    }
+
+    /// How each row was read, and what would be done about it.
+    pub(crate) fn table_of_plan(&self) -> String {
+        let row = |item: &Item| {
+            let request = self.settings.request_for(item);
+            [
+                item.file.clone(),
+                item.state.word().to_owned(),
+                request.generators.join(", "),
+                request.seed.map(|seed| seed.to_string()).unwrap_or_default(),
+                item.wish.labels.tags.join(", "),
+                item.subject.clone(),
+            ]
+        };
+        let rows: Vec<_> = self.items.iter().map(row).collect();
+        wording::table(["file", "status", "generator", "seed", "tags", "prompt"], &rows)
+    }
+
+    /// The rows that are saved or have failed. The others may be thousands, and the summary counts them.
+    pub(crate) fn table_of_results(&self) -> String {
+        let row = |item: &Item| {
+            let outcome = Outcome::of(item);
+            [
+                shortened(outcome.name),
+                outcome.status.to_owned(),
+                outcome.file.unwrap_or_default().to_owned(),
+                outcome.made_by.unwrap_or_default().to_owned(),
+                item.score().unwrap_or_default(),
+                outcome.usd.map(wording::dollars).unwrap_or_default(),
+                outcome.note.to_owned(),
+            ]
+        };
+        let ended = self.items.iter().filter(|item| item.state.has_ended());
+        let rows: Vec<_> = ended.map(row).collect();
+        wording::table(["name", "status", "file", "generator", "score", "cost", "note"], &rows)
+    }
+
+    pub(crate) fn to_json(&self, reports: Option<&Reports>) -> Value {
+        json!({
+            "folder": self.folder.path.to_string_lossy(),
+            "table": reports.map(|reports| reports.table.to_string_lossy()),
+            "sheet": reports.map(|reports| reports.sheet.to_string_lossy()),
+            "at_most": self.estimate.as_ref().map(|estimate| estimate.at_most),
+            "cost": self.cost(),
+            "rows": self.items.iter().map(Outcome::of).collect::<Vec<_>>(),
+        })
+    }
+
+    pub(crate) fn write_reports(&self) -> anyhow::Result<Reports> {
+        let csv = csv_of(self.items.iter().map(Outcome::of))?;
+        let page = sheet::page(&self.name, &self.summary(), &self.items, &self.folder);
+        Ok(Reports {
+            table: self.folder.write_report("results", "csv", &csv)?,
+            sheet: self.folder.write_report("contact-sheet", "html", page.as_bytes())?,
+        })
+    }
+}
+
+fn csv_of<'a>(outcomes: impl Iterator<Item = Outcome<'a>>) -> anyhow::Result<Vec<u8>> {
+    // Excel reads UTF-8 only after a byte-order mark.
+    let start = Vec::from("\u{feff}");
+    let mut writer = csv::WriterBuilder::new().quote_style(csv::QuoteStyle::NonNumeric).from_writer(start);
+    writer.write_record(CSV_COLUMNS)?;
+    for outcome in outcomes {
+        let members = serde_json::to_value(&outcome)?;
+        writer.write_record(CSV_COLUMNS.map(|column| match &members[column] {
+            Value::Null => String::new(),
+            Value::String(text) => as_text(text),
+            Value::Array(_) => as_text(&outcome.tags.join(", ")),
+            other @ (Value::Bool(_) | Value::Number(_) | Value::Object(_)) => other.to_string(),
+        }))?;
+    }
+    Ok(writer.into_inner()?)
+}
+
+/// Puts an apostrophe before what a spreadsheet would run as a formula. One that splits at semicolons begins a cell after each.
+fn as_text(text: &str) -> String {
+    let guarded = |part: &str| {
+        let start = part.trim_start_matches(|letter: char| letter.is_whitespace() || letter == '"');
+        let is_formula = start.starts_with(['=', '+', '@', '＝', '＋', '＠', '－', '-']);
+        if is_formula { format!("'{part}") } else { part.to_owned() }
+    };
+    printable(text).split_inclusive(';').map(guarded).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn users_text_stays_text_in_a_spreadsheet() {
+        let tags = ["@a".to_owned(), "b".to_owned()];
+        let outcome =
+            Outcome { row: 2, name: "=1+1", prompt: "a \"pot\";-2\n", tags: &tags, ..Outcome::default() };
+        assert_eq!(json!(outcome).as_object().unwrap().len(), CSV_COLUMNS.len());
+        let csv = String::from_utf8(csv_of([outcome].into_iter()).unwrap()).unwrap();
+        let row = csv.lines().nth(1).unwrap();
+        assert!(row.starts_with(r#"2,"'=1+1","","","a ""pot"";'-2\n","'@a, b","#), "{row}");
+    }
+}

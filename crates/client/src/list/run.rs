@@ -1,0 +1,305 @@
+//! Asks for a list's tasks and follows them, with few requests.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use sn17_program::terminal::printable;
+use sn17_wire::v1::{Status, TaskReply};
+use tokio::time::Instant;
+
+use super::batch::{Batch, MISSING, task_if_any};
+use super::item::State;
+use crate::api::error::CallError;
+use crate::api::{Order, blocked, is_open};
+use crate::objects::Relabelling;
+use crate::patience::{Blockage, PATIENCE};
+use crate::wording::counted;
+
+/// The pause between two rounds grows from the first to the second while nothing happens.
+const PAUSE_MIN: Duration = Duration::from_secs(1);
+const PAUSE_MAX: Duration = Duration::from_secs(20);
+/// Miners take the oldest task first. So a round looks no further than this many open tasks that wait for the same miners.
+const WATCHED: usize = 2;
+/// Maximum number of open tasks where tasks end by the clock. Only one of them waits for a miner.
+const WINDOW: usize = 4;
+/// There, no more is asked for after so many new rows have failed one after another.
+const FAILURES_MAX: usize = 5;
+/// The pause before a full library is tried again, or a quota that does not say when it ends.
+const HOLD_SECS: u64 = 60;
+/// No quota lasts longer.
+const HOLD_SECS_MAX: u64 = 24 * 3600;
+
+/// Why no task is asked for at present.
+struct Hold {
+    reason: String,
+    until: Instant,
+}
+
+struct Run<'a, 'api> {
+    batch: &'a mut Batch<'api>,
+    hold: Option<Hold>,
+    pause: Duration,
+    failures_in_a_row: usize,
+    /// The last line about waiting, which is not repeated.
+    told: String,
+}
+
+/// Makes the folder. From here on the run may be dropped or killed at any point.
+pub(crate) fn begin(batch: &mut Batch<'_>) -> anyhow::Result<()> {
+    batch.folder.claim()
+}
+
+/// Works until every row is saved or has failed. The error says why some are left.
+pub(crate) async fn work(batch: &mut Batch<'_>) -> anyhow::Result<()> {
+    relabel(batch).await?;
+    let waits = batch.settings.waits;
+    let mut run = Run { batch, hold: None, pause: PAUSE_MIN, failures_in_a_row: 0, told: String::new() };
+    let begun = Instant::now();
+    let mut answered_at = begun;
+    let mut blockage = Blockage::default();
+    loop {
+        // Before giving up, it looks at every task.
+        let is_last_round = !waits && blockage.is_too_long(begun.elapsed());
+        let outlasts_outage = waits || answered_at.elapsed() < PATIENCE;
+        let round = run.round(is_last_round).await;
+        if round.is_ok() {
+            answered_at = Instant::now();
+        }
+        match round {
+            Ok(Some(reason)) if is_last_round => {
+                anyhow::bail!("no generator could work for two minutes: {reason}; the tasks stay open");
+            }
+            Ok(Some(reason)) => {
+                blockage.note_blocked(begun.elapsed());
+                run.tell(format!("waiting: {reason}"));
+            }
+            Ok(None) => blockage.note_clear(begun.elapsed()),
+            Err(error) if CallError::may_pass(&error) && outlasts_outage => {
+                blockage.note_clear(begun.elapsed())
+            }
+            Err(error) => return Err(error),
+        }
+        if run.batch.places(&State::Open).is_empty() {
+            if run.batch.places(&State::ToMake).is_empty() {
+                return Ok(());
+            }
+            if let Some(hold) = run.hold.take_if(|_| !waits) {
+                anyhow::bail!(hold.reason);
+            }
+        }
+        tokio::time::sleep(run.pause).await;
+        run.pause = run.pause.mul_f64(1.25).min(PAUSE_MAX);
+    }
+}
+
+/// Passes on the names and tags that have changed in the list.
+async fn relabel(batch: &mut Batch<'_>) -> anyhow::Result<()> {
+    let has_library = batch.has_library();
+    for item in &mut batch.items {
+        let old = &item.job.labels;
+        let new = &item.wish.labels;
+        let is_outdated = old != new && matches!(item.state, State::Open | State::Saved);
+        let Some(id) = item.job.task.as_ref().filter(|_| is_outdated) else { continue };
+        if has_library && let Some(task) = task_if_any(batch.api, id).await? {
+            let name = (old.name != new.name).then(|| new.name.as_deref().unwrap_or_default());
+            let change = Relabelling { name, added: &new.tags, removed: &old.tags };
+            if let Err(error) = change.apply(batch.api, &task).await {
+                eprintln!("row {} keeps its name and tags: {}", item.line, printable(&error.to_string()));
+                continue;
+            }
+        }
+        item.job.labels = new.clone();
+        item.job.write(&batch.folder)?;
+    }
+    Ok(())
+}
+
+impl Run<'_, '_> {
+    /// Returns the cause if no miner can work on any task that was looked at.
+    async fn round(&mut self, looks_at_all: bool) -> anyhow::Result<Option<String>> {
+        // What was accepted is fetched even while the network takes nothing new.
+        let asked = self.ask_for_more().await;
+        let cause = self.look(looks_at_all).await?;
+        self.batch.blocked_by.clone_from(&cause);
+        asked.map(|()| cause)
+    }
+
+    async fn ask_for_more(&mut self) -> anyhow::Result<()> {
+        self.hold.take_if(|hold| hold.until <= Instant::now());
+        let mut places = self.batch.places(&State::ToMake);
+        // First a request that may have arrived, which needs no quota then. Last the rows that have failed before.
+        places.sort_by_key(|place| {
+            let job = &self.batch.items[*place].job;
+            (job.unanswered.is_none(), job.task.is_some())
+        });
+        let mut accepted = 0;
+        for place in places {
+            if self.hold.is_some() || !self.has_room() {
+                break;
+            }
+            self.ask(place).await?;
+            accepted += usize::from(self.batch.items[place].state == State::Open);
+        }
+        if accepted > 0 && self.batch.has_library() {
+            eprintln!("asked for {}; tasks go on if this command is stopped", counted(accepted, "object"));
+        }
+        Ok(())
+    }
+
+    /// In a competition a task fails after five minutes in the queue, so the rows wait here instead.
+    fn has_room(&self) -> bool {
+        if self.batch.has_library() {
+            return true;
+        }
+        let open = self.batch.places(&State::Open);
+        open.len() < WINDOW && !open.iter().any(|place| self.batch.items[*place].is_queued)
+    }
+
+    async fn ask(&mut self, place: usize) -> anyhow::Result<()> {
+        let has_library = self.batch.has_library();
+        let Batch { api, settings, folder, items, .. } = &mut *self.batch;
+        let item = &mut items[place];
+        let request = settings.request_for(item);
+        let is_repeat = item.job.unanswered.is_some();
+        if !is_repeat {
+            item.job.give_up_task();
+            item.job.labels = item.wish.labels.clone();
+            item.job.unanswered = Some(request.clone());
+            item.job.write(folder)?;
+        }
+        let order = Order {
+            prompt: item.wish.prompt.as_deref(),
+            image: item.wish.image.as_ref(),
+            results: request.results,
+            seed: request.seed,
+            queue_secs: settings.queue_secs,
+            labels: has_library.then_some(&item.job.labels),
+            generators: &request.generators,
+            webhook: None,
+        };
+        let error = match api.create_once(order, &item.job.idempotency_key()).await {
+            Ok(task) => {
+                item.is_queued = task.status == Status::Queued;
+                item.state = State::Open;
+                item.job.task = Some(task.body.id);
+                item.job.unanswered = None;
+                self.pause = PAUSE_MIN;
+                return item.job.write(folder);
+            }
+            Err(error) => error,
+        };
+        let call = CallError::of(&error);
+        let hold = call.and_then(hold_for);
+        let is_about_row = call.is_none_or(|call| matches!(call.status, Some(400 | 413 | 415 | 422)));
+        if hold.is_none() && !is_about_row {
+            return Err(error);
+        }
+        // The network looks for an earlier request before it checks quota and room, but after it has checked the row.
+        if hold.is_some() || !is_repeat {
+            item.job.unanswered = None;
+            item.job.write(folder)?;
+        }
+        match hold {
+            Some(hold) => self.hold_back(hold),
+            None => self.settle(place, State::Failed(format!("{error:#}"))),
+        }
+        Ok(())
+    }
+
+    fn hold_back(&mut self, hold: Hold) {
+        self.tell(format!("asking for no more at present: {}", hold.reason));
+        self.hold = Some(hold);
+    }
+
+    async fn look(&mut self, looks_at_all: bool) -> anyhow::Result<Option<String>> {
+        let watched = if looks_at_all || !self.batch.has_library() { usize::MAX } else { WATCHED };
+        let mut seen_open = BTreeMap::new();
+        let mut cause = None;
+        let mut can_go_on = false;
+        let mut places = self.batch.places(&State::Open);
+        // An id begins with its task's time.
+        places.sort_by_key(|place| self.batch.items[*place].job.task.as_ref());
+        for place in places {
+            let item = &self.batch.items[place];
+            let same_miners = (item.wish.generators.clone(), item.wish.image.is_some());
+            let ahead = seen_open.entry(same_miners).or_insert(0);
+            let Some(id) = item.job.task.as_ref().filter(|_| *ahead < watched) else { continue };
+            let Some(task) = task_if_any(self.batch.api, id).await? else {
+                self.settle(place, State::Failed(MISSING.to_owned()));
+                continue;
+            };
+            self.update(place, &task).await?;
+            *ahead += usize::from(self.batch.items[place].state == State::Open);
+            match blocked(&task) {
+                Some(waiting) => cause = Some(waiting.reason.clone()),
+                None => can_go_on = true,
+            }
+        }
+        Ok(cause.filter(|_| !can_go_on))
+    }
+
+    async fn update(&mut self, place: usize, task: &TaskReply) -> anyhow::Result<()> {
+        let item = &mut self.batch.items[place];
+        item.is_queued = task.status == Status::Queued;
+        item.job.cost = task.cost.unwrap_or_default();
+        if is_open(task) {
+            return Ok(());
+        }
+        if self.batch.settings.has_object(task) {
+            self.failures_in_a_row = 0;
+            let state = self.batch.save(place, task).await?;
+            self.settle(place, state);
+            return Ok(());
+        }
+        item.job.has_failed = true;
+        item.job.write(&self.batch.folder)?;
+        // Rows that always fail must not keep the others from their second try.
+        self.failures_in_a_row += usize::from(!item.job.is_retry());
+        let failure = task.failure.as_deref().unwrap_or("its task was cancelled");
+        let advice =
+            if task.refused.is_empty() { "" } else { "; with --refused the next run saves what was refused" };
+        self.settle(place, State::Failed(format!("{failure}{advice}")));
+        if self.failures_in_a_row >= FAILURES_MAX && !self.batch.has_library() {
+            let reason = format!("{FAILURES_MAX} tasks in a row have failed: {failure}");
+            self.hold_back(Hold { reason, until: Instant::now() + Duration::from_secs(HOLD_SECS) });
+        }
+        Ok(())
+    }
+
+    /// Ends a row, with a line of progress.
+    fn settle(&mut self, place: usize, state: State) {
+        let items = &mut self.batch.items;
+        let outcome = match &state {
+            State::Saved => items[place].file.clone(),
+            State::Failed(reason) => format!("{} has failed: {reason}", items[place].title),
+            State::Open | State::ToMake => return,
+        };
+        items[place].state = state;
+        let ended = items.iter().filter(|item| item.state.has_ended()).count();
+        eprintln!("[{ended}/{}] {}", items.len(), printable(&outcome));
+        self.pause = (self.pause / 4).max(PAUSE_MIN);
+    }
+
+    fn tell(&mut self, line: String) {
+        // A pause gets a new end at each try, which is no news.
+        let gist = line.replace(char::is_numeric, "");
+        if gist != self.told {
+            eprintln!("{}", printable(&line));
+            self.told = gist;
+        }
+    }
+}
+
+/// None unless the refusal is a spent quota or a full library.
+fn hold_for(refusal: &CallError) -> Option<Hold> {
+    let secs = refusal.retry_secs.filter(|secs| *secs > 0).unwrap_or(HOLD_SECS).min(HOLD_SECS_MAX);
+    let minutes = secs.div_ceil(60);
+    let reason = if refusal.is("quota-exceeded") {
+        format!("the key's quota is used up, and is renewed in {} h {} min", minutes / 60, minutes % 60)
+    } else if refusal.is("forbidden") {
+        refusal.words.clone()
+    } else {
+        return None;
+    };
+    Some(Hold { reason, until: Instant::now() + Duration::from_secs(secs) })
+}

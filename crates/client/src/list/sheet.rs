@@ -1,0 +1,59 @@
+//! The contact sheet: one HTML file with its pictures inside. A browser has fonts for names in any script, and can search and
+//! print them.
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
+use sn17_page::shared::escaped;
+
+use super::folder::Folder;
+use super::item::{Item, State};
+
+/// Width and height of an object's picture.
+pub(super) const THUMBNAIL_PX: u32 = 320;
+const STYLE: &str = include_str!("sheet.css");
+
+pub(super) fn page(name: &str, summary: &str, items: &[Item], folder: &Folder) -> String {
+    let name = escaped(name);
+    let summary = escaped(summary);
+    let cards: String = items.iter().map(|item| card(item, folder)).collect();
+    format!(
+        r#"<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta http-equiv="content-security-policy" content="default-src 'none'; img-src data:; style-src 'unsafe-inline'">
+<title>{name}</title>
+<style>{STYLE}</style>
+<header><h1>{name}</h1><p>{summary}</p></header>
+<main>
+{cards}</main>
+</html>
+"#
+    )
+}
+
+fn card(item: &Item, folder: &Folder) -> String {
+    let subject = escaped(&item.subject);
+    let picture = match read_within(&folder.own().join(item.job.thumbnail()), PICTURE_BYTES_MAX) {
+        Ok(jpeg) => {
+            format!(r#"<img alt="{subject}" src="data:image/jpeg;base64,{}">"#, BASE64_STANDARD.encode(jpeg))
+        }
+        Err(_) => format!(r#"<p class="blank">{}</p>"#, item.state.word()),
+    };
+    let mut caption = format!(r#"<h2 dir="auto">{}</h2>"#, escaped(&item.title));
+    if item.state == State::Saved {
+        caption += &format!(r#"<a href="./{0}">{0}</a>"#, escaped(&item.file));
+    }
+    if item.subject != item.title {
+        caption += &format!(r#"<p dir="auto">{subject}</p>"#);
+    }
+    if let Some(object) = &item.job.object {
+        let score = item.score().map(|score| format!(" · {score}")).unwrap_or_default();
+        caption += &format!("<p>{}{score}</p>", escaped(&object.maker));
+    }
+    if !item.note().is_empty() {
+        caption += &format!(r#"<p class="note">{}</p>"#, escaped(item.note()));
+    }
+    format!("<figure>{picture}<figcaption>{caption}</figcaption></figure>\n")
+}

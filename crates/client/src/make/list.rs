@@ -1,0 +1,114 @@
+//! `sn17 make` with a list.
+
+use std::io::{IsTerminal as _, stdin};
+use std::path::{Path, PathBuf};
+
+use sn17_program::output::Output;
+use sn17_program::terminal::{print, print_json, printable};
+use sn17_program::{runtime, stop_signal};
+
+use super::arguments::MakeArgs;
+use crate::file_name::stem_of;
+use crate::list::batch::{Batch, Settings};
+use crate::list::naming::{is_object_file, list_named_by};
+use crate::list::run;
+use crate::list::source::List;
+
+/// The list that the command names, if it names one.
+pub(super) fn named(args: &MakeArgs) -> anyhow::Result<Option<List>> {
+    let Some(words) = &args.prompt else { return Ok(None) };
+    // In `sn17 make chair -o chair/a.glb` the folder is not meant.
+    let wants_one_file = args.out.as_ref().is_some_and(|out| out.file().is_none_or(is_object_file));
+    if wants_one_file && !words.contains(['.', '/']) {
+        return Ok(None);
+    }
+    let with_advice =
+        |error| anyhow::anyhow!("{error:#}; if these are the words to make, give them with --prompt");
+    let Some(path) = list_named_by(words).map_err(with_advice)? else { return Ok(None) };
+    let list = List::read(&path).map(Some);
+    if path.extension().is_none() { list.map_err(with_advice) } else { list }
+}
+
+pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
+    let for_one_object = [
+        ("--name", args.name.is_some()),
+        ("--webhook", args.webhook.is_some()),
+        ("--keep", args.keep),
+        ("--share", args.share),
+    ];
+    if let Some((option, _)) = for_one_object.iter().find(|(_, is_given)| *is_given) {
+        anyhow::bail!("{option} is for one object, not for a list: leave it out");
+    }
+    let out = folder_for(args, &list)?;
+    let format = args.format_of_named()?;
+    let settings = Settings {
+        results: args.results,
+        seed: args.seed,
+        generators: args.generators.clone(),
+        tags: args.tags.clone(),
+        queue_secs: args.wait_for,
+        waits: args.terms().waits,
+        takes_refused: args.refused,
+        remakes_missing: args.remake_missing,
+        leaves_failures: false,
+    };
+    runtime()?.block_on(async {
+        let api = args.access.api()?;
+        let anywhere = |file: &Path| anyhow::Ok(file.to_owned());
+        let mut batch = Batch::plan(&api, list, &anywhere, &out, format, settings).await?;
+        for line in batch.announcement() {
+            eprintln!("{}", printable(&line));
+        }
+        if batch.pays_several_for_a_row() && args.results.is_none() {
+            eprintln!("several generators make each row, and the best object is saved; -n 1 asks only one");
+        }
+        if args.dry_run {
+            return if args.json { print_json(&batch.to_json(None)) } else { print(&batch.table_of_plan()) };
+        }
+        if batch.paid_calls_max() > 0 && !args.yes {
+            confirm()?;
+        }
+        run::begin(&mut batch)?;
+        let worked = tokio::select! {
+            worked = run::work(&mut batch) => worked,
+            _ = stop_signal() => Err(anyhow::anyhow!("stopped")),
+        };
+        let reported = report(&batch, args.json);
+        worked.map_err(|error| anyhow::anyhow!("{error:#}; run the same command again to go on"))?;
+        reported?;
+        anyhow::ensure!(
+            batch.is_complete(),
+            "some rows have failed; the same command tries only those again"
+        );
+        Ok(())
+    })
+}
+
+fn folder_for(args: &MakeArgs, list: &List) -> anyhow::Result<PathBuf> {
+    match &args.out {
+        Some(Output::File(folder)) if !is_object_file(folder) => Ok(folder.clone()),
+        Some(_) => {
+            anyhow::bail!("a list gives many files: name a folder with --out, and their format with --format")
+        }
+        // Not the list's own name, which a folder of pictures has already.
+        None => Ok(format!("{}-3d", stem_of(&list.name)).into()),
+    }
+}
+
+/// Ctrl-C is not caught yet, and ends the program.
+fn confirm() -> anyhow::Result<()> {
+    anyhow::ensure!(stdin().is_terminal(), "nothing was asked for: add --yes to agree to the paid calls");
+    eprintln!("Go on? [y/N]");
+    let answer = stdin().lines().next().transpose()?.unwrap_or_default();
+    anyhow::ensure!(["y", "yes"].contains(&&*answer.trim().to_lowercase()), "stopped before any paid call");
+    Ok(())
+}
+
+fn report(batch: &Batch<'_>, as_json: bool) -> anyhow::Result<()> {
+    let reports = batch.write_reports()?;
+    if as_json {
+        return print_json(&batch.to_json(Some(&reports)));
+    }
+    let files = format!("see {} and {}", reports.sheet.display(), reports.table.display());
+    print(&format!("{}\n{}\n{}\n", batch.table_of_results(), batch.summary(), printable(&files)))
+}
