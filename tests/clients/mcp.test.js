@@ -1,13 +1,14 @@
 // `sn17 mcp` with the protocol's official client, started and called as assistants and workflow programs do it.
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { Client } from "@modelcontextprotocol/sdk/client/index.js";
 import { StdioClientTransport } from "@modelcontextprotocol/sdk/client/stdio.js";
-import { ends, PROGRAM, READY_WITHIN_MS, skip } from "../page/two-miners.js";
+import { ends, PROGRAM, READY_WITHIN_MS, skip, startNetwork, until } from "../page/two-miners.js";
 import { startWithFinishedTask, UNWRITABLE } from "./finished-task.js";
 
 const options = { skip, timeout: 2 * READY_WITHIN_MS };
@@ -121,6 +122,49 @@ test("a picture comes from the folder, from the web, or in the call", options, a
     await refuses({ image: "data:image/png;base64,AAAA" }, /`data:` address cannot be a prompt/);
 });
 
+test("a list and its pictures come from the folder, and its files go there", options, async () => {
+    const { network, home, call, refuses } = await assistant(["--folder", "~/objects"]);
+    await writeFile(join(home, "private.png"), network.picture);
+    await writeFile(join(home, "private.txt"), "a secret");
+    await writeFile(join(home, "objects", "props.csv"), "name,image\nmug,../private.png\n");
+    const task = await network.askedBy(async () => {
+        for (const given of [
+            { folder: "../out", objects: ["a pot"] },
+            { folder: "out", list: "~/private.txt" },
+            { folder: "out", list: "props.csv" },
+            { folder: "out", objects: [{ image: "~/private.png" }] },
+        ]) {
+            assert.match(await call("make_objects", given), /is not within/);
+        }
+    });
+    assert.equal(task, undefined);
+    await refuses({ prompt: "props.csv" }, /names a file/);
+});
+
+test("on demand an assistant makes several objects, and finds, labels and repeats one", options, async () => {
+    const generator = ["--simulate", "--generator", "builtin:procedural", "--name", "own"];
+    const { url, key, folder } = await startNetwork({ on_demand: { absent_secs: 900 } }, generator);
+    const { home, call } = await assistant(["--folder", "~/objects"], { SN17_URL: url, SN17_KEY: key });
+    await until(async () => /^own +ready/m.test(await call("list_generators", {})));
+    execFileSync(PROGRAM, ["miners", "price", "own", "0.25"], { cwd: folder });
+
+    const objects = [{ name: "Green Chair", prompt: "a green chair", seed: 7 }, "a red pot"];
+    const several = { folder: "props", objects, generators: "own", format: "splat" };
+    assert.match(await call("make_objects", several), /^error: .*`paid_calls`: 2.*\$0\.50/s);
+    await until(async () => /^All are saved/.test(await call("make_objects", { ...several, paid_calls: 2 })));
+    assert.match(await call("make_objects", several), /^All are saved/);
+    assert.ok((await readFile(join(home, "objects/props/green-chair.splat"))).length > 0);
+
+    assert.match(await call("find_objects", { query: "chair" }), /did you mean `words`/);
+    const found = (await call("find_objects", { words: "chair", tags: ["props"] })).trim().split("\n");
+    assert.equal(found.length, 2);
+    const task = found[1]?.split(" ")[0];
+    assert.match(await call("label_object", { task, name: "椅子", tags: "final" }), /椅子.*props, final/);
+    assert.match(await call("make_again", { task, same_seed: true }), /^task /);
+    assert.equal((await call("find_objects", { tags: "final" })).match(/椅子/g)?.length, 2);
+    assert.match(await call("make_object", { prompt: "a cup", generators: ["other"] }), /^error: .*other/);
+});
+
 test("a server that cannot work lists its tools, says what to do, and spends no task", options, async () => {
     /** @type {[string[], object, RegExp][]} */
     const troubles = [
@@ -132,7 +176,7 @@ test("a server that cannot work lists its tools, says what to do, and spends no 
     ];
     for (const [words, variables, advice] of troubles) {
         const { client, refuses } = await assistant(words, variables);
-        assert.equal((await client.listTools()).tools.length, 4);
+        assert.equal((await client.listTools()).tools.length, 9);
         await refuses({ prompt: "a red robot" }, advice);
     }
 });

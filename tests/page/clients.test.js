@@ -79,7 +79,7 @@ test("an assistant makes an object, sees it, and saves it in its folder alone", 
     );
     ends.push(() => client.close());
     const names = (await client.listTools()).tools.map((tool) => tool.name);
-    assert.deepEqual(names, ["make_object", "look_at_object", "save_object", "share_object"]);
+    assert.deepEqual(names.slice(0, 4), ["make_object", "look_at_object", "save_object", "share_object"]);
     const call = (name, given) => client.callTool({ name, arguments: given });
 
     const making = call("make_object", { prompt: PROMPT, results: 1 });

@@ -4,6 +4,8 @@
 #[cfg(unix)]
 mod bench;
 #[cfg(unix)]
+mod lists;
+#[cfg(unix)]
 mod models;
 #[cfg(unix)]
 mod own_network;
@@ -13,6 +15,8 @@ mod paid_queue;
 mod paths;
 #[cfg(unix)]
 mod service_manager;
+#[cfg(unix)]
+mod teams;
 #[cfg(unix)]
 mod user;
 

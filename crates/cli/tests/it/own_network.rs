@@ -16,7 +16,7 @@ use sn17_wire::{sr25519, ss58};
 use crate::user::{User, closed};
 
 /// It is killed when this is dropped.
-pub(crate) struct Running(Child);
+pub(crate) struct Running(pub(crate) Child);
 
 impl Drop for Running {
     fn drop(&mut self) {

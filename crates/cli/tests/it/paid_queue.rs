@@ -126,6 +126,18 @@ impl Studio {
         self.service.account.lock().paid.clone()
     }
 
+    /// The service's bill at 25 cents a call, in the form of an estimate.
+    fn bill(&self) -> Value {
+        let calls = self.paid().len();
+        json!({ "calls": calls, "usd": 0.25 * calls as f64 })
+    }
+
+    /// The estimate for the only miner.
+    fn estimate(&self) -> Value {
+        let list = printed_json(&self.user, "miners list --json");
+        list["costs"].as_object().unwrap().values().next().unwrap()["cost"].clone()
+    }
+
     #[track_caller]
     fn assert_gets_the_original(&self, id: &str) {
         self.user.is_told(&format!("make --task {id} --mesh -o {id}.glb"), 0, &["the generator's own mesh"]);
@@ -182,7 +194,7 @@ impl Network<'_> {
 }
 
 #[track_caller]
-fn until(holds: impl Fn() -> bool) {
+pub(crate) fn until(holds: impl Fn() -> bool) {
     let start = Instant::now();
     while !holds() {
         assert!(start.elapsed() < PATIENCE, "it never happens");
@@ -218,7 +230,7 @@ fn a_queue_outlasts_an_outage_and_stops_at_the_daily_limit_between_two_objects()
 #[ignore = "makes meshes on a running network; `cargo xtask ci long` runs it"]
 fn a_kill_in_any_state_of_a_job_loses_no_mesh_and_pays_no_call_twice() {
     let studio = Studio::new();
-    let network = studio.serve("");
+    let network = studio.serve("--price 0.25");
     let id = network.ask_for("a chair");
     studio.wait_for(|account| account.polled.contains(&0));
     drop(network);
@@ -242,16 +254,19 @@ fn a_kill_in_any_state_of_a_job_loses_no_mesh_and_pays_no_call_twice() {
     });
     drop(network);
 
-    let _network = studio.serve("");
+    let network = studio.serve("");
     studio.assert_gets_the_original(&id);
     assert_eq!(studio.paid(), ["preview", "refine"]);
+    until(|| network.task(&id)["cost"] == studio.bill());
+    assert_eq!(studio.estimate(), studio.bill());
 }
 
 #[test]
 #[ignore = "waits for a running miner; `cargo xtask ci long` runs it"]
 fn nothing_more_is_paid_for_a_cancelled_task_and_its_job_is_cancelled() {
     let studio = Studio::new();
-    let network = studio.serve("");
+    let network = studio.serve("--name meshy");
+    studio.user.is_told("miners price meshy 0.25", 0, &["$0.25"]);
 
     // The shape is ready before the next heartbeat could tell of the cancellation.
     let between_calls = network.ask_for("a chair");
@@ -265,6 +280,12 @@ fn nothing_more_is_paid_for_a_cancelled_task_and_its_job_is_cancelled() {
     studio.change(|account| account.delays_answers = false);
     studio.wait_for(|account| account.cancelled.contains(&1));
     assert_eq!(studio.paid(), ["preview", "preview"]);
+
+    until(|| network.task(&during_a_call)["cost"]["calls"] == 1);
+    assert_eq!(studio.estimate(), studio.bill());
+    drop(network);
+    studio.user.is_told("miners price meshy none", 0, &["has no price"]);
+    studio.user.is_told("miners list", 0, &["ESTIMATED COST", "$0.50"]);
 }
 
 #[test]

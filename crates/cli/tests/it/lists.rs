@@ -1,0 +1,239 @@
+//! `make` with a list, and `objects`, against a network with scripted verdicts and a generator that counts its calls.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
+
+use std::fs;
+use std::io::{Read as _, Write as _};
+use std::net::TcpStream;
+use std::process::Stdio;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use sn17_splat::SpzDialect;
+use sn17_splat::procedural::{self, Quality};
+use sn17_test_support::mock_server::{Asked, Mock, answer};
+use tokio::runtime::Runtime;
+use tokio::task::block_in_place;
+
+use crate::own_network::{Running, printed_json, saved_key, serve_with};
+use crate::paid_queue::until;
+use crate::user::User;
+
+/// Splats as the miner sent them take no time to convert.
+const MAKE: &str = "make props.csv --to network";
+const PATIENCE: Duration = Duration::from_secs(300);
+
+struct Studio {
+    _server: Running,
+    user: User,
+    url: String,
+    generator: Mock,
+    refuses_dragons: Arc<AtomicBool>,
+    runtime: Runtime,
+}
+
+impl Studio {
+    fn new() -> Self {
+        let user = User::new();
+        // No miner seems away, however slow the machine is.
+        user.write("policy.json", r#"{"on_demand": {"absent_secs": 300}}"#);
+        let splats = procedural::object("a red ball", Quality::Intact, 17);
+        let spz = sn17_splat::encode_spz(&splats, SpzDialect::Network, 1).unwrap();
+        let refuses_dragons = Arc::new(AtomicBool::new(true));
+        let refuses = Arc::clone(&refuses_dragons);
+        let runtime = Runtime::new().unwrap();
+        let generator = runtime.block_on(Mock::start(move |asked| {
+            if asked.has("dragon") && refuses.load(Ordering::SeqCst) {
+                return answer(400, "", b"no dragons");
+            }
+            answer(200, "", if asked.line.starts_with("POST") { &spz } else { b"" })
+        }));
+        let options =
+            format!("--simulate --policy policy.json --generator {} --name studio", generator.url());
+        let (server, _) = serve_with(&user, &options);
+        Self { _server: server, url: url_of(&user), user, generator, refuses_dragons, runtime }
+    }
+
+    /// The generator's calls since this was last asked.
+    fn calls(&self) -> usize {
+        self.generator.asked().iter().filter(|asked| asked.line.starts_with("POST")).count()
+    }
+
+    fn objects(&self) -> Vec<String> {
+        let files = self.user.files("props-3d");
+        files
+            .keys()
+            .filter_map(|file| Some(file.file_name()?.to_str()?.strip_suffix(".spz")?.to_owned()))
+            .collect()
+    }
+
+    fn text_of(&self, name: &str) -> String {
+        fs::read_to_string(self.user.path(name)).unwrap()
+    }
+}
+
+fn url_of(operator: &User) -> String {
+    let running: Value =
+        serde_json::from_slice(&fs::read(operator.path("data/running.json")).unwrap()).unwrap();
+    running["url"].as_str().unwrap().to_owned()
+}
+
+fn new_key(operator: &User, options: &str) -> String {
+    let printed = operator.run(&format!("keys add --owner ann {options}")).stdout;
+    String::from_utf8(printed).unwrap().trim().to_owned()
+}
+
+fn found(user: &User, search: &str) -> Vec<Value> {
+    printed_json(user, &format!("objects list --json {search}"))["tasks"].as_array().unwrap().clone()
+}
+
+/// Passes a request on to the network, and returns the answer.
+fn forwarded(asked: &Asked, url: &str) -> Vec<u8> {
+    block_in_place(|| {
+        let mut stream = TcpStream::connect(url.trim_start_matches("http://")).unwrap();
+        write!(stream, "{} HTTP/1.1\r\nconnection: close\r\n{}", asked.line, asked.headers).unwrap();
+        stream.write_all(&asked.body).unwrap();
+        let mut reply = Vec::new();
+        stream.read_to_end(&mut reply).unwrap();
+        reply
+    })
+}
+
+#[test]
+fn a_list_that_is_killed_edited_and_sent_to_another_address_pays_nothing_twice() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    user.write("props.csv", "name,prompt\nGreen Chair,a green chair\n../x,a table\nCON,a lamp\n");
+    user.write("props-3d/green-chair.spz", "mine");
+    user.write("props-3d/results.csv", "mine");
+
+    // The network accepts the second row, but the command never learns that.
+    let (accepted, was_accepted) = mpsc::channel();
+    let url = studio.url.clone();
+    let relay = studio.runtime.block_on(Mock::start(move |asked| {
+        let reply = forwarded(asked, &url);
+        if !asked.has("a table") {
+            return reply;
+        }
+        let _ = accepted.send(());
+        Vec::new()
+    }));
+    let line = format!("{MAKE} --wait --seed 7 --url {} --key {}", relay.url(), saved_key(user));
+    let first = Running(user.command(&line).stderr(Stdio::null()).spawn().unwrap());
+    was_accepted.recv_timeout(PATIENCE).unwrap();
+    user.is_told(MAKE, 1, &["another run works in props-3d"]);
+    drop(first);
+
+    let edited =
+        "\u{feff}Props;\r\nName;Prompt\r\nCON;a lamp\r\n;\r\n../x;a table\r\nGreen Chair;a green chair\r\n";
+    user.write("props.csv", format!("{edited}=<b>椅子;a stool\r\n"));
+    user.is_told(MAKE, 0, &["4 rows, 1 open, 3 to make", "4 rows, 4 saved", "0.80 SYNTHETIC"]);
+    assert_eq!(studio.objects(), ["b-椅子", "con-object", "green-chair-2", "green-chair", "x"]);
+    assert_eq!(studio.text_of("props-3d/green-chair.spz"), "mine");
+    assert_eq!(studio.text_of("props-3d/results.csv"), "mine");
+    assert!(studio.text_of("props-3d/results-2.csv").contains("\"'=<b>椅子\""));
+    assert!(studio.text_of("props-3d/contact-sheet.html").contains(">=&lt;b&gt;椅子<"));
+
+    // Neither a deleted file nor a new name makes a new object, nor does the wrong key.
+    fs::remove_file(user.path("props-3d/x.spz")).unwrap();
+    user.is_told(&format!("{MAKE} --key {}", new_key(user, "")), 1, &["--remake-missing"]);
+    user.write("props.csv", format!("{edited}Hocker;a stool\r\n"));
+    user.is_told(MAKE, 0, &["] x.spz", "] hocker.spz"]);
+    assert_eq!(found(user, "hocker")[0]["prompt"], "a stool");
+    assert_eq!(found(user, "--tag props").len(), 4);
+    assert_eq!(studio.calls(), 4);
+}
+
+#[test]
+fn a_list_tells_its_cost_first_and_retries_only_what_has_failed() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    user.is_told(MAKE, 1, &["there is no file or folder props.csv"]);
+    user.write("props.csv", "prompt\na dragon\na pot\n");
+    user.is_told(MAKE, 1, &["no paid calls", "1 saved, 1 failed", "no dragons"]);
+    assert!(studio.calls() >= 2);
+
+    studio.refuses_dragons.store(false, Ordering::SeqCst);
+    user.is_told("miners price studio 0.25", 0, &[]);
+    user.is_told("generators", 0, &["studio", "$0.25"]);
+    user.is_told(&format!("{MAKE} --dry-run"), 0, &["at most 1 paid call, about $0.25", "a-dragon.spz"]);
+    user.is_told(MAKE, 1, &["add --yes"]);
+    assert_eq!(found(user, "").len(), 2);
+    user.is_told(&format!("{MAKE} --yes"), 0, &["2 rows, 2 saved"]);
+    assert_eq!(studio.objects(), ["a-dragon", "a-pot"]);
+    assert_eq!(studio.calls(), 1);
+}
+
+#[test]
+fn a_list_fetches_what_was_accepted_when_quota_or_library_end_it() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    let rows: Vec<String> = (1..=1000).map(|number| format!("pot {number}")).collect();
+    user.write("props.csv", rows.join("\n"));
+    let limited = format!("{MAKE} --key {}", new_key(user, "--daily 2"));
+    user.is_told(
+        &limited,
+        1,
+        &["allows 2 more tasks", "2 saved, 998 to make", "error: the key's quota is used up"],
+    );
+
+    user.is_told("library --room 1kB", 0, &[]);
+    until(|| printed_json(user, "library --json")["warning"].is_string());
+    user.is_told(MAKE, 1, &["2 saved, 998 to make", "error: the library is full"]);
+    assert_eq!(studio.objects(), ["pot-1", "pot-2"]);
+    assert_eq!(studio.calls(), 2);
+}
+
+#[test]
+fn a_list_keeps_one_task_in_a_competitions_queue() {
+    let user = User::new();
+    let _server = serve_with(&user, "--simulate");
+    let url = url_of(&user);
+    let key = new_key(&user, "");
+    let (looked, has_looked) = mpsc::channel();
+    let runtime = Runtime::new().unwrap();
+    let relay = runtime.block_on(Mock::start(move |asked| {
+        if asked.line.starts_with("GET /v1/tasks/") {
+            let _ = looked.send(());
+        }
+        // As an older release answers.
+        if asked.line == "GET /v1/generators" { answer(404, "", b"") } else { forwarded(asked, &url) }
+    }));
+    user.is_told(&format!("login --url {} --key {key}", relay.url()), 0, &[]);
+    user.write("props.csv", "name,prompt\npot,a pot\ncup,a cup\n");
+    let _making = Running(user.command(MAKE).stderr(Stdio::null()).spawn().unwrap());
+    for _round in 0..2 {
+        has_looked.recv_timeout(PATIENCE).unwrap();
+    }
+    assert_eq!(found(&user, "").len(), 1);
+    user.is_told("objects list cup", 1, &["older release"]);
+    user.is_told("make 'a pot' --generator studio", 1, &["no generators to choose from"]);
+}
+
+#[test]
+fn a_colleague_logs_in_by_link_and_makes_repeats_labels_and_deletes_an_object() {
+    let studio = Studio::new();
+    let invitation = String::from_utf8(studio.user.run("keys invite Ann --team props").stdout).unwrap();
+    let link = invitation.split_whitespace().find(|word| word.contains("#/login/")).unwrap();
+    let ann = User::new();
+    ann.is_told(&format!("login '{link}'"), 0, &["as Ann of the team props"]);
+    ann.is_refused(&format!("login '{link}'"), &["link"]);
+
+    let make =
+        "make 'a chair' --name 'Green Chair' --tag old --generator studio --seed 7 --keep --to network";
+    ann.is_told(make, 0, &["green-chair.spz", "until it is deleted"]);
+    let id = found(&ann, "green")[0]["id"].as_str().unwrap().to_owned();
+    ann.is_told(&format!("make --again {id} --same-seed --to network"), 0, &["green-chair-2.spz"]);
+    ann.is_told(&format!("objects name {id} Стул"), 0, &["Стул", "Ann"]);
+    ann.is_told(&format!("objects tag {id} final --remove OLD"), 0, &[]);
+    assert_eq!(found(&ann, "стул --generator studio --status succeeded")[0]["tags"], json!(["final"]));
+    ann.is_told("objects list --limit 1", 0, &["Green Chair", "there are more"]);
+
+    ann.is_told(&format!("objects delete {id} typo"), 1, &["typo is not the id"]);
+    ann.is_told(&format!("objects delete {id}"), 0, &["deleted"]);
+    let left = found(&ann, "");
+    assert_eq!(left.len(), 1);
+    assert_eq!(left[0]["seed"], 7);
+}
