@@ -80,6 +80,7 @@ mod standings;
 mod staying_on_demand;
 #[cfg(unix)]
 mod stopping;
+mod teams;
 #[cfg(feature = "hosts")]
 mod template;
 mod trace;

@@ -14,6 +14,7 @@ pub mod ports;
 mod prompts;
 pub mod records;
 mod scoring;
+mod teams;
 mod transact;
 
 use std::num::NonZero;
@@ -25,7 +26,9 @@ use sn17_core::policy::Policy;
 use sn17_core::regime::Regime;
 use sn17_core::{Hotkey, UnixMs};
 
-pub use clients::keys::{AddKeyError, Caller, KeyLimits, KeyRow, KeySecret, NewKey};
+pub use clients::keys::{
+    AddKeyError, Caller, CheckedCaller, KeyLimits, KeyRow, KeySecret, NewKey, OPERATOR_OWNER, OWNER_CHARS_MAX,
+};
 pub use clients::requests::{AddTask, AddTaskError, ResultFile, ResultLink, TaskStatus};
 pub use clients::sharing::SharedResult;
 pub use clients::takedown::{NO_SUCH_TASK, TakenDown, TaskOrPage};
@@ -48,7 +51,7 @@ pub use miners::members::{Invitation, MemberError};
 pub use miners::pull::{Admission, AssignedTask, PullAnswer};
 pub use miners::roster::{RefreshError, Refreshed};
 pub use miners::submissions::{SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission};
-pub use on_demand::{PullOptions, Refused, SubmitNotes};
+pub use on_demand::{MinerCost, PullOptions, Refused, SubmitNotes, cost_of_task};
 pub use operations::network_info::NetworkInfo;
 pub use operations::policy_kind::{PolicyKind, PolicyTraces};
 pub use operations::public_url::PublicUrl;
@@ -67,6 +70,11 @@ pub use scoring::judging::{
     Reply, Weighed, advice,
 };
 pub use scoring::settling::{Conclusion, Examined, Scored, Scorer, ScoringJob};
+pub use teams::{
+    KeyError, KeyMove, LINK_ID_START, LINK_SECS_MAX, LinkRequest, ListedKey, ListedTeam, LoggedIn,
+    LoginError, MovedKey, MovedTasks, NewLink, OpenLink, Replacement, Revoked, TaskMove, TeamList,
+    Unreachable, link_id, read_team_name,
+};
 
 use ports::{Blobs, Ledger, Queue};
 

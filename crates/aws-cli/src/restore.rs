@@ -14,6 +14,7 @@ use sn17_aws::native;
 use sn17_aws::queue::{QueueUrls, SqsQueue};
 use sn17_aws::settings::key_secret_text;
 use sn17_core::state::{Item, Key};
+use sn17_core::teams::{Membership, Team};
 use sn17_deploy::deploy::DeployArgs;
 use sn17_deploy::parameters::Values;
 use sn17_deploy::progress::Progress;
@@ -153,6 +154,13 @@ fn ensure_empty(table: &Table<'_>) -> anyhow::Result<()> {
                     (Key::Share(_), _) => Some("shared pages"),
                     _ => None,
                 },
+                Entry::Record { kind, .. } if kind == Team::KIND => Some("teams"),
+                // The tasks of a replaced key are under the hash of the one before it.
+                Entry::Record { kind, json, .. } if kind == Membership::KIND => {
+                    let membership: Membership = serde_json::from_str(&json.value)?;
+                    first_keys.extend(membership.revoked.is_none().then_some(membership.account));
+                    None
+                }
                 Entry::Record { kind, .. } => (kind == "member").then_some("invitations"),
                 Entry::Message(_) => None,
             };

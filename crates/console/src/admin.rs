@@ -18,7 +18,7 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use futures_util::StreamExt as _;
 use serde::{Deserialize, Serialize};
-use sn17_app::{App, KeyLimits, KeyRow, NO_SUCH_TASK, TaskOrPage};
+use sn17_app::{App, KeyLimits, ListedKey, NO_SUCH_TASK, Revoked, TaskOrPage, TeamList};
 use sn17_program::runtime;
 use sn17_program::terminal::{print_json, printable};
 use sn17_serve::data::{DataFolder, Leftovers};
@@ -124,17 +124,6 @@ pub fn run(args: AdminArgs) -> anyhow::Result<()> {
     })
 }
 
-/// An API key as the admin routes list it.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct ListedKey {
-    pub(crate) owner: String,
-    pub(crate) prefix: String,
-    /// Unix seconds.
-    created: u64,
-    pub(crate) hourly: Option<u32>,
-    pub(crate) daily: Option<u32>,
-}
-
 /// A submission whose scoring was given up.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct DeadLetter {
@@ -195,14 +184,33 @@ impl Admin {
         }
     }
 
-    pub(crate) async fn keys(&self) -> anyhow::Result<Vec<ListedKey>> {
+    pub(crate) async fn add_team_key(
+        &self,
+        owner: &str,
+        limits: KeyLimits,
+        team: &str,
+    ) -> anyhow::Result<String> {
         match self {
-            Self::Server(server) => server.keys().await,
-            Self::Store(app) => Ok(app.keys().await?.into_iter().map(ListedKey::from).collect()),
+            Self::Store(app) => Ok(app.add_team_key(owner, limits, team).await?.text),
+            Self::Server(server) => server.add_team_key(owner, limits, team).await,
         }
     }
 
-    pub(crate) async fn revoke_keys(&self, prefix: &str) -> anyhow::Result<usize> {
+    pub(crate) async fn teams(&self) -> anyhow::Result<TeamList> {
+        match self {
+            Self::Store(app) => Ok(app.team_list().await?),
+            Self::Server(server) => server.teams().await,
+        }
+    }
+
+    pub(crate) async fn keys(&self) -> anyhow::Result<Vec<ListedKey>> {
+        match self {
+            Self::Server(server) => server.keys().await,
+            Self::Store(app) => Ok(app.key_list().await?),
+        }
+    }
+
+    pub(crate) async fn revoke_keys(&self, prefix: &str) -> anyhow::Result<Revoked> {
         match self {
             Self::Store(app) => Ok(app.revoke_keys(prefix).await?),
             Self::Server(server) => server.revoke_keys(prefix).await,
@@ -262,19 +270,6 @@ fn running(data: &Path) -> anyhow::Result<(String, String)> {
 /// Whether the error says that the store's folder could not be opened, as when another process has it open.
 fn is_store_closed(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref::<OpenError>(), Some(OpenError::Folder { .. }))
-}
-
-impl From<KeyRow> for ListedKey {
-    fn from(row: KeyRow) -> Self {
-        let key = row.key;
-        Self {
-            owner: key.owner,
-            prefix: key.prefix,
-            created: key.created.secs(),
-            hourly: key.hourly,
-            daily: key.daily,
-        }
-    }
 }
 
 #[cfg(test)]

@@ -1,16 +1,24 @@
 //! `sn17 keys`: the API keys of a network, on this machine or deployed.
 
+mod advice;
+mod invite;
+mod limits;
+mod list;
+mod moving;
+
 use std::io::{self, Write};
 use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::builder::Resettable;
 use clap::{Args, Subcommand};
-use sn17_app::KeyLimits;
+use sn17_app::{KeyLimits, LINK_ID_START, OPERATOR_OWNER, link_id, read_team_name};
 use sn17_program::runtime;
-use sn17_program::terminal::{print_json, printable};
+use sn17_program::terminal::printable;
 
-use crate::admin::{Admin, ListedKey, Target};
+use crate::admin::{Admin, Target};
+use advice::Advice;
+use limits::LimitArgs;
 
 /// Minimum number of characters that identify a key to revoke.
 const PREFIX_CHARS: usize = 8;
@@ -37,46 +45,92 @@ enum Action {
         /// Name of the key's owner.
         #[arg(long)]
         owner: String,
-        /// Tasks allowed in each clock hour; 0 for any number. Without it the policy's `tasks.new_key_hourly` holds.
-        #[arg(long)]
-        hourly: Option<u32>,
-        /// Tasks allowed in each UTC day; 0 for any number. Without it the policy's `tasks.new_key_daily` holds.
-        #[arg(long)]
-        daily: Option<u32>,
+        /// The team whose tasks the key shares. A new name begins a team.
+        #[arg(long, value_parser = read_team_name)]
+        team: Option<String>,
+        #[command(flatten)]
+        limits: LimitArgs,
     },
-    /// List the keys by their first characters.
-    List {
-        /// Print a JSON array, as `GET /admin/keys` answers it.
-        #[arg(long)]
-        json: bool,
+    /// Print a link that logs a colleague's browser in to a team, once.
+    Invite(invite::InviteArgs),
+    /// List the keys by their first characters, with their costs, teams and open login links.
+    List(list::ListArgs),
+    /// Put a key into a team, with its private tasks, or take it out.
+    Move(moving::MoveArgs),
+    /// Revoke a key, and make a new one with its owner, limits, team and objects.
+    Replace {
+        /// The key or its first eight characters. It may be revoked already.
+        key: String,
     },
-    /// Revoke a key, given whole or by its first eight characters.
+    /// Revoke a key, given whole or by its first eight characters, or a login link.
     Revoke {
-        /// The key or its beginning.
+        /// The key or its beginning; the link or its id.
         key: String,
     },
 }
 
 pub fn run(args: KeysArgs) -> anyhow::Result<()> {
+    let advice = Advice::new(&args.network, &args.data);
+    let url = args.network.url.clone();
     runtime()?.block_on(async {
         let admin = args.network.open(&args.data)?;
-        match &args.action {
-            Action::Add { owner, hourly, daily } => {
-                let limits = KeyLimits { hourly: *hourly, daily: *daily };
-                show_once(&admin, &admin.add_key(owner, limits).await?, &mut io::stdout()).await?;
+        match args.action {
+            Action::Add { owner, team, limits: LimitArgs { hourly, daily } } => {
+                let limits = KeyLimits { hourly, daily };
+                let key = match team {
+                    Some(team) => admin.add_team_key(&owner, limits, &team).await?,
+                    None => admin.add_key(&owner, limits).await?,
+                };
+                show_once(&admin, &key, &mut io::stdout()).await
             }
-            Action::List { json: true } => print_json(&admin.keys().await?)?,
-            Action::List { json: false } => print(&admin.keys().await?),
-            Action::Revoke { key } => {
-                anyhow::ensure!(
-                    key.len() >= PREFIX_CHARS,
-                    "give the key or its first {PREFIX_CHARS} characters"
-                );
-                println!("revoked {}", admin.revoke_keys(key).await?);
-            }
+            Action::Invite(args) => invite::run(&admin, args, url.as_deref(), &advice).await,
+            Action::List(args) => list::run(&admin, args, &advice).await,
+            Action::Move(args) => moving::run(&admin, args, &advice).await,
+            Action::Replace { key } => replace(&admin, &key, &advice).await,
+            Action::Revoke { key } => revoke(&admin, key, &advice).await,
         }
-        Ok(())
     })
+}
+
+async fn replace(admin: &Admin, key: &str, advice: &Advice) -> anyhow::Result<()> {
+    let new = match admin {
+        Admin::Server(server) => server.replace_key(key).await?,
+        Admin::Store(app) => app.replace_key(key).await?,
+    };
+    let prefix = new.key.get(..PREFIX_CHARS).unwrap_or_default();
+    show_once(admin, &new.key, &mut io::stdout()).await.with_context(|| {
+        format!("the old key is revoked; `{}` makes another", advice.command(&["replace", prefix]))
+    })?;
+    let replaced = format!("{} ({})", new.replaces, new.owner);
+    eprintln!(
+        "It replaces {}, with the same limits, team and objects, and a new webhook secret.",
+        printable(&replaced)
+    );
+    if new.owner == OPERATOR_OWNER {
+        eprintln!("Give it to `sn17 login`, so that `sn17 make` uses it.");
+    }
+    Ok(())
+}
+
+async fn revoke(admin: &Admin, key: String, advice: &Advice) -> anyhow::Result<()> {
+    let named = match key.split_once(invite::LOGIN_PATH) {
+        Some((_, token)) => link_id(token.trim()),
+        None => key,
+    };
+    anyhow::ensure!(named.len() >= PREFIX_CHARS, "give the key or its first {PREFIX_CHARS} characters");
+    if named.starts_with(LINK_ID_START) {
+        anyhow::ensure!(
+            admin.teams().await?.links.iter().any(|link| link.id == named),
+            "no such login link is open. If it has been used, revoke its key, which `{}` shows",
+            advice.command(&["list"])
+        );
+    }
+    let answer = admin.revoke_keys(&named).await?;
+    println!("revoked {}", answer.revoked);
+    for tasks in &answer.unreachable {
+        eprintln!("{}", advice.to_reach(tasks));
+    }
+    Ok(())
 }
 
 /// Prints a new key, or takes it back if that fails: nobody could ever use it.
@@ -85,20 +139,6 @@ async fn show_once(admin: &Admin, key: &str, output: &mut impl Write) -> anyhow:
     let Err(error) = writeln!(output, "{key}") else { return Ok(()) };
     admin.revoke_keys(key).await.context("a key was made that cannot be shown, and it cannot be revoked")?;
     Err(error).context("the key cannot be shown, so it has been revoked")
-}
-
-fn print(keys: &[ListedKey]) {
-    println!("{:<10} {:>8} {:>8}  OWNER", "KEY", "HOURLY", "DAILY");
-    for key in keys {
-        let limit = |limit: Option<u32>| limit.map_or_else(|| "-".to_owned(), |limit| limit.to_string());
-        println!(
-            "{:<10} {:>8} {:>8}  {}",
-            key.prefix,
-            limit(key.hourly),
-            limit(key.daily),
-            printable(&key.owner)
-        );
-    }
 }
 
 #[cfg(test)]

@@ -1,13 +1,15 @@
 //! `sn17 invite` and `sn17 miners`: a network's miners by name, on this machine or deployed.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use hex::FromHex;
-use sn17_app::{MinerList, PublicUrl, RankedMiner};
+use sn17_app::{MinerCost, MinerList, PublicUrl, RankedMiner};
 use sn17_core::Hotkey;
+use sn17_core::spending::MicroUsd;
 use sn17_program::network_url::network_url;
 use sn17_program::runtime;
 use sn17_program::terminal::{print_json, printable};
@@ -16,6 +18,7 @@ use sn17_wire::ss58;
 use sn17_wire::v1::MinerState;
 
 use crate::admin::{Admin, Target};
+use crate::price::{Price, dollars};
 
 #[derive(Args, Debug)]
 struct NetworkArgs {
@@ -74,6 +77,17 @@ enum Action {
         #[command(flatten)]
         network: NetworkArgs,
     },
+    /// Say what a call of a miner's generator costs. On demand, tasks, miners and keys then show an estimate.
+    Price {
+        /// As the list shows it.
+        #[arg(value_parser = read_name_or_address)]
+        name: String,
+        /// US dollars for each call from now on, such as 0.25, or `none`.
+        #[arg(allow_negative_numbers = true)]
+        usd: Price,
+        #[command(flatten)]
+        network: NetworkArgs,
+    },
     /// Remove a miner with its rating, or take an invitation back.
     Remove {
         /// As the list shows it.
@@ -82,6 +96,10 @@ enum Action {
         #[command(flatten)]
         network: NetworkArgs,
     },
+}
+
+fn read_name_or_address(text: &str) -> Result<String, String> {
+    ss58::decode(text).map(|hotkey| ss58::encode(&hotkey)).or_else(|_| read_name(text))
 }
 
 fn read_address(text: &str) -> Result<String, &'static str> {
@@ -122,6 +140,11 @@ fn own_url(listen: SocketAddr) -> Option<String> {
             listen.port()
         );
     }
+    listening_url(listen)
+}
+
+/// Where others reach a server that listens there, as far as this machine can tell.
+pub(crate) fn listening_url(listen: SocketAddr) -> Option<String> {
     if !listen.ip().is_unspecified() {
         return Some(format!("https://{listen}"));
     }
@@ -149,6 +172,17 @@ pub fn run(args: MinersArgs) -> anyhow::Result<()> {
                 }
                 println!("added {name}");
             }
+            Action::Price { name, usd: Price(price), network } => {
+                let usd = price.map(MicroUsd::usd);
+                match network.open()? {
+                    Admin::Server(server) => server.set_price(&name, usd).await?,
+                    Admin::Store(app) => app.set_price(&name, price).await?,
+                }
+                match usd {
+                    Some(usd) => println!("a call of {name} costs {} from now on", dollars(usd)),
+                    None => println!("{name} has no price from now on"),
+                }
+            }
             Action::Remove { name, network } => {
                 match network.open()? {
                     Admin::Server(server) => server.remove_miner(&name).await?,
@@ -162,7 +196,7 @@ pub fn run(args: MinersArgs) -> anyhow::Result<()> {
 }
 
 /// A table, and below it what keeps miners from working. A cause is too long for a column.
-fn list_lines(MinerList { ranking, invited, states }: &MinerList) -> Vec<String> {
+fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<String> {
     let line = |[state, rating, compared, accepted, median, name]: [&str; 6]| {
         format!("{state:<8} {rating:>10} {compared:>9} {accepted:>12} {median:>8}  {name}")
     };
@@ -189,6 +223,10 @@ fn list_lines(MinerList { ranking, invited, states }: &MinerList) -> Vec<String>
     for name in invited.keys() {
         lines.push(line(["invited", "-", "-", "-", "-", name]));
     }
+    if !costs.is_empty() {
+        lines.push(String::new());
+        lines.extend(cost_lines(&ranking.rows, costs));
+    }
     if !causes.is_empty() {
         lines.push(String::new());
         lines.extend(causes);
@@ -197,4 +235,18 @@ fn list_lines(MinerList { ranking, invited, states }: &MinerList) -> Vec<String>
         lines.push("SYNTHETIC models have scored, so the ratings mean nothing.".to_owned());
     }
     lines.iter().map(|line| printable(line).into_owned()).collect()
+}
+
+/// A table of the miners that have a price or have made paid calls.
+fn cost_lines(miners: &[RankedMiner], costs: &BTreeMap<String, MinerCost>) -> Vec<String> {
+    let line = |[price, calls, cost, name]: [&str; 4]| format!("{price:<9} {calls:>10} {cost:>15}  {name}");
+    let amount = |usd: Option<f64>| usd.map_or_else(|| "-".to_owned(), dollars);
+    let mut lines = vec![line(["PRICE", "PAID CALLS", "ESTIMATED COST", "NAME"])];
+    for RankedMiner { row, name, .. } in miners {
+        let Some(MinerCost { usd_per_call, cost }) = costs.get(&row.hotkey) else { continue };
+        let cost = cost.unwrap_or_default();
+        let name = name.as_ref().unwrap_or(&row.hotkey);
+        lines.push(line([&amount(*usd_per_call), &cost.calls.to_string(), &amount(cost.usd), name]));
+    }
+    lines
 }

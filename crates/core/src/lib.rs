@@ -61,10 +61,14 @@ pub mod reveals;
 pub mod scoring;
 pub mod settle;
 pub mod sharing;
+#[doc(hidden)]
+pub mod spending;
 pub mod standings;
 pub mod state;
 pub mod submit;
 pub mod task;
+#[doc(hidden)]
+pub mod teams;
 mod text;
 pub mod typed;
 pub mod validators;

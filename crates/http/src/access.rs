@@ -84,7 +84,7 @@ impl Server {
     }
 
     /// Counts a wrong key. Returns the seconds to wait if its address has sent too many.
-    fn wrong_key(&self, parts: &Parts) -> Option<u64> {
+    pub(crate) fn wrong_key(&self, parts: &Parts) -> Option<u64> {
         let (limit, sender) = (self.options.limits.wrong_keys, remote_network(&parts.extensions));
         self.addresses.count(Rule::WrongKeys, limit, sender, self.app.now())
     }

@@ -6,9 +6,10 @@
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use reqwest::Method;
-use serde_json::Value;
+use serde_json::{Value, json};
 use sn17_app::{App, Host, KeySecret, Ports, PromptBook, sha256};
 use sn17_core::{Hotkey, UnixMs};
 use sn17_http::{AdminKey, HttpOptions};
@@ -58,6 +59,37 @@ async fn tk_1_the_backup_of_d47f061b_is_restored_whole() {
     let server = stopped_over(&RELEASE).await;
     restore_backup(&server.data());
     assert_is_whole_when_stopped(&server.data()).await;
+}
+
+#[tokio::test]
+async fn a_key_of_d47f061b_sees_no_more_than_it_did() {
+    let server = stopped_over(&RELEASE).await;
+    let url = serve_when_stopped(&server.data()).await;
+    let admin_key = read(&server.data().join("admin-key"));
+    let send = async |request: reqwest::RequestBuilder, key: &str| {
+        let request = request.header("x-api-key", key).header("x-admin-key", &admin_key);
+        Answer::read(request.send().await.unwrap()).await.unwrap()
+    };
+    let get = async |key: &str, path: &str| send(server::client().get(format!("{url}{path}")), key).await;
+    let post = async |key: &str, path: &str, body: Value| {
+        send(server::client().post(format!("{url}{path}")).json(&body), key).await.json()
+    };
+    let before = get(RELEASE.api_key, "/v1/tasks").await.json();
+    assert!(before.to_string().contains(KEPT));
+    let owner = &get(RELEASE.api_key, "/v1/usage").await.json()["key"]["owner"];
+
+    // Neither the same owner nor a team of that name shares anything with it.
+    for wanted in [json!({ "owner": owner }), json!({ "owner": owner, "team": owner })] {
+        let made = post("", "/admin/keys", wanted).await;
+        let key = made["key"].as_str().unwrap();
+        let task = post(key, "/v1/tasks", json!({ "prompt": "a later chair" })).await;
+        assert_eq!(get(RELEASE.api_key, task["url"].as_str().unwrap()).await.status, 404);
+        assert_eq!(get(key, &format!("/v1/tasks/{KEPT}")).await.status, 404);
+    }
+    assert_eq!(get(RELEASE.api_key, "/v1/tasks").await.json(), before);
+
+    let replacement = post("", "/admin/keys/replace", json!({ "key": RELEASE.api_key })).await;
+    assert_eq!(get(replacement["key"].as_str().unwrap(), "/v1/tasks").await.json(), before);
 }
 
 /// The server is started with the release's own `policy.json`, which lies beside the data folder.
@@ -127,7 +159,9 @@ async fn serve_when_stopped(data: &Path) -> String {
     store.verify().await.unwrap();
     let blobs = FolderBlobs::open(&data.join("blobs"), FolderOptions::default()).unwrap();
     let ports = Ports { ledger: Arc::new(store.clone()), blobs: Arc::new(blobs), queue: Arc::new(store) };
-    let host = Host { now: Arc::new(|| STOPPED), random: Arc::new(|| 17) };
+    let drawn = AtomicU64::new(17);
+    let random = Arc::new(move || u128::from(drawn.fetch_add(1, Ordering::Relaxed)));
+    let host = Host { now: Arc::new(|| STOPPED), random };
 
     let policy = sn17_wire::policy::full_from_json(&read(&data.with_file_name("policy.json"))).unwrap();
     let secret = hex::decode(read(&data.join("api-key-secret"))).unwrap();

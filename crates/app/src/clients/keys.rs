@@ -6,21 +6,44 @@ use std::sync::Arc;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use parking_lot::Mutex;
-use sn17_core::ledger::{LoadSpec, Step, Write};
-use sn17_core::state::{ApiKey, Item, Key, KeyHash, RequestName};
+use sn17_core::ledger::{LoadSpec, View};
+use sn17_core::state::{ApiKey, Item, Key, KeyHash, RequestName, Task};
+use sn17_core::teams::{KeyChange, Membership, Team};
 use sn17_core::typed::is_control;
 use sn17_core::{TaskId, UnixMs};
 use sn17_wire::v1::{Limit, Usage, UsedKey};
 
 use crate::App;
-use crate::ports::{PortError, PortResult, QuotaWindow};
+use crate::ports::{Joined, PortError, PortErrorKind, PortResult, QuotaWindow};
+use crate::records::{Record, RecordWrite, Slot};
+use crate::transact::Work;
 
-/// How long a valid key is cached, in milliseconds. Other processes may accept a revoked key for that long.
-const CACHE_MS: u64 = 5_000;
+/// How long a valid key is cached, in milliseconds. Other processes may accept a revoked key, or a moved one
+/// in its former team, for that long.
+pub(crate) const CACHE_MS: u64 = 5_000;
 /// Maximum number of entries in each cache of [`KeyCache`].
 const CACHE_MAX: usize = 10_000;
 /// Number of a key's first characters that are stored in plain text, to recognise it by.
-const PREFIX_CHARS: usize = 8;
+pub(crate) const PREFIX_CHARS: usize = 8;
+/// Maximum length of the name of a key's owner, in characters.
+pub const OWNER_CHARS_MAX: usize = 128;
+/// The owner of the key that `sn17 serve` logs its user in with.
+pub const OPERATOR_OWNER: &str = "operator";
+/// The owner of the key that `sn17 admin smoke` makes and revokes. Nobody could ever delete its tasks.
+pub(crate) const SMOKE_OWNER: &str = "smoke";
+
+/// By [`membership_id`].
+impl Record for Membership {
+    const KIND: &'static str = "membership";
+}
+
+pub(crate) fn membership_id(key: KeyHash) -> String {
+    blake3::Hash::from_bytes(key.0).to_string()
+}
+
+pub(crate) fn key_of_membership(id: &str) -> Option<KeyHash> {
+    Some(KeyHash(blake3::Hash::from_hex(id).ok()?.into()))
+}
 
 /// The secret that API keys are hashed with: 32 bytes, never a default.
 #[derive(Clone, PartialEq, Eq)]
@@ -38,8 +61,36 @@ pub struct Caller {
     pub hash: KeyHash,
     /// The key's stored record: its owner and limits.
     pub key: Arc<ApiKey>,
-    /// The owner of the tasks that it sees and asks for.
+    /// The owner of the tasks that it lists and asks for: its team, or else its account.
     pub library: KeyHash,
+    /// The hash of the first key in a chain of replacements.
+    pub account: KeyHash,
+    /// The name of its team.
+    pub team: Option<Arc<str>>,
+}
+
+impl Caller {
+    pub fn new(hash: KeyHash, key: ApiKey, membership: Membership) -> Self {
+        Self {
+            hash,
+            key: Arc::new(key),
+            library: membership.library(),
+            account: membership.account,
+            team: membership.team.map(|team| team.name.into()),
+        }
+    }
+
+    /// Whether the task is of its library, or a private one that is still to follow the key into its team.
+    pub fn sees(&self, task: &Task) -> bool {
+        task.owner == self.library || task.owner == self.account
+    }
+}
+
+/// A caller, and until when that holds without another look.
+#[derive(Clone, Debug)]
+pub struct CheckedCaller {
+    pub caller: Caller,
+    pub until: UnixMs,
 }
 
 /// Task quotas of a new key: 0 means unlimited, none means the policy's default.
@@ -57,6 +108,12 @@ pub struct NewKey {
     /// The key, a UUID.
     pub text: String,
     pub hash: KeyHash,
+}
+
+impl NewKey {
+    pub(crate) fn prefix(&self) -> String {
+        self.text.chars().take(PREFIX_CHARS).collect()
+    }
 }
 
 impl std::fmt::Debug for NewKey {
@@ -94,7 +151,7 @@ pub struct KeyRow {
 #[derive(Debug)]
 pub(crate) struct KeyCache {
     secret: KeySecret,
-    known: Mutex<BTreeMap<KeyHash, (Arc<ApiKey>, UnixMs)>>,
+    known: Mutex<BTreeMap<KeyHash, CheckedCaller>>,
     /// Quota periods known to be used up. They stay used up until they end.
     used_up: Mutex<BTreeSet<QuotaWindow>>,
 }
@@ -104,7 +161,7 @@ impl KeyCache {
         Self { secret, known: Mutex::new(BTreeMap::new()), used_up: Mutex::new(BTreeSet::new()) }
     }
 
-    fn hash(&self, text: &str) -> KeyHash {
+    pub(crate) fn hash(&self, text: &str) -> KeyHash {
         KeyHash(*blake3::keyed_hash(&self.secret.0, text.as_bytes()).as_bytes())
     }
 
@@ -134,19 +191,16 @@ impl KeyCache {
         uuid(u128::from_be_bytes(bits), 4).to_string()
     }
 
-    /// A valid key, and until when it counts as that.
-    fn get(&self, hash: &KeyHash, now: UnixMs) -> Option<(Arc<ApiKey>, UnixMs)> {
-        let known = self.known.lock();
-        let (key, since) = known.get(hash)?;
-        (now.ms_since(*since) < CACHE_MS).then(|| (Arc::clone(key), since.plus_ms(CACHE_MS)))
+    fn get(&self, hash: &KeyHash, now: UnixMs) -> Option<CheckedCaller> {
+        self.known.lock().get(hash).filter(|checked| now < checked.until).cloned()
     }
 
-    fn put(&self, hash: KeyHash, key: Arc<ApiKey>, now: UnixMs) {
+    fn put(&self, checked: CheckedCaller) {
         let mut known = self.known.lock();
         if known.len() >= CACHE_MAX {
             known.clear();
         }
-        known.insert(hash, (key, now));
+        known.insert(checked.caller.hash, checked);
     }
 
     fn is_used_up(&self, window: &QuotaWindow) -> bool {
@@ -161,7 +215,7 @@ impl KeyCache {
         used_up.insert(window);
     }
 
-    fn forget(&self, hash: &KeyHash) {
+    pub(crate) fn forget(&self, hash: &KeyHash) {
         self.known.lock().remove(hash);
     }
 }
@@ -173,27 +227,46 @@ impl App {
         let is_lowercase = !text.bytes().any(|byte| byte.is_ascii_uppercase());
         let hash =
             if is_lowercase { self.keys.hash(text) } else { self.keys.hash(&text.to_ascii_lowercase()) };
-        Ok(self.valid_key(hash, now).await?.map(|(key, _)| Caller { hash, key, library: hash }))
+        Ok(self.valid_key(hash, now).await?.map(|checked| checked.caller))
     }
 
-    /// Until when the caller's key counts as valid without another look; none once it has been revoked. For requests that
-    /// take longer than that.
-    pub async fn valid_until(&self, caller: &Caller) -> PortResult<Option<UnixMs>> {
-        Ok(self.valid_key(caller.hash, self.now()).await?.map(|(_, until)| until))
+    /// The caller in the team that it has by now; none once its key has been revoked. For requests that take long.
+    pub async fn check_again(&self, caller: &Caller) -> PortResult<Option<CheckedCaller>> {
+        self.valid_key(caller.hash, self.now()).await
     }
 
-    async fn valid_key(&self, hash: KeyHash, now: UnixMs) -> PortResult<Option<(Arc<ApiKey>, UnixMs)>> {
+    /// A slow upload or a batch may outlast the move of its key. Its task would go to a library that the key has left.
+    pub(crate) async fn check_not_moved(&self, caller: &Caller) -> PortResult<()> {
+        if self.check_again(caller).await?.is_some_and(|checked| checked.caller.library != caller.library) {
+            return Err(PortError::new(
+                PortErrorKind::Conflict,
+                "a key has changed its team during a request",
+            ));
+        }
+        Ok(())
+    }
+
+    async fn valid_key(&self, hash: KeyHash, now: UnixMs) -> PortResult<Option<CheckedCaller>> {
         if let Some(known) = self.keys.get(&hash, now) {
             return Ok(Some(known));
         }
+        let Some(key) = self.stored_key(hash, now).await? else { return Ok(None) };
+        let membership = self.record(&membership_id(hash)).await?.unwrap_or(Membership::alone(hash));
+        // It may have been revoked between the two reads.
+        if membership.revoked.is_some() {
+            return Ok(None);
+        }
+        let checked =
+            CheckedCaller { caller: Caller::new(hash, key, membership), until: now.plus_ms(CACHE_MS) };
+        self.keys.put(checked.clone());
+        Ok(Some(checked))
+    }
+
+    pub(crate) async fn stored_key(&self, hash: KeyHash, now: UnixMs) -> PortResult<Option<ApiKey>> {
         let item_key = Key::ApiKey(hash);
         let view = self.ports.ledger.read(now, LoadSpec::keys([item_key])).await?;
         match view.get(&item_key).map(|stored| &stored.item) {
-            Some(Item::ApiKey(key)) => {
-                let key = Arc::new(key.clone());
-                self.keys.put(hash, Arc::clone(&key), now);
-                Ok(Some((key, now.plus_ms(CACHE_MS))))
-            }
+            Some(Item::ApiKey(key)) => Ok(Some(key.clone())),
             _ => Ok(None),
         }
     }
@@ -203,14 +276,25 @@ impl App {
     /// # Errors
     /// See [`AddKeyError`]. Keys of earlier releases may have names that are refused now; they stay valid.
     pub async fn add_key(&self, owner: &str, limits: KeyLimits) -> Result<NewKey, AddKeyError> {
-        self.store_key(uuid(self.random(), 4).to_string(), owner, limits).await
+        check_owner(owner)?;
+        Ok(self.store_key(self.random_key(), owner, limits, Vec::new()).await?)
     }
 
     /// Creates a key that [`App::recover_key`] can tell again, wherever the store and its secret are. Its beginning is random, so
     /// no later call brings a revoked key back.
     pub async fn add_recoverable_key(&self, owner: &str, limits: KeyLimits) -> Result<NewKey, AddKeyError> {
-        let prefix = (self.random() >> 96) as u32;
-        self.store_key(self.keys.recoverable_text(prefix), owner, limits).await
+        check_owner(owner)?;
+        Ok(self.store_key(self.recoverable_key(), owner, limits, Vec::new()).await?)
+    }
+
+    pub(crate) fn random_key(&self) -> NewKey {
+        let text = uuid(self.random(), 4).to_string();
+        NewKey { hash: self.keys.hash(&text), text }
+    }
+
+    pub(crate) fn recoverable_key(&self) -> NewKey {
+        let text = self.keys.recoverable_text((self.random() >> 96) as u32);
+        NewKey { hash: self.keys.hash(&text), text }
     }
 
     /// The text of a key that [`App::add_recoverable_key`] has made. None for any other key.
@@ -220,27 +304,52 @@ impl App {
         (self.keys.hash(&text) == row.hash).then_some(text)
     }
 
-    async fn store_key(&self, text: String, owner: &str, limits: KeyLimits) -> Result<NewKey, AddKeyError> {
-        check_owner(owner)?;
-        let hash = self.keys.hash(&text);
+    /// `link` is the write that uses up a login link.
+    pub(crate) async fn store_team_key(
+        &self,
+        owner: &str,
+        limits: KeyLimits,
+        team: Team,
+        link: Option<RecordWrite>,
+    ) -> PortResult<NewKey> {
+        let new = self.random_key();
+        let membership = Membership { team: Some(team), ..Membership::alone(new.hash) };
+        let mut records = vec![Slot::vacant(membership_id(new.hash)).put(&membership)];
+        records.extend(link);
+        self.store_key(new, owner, limits, records).await
+    }
+
+    async fn store_key(
+        &self,
+        new: NewKey,
+        owner: &str,
+        limits: KeyLimits,
+        records: Vec<RecordWrite>,
+    ) -> PortResult<NewKey> {
         let now = self.now();
         let rules = self.policy.tasks;
         let limit = |given: Option<u32>, default| Some(given.unwrap_or(default)).filter(|limit| *limit > 0);
         let key = ApiKey {
             owner: owner.to_owned(),
-            prefix: text.chars().take(PREFIX_CHARS).collect(),
+            prefix: new.prefix(),
             created: now,
             hourly: limit(limits.hourly, rules.new_key_hourly),
             daily: limit(limits.daily, rules.new_key_daily),
         };
-        let item_key = Key::ApiKey(hash);
-        let load = LoadSpec::keys([item_key]);
-        self.transact(now, load, move |_| Step::Commit {
-            writes: vec![Write::create(item_key, Item::ApiKey(key.clone()), None)],
-            reply: (),
-        })
-        .await?;
-        Ok(NewKey { text, hash })
+        self.change_keys(KeyChange { revoked: None, created: Some((new.hash, key)) }, records).await?;
+        Ok(new)
+    }
+
+    pub(crate) async fn change_keys(&self, change: KeyChange, records: Vec<RecordWrite>) -> PortResult<()> {
+        let revoked = change.revoked;
+        let load = change.load();
+        let decide =
+            move |view: &View| change.decide(view).map(|reply| Joined { reply, records: records.clone() });
+        self.transact_joined(Work::Other, self.now(), load, decide).await?;
+        if let Some(hash) = revoked {
+            self.keys.forget(&hash);
+        }
+        Ok(())
     }
 
     /// All valid keys.
@@ -253,36 +362,6 @@ impl App {
             }
         }
         Ok(keys)
-    }
-
-    /// The owners of all tasks that a valid key can see.
-    pub(crate) async fn libraries_of_keys(&self) -> PortResult<BTreeSet<KeyHash>> {
-        Ok(self.keys().await?.into_iter().map(|row| row.hash).collect())
-    }
-
-    /// Revokes keys and returns how many. `prefix` is either the first 8 characters of the keys, or the full text of
-    /// one.
-    pub async fn revoke_keys(&self, prefix: &str) -> PortResult<usize> {
-        let wanted: String = prefix.chars().take(PREFIX_CHARS).collect::<String>().to_ascii_lowercase();
-        let mut revoked = 0;
-        for row in self.keys().await? {
-            let is_whole_key = prefix.len() > PREFIX_CHARS;
-            let matches = row.key.prefix == wanted
-                && (!is_whole_key || self.keys.hash(&prefix.to_ascii_lowercase()) == row.hash);
-            if !matches {
-                continue;
-            }
-            let item_key = Key::ApiKey(row.hash);
-            let load = LoadSpec::keys([item_key]);
-            self.transact(self.now(), load, move |view| match view.get(&item_key) {
-                Some(stored) => Step::Commit { writes: vec![Write::delete(item_key, stored)], reply: () },
-                None => Step::Reply(()),
-            })
-            .await?;
-            self.keys.forget(&row.hash);
-            revoked += 1;
-        }
-        Ok(revoked)
     }
 
     /// What the caller's key may do, and how much of that it has done.
@@ -347,7 +426,7 @@ impl App {
     }
 }
 
-fn check_owner(name: &str) -> Result<(), AddKeyError> {
+pub(crate) fn check_owner(name: &str) -> Result<(), AddKeyError> {
     match (1..).zip(name.chars()).find(|(_, character)| is_control(*character)) {
         Some((place, character)) => Err(AddKeyError::Owner { character, place }),
         None => Ok(()),

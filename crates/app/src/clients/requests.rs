@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures_util::future;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::library::{Asker, Entry, Fullness, Shelving};
+use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::on_demand::clockless;
 use sn17_core::policy::TaskRules;
 use sn17_core::state::{Extras, Kept, Key, ModelSet, Origin, Prompt, RequestName, Task, TaskState, Webhook};
@@ -85,12 +86,21 @@ pub enum AddTaskError {
     /// The request has this field, for which a competition has no place.
     #[error("only a network on demand takes this; leave it out")]
     OnlyOnDemand(&'static str),
+    /// What is wrong with the request's choice of miners. No quota was charged.
+    #[error("{0}")]
+    WrongMiners(String),
     /// With the sentence that says so. No quota was charged.
     #[error("{0}")]
     LibraryFull(String),
     /// An earlier request with the same repeat key asked for something else.
     #[error("an earlier request with this key asked for something else")]
     OtherRequest,
+    /// An earlier request with the same repeat key has made a task that the caller no longer sees.
+    #[error(
+        "the task of this `Idempotency-Key` has stayed in the API key's former team: ask that team for it, or use a new \
+         `Idempotency-Key` to have it made again"
+    )]
+    InFormerTeam,
     #[error(transparent)]
     Port(#[from] PortError),
 }
@@ -164,12 +174,13 @@ impl App {
         let id = TaskId::new(now, self.random());
         let prompt = described(&request.prompt, || prompt_key(id).0);
         let new = NewTask { id, prompt, owner: caller.library, origin: request.origin, webhook };
-        let name = request.repeat_key.as_ref().map(|name| self.keys.request_name(&caller.hash, name));
+        let name = request.repeat_key.as_ref().map(|name| self.keys.request_name(&caller.account, name));
         let earlier = match name {
             Some(name) => self.task_of_request(name, now).await?,
             None => None,
         };
         let extras = request.extras.clone();
+        let miners = request.options.miners.clone();
         let made = match earlier {
             Some(earlier) => earlier,
             None => self.take_task(caller, new.clone(), request, name, rules, now).await?,
@@ -179,11 +190,15 @@ impl App {
             return Ok(id);
         }
         // The task is that of the first request, which may have asked for something else.
-        let Some(first) = self.task_of(caller, made).await? else { return Ok(made) };
+        let Some(first) = self.latest_task(made).await? else { return Ok(made) };
+        if !caller.sees(&first) {
+            return Err(AddTaskError::InFormerTeam);
+        }
         let is_same = is_same_wish(&first.prompt, &new.prompt)
             && first.copies == copies
-            && first.webhook == new.webhook
-            && first.extras().is_same_request(&extras);
+            && webhook_url(first.webhook.as_ref()) == webhook_url(new.webhook.as_ref())
+            && first.extras().is_same_request(&extras)
+            && Box::pin(self.is_same_choice(&miners, made, &first)).await?;
         if is_same { Ok(made) } else { Err(AddTaskError::OtherRequest) }
     }
 
@@ -211,12 +226,14 @@ impl App {
         if let Some(retry_after_secs) = self.quota_wait(caller, now) {
             return Err(AddTaskError::QuotaExceeded { retry_after_secs });
         }
+        let chosen_miners = Box::pin(self.resolve_choice(&options.miners, kind_of(&new.prompt))).await?;
         let library = self.library_for_new_task(caller).await?;
         if let Some(full) = library.filter(|library| library.fullness() == Fullness::Full) {
             return Err(AddTaskError::LibraryFull(LibraryState::new(&full).warning.unwrap_or_default()));
         }
         extras.kept = library.map(|_| Kept::NEW_IN_LIBRARY);
         self.prompt_check.check(&prompt).await?;
+        self.check_not_moved(caller).await?;
         if let (Prompt::Image { blob, .. }, LoadedPrompt::Image(bytes)) = (&new.prompt, prompt) {
             put(&*self.ports.blobs, &BlobKey(blob.clone()), bytes).await?;
         }
@@ -240,7 +257,8 @@ impl App {
             let latest_expiry = now.plus_secs(rules.deadline_secs).plus_secs(rules.lifetime_secs);
             let mut entry = Entry {
                 labels: options.labels,
-                asker: Some(Asker { owner: caller.key.owner.clone() }),
+                asker: Some(Asker { owner: caller.key.owner.clone(), account: Some(caller.account) }),
+                chosen_miners,
                 shelving: if library.is_some() {
                     Shelving::Unfiled
                 } else {
@@ -282,7 +300,7 @@ impl App {
     pub async fn status(&self, caller: &Caller, id: TaskId) -> PortResult<TaskStatus> {
         let now = self.now();
         let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?;
-        let Some((_, task)) = view.task(id).filter(|(_, task)| task.owner == caller.library) else {
+        let Some((_, task)) = view.task(id).filter(|(_, task)| caller.sees(task)) else {
             return Ok(TaskStatus::NoResult);
         };
         Ok(match task.state_at(now) {
@@ -315,7 +333,7 @@ impl App {
     /// A task of this caller. None if it does not exist or belongs to another key.
     pub async fn task_of(&self, caller: &Caller, id: TaskId) -> PortResult<Option<Task>> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
-        Ok(view.task(id).map(|(_, task)| task).filter(|task| task.owner == caller.library).cloned())
+        Ok(view.task(id).map(|(_, task)| task).filter(|task| caller.sees(task)).cloned())
     }
 
     /// The results of an ended task, best first, at most `max`. They can be read any number of times (BL-1). Only the
@@ -374,6 +392,11 @@ fn is_same_wish(one: &Prompt, other: &Prompt) -> bool {
         (Prompt::Image { sha256: one, .. }, Prompt::Image { sha256: other, .. }) => one == other,
         (_, _) => one == other,
     }
+}
+
+/// What makes two webhooks the same. Their secrets differ if the API key has been replaced.
+fn webhook_url(webhook: Option<&Webhook>) -> Option<&str> {
+    Some(&webhook?.url)
 }
 
 /// The blob key of the picture that a task was asked for with.

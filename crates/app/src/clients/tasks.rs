@@ -88,7 +88,7 @@ impl App {
         entry: Entry,
     ) -> PortResult<Option<TaskDetails>> {
         let Stored { rev, expires, item: Item::Task(mut task), .. } = stored else { return Ok(None) };
-        if task.owner != caller.library {
+        if !caller.sees(&task) {
             return Ok(None);
         }
         let now = self.now();
@@ -126,7 +126,7 @@ impl App {
         let refused = self.refused_results(details.id, &details.task).await?;
         let entry = self.entry_of(details.id, &details.task).await?;
         let originals = self.originals(details.id, &details.task).await?;
-        let waiting = self.waiting_of(&[(details.id, &details.task)]).await?.remove(&details.id);
+        let waiting = self.waiting_of(&[(details.id, &details.task, &entry)]).await?.remove(&details.id);
         let mut details = TaskDetails { verdicts, refused, originals, waiting, entry, ..details };
         self.name_miners(std::slice::from_mut(&mut details)).await?;
         Ok(Some(details))

@@ -4,14 +4,13 @@ use serde::{Deserialize, Serialize};
 use sn17_core::library::Library;
 use sn17_core::on_demand::Performance;
 
+use crate::clients::keys::SMOKE_OWNER;
 use crate::ports::PortResult;
 use crate::records::{ONLY, Record, RecordWrite};
 use crate::{App, Caller};
 
 /// A network with more API keys than this has been in use, whether they have tasks or not.
 const NEW_NETWORK_KEYS_MAX: usize = 32;
-/// The owner of the key that `sn17 admin smoke` makes and revokes. Nobody could ever delete its tasks.
-const SMOKE_OWNER: &str = "smoke";
 
 impl Record for Library {
     const KIND: &'static str = "library";
@@ -87,7 +86,7 @@ impl App {
         if has_had_results || keys.len() > NEW_NETWORK_KEYS_MAX {
             return Ok(false);
         }
-        for (hash, _) in keys {
+        for hash in self.libraries_of_keys().await? {
             if !ledger.tasks_of(self.now(), &hash, None, 1).await?.is_empty() {
                 return Ok(false);
             }

@@ -5,11 +5,9 @@
 
 use std::cmp::Reverse;
 
-use sn17_app::{App, KeyLimits, KeyRow};
+use sn17_app::{App, KeyLimits, KeyRow, OPERATOR_OWNER as OWNER};
 use sn17_client::login;
 use sn17_serve::data::DataFolder;
-
-const OWNER: &str = "operator";
 
 pub(super) struct OperatorKey {
     pub(super) text: String,
@@ -67,7 +65,8 @@ fn why_a_new_key(unknown: &[KeyRow], had_key: bool) -> String {
     }
     if had_key {
         return format!(
-            "a new one is made for `{OWNER}`, since the saved one is revoked or unknown here. It does not reach that key's objects"
+            "a new one is made for `{OWNER}`, since the saved one is revoked or unknown here. It does not reach that key's objects; \
+             `sn17 keys list` says how to get them back"
         );
     }
     format!("a new one is made for `{OWNER}`")

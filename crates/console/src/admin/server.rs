@@ -5,11 +5,12 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use reqwest::StatusCode;
-use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::{Deserialize, Serialize};
 use sn17_app::{
-    Adopted, AdoptionCursor, Invitation, KeyLimits, LibraryChange, MinerList, RestoreMode, TakenDown,
-    TaskOrPage,
+    Adopted, AdoptionCursor, Invitation, KeyLimits, KeyMove, LibraryChange, LinkRequest, ListedKey,
+    MinerList, MovedKey, MovedTasks, NewLink, Replacement, RestoreMode, Revoked, TakenDown, TaskMove,
+    TaskOrPage, TeamList,
 };
 use sn17_core::standings::Snapshot;
 use sn17_outbound::address;
@@ -18,7 +19,7 @@ use sn17_wire::metagraph::{Metagraph, NeuronEntry};
 use sn17_wire::standings::{RestoreReply, RestoreRow, Standings};
 use sn17_wire::v1::LibraryState;
 
-use super::{DeadLetter, ListedKey};
+use super::DeadLetter;
 
 /// Timeout of an admin request. Registering the miners of a whole subnet takes seconds if the store is remote.
 const ANSWER_WITHIN: Duration = Duration::from_secs(60);
@@ -44,11 +45,6 @@ pub struct Roster {
 #[derive(Deserialize)]
 struct Made {
     key: String,
-}
-
-#[derive(Deserialize)]
-struct Revoked {
-    revoked: usize,
 }
 
 #[derive(Deserialize)]
@@ -91,9 +87,59 @@ impl AdminClient {
         self.send(self.client.get(self.url("keys"))).await
     }
 
-    pub(super) async fn revoke_keys(&self, prefix: &str) -> anyhow::Result<usize> {
-        let request = self.client.delete(self.url(&format!("keys/{prefix}")));
-        Ok(self.send::<Revoked>(request).await?.revoked)
+    pub(super) async fn revoke_keys(&self, prefix: &str) -> anyhow::Result<Revoked> {
+        self.send(self.client.delete(self.url(&format!("keys/{prefix}")))).await
+    }
+
+    pub(super) async fn add_team_key(
+        &self,
+        owner: &str,
+        limits: KeyLimits,
+        team: &str,
+    ) -> anyhow::Result<String> {
+        let KeyLimits { hourly, daily } = limits;
+        let body = serde_json::json!({ "owner": owner, "hourly": hourly, "daily": daily, "team": team });
+        Ok(self.send::<Made>(self.client.post(self.url("keys")).json(&body)).await?.key)
+    }
+
+    pub(crate) async fn replace_key(&self, key: &str) -> anyhow::Result<Replacement> {
+        self.change_keys("replace", &serde_json::json!({ "key": key })).await
+    }
+
+    pub(crate) async fn move_key(&self, request: &KeyMove) -> anyhow::Result<MovedKey> {
+        self.change_keys("move", request).await
+    }
+
+    pub(crate) async fn move_tasks(&self, request: &TaskMove) -> anyhow::Result<MovedTasks> {
+        self.change_keys("move-tasks", request).await
+    }
+
+    pub(crate) async fn add_login_link(&self, request: &LinkRequest) -> anyhow::Result<NewLink> {
+        self.change_keys("invite", request).await
+    }
+
+    async fn change_keys<T: DeserializeOwned>(
+        &self,
+        action: &str,
+        body: &impl Serialize,
+    ) -> anyhow::Result<T> {
+        let response =
+            self.response_to(self.client.post(self.url(&format!("keys/{action}"))).json(body)).await?;
+        // An earlier release takes the action for a key's prefix, which it can only delete.
+        anyhow::ensure!(
+            response.status() != StatusCode::METHOD_NOT_ALLOWED,
+            "the network runs a release without teams and replacements of keys: upgrade it first"
+        );
+        Self::read(response).await
+    }
+
+    /// A collector, and a network of an earlier release, have none.
+    pub(super) async fn teams(&self) -> anyhow::Result<TeamList> {
+        let response = self.response_to(self.client.get(self.url("teams"))).await?;
+        if response.status() == StatusCode::NOT_FOUND {
+            return Ok(TeamList::default());
+        }
+        Self::read(response).await
     }
 
     pub(crate) async fn invite(&self, name: &str, valid_secs: u64) -> anyhow::Result<Invitation> {
@@ -108,6 +154,15 @@ impl AdminClient {
     pub(crate) async fn add_miner(&self, name: &str, hotkey: &str) -> anyhow::Result<()> {
         let body = serde_json::json!({ "name": name, "hotkey": hotkey });
         self.send::<IgnoredAny>(self.client.post(self.url("miners")).json(&body)).await.map(drop)
+    }
+
+    pub(crate) async fn set_price(&self, name: &str, usd_per_call: Option<f64>) -> anyhow::Result<()> {
+        let url = self.url(&format!("miners/{name}/price"));
+        let request = match usd_per_call {
+            Some(usd) => self.client.put(url).json(&serde_json::json!({ "usd_per_call": usd })),
+            None => self.client.delete(url),
+        };
+        self.send::<IgnoredAny>(request).await.map(drop)
     }
 
     pub(crate) async fn remove_miner(&self, name: &str) -> anyhow::Result<()> {
@@ -200,9 +255,15 @@ impl AdminClient {
     }
 
     async fn send<T: DeserializeOwned>(&self, request: reqwest::RequestBuilder) -> anyhow::Result<T> {
+        Self::read(self.response_to(request).await?).await
+    }
+
+    async fn response_to(&self, request: reqwest::RequestBuilder) -> anyhow::Result<reqwest::Response> {
         let request = request.header("x-admin-key", &self.admin_key);
-        let response =
-            request.send().await.map_err(with_advice).context("the network's admin routes do not answer")?;
+        request.send().await.map_err(with_advice).context("the network's admin routes do not answer")
+    }
+
+    async fn read<T: DeserializeOwned>(response: reqwest::Response) -> anyhow::Result<T> {
         let status = response.status();
         let body = response.bytes().await?;
         let words = || {

@@ -149,6 +149,7 @@ impl From<AddTaskError> for Refusal {
             AddTaskError::OnlyOnDemand(field) => {
                 Self::field(sn17_wire::v1::WrongField::new(field, error.to_string()))
             }
+            AddTaskError::WrongMiners(fault) => Self::field(sn17_wire::v1::WrongField::new("miners", fault)),
             AddTaskError::LibraryFull(sentence) => Self::new(StatusCode::FORBIDDEN, "library_full", sentence),
             AddTaskError::OtherRequest => Self {
                 kind: ProblemKind::KeyReused,
@@ -157,6 +158,10 @@ impl From<AddTaskError> for Refusal {
                     "idempotency_key",
                     "an earlier request with this `Idempotency-Key` asked for something else: use a new key for each new task",
                 )
+            },
+            AddTaskError::InFormerTeam => Self {
+                kind: ProblemKind::KeyReused,
+                ..Self::new(StatusCode::UNPROCESSABLE_ENTITY, "idempotency_key", error.to_string())
             },
             AddTaskError::Port(error) => error.into(),
         }

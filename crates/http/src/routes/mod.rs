@@ -150,6 +150,7 @@ pub(crate) fn router(server: &Arc<Server>) -> Router<Arc<Server>> {
         (Surface::Operator, has_admin && has.has_clients(), admin::status::routes()),
         (Surface::Operator, has_admin && has.has_clients(), admin::tasks::routes()),
         (Surface::Operator, has_admin && has.has_clients(), admin::library::routes()),
+        (Surface::Operator, has_admin && has.has_clients(), admin::teams::routes()),
         (Surface::Operator, has_admin && has.has_collector(), admin::metagraph::routes()),
         (Surface::Operator, has_admin && has.has_collector(), admin::key_routes()),
         (Surface::Operator, has_admin && has.has_collector(), admin::dump::routes()),

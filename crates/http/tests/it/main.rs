@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
 mod addresses;
+mod choice;
 mod client;
 mod collector;
 mod conversions;
@@ -16,6 +17,7 @@ mod hosts;
 mod inputs;
 mod judge_metrics;
 mod library;
+mod login_links;
 mod members;
 mod meshes;
 mod miner;
@@ -28,6 +30,7 @@ mod pasted;
 mod photos;
 mod pictures;
 mod previews;
+mod prices;
 mod prompt_check;
 mod public;
 mod released;
@@ -39,6 +42,7 @@ mod socket;
 mod standings;
 mod status;
 mod switches;
+mod teams;
 mod tricks;
 mod v1;
 mod validators;

@@ -75,7 +75,8 @@ async fn keys_are_made_listed_and_revoked() {
 
     let path = format!("/admin/keys/{}", &key[..8]);
     let revoked = admin(&world, "DELETE", &path, ADMIN_KEY, "").await;
-    assert_eq!((revoked.status, revoked.text()), (200, "{\"revoked\":1}"));
+    let unreachable = json!([{ "of": "key", "prefix": key[..8], "owner": "ada" }]);
+    assert_eq!((revoked.status, revoked.json()), (200, json!({ "revoked": 1, "unreachable": unreachable })));
     let again = admin(&world, "DELETE", &path, ADMIN_KEY, "").await;
     assert_eq!((again.status, again.json()), (404, json!({ "message": "no key begins so" })));
     let refused = world.add("application/json", "{\"prompt\":\"a fox\"}").await;

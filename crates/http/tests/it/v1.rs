@@ -418,7 +418,7 @@ async fn au_1_nobody_follows_a_task_with_a_revoked_key() {
     let events = format!("{url}/events");
     let revoke = async {
         tokio::task::yield_now().await;
-        assert_eq!(world.app.revoke_keys(&world.key).await.unwrap(), 1);
+        assert_eq!(world.app.revoke_keys(&world.key).await.unwrap().revoked, 1);
         // The task changes, which both would learn with a good key.
         world.pull(&miner(1)).await;
     };

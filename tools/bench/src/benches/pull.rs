@@ -13,6 +13,7 @@ use sn17_core::ledger::LoadSpec;
 use sn17_core::policy::Policy;
 use sn17_core::random::mix;
 use sn17_core::state::{ApiKey, Key, KeyHash, Neuron, Origin};
+use sn17_core::teams::Membership;
 use sn17_core::{Hotkey, UnixMs, miner};
 use sn17_store::conformance::samples::transact;
 use sn17_store::{Clock, Embedded, MemoryBlobs, Options};
@@ -138,7 +139,8 @@ impl Bench {
             hourly: None,
             daily: None,
         };
-        let caller = Caller { hash: KeyHash([2; 32]), key: Arc::new(key), library: KeyHash([2; 32]) };
+        let hash = KeyHash([2; 32]);
+        let caller = Caller::new(hash, key, Membership::alone(hash));
         let mut adding = JoinSet::new();
         for _ in 0..TASKS {
             let (app, caller) = (Arc::clone(&self.app), caller.clone());

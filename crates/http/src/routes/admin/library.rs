@@ -39,7 +39,7 @@ async fn adopt(State(server): State<Arc<Server>>, request: Request) -> Result<Re
     Ok(json(&server.app.adopt_tasks(cursor).await?))
 }
 
-async fn read<T: DeserializeOwned>(server: &Server, request: Request) -> Result<T, Refusal> {
+pub(super) async fn read<T: DeserializeOwned>(server: &Server, request: Request) -> Result<T, Refusal> {
     let (parts, body) = request.into_parts();
     let body = body::read(&parts, body, &server.bodies, holder(&parts.extensions)).await?;
     body::parse(&body.bytes)

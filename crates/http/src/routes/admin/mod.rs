@@ -6,13 +6,14 @@ pub(super) mod metagraph;
 pub(super) mod standings;
 pub(super) mod status;
 pub(super) mod tasks;
+pub(super) mod teams;
 
 use std::sync::Arc;
 
 use axum::extract::{Path, Request, State};
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
-use sn17_app::KeyLimits;
+use sn17_app::{KeyLimits, OWNER_CHARS_MAX};
 use sn17_wire::ss58;
 
 use super::Route;
@@ -25,8 +26,6 @@ use crate::{Server, body, holder};
 pub(super) const DEAD_LETTERS: &str = "/admin/dead-letters";
 /// Maximum size of an admin request's body.
 const BODY_BYTES_MAX: u64 = 4 << 10;
-/// Maximum length of the name of a key's owner, in characters.
-const OWNER_CHARS_MAX: usize = 128;
 /// Length of a key's prefix, in characters.
 const PREFIX_CHARS: usize = 8;
 
@@ -36,27 +35,13 @@ struct NewKeyRequest {
     owner: String,
     hourly: Option<u32>,
     daily: Option<u32>,
+    team: Option<String>,
 }
 
 #[derive(Serialize)]
 struct NewKeyReply<'a> {
     key: &'a str,
     prefix: &'a str,
-}
-
-#[derive(Serialize)]
-struct KeyReply {
-    owner: String,
-    prefix: String,
-    /// Unix seconds.
-    created: u64,
-    hourly: Option<u32>,
-    daily: Option<u32>,
-}
-
-#[derive(Serialize)]
-struct RevokedReply {
-    revoked: usize,
 }
 
 #[derive(Serialize)]
@@ -75,6 +60,7 @@ pub(super) fn key_routes() -> Vec<Route> {
     vec![
         Route::operator("/admin/keys", get(list).post(add)).with_body(BODY_BYTES_MAX),
         Route::operator("/admin/keys/{prefix}", delete(revoke)),
+        teams::replace_route(),
     ]
 }
 
@@ -97,33 +83,26 @@ async fn add(State(server): State<Arc<Server>>, request: Request) -> Result<Resp
         return Err(Refusal::bad_request("malformed_body", message));
     }
     let limits = KeyLimits { hourly: request.hourly, daily: request.daily };
-    let key = server.app.add_key(owner, limits).await?;
+    let key = match &request.team {
+        Some(team) => server.app.add_team_key(owner, limits, team).await?,
+        None => server.app.add_key(owner, limits).await?,
+    };
     let prefix = key.text.get(..PREFIX_CHARS).unwrap_or_default();
     Ok(json(&NewKeyReply { key: &key.text, prefix }))
 }
 
 /// `GET /admin/keys`: every valid key, without its text.
 async fn list(State(server): State<Arc<Server>>) -> Result<Response, Refusal> {
-    let rows = server.app.keys().await?;
-    let keys: Vec<KeyReply> = rows
-        .into_iter()
-        .map(|row| KeyReply {
-            owner: row.key.owner,
-            prefix: row.key.prefix,
-            created: row.key.created.secs(),
-            hourly: row.key.hourly,
-            daily: row.key.daily,
-        })
-        .collect();
-    Ok(json(&keys))
+    Ok(json(&server.app.key_list().await?))
 }
 
-/// `DELETE /admin/keys/{prefix}`: revokes the keys with this prefix.
+/// `DELETE /admin/keys/{prefix}`: revokes the keys with this prefix, or the login link with this id.
 async fn revoke(State(server): State<Arc<Server>>, Path(prefix): Path<String>) -> Result<Response, Refusal> {
-    match server.app.revoke_keys(&prefix).await? {
-        0 => Err(Refusal::not_found("unknown_key", "no key begins so")),
-        revoked => Ok(json(&RevokedReply { revoked })),
+    let answer = server.app.revoke_keys(&prefix).await?;
+    if answer.revoked == 0 {
+        return Err(Refusal::not_found("unknown_key", "no key begins so"));
     }
+    Ok(json(&answer))
 }
 
 /// `GET /admin/dead-letters`: submissions whose scoring was given up, oldest first.

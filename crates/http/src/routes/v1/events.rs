@@ -123,9 +123,10 @@ impl Follower {
             return Some((RETRY.to_owned(), Some(self)));
         }
         loop {
-            // The stream ends with the caller's key.
-            let valid_until = self.server.app.valid_until(&self.caller).await.ok()??;
-            let details = match self.next.take() {
+            // The stream ends with the caller's key, and when that leaves the task's team.
+            let checked = self.server.app.check_again(&self.caller).await.ok()??;
+            self.caller = checked.caller;
+            let details = match self.next.take().filter(|details| self.caller.sees(&details.task)) {
                 Some(details) => details,
                 // The client sees the end of the stream, asks again, and gets the error as an answer.
                 None => self.server.app.task_details(&self.caller, self.id).await.ok()??,
@@ -149,7 +150,7 @@ impl Follower {
             }
             let changes_by_itself = details.ahead.is_some() || details.waiting.is_some();
             let looks = if changes_by_itself { now.plus_secs(LINE_SECS) } else { speaks };
-            let until = looks.min(speaks).min(self.until).min(details.task.due()).min(valid_until);
+            let until = looks.min(speaks).min(self.until).min(details.task.due()).min(checked.until);
             self.next = self.server.app.task_after(&self.caller, self.id, self.rev, until).await.ok()?;
         }
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::response::Response;
-use sn17_app::{Caller, TaskDetails};
+use sn17_app::{Caller, CheckedCaller, TaskDetails};
 use sn17_core::TaskId;
 use sn17_core::state::TaskState;
 use sn17_wire::client::ClientError;
@@ -60,7 +60,7 @@ pub(super) async fn task(
 }
 
 /// The task once it has ended, or as it is after so many seconds or when the host stops. None if this caller has no such task.
-/// The wait ends with the caller's key.
+/// The wait ends with the caller's key, and when that leaves the task's team.
 pub(super) async fn ended_within(
     server: &Server,
     caller: &Caller,
@@ -73,20 +73,31 @@ pub(super) async fn ended_within(
         return Ok(Some(details));
     }
     let _share = server.follow(caller)?;
+    let mut checked = check_again(server, caller, &details).await?;
     while details.task.state == TaskState::Open && server.app.now() < until && !server.app.is_leaving() {
-        let valid_until = server.app.valid_until(caller).await?.ok_or(ClientError::UnknownApiKey)?;
         // A task may end by the clock alone.
-        let until = until.min(details.task.due()).min(valid_until);
-        let changed = server.app.task_after(caller, id, details.rev, until).await?;
+        let until = until.min(details.task.due()).min(checked.until);
+        let changed = server.app.task_after(&checked.caller, id, details.rev, until).await?;
+        checked = check_again(server, caller, &details).await?;
         details = match changed {
             Some(details) => details,
-            None => match server.app.task_details(caller, id).await? {
+            None => match server.app.task_details(&checked.caller, id).await? {
                 Some(details) => details,
                 None => return Ok(None),
             },
         };
     }
     Ok(Some(details))
+}
+
+/// The caller as it is by now, if it may still follow the task.
+async fn check_again(
+    server: &Server,
+    caller: &Caller,
+    details: &TaskDetails,
+) -> Result<CheckedCaller, Refusal> {
+    let checked = server.app.check_again(caller).await?.ok_or(ClientError::UnknownApiKey)?;
+    if checked.caller.sees(&details.task) { Ok(checked) } else { Err(unknown_task()) }
 }
 
 impl Server {

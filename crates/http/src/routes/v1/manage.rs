@@ -69,6 +69,8 @@ pub(super) async fn usage(
     let storage = Some(server.app.storage(&caller).await?);
     let mut reply = UsageReply::new(Usage { storage, ..server.app.usage(&caller).await? });
     reply.library = server.app.active_library().await?.as_ref().map(LibraryState::new);
+    reply.team = caller.team.as_deref().map(str::to_owned);
+    reply.cost = server.app.cost_of_account(caller.account).await?;
     let mut response = json(&reply);
     response.headers_mut().insert(CACHE_CONTROL, SECRET);
     Ok(response)

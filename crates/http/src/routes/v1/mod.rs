@@ -10,10 +10,12 @@ mod events;
 mod follow;
 #[cfg(feature = "openapi")]
 mod for_generators;
+mod generators;
 mod labels;
 #[cfg(feature = "openapi")]
 mod later_members;
 mod list;
+mod login;
 mod manage;
 mod meshes;
 mod miners;
@@ -65,7 +67,9 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
             .with_body(SMALL_BODY_BYTES),
         Route::client(paths::KEEP, post(ended::keep)),
         Route::client(paths::WEBHOOK, post(ended::resend)),
+        Route::client(paths::GENERATORS, get(generators::generators)),
         Route::client(paths::USAGE, get(manage::usage)),
+        Route::public(paths::LOGIN, post(login::login)).with_body(SMALL_BODY_BYTES),
         Route::public(paths::MINER, get(miners::miner)),
         Route::public(paths::VERDICTS, get(miners::table)),
         Route::public(paths::THUMBNAIL, get(miners::picture)),
@@ -139,7 +143,7 @@ fn read_id(text: &str) -> Result<TaskId, Refusal> {
 fn unknown_task() -> Refusal {
     Refusal::not_found(
         "unknown_task",
-        "there is no such task: it has expired or been deleted, or belongs to another key",
+        "there is no such task: it has expired or been deleted, or belongs to another key or team",
     )
 }
 
@@ -171,6 +175,7 @@ fn body_of(details: &TaskDetails) -> TaskReply {
     reply.name.clone_from(&entry.labels.name);
     reply.tags.clone_from(&entry.labels.tags);
     reply.asked_by = entry.asker.as_ref().map(|asker| asker.owner.clone());
+    reply.cost = sn17_app::cost_of_task(&entry.charges);
     reply.miners = entry.chosen_miners.iter().map(|miner| miner.name.clone()).collect();
     if task.is_in_library() {
         let seed_of = |hotkey| Some((ss58::encode(hotkey), task.seed_for(*id, hotkey)?));

@@ -1,0 +1,34 @@
+//! Why the operator's change of a key is refused.
+
+use crate::AddKeyError;
+use crate::ports::PortError;
+
+#[derive(Debug, thiserror::Error)]
+pub enum KeyError {
+    /// With the sentence that says what a name or a number may be.
+    #[error("{0}")]
+    Invalid(String),
+    #[error("no key begins so: give a whole key, or the eight characters that `sn17 keys list` shows")]
+    Unknown,
+    #[error("several keys begin with {0}: give the whole key")]
+    Ambiguous(String),
+    #[error("the key {0} is revoked: `sn17 keys replace {0}` makes one in its place")]
+    Revoked(String),
+    #[error("this key has been replaced by {0}: name that one")]
+    Replaced(String),
+    #[error(
+        "no team is called {0}, and tasks never leave a team again: take a name from `sn17 keys list`, or add --new-team"
+    )]
+    UnknownTeam(String),
+    #[error(transparent)]
+    Port(#[from] PortError),
+}
+
+impl From<AddKeyError> for KeyError {
+    fn from(error: AddKeyError) -> Self {
+        match error {
+            AddKeyError::Owner { .. } => Self::Invalid(error.to_string()),
+            AddKeyError::Port(error) => Self::Port(error),
+        }
+    }
+}

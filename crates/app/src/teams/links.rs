@@ -1,0 +1,171 @@
+//! Login links. Each makes one key of a team, when it is used.
+
+use std::net::SocketAddr;
+
+use serde::{Deserialize, Serialize};
+use sn17_core::UnixMs;
+use sn17_core::teams::Team;
+
+use super::error::KeyError;
+use crate::clients::keys::check_owner;
+use crate::ports::PortResult;
+use crate::records::{self, Record, Slot, retrying};
+use crate::{App, KeyLimits, OWNER_CHARS_MAX, sha256};
+
+/// The longest life of a link: 30 days.
+pub const LINK_SECS_MAX: u64 = 30 * 24 * 3600;
+/// No API key begins so, since those are hexadecimal.
+pub const LINK_ID_START: &str = "link-";
+
+/// By [`link_id`].
+#[derive(Clone, Serialize, Deserialize)]
+struct LoginLink {
+    /// SHA-256 of its token.
+    proof: [u8; 32],
+    owner: String,
+    team: Team,
+    hourly: Option<u32>,
+    daily: Option<u32>,
+    until: UnixMs,
+    /// A used link stays until it expires, so that its addressee learns if somebody else was faster.
+    is_used: bool,
+}
+
+impl Record for LoginLink {
+    const KIND: &'static str = "login-link";
+
+    fn expires(&self) -> Option<UnixMs> {
+        Some(self.until)
+    }
+}
+
+/// What the operator lists and revokes a link by. It tells nothing of the token.
+pub fn link_id(token: &str) -> String {
+    let [a, b, c, d, ..] = sha256(token.as_bytes());
+    format!("{LINK_ID_START}{:08x}", u32::from_be_bytes([a, b, c, d]))
+}
+
+/// The body of `POST /admin/keys/invite`.
+#[derive(Debug, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct LinkRequest {
+    pub owner: String,
+    pub team: String,
+    pub valid_secs: u64,
+    /// See [`KeyLimits`].
+    pub hourly: Option<u32>,
+    pub daily: Option<u32>,
+}
+
+/// Its answer.
+#[derive(Serialize, Deserialize)]
+#[expect(missing_debug_implementations, reason = "it holds a secret")]
+pub struct NewLink {
+    pub id: String,
+    /// 32 hexadecimal digits, which are stored nowhere.
+    pub token: String,
+    pub team: String,
+    /// The host's public address, if it knows one.
+    pub url: Option<String>,
+    /// Where the host listens, if it does so itself.
+    pub listen: Option<SocketAddr>,
+}
+
+/// A link that can still be used.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct OpenLink {
+    pub id: String,
+    pub owner: String,
+    pub team: String,
+    pub expires_in_secs: u64,
+}
+
+/// The key that a link has made.
+#[expect(missing_debug_implementations, reason = "it holds an API key")]
+pub struct LoggedIn {
+    pub key: String,
+    pub owner: String,
+    pub team: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum LoginError {
+    #[error(
+        "this login link has expired, was revoked, or was not copied whole: ask the operator for a new one"
+    )]
+    Unknown,
+    #[error(
+        "this login link has been used, and works only once: ask the operator for a new one, and say so if you did not use it"
+    )]
+    Used,
+}
+
+impl App {
+    pub async fn add_login_link(&self, request: &LinkRequest) -> Result<NewLink, KeyError> {
+        let owner = request.owner.trim();
+        if !(1..=OWNER_CHARS_MAX).contains(&owner.chars().count()) {
+            return Err(KeyError::Invalid(format!("owner must have 1 to {OWNER_CHARS_MAX} characters")));
+        }
+        check_owner(owner)?;
+        if !(1..=LINK_SECS_MAX).contains(&request.valid_secs) {
+            return Err(KeyError::Invalid("a login link is valid for a second to 30 days".to_owned()));
+        }
+        let token = format!("{:032x}", self.random());
+        let link = LoginLink {
+            proof: sha256(token.as_bytes()),
+            owner: owner.to_owned(),
+            team: self.find_or_make_team(&request.team).await?,
+            hourly: request.hourly,
+            daily: request.daily,
+            until: self.now().plus_secs(request.valid_secs),
+            is_used: false,
+        };
+        let id = link_id(&token);
+        self.write_record(Slot::vacant(id.clone()).put(&link)).await?;
+        Ok(NewLink { id, token, team: link.team.name, url: None, listen: None })
+    }
+
+    /// Uses a link up and makes its key, in one commit.
+    pub async fn log_in(&self, token: &str) -> PortResult<Result<LoggedIn, LoginError>> {
+        retrying(|| self.try_to_log_in(token)).await
+    }
+
+    async fn try_to_log_in(&self, token: &str) -> PortResult<Result<LoggedIn, LoginError>> {
+        let slot = self.slot::<LoginLink>(link_id(token)).await?;
+        let Some(link) = slot.value.clone().filter(|link| link.proof == sha256(token.as_bytes())) else {
+            return Ok(Err(LoginError::Unknown));
+        };
+        if link.is_used {
+            return Ok(Err(LoginError::Used));
+        }
+        let used = slot.put(&LoginLink { is_used: true, ..link.clone() });
+        let limits = KeyLimits { hourly: link.hourly, daily: link.daily };
+        let key = self.store_team_key(&link.owner, limits, link.team.clone(), Some(used)).await?;
+        tracing::info!(key = key.prefix(), link = link_id(token), "a login link has been used");
+        Ok(Ok(LoggedIn { key: key.text, owner: link.owner, team: link.team.name }))
+    }
+
+    /// False unless the link could still be used.
+    pub(super) async fn try_to_revoke_link(&self, id: &str) -> PortResult<bool> {
+        if id.len() > records::ID_BYTES_MAX {
+            return Ok(false);
+        }
+        let slot = self.slot::<LoginLink>(id.to_owned()).await?;
+        let is_open = slot.value.as_ref().is_some_and(|link| !link.is_used);
+        let Some(deletion) = slot.delete().filter(|_| is_open) else { return Ok(false) };
+        self.write_record(deletion).await.map(|()| true)
+    }
+
+    pub(super) async fn open_links(&self) -> PortResult<Vec<OpenLink>> {
+        let now = self.now();
+        let mut links = records::list::<LoginLink>(&*self.ports.ledger, now).await?;
+        links.retain(|_, link| !link.is_used);
+        let listed = |(id, link): (String, LoginLink)| OpenLink {
+            id,
+            owner: link.owner,
+            team: link.team.name,
+            expires_in_secs: link.until.ms_since(now) / 1000,
+        };
+        Ok(links.into_iter().map(listed).collect())
+    }
+}

@@ -1,0 +1,103 @@
+//! The operator's lists of keys and teams.
+
+use std::cmp::Reverse;
+
+use serde::{Deserialize, Serialize};
+use sn17_wire::v1::Cost;
+
+use super::links::OpenLink;
+use super::revoking::Unreachable;
+use crate::ports::PortResult;
+use crate::{App, KeyRow};
+
+/// Number of revoked keys, the latest first, whose tasks a list looks for. Each takes a call to the store.
+const REVOKED_KEYS_MAX: usize = 100;
+
+/// A row of `GET /admin/keys`.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ListedKey {
+    pub owner: String,
+    pub prefix: String,
+    /// Unix seconds.
+    pub created: u64,
+    pub hourly: Option<u32>,
+    pub daily: Option<u32>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub team: Option<String>,
+    /// With that of the keys which it has replaced.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cost: Option<Cost>,
+}
+
+/// The answer of `GET /admin/teams`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct TeamList {
+    pub teams: Vec<ListedTeam>,
+    pub links: Vec<OpenLink>,
+    pub unreachable: Vec<Unreachable>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub struct ListedTeam {
+    pub name: String,
+    /// Number of its valid keys.
+    pub keys: usize,
+}
+
+impl App {
+    /// All valid keys.
+    pub async fn key_list(&self) -> PortResult<Vec<ListedKey>> {
+        let rows = self.keys().await?;
+        let mut memberships = self.memberships().await?;
+        let account_of = |row: &KeyRow| memberships.get(&row.hash).map_or(row.hash, |found| found.account);
+        let accounts = Vec::from_iter(rows.iter().map(account_of));
+        let costs = self.costs_of_accounts(&accounts).await?;
+        let mut listed = Vec::with_capacity(rows.len());
+        for (KeyRow { hash, key }, cost) in rows.into_iter().zip(costs) {
+            let team = memberships.remove(&hash).and_then(|membership| membership.team);
+            listed.push(ListedKey {
+                owner: key.owner,
+                prefix: key.prefix,
+                created: key.created.secs(),
+                hourly: key.hourly,
+                daily: key.daily,
+                team: team.map(|team| team.name),
+                cost,
+            });
+        }
+        Ok(listed)
+    }
+
+    pub async fn team_list(&self) -> PortResult<TeamList> {
+        let mut list = TeamList { links: self.open_links().await?, ..TeamList::default() };
+        let mut libraries_of_valid_keys = Vec::new();
+        let mut unreplaced = Vec::new();
+        for membership in self.memberships().await?.into_values() {
+            match membership.revoked {
+                None => libraries_of_valid_keys.push(membership.library()),
+                Some(revocation) if revocation.replaced_by.is_none() => {
+                    unreplaced.push((membership.account, revocation));
+                }
+                Some(_) => {}
+            }
+        }
+
+        for team in self.teams().await? {
+            let keys = libraries_of_valid_keys.iter().filter(|library| **library == team.library).count();
+            if keys == 0 && self.has_tasks(team.library).await? {
+                list.unreachable.push(Unreachable::Team { name: team.name.clone() });
+            }
+            list.teams.push(ListedTeam { name: team.name, keys });
+        }
+
+        unreplaced.sort_by_key(|(_, revocation)| Reverse(revocation.at));
+        unreplaced.truncate(REVOKED_KEYS_MAX);
+        for (account, revocation) in unreplaced {
+            if self.has_tasks(account).await? {
+                let key = revocation.key;
+                list.unreachable.push(Unreachable::Key { prefix: key.prefix, owner: key.owner });
+            }
+        }
+        Ok(list)
+    }
+}

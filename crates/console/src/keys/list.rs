@@ -1,0 +1,114 @@
+//! `sn17 keys list`.
+
+use clap::Args;
+use sn17_app::{ListedKey, TeamList};
+use sn17_program::terminal::{print_json, printable};
+use sn17_wire::v1::Cost;
+
+use super::advice::Advice;
+use crate::admin::Admin;
+
+#[derive(Args, Debug)]
+pub(super) struct ListArgs {
+    /// Print a JSON array, as `GET /admin/keys` answers it.
+    #[arg(long)]
+    json: bool,
+    /// List only the teams and their open login links; with --json as `GET /admin/teams` answers.
+    #[arg(long)]
+    teams: bool,
+}
+
+pub(super) async fn run(admin: &Admin, args: ListArgs, advice: &Advice) -> anyhow::Result<()> {
+    if args.json {
+        return if args.teams { print_json(&admin.teams().await?) } else { print_json(&admin.keys().await?) };
+    }
+    let keys = admin.keys().await?;
+    let team_lines = team_lines(&keys, &admin.teams().await?, advice);
+    if args.teams {
+        for line in team_lines {
+            println!("{line}");
+        }
+        return Ok(());
+    }
+    print_table(&keys);
+    // Scripts read the table, whose last column takes the rest of each line. So nothing else goes to standard output.
+    for lines in [cost_lines(&keys), team_lines] {
+        if !lines.is_empty() {
+            eprintln!("\n{}", lines.join("\n"));
+        }
+    }
+    Ok(())
+}
+
+fn print_table(keys: &[ListedKey]) {
+    println!("{:<10} {:>8} {:>8}  OWNER", "KEY", "HOURLY", "DAILY");
+    for key in keys {
+        let limit = |limit: Option<u32>| limit.map_or_else(|| "-".to_owned(), |limit| limit.to_string());
+        println!(
+            "{:<10} {:>8} {:>8}  {}",
+            key.prefix,
+            limit(key.hourly),
+            limit(key.daily),
+            printable(&key.owner)
+        );
+    }
+}
+
+fn cost_lines(keys: &[ListedKey]) -> Vec<String> {
+    let line = |[key, calls, usd, owner]: [&str; 4]| {
+        printable(&format!("{key:<10} {calls:>10} {usd:>9}  {owner}")).into_owned()
+    };
+    let mut lines = Vec::new();
+    for key in keys {
+        let Some(Cost { calls, usd, .. }) = key.cost else { continue };
+        let usd = usd.map_or_else(|| "-".to_owned(), |usd| format!("${usd:.2}"));
+        lines.push(line([&key.prefix, &calls.to_string(), &usd, &key.owner]));
+    }
+    if !lines.is_empty() {
+        lines.insert(0, line(["KEY", "PAID CALLS", "ESTIMATE", "OWNER"]));
+    }
+    lines
+}
+
+fn team_lines(keys: &[ListedKey], list: &TeamList, advice: &Advice) -> Vec<String> {
+    let member = |id: &str, who: &str| printable(&format!("  {id:<13}  {who}")).into_owned();
+    let mut lines = Vec::new();
+    for team in &list.teams {
+        let mut members = Vec::new();
+        for key in keys.iter().filter(|key| key.team.as_ref() == Some(&team.name)) {
+            members.push(member(&key.prefix, &key.owner));
+        }
+        for link in list.links.iter().filter(|link| link.team == team.name) {
+            let hours = link.expires_in_secs.div_ceil(3600);
+            members.push(member(&link.id, &format!("{} (invited, {hours} h left)", link.owner)));
+        }
+        if !members.is_empty() {
+            lines.push(format!("Team {}", printable(&team.name)));
+            lines.extend(members);
+        }
+    }
+    lines.extend(list.unreachable.iter().map(|tasks| advice.to_reach(tasks)));
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_keys_with_paid_calls_have_a_cost() {
+        let keys = serde_json::json!([
+            { "owner": "ann", "prefix": "aaaaaaaa", "created": 0, "cost": { "calls": 3, "usd": 1.2 } },
+            { "owner": "bo", "prefix": "bbbbbbbb", "created": 0, "cost": { "calls": 1 } },
+            { "owner": "cy", "prefix": "cccccccc", "created": 0 },
+        ]);
+        let keys: Vec<ListedKey> = serde_json::from_value(keys).unwrap();
+        let table = [
+            "KEY        PAID CALLS  ESTIMATE  OWNER",
+            "aaaaaaaa            3     $1.20  ann",
+            "bbbbbbbb            1         -  bo",
+        ];
+        assert_eq!(cost_lines(&keys), table);
+        assert!(cost_lines(&keys[2..]).is_empty());
+    }
+}

@@ -1,0 +1,81 @@
+//! `sn17 keys move`.
+
+use std::time::Duration;
+
+use anyhow::Context as _;
+use clap::Args;
+use sn17_app::{KeyMove, TaskMove, read_team_name};
+use sn17_program::terminal::printable;
+
+use super::advice::Advice;
+use crate::admin::Admin;
+
+/// A move reports its progress after so many tasks.
+const PROGRESS_TASKS: usize = 500;
+
+#[derive(Args, Debug)]
+pub(super) struct MoveArgs {
+    /// The key or its first eight characters.
+    key: String,
+    /// Its new team, which gets the key's private tasks for good.
+    #[arg(long, value_parser = read_team_name, required_unless_present = "no_team")]
+    team: Option<String>,
+    /// Confirm that the key's tasks go to a new team, although the network has others.
+    #[arg(long)]
+    new_team: bool,
+    /// Take the key out of its team, which keeps all tasks.
+    #[arg(long, conflicts_with_all = ["team", "new_team"])]
+    no_team: bool,
+}
+
+pub(super) async fn run(admin: &Admin, args: MoveArgs, advice: &Advice) -> anyhow::Result<()> {
+    let request = KeyMove { key: args.key, team: args.team, new_team: args.new_team };
+    let moved = match admin {
+        Admin::Server(server) => server.move_key(&request).await?,
+        Admin::Store(app) => app.move_key(&request).await?,
+    };
+    if let Some(left) = &moved.left {
+        eprintln!("The key's tasks in the team {} stay there, and it no longer sees them.", printable(left));
+    }
+    if let Some(tasks) = &moved.unreachable {
+        eprintln!("{}", advice.to_reach(tasks));
+    }
+    let prefix = printable(&moved.prefix);
+    let Some(team) = &moved.team else {
+        println!("{prefix} is in no team");
+        return Ok(());
+    };
+    // Nobody has a cache of a store that this process has opened.
+    if matches!(admin, Admin::Server(_)) {
+        let wait = Duration::from_millis(moved.wait_ms);
+        eprintln!("Waiting {} s for requests under way. If you stop this, run it again.", wait.as_secs());
+        tokio::time::sleep(wait).await;
+    }
+    let tasks = move_tasks(admin, request.key)
+        .await
+        .context("the key is in its team, but some of its tasks are still private: run the command again")?;
+    println!("{prefix} is in the team {}; private tasks that moved with it: {tasks}", printable(team));
+    Ok(())
+}
+
+/// Returns their number.
+async fn move_tasks(admin: &Admin, key: String) -> anyhow::Result<usize> {
+    let mut request = TaskMove { key, cursor: None };
+    let mut tasks = 0;
+    let mut reported = 0;
+    loop {
+        let page = match admin {
+            Admin::Server(server) => server.move_tasks(&request).await?,
+            Admin::Store(app) => app.move_tasks(&request).await?,
+        };
+        tasks += page.tasks;
+        request.cursor = page.next;
+        if request.cursor.is_none() {
+            return Ok(tasks);
+        }
+        if tasks - reported >= PROGRESS_TASKS {
+            eprintln!("{tasks} tasks have moved so far.");
+            reported = tasks;
+        }
+    }
+}
