@@ -845,6 +845,13 @@ Resources:
                 Resource: !GetAtt Table.Arn
                 Condition:
                   ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["Z#presence"] }
+              # Which miners the waiting tasks name.
+              - Sid: ChosenMiners
+                Effect: Allow
+                Action: dynamodb:Query
+                Resource: !GetAtt Table.Arn
+                Condition:
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["Z#entry"] }
               - Sid: OpenTasks
                 Effect: Allow
                 Action: dynamodb:Query
@@ -1259,7 +1266,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !GetAtt Table.Arn
                 Condition:
-                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["Z#generator-errors", "Z#uptime"] }
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["Z#entry", "Z#generator-errors", "Z#uptime"] }
               - Sid: PresentMiners
                 Effect: Allow
                 Action: dynamodb:Query

@@ -324,7 +324,7 @@ Resources:
                 Action: dynamodb:GetItem
                 Resource: !Ref TableArn
                 Condition:
-                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["Z#generator-errors", "Z#uptime"] }
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["Z#entry", "Z#generator-errors", "Z#uptime"] }
               - Sid: PresentMiners
                 Effect: Allow
                 Action: dynamodb:Query

@@ -37,6 +37,7 @@ for (const generator of GENERATORS) {
         await checkMiner(network, call, first.results[0].hotkey);
         assert.equal((await call("usage")).key.owner, "tester");
         assert.equal((await call("rules")).miners.cooldown_secs, 0);
+        assert.deepEqual((await call("generators")).generators, []);
         assert.deepEqual([...unused], ["refused_file"]);
     });
 

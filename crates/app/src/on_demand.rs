@@ -1,7 +1,9 @@
 //! A network whose miners work only for clients: who its miners are, which tasks they get, and when those end.
 
 mod arrivals;
+mod choice;
 mod competition;
+mod costs;
 mod miners;
 mod open_tasks;
 mod pull;
@@ -17,6 +19,7 @@ use sn17_core::regime::Regime;
 use crate::App;
 
 pub(crate) use arrivals::Arrivals;
+pub use costs::{MinerCost, cost_of_task};
 pub use pull::PullOptions;
 pub(crate) use pull::Pulled;
 pub use refused::Refused;

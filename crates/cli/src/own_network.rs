@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use clap::Args;
 use sn17_client::login;
+use sn17_console::price::Price;
 use sn17_generator::{Generator, GeneratorArgs};
 use sn17_miner::link::Link;
 use sn17_miner::{events, work};
@@ -31,6 +32,9 @@ pub(crate) struct NetworkArgs {
     /// The name of a generator's miner, once for each. With it, a miner keeps its rating when its --generator changes.
     #[arg(long, value_name = "NAME", requires = "generator", value_parser = read_name)]
     name: Vec<String>,
+    /// What a call of a generator costs in US dollars, or `none`; once for each. It stays until it is changed.
+    #[arg(long, value_name = "USD", requires = "generator", allow_negative_numbers = true)]
+    price: Vec<Price>,
     /// Open the web page in a browser, with an API key.
     #[arg(long)]
     open: bool,
@@ -47,7 +51,7 @@ pub(crate) fn run(args: NetworkArgs) -> anyhow::Result<()> {
         if wanted.is_empty() { args.serve.into_config()? } else { args.serve.into_config_on_demand()? };
     sn17_serve::run(&config, async |server| {
         let folder = DataFolder::at(&config.data);
-        let mut lines = start_miners(server, &folder, &wanted, generators).await?;
+        let mut lines = start_miners(server, &folder, &wanted, &args.price, generators).await?;
         if wanted.is_empty() && !args.open {
             lines += &format!("  next       sn17 keys add --owner me --data {}\n", config.data.display());
         } else {
@@ -60,11 +64,12 @@ pub(crate) fn run(args: NetworkArgs) -> anyhow::Result<()> {
 impl NetworkArgs {
     fn wanted(&self) -> anyhow::Result<Vec<Wanted>> {
         let count = self.generator.len();
-        let names = self.name.len();
-        anyhow::ensure!(
-            [0, count].contains(&names),
-            "--name is given {names} times: give it once for each of the {count} generators"
-        );
+        for (flag, given) in [("--name", self.name.len()), ("--price", self.price.len())] {
+            anyhow::ensure!(
+                [0, count].contains(&given),
+                "{flag} is given {given} times: give it once for each of the {count} generators"
+            );
+        }
         let wanted = |(at, generator): (usize, &String)| Wanted {
             generator: generator.clone(),
             name: self.name.get(at).cloned(),
@@ -83,10 +88,14 @@ async fn start_miners(
     server: &Server,
     folder: &DataFolder,
     wanted: &[Wanted],
+    prices: &[Price],
     generators: Vec<Generator>,
 ) -> anyhow::Result<String> {
     let own = identities::settle(&server.app, folder, wanted).await?;
     let names = names::register(&server.app, wanted, &own).await?;
+    for (name, Price(price)) in names.iter().zip(prices) {
+        server.app.set_price(name, *price).await?;
+    }
     for ((keypair, generator), name) in own.started.into_iter().zip(generators).zip(&names) {
         start_miner(server, name, keypair, generator)?;
     }

@@ -17,6 +17,7 @@ pub mod miners;
 pub mod models;
 mod picture_file;
 pub mod policy;
+pub mod price;
 pub mod prompts;
 mod proportion;
 pub mod render;

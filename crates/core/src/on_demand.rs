@@ -7,11 +7,18 @@ mod assigning;
 #[doc(hidden)]
 pub mod attendance;
 #[doc(hidden)]
+pub mod backlog;
+#[doc(hidden)]
+pub mod chosen;
+#[doc(hidden)]
 pub mod clockless;
 mod crowd;
+#[doc(hidden)]
+pub mod cursor;
 mod ending;
 #[doc(hidden)]
 pub mod paid_job;
+mod patience;
 mod performance;
 mod presence;
 mod rating;

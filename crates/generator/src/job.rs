@@ -5,6 +5,7 @@ mod journal;
 mod progress;
 mod run;
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -39,6 +40,30 @@ pub(crate) struct Job {
     journal: Option<Journal>,
     /// Until when checks fail, and why.
     trouble: Mutex<Option<(Instant, String)>>,
+}
+
+/// The paid calls for a task that services have not refused.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct SentCalls {
+    pub answered: u32,
+    /// Also those that are under way, or whose answer was lost.
+    pub all: u32,
+}
+
+impl SentCalls {
+    pub(crate) fn of(jobs: &[&Job], task_id: &str) -> Self {
+        // Generators of a pool may share a journal, as that of their picture server.
+        let journals = jobs.iter().filter_map(|job| job.journal.as_ref());
+        let journals: BTreeMap<_, _> = journals.map(|journal| (&journal.folder, journal)).collect();
+        let mut calls = Self::default();
+        for Entry { job, .. } in journals.into_values().flat_map(Journal::entries) {
+            if job.task == task_id {
+                calls.all += job.sent;
+                calls.answered += job.sent.saturating_sub(u32::from(job.state == JobState::Starting));
+            }
+        }
+        calls
+    }
 }
 
 impl Job {

@@ -49,6 +49,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use sn17_core::Hotkey;
 use sn17_core::on_demand::attendance::Pause;
+use sn17_core::spending::CallsPerTask;
 use sn17_splat::procedural::Quality;
 use sn17_splat::{Damage, Splats};
 use sn17_splat_file::{Turn, UpAxes, encode_for_network};
@@ -65,6 +66,7 @@ pub use external::GENERATED_WITHIN;
 use external::{External, Limits};
 pub use failure::{Failure, OtherKindOnly, Permanent};
 use job::Job;
+pub use job::SentCalls;
 pub use key::Environment;
 pub use naming::{PublicName, plain_spelling};
 pub use order::{Ask, Order};
@@ -178,6 +180,18 @@ impl Generator {
     /// The most paid calls that one object takes.
     pub fn paid_calls(&self, kind: PromptKind) -> u32 {
         self.externals().iter().map(|external| external.paid_calls(kind)).max().unwrap_or(0)
+    }
+
+    /// The most paid calls of one attempt at a task, in which a pool may ask each of its generators. None if it is free.
+    pub fn calls_per_task(&self) -> Option<CallsPerTask> {
+        let calls = |kind| self.externals().iter().map(|external| external.paid_calls(kind)).sum();
+        self.is_paid()
+            .then(|| CallsPerTask { text: calls(PromptKind::Text), image: calls(PromptKind::Image) })
+    }
+
+    /// The paid calls for a task, also of earlier runs, until it is [released](Self::release).
+    pub fn sent_calls(&self, task_id: &str) -> SentCalls {
+        SentCalls::of(&self.jobs(), task_id)
     }
 
     pub fn is_paid(&self) -> bool {

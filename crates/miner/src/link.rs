@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use reqwest::header::{CONTENT_TYPE, HeaderMap, HeaderValue};
 use reqwest::{Client, Response};
+use sn17_core::spending::Spent;
 use sn17_generator::Generator;
 use sn17_models::open::Edition;
 use sn17_program::asked_pause::AskedPause;
@@ -99,6 +100,7 @@ pub(crate) struct SubmitNotes {
     pub(crate) original: Option<Announcement>,
     /// Why the result is empty.
     pub(crate) error: Option<String>,
+    pub(crate) spent: Option<Spent>,
 }
 
 /// The answer to a submission.
@@ -199,6 +201,7 @@ impl Link {
         let kinds = kinds.into_iter().filter(|(kind, _)| generator.wants(*kind)).map(|(_, name)| name);
         let paid = generator.is_paid().then_some("paid,");
         let mut headers = vec![("x-sn17-abilities", kinds.chain(paid).chain(["heartbeat"]).collect())];
+        let report = Report { calls: generator.calls_per_task(), ..report.clone() };
         headers.extend(report.to_header().map(|report| (REPORT_HEADER, report)));
         headers.extend(is_heartbeat.then(|| ("x-sn17-heartbeat", "1".to_owned())));
         self.pull_with(&headers).await
@@ -290,7 +293,7 @@ impl Link {
                 request.headers.push((BYTES_HEADER, original.bytes.to_string()));
                 request.headers.push((TICKET_HEADER, original.ticket.clone()));
             }
-            let report = Report { error: notes.error.clone(), ..Report::default() };
+            let report = Report { error: notes.error.clone(), spent: notes.spent, ..Report::default() };
             request.headers.extend(report.to_header().map(|report| (REPORT_HEADER, report)));
             request
         };

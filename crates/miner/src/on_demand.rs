@@ -9,6 +9,7 @@ use sn17_core::alerts::{Alert, IN_A_ROW, Watch};
 use sn17_core::on_demand::attendance::Pause;
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_core::scoring::PromptKind as Kind;
+use sn17_core::spending::Spent;
 use sn17_generator::{Failure, Generator, Made, Order, without_public_addresses, words_for_clients};
 use sn17_wire::report::Report;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
@@ -74,6 +75,8 @@ pub(crate) struct Memory {
     /// The cause of its pause, as last logged.
     logged: Option<String>,
     watch: Watch,
+    /// The paid calls of a job that the generator has forgotten, until a pull has reported them.
+    unreported: Option<Spent>,
 }
 
 impl Memory {
@@ -96,7 +99,8 @@ impl Shift<'_> {
             memory.logged = cause;
         }
         let pause = pause.map(|pause| Pause { cause: without_public_addresses(&pause.cause), ..pause });
-        Report { pause, keeps, failed: memory.setbacks.take_failed(), error: None }
+        let spent = memory.unreported.or_else(|| self.spent_on(&keeps?.to_string()));
+        Report { pause, keeps, failed: memory.setbacks.take_failed(), spent, ..Report::default() }
     }
 
     /// Pulls with this report. The result is for [`Self::act_on`].
@@ -117,11 +121,12 @@ impl Shift<'_> {
         memory: &mut Memory,
         rules: &Rules,
     ) -> Result<Round, LinkError> {
+        memory.unreported = None;
         let Some(task) = pulled.reply.task.clone() else {
             return Ok(self.without_task(&pulled, report, began, memory).await);
         };
         let was_idle = memory.idle_since.take().is_some();
-        let own = ProtocolTask { id: format!("{}{}/", self.prefix, task.id), ..task.clone() };
+        let own = ProtocolTask { id: self.own_id(&task.id), ..task.clone() };
         let demand = self.demand_of(&pulled, &task.id, &own.id);
         self.generator.release(self.prefix, Some(&*own.id).filter(|_| demand != Demand::Gone)).await;
         if is_stopped(report) || demand == Demand::Gone {
@@ -142,6 +147,7 @@ impl Shift<'_> {
             Outcome::Setback => Ok(Round::default()),
             Outcome::Withdrawn => {
                 (self.report)(Event::Failed("the task is gone, so nothing more is paid for it".to_owned()));
+                memory.unreported = self.spent_on(&task.id);
                 self.generator.release(self.prefix, None).await;
                 Ok(Round::default())
             }
@@ -152,6 +158,25 @@ impl Shift<'_> {
     pub(crate) fn paid_task(&self) -> Option<TaskId> {
         let own_id = self.generator.open_task(self.prefix)?;
         own_id.strip_prefix(self.prefix)?.trim_end_matches('/').parse().ok()
+    }
+
+    /// What the generator calls a task.
+    fn own_id(&self, task_id: &str) -> String {
+        format!("{}{task_id}/", self.prefix)
+    }
+
+    /// The paid calls for a task while none is under way. One whose answer was lost counts. None if the generator is free.
+    fn spent_on(&self, task_id: &str) -> Option<Spent> {
+        let task = task_id.parse().ok().filter(|_| self.generator.is_paid())?;
+        Some(Spent { task, calls: self.generator.sent_calls(&self.own_id(task_id)).all })
+    }
+
+    /// What a heartbeat says. It leaves out a call that is under way, since the service may still refuse that.
+    fn report_at_work(&self, task_id: &str) -> Report {
+        let keeps = task_id.parse().ok();
+        let calls = self.generator.sent_calls(&self.own_id(task_id)).answered;
+        let spent = keeps.filter(|_| calls > 0).map(|task| Spent { task, calls });
+        Report { keeps, spent, ..Report::default() }
     }
 
     /// What keeps the miner from working, or from one kind of task.
@@ -243,7 +268,8 @@ impl Shift<'_> {
         let (latest, receiver) = watch::channel(demand);
         let ask = || -> BoxFuture<'_, Option<Demand>> {
             async {
-                let pulled = self.link.heartbeat(self.generator, &task.id).await.ok()?;
+                let report = self.report_at_work(&task.id);
+                let pulled = self.link.pull_for(self.generator, true, &report).await.ok()?;
                 let demand = self.demand_of(&pulled, &task.id, &own.id);
                 latest.send_replace(demand);
                 Some(demand)
@@ -329,8 +355,11 @@ impl Shift<'_> {
         rules: &Rules,
     ) -> Result<Round, LinkError> {
         let original = ending.take_original().map(|glb| self.outbox.store(&task.id, glb));
+        let spent = self.spent_on(&task.id);
+        // The next pull says it again, since the network takes a submission even if it cannot count its calls.
+        memory.unreported = spent;
         let notes =
-            SubmitNotes { original: original.as_ref().map(|original| original.announcement()), error };
+            SubmitNotes { original: original.as_ref().map(|original| original.announcement()), error, spent };
         let answer = tokio::select! {
             answer = submit(self.link, task, &mut ending, &notes, &rules.submissions, &self.report) => answer,
             never = send_heartbeats(self.link, self.generator, &task.id) => match never {},

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
 use sn17_core::on_demand::attendance::Pause;
+use sn17_core::spending::{CallsPerTask, Spent};
 
 /// The request header with a [`Report`] as JSON.
 pub const REPORT_HEADER: &str = "x-sn17-report";
@@ -31,6 +32,12 @@ pub struct Report {
     /// With an empty submission: why its generator has made nothing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
+    /// With each pull of a miner whose generator is rented.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub calls: Option<CallsPerTask>,
+    /// The paid calls for its current or its last task.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub spent: Option<Spent>,
 }
 
 impl Report {

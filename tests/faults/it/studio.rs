@@ -202,7 +202,7 @@ impl Miner<'_> {
             ticket,
             file.clone(),
         ));
-        let notes = SubmitNotes { original: Some(original), error: None };
+        let notes = SubmitNotes { original: Some(original), ..SubmitNotes::default() };
         if miners::submit_once(self.world, self.number, task, &file, &notes).await {
             self.forget();
         }

@@ -42,3 +42,30 @@ pub(crate) async fn measure() -> [Operation; 4] {
     assert_eq!(renewing.s3_puts, usize::from(waiting::TASKS));
     [adding, sweeping, passing, renewing]
 }
+
+/// The first task suits the idle miner but is another's, so that its lasting cursor gets nowhere.
+#[tokio::test]
+async fn an_idle_miner_reads_the_tasks_of_another_once() {
+    const TASKS: u16 = 300;
+    let mut network = Network::under(&FullPolicy::on_demand()).await;
+    let app = std::sync::Arc::clone(&network.app);
+    let key = app.add_key("owner", KeyLimits::default()).await.expect("a key is made");
+    let caller = app.authenticate(&key.text).await.expect("it can be read").expect("it is good");
+    let mut request = AddTask::new(LoadedPrompt::Text("a chair".to_owned()), Origin::Api);
+    request.results = Some(1);
+    app.add_task(&caller, request.clone()).await.expect("a task is accepted");
+    assert!(matches!(app.pull(network.hotkey(3)).await, Ok(PullAnswer::Task(_))));
+    network.time.pass(1000);
+    request.options.miners = vec![sn17_wire::ss58::encode(&network.hotkey(3))];
+    for _ in 0..TASKS {
+        app.add_task(&caller, request.clone()).await.expect("a task is accepted");
+    }
+    network.time.pass(10_000);
+    network.measure("").await;
+
+    for read_units_max in [2.0 * f64::from(TASKS), 30.0] {
+        assert!(matches!(app.pull(network.hotkey(4)).await, Ok(PullAnswer::Wait { .. })));
+        let read_units = network.measure("").await.read_units;
+        assert!(read_units < read_units_max, "{read_units}");
+    }
+}

@@ -13,6 +13,7 @@ use sn17_wire::v1::MinerState;
 
 use crate::App;
 use crate::miners::members::Member;
+use crate::on_demand::MinerCost;
 use crate::ports::PortResult;
 use crate::records::{self, Record};
 
@@ -60,6 +61,9 @@ pub struct MinerList {
     /// What each miner is doing, by hotkey. Only on demand. It may quote generators, so the public leaderboard does not have it.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub states: BTreeMap<String, MinerState>,
+    /// Prices and estimated costs, by hotkey.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub costs: BTreeMap<String, MinerCost>,
 }
 
 impl App {
@@ -82,7 +86,13 @@ impl App {
         let invited =
             members.into_iter().filter_map(|(name, member)| Some((name, member.expires()?.secs()))).collect();
         let states = self.lineup().await?.map(|lineup| lineup.states()).unwrap_or_default();
-        Ok(MinerList { ranking: self.ranking_of(self.current_leaderboard().await?).await?, invited, states })
+        let costs = self.miner_costs().await?;
+        Ok(MinerList {
+            ranking: self.ranking_of(self.current_leaderboard().await?).await?,
+            invited,
+            states,
+            costs,
+        })
     }
 
     async fn ranking_of(&self, mut leaderboard: Leaderboard) -> PortResult<Ranking> {

@@ -72,7 +72,7 @@ impl App {
 
         let details = hits.into_iter().map(|hit| self.details_of(caller, hit.id, hit.stored, hit.entry));
         let mut tasks: Vec<TaskDetails> = try_join_all(details).await?.into_iter().flatten().collect();
-        let listed = Vec::from_iter(tasks.iter().map(|one| (one.id, &one.task)));
+        let listed = Vec::from_iter(tasks.iter().map(|one| (one.id, &one.task, &one.entry)));
         let mut waiting = self.waiting_of(&listed).await?;
         for details in &mut tasks {
             details.waiting = waiting.remove(&details.id);

@@ -4,11 +4,14 @@ use std::collections::BTreeMap;
 
 use futures_util::future::try_join;
 use sn17_core::ledger::{LoadSpec, Step, View};
+use sn17_core::library::Entry;
 use sn17_core::on_demand::attendance::Attendance;
+use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::on_demand::uptime::Uptime;
 use sn17_core::on_demand::waiting::Wait;
 use sn17_core::on_demand::{Crowd, GeneratorErrors, Performance, Presence};
 use sn17_core::policy::OnDemandRules;
+use sn17_core::spending::MinerBill;
 use sn17_core::state::{Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::ss58;
@@ -48,15 +51,15 @@ impl Record for Uptime {
 
 /// All miners at an instant, to tell clients and operators of.
 pub(crate) struct Lineup {
-    miners: Vec<Attendance>,
+    pub(super) miners: Vec<Attendance>,
     names: BTreeMap<Hotkey, String>,
     now: UnixMs,
 }
 
 impl Lineup {
-    pub(crate) fn waiting(&self, id: TaskId, task: &Task) -> Waiting {
+    fn waiting(&self, id: TaskId, task: &Task, crowd: &Crowd) -> Waiting {
         let fails_at = task.queue_times().map_or(task.deadline, |times| times.waits_until);
-        let wait = Wait::of(id, task, &self.miners, self.now);
+        let wait = Wait::of(id, task, &self.miners, crowd);
         Waiting::new(&wait, task.results.is_empty().then_some(fails_at), |hotkey| self.name_of(hotkey))
     }
 
@@ -112,15 +115,24 @@ impl App {
     /// What these tasks wait for, for those of them that have something to say.
     pub(crate) async fn waiting_of(
         &self,
-        tasks: &[(TaskId, &Task)],
+        tasks: &[(TaskId, &Task, &Entry)],
     ) -> PortResult<BTreeMap<TaskId, Waiting>> {
-        let open: Vec<_> = tasks.iter().filter(|(_, task)| task.state == TaskState::Open).collect();
+        let mut open = Vec::new();
+        let mut chosen = ChosenMiners::default();
+        for &(id, task, entry) in tasks {
+            if task.state == TaskState::Open {
+                open.push((id, task));
+                chosen.insert(id, entry.chosen_miners.clone());
+            }
+        }
         let lineup = if open.is_empty() { None } else { self.lineup().await? };
-        let waiting = |(id, task): &(TaskId, &Task)| match &lineup {
-            Some(lineup) => Some((*id, lineup.waiting(*id, task))),
-            None => task.queue_times().map(|_| (*id, Waiting::for_competition())),
+        let Some((lineup, rules)) = lineup.zip(self.regime.presence_rules()) else {
+            open.retain(|(_, task)| task.queue_times().is_some());
+            return Ok(open.into_iter().map(|(id, _)| (id, Waiting::for_competition())).collect());
         };
-        Ok(open.into_iter().filter_map(waiting).collect())
+        let presences = lineup.miners.iter().map(|miner| miner.presence);
+        let crowd = Crowd::of_network(presences, lineup.now, *rules, &self.policy).with_chosen(chosen);
+        Ok(open.into_iter().map(|(id, task)| (id, lineup.waiting(id, task, &crowd))).collect())
     }
 
     /// Runs the decision by which a miner leaves the network. Its records go in the same commit.
@@ -137,7 +149,9 @@ impl App {
             let slots =
                 try_join(self.miner_slot::<Attendance>(hotkey), self.miner_slot::<Performance>(hotkey));
             let (attendance, performance) = slots.await?;
-            let records: Vec<_> = attendance.delete().into_iter().chain(performance.delete()).collect();
+            let bill = self.miner_slot::<MinerBill>(hotkey).await?;
+            let records: Vec<_> =
+                [attendance.delete(), performance.delete(), bill.delete()].into_iter().flatten().collect();
             let decide = decide.clone();
             let joined =
                 move |view: &View| decide(view).map(|reply| Joined { reply, records: records.clone() });
@@ -150,7 +164,7 @@ impl App {
     }
 
     /// All registered miners. One that the chain has registered counts only once it has pulled, since most never will.
-    async fn attendances(&self) -> PortResult<Vec<Attendance>> {
+    pub(super) async fn attendances(&self) -> PortResult<Vec<Attendance>> {
         let stored = records::list::<Attendance>(&*self.ports.ledger, self.now());
         let (roster, stored) = try_join(self.noted_roster(), stored).await?;
         let mut stored: BTreeMap<Hotkey, Attendance> =

@@ -2,7 +2,7 @@
 
 use futures_util::future::{select, try_join};
 use sn17_core::index::OpenPosition;
-use sn17_core::ledger::{LoadSpec, View};
+use sn17_core::ledger::{LoadSpec, Step, View};
 use sn17_core::on_demand::attendance::{Attendance, Pause, kind_of};
 use sn17_core::on_demand::suspects::Blame;
 use sn17_core::on_demand::{self, Abilities, Choice, Crowd, GeneratorErrors, Performance, Presence};
@@ -73,6 +73,7 @@ impl App {
         let hold_secs = rules.hold_secs.min(patience_secs);
         let hold_until = self.now().plus_secs(hold_secs);
         let mut decisions = 0;
+        let mut uncounted = options.report.spent;
         while decisions < DECISIONS_MAX {
             // Before the search, so that no task arrives unseen in between.
             let arrival = self.arrivals.as_ref().filter(|_| hold_secs > 0).map(Arrivals::next);
@@ -80,6 +81,9 @@ impl App {
                 let cooldown_until = self.now().plus_secs(self.policy.miners.unregistered_secs).secs();
                 return Ok(Pulled::without_task(PullReply::Unregistered { cooldown_until }));
             };
+            if let Some(spent) = uncounted.take() {
+                self.count_calls(hotkey, spent.task, Some(spent.calls)).await;
+            }
             if let Some(held) = &miner.session.assignment {
                 if let Some(pulled) = self.repeat_or_take_back(&miner, held, options, lost, rules).await? {
                     return Ok(pulled);
@@ -129,7 +133,8 @@ impl App {
         let Some((presence, (_, session))) = presence.zip(view.session(&hotkey)) else { return Ok(None) };
 
         let old = slot.value.clone().unwrap_or_else(|| Attendance::unseen(hotkey));
-        let attendance = old.after_pull(presence, options.report.pause.clone(), now);
+        let mut attendance = old.after_pull(presence, options.report.pause.clone(), now);
+        attendance.calls = options.report.calls;
         if attendance.replaces(&old, rules) {
             self.write_record(slot.put(&attendance)).await?;
         }
@@ -229,20 +234,27 @@ impl App {
         let search = self.search(&miner.attendance, rules).await?;
         let presence = miner.attendance.presence;
         let hotkey = presence.hotkey;
+        let library = search.library();
         let (Some(id), Some(crowd)) = (search.choice.task, search.crowd) else {
-            if let Some(advanced) = search.advanced {
-                let moved = |stored: Option<Attendance>| Some(stored?.with_cursor_of(&advanced));
+            if let Some(cursors) = search.cursors {
+                let moved =
+                    |stored: Option<Attendance>| Some(Attendance { cursors: cursors.clone(), ..stored? });
                 self.update_record(&sn17_wire::ss58::encode(&hotkey), moved).await?;
             }
             return Ok(search.choice);
         };
-        let searched = search.advanced.as_ref().unwrap_or(&miner.attendance);
+        let cursors = search.cursors.as_ref().unwrap_or(&miner.attendance.cursors);
         let assign = || async {
             let slot = self.miner_slot::<Attendance>(hotkey).await?;
-            let stored = slot.value.as_ref().unwrap_or(searched).clone().with_cursor_of(searched);
+            let mut stored = slot.value.as_ref().unwrap_or(&miner.attendance).clone();
+            stored.cursors.clone_from(cursors);
             let record = slot.put(&stored.working_on(id, &miner.performance, crowd.now, rules));
             let (crowd, now, policy) = (crowd.clone(), crowd.now, self.policy);
             let decide = move |view: &View| {
+                // A task that has moved to a team has taken its entry along, so the search may have missed its choice of miners.
+                if view.task(id).map(|(_, task)| task.owner) != library {
+                    return Step::Reply(Joined::alone(()));
+                }
                 crowd
                     .assign(view, id, &presence, &policy)
                     .map(|reply| Joined { reply, records: vec![record.clone()] })

@@ -3,6 +3,7 @@
 use futures_util::future::try_join;
 use sn17_core::TaskId;
 use sn17_core::ledger::{LoadSpec, View};
+use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::on_demand::{Crowd, GeneratorErrors, clockless};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::state::{Key, Task, TaskState};
@@ -57,7 +58,10 @@ impl App {
         let Some((_, task)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {
             return Ok(());
         };
-        if is_new && crowd.is_hopeless(task) {
+        let mut chosen = ChosenMiners::default();
+        self.load_choices(vec![(id, task.owner)], &mut chosen).await?;
+        let crowd = crowd.with_chosen(chosen);
+        if is_new && crowd.is_hopeless(id, task) {
             let (now, policy) = (crowd.now, self.policy);
             return self.transact(now, load, move |view: &View| crowd.refuse(view, id, &policy)).await;
         }

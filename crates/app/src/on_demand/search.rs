@@ -1,17 +1,18 @@
 //! The search for a free miner's next task.
 
-use std::collections::BTreeMap;
-
 use sn17_core::index::OpenPosition;
 use sn17_core::on_demand::attendance::Attendance;
-use sn17_core::on_demand::{self, Choice, Crowd};
+use sn17_core::on_demand::backlog::Backlog;
+use sn17_core::on_demand::cursor::{Cursors, Line};
+use sn17_core::on_demand::{Choice, Crowd, Presence};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::{PAGE, SEARCH_MAX};
+use sn17_core::state::KeyHash;
 
 use crate::App;
 use crate::ports::PortResult;
 
-/// The sizes of the pages that one search reads. The miner's cursor takes the next search further.
+/// The sizes of the pages that one search reads. The miner's cursors take the next search further.
 const PAGES: [usize; 5] = [PAGE, SEARCH_MAX, SEARCH_MAX, SEARCH_MAX, SEARCH_MAX];
 
 #[derive(Default)]
@@ -19,45 +20,79 @@ pub(super) struct Search {
     pub(super) choice: Choice,
     /// The crowd that has made the choice, if there was anything to choose from.
     pub(super) crowd: Option<Crowd>,
-    /// The miner's record with its cursor, if that has moved.
-    pub(super) advanced: Option<Attendance>,
+    /// The miner's cursors, if they have changed.
+    pub(super) cursors: Option<Cursors>,
+    line: Line,
+}
+
+impl Search {
+    /// The library in which the entry of the chosen task was looked for.
+    pub(super) fn library(&self) -> Option<KeyHash> {
+        let found = self.line.tasks.iter().find(|(position, _)| Some(position.task) == self.choice.task);
+        found.map(|(_, task)| task.owner)
+    }
 }
 
 impl App {
     pub(super) async fn search(&self, miner: &Attendance, rules: &OnDemandRules) -> PortResult<Search> {
+        if !self.policy.tasks.organic_route.has_miners() {
+            return Ok(Search::default());
+        }
+        let presence = &miner.presence;
+        let stored = miner.cursors.clone().live(presence, self.now());
+        let mut cursors = stored.clone();
+        if cursors.has_shortcut() {
+            cursors.check_shortcut(&self.crowd(rules).await?);
+        }
+        let start = cursors.start().map(|cursor| cursor.after);
+        let backlog = cursors.start().map(|cursor| cursor.backlog.clone()).unwrap_or_default();
+
         // While its generator fails, the miner tries one task after the other. That shows whether the tasks are to blame.
-        if let Some(last_failure) = miner.suspects.last_failure() {
-            let behind = self.search_after(Some(last_failure), miner, rules).await?;
+        let last_failure = miner.suspects.last_failure();
+        if last_failure > start {
+            let behind = self.search_after(last_failure, &backlog, presence, rules).await?;
             if behind.choice.task.is_some() {
-                return Ok(Search { advanced: None, ..behind });
+                return Ok(behind);
             }
         }
-        self.search_after(miner.cursor(self.now()), miner, rules).await
+
+        let mut search = self.search_after(start, &backlog, presence, rules).await?;
+        cursors.pass_unsuited(&search.line, presence, self.now());
+        let has_found_nothing = search.choice.task.is_none() && !search.choice.is_deferred;
+        if has_found_nothing && let Some(crowd) = &search.crowd {
+            cursors.pass_all(&search.line, presence, crowd);
+        }
+        search.cursors = (cursors != stored).then_some(cursors);
+        Ok(search)
     }
 
     async fn search_after(
         &self,
         mut after: Option<OpenPosition>,
-        miner: &Attendance,
+        backlog: &Backlog,
+        miner: &Presence,
         rules: &OnDemandRules,
     ) -> PortResult<Search> {
         let mut search = Search::default();
-        let mut open = BTreeMap::new();
+        let line = &mut search.line;
         for limit in PAGES {
             let page = self.open_tasks_after(after, limit).await?;
-            open.extend(page.tasks);
+            // A task that comes on two pages keeps the owner by which its choice was read.
+            for (position, task) in page.tasks {
+                line.tasks.entry(position).or_insert(task);
+            }
+            line.seen_to = page.seen_to;
             after = page.seen_to;
 
-            let now = self.now();
-            let loaded = open.iter().map(|(position, task)| (position.task, task.clone())).collect();
-            let candidates = on_demand::candidates(loaded, &miner.presence, now, &self.policy);
-            if !candidates.is_empty() {
-                let crowd = self.crowd(rules).await?;
-                search.choice = crowd.choose(&candidates, &miner.presence);
+            let suiting = line.suiting(miner, self.now()).map(|(id, task)| (id, task.owner)).collect();
+            self.load_choices(suiting, &mut line.chosen).await?;
+            let has_candidate = line.suiting(miner, self.now()).next().is_some();
+            if has_candidate {
+                let crowd = self.crowd(rules).await?.with_chosen(line.chosen.clone());
+                search.choice = crowd.choose_behind(backlog, &line.in_turn(), miner);
                 search.crowd = Some(crowd);
             }
-            search.advanced = miner.passing(open.iter(), page.seen_to, now);
-            if search.choice.task.is_some() || page.seen_to.is_none() {
+            if search.choice.task.is_some() || after.is_none() {
                 break;
             }
         }

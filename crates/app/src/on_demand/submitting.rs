@@ -5,6 +5,7 @@ use sn17_core::ledger::{LoadSpec, Step, View};
 use sn17_core::on_demand::attendance::Attendance;
 use sn17_core::on_demand::{GeneratorErrors, Performance};
 use sn17_core::policy::OnDemandRules;
+use sn17_core::spending::Spent;
 use sn17_core::submit::{Submit, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
@@ -21,6 +22,8 @@ pub struct SubmitNotes {
     pub original: Option<Announcement>,
     /// Why the submission is empty.
     pub error: Option<String>,
+    /// Its paid calls, if it keeps track of them.
+    pub spent: Option<Spent>,
 }
 
 impl App {
@@ -48,6 +51,11 @@ impl App {
             self.transact_joined(Work::Other, now, load.clone(), joined).await
         };
         let reply = retrying(attempt).await?;
+        let reported = notes.spent.filter(|spent| spent.task == task).map(|spent| spent.calls);
+        let may_have_paid = reported.is_some() || request.payload.is_some();
+        if may_have_paid && matches!(reply, SubmitReply::Taken { .. }) {
+            self.count_calls(hotkey, task, reported).await;
+        }
         if !request.needs_scoring() {
             self.review_after_commit(task).await;
         }

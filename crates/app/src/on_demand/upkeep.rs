@@ -2,6 +2,7 @@
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use sn17_core::ledger::LoadSpec;
+use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::on_demand::clockless;
 use sn17_core::on_demand::uptime::{RENEWED_FROM_SECS, Round, Uptime};
 use sn17_core::policy::OnDemandRules;
@@ -151,8 +152,12 @@ impl App {
                 .ledger
                 .read(self.now(), LoadSpec::keys(some.iter().copied().map(Key::Task)))
                 .await?;
+            let owners =
+                some.iter().filter_map(|id| view.task(*id).map(|(_, task)| (*id, task.owner))).collect();
+            let mut chosen = ChosenMiners::default();
+            self.load_choices(owners, &mut chosen).await?;
             // After the tasks, so that it knows the miners that have got them.
-            let crowd = self.crowd(rules).await?;
+            let crowd = self.crowd(rules).await?.with_chosen(chosen);
             for id in some.iter().copied() {
                 let Some((_, task)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {
                     continue;

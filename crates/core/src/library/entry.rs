@@ -6,7 +6,8 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use super::labels::Labels;
-use crate::state::{Task, TaskState};
+use crate::spending::Charge;
+use crate::state::{KeyHash, Task, TaskState};
 use crate::{Hotkey, UnixMs};
 
 /// What a task is called, who has asked for it, and what a search needs to know without reading it.
@@ -24,6 +25,9 @@ pub struct Entry {
     /// The miners that have had the task, as of its filing. Their names outlast their removal.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub makers: Vec<Maker>,
+    /// The paid calls of its miners, at the prices of their time.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub charges: Vec<Charge>,
     /// Its prompt, name, tags and asker, [folded](super::fold). Empty outside of the library, where an entry may outlive its task.
     #[serde(default)]
     pub words: String,
@@ -39,6 +43,9 @@ pub struct Entry {
 pub struct Asker {
     /// The name of its owner.
     pub owner: String,
+    /// What its costs are summed under, which a replaced key hands on.
+    #[serde(default)]
+    pub account: Option<KeyHash>,
 }
 
 /// A miner, with the name that it had.

@@ -3,8 +3,10 @@
 use alloc::vec;
 use alloc::vec::Vec;
 
+use super::backlog::Backlog;
 use super::clockless;
 use super::crowd::Crowd;
+use super::patience::BetterMiners;
 use super::presence::{Activity, Presence};
 use crate::cooldown::is_on_cooldown;
 use crate::ledger::{Effect, Step, View, Write};
@@ -37,21 +39,37 @@ pub fn candidates(
 
 impl Crowd {
     /// The first of the [`candidates`] that has a place for this miner. The places of a new task are reserved for the free
-    /// miners that it prefers, each of whom can take only one.
+    /// miners that it prefers, each of whom can take only one. A task with one result may be left to a better miner that is busy.
     pub fn choose(&self, candidates: &[(TaskId, Task)], miner: &Presence) -> Choice {
+        let line: Vec<_> = candidates.iter().map(|(id, task)| (*id, task)).collect();
+        self.choose_behind(&Backlog::default(), &line, miner)
+    }
+
+    /// Like [`Self::choose`]. `line` may have tasks that do not suit the miner: like the `backlog`, they keep better miners busy.
+    #[doc(hidden)]
+    pub fn choose_behind(&self, backlog: &Backlog, line: &[(TaskId, &Task)], miner: &Presence) -> Choice {
+        let mut better = BetterMiners::than(miner, self, backlog);
         let is_rival = |other: &&Presence| other.activity == Activity::Free && other.hotkey != miner.hotkey;
         let (mut rivals, mut is_deferred): (Vec<_>, _) =
             (self.miners.iter().filter(is_rival).collect(), false);
-        for (id, task) in candidates {
+        for (id, task) in line {
             let places = self.places(*id, task);
             if places == 0 {
                 continue;
             }
+            if !self.suits(*id, task, miner) {
+                better.expect(*id, task, places);
+                continue;
+            }
+            if let Some(awaited) = better.leave(*id, task) {
+                rivals.retain(|rival| rival.hotkey != awaited);
+                continue;
+            }
             let (own, is_new) =
-                (self.rank(*id, miner), self.now < task.created.plus_secs(self.rules.reserve_secs));
-            let suited = rivals.iter().filter(|rival| is_new && rival.suits(task, self.now));
+                (self.rank(*id, task, miner), self.now < task.created.plus_secs(self.rules.reserve_secs));
+            let suited = rivals.iter().filter(|rival| is_new && self.suits(*id, task, rival));
             let mut ahead: Vec<_> = suited
-                .map(|rival| (self.rank(*id, rival), rival.hotkey))
+                .map(|rival| (self.rank(*id, task, rival), rival.hotkey))
                 .filter(|(rank, _)| *rank > own)
                 .collect();
             if ahead.len() < places {
@@ -65,10 +83,12 @@ impl Crowd {
     }
 
     /// A task prefers the higher one. Chance comes from the task's id, so that all hosts agree.
-    fn rank(&self, id: TaskId, miner: &Presence) -> (f64, u64) {
+    fn rank(&self, id: TaskId, task: &Task, miner: &Presence) -> (f64, u64) {
         let seed = hash(0, &id.0.to_le_bytes());
         let [a, b, ..] = seed.to_le_bytes();
-        let is_random = f64::from(u16::from_le_bytes([a, b])) < self.rules.random_share * 65_536.0;
+        let is_drawn = f64::from(u16::from_le_bytes([a, b])) < self.rules.random_share * 65_536.0;
+        // A single result is compared with nothing, so chance would rate nobody.
+        let is_random = is_drawn && task.copies > 1;
         (if is_random { 0.0 } else { miner.rating }, hash(seed, &miner.hotkey.0))
     }
 
@@ -80,7 +100,7 @@ impl Crowd {
             return Step::Reply(());
         };
         let is_free = session.assignment.is_none() && !is_on_cooldown(session.cooldown_until, now);
-        if !is_free || !miner.suits(task, now) || self.places(id, task) == 0 {
+        if !is_free || !self.suits(id, task, miner) || self.places(id, task) == 0 {
             return Step::Reply(());
         }
         let assignment =

@@ -4,17 +4,15 @@ use alloc::string::String;
 
 use serde::{Deserialize, Serialize};
 
+use super::cursor::Cursors;
 use super::performance::Performance;
 use super::presence::{Activity, Kinds, Presence};
 use super::suspects::Suspects;
-use crate::index::OpenPosition;
 use crate::policy::OnDemandRules;
 use crate::scoring::PromptKind;
-use crate::state::{Prompt, Task, TaskState};
-use crate::{Hotkey, TaskId, UnixMs, pull};
-
-/// A task that moves to another queue while these are read can be missed, so a cursor holds only so long.
-const CURSOR_SECS: u64 = 600;
+use crate::spending::{CallsPerTask, MinerBill};
+use crate::state::Prompt;
+use crate::{Hotkey, TaskId, UnixMs};
 
 /// Why a miner takes no task at the moment, in its own words.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -60,17 +58,12 @@ pub struct Attendance {
     /// The tasks that its generator has failed on.
     #[serde(default)]
     pub suspects: Suspects,
+    /// What it has said of its paid calls, if anything.
     #[serde(default)]
-    cursor: Option<Cursor>,
-}
-
-/// No task up to here suits the miner, so that its pulls need not read those again.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Cursor {
-    after: OpenPosition,
-    /// The kinds that the miner could take when it passed them.
-    kinds: Kinds,
-    until: UnixMs,
+    pub calls: Option<CallsPerTask>,
+    /// Where its search for a task begins.
+    #[serde(default)]
+    pub cursors: Cursors,
 }
 
 /// What operators and clients are told of a miner.
@@ -97,7 +90,8 @@ impl Attendance {
             seen: None,
             pause: None,
             suspects: Suspects::default(),
-            cursor: None,
+            calls: None,
+            cursors: Cursors::default(),
         }
     }
 
@@ -132,7 +126,8 @@ impl Attendance {
     /// Whether it is worth a write.
     pub fn replaces(&self, old: &Self, rules: &OnDemandRules) -> bool {
         let is_clock_set_back = self.presence.until.plus_secs(rules.absent_secs) < old.presence.until;
-        is_clock_set_back || self.pause != old.pause || self.presence.replaces(&old.presence, rules)
+        let has_news = self.pause != old.pause || self.calls != old.calls;
+        is_clock_set_back || has_news || self.presence.replaces(&old.presence, rules)
     }
 
     /// Whether it can begin any task now.
@@ -141,34 +136,23 @@ impl Attendance {
         kinds.texts || kinds.pictures
     }
 
-    /// The place in line behind which its search for a task begins.
-    pub fn cursor(&self, now: UnixMs) -> Option<OpenPosition> {
-        self.live_cursor(now).map(|cursor| cursor.after)
+    /// Whether it takes this kind of task when it is not paused.
+    pub const fn takes(&self, kind: PromptKind) -> bool {
+        match kind {
+            PromptKind::Text => self.presence.abilities.texts,
+            PromptKind::Image => self.presence.abilities.pictures,
+        }
     }
 
-    /// Moves the cursor behind the leading tasks that do not suit the miner. `open` are the tasks behind the cursor in their order,
-    /// and none is missing up to `seen_to`. None if it stays where it is.
-    pub fn passing<'a>(
-        &self,
-        open: impl Iterator<Item = (&'a OpenPosition, &'a Task)>,
-        seen_to: Option<OpenPosition>,
-        now: UnixMs,
-    ) -> Option<Self> {
-        let is_passed = |(position, task): &(&OpenPosition, &Task)| {
-            task.state == TaskState::Open
-                && !self.presence.suits(task, now)
-                && pull::may_pass(**position, seen_to, now)
+    /// The most paid calls that it makes for a task of this kind. None if it takes none.
+    pub fn calls_for(&self, kind: PromptKind, bill: &MinerBill) -> Option<u32> {
+        let calls = match (self.calls, kind) {
+            (Some(calls), PromptKind::Text) => calls.text,
+            (Some(calls), PromptKind::Image) => calls.image,
+            (None, _) if self.presence.abilities.paid => 1,
+            (None, _) => bill.assumed_calls(),
         };
-        let (after, _) = open.take_while(is_passed).last()?;
-        let until = self.live_cursor(now).map_or_else(|| now.plus_secs(CURSOR_SECS), |cursor| cursor.until);
-        let cursor = Cursor { after: *after, kinds: self.presence.kinds_now(), until };
-        Some(Self { cursor: Some(cursor), ..self.clone() })
-    }
-
-    /// With the cursor that [`Self::passing`] has given another copy of the record.
-    #[must_use]
-    pub fn with_cursor_of(self, other: &Self) -> Self {
-        Self { cursor: other.cursor, ..self }
+        self.takes(kind).then_some(calls)
     }
 
     /// For a task of this kind, or for any.
@@ -192,9 +176,5 @@ impl Attendance {
                 Availability::Ready
             }
         }
-    }
-
-    fn live_cursor(&self, now: UnixMs) -> Option<Cursor> {
-        self.cursor.filter(|cursor| now < cursor.until && cursor.kinds == self.presence.kinds_now())
     }
 }

@@ -4,8 +4,10 @@ use alloc::collections::BTreeMap;
 use alloc::string::String;
 use alloc::vec::Vec;
 
+use super::chosen::ChosenMiners;
 use super::presence::{Activity, Presence};
 use crate::policy::{OnDemandRules, Policy};
+use crate::random::mix;
 use crate::state::{Holder, Task};
 use crate::{Hotkey, TaskId, UnixMs};
 
@@ -25,6 +27,7 @@ pub struct Crowd {
     is_starting: bool,
     /// Why miners are paused, for the reason of a task that fails.
     pub(super) pause_causes: BTreeMap<Hotkey, String>,
+    pub(super) chosen: ChosenMiners,
 }
 
 /// How a miner stands that has a task and has not finished it.
@@ -48,7 +51,16 @@ impl Crowd {
     pub fn new(miners: impl IntoIterator<Item = Presence>, now: UnixMs, rules: OnDemandRules) -> Self {
         let miners = miners.into_iter().filter(|miner| now < miner.until).collect();
         let pause_causes = BTreeMap::new();
-        Self { miners, away: Vec::new(), now, rules, work_secs: u64::MAX, is_starting: false, pause_causes }
+        Self {
+            miners,
+            away: Vec::new(),
+            now,
+            rules,
+            work_secs: u64::MAX,
+            is_starting: false,
+            pause_causes,
+            chosen: ChosenMiners::default(),
+        }
     }
 
     /// All miners of a network. A task waits also for those that are away.
@@ -61,7 +73,16 @@ impl Crowd {
     ) -> Self {
         let (miners, away) = registered.partition(|miner| now < miner.until);
         let work_secs = policy.tasks.deadline_secs;
-        Self { miners, away, now, rules, work_secs, is_starting: false, pause_causes: BTreeMap::new() }
+        Self {
+            miners,
+            away,
+            now,
+            rules,
+            work_secs,
+            is_starting: false,
+            pause_causes: BTreeMap::new(),
+            chosen: ChosenMiners::default(),
+        }
     }
 
     /// The same with the causes that paused miners have given.
@@ -69,6 +90,13 @@ impl Crowd {
     #[must_use]
     pub fn with_pause_causes(self, pause_causes: BTreeMap<Hotkey, String>) -> Self {
         Self { pause_causes, ..self }
+    }
+
+    /// The same with the choices of the tasks that it will be asked about.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_chosen(self, chosen: ChosenMiners) -> Self {
+        Self { chosen, ..self }
     }
 
     /// Whether a miner is away that may have a task. Only then does it matter whether the network [is starting](Self::starting).
@@ -88,6 +116,27 @@ impl Crowd {
 
     pub(super) fn registered(&self) -> impl Iterator<Item = &Presence> {
         self.miners.iter().chain(&self.away)
+    }
+
+    /// Whether a miner could get a task now, if that has a place.
+    pub(super) fn suits(&self, id: TaskId, task: &Task, miner: &Presence) -> bool {
+        miner.suits(task, self.now) && self.chosen.allows(id, miner.hotkey)
+    }
+
+    /// The registered miners that could ever take a task, the present ones first.
+    pub(super) fn takers<'a>(&'a self, id: TaskId, task: &'a Task) -> impl Iterator<Item = &'a Presence> {
+        self.registered()
+            .filter(move |miner| miner.could_ever_take(task) && self.chosen.allows(id, miner.hotkey))
+    }
+
+    /// Changes when a miner comes, goes, pauses or becomes late, but not when it goes on to its next task.
+    pub(super) fn digest(&self) -> u64 {
+        let facts_of = |miner: &Presence| {
+            let kinds = miner.kinds_now();
+            let state = [kinds.texts, kinds.pictures, miner.is_on_schedule(self.now)];
+            miner.hotkey.0.into_iter().chain(state.map(u8::from))
+        };
+        self.miners.iter().flat_map(facts_of).fold(0, |hash, byte| mix(hash ^ u64::from(byte)))
     }
 
     pub(super) fn find(&self, hotkey: Hotkey) -> Option<&Presence> {

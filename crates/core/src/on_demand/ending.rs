@@ -6,6 +6,7 @@ use alloc::{format, vec};
 
 use serde::{Deserialize, Serialize};
 
+use super::chosen::names_of;
 use super::clockless;
 use super::crowd::{Crowd, Progress};
 use super::presence::{Activity, Presence};
@@ -58,7 +59,7 @@ impl Crowd {
             return true;
         }
         let has_place = route.has_miners() && self.places(id, task) > 0;
-        !(has_place && self.may_find_a_miner(task))
+        !(has_place && self.may_find_a_miner(id, task))
     }
 
     /// Whether a task without a clock has waited long enough: for a miner, or with a result for further ones.
@@ -86,12 +87,12 @@ impl Crowd {
         }
     }
 
-    fn may_find_a_miner(&self, task: &Task) -> bool {
+    fn may_find_a_miner(&self, id: TaskId, task: &Task) -> bool {
         if !task.results.is_empty() {
-            return self.miners.iter().any(|miner| miner.suits(task, self.now) && self.comes_soon(miner));
+            return self.miners.iter().any(|miner| self.suits(id, task, miner) && self.comes_soon(miner));
         }
         let is_assignable = self.now <= task.assignable_until;
-        if is_assignable && self.registered().any(|miner| miner.could_ever_take(task)) {
+        if is_assignable && self.takers(id, task).next().is_some() {
             return true;
         }
         // Its miners were removed before they had tried. The operator is probably about to add others.
@@ -134,7 +135,7 @@ impl Crowd {
             let outcome = |holder| self.outcome(view, id, holder, errors);
             let outcomes: Vec<String> = task.holders.iter().map(outcome).collect();
             *reason = match &outcomes[..] {
-                [] => self.why_untaken(task),
+                [] => self.why_untaken(id, task),
                 [only] => format!("its only miner {only}"),
                 all => format!("none of its {} miners succeeded: one {}", all.len(), all.join("; one ")),
             };
@@ -144,23 +145,21 @@ impl Crowd {
 
     /// Whether no miner of the network could ever take a task that has just been accepted.
     #[doc(hidden)]
-    pub fn is_hopeless(&self, task: &Task) -> bool {
+    pub fn is_hopeless(&self, id: TaskId, task: &Task) -> bool {
         let is_untouched = task.state == TaskState::Open && task.holders.is_empty();
-        is_untouched
-            && task.queue_times().is_some()
-            && !self.registered().any(|miner| miner.could_ever_take(task))
+        is_untouched && task.queue_times().is_some() && self.takers(id, task).next().is_none()
     }
 
     /// Fails a task that [is hopeless](Self::is_hopeless). `view` has the task.
     #[doc(hidden)]
     pub fn refuse(&self, view: &View, id: TaskId, policy: &Policy) -> Step<()> {
-        let Some((_, task)) = view.task(id).filter(|(_, task)| self.is_hopeless(task)) else {
+        let Some((_, task)) = view.task(id).filter(|(_, task)| self.is_hopeless(id, task)) else {
             return Step::Reply(());
         };
         self.commit_end(
             view,
             id,
-            TaskState::Failure { ended: self.now, reason: self.why_untaken(task) },
+            TaskState::Failure { ended: self.now, reason: self.why_untaken(id, task) },
             policy,
         )
     }
@@ -181,13 +180,18 @@ impl Crowd {
         Step::Commit { writes: vec![write], reply: () }
     }
 
-    fn why_untaken(&self, task: &Task) -> String {
-        let mut present_takers = self.miners.iter().filter(|miner| miner.could_ever_take(task));
+    fn why_untaken(&self, id: TaskId, task: &Task) -> String {
+        let mut present_takers = self.takers(id, task).filter(|miner| self.now < miner.until);
         if let Some(cause) = present_takers.find_map(|miner| self.pause_causes.get(&miner.hotkey)) {
             return format!("no miner took the task in time; one is paused: {cause}");
         }
-        let mut takers = self.registered().filter(|miner| miner.could_ever_take(task)).peekable();
+        let mut takers = self.takers(id, task).peekable();
         let has_takers = takers.peek().is_some();
+        let chosen = self.chosen.of(id);
+        if !chosen.is_empty() {
+            let outcome = if has_takers { "took it in time" } else { "is left to take it" };
+            return format!("no miner that the task names ({}) {outcome}", names_of(chosen));
+        }
         let reason = match task.prompt {
             _ if has_takers && takers.all(|miner| self.now >= miner.until) => {
                 "no miner took the task in time: all that take its kind are away"

@@ -56,6 +56,12 @@ pub struct Presence {
     pub until: UnixMs,
     pub(super) abilities: Abilities,
     pub(super) rating: f64,
+    /// Whether a comparison stands behind its rating.
+    #[serde(default)]
+    pub(super) is_rated: bool,
+    /// Its median time for an object.
+    #[serde(default)]
+    pub(super) median_ms: Option<u64>,
     pub(super) activity: Activity,
     /// The kinds that it cannot work on at the moment.
     #[serde(default)]
@@ -121,6 +127,8 @@ impl Presence {
             until,
             abilities,
             rating: record.rating.rating,
+            is_rated: record.duels > 0,
+            median_ms: performance.median_ms(),
             activity,
             paused: Kinds::default(),
         })
@@ -141,7 +149,8 @@ impl Presence {
 
     /// Whether it is worth a write: it says something new, or a third of the old one's time has passed.
     pub fn replaces(&self, old: &Self, rules: &OnDemandRules) -> bool {
-        *old != (Self { until: old.until, ..*self })
+        // The median moves with each verdict, and can wait for the next write.
+        *old != (Self { until: old.until, median_ms: old.median_ms, ..*self })
             || self.until.ms_since(old.until) * 3 >= rules.absent_secs * 1000
     }
 
@@ -163,6 +172,8 @@ impl Presence {
             until: never,
             abilities: Abilities::default(),
             rating: 0.0,
+            is_rated: false,
+            median_ms: None,
             activity,
             paused: Kinds::default(),
         }
@@ -203,6 +214,15 @@ impl Presence {
     pub(super) const fn is_paused(&self) -> bool {
         let kinds = self.kinds_now();
         !kinds.texts && !kinds.pictures
+    }
+
+    /// Whether it is free, or works and has not taken much longer than usual.
+    pub(super) fn is_on_schedule(&self, now: UnixMs) -> bool {
+        match self.activity {
+            Activity::Free => true,
+            Activity::Working { late_at, .. } => now < late_at,
+            Activity::BackingOff { .. } | Activity::Expected { .. } => false,
+        }
     }
 
     /// Whether it takes the task's kind and has not had its try.

@@ -3,9 +3,10 @@
 use alloc::vec::Vec;
 
 use super::attendance::{Attendance, Availability, kind_of};
+use super::crowd::Crowd;
 use super::presence::Activity;
 use crate::state::Task;
-use crate::{Hotkey, TaskId, UnixMs};
+use crate::{Hotkey, TaskId};
 
 /// What an open task waits for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -16,15 +17,20 @@ pub struct Wait {
     pub holders: Vec<(Hotkey, Availability)>,
     /// The others that could take it. Empty if it needs no further miner.
     pub candidates: Vec<(Hotkey, Availability)>,
+    /// Whether its client has named the miners that may answer it.
+    pub has_choice: bool,
+    /// The better miner that the free ones leave it to.
+    pub awaited: Option<Hotkey>,
 }
 
 impl Wait {
-    /// `miners` are all that are registered.
-    pub fn of(id: TaskId, task: &Task, miners: &[Attendance], now: UnixMs) -> Self {
-        let mut wait = Self { is_being_scored: task.judging, ..Self::default() };
+    /// `miners` are all that are registered, and `crowd` is made of them.
+    pub fn of(id: TaskId, task: &Task, miners: &[Attendance], crowd: &Crowd) -> Self {
+        let has_choice = !crowd.chosen.of(id).is_empty();
+        let mut wait = Self { is_being_scored: task.judging, has_choice, ..Self::default() };
         for miner in miners {
             let hotkey = miner.presence.hotkey;
-            let availability = miner.availability(Some(kind_of(&task.prompt)), now);
+            let availability = miner.availability(Some(kind_of(&task.prompt)), crowd.now);
             let is_unfinished = task.holders.iter().any(|holder| holder.hotkey == hotkey && !holder.finished);
             let has_moved_on = match miner.presence.activity {
                 Activity::Working { task, .. } => task != id,
@@ -35,7 +41,7 @@ impl Wait {
                 wait.is_being_scored = true;
             } else if is_unfinished {
                 wait.holders.push((hotkey, availability));
-            } else if miner.presence.could_ever_take(task) {
+            } else if miner.presence.could_ever_take(task) && crowd.chosen.allows(id, hotkey) {
                 wait.candidates.push((hotkey, availability));
             }
         }
@@ -45,6 +51,8 @@ impl Wait {
         let is_in_hand = wait.is_being_scored || wait.holders.iter().any(is_present);
         if is_in_hand {
             wait.candidates.clear();
+        } else {
+            wait.awaited = crowd.awaited_miner(id, task);
         }
         wait
     }

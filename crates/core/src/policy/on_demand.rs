@@ -42,8 +42,14 @@ pub struct OnDemandRules {
     pub late_secs_new: u64,
     /// Seconds for which a new task is reserved for the preferred miners.
     pub reserve_secs: u64,
-    /// Share of tasks that prefer miners at random instead of by rating, so that all are rated.
+    /// Share of the tasks with several results that prefer miners at random instead of by rating, so that all are rated.
     pub random_share: f64,
+    /// A free miner leaves a task with one result to a miner whose rating is higher by so many points.
+    pub lead_points: u32,
+    /// It does so if that miner is expected to begin within so many seconds. With 0 it never does.
+    pub patience_secs: u64,
+    /// Number of tasks that are left to one miner at most. The others read them all before each task that they take.
+    pub patience_tasks: u32,
     /// Number of miners that may get a task in place of those that fail, vanish or are late.
     pub replacements_max: u8,
     /// Number of failures after which a miner gives up a task, if its generator fails on no other.
@@ -77,6 +83,9 @@ impl Default for OnDemandRules {
             late_secs_new: 120,
             reserve_secs: 6,
             random_share: 0.25,
+            lead_points: 100,
+            patience_secs: 4 * 3600,
+            patience_tasks: 200,
             replacements_max: 3,
             tries_max: 5,
             failing_secs: 900,
@@ -137,6 +146,10 @@ impl FullPolicy {
         )?;
         setting!(file, on_demand.late_factor).within(1_u64, 1000_u64)?;
         setting!(file, on_demand.random_share).within(0.0, 1.0)?;
+        // Without a lead, two equal miners would leave a task to each other.
+        setting!(file, on_demand.lead_points).at_least(1_u32)?;
+        // One search reads no further.
+        setting!(file, on_demand.patience_tasks).at_most(1000_u32)?;
         setting!(file, on_demand.replacements_max).at_most(16_u8)?;
         setting!(file, on_demand.queue_secs).within(1_u64, OnDemandRules::QUEUE_SECS_MAX)?;
         setting!(file, on_demand.tries_max).at_least(1_u32)?;
@@ -148,6 +161,7 @@ impl FullPolicy {
             setting!(file, on_demand.late_secs_min),
             setting!(file, on_demand.late_secs_new),
             setting!(file, on_demand.reserve_secs),
+            setting!(file, on_demand.patience_secs),
             setting!(file, on_demand.backoff_secs),
             setting!(file, on_demand.backoff_secs_max),
         ];

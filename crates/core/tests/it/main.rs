@@ -11,6 +11,7 @@ mod lending;
 mod matchmaking;
 mod models;
 mod pace;
+mod patience;
 mod policy;
 mod prompts;
 mod pull;

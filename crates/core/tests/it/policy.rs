@@ -269,6 +269,8 @@ fn the_settings_on_demand_hold_up_to_their_limits() {
     check("late_factor", [1, 0], |rules, value| rules.late_factor = value.into());
     check("late_factor", [1000, 1001], |rules, value| rules.late_factor = value.into());
     check("random_share", [100, 101], |rules, value| rules.random_share = f64::from(value) / 100.0);
+    check("lead_points", [1, 0], |rules, value| rules.lead_points = value);
+    check("patience_tasks", [1000, 1001], |rules, value| rules.patience_tasks = value);
     check("replacements_max", [16, 17], |rules, value| rules.replacements_max = value.try_into().unwrap());
     check("silent_secs", [31_536_000, 31_536_001], |rules, value| rules.silent_secs = value.into());
 }

@@ -29,7 +29,7 @@ const CALLS: &str = "calls.json";
 /// A folder, which all processes with the same generator share.
 #[derive(Debug)]
 pub(crate) struct Journal {
-    folder: PathBuf,
+    pub(super) folder: PathBuf,
     pub(super) calls_per_day: u32,
     /// The jobs that could not be written, by their files. A full disk must not lose what is paid for.
     unsaved: Mutex<BTreeMap<PathBuf, Progress>>,
@@ -107,7 +107,7 @@ impl Journal {
             job.reserved = Calls { day: today.day, count };
         }
         let reserved = Calls { count: job.reserved.count - 1, ..job.reserved };
-        let started = Progress { state: JobState::Starting, reserved, ..job.clone() };
+        let started = Progress { state: JobState::Starting, reserved, sent: job.sent + 1, ..job.clone() };
         self.save(&started).map_err(unusable)?;
         *job = started;
         Ok(())

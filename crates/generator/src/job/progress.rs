@@ -21,6 +21,9 @@ pub(super) struct Progress {
     /// Its calls that are counted and not sent yet.
     #[serde(default)]
     pub(super) reserved: Calls,
+    /// Its paid calls that were sent and not refused.
+    #[serde(default)]
+    pub(super) sent: u32,
     /// Set while a job runs at the service.
     pub(super) cancel: Option<Request>,
     /// Release 0.5 wrote these two in place of a state.

@@ -208,6 +208,7 @@ impl<'a, 'o> Run<'a, 'o> {
         }
         self.progress.state = before;
         self.progress.reserved.count += 1;
+        self.progress.sent -= 1;
         journal.keep(&self.progress);
         sent
     }

@@ -76,6 +76,7 @@ async fn a_request_that_may_have_started_a_job_is_not_sent_again() {
         service.failure("a").await;
         assert!(service.failure("a").await.contains("not sent again"));
         assert_eq!((service.count(START), service.generator().calls_left()), (1, Some(19)));
+        assert_eq!(service.generator().sent_calls("a"), sn17_generator::SentCalls { answered: 0, all: 1 });
     }
 }
 
@@ -89,6 +90,7 @@ async fn a_refused_request_is_not_counted_and_an_empty_account_takes_no_more_tas
     generator.make(&task("b")).await.unwrap_err();
     assert!(generator.check_for("b").await.unwrap_err().to_string().contains("no funds; add credit"));
     assert_eq!((service.count(START), generator.calls_left()), (3, Some(19)));
+    assert_eq!(["a", "b"].map(|id| generator.sent_calls(id).all), [1, 0]);
 }
 
 #[tokio::test]

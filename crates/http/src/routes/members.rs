@@ -8,6 +8,7 @@ use axum::response::Response;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use sn17_app::{Invitation, MemberError};
+use sn17_core::spending::MicroUsd;
 use sn17_wire::members::JoinRequest;
 use sn17_wire::ss58;
 
@@ -35,11 +36,19 @@ struct AddRequest {
     hotkey: String,
 }
 
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct PriceRequest {
+    usd_per_call: f64,
+}
+
 pub(super) fn operator_routes() -> Vec<Route> {
     vec![
         Route::operator("/admin/invitations", post(invite)).with_body(BODY_BYTES_MAX),
         Route::operator("/admin/miners", get(list).post(add)).with_body(BODY_BYTES_MAX),
         Route::operator("/admin/miners/{name}", delete(remove)),
+        Route::operator("/admin/miners/{name}/price", delete(remove_price).put(set_price))
+            .with_body(BODY_BYTES_MAX),
     ]
 }
 
@@ -83,6 +92,30 @@ async fn list(State(server): State<Arc<Server>>) -> Result<Response, Refusal> {
 /// `DELETE /admin/miners/{name}`.
 async fn remove(State(server): State<Arc<Server>>, Path(name): Path<String>) -> Result<Response, Refusal> {
     server.app.remove_member(&name).await?;
+    Ok(named(&name))
+}
+
+/// `PUT /admin/miners/{name}/price`.
+async fn set_price(
+    State(server): State<Arc<Server>>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let (parts, body) = request.into_parts();
+    let body = body::read(&parts, body, &server.bodies, holder(&parts.extensions)).await?;
+    let PriceRequest { usd_per_call } = body::parse(&body.bytes)?;
+    let price = MicroUsd::price(usd_per_call)
+        .map_err(|error| Refusal::bad_request("malformed_body", error.to_string()))?;
+    server.app.set_price(&name, Some(price)).await?;
+    Ok(named(&name))
+}
+
+/// `DELETE /admin/miners/{name}/price`.
+async fn remove_price(
+    State(server): State<Arc<Server>>,
+    Path(name): Path<String>,
+) -> Result<Response, Refusal> {
+    server.app.set_price(&name, None).await?;
     Ok(named(&name))
 }
 

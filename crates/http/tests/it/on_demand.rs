@@ -261,7 +261,7 @@ async fn od_4_a_comparison_moves_two_ratings_once_and_the_winner_is_preferred() 
         of_loser += u32::from(taker == 1);
         deliver(&world, taker, &id, 0.9).await;
     }
-    assert!((2..=15).contains(&of_loser), "{of_loser}");
+    assert_eq!(of_loser, 0);
 }
 
 #[tokio::test]

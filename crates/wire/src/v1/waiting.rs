@@ -91,10 +91,14 @@ impl Waiting {
         let blocked = wait.is_blocked();
         let reason = if wait.is_being_scored && wait.holders.is_empty() {
             "its objects are being scored and compared".to_owned()
+        } else if miners.is_empty() && wait.has_choice {
+            "no miner that it names is left to take it: cancel it, and ask again with another".to_owned()
         } else if miners.is_empty() {
             "no miner of this network can take it until the operator adds one".to_owned()
         } else if blocked || wait.candidates.is_empty() {
             miners.iter().map(MinerState::words).collect::<Vec<_>>().join("; ")
+        } else if let Some(awaited) = &wait.awaited {
+            format!("it waits for {}, which is rated higher than those that are free", name_of(awaited))
         } else {
             "it waits for its turn".to_owned()
         };

@@ -85,7 +85,8 @@ fn notes_of(server: &Server, headers: &HeaderMap) -> Result<SubmitNotes, Refusal
     let header = |name| headers.get(name).and_then(|value| value.to_str().ok());
     let original_bytes = header(BYTES_HEADER).and_then(|bytes| bytes.parse().ok());
     let original = original_bytes.map(|bytes| server.app.announcement(bytes, header(TICKET_HEADER)));
-    Ok(SubmitNotes { original, error: report_of(headers)?.error })
+    let report = report_of(headers)?;
+    Ok(SubmitNotes { original, error: report.error, spent: report.spent })
 }
 
 fn refusal_of(error: SubmitError, hotkey: &Hotkey, ip: Option<IpAddr>) -> Refusal {

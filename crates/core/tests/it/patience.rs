@@ -1,0 +1,135 @@
+//! Which tasks a free miner leaves to a better one, and how it avoids reading them again.
+
+use serde_json::{Value, json};
+use sn17_core::index::OpenPosition;
+use sn17_core::on_demand::backlog::Backlog;
+use sn17_core::on_demand::cursor::{Cursors, Line};
+use sn17_core::on_demand::{Abilities, Crowd, Presence};
+use sn17_core::policy::OnDemandRules;
+use sn17_core::state::Task;
+use sn17_core::{TaskId, UnixMs};
+
+use crate::world::{START, World, hotkey};
+
+const NOW: UnixMs = START.plus_secs(20);
+const WEEK_SECS: u64 = 7 * 24 * 3600;
+
+/// A free and rated miner that takes five minutes for an object, but for these `changes` of its record.
+fn miner(number: u16, rating: u32, changes: &Value) -> Presence {
+    let mut record = json!({
+        "hotkey": hotkey(number),
+        "until": NOW.plus_secs(600),
+        "abilities": Abilities::default(),
+        "rating": rating,
+        "is_rated": true,
+        "median_ms": 300_000,
+        "activity": "Free",
+    });
+    for (name, value) in changes.as_object().expect("an object") {
+        record[name] = value.clone();
+    }
+    serde_json::from_str(&record.to_string()).expect("a miner's record")
+}
+
+fn worst() -> Presence {
+    miner(1, 1400, &json!({}))
+}
+
+fn best_with(changes: &Value) -> Presence {
+    miner(2, 1700, changes)
+}
+
+fn working(late_at: UnixMs) -> Value {
+    json!({ "activity": { "Working": { "task": TaskId(9999), "since": NOW, "late_at": late_at } } })
+}
+
+/// Each task's id is its place in line.
+fn line_of(count: u128, copies: u8, wait_secs: u64) -> Line {
+    let mut world = World::new();
+    let id = world.add_task("a chair");
+    let assignable_until = START.plus_secs(wait_secs);
+    let task = Task { copies, assignable_until, deadline: assignable_until.plus_secs(1), ..world.task(id) };
+    let placed = |place| (OpenPosition { created: START, task: TaskId(place) }, task.clone());
+    Line { tasks: (0..count).map(placed).collect(), ..Line::default() }
+}
+
+fn crowd_of(miners: &[Presence]) -> Crowd {
+    Crowd::new(miners.iter().copied(), NOW, OnDemandRules::default())
+}
+
+/// The number of tasks that the first miner leaves to the others before it takes one.
+fn left_of(line: &Line, miners: &[Presence]) -> u128 {
+    let choice = crowd_of(miners).choose_behind(&Backlog::default(), &line.in_turn(), &miners[0]);
+    choice.task.expect("the line is long enough").0
+}
+
+#[test]
+fn a_better_miner_is_left_four_hours_of_work_and_at_most_200_tasks() {
+    let line = line_of(300, 1, WEEK_SECS);
+    assert_eq!(left_of(&line, &[worst(), best_with(&json!({}))]), 48);
+    assert_eq!(left_of(&line, &[worst(), best_with(&working(NOW.plus_ms(1)))]), 47);
+    assert_eq!(left_of(&line, &[worst(), best_with(&json!({ "median_ms": 1000 }))]), 200);
+    assert_eq!(left_of(&line, &[worst(), best_with(&json!({})), miner(3, 1500, &json!({}))]), 96);
+}
+
+#[test]
+fn nothing_is_left_to_a_miner_that_is_not_clearly_better_or_not_on_schedule() {
+    let line = line_of(300, 1, WEEK_SECS);
+    for change in [
+        json!({ "rating": 1499 }),
+        json!({ "is_rated": false }),
+        json!({ "until": NOW }),
+        json!({ "paused": { "texts": true, "pictures": false } }),
+        json!({ "activity": { "BackingOff": { "until_secs": NOW.secs() + 5 } } }),
+        working(NOW),
+    ] {
+        assert_eq!(left_of(&line, &[worst(), best_with(&change)]), 0, "{change}");
+    }
+    let unrated = miner(1, 1500, &json!({ "is_rated": false }));
+    assert_eq!(left_of(&line, &[unrated, best_with(&json!({}))]), 0);
+}
+
+#[test]
+fn od_5_a_task_is_left_for_at_most_half_of_its_wait_and_only_if_it_has_one_result() {
+    let miners = [worst(), best_with(&json!({}))];
+    assert_eq!(left_of(&line_of(300, 1, 3600), &miners), 6);
+    assert_eq!(left_of(&line_of(300, 1, 40), &miners), 0);
+    assert_eq!(left_of(&line_of(300, 2, WEEK_SECS), &miners), 0);
+}
+
+#[test]
+fn chance_chooses_miners_only_for_tasks_that_rate_them() {
+    let crowd = Crowd::new(
+        [worst(), miner(2, 1410, &json!({})), miner(3, 1420, &json!({}))],
+        START,
+        OnDemandRules::default(),
+    );
+    let taken_by_worst = |copies| {
+        let tasks = line_of(600, copies, WEEK_SECS).tasks.into_iter();
+        tasks.filter_map(|(position, task)| crowd.choose(&[(position.task, task)], &worst()).task).count()
+    };
+    assert_eq!(taken_by_worst(1), 0);
+    // A quarter of the tasks draw two of the three miners.
+    assert!((70..=130).contains(&taken_by_worst(2)));
+}
+
+#[test]
+fn tasks_that_were_left_are_read_again_after_a_minute_or_when_their_miner_falters() {
+    let after_passing = |line: &Line| {
+        let mut cursors = Cursors::default();
+        cursors.pass_all(line, &worst(), &crowd_of(&[worst(), best_with(&json!({}))]));
+        cursors
+    };
+    let start_of = |line: &Line, secs, best: &Value| {
+        let mut cursors = after_passing(line).live(&worst(), NOW.plus_secs(secs));
+        cursors.check_shortcut(&crowd_of(&[worst(), best_with(best)]));
+        cursors.start().map(|cursor| cursor.after.task.0)
+    };
+    let batch = line_of(8, 1, WEEK_SECS);
+    let on_time = working(NOW.plus_secs(900));
+    assert_eq!(start_of(&batch, 59, &on_time), Some(7));
+    assert_eq!(start_of(&batch, 60, &on_time), None);
+    assert_eq!(start_of(&batch, 0, &working(NOW)), None);
+    assert_eq!(start_of(&line_of(7, 1, WEEK_SECS), 0, &on_time), None, "less than a page");
+    assert_eq!(start_of(&line_of(8, 1, 60), 20, &on_time), None, "they would fail meanwhile");
+}
