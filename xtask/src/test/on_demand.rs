@@ -1,11 +1,14 @@
 //! Tests the policy `on-demand` on a deployment: a guest joins, answers a client with a splat and with a mesh, and is removed.
+//! Then a colleague finds that mesh in the team's library.
 
+use std::path::Path;
 use std::process::Command;
 use std::thread;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use anyhow::ensure;
+use anyhow::{Context as _, ensure};
 use fs_err as fs;
+use serde_json::Value;
 
 use crate::aws::deployment::{Outputs, Setup};
 use crate::aws::local::Local;
@@ -17,6 +20,7 @@ use crate::workspace::Workspace;
 /// No miner seems absent, not even before its first pull, however slow the machine is.
 const POLICY: &str = r#"{"on_demand":{"absent_secs":300,"reserve_secs":120}}"#;
 const COMMAND_LIMIT: Duration = Duration::from_secs(600);
+const LOOK_EVERY: Duration = Duration::from_secs(1);
 
 pub(super) fn test_functions(workspace: &Workspace, report: &Report) {
     with_deployment(workspace, report, |_, outputs| {
@@ -52,7 +56,7 @@ fn visit(workspace: &Workspace, network: &Outputs) -> anyhow::Result<()> {
         command
     };
     let succeed = |arguments: &[&str]| process::succeed(&mut sn17(arguments), COMMAND_LIMIT);
-    let key = succeed(&["keys", "add", "--owner", "client", "--url", url])?;
+    let key = succeed(&["keys", "add", "--owner", "client", "--team", "props", "--url", url])?;
     let make = |options: &[&str], expected: &str| {
         let mut make = sn17(&["make", "a red wooden robot", "--url", url]);
         let said = process::run(make.args(options).env("SN17_KEY", key.trim()), COMMAND_LIMIT)?.output();
@@ -70,10 +74,12 @@ fn visit(workspace: &Workspace, network: &Outputs) -> anyhow::Result<()> {
         make(&["--triangles", "2000", "-o", "meshes/robot.glb"], "by miner Zoë")?;
         miner.join().expect("it returns its errors")
     })?;
+    succeed(&["miners", "price", "Zoë", "0.25", "--url", url])?;
     thread::scope(|scope| {
         let miner =
             scope.spawn(|| succeed(&["miner", "--join", &link, "--splats", "meshes", "--submissions", "1"]));
-        make(&["--mesh", "--keep", "-o", "fetched.glb"], "this is the generator's own mesh")?;
+        let options = ["--mesh", "--keep", "--name", "Wächter", "--generator", "Zoë", "-o", "fetched.glb"];
+        make(&options, "this is the generator's own mesh")?;
         miner.join().expect("it returns its errors")
     })?;
     let [sent, fetched] = ["meshes/robot.glb", "fetched.glb"].map(|name| fs::read(home.path().join(name)));
@@ -83,5 +89,42 @@ fn visit(workspace: &Workspace, network: &Outputs) -> anyhow::Result<()> {
         mine("0").is_err_and(|error| error.to_string().contains("removed its miner")),
         "a removed guest has joined"
     );
+    use_library(url, home.path(), &succeed)
+}
+
+/// A colleague finds, tags, fetches and deletes the mesh that [`visit`] has saved in `home`.
+fn use_library(
+    url: &str,
+    home: &Path,
+    succeed: &dyn Fn(&[&str]) -> anyhow::Result<String>,
+) -> anyhow::Result<()> {
+    let key = succeed(&["keys", "add", "--owner", "colleague", "--team", "props", "--url", url])?;
+    let colleague = |arguments: &[&str]| succeed(&[arguments, &["--url", url, "--key", key.trim()]].concat());
+    let find = |filter: &[&str]| -> anyhow::Result<Value> {
+        let page: Value =
+            serde_json::from_str(&colleague(&[&["objects", "list", "--json"], filter].concat())?)?;
+        Ok(page["tasks"][0].clone())
+    };
+    let used_bytes = || -> anyhow::Result<u64> {
+        let library: Value = serde_json::from_str(&succeed(&["library", "--json", "--url", url])?)?;
+        library["used_bytes"].as_u64().context("the library has no size")
+    };
+
+    let task = find(&["wachter", "--generator", "Zoë", "--status", "succeeded"])?;
+    ensure!(task["asked_by"] == "client" && task["cost"]["usd"] == 0.25, "the colleague has found {task}");
+    let id = task["id"].as_str().context("a task has no id")?;
+    colleague(&["objects", "tag", id, "approved"])?;
+    ensure!(find(&["--tag", "approved"])?["id"] == id, "the task is not found by its new tag");
+    colleague(&["make", "--task", id, "--mesh", "-o", "found.glb"])?;
+    let mesh = fs::read(home.join("found.glb"))?;
+    ensure!(mesh == fs::read(home.join("fetched.glb"))?, "the mesh has changed in the library");
+
+    // Nobody has asked to keep the first task, so only the sweeper can have filed what is left.
+    colleague(&["objects", "delete", id])?;
+    let deadline = Instant::now() + COMMAND_LIMIT;
+    while used_bytes()? == 0 {
+        ensure!(Instant::now() < deadline, "the sweeper has filed no task");
+        thread::sleep(LOOK_EVERY);
+    }
     Ok(())
 }
