@@ -3,13 +3,13 @@
 use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
 use sn17_core::index::OpenPosition;
-use sn17_core::ledger::{LoadSpec, View};
+use sn17_core::ledger::{LoadSpec, Step, View};
 use sn17_core::library::{Entry, Shelving, filing};
-use sn17_core::state::{Item, Key, KeyHash, Task};
+use sn17_core::state::{Item, Key, KeyHash};
 
 use super::entries::entry_id;
 use crate::App;
-use crate::ports::{Joined, PortResult};
+use crate::ports::{Joined, PortError, PortErrorKind, PortResult};
 use crate::records::retrying;
 use crate::transact::Work;
 
@@ -44,7 +44,7 @@ impl App {
             if let Item::Task(task) = &stored.item
                 && !task.is_in_library()
             {
-                retrying(|| self.adopt_task(position.task, task)).await?;
+                retrying(|| self.adopt_task(position.task)).await?;
                 adopted.tasks += 1;
             }
         }
@@ -55,15 +55,21 @@ impl App {
         Ok(adopted)
     }
 
-    async fn adopt_task(&self, id: TaskId, task: &Task) -> PortResult<()> {
+    async fn adopt_task(&self, id: TaskId) -> PortResult<()> {
+        let Some(task) = self.latest_task(id).await? else { return Ok(()) };
         let slot = self.slot::<Entry>(entry_id(task.owner, id)).await?;
         let mut entry = Entry { shelving: Shelving::Unfiled, ..slot.value.clone().unwrap_or_default() };
         entry.index(&task.prompt);
         let records = vec![slot.put(&entry)];
         let now = self.now();
         let decide = move |view: &View| {
-            filing::adopt(view, id, now).map(|reply| Joined { reply, records: records.clone() })
+            // The entry's id names the owner.
+            if view.task(id).is_some_and(|(_, stored)| stored.owner != task.owner) {
+                let moved = PortError::new(PortErrorKind::Conflict, "the task has moved to a team meanwhile");
+                return Step::Reply(Joined::alone(Err(moved)));
+            }
+            filing::adopt(view, id, now).map(|()| Joined { reply: Ok(()), records: records.clone() })
         };
-        self.transact_joined(Work::Other, now, LoadSpec::keys([Key::Task(id)]), decide).await
+        self.transact_joined(Work::Other, now, LoadSpec::keys([Key::Task(id)]), decide).await?
     }
 }
