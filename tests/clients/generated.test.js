@@ -38,10 +38,10 @@ for (const generator of GENERATORS) {
         assert.equal((await call("usage")).key.owner, "tester");
         assert.equal((await call("rules")).miners.cooldown_secs, 0);
         assert.deepEqual((await call("generators")).generators, []);
-        assert.deepEqual([...unused], ["refused_file"]);
+        assert.deepEqual([...unused].sort(), ["again", "label", "login", "refused_file"]);
     });
 
-    test(`a client of ${generator.name} fetches a refused result on demand`, options, async () => {
+    test(`a client of ${generator.name} uses the other operations on demand`, options, async () => {
         // The task waits for the miner that is started after it, and for no other.
         const waiting = { absent_secs: 600, reserve_secs: 600, replacements_max: 0 };
         const network = await startNetwork({ on_demand: waiting, submissions: { threshold: 1 } });
@@ -53,7 +53,19 @@ for (const generator of GENERATORS) {
         assert.match(reason, /below the threshold/);
         const fetched = await call("refused_file", { id, number: 1, file: "splat.spz" });
         assert.deepEqual(fetched, await download(network, file));
+        await checkTeamwork(network, call, id);
     });
+}
+
+/** @type {(network: Network, call: Call, id: string) => Promise<void>} */
+async function checkTeamwork(network, call, id) {
+    await call("label", { id }, { model: "LabelRequest", fields: { name: "guard", tags: ["gate"] } });
+    assert.equal((await call("list", { q: "guard", tag: "gate" })).tasks[0].id, id);
+    const again = await call("again", { id }, { model: "AgainRequest", fields: { same_seed: true } });
+    assert.deepEqual([again.name, again.tags], ["guard", ["gate"]]);
+
+    const token = network.run("keys", "invite", "ann", "--team", "props").split("/").pop();
+    assert.equal((await call("login", {}, { model: "LoginRequest", fields: { token } })).team, "props");
 }
 
 /**

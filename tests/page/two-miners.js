@@ -79,7 +79,8 @@ export async function startNetwork(policy = {}, options = []) {
         forms.push(new URLSearchParams(await text(response.req)));
         return (/** @type {Buffer} */ object) => void response.end(gzipSync(object));
     };
-    return { url, key: run("keys", "add", "--owner", "tester", "--data", "data"), startMiner, folder, forms };
+    const key = run("keys", "add", "--owner", "tester", "--data", "data");
+    return { url, key, startMiner, folder, forms, run };
 }
 
 /**

@@ -28,6 +28,10 @@ RIGHTLY_REFUSED = [
     "the task was made from a text",  # so it has no picture
     "this verdict has no picture",
     "only a network on demand",  # the description is the same for a competition
+    "has a tag of",  # a comma separates two, so no length of the text says it
+    "has more than 32 tags",
+    "different words: search for at most",
+    "of the names that `GET /v1/generators` lists",
 ]
 
 
