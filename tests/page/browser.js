@@ -1,5 +1,7 @@
 // Starts Chromium for the tests of the page.
 
+import assert from "node:assert/strict";
+import { readFile } from "node:fs/promises";
 import { chromium } from "playwright-core";
 
 /** @typedef {import("playwright-core").BrowserContextOptions} Device */
@@ -65,4 +67,17 @@ export async function colors(locator) {
         const pixels = context?.getImageData(0, 0, bitmap.width, bitmap.height).data.buffer;
         return new Set(new Uint32Array(pixels ?? new ArrayBuffer(0))).size;
     }, png);
+}
+
+/**
+ * Fails if axe-core finds anything.
+ * @param {import("playwright-core").Page} page
+ * @param {string} view
+ */
+export async function expectNoBarriers(page, view) {
+    await page.evaluate(await readFile("node_modules/axe-core/axe.min.js", "utf8"));
+    /** @type {import("axe-core").Result[]} */
+    const found = await page.evaluate("axe.run().then((result) => result.violations)");
+    const words = found.map(({ id, nodes }) => `${id}: ${nodes.map((node) => node.html).join()}`);
+    assert.deepEqual(words, [], view);
 }

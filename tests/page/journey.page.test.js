@@ -30,7 +30,7 @@ test("a wish becomes an object that turns", { skip }, async () => {
     await page.getByText("2 miners are building it.").waitFor();
     first(ball(8000, [0.01, 0.05]));
     await page.getByText("The first result is here.").waitFor();
-    const picture = page.getByAltText(/^What miner \d made$/);
+    const picture = page.getByAltText(/^What Miner \d made$/);
     await until(() =>
         picture.evaluate((image) => image instanceof HTMLImageElement && image.naturalWidth > 0),
     );
@@ -49,10 +49,17 @@ test("a wish becomes an object that turns", { skip }, async () => {
     await until(async () => front.equals(await canvas.screenshot()));
 
     const download = page.waitForEvent("download");
-    await page.getByRole("button", { name: /^SPZ ?small/ }).click();
+    await page.getByRole("button", { name: "Download SPZ" }).click();
     const file = await download;
     assert.equal(file.suggestedFilename(), "a-green-lantern.spz");
     assert.equal(gunzipSync(await readFile(await file.path())).toString("latin1", 0, 4), "NGSP");
+
+    const runnerUp = page.getByRole("group", { name: "Candidates" }).getByRole("button").last();
+    await runnerUp.press("Enter");
+    assert.equal(await page.locator(":focus").getAttribute("aria-pressed"), "true");
+    const other = page.waitForEvent("download");
+    await page.getByRole("button", { name: "Download SPZ" }).click();
+    assert.equal((await other).suggestedFilename(), "a-green-lantern-2.spz");
 
     await page.getByRole("button", { name: "Keep" }).click();
     await page.getByRole("button", { name: "Keep" }).waitFor({ state: "detached" });

@@ -37,6 +37,7 @@ test("the viewer switches between splats and mesh, and the mesh is saved", { ski
     await back.click();
     await until(async () => splats.equals(await canvas.screenshot()));
 
+    await page.getByRole("button", { name: "Other formats" }).click();
     await page.getByLabel("Most triangles").fill("500");
     await page.getByLabel("Longest side").fill("60");
     const download = page.waitForEvent("download");
@@ -66,8 +67,8 @@ test("the viewer switches between splats and mesh, and the mesh is saved", { ski
 
     const visitor = await openPage(browser, { reducedMotion: "reduce" });
     await visitor.goto(network.url);
-    await visitor.getByRole("button", { name: "Enter key" }).press("Enter");
+    await visitor.getByRole("button", { name: "Log in" }).press("Enter");
     await visitor.keyboard.insertText(network.key);
     await visitor.keyboard.press("Enter");
-    await visitor.getByRole("button", { name: /^Key / }).waitFor();
+    await visitor.getByRole("button", { name: "tester" }).waitFor();
 });

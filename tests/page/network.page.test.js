@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { after, afterEach, before, describe, test } from "node:test";
 import { setTimeout as pause } from "node:timers/promises";
-import { colors, DESKTOP, openPage, PHONE, startBrowser } from "./browser.js";
+import { colors, DESKTOP, expectNoBarriers, openPage, PHONE, startBrowser } from "./browser.js";
 import { serveAssets } from "./serve-assets.js";
 
 /** @typedef {import("playwright-core").Page} Page */
@@ -68,7 +68,7 @@ describe("the page of a running network", { skip }, () => {
             const { task, duel, miner } = network;
             for (const [view, content] of /** @type {const} */ ([
                 ["#/", PROMPT],
-                [`#/tasks/${task}`, "What the miners made"],
+                [`#/tasks/${task}`, "Download SPZ"],
                 ["#/duels", "against"],
                 [`#/duels/${duel}`, "Why"],
                 ["#/miners", "Reward share"],
@@ -132,7 +132,7 @@ describe("the page of a running network", { skip }, () => {
         await page.getByText("Drag to turn").waitFor();
 
         const loaded = page.waitForEvent("download");
-        await page.getByRole("button", { name: /^SPZ ?small/ }).click();
+        await page.getByRole("button", { name: "Download SPZ" }).click();
         assert.equal((await loaded).suggestedFilename(), "a-blue-boat.spz");
 
         await page.getByRole("button", { name: "Delete" }).click();
@@ -145,20 +145,18 @@ describe("the page of a running network", { skip }, () => {
     test("a picture is a wish, too, which can be cancelled", async () => {
         const page = await open();
         const buffer = await page.screenshot();
-        await page
-            .getByLabel("Use a picture")
-            .setInputFiles({ name: "boat.png", mimeType: "image/png", buffer });
+        await page.getByLabel("Pictures").setInputFiles({ name: "boat.png", mimeType: "image/png", buffer });
         await page.getByText("boat.png,").waitFor();
         await page.getByRole("button", { name: "Make it" }).click();
         await page.getByRole("heading", { name: "From a picture", level: 1 }).waitFor();
         await page.getByRole("button", { name: "Cancel" }).click();
-        await page.getByText("You cancelled this.").waitFor();
+        await page.getByText("This was cancelled.").waitFor();
     });
 
     test("the key is asked for, tried, kept in the tab and forgotten", async () => {
         const page = await openPage(browser, { ...DESKTOP, reducedMotion: "reduce" });
         await page.goto(network.page);
-        await page.getByRole("button", { name: "Enter key" }).click();
+        await page.getByRole("button", { name: "Log in" }).click();
         const dialog = page.getByRole("dialog");
         await dialog.getByLabel("API key").fill("00000000-0000-4000-8000-000000000000");
         await page.keyboard.press("Enter");
@@ -171,9 +169,9 @@ describe("the page of a running network", { skip }, () => {
         await page.getByText(PROMPT).waitFor();
         await page.reload();
         await page.getByText(PROMPT).waitFor();
-        await page.getByRole("button", { name: `Key ${network.key.slice(0, 4)}` }).click();
-        await dialog.getByText("It belongs to tester").waitFor();
-        await dialog.getByRole("button", { name: "Forget key" }).click();
+        await page.getByRole("button", { name: "tester" }).click();
+        await dialog.getByText("Your key belongs to tester").waitFor();
+        await dialog.getByRole("button", { name: "Log out" }).click();
         await page.getByText(PROMPT).waitFor({ state: "detached" });
     });
 
@@ -230,21 +228,6 @@ describe("the page of a running network", { skip }, () => {
         await page.getByText("No miner here has this hotkey or uid.").waitFor();
     });
 });
-
-/**
- * Fails if axe-core finds anything serious.
- * @param {Page} page
- * @param {string} view
- */
-async function expectNoBarriers(page, view) {
-    await page.evaluate(await readFile("node_modules/axe-core/axe.min.js", "utf8"));
-    const found = await page.evaluate("axe.run().then((result) => result.violations)");
-    const serious = /** @type {import("axe-core").Result[]} */ (found).filter(({ impact }) =>
-        /serious|critical/.test(impact ?? ""),
-    );
-    const words = serious.map(({ id, nodes }) => `${id}: ${nodes.map((node) => node.html).join()}`);
-    assert.deepEqual(words, [], view);
-}
 
 /** Starts a network with a judge and two miners, who have made an object and fought a duel. */
 async function startNetwork() {

@@ -19,6 +19,7 @@ async function askWithoutMiners(threshold) {
     await page.goto(`${network.url}/#key=${network.key}`);
     await page.getByLabel("What should it be?").fill("a lantern");
     await page.getByRole("button", { name: "Make it" }).click();
+    await page.getByRole("link", { name: "a lantern" }).click();
     await page.getByRole("heading", { level: 1, name: "a lantern" }).waitFor();
     return { network, page };
 }
@@ -36,7 +37,7 @@ async function firstOfTwoResults(threshold) {
 }
 
 for (const { threshold, button, file } of [
-    { threshold: 0, button: /^SPZ ?small/, file: "a-lantern.spz" },
+    { threshold: 0, button: /^Download GLB/, file: "a-lantern.glb" },
     { threshold: 1, button: /^Download anyway/, file: "a-lantern-refused.spz" },
 ]) {
     test(`${file} can be downloaded while another miner works`, { skip }, async () => {
@@ -44,13 +45,13 @@ for (const { threshold, button, file } of [
         const download = page.waitForEvent("download");
         await page.getByRole("button", { name: button }).click();
         assert.equal((await download).suggestedFilename(), file);
-        await page.getByText("1 miner is").waitFor();
+        await page.getByText("1 generator is").waitFor();
     });
 }
 
 test("a task and its card say why it waits, and until when", { skip }, async () => {
     const { network, page } = await askWithoutMiners(0);
-    await page.getByText("No miner can make it right now.").waitFor();
+    await page.getByText("No generator can make it right now.").waitFor();
     await page.getByText(/is away: it has not been seen yet/).waitFor();
     await page.getByText(/it fails in [67] days/).waitFor();
     await page.goto(`${network.url}/#/`);
@@ -63,6 +64,7 @@ test("a failed task quotes its generator as text, and shows what comes late", { 
     const path = `/v1/tasks/${address.split("/").at(-1)}`;
     const answer = await fetch(network.url + path, { headers: { authorization: `Bearer ${network.key}` } });
     const failure = "its only miner got nothing from its generator: <b>CUDA</b> out of memory";
+    const shown = "Its only generator made nothing: <b>CUDA</b> out of memory.";
     const failed = { ...(await answer.json()), status: "failed", waiting: undefined, failure };
     const original = { glb: `${path}/refused/1/original.glb`, ready: false };
     const refused = { hotkey: "5F", reason: "too low", file: "/none", original };
@@ -73,8 +75,8 @@ test("a failed task quotes its generator as text, and shows what comes late", { 
     await page.route(`**${original.glb}?direct=1`, (route) => route.fulfill({ body: "glTF" }));
 
     await page.goto(`${network.url}/#/`);
-    await page.getByRole("link", { name: failure }).click();
-    await page.getByRole("status").getByText(failure).waitFor();
+    await page.getByRole("link", { name: shown }).click();
+    await page.getByRole("status").getByText(shown).waitFor();
 
     task = { ...failed, refused: [refused] };
     await page.getByText("own mesh is being sent and checked").waitFor();

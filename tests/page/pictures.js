@@ -1,33 +1,34 @@
-// Makes the README's pictures from the demo: node pictures.js FOLDER. The environment variable SN17 names the program.
-// `cargo xtask pictures` runs this.
+// Makes the README's pictures: node pictures.js FOLDER, and with `page` after it only that of the page.
+// The environment variable SN17 names the program. `cargo xtask pictures` runs this.
 
-import { execFileSync, spawn } from "node:child_process";
-import { once } from "node:events";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { execFileSync } from "node:child_process";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
-import { createInterface } from "node:readline";
-import { setTimeout as pause } from "node:timers/promises";
+import { join } from "node:path";
 
-import { colors, DESKTOP, openPage, startBrowser } from "./browser.js";
+import { DESKTOP, openPage, startBrowser } from "./browser.js";
+import { startStudio } from "./studio.js";
 
 const PROGRAM = process.env.SN17 ?? "sn17";
 const QUALITY = 80;
 /** The edge of one view of an object, in pixels. */
 const VIEW_PX = 320;
 const AZIMUTHS = ["24", "140"];
-/** A canvas with more colours than this shows an object, and not only its background. */
-const BACKGROUND_COLORS_MAX = 500;
-const DRAWN_WITHIN_MS = 300_000;
-const RELOAD_AFTER_MS = 20_000;
+/** The library's objects by their tag, the oldest first. */
+const PROPS = {
+    tavern: ["a wooden barrel", "a blue teapot", "a green chair"],
+    harbour: ["a red wooden robot", "a blue sailboat", "a striped lighthouse"],
+};
 
 const folder = process.argv[2] ?? ".";
 const scratch = await mkdtemp(join(tmpdir(), "sn17-pictures-"));
 const browser = await startBrowser();
 try {
-    execFileSync(PROGRAM, ["demo", "--out", "."], { cwd: scratch, stdio: "inherit" });
-    await drawObjects(join(folder, "objects.jpg"));
-    await drawDuel(join(folder, "duel.jpg"));
+    if (process.argv[3] !== "page") {
+        execFileSync(PROGRAM, ["demo", "--out", "."], { cwd: scratch, stdio: "inherit" });
+        await drawObjects(join(folder, "objects.jpg"));
+        await drawDuel(join(folder, "duel.jpg"));
+    }
     await drawPage(join(folder, "page.jpg"));
 } finally {
     await browser.close();
@@ -63,62 +64,42 @@ async function drawDuel(path) {
 }
 
 /**
- * The page of `sn17 demo --open`, as a visitor without a key first sees it.
+ * A team's library of procedural objects.
  * @param {string} path
  */
 async function drawPage(path) {
-    // The demo would also open the user's own browser.
-    await writeFile(join(scratch, "xdg-open"), "#!/bin/sh\n", { mode: 0o755 });
-    const demo = spawn(PROGRAM, ["demo", "--open"], {
-        cwd: scratch,
-        env: { ...process.env, PATH: `${scratch}${delimiter}${process.env.PATH}` },
-        stdio: ["ignore", "pipe", "inherit"],
+    const studio = await startStudio(await mkdtemp(join(scratch, "studio-")), {
+        procedural: "builtin:procedural",
     });
-    const exit = once(demo, "exit");
     try {
-        const address = await pageAddress(demo.stdout);
-        // An object that does not turn looks the same in each run.
-        const page = await openPage(browser, { ...DESKTOP, reducedMotion: "reduce" });
-        await visitUntilDrawn(page, new URL("/", address).href);
+        let key = "";
+        for (const [tag, prompts] of Object.entries(PROPS)) {
+            key = studio.run("keys", "add", "--owner", key ? "Ann" : "Ben", "--team", "props");
+            for (const prompt of prompts) {
+                let task = await studio.call(key, "/v1/tasks", {
+                    prompt,
+                    tags: [tag],
+                    seed: 1,
+                    queue_secs: 300,
+                });
+                while (!task.ended_at) {
+                    task = await studio.call(key, `${task.url}?wait=50`);
+                }
+                if (task.failure) {
+                    throw new Error(`${prompt}: ${task.failure}`);
+                }
+            }
+        }
+        const page = await openPage(browser, { viewport: { width: 1280, height: 690 } });
+        await page.goto(`${studio.url}/#key=${key}`);
+        await page.getByLabel("What should it be?").fill("a brass lantern\na treasure chest");
+        await page.waitForLoadState("networkidle");
+        await page
+            .locator(".tiles img[src]")
+            .nth(Object.values(PROPS).flat().length - 1)
+            .waitFor();
         await page.screenshot({ path, quality: QUALITY });
     } finally {
-        demo.kill();
-        await exit;
+        await studio.stop();
     }
-}
-
-/**
- * The address that the demo prints once there is something to see.
- * @param {import("node:stream").Readable} output
- */
-async function pageAddress(output) {
-    for await (const line of createInterface(output)) {
-        console.log(line.replace(/#key=.*/, ""));
-        const address = line.match(/^page +(http\S+)/)?.[1];
-        if (address) {
-            return address;
-        }
-    }
-    throw new Error("the demo has ended before it named its page");
-}
-
-/**
- * Opens the page until its canvas shows an object. On a busy machine the demo names its page before it has any.
- * @param {import("playwright-core").Page} page
- * @param {string} address
- */
-async function visitUntilDrawn(page, address) {
-    const canvas = page.locator("canvas").first();
-    let reloadAt = 0;
-    for (const end = Date.now() + DRAWN_WITHIN_MS; Date.now() < end; await pause(500)) {
-        if (await canvas.isVisible()) {
-            if ((await colors(canvas)) > BACKGROUND_COLORS_MAX) {
-                return;
-            }
-        } else if (Date.now() >= reloadAt) {
-            await page.goto(address);
-            reloadAt = Date.now() + RELOAD_AFTER_MS;
-        }
-    }
-    throw new Error(`the page at ${address} shows no object on a canvas`);
 }

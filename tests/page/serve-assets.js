@@ -19,7 +19,6 @@ const TYPES = {
     ".css": "text/css; charset=utf-8",
     ".html": "text/html; charset=utf-8",
     ".js": "text/javascript; charset=utf-8",
-    ".png": "image/png",
     ".svg": "image/svg+xml",
 };
 
@@ -34,7 +33,7 @@ export async function serveAssets({ network, port = 0 } = {}) {
     const server = createServer((request, response) => {
         const file = assetOf(request.url ?? "/");
         if (file !== undefined) {
-            void sendAsset(file, response);
+            void sendAsset(file, response, network);
         } else if (network !== undefined) {
             passOn(network, request, response);
         } else {
@@ -64,10 +63,16 @@ function assetOf(path) {
 /**
  * @param {string} file
  * @param {import("node:http").ServerResponse} response
+ * @param {string} [network] whose page has the settings for the head
  */
-async function sendAsset(file, response) {
+async function sendAsset(file, response, network) {
     try {
-        const content = await readFile(new URL(file, ASSETS));
+        let content = await readFile(new URL(file, ASSETS), "utf8");
+        if (file === "index.html" && network) {
+            const real = await (await fetch(network, { headers: { accept: "text/html" } })).text();
+            const settings = /(<meta name=.*\n)+/;
+            content = content.replace(settings, (own) => settings.exec(real)?.[0] ?? own);
+        }
         response.writeHead(200, {
             "Content-Type": TYPES[extname(file)] ?? "application/octet-stream",
             "Content-Security-Policy": POLICY,

@@ -1,16 +1,17 @@
 // Asks for keys, and shows whose API key is in use.
 
+import { loadUsage } from "./account.js";
 import { json, Problem } from "./api.js";
 import { contact } from "./contact.js";
-import { aside, bar, block, button, element, fill, paragraph } from "./dom.js";
-import { count, duration } from "./format.js";
+import { openDialog } from "./dialog.js";
+import { aside, bar, block, button, element, field, fill, paragraph } from "./dom.js";
+import { cost, count, duration, size } from "./format.js";
 import { changes, key } from "./key.js";
 import { attempts, loading, wordsOf } from "./parts.js";
 
 /** @typedef {import("./dom.js").Part} Part */
-/** @typedef {{ name: string, limit: number | null, used: number, resets_in_secs: number }} Limit */
 
-const KEPT = "It stays in this tab and is forgotten when you close it.";
+const STAY = "Stay logged in on this browser";
 
 /**
  * A form that takes a key and tries it.
@@ -52,16 +53,19 @@ function pasted(text) {
 
 /** A form for the API key. @param {() => void} [accepted] */
 export function keyForm(accepted) {
+    const stay = element("input", { type: "checkbox" });
     const tryOut = async (/** @type {string} */ value) => {
         await json("/v1/usage", { headers: { authorization: `Bearer ${value}` } });
-        key.set(value);
+        key.set(value, { lasts: stay.checked });
         accepted?.();
     };
     const command = element("code", {}, "sn17 keys add --owner NAME");
     const whom = contact();
     const source =
         whom.length > 0 ? ["Need one? ", ...whom] : ["The network's operator makes keys with ", command, "."];
-    return secretForm("API key", tryOut, KEPT, " ", ...source);
+    const form = secretForm("API key", tryOut, "If you have a login link, open that instead. ", ...source);
+    form.querySelector(".row")?.after(field(STAY, stay));
+    return form;
 }
 
 /**
@@ -81,73 +85,67 @@ export function askForKey() {
     });
 }
 
-/** The button in the header that shows whether a key is in use, and more on a click. */
+/** The button in the header that shows who is logged in, and more on a click. */
 export function keyButton() {
     const made = button("", () => (key.get() ? showUsage() : askForKey()), "quiet");
-    const update = () => {
-        made.textContent = key.get() ? `Key ${key.get().slice(0, 4)}…` : "Enter key";
+    const update = async () => {
+        const shown = key.get();
+        made.textContent = shown ? "Account" : "Log in";
+        const usage = shown && (await loadUsage().catch(() => null));
+        if (usage && shown === key.get()) {
+            made.textContent = [usage.key.owner, usage.team].filter(Boolean).join(" · ");
+        }
     };
     changes.addEventListener("change", update);
-    update();
+    void update();
     return made;
 }
 
-/**
- * Asks before something that cannot be undone.
- * @param {string} title
- * @param {string} words
- * @param {string} action
- * @returns {Promise<boolean>}
- */
-export function confirm(title, words, action) {
-    return new Promise((resolve) => {
-        const close = () => dialog.close();
-        const agree = () => {
-            resolve(true);
-            close();
-        };
-        const choice = block("row end", button("Keep it", close), button(action, agree, "danger"));
-        const dialog = openDialog(title, paragraph(words), choice);
-        dialog.addEventListener("close", () => resolve(false));
-    });
-}
-
 async function showUsage() {
-    const place = element("div", {}, loading());
-    const forget = () => {
-        key.forget();
+    const place = block("stack", loading());
+    const logOut = () => {
+        key.logOut();
         dialog.close();
     };
-    const dialog = openDialog("Your API key", place, aside(KEPT), button("Forget key", forget, "danger"));
+    const stay = element("input", { type: "checkbox", checked: key.lasts() });
+    stay.onchange = () => key.set(key.get(), { lasts: stay.checked });
+    const back = aside("After logging out, you need your key or a new link to come back.");
+    const dialog = openDialog(
+        "Your login",
+        place,
+        field(STAY, stay),
+        back,
+        button("Log out", logOut, "danger"),
+    );
     try {
-        const usage = await json("/v1/usage");
-        const owner = `It belongs to ${usage.key.owner} and begins with ${usage.key.prefix}.`;
-        fill(place, paragraph(owner), usage.limits.map(limitRow));
+        const {
+            key: { owner, prefix },
+            team,
+            limits,
+            library,
+            cost: spent,
+        } = await loadUsage({ fresh: true });
+        fill(
+            place,
+            paragraph(
+                `Your key belongs to ${owner}`,
+                team && ` of the team ${team}`,
+                ` and begins with ${prefix}.`,
+            ),
+            limits.map(limitRow),
+            spent && paragraph(`So far: ${cost(spent)}.`),
+            library &&
+                paragraph(`The library holds ${size(library.used_bytes)} of ${size(library.room_bytes)}.`),
+        );
     } catch (problem) {
         fill(place, element("p", { class: "error" }, wordsOf(problem)));
     }
 }
 
-/** @param {Limit} limit */
+/** @param {import("./account.js").Limit} limit */
 function limitRow({ name, limit, used, resets_in_secs }) {
     const again = `starts again in ${duration(resets_in_secs)}`;
     const words = limit === null ? "without a limit" : `of ${count(limit)}, ${again}`;
     const share = limit !== null && bar(used / limit);
     return element("div", {}, paragraph(`Tasks this ${name}: ${count(used)} ${words}.`), share);
-}
-
-/**
- * @param {string} title
- * @param {...Part} parts
- */
-function openDialog(title, ...parts) {
-    const close = button("✕", () => dialog.close(), "quiet");
-    close.setAttribute("aria-label", "Close");
-    const head = block("section-head", element("h2", {}, title), close);
-    const onclose = () => dialog.remove();
-    const dialog = element("dialog", { "aria-label": title, onclose }, head, ...parts);
-    document.body.append(dialog);
-    dialog.showModal();
-    dialog.querySelector("input")?.focus();
-    return dialog;
 }

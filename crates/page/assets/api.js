@@ -1,6 +1,8 @@
 // Talks to the network: calls, refusals in words for people, the events of a task, and pictures that need the key.
 
+import { duration, sentence } from "./format.js";
 import { key } from "./key.js";
+import { reworded } from "./network.js";
 
 /**
  * What a miner made of a wish.
@@ -19,6 +21,7 @@ import { key } from "./key.js";
  * }} Refused
  */
 /** @typedef {{ glb: string, ready: boolean }} Original A generator's own mesh. */
+/** @typedef {{ calls: number, usd: number | null }} Cost */
 /** @typedef {{ alignment: number, iqa: number, lpips: number, ssim: number }} Metrics */
 /**
  * A client's wish and what has become of it.
@@ -27,7 +30,8 @@ import { key } from "./key.js";
  *     prompt: string | null, image: string | null, created_at: string, expires_at: string | null,
  *     position: number | null, miners_at_work: number, failure: string | null, results: Result[],
  *     kept: boolean, share: { url: string, result: number } | null, miner_names?: Record<string, string>,
- *     originals?: Record<string, Original>, refused?: Refused[],
+ *     originals?: Record<string, Original>, refused?: Refused[], ended_at: string | null, seed: number | null,
+ *     name?: string, tags?: string[], asked_by?: string, miners?: string[], seeds?: Record<string, number>, cost?: Cost,
  *     waiting?: { reason: string, blocked: boolean, fails_at: string | null }
  * }} Task
  */
@@ -41,11 +45,17 @@ import { key } from "./key.js";
 /** A stream that is silent for so long is broken: a comment comes every 15 seconds. */
 const SILENCE_MS_MAX = 40_000;
 const PAUSE_MS = 2_000;
-/** How often a task that has ended is asked for what comes late. */
-const LATE_PAUSE_MS = 10_000;
+/** How often a task that has ended is asked for what comes late, if it is opened within an hour and after that. */
+const LATE_PAUSE_MS = { recent: 10_000, old: 60_000 };
+/** A busy network is asked so many times, if it names a wait of at most so many seconds. */
+const TRIES = 4;
+const WAIT_SECS_MAX = 15;
 
 /** A call that did not succeed. The message says to a person what was wrong. */
 export class Problem extends Error {
+    /** The field of the request that was wrong, if the network names one. */
+    field = "";
+
     /**
      * @param {number} status the HTTP status, or 0 if there was no answer
      * @param {string} message
@@ -65,7 +75,7 @@ export class Problem extends Error {
  */
 export async function call(path, { body, ...options } = {}) {
     const headers = new Headers(options.headers);
-    if (path.startsWith("/v1/") && key.get() && !headers.has("authorization")) {
+    if (path.startsWith("/v1/") && path !== "/v1/login" && key.get() && !headers.has("authorization")) {
         headers.set("authorization", `Bearer ${key.get()}`);
     }
     if (body && !(body instanceof FormData)) {
@@ -78,11 +88,7 @@ export async function call(path, { body, ...options } = {}) {
             : new Problem(0, "The network does not answer. Try again in a moment.");
     });
     if (!response.ok) {
-        throw new Problem(
-            response.status,
-            wordsOf(response, await response.text().catch(() => "")),
-            response,
-        );
+        throw problemOf(response, await response.text().catch(() => ""));
     }
     return response;
 }
@@ -94,6 +100,25 @@ export async function call(path, { body, ...options } = {}) {
  * @returns {Promise<any>}
  */
 export const json = async (path, options) => (await call(path, options)).json();
+
+/** The HTTP status behind an error, or 0. @param {unknown} error */
+export const statusOf = (error) => (error instanceof Problem ? error.status : 0);
+
+/** Repeats a call while the network asks for a short wait. @type {<T>(ask: () => Promise<T>) => Promise<T>} */
+export async function withPatience(ask) {
+    for (let tries = 1; ; tries++) {
+        try {
+            return await ask();
+        } catch (error) {
+            const secs =
+                error instanceof Problem && error.response ? retryAfterSecs(error.response.headers) : 0;
+            if (tries === TRIES || !(secs > 0 && secs <= WAIT_SECS_MAX)) {
+                throw error;
+            }
+            await new Promise((wake) => setTimeout(wake, 1000 * secs));
+        }
+    }
+}
 
 /** Whether a task has reached its last state. @param {Task} task */
 export const hasEnded = (task) => task.status !== "queued" && task.status !== "running";
@@ -144,7 +169,8 @@ export async function follow(id, report, signal) {
  */
 export async function followLate(ended, report, signal) {
     let known = ended;
-    await repeat(LATE_PAUSE_MS, signal, async () => {
+    const isOld = Date.now() - Date.parse(ended.ended_at ?? "") > 3_600_000;
+    await repeat(isOld ? LATE_PAUSE_MS.old : LATE_PAUSE_MS.recent, signal, async () => {
         if (!mayGrow(known)) {
             return false;
         }
@@ -231,24 +257,31 @@ export class Pictures {
  * @param {Response} response
  * @param {string} text
  */
-function wordsOf(response, text) {
+function problemOf(response, text) {
     let words = text;
+    let field = "";
     try {
         const body = JSON.parse(text);
         const fields = (body.errors ?? []).map((/** @type {{ detail: string }} */ error) => error.detail);
         words = fields.join(". ") || body.detail || body.message || body.title;
+        field = body.errors?.[0]?.pointer?.match(/\w+/)?.[0] ?? "";
+        // Such a detail goes on from its field's name.
+        if (field && /^(has|must|is|needs) /.test(words)) {
+            words = `${field === "miners" ? "the choice of generators" : `the field “${field}”`} ${words}`;
+        }
     } catch {
         // Older routes answer with plain text, and proxies with pages of their own.
         words = text.startsWith("<") ? "" : text;
     }
-    if (!words) {
-        return response.status === 404
-            ? "This does not exist here."
-            : `The network answers with status ${response.status}.`;
-    }
+    words ||=
+        response.status === 404
+            ? "This does not exist here"
+            : `The network answers with status ${response.status}`;
     const retrySecs = retryAfterSecs(response.headers);
-    const sentence = words.charAt(0).toUpperCase() + words.slice(1).replace(/([^.!?\s])\s*$/, "$1.");
-    return retrySecs > 0 ? `${sentence} Try again in ${retrySecs} seconds.` : sentence;
+    const advice = retrySecs > 0 ? ` Try again in ${duration(retrySecs)}.` : "";
+    const problem = new Problem(response.status, sentence(reworded(words)) + advice, response);
+    problem.field = field;
+    return problem;
 }
 
 /**

@@ -3,6 +3,7 @@
 import { keyButton } from "./access.js";
 import { block, element, fill, link, NETWORK_NAME, paragraph } from "./dom.js";
 import { changes, takeFromAddress } from "./key.js";
+import { IS_ON_DEMAND, MAKER, MAKER_TITLE } from "./network.js";
 import { failure } from "./parts.js";
 
 /**
@@ -13,7 +14,9 @@ import { failure } from "./parts.js";
 /** The other views by the first part of their address. @type {Map<string, () => Promise<{ show: View }>>} */
 const VIEWS = new Map([
     ["tasks", () => import("./task.js")],
-    ["duels", () => import("./duels.js")],
+    ["duels", () => (IS_ON_DEMAND ? home() : import("./duels.js"))],
+    ["login", () => import("./login.js")],
+    ["generators", () => import("./miners.js")],
     ["miners", () => import("./miners.js")],
     ["operator", () => import("./operator.js")],
     ["api", () => import("./reference.js")],
@@ -28,11 +31,20 @@ let current = new AbortController();
 
 /** @param {boolean} [isFirst] whether the page has just been loaded */
 async function navigate(isFirst = false) {
+    const before = current;
     takeFromAddress();
+    // A new key has shown the view already.
+    if (current !== before) {
+        return;
+    }
     current.abort();
     current = new AbortController();
     const { signal } = current;
-    const [area = "", ...rest] = location.hash.replace(/^#\/?/, "").split("/");
+    const [area = "", ...rest] = location.hash.replace(/^#\/?|\?.*/g, "").split("/");
+    if (area === "login") {
+        // Before anything is awaited, so that the token stays neither in the address nor behind the back button.
+        history.replaceState(null, "", "#/login");
+    }
     for (const link of header.querySelectorAll("nav a")) {
         const isCurrent = link.getAttribute("href") === `#/${area === "tasks" ? "" : area}`;
         link.setAttribute("aria-current", isCurrent ? "page" : "false");
@@ -65,20 +77,24 @@ const skip = (/** @type {Event} */ event) => {
 };
 const icon = new URL("icon.svg", import.meta.url).href;
 const logo = element("img", { src: icon, alt: "", width: 28, height: 28 });
-const places = [link("#/duels", "Duels"), link("#/miners", "Miners"), link("#/api", "API")];
+const start = IS_ON_DEMAND ? [link("#/", "Library")] : [link("#/", "Create"), link("#/duels", "Duels")];
+const places = [...start, link(`#/${MAKER}s`, `${MAKER_TITLE}s`), link("#/api", "API")];
 fill(
     header,
     element("a", { class: "skip", href: "#main", onclick: skip }, "Skip to content"),
     element("a", { class: "brand", href: "#/" }, logo, element("bdi", {}, NETWORK_NAME)),
-    element("nav", { "aria-label": "Main" }, link("#/", "Create"), places),
+    element("nav", { "aria-label": "Main" }, places),
     keyButton(),
 );
 fill(
     footer,
-    paragraph("This network runs on sn17: people ask for objects, miners build them in 3D."),
+    paragraph(`This network runs on sn17: people ask for objects, ${MAKER}s build them in 3D.`),
     link("#/operator", "For operators"),
 );
-addEventListener("hashchange", () => navigate());
+addEventListener("hashchange", () => {
+    document.querySelector("dialog")?.close();
+    void navigate();
+});
 // An object belongs to a key: another key, or none, must not see it.
-changes.addEventListener("change", () => location.hash.startsWith("#/tasks/") && navigate());
+changes.addEventListener("change", () => navigate());
 navigate(true);

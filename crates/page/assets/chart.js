@@ -80,7 +80,7 @@ function draw(duels, width) {
         };
         return shape("circle", settings, shape("title", {}, words));
     });
-    const label = `The rating over ${duels.length} duels, with its deviation. The table of duels has the figures.`;
+    const label = `The rating over ${duels.length} comparisons, with its deviation. The last table has the figures.`;
     return shape(
         "svg",
         { width, height: HEIGHT, role: "img", "aria-label": label },

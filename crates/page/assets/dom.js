@@ -69,6 +69,58 @@ export function fill(place, ...parts) {
     }
 }
 
+/**
+ * Gives a list these items. Those that it has in this order are not touched, so focus and scrolling stay.
+ * @type {(list: Element, items: Element[]) => void}
+ */
+export function arrange(list, items) {
+    for (const old of [...list.children].filter((child) => !items.includes(child))) {
+        old.remove();
+    }
+    for (const [index, item] of items.entries()) {
+        if (list.children[index] !== item) {
+            list.insertBefore(item, list.children[index] ?? null);
+        }
+    }
+}
+
+/** A place that is built anew only when what it shows has changed, so that other news closes no menu. */
+export class Slot {
+    #shown = "";
+
+    /** @param {HTMLElement} node */
+    constructor(node = block("stack")) {
+        this.node = node;
+    }
+
+    /** @type {(state: unknown, build: () => Part | Part[]) => void} */
+    show(state, build) {
+        const wanted = JSON.stringify([state]);
+        if (wanted !== this.#shown) {
+            this.#shown = wanted;
+            const controls = () =>
+                /** @type {HTMLElement[]} */ ([...this.node.querySelectorAll("a, button")]);
+            const focused = controls().findIndex((control) => control.matches(":focus"));
+            fill(this.node, build());
+            controls()[focused]?.focus({ preventScroll: true });
+        }
+    }
+}
+
+/** Makes a control with its label. @type {(name: string, control: Element) => HTMLElement} */
+export const field = (name, control) => element("label", { class: "field" }, name, control);
+
+/** Hides a panel, and makes the button that shows it. @type {(text: string, panel: HTMLElement) => HTMLElement} */
+export function toggleFor(text, panel) {
+    const onclick = () => {
+        panel.hidden = !panel.hidden;
+        made.setAttribute("aria-expanded", String(!panel.hidden));
+    };
+    const made = element("button", { type: "button", "aria-expanded": "false", onclick }, text);
+    panel.hidden = true;
+    return made;
+}
+
 /** Makes the heading of a view, which also names the browser's tab. @param {string} text */
 export function heading(text) {
     const made = element("h1", { tabindex: -1 });

@@ -1,100 +1,142 @@
-// The files of a result, in groups by what they are for.
+// A result's Download button, and the menu of its other files.
 
-import { call } from "./api.js";
-import { aside, block, element, span } from "./dom.js";
-import { size } from "./format.js";
+import { button, element, span, toggleFor } from "./dom.js";
+import { fileName } from "./file-name.js";
 import { fetchMesh, MAKING } from "./mesh-file.js";
 import { meshChoices } from "./mesh-tools.js";
+import { IS_ON_DEMAND } from "./network.js";
 import { attempts } from "./parts.js";
 
 /** @typedef {import("./api.js").Task} Task */
+/** @typedef {"original" | "meshes" | "splats"} Group */
+/** `format` is its field in the API. @typedef {{ group: Group, format: string, name: string, use: string }} Offer */
 
 export const ON_ITS_WAY = "being sent and checked";
 
-/** Each file with its field in the API, its name and its use. */
-const GROUPS = /** @type {const} */ ([
-    ["Mesh, as its generator made it", "original", ["glb", "GLB", "with materials"]],
-    [
-        "Mesh for Blender and games",
-        "meshes",
-        ["glb", "GLB", "with texture"],
-        ["zip", "OBJ", "zipped with texture"],
-    ],
-    [
-        "Mesh for printing and AR",
-        "meshes",
-        ["stl", "STL", "any slicer"],
-        ["3mf", "3MF", "newer slicers"],
-        ["usdz", "USDZ", "AR on iPhone"],
-    ],
-    [
-        "Splats, as the miner made them",
-        "splats",
-        ["spz_v2", "SPZ", "small"],
-        ["glb", "GLB", "for splat viewers"],
-        ["sog", "SOG", "for PlayCanvas"],
-        ["ply", "PLY", "for editors"],
-        ["spz_v4", "SPZ 4", "the newest"],
-        ["splat", ".splat", "for web viewers"],
-    ],
-]);
+const GROUPS = {
+    original: { title: "The generator's own mesh", suffix: "" },
+    meshes: { title: "Mesh made from the splats", suffix: "mesh" },
+    splats: { title: "Gaussian splats", suffix: "" },
+};
+/** @type {Offer} */
+const ORIGINAL = { group: "original", format: "glb", name: "GLB", use: "with its materials" };
+/** @type {Offer} */
+const MESH = { group: "meshes", format: "glb", name: "GLB", use: "for Blender and games" };
+/** @type {Offer} */
+const SPLATS = { group: "splats", format: "spz_v2", name: "SPZ", use: "small" };
+/** @type {Offer[]} */
+const OFFERS = [
+    ORIGINAL,
+    MESH,
+    { group: "meshes", format: "zip", name: "OBJ", use: "zipped with texture" },
+    { group: "meshes", format: "stl", name: "STL", use: "for any slicer" },
+    { group: "meshes", format: "3mf", name: "3MF", use: "for newer slicers" },
+    { group: "meshes", format: "usdz", name: "USDZ", use: "AR on iPhone" },
+    SPLATS,
+    { group: "splats", format: "glb", name: "GLB", use: "for splat viewers" },
+    { group: "splats", format: "sog", name: "SOG", use: "for PlayCanvas" },
+    { group: "splats", format: "ply", name: "PLY", use: "for editors" },
+    { group: "splats", format: "spz_v4", name: "SPZ 4", use: "the newest" },
+    { group: "splats", format: "splat", name: ".splat", use: "for web viewers" },
+];
+/** @type {Record<string, string>} For splats whose extension another file has too. */
+const SPLAT_SUFFIXES = { glb: "splats", spz_v4: "v4" };
 
 /** One for all results and tasks, so that what was typed stays. */
 const choices = meshChoices();
 
-/**
- * Fetches a mesh of one of the task's results.
- * @param {Task} task
- * @param {string} path
- * @param {Record<string, string>} [chosen] by default only the triangles, so that it lies where its splats do
- */
-export function meshOf(task, path, chosen = { triangles: choices.read()?.triangles ?? "" }) {
+/** What a task's files are called. @param {Task} task */
+export const stemOf = (task) => fileName(task.name ?? task.prompt);
+
+/** @type {(task: Task, path: string, chosen?: Record<string, string>, signal?: AbortSignal) => Promise<Response>} */
+export function fetchFile(task, path, chosen = {}, signal = undefined) {
     const command = `sn17 make --task ${task.id} --mesh -o object.glb`;
-    return fetchMesh(path, chosen, `This address cannot make meshes: fetch it with “${command}”.`);
+    return fetchMesh(path, chosen, `This address cannot make meshes: fetch it with “${command}”.`, {
+        signal,
+    });
 }
+
+/** For the viewer: without the chosen size, so that it lies where its splats do. @type {(task: Task, path: string) => Promise<Response>} */
+export const meshOf = (task, path) => fetchFile(task, path, { triangles: choices.typed().triangles });
 
 /**
  * @param {Task} task
  * @param {import("./api.js").Result} result
  */
 export function downloads(task, result) {
+    const original = task.originals?.[result.hotkey];
+    /** @type {Record<Group, Record<string, string> | null | undefined>} */
+    const paths = {
+        original: original && { glb: original.glb },
+        meshes: result.meshes,
+        splats: result.splats,
+    };
+    const withoutOriginal = IS_ON_DEMAND && result.meshes ? MESH : SPLATS;
+    const usual = original?.ready ? ORIGINAL : withoutOriginal;
+    const late = original?.ready === false ? ` The generator's own is ${ON_ITS_WAY}.` : "";
+    const about = `${GROUPS[usual.group].title}, ${usual.use}.${late}`;
+    const status = element("p", { class: "soft small", role: "status" }, about);
     const { error, attempt } = attempts();
-    const status = element("p", { class: "soft", role: "status" });
-    /** @type {(path: string, field: string, format: string) => Promise<void>} */
-    const download = async (path, field, format) => {
-        const isOurs = field === "meshes";
-        const chosen = isOurs ? choices.read() : {};
-        if (chosen) {
-            status.textContent = isOurs ? MAKING : "";
-            // The page may not follow a redirect to another host.
-            const asked = isOurs ? meshOf(task, path, chosen) : call(`${path}?direct=1`);
-            const file = await (await asked.finally(() => status.replaceChildren())).blob();
-            const rank = task.results.indexOf(result) + 1;
-            const kind = { meshes: "mesh", original: "original" }[field] ?? (format === "spz_v4" && "v4");
-            const parts = [
-                fileName(task),
-                rank > 1 && rank,
-                kind,
-                chosen.triangles,
-                chosen.size && `${chosen.size}mm`,
-            ];
-            save(file, `${parts.filter(Boolean).join("-")}.${format.split("_")[0]}`);
+
+    /** @type {(offer: Offer, chosen: Record<string, string>) => Promise<void>} */
+    const download = async (offer, chosen) => {
+        const { group, format } = offer;
+        const rank = task.results.indexOf(result) + 1;
+        const suffix = group === "splats" ? SPLAT_SUFFIXES[format] : GROUPS[group].suffix;
+        const parts = [
+            stemOf(task),
+            rank > 1 && rank,
+            offer !== usual && suffix,
+            chosen.triangles,
+            chosen.size && `${chosen.size}mm`,
+        ];
+        status.textContent = group === "meshes" ? MAKING : "Downloading…";
+        try {
+            const answer = await fetchFile(task, paths[group]?.[format] ?? "", chosen);
+            save(await answer.blob(), `${parts.filter(Boolean).join("-")}.${format.split("_")[0]}`);
+        } finally {
+            status.textContent = about;
         }
     };
-    const original = task.originals?.[result.hotkey];
-    const groups = GROUPS.flatMap(([purpose, field, ...files]) => {
-        /** @type {Record<string, string> | null | undefined} */
-        const paths = field === "original" ? original && { glb: original.glb } : result[field];
-        const disabled = field === "original" && !original?.ready;
-        const buttons = files.map(([format, name, use]) => {
-            const onclick = attempt(() => download(paths?.[format] ?? "", field, format));
-            const words = [element("strong", {}, name), span("", disabled ? ON_ITS_WAY : use)];
-            return element("button", { type: "button", onclick, disabled }, words);
+    const item = (/** @type {Offer} */ offer) => {
+        const disabled = offer === ORIGINAL && !original?.ready;
+        const onclick = attempt(async () => {
+            const chosen = offer.group === "meshes" ? choices.read() : {};
+            if (chosen) {
+                close();
+                await download(offer, chosen);
+            }
         });
-        return paths ? [field === "splats" && choices.node, element("h3", {}, purpose), ...buttons] : [];
+        const words = [element("strong", {}, offer.name), span("", disabled ? ON_ITS_WAY : offer.use)];
+        return element("button", { type: "button", onclick, disabled }, words);
+    };
+    const groups = Object.entries(GROUPS).flatMap(([group, { title }]) => {
+        const items = OFFERS.filter((offer) => offer.group === group && paths[offer.group]).map(item);
+        return items.length > 0
+            ? [element("h2", {}, title), group === "meshes" && choices.node, ...items]
+            : [];
     });
-    const note = aside(`The SPZ file has about ${size(result.splat_bytes)}.`);
-    return [element("h2", {}, "Download"), block("downloads", groups), status, error, note];
+    const menu = element("div", { class: "downloads", tabindex: -1 }, groups);
+    const toggle = toggleFor("", menu);
+    toggle.className = "main";
+    toggle.setAttribute("aria-label", "Other formats");
+    const close = () => menu.hidden || toggle.click();
+    const main = button(
+        `Download ${usual.name}`,
+        attempt(() => download(usual, {})),
+        "main",
+    );
+    const split = element("div", { class: "split", tabindex: -1 }, main, toggle, menu);
+    // Safari gives no focus to a button that is clicked.
+    toggle.addEventListener("click", () => toggle.focus());
+    split.addEventListener("keydown", (event) => event.key === "Escape" && close());
+    split.addEventListener("focusout", ({ relatedTarget }) => {
+        if (!(relatedTarget instanceof Node && split.contains(relatedTarget))) {
+            menu.hidden = true;
+            toggle.setAttribute("aria-expanded", "false");
+        }
+    });
+    return [split, status, error];
 }
 
 /**
@@ -106,10 +148,4 @@ export function save(file, name) {
     // Safari opens such a link in AR, if it has a picture in it.
     element("a", { href, download: name, rel: name.endsWith(".usdz") && "ar" }, element("img")).click();
     setTimeout(() => URL.revokeObjectURL(href), 60_000);
-}
-
-/** @param {Task} task */
-export function fileName(task) {
-    const words = (task.prompt ?? "").toLowerCase().replace(/(?:[^\p{L}\p{M}\p{N}]\p{M}*)+/gu, "-");
-    return [...words].slice(0, 40).join("").replace(/^-|-$/g, "") || "object";
 }

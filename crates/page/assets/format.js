@@ -46,6 +46,9 @@ export function percent(value) {
 
 /** The size of a file. @param {number} bytes */
 export function size(bytes) {
+    if (bytes >= 1e9) {
+        return `${(bytes / 1e9).toFixed(1)} GB`;
+    }
     return bytes < 1e6 ? `${Math.ceil(bytes / 1e3)} kB` : `${(bytes / 1e6).toFixed(1)} MB`;
 }
 
@@ -60,3 +63,20 @@ export function change(points) {
     const rounded = Math.round(points);
     return `${rounded === 0 ? "±" : rounded > 0 ? "+" : "−"}${Math.abs(rounded)}`;
 }
+
+/** @param {number} usd */
+export function dollars(usd) {
+    return usd.toLocaleString("en", {
+        style: "currency",
+        currency: "USD",
+        maximumFractionDigits: usd < 0.1 ? 4 : 2,
+    });
+}
+
+/** @param {import("./api.js").Cost} estimate */
+export const cost = ({ calls, usd }) =>
+    counted(calls, "paid call") + (usd === null ? "" : `, about ${dollars(usd)}`);
+
+/** With a capital letter and a full stop. @param {string} text */
+export const sentence = (text) =>
+    text.charAt(0).toUpperCase() + text.slice(1).replace(/([^.!?\s])\s*$/, "$1.");

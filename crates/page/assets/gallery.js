@@ -3,6 +3,7 @@
 import { call, json, Pictures } from "./api.js";
 import { aside, block, button, element, fill, link, section, span } from "./dom.js";
 import { ago } from "./format.js";
+import { IS_ON_DEMAND } from "./network.js";
 import { miner, modelsLabel } from "./parts.js";
 import { isCalm, Stage } from "./stage.js";
 
@@ -30,7 +31,7 @@ export function gallery(signal, askFor) {
 
     /** @type {(prompt: string, ...about: import("./dom.js").Part[]) => void} */
     const describe = (prompt, ...about) => {
-        const again = button("Ask for this", () => askFor(prompt));
+        const again = !IS_ON_DEMAND && button("Ask for this", () => askFor(prompt));
         fill(caption, element("div", {}, element("h2", { dir: "auto" }, prompt), aside(...about)), again);
     };
     /** @param {Winner} winner */
@@ -66,12 +67,15 @@ export function gallery(signal, askFor) {
             return open(found.winners[0]);
         }
         const { example, EXAMPLE_PROMPT } = await import("./example.js");
-        const why = " This page drew it, not a miner. Winners of duels will appear here.";
+        const why = IS_ON_DEMAND
+            ? " This page drew it, not a generator."
+            : " This page drew it, not a miner. Winners of duels will appear here.";
         describe(EXAMPLE_PROMPT, span("label", "Example"), why);
         await stage.showSplats(EXAMPLE_PROMPT, async () => example());
     };
     // If the network does not answer, the example will do.
-    const found = json("/duels/gallery", { signal }).catch(() => ({ winners: [] }));
+    const none = Promise.resolve({ winners: [] });
+    const found = IS_ON_DEMAND ? none : json("/duels/gallery", { signal }).catch(() => none);
     void found.then((found) => (signal.aborted ? undefined : show(found)));
     return { large, winners };
 }

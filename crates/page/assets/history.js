@@ -3,6 +3,7 @@
 import { json } from "./api.js";
 import { aside, block, button, element, fill, link, paragraph, section, span } from "./dom.js";
 import { ago, count } from "./format.js";
+import { IS_ON_DEMAND } from "./network.js";
 import { attempts, modelsLabel, table, verdictCell, verdictTable } from "./parts.js";
 
 /**
@@ -14,7 +15,7 @@ import { attempts, modelsLabel, table, verdictCell, verdictTable } from "./parts
 
 /** @type {Record<string, string>} What stands for a prompt that is not shown. */
 const UNSAID = { client: "A client's task", open_duel: "A duel that has not ended" };
-const COLUMNS = ["Verdict", "Picture", "Prompt", "Score", "Cooldown", "When"];
+const COLUMNS = ["Verdict", "Picture", "Prompt", "Score", ...(IS_ON_DEMAND ? [] : ["Cooldown"]), "When"];
 
 /**
  * @param {string} path the miner's in the API
@@ -64,7 +65,7 @@ function row(past) {
         picture ? element("img", settings) : "–",
         prompt === null ? span("soft", UNSAID[past.task] ?? "A picture") : span("reason", prompt),
         typeof score === "number" ? [score.toFixed(2), " ", modelsLabel(past.models)] : "–",
-        `${count(past.cooldown_secs)} s`,
+        ...(IS_ON_DEMAND ? [] : [`${count(past.cooldown_secs)} s`]),
         ago(past.time),
     ];
 }

@@ -5,6 +5,7 @@ import { outcomeOf, ratingChart } from "./chart.js";
 import { aside, bar, block, element, fill, heading, link, paragraph, rename, section, span } from "./dom.js";
 import { ago, change, count, counted, percent } from "./format.js";
 import { alertsOf, resultsOf } from "./history.js";
+import { IS_ON_DEMAND, MAKER, MAKER_TITLE } from "./network.js";
 import { facts, loading, miner, minerNames, note, syntheticLabel, table } from "./parts.js";
 
 /**
@@ -14,18 +15,19 @@ import { facts, loading, miner, minerNames, note, syntheticLabel, table } from "
  *     tasks?: number, accepted_share?: number | null, median_secs?: number | null
  * }} Row
  */
-/** @typedef {{ taken: number | null, synthetic: boolean, on_demand?: boolean, rows: Row[] }} Standings */
+/** @typedef {{ taken: number | null, synthetic: boolean, rows: Row[] }} Standings */
 /** @typedef {import("./chart.js").Past} Past */
 
 const COLUMNS = ["Place", "Miner", "Rating", "Accepted", "Reward share", "Duels won"];
 /** A miner's last duels are shown down to here at first. */
 const ROWS_SHOWN = 10;
-const ON_DEMAND_COLUMNS = ["Place", "Miner", "Rating", "Accepted", "Median time", "Comparisons won"];
+const CONTESTS = IS_ON_DEMAND ? "comparisons" : "duels";
+const ON_DEMAND_COLUMNS = ["Place", "Generator", "Rating", "Accepted", "Median time", "Comparisons won"];
 /** A duel's nonce is a time. Smaller ones number the comparisons of clients' results, which are private. */
 const DUEL_NONCE_MIN = 1e9;
 
 /** @param {AbortSignal} signal */
-async function loadStandings(signal) {
+export async function loadStandings(signal) {
     /** @type {Standings} */
     const standings = await json("/leaderboard", { signal });
     for (const { hotkey, name } of standings.rows) {
@@ -47,9 +49,9 @@ export async function show(place, signal, hotkey) {
     if (hotkey) {
         return showMiner(place, signal, hotkey);
     }
-    const title = heading("Miners");
+    const title = heading(`${MAKER_TITLE}s`);
     fill(place, title, loading());
-    const { taken, synthetic, rows, on_demand: isOnDemand } = await loadStandings(signal);
+    const { taken, synthetic, rows } = await loadStandings(signal);
     const highest = Math.max(...rows.map((row) => row.weight)) || 1;
     const found = block("standings");
     const search = element("input", { id: "search", type: "search", placeholder: "5F3sa… or 42" });
@@ -60,12 +62,12 @@ export async function show(place, signal, hotkey) {
             isUid ? `${row.uid}` === words : `${row.hotkey} ${row.name ?? ""}`.toLowerCase().includes(words),
         );
         const none =
-            rows.length > 0 ? "No miner here has this hotkey or uid." : "No miner is registered here yet.";
+            rows.length > 0 ? "No miner here has this hotkey or uid." : `No ${MAKER} is registered here yet.`;
         const standings = meant.map((row) => [
             row.rank,
-            [miner(row.hotkey, row.uid, ""), row.present === false && span("soft", " absent")],
+            [miner(row.hotkey, row.uid, ""), row.present === false && span("soft", " away")],
             [Math.round(row.rating), span("soft", ` ± ${Math.round(row.deviation)}`)],
-            ...(isOnDemand
+            ...(IS_ON_DEMAND
                 ? workCells(row)
                 : [count(row.accepted), [percent(row.weight), bar(row.weight / highest)]]),
             row.win_rate === null ? "–" : percent(row.win_rate),
@@ -73,35 +75,31 @@ export async function show(place, signal, hotkey) {
         fill(
             found,
             meant.length > 0
-                ? table("Standings", isOnDemand ? ON_DEMAND_COLUMNS : COLUMNS, standings)
-                : note(none, "Miners appear here once they are registered."),
+                ? table("Standings", IS_ON_DEMAND ? ON_DEMAND_COLUMNS : COLUMNS, standings)
+                : note(none, `${MAKER_TITLE}s appear here once they are registered.`),
         );
     };
     search.addEventListener("input", update);
     update();
-    const words = isOnDemand
-        ? "Ratings come from the judge's comparisons of what miners made for this network's clients."
+    const words = IS_ON_DEMAND
+        ? "Ratings come from the judge's comparisons of what generators made for this network's clients."
         : "The reward follows from a miner's rating and its accepted results of the last hours.";
-    const label = element(
-        "label",
-        { for: "search" },
-        isOnDemand ? "Find a miner" : "Find your hotkey or uid",
-    );
+    const label = element("label", { for: "search" }, "Find your hotkey or uid");
     const computed = taken === null ? [] : [" Computed ", ago(taken), ". "];
     fill(
         place,
         title,
         aside(words, ...computed, synthetic && syntheticLabel()),
-        element("div", {}, label, search),
+        !IS_ON_DEMAND && element("div", {}, label, search),
         found,
     );
 }
 
 /** @type {import("./app.js").View} */
 async function showMiner(place, signal, hotkey) {
-    const back = paragraph(link("#/miners", "← All miners"));
-    const title = heading("Miner");
-    const address = element("p", { class: "hotkey" }, hotkey);
+    const back = paragraph(link(`#/${MAKER}s`, `← All ${MAKER}s`));
+    const title = heading(MAKER_TITLE);
+    const address = !IS_ON_DEMAND && element("p", { class: "hotkey" }, hotkey);
     fill(place, back, title, address, loading());
     const path = encodeURIComponent(hotkey);
     /** @type {[Standings, { duels: Past[] }, import("./history.js").History]} */
@@ -112,16 +110,22 @@ async function showMiner(place, signal, hotkey) {
     ]);
     const row = standings.rows.find((one) => one.hotkey === hotkey);
     if (row) {
-        rename(title, row.name ?? `Miner ${row.uid}`);
+        rename(title, row.name ?? `${MAKER_TITLE} ${row.uid}`);
     }
-    const noDuels = note("Too few duels yet.", "The rating moves when a judge compares two miners' results.");
+    const noDuels = note(
+        `Too few ${CONTESTS} yet.`,
+        `The rating moves when a judge compares two ${MAKER}s' results.`,
+    );
     fill(
         place,
         back,
         title,
         address,
-        row ? figures(row, standings) : note("This hotkey is not registered here."),
-        alertsOf(`/v1/miners/${path}`, history),
+        row
+            ? figures(row, standings)
+            : note(`This ${IS_ON_DEMAND ? "generator" : "hotkey"} is not registered here.`),
+        // They tell strangers of their cooldowns and registration. A generator's trouble is in the form.
+        !IS_ON_DEMAND && alertsOf(`/v1/miners/${path}`, history),
         section("Rating", duels.length > 1 ? ratingChart(duels, signal) : noDuels),
         resultsOf(`/v1/miners/${path}`, history, signal),
         duels.length > 0 && pastDuels(duels),
@@ -137,8 +141,10 @@ function figures(row, { rows, synthetic }) {
     const made = facts("figures", [
         ["Place", row.rank, `of ${rows.length}`],
         ["Rating", Math.round(row.rating), `± ${Math.round(row.deviation)}`],
-        ["Reward share", percent(row.weight), counted(row.accepted, "accepted result")],
-        ["Duels won", won, `of ${row.duels}; a draw counts half`],
+        IS_ON_DEMAND
+            ? ["Accepted", percent(row.accepted_share ?? 0), `of ${counted(row.tasks ?? 0, "task")}`]
+            : ["Reward share", percent(row.weight), counted(row.accepted, "accepted result")],
+        [IS_ON_DEMAND ? "Comparisons won" : "Duels won", won, `of ${row.duels}; a draw counts half`],
     ]);
     return block("stack", made, synthetic && paragraph(syntheticLabel()));
 }
@@ -149,11 +155,13 @@ function pastDuels(duels) {
     const rows = duels
         .toReversed()
         .map((duel) => [
-            duel.nonce < DUEL_NONCE_MIN ? outcomeOf(duel) : link(`#/duels/${duel.nonce}`, outcomeOf(duel)),
+            IS_ON_DEMAND || duel.nonce < DUEL_NONCE_MIN
+                ? outcomeOf(duel)
+                : link(`#/duels/${duel.nonce}`, outcomeOf(duel)),
             miner(duel.opponent),
             `${Math.round(duel.rating)} ± ${Math.round(duel.deviation)}`,
             change(duel.moved),
             ago(duel.at),
         ]);
-    return section("Last duels", table("Last duels", columns, rows, ROWS_SHOWN));
+    return section(`Last ${CONTESTS}`, table(`Last ${CONTESTS}`, columns, rows, ROWS_SHOWN));
 }

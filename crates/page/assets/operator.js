@@ -4,6 +4,8 @@ import { secretForm } from "./access.js";
 import { json, Problem, repeat } from "./api.js";
 import { aside, block, button, element, fill, heading, section, span } from "./dom.js";
 import { ago, count, duration } from "./format.js";
+import { loadStandings } from "./miners.js";
+import { IS_ON_DEMAND, MAKER, MAKER_TITLE } from "./network.js";
 import { facts, loading, miner, note, table, verdictTable, wordsOf } from "./parts.js";
 
 /**
@@ -47,6 +49,10 @@ export async function show(place, signal) {
     const state = aside();
     const content = block("stack", loading());
     fill(place, block("task-head", title, button("Forget admin key", forget)), state, content);
+    if (IS_ON_DEMAND) {
+        // For the names, which verdicts do not have.
+        await loadStandings(signal).catch(() => {});
+    }
     await repeat(REFRESH_MS, signal, async () => {
         try {
             /** @type {Status} */
@@ -102,10 +108,10 @@ function figures({ open_tasks, scoring, judging, miners, active_miners, dead_let
     const pace =
         scoring_ms === undefined ? "" : `; the worker takes ${(scoring_ms / 1000).toFixed(1)} s for one`;
     return facts("figures", [
-        ["Open tasks", count(open_tasks), "that miners can still take"],
+        ["Open tasks", count(open_tasks), `that ${MAKER}s can still take`],
         scoring !== undefined && ["In scoring", count(scoring), `results, those that wait included${pace}`],
         judging !== undefined && ["With the judge", count(judging), "comparisons, those that wait included"],
-        ["Miners", count(miners), active],
+        [`${MAKER_TITLE}s`, count(miners), active],
         dead_letters !== undefined && [
             "Dead letters",
             count(dead_letters),
@@ -121,7 +127,9 @@ function states({ miner_states }) {
         [state, cause && span("reason", cause)],
         until ? ago(until) : "–",
     ]);
-    return rows ? section("Miners now", table("Miners now", ["Miner", "State", "Pause ends"], rows)) : null;
+    return rows
+        ? section("Generators now", table("Generators now", [MAKER_TITLE, "State", "Pause ends"], rows))
+        : null;
 }
 
 /** @param {Status} status */
@@ -146,7 +154,7 @@ function deadLetters(letters) {
         element("code", {}, "sn17 admin redrive"),
         " sends them to scoring again.",
     );
-    const content = table("Dead letters", ["Miner", "Task"], rows);
+    const content = table("Dead letters", [MAKER_TITLE, "Task"], rows);
     return rows.length > 0 ? section("Dead letters", content, hint) : null;
 }
 

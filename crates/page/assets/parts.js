@@ -3,6 +3,7 @@
 import { Problem } from "./api.js";
 import { bar, block, button, copyText, element, fill, paragraph, span } from "./dom.js";
 import { ago } from "./format.js";
+import { IS_ON_DEMAND, MAKER, MAKER_TITLE, reworded } from "./network.js";
 
 /** @typedef {import("./dom.js").Part} Part */
 /**
@@ -59,17 +60,26 @@ export function failure(error, retry) {
     return element("div", settings, paragraph(wordsOf(error)), button("Try again", retry));
 }
 
-/** A place for errors, and what makes an action show its errors there. */
+/** A place for errors, and what makes an action show its errors there. An action does not start again while it runs. */
 export function attempts() {
     const error = element("p", { class: "error", role: "alert" });
-    const attempt = (/** @type {() => unknown} */ action) => async (/** @type {Event} */ event) => {
-        event.preventDefault();
-        error.textContent = "";
-        try {
-            await action();
-        } catch (problem) {
-            error.textContent = wordsOf(problem);
-        }
+    const attempt = (/** @type {() => unknown} */ action) => {
+        let isRunning = false;
+        return async (/** @type {Event} */ event) => {
+            event.preventDefault();
+            if (isRunning) {
+                return;
+            }
+            isRunning = true;
+            error.textContent = "";
+            try {
+                await action();
+            } catch (problem) {
+                const isAborted = problem instanceof DOMException && problem.name === "AbortError";
+                error.textContent = isAborted ? "" : wordsOf(problem);
+            }
+            isRunning = false;
+        };
     };
     return { error, attempt };
 }
@@ -90,13 +100,19 @@ export const loading = () => element("p", { class: "soft loading", role: "status
  * A miner's address, short enough for a line.
  * @param {string} hotkey
  */
-export const shortAddress = (hotkey) => `${hotkey.slice(0, 6)}…${hotkey.slice(-4)}`;
+const shortAddress = (hotkey) => `${hotkey.slice(0, 6)}…${hotkey.slice(-4)}`;
 
 /**
  * The miners' names that the network has told so far, by hotkey.
  * @type {Record<string, string | undefined>}
  */
 export const minerNames = {};
+
+/** @type {(hotkey: string, uid?: number | null) => string} */
+export function makerName(hotkey, uid) {
+    const unknown = IS_ON_DEMAND ? "without a name" : shortAddress(hotkey);
+    return minerNames[hotkey] ?? `${MAKER_TITLE} ${uid ?? unknown}`;
+}
 
 /**
  * A link to a miner: its name, or else its uid, if that is known, and its address.
@@ -105,6 +121,9 @@ export const minerNames = {};
  * @param {string} [title] what stands before the uid
  */
 export function miner(hotkey, uid, title = "Miner ") {
+    if (IS_ON_DEMAND) {
+        return element("a", { class: "miner", href: `#/${MAKER}s/${hotkey}` }, makerName(hotkey, uid));
+    }
     const address = !minerNames[hotkey] && span("hotkey", shortAddress(hotkey));
     const name = minerNames[hotkey] ?? (typeof uid === "number" && `${title}${uid} `);
     return element("a", { class: "miner", href: `#/miners/${hotkey}`, title: hotkey }, name, address);
@@ -115,7 +134,8 @@ export function miner(hotkey, uid, title = "Miner ") {
  * @param {string | null} [models] their name in the API
  */
 export function modelsLabel(models) {
-    const known = MODELS[models ?? ""];
+    // On demand, nobody compares scores with those of another network.
+    const known = IS_ON_DEMAND && models !== "synthetic" ? undefined : MODELS[models ?? ""];
     return known && element("span", { class: `label ${models}`, title: known.words }, known.label);
 }
 
@@ -177,7 +197,10 @@ export function table(title, columns, rows, shown = rows.length) {
 
 /** A verdict with its reason. @param {Pick<Verdict, "verdict" | "reason">} verdict */
 export function verdictCell({ verdict, reason }) {
-    return [span(`label ${verdict}`, VERDICTS[verdict] ?? verdict), reason && span("reason", reason)];
+    return [
+        span(`label ${verdict}`, VERDICTS[verdict] ?? verdict),
+        reason && span("reason", reworded(reason)),
+    ];
 }
 
 /**
@@ -195,19 +218,19 @@ export function verdictTable(verdicts) {
         typeof score === "number" ? [score.toFixed(2), " ", modelsLabel(models)] : "–",
         ago(time),
     ]);
-    return table("Verdicts", ["Verdict", ...(hasMiners ? ["Miner"] : []), "Score", "When"], rows);
+    return table("Verdicts", ["Verdict", ...(hasMiners ? [MAKER_TITLE] : []), "Score", "When"], rows);
 }
 
 /** The call that the user has just made or could make, as a command to copy. */
 export function commandBox(title = "The same as a command") {
     const code = element("code");
     const copy = button("Copy", () => copyText(code, copy), "quiet");
-    const head = block("section-head", element("h2", {}, title), copy);
+    const text = element("pre", { tabindex: 0 }, code);
     const node = element(
-        "section",
+        "details",
         { class: "command" },
-        head,
-        element("pre", { tabindex: 0, "aria-label": title }, code),
+        element("summary", {}, title),
+        block("note", text, copy),
     );
     return { node, set: (/** @type {string} */ command) => code.replaceChildren(command) };
 }

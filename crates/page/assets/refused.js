@@ -2,7 +2,8 @@
 
 import { call } from "./api.js";
 import { aside, block, button, element, span } from "./dom.js";
-import { fileName, ON_ITS_WAY, save } from "./downloads.js";
+import { ON_ITS_WAY, save, stemOf } from "./downloads.js";
+import { reworded } from "./network.js";
 import { attempts, miner, syntheticLabel } from "./parts.js";
 
 /**
@@ -16,7 +17,7 @@ export function refusedResults(task, pictures) {
         const download = (path, ending) =>
             attempt(async () => {
                 const answer = await call(`${path}?direct=1`);
-                save(await answer.blob(), `${fileName(task)}-refused.${ending}`);
+                save(await answer.blob(), `${stemOf(task)}-refused.${ending}`);
             });
         const { original } = result;
         const image = element("img", { alt: "" });
@@ -26,9 +27,9 @@ export function refusedResults(task, pictures) {
         return element(
             "li",
             {},
-            result.pictures && block("pick plate", image, span("label", "Refused")),
+            result.pictures && block("plate", image, span("label", "Refused")),
             element("h3", {}, miner(result.hotkey, null)),
-            aside(result.reason, " ", result.synthetic && syntheticLabel()),
+            aside(reworded(result.reason), " ", result.synthetic && syntheticLabel()),
             button("Download anyway", download(result.splats?.spz_v2 ?? result.file, "spz")),
             original?.ready && button("Generator's own mesh", download(original.glb, "glb")),
             original?.ready === false && aside(`Its generator's own mesh is ${ON_ITS_WAY}.`),

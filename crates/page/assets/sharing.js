@@ -20,16 +20,17 @@ export function sharing({ url, share, kept, expires_at }, shown, update) {
         };
         return button(text, attempt(act));
     };
+    const canKeep = !kept && expires_at !== null;
     const result = Number(shown.pictures.front.split("/").at(-2));
     return [
-        element("h2", {}, "Share and keep"),
+        element("h2", {}, canKeep ? "Share and keep" : "Public link"),
         share && paragraph("Anybody can see it at ", publicLink(share.url)),
         block(
             "row",
             share?.result !== result &&
                 action(share ? "Share this one instead" : "Share", "POST", "share", { result }),
             share && action("Stop sharing", "DELETE", "share"),
-            !kept && action("Keep", "POST", "keep"),
+            canKeep && action("Keep", "POST", "keep"),
         ),
         error,
         expires_at &&

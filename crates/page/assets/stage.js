@@ -1,11 +1,11 @@
 // Shows one object large: its splats or its mesh to turn and zoom, or its turning picture until they are loaded or where
 // they cannot be.
 
-import { call, Problem } from "./api.js";
+import { call, hasEnded, Problem } from "./api.js";
 import { block, button, element } from "./dom.js";
 import { MAKING } from "./mesh-file.js";
 import { meshLooks } from "./mesh-tools.js";
-import { shortAddress } from "./parts.js";
+import { makerName } from "./parts.js";
 import { Viewer } from "./viewer.js";
 import { letPageScroll } from "./viewer-scrolling.js";
 
@@ -29,10 +29,15 @@ export class Stage {
         this.letsPageScroll = letsPageScroll;
         /** @type {Viewer | null} */
         this.viewer = null;
-        /** The name of the splats that are shown or being loaded. */
-        this.splats = "";
+        /** The name of the object that is shown or being loaded. */
+        this.shown = "";
         /** @type {(() => Promise<Response>) | null | undefined} Fetches their mesh, if they have one. */
         this.fetchMesh = null;
+        /** @type {(() => Promise<ArrayBuffer>) | null} Fetches the splats, while a generator's own mesh stands for them. */
+        this.fetchSplats = null;
+        this.hasOriginal = false;
+        /** The viewer takes one file after the other, so that the last choice is what stays. */
+        this.queue = Promise.resolve();
         this.isTurning = false;
         const hasMouse = matchMedia("(hover: hover)").matches;
         /** How the object is moved. */
@@ -51,22 +56,91 @@ export class Stage {
 
     /**
      * Shows a result, or that there is none yet.
+     * @param {import("./api.js").Task} task
      * @param {import("./api.js").Result | undefined} result
-     * @param {boolean} isOpen whether results can still come
      * @param {(path: string) => Promise<Response>} fetchMesh
      */
-    show(result, isOpen, fetchMesh) {
-        this.plate.classList.toggle("working", isOpen && !result);
-        if (result) {
-            const picture = isCalm ? result.pictures.front : result.pictures.turntable;
-            this.showPicture(picture, `What miner ${result.uid ?? shortAddress(result.hotkey)} made`);
+    show(task, result, fetchMesh) {
+        this.plate.classList.toggle("working", !hasEnded(task) && !result);
+        if (!result) {
+            return;
         }
-        const [splats, mesh] = [result?.splats?.unpacked ?? "", result?.meshes?.glb];
-        this.fetchMesh = mesh ? () => fetchMesh(mesh) : null;
-        if (result && isOpen) {
-            this.hint.textContent = "You can turn it yourself once all miners are done.";
+        const picture = isCalm ? result.pictures.front : result.pictures.turntable;
+        this.showPicture(picture, `What ${makerName(result.hotkey, result.uid)} made`);
+        const { splats, meshes } = result;
+        if (!splats) {
+            return this.hideViewer("You can turn it yourself once the task has ended.");
         }
-        void this.showSplats(splats, async () => (await call(splats, { signal: this.signal })).arrayBuffer());
+        const original = task.originals?.[result.hotkey];
+        const name = original?.ready ? original.glb : splats.unpacked;
+        if (name === this.shown) {
+            return;
+        }
+        const { signal } = this;
+        const ourMesh = meshes && (() => fetchMesh(meshes.glb));
+        const loadSplats = async () => (await call(splats.unpacked, { signal })).arrayBuffer();
+        const withoutOriginal = () => {
+            this.hasOriginal = false;
+            this.fetchMesh = ourMesh;
+            this.fetchSplats = null;
+            this.shown = "";
+            return this.showSplats(name, loadSplats);
+        };
+        if (!original?.ready || !Viewer.isSupported()) {
+            return void withoutOriginal();
+        }
+        this.shown = name;
+        this.hasOriginal = true;
+        this.fetchMesh = () => call(`${name}?direct=1`, { signal });
+        this.fetchSplats = loadSplats;
+        this.hideViewer("Loading the generator's mesh…");
+        this.showMesh(name).catch((error) => {
+            if (this.isShowing(name)) {
+                console.warn(error);
+                void withoutOriginal();
+            }
+        });
+    }
+
+    /** @param {string} name */
+    async showMesh(name) {
+        const mesh = await (await this.fetchMesh?.())?.arrayBuffer();
+        if (mesh) {
+            await this.present(name, (viewer) =>
+                this.hasOriginal ? viewer.showOriginal(mesh) : viewer.showMesh(mesh),
+            );
+        }
+    }
+
+    /** @type {(name: string, action: (viewer: Viewer) => unknown) => Promise<void>} */
+    present(name, action) {
+        const done = this.queue.then(async () => {
+            if (this.isShowing(name)) {
+                this.viewer ??= this.open();
+                await action(this.viewer);
+            }
+            if (this.isShowing(name)) {
+                this.reveal();
+            }
+        });
+        this.queue = done.catch(() => {});
+        return done;
+    }
+
+    reveal() {
+        const { viewer } = this;
+        if (!viewer) {
+            return;
+        }
+        if (this.tools.hidden) {
+            this.setTurning(!isCalm);
+        }
+        this.plate.classList.add("live");
+        this.tools.hidden = false;
+        this.kind.hidden = !this.fetchMesh;
+        this.kind.textContent = viewer.showsMesh ? "Show splats" : "Show mesh";
+        const whose = this.hasOriginal ? "Own mesh, " : "";
+        this.hint.replaceChildren(...(viewer.showsMesh ? [whose, ...meshLooks(viewer)] : [this.usage]));
     }
 
     /**
@@ -86,20 +160,17 @@ export class Stage {
      * @param {() => Promise<ArrayBuffer>} load
      */
     async showSplats(name, load) {
-        if (name === this.splats) {
+        if (name === this.shown) {
             return;
         }
-        this.splats = name;
+        this.shown = name;
         if (!Viewer.isSupported()) {
             return this.hideViewer("This browser has no WebGL 2, so it shows pictures only.");
         }
         this.hideViewer("Loading the splats…");
         try {
             const splats = await load();
-            if (this.isShowing(name)) {
-                this.viewer ??= this.open();
-                await this.viewer.show(splats);
-            }
+            await this.present(name, (viewer) => viewer.show(splats));
         } catch (error) {
             if (this.isShowing(name)) {
                 console.warn(error);
@@ -110,29 +181,25 @@ export class Stage {
 
     /** @param {string} name */
     isShowing(name) {
-        return name === this.splats && !this.signal.aborted;
+        return name === this.shown && !this.signal.aborted;
     }
 
     /** Goes from the splats to their mesh, or back. */
     async switchKind() {
-        const name = this.splats;
-        let hint = this.usage;
+        const name = this.shown;
         try {
             if (this.viewer?.showsMesh) {
-                this.viewer.showSplats();
+                const splats = await this.fetchSplats?.();
+                await this.present(name, (viewer) => (splats ? viewer.show(splats) : viewer.showSplats()));
             } else {
-                this.hint.textContent = MAKING;
-                const mesh = await (await this.fetchMesh?.())?.arrayBuffer();
-                if (mesh && this.isShowing(name)) {
-                    await this.viewer?.showMesh(mesh);
-                }
+                this.hint.textContent = this.hasOriginal ? "Loading…" : MAKING;
+                await this.showMesh(name);
             }
         } catch (error) {
-            hint = error instanceof Problem ? error.message : "The mesh cannot be shown here.";
-        }
-        if (this.isShowing(name)) {
-            this.hint.replaceChildren(...(this.viewer?.showsMesh ? meshLooks(this.viewer) : [hint]));
-            this.kind.textContent = this.viewer?.showsMesh ? "Show splats" : "Show mesh";
+            if (this.isShowing(name)) {
+                this.hint.textContent =
+                    error instanceof Problem ? error.message : "That cannot be shown here.";
+            }
         }
     }
 
@@ -150,12 +217,6 @@ export class Stage {
                 viewer.frame();
                 viewer.setView({ distance: DISTANCE });
             }
-            this.plate.classList.add("live");
-            this.tools.hidden = false;
-            this.kind.hidden = !this.fetchMesh;
-            this.kind.textContent = "Show mesh";
-            this.hint.textContent = this.usage;
-            this.setTurning(!isCalm);
         };
         const viewer = new Viewer(canvas, { onLost, onFirstFrame, onTurning: (is) => this.setTurning(is) });
         const onHint = (/** @type {string} */ usage) => {

@@ -1,14 +1,20 @@
-// One wish: how far it is, what the miners have made of it, and the files to download.
+// One task: its candidates, the chosen one large, and what can be done with it.
 
-import { confirm, keyForm } from "./access.js";
-import { call, follow, followLate, hasEnded, json, Pictures, Problem } from "./api.js";
-import { aside, block, button, element, fill, heading, link, paragraph, rename } from "./dom.js";
+import { keyForm } from "./access.js";
+import { call, follow, followLate, hasEnded, json, Pictures, statusOf } from "./api.js";
+import { postOnce } from "./batch.js";
+import { confirm } from "./dialog.js";
+import { aside, block, button, element, fill, heading, link, paragraph, rename, Slot, span } from "./dom.js";
 import { downloads, meshOf } from "./downloads.js";
-import { ago, counted } from "./format.js";
+import { libraryAddress } from "./filters.js";
+import { ago, cost } from "./format.js";
 import { key } from "./key.js";
-import { attempts, commandBox, loading, metricBars, miner, minerNames, modelsLabel, note } from "./parts.js";
+import { editLabels, tagLinks, titleOf } from "./labels.js";
+import { IS_ON_DEMAND, MAKER, MAKER_TITLE } from "./network.js";
+import { attempts, commandBox, facts, metricBars, miner, minerNames, modelsLabel, note } from "./parts.js";
+import { stateOf, steps } from "./progress.js";
 import { refusedResults } from "./refused.js";
-import { nameOf, Results } from "./results.js";
+import { candidate, nameOf } from "./results.js";
 import { sharing } from "./sharing.js";
 import { Stage } from "./stage.js";
 import { isBlocked, whyItWaits } from "./waiting.js";
@@ -16,186 +22,239 @@ import { isBlocked, whyItWaits } from "./waiting.js";
 /** @typedef {import("./api.js").Task} Task */
 /** @typedef {import("./api.js").Result} Result */
 
-const STEPS = ["In line", "Being made", "First result", "Done"];
+const COMPARISONS = {
+    won: "Won its comparison",
+    drew: "Drew in its comparison",
+    lost: "Lost its comparison",
+    copy: "A copy of another result",
+};
 
 /** @type {import("./app.js").View} */
 export async function show(place, signal, id) {
     const title = heading("Your object");
     if (!key.get()) {
-        return fill(place, title, paragraph("Only the key that asked for an object can see it."), keyForm());
+        return fill(place, title, paragraph("Log in to see this object."), keyForm());
     }
-    const pictures = new Pictures(signal);
-    const state = element("p", { class: "state", role: "status" });
-    const about = block("stack", loading());
-    const actions = block("row");
-    const wish = element("img", { class: "wish", alt: "The picture that you sent", hidden: true });
-    const stage = new Stage(pictures, signal);
-    const command = commandBox();
-    const refused = element("section", { hidden: true });
-    /** The name of the result that the user has chosen; until then the best one is shown. */
-    let chosen = "";
-    /** @type {Task | undefined} */
-    let shown;
-    let wasBlocked = false;
-    const results = new Results(pictures, (name) => {
-        chosen = name;
-        update(/** @type {Task} */ (shown));
-        stage.node.scrollIntoView({ block: "nearest" });
-    });
-
-    /** @param {Task} task */
-    const update = (task) => {
-        Object.assign(minerNames, task.miner_names);
-        const oldBest = shown?.results[0];
-        const best = task.results[0];
-        const result = task.results.find((one) => nameOf(one) === chosen) ?? best;
-        const isOpen = !hasEnded(task);
-        state.textContent = stateOf(task, oldBest !== undefined && nameOf(oldBest) !== nameOf(best));
-        const details = result ? aboutResult(task, result, update) : aboutWish(task);
-        fill(about, whyItWaits(task), isOpen && steps(task), details);
-        if (shown?.status !== task.status) {
-            rename(title, task.prompt ?? "From a picture");
-            if (task.image) {
-                wish.hidden = false;
-                void pictures.show(wish, task.image);
-            }
-            fill(actions, actionsFor(task, update));
-        }
-        stage.show(result, isOpen, (path) => meshOf(task, path));
-        // An empty stage would push the cause off a phone's screen. It stays away, or each try of a generator would move the page.
-        wasBlocked ||= isBlocked(task);
-        stage.node.hidden = !result && (!isOpen || wasBlocked);
-        results.show(task.results, nameOf(result));
-        if (JSON.stringify(shown?.refused) !== JSON.stringify(task.refused)) {
-            fill(refused, refusedResults(task, pictures));
-            refused.hidden = !task.refused;
-        }
-        command.set(commandFor(task, result));
-        shown = task;
-    };
-    stage.node.prepend(results.strip);
-    const side = block("stack", state, wish, about);
-    const body = block("task-body", stage.node, side);
-    fill(place, block("task-head", title, actions), body, results.node, refused, command.node);
-    results.show([], chosen);
+    const view = new TaskView(place, title, signal);
     try {
-        await follow(id, update, signal);
-        if (shown) {
-            await followLate(shown, update, signal);
+        await follow(id, view.update, signal);
+        if (view.task) {
+            await followLate(view.task, view.update, signal);
         }
     } catch (error) {
-        const status = error instanceof Problem ? error.status : 0;
-        if (status === 401) {
+        if (statusOf(error) === 401) {
             key.forget();
-        } else if (status === 404) {
-            const words =
-                "Objects are deleted a day after they are made unless they are kept, and other keys cannot see them. ";
-            const own = link("#/", "See your objects");
-            fill(place, title, note("Your key has no such object.", words, own));
+        } else if (statusOf(error) === 404) {
+            const words = "It was deleted, has expired, or belongs to another key or team. ";
+            fill(place, title, note("You have no such object.", words, link("#/", "See your objects")));
         } else {
             throw error;
         }
     }
 }
 
-/**
- * How far a wish is, in a sentence.
- * @param {Task} task
- * @param {boolean} isBetter whether another result is the best one now
- */
-function stateOf(task, isBetter) {
-    const { status, results, position, miners_at_work: miners, failure } = task;
-    const made = results.length;
-    const atWork = `${counted(miners, "miner")} ${miners === 1 ? "is" : "are"}`;
-    const count = made === 1 ? "The first result is here." : `${made} results are here.`;
-    const news = isBetter ? "A better result is here." : count;
-    if (isBlocked(task)) {
-        return made === 0 ? "No miner can make it right now." : `${news} No miner can go on right now.`;
-    }
-    switch (status) {
-        case "queued":
-            return placeInLine(position ?? 1);
-        case "running":
-            if (made === 0) {
-                return miners > 0 ? `${atWork} building it.` : "The first result is being scored.";
-            }
-            return `${news} ${miners > 0 ? `${atWork} still at work.` : "The rest is being scored."}`;
-        case "succeeded":
-            return made === 1 ? "Done: one miner delivered." : `Done: ${made} miners delivered.`;
-        case "failed":
-            if (made > 0) {
-                return "It had failed, but a result came later.";
-            }
-            return failure ?? "No miner delivered a result that is good enough.";
-        case "cancelled":
-            return made > 0 ? "You cancelled this. What miners made is here." : "You cancelled this.";
-    }
-}
+class TaskView {
+    /** @type {Task | undefined} */
+    task;
+    /** The name of the result that the user has chosen; until then the best one is shown. */
+    #chosen = "";
+    #wasBlocked = false;
+    #title;
+    #pictures;
+    #stage;
+    #state = element("p", { class: "loading", role: "status" }, "Loading…");
+    #edit = button(
+        "Edit name and tags",
+        () => this.task && editLabels(this.task, this.update),
+        "quiet small",
+    );
+    #tags = new Slot(block("tags"));
+    #candidates = new Slot(
+        element("div", { class: "candidates", role: "group", "aria-label": "Candidates" }),
+    );
+    #side = {
+        progress: new Slot(),
+        download: new Slot(),
+        facts: new Slot(),
+        // Two places, so that the focus never passes from Cancel to a button that pays.
+        cancel: new Slot(),
+        again: new Slot(),
+        sharing: new Slot(),
+        score: new Slot(),
+    };
+    #refused = new Slot(element("section"));
+    #removal = new Slot(block("row"));
+    #command = commandBox();
 
-/** @param {number} position 1 is next, and 100 stands for everything from there on */
-function placeInLine(position) {
-    if (position <= 1) {
-        return "Next in line. The next free miner takes it.";
-    }
-    return position >= 100 ? "In line, with 99 or more ahead." : `In line, with ${position - 1} ahead.`;
-}
-
-/** @param {Task} task */
-function steps(task) {
-    const current = task.status === "queued" ? 0 : task.results.length === 0 ? 1 : 2;
-    const step = (/** @type {string} */ name, /** @type {number} */ index) =>
-        element(
-            "li",
-            { class: index < current && "passed", "aria-current": index === current && "step" },
-            name,
+    /**
+     * @param {HTMLElement} place
+     * @param {HTMLHeadingElement} title
+     * @param {AbortSignal} signal
+     */
+    constructor(place, title, signal) {
+        this.#title = title;
+        this.#pictures = new Pictures(signal);
+        this.#stage = new Stage(this.#pictures, signal);
+        this.#stage.node.prepend(this.#candidates.node);
+        const side = block(
+            "side",
+            this.#state,
+            Object.values(this.#side).map((slot) => slot.node),
         );
-    return element("ol", { class: "steps" }, STEPS.map(step));
-}
-
-/** @param {Task} task */
-function aboutWish(task) {
-    const again = link("#/", "Ask for another one");
-    const more = hasEnded(task) ? again : "You can close this page and come back to its address.";
-    return [aside("Asked ", ago(task.created_at), ". ", more)];
-}
-
-/**
- * @param {Task} task
- * @param {Result} result
- * @param {(task: Task) => void} update
- */
-function aboutResult(task, result, update) {
-    const { hotkey, uid, rating, score, models, metrics, splats } = result;
-    const value = element("strong", {}, score.toFixed(2));
-    const rated = rating === null ? ". Score " : `, rated ${Math.round(rating)}. Score `;
-    const maker = paragraph("By ", miner(hotkey, uid), rated, value, " ", modelsLabel(models));
-    if (!splats) {
-        return [maker, aside("The files can be downloaded once all miners are done.")];
+        place.classList.add("work");
+        fill(
+            place,
+            block(
+                "task-title",
+                link(libraryAddress, "← Library"),
+                title,
+                block("row", this.#tags.node, IS_ON_DEMAND && this.#edit),
+            ),
+            block("task-body", this.#stage.node, side),
+            this.#refused.node,
+            block("task-foot", this.#command.node, this.#removal.node),
+        );
     }
-    return [
-        maker,
-        ...downloads(task, result),
-        ...(hasEnded(task) ? sharing(task, result, update) : []),
-        metrics && element("h2", {}, "What the score is made of"),
-        metrics && metricBars(metrics, true),
-    ];
+
+    /** @param {Task} task */
+    update = (task) => {
+        Object.assign(minerNames, task.miner_names);
+        const oldBest = this.task?.results[0];
+        const best = task.results[0];
+        const result = task.results.find((one) => nameOf(one) === this.#chosen) ?? best;
+        this.task = task;
+        rename(this.#title, titleOf(task));
+        this.#tags.show(task.tags, () => tagLinks(task));
+        this.#state.textContent = stateOf(task, oldBest !== undefined && nameOf(oldBest) !== nameOf(best));
+        this.#state.className = task.status === "succeeded" ? "only-read" : "state";
+        this.#state.classList.toggle("failed", task.status === "failed" && !result);
+        this.#showObject(task, result);
+        this.#showSide(task, result);
+        this.#refused.show([task.refused, task.name], () => refusedResults(task, this.#pictures));
+        this.#removal.show(task.id, () => removal(task));
+        this.#command.set(commandFor(task, result));
+    };
+
+    /** @type {(task: Task, result: Result | undefined) => void} */
+    #showObject(task, result) {
+        const card = (/** @type {Result} */ one) =>
+            candidate(one, one === result, this.#pictures, () => {
+                this.#chosen = nameOf(one);
+                this.update(this.task ?? task);
+            });
+        this.#candidates.show(
+            [task.results, this.#chosen],
+            () => task.results.length > 1 && task.results.map(card),
+        );
+        this.#stage.show(task, result, (path) => meshOf(task, path));
+        // An empty stage would push the cause off a phone's screen. It stays away, or each try of a generator would move the page.
+        this.#wasBlocked ||= isBlocked(task);
+        this.#stage.node.hidden = !result && (hasEnded(task) || this.#wasBlocked);
+    }
+
+    /** @type {(task: Task, result: Result | undefined) => void} */
+    #showSide(task, result) {
+        const side = this.#side;
+        const isOpen = !hasEnded(task);
+        const original = result && task.originals?.[result.hotkey];
+        const rank = result && task.results.indexOf(result);
+        side.progress.show(task, () => [whyItWaits(task), isOpen && steps(task)]);
+        side.download.show([result?.splats, original, rank, task.name], () =>
+            result?.splats
+                ? downloads(task, result)
+                : result && aside(`The files can be downloaded once all ${MAKER}s are done.`),
+        );
+        side.facts.show([task, rank], () => factsOf(task, result, this.#pictures));
+        side.cancel.show(isOpen, () => isOpen && cancelling(task, this.update));
+        side.again.show([isOpen, !result], () => !isOpen && repeating(task));
+        side.sharing.show(
+            [isOpen, nameOf(result), task.share, task.expires_at],
+            () => !isOpen && result && sharing(task, result, this.update),
+        );
+        const summary = element("summary", {}, "What the score is made of");
+        side.score.show(
+            result?.metrics,
+            () => result?.metrics && element("details", {}, summary, metricBars(result.metrics, true)),
+        );
+    }
+}
+
+/** @type {(task: Task, result: Result | undefined, pictures: Pictures) => HTMLElement} */
+function factsOf(task, result, pictures) {
+    const picture = task.image && element("img", { class: "wish", alt: "The picture that it was made from" });
+    if (picture) {
+        void pictures.show(picture, task.image ?? "");
+    }
+    const rated = typeof result?.rating === "number" && span("soft", ` rated ${Math.round(result.rating)}`);
+    const seed = task.seeds?.[result?.hotkey ?? ""] ?? task.seed;
+    const rows = Object.entries({
+        // Without a name, the words are the heading.
+        Prompt: picture ?? (task.name && task.prompt),
+        [MAKER_TITLE]: result ? span("", miner(result.hotkey, result.uid), rated) : task.miners?.join(", "),
+        Score: result && span("", result.score.toFixed(2), " ", modelsLabel(result.models)),
+        Judge: result?.comparison && COMPARISONS[result.comparison],
+        Seed: seed?.toString(),
+        Cost: task.cost && cost(task.cost),
+        Asked: span("", ago(task.created_at), task.asked_by && ` by ${task.asked_by}`),
+    });
+    return facts(
+        "facts",
+        rows.filter(([, value]) => value),
+    );
 }
 
 /**
  * @param {Task} task
  * @param {(task: Task) => void} update
  */
-function actionsFor(task, update) {
+function cancelling(task, update) {
     const { error, attempt } = attempts();
     const cancel = attempt(async () => update(await json(`${task.url}/cancel`, { method: "POST" })));
+    return [button("Cancel", cancel), error];
+}
+
+/** @param {Task} task */
+function repeating(task) {
+    const { error, attempt } = attempts();
+    const again = (/** @type {{ same_seed: boolean }} */ body) =>
+        attempt(async () => {
+            const { id } = await postOnce(`${task.url}/again`, body);
+            location.hash = `#/tasks/${id}`;
+        });
+    if (task.results.length === 0) {
+        return [button("Try again", again({ same_seed: false }), "main"), error];
+    }
+    const hasSeed = task.seeds !== undefined || task.seed !== null;
+    const same =
+        hasSeed &&
+        button(task.results.length > 1 ? "Same seed as best" : "Same seed", again({ same_seed: true }));
+    const choice = element(
+        "div",
+        { class: "row", role: "group", "aria-label": "Again" },
+        button("New seed", again({ same_seed: false })),
+        same,
+    );
+    return [element("h2", {}, "Make it again"), choice, error];
+}
+
+/** @param {Task} task */
+function removal(task) {
+    const { error, attempt } = attempts();
     const remove = attempt(async () => {
-        const words = "Your words or picture and everything that miners made of them will be gone for good.";
-        if (await confirm("Delete this object?", words, "Delete it")) {
+        const words = paragraph(
+            "Its prompt and all its results will be gone for good, for everybody who can see it.",
+        );
+        if (
+            await confirm(
+                { title: "Delete this object?", yes: "Delete it", no: "Keep it", kind: "danger" },
+                words,
+            )
+        ) {
             await call(task.url, { method: "DELETE" });
-            location.hash = "#/";
+            location.hash = libraryAddress;
         }
     });
-    return [error, hasEnded(task) ? null : button("Cancel", cancel), button("Delete", remove)];
+    return [error, button("Delete…", remove, "quiet small")];
 }
 
 /**

@@ -1,12 +1,22 @@
-// Reads and draws the network's `mesh.glb`: one primitive with one texture, without light, since the texture has it.
+// Draws a mesh in its base colours.
 
 import { FOCAL_LENGTH } from "./viewer-camera.js";
 
-/** @typedef {{ positions: Uint8Array, uvs: Uint8Array, indices: Uint8Array, texture: ImageBitmap }} Mesh */
+/**
+ * Triangles of one material. They have no indices, so that the shader knows each one's edges.
+ * @typedef {{ corners: Float32Array, texture?: ImageBitmap, wrap: [number, number], cutoff: number, isLit: boolean }} Part
+ */
+/** @typedef {{ parts: Part[], triangles: number }} Mesh */
+
+/** The floats of a corner: position, texture coordinates, normal and colour. */
+export const LAYOUT = [3, 2, 3, 4];
+export const CORNER_FLOATS = 12;
 
 export const MESH_VERTICES = `#version 300 es
 layout(location = 0) in vec3 position;
 layout(location = 1) in vec2 uv;
+layout(location = 2) in vec3 normal;
+layout(location = 3) in vec4 linearColor;
 // As in the splats' shader.
 uniform mat3x4 camera;
 uniform vec2 lens;
@@ -15,11 +25,15 @@ uniform vec2 placing;
 out vec2 place;
 out vec3 seen;
 out vec3 corner;
+out vec3 facing;
+out vec4 tint;
 
 void main() {
     corner = mat3(1)[gl_VertexID % 3];
     seen = vec4((position - placing.x) * placing.y, 1) * camera;
     place = uv;
+    facing = vec4(normal, 0) * camera;
+    tint = vec4(pow(linearColor.rgb, vec3(1.0 / 2.2)), linearColor.a);
     gl_Position = vec4(seen.xy * lens, seen.z - 0.1, seen.z);
 }`;
 
@@ -27,9 +41,13 @@ export const MESH_FRAGMENTS = `#version 300 es
 precision highp float;
 uniform sampler2D colors;
 uniform int look;
+uniform bool isLit;
+uniform float cutoff;
 in vec2 place;
 in vec3 seen;
 in vec3 corner;
+in vec3 facing;
+in vec4 tint;
 out vec4 color;
 
 void main() {
@@ -37,42 +55,27 @@ void main() {
     vec3 pixels = corner / fwidth(corner);
     float wire = look == 2 ? clamp(0.5 + 1.2 * min(pixels.x, min(pixels.y, pixels.z)), 0.0, 1.0) : 1.0;
     float grey = wire * (0.35 + 0.5 * abs(dot(normal, vec3(0.3, 0.5, 0.8))));
-    color = vec4(look == 0 ? texture(colors, place).rgb : vec3(grey), 1);
+    vec4 base = tint * texture(colors, place);
+    if (base.a < cutoff) discard;
+    vec3 rounded = length(facing) > 0.0 ? normalize(facing) : normal;
+    float light = isLit ? 0.6 + 0.4 * abs(dot(rounded, vec3(0.3, 0.5, 0.8))) : 1.0;
+    color = vec4(look == 0 ? light * base.rgb : vec3(grey), 1);
 }`;
 
 /** The texture unit after those of the splats. */
 const COLORS = 3;
-
-/**
- * @param {ArrayBuffer} file
- * @returns {Promise<Mesh>}
- */
-export async function readMesh(file) {
-    const jsonBytes = new DataView(file).getUint32(12, true);
-    const gltf = JSON.parse(new TextDecoder().decode(new Uint8Array(file, 20, jsonBytes)));
-    const bytes = (/** @type {{ bufferView: number }} */ { bufferView }) => {
-        const { byteOffset = 0, byteLength } = gltf.bufferViews[bufferView];
-        return new Uint8Array(file, 28 + jsonBytes + byteOffset, byteLength);
-    };
-    const { attributes, indices } = gltf.meshes[0].primitives[0];
-    return {
-        positions: bytes(gltf.accessors[attributes.POSITION]),
-        uvs: bytes(gltf.accessors[attributes.TEXCOORD_0]),
-        indices: bytes(gltf.accessors[indices]),
-        texture: await createImageBitmap(new Blob([bytes(gltf.images[0])])),
-    };
-}
 
 /** Keeps one mesh in the GPU's memory, and draws it with smooth edges. */
 export class MeshRenderer {
     #gl;
     #program;
     #vertices;
-    #buffers;
+    #buffer;
     #framebuffer;
     #targets;
     #size = "";
-    #corners = 0;
+    /** @type {(Omit<Part, "corners" | "texture"> & { first: number, count: number, texture: WebGLTexture })[]} */
+    #parts = [];
 
     /**
      * @param {WebGL2RenderingContext} gl
@@ -82,44 +85,64 @@ export class MeshRenderer {
         this.#gl = gl;
         this.#program = program;
         this.#vertices = gl.createVertexArray();
-        this.#buffers = [gl.createBuffer(), gl.createBuffer()];
+        this.#buffer = gl.createBuffer();
         this.#framebuffer = gl.createFramebuffer();
         this.#targets = [
             { buffer: gl.createRenderbuffer(), format: gl.RGBA8, place: gl.COLOR_ATTACHMENT0 },
             { buffer: gl.createRenderbuffer(), format: gl.DEPTH_COMPONENT24, place: gl.DEPTH_ATTACHMENT },
         ];
         gl.uniform1i(gl.getUniformLocation(program, "colors"), COLORS);
-        gl.activeTexture(gl.TEXTURE0 + COLORS);
-        gl.bindTexture(gl.TEXTURE_2D, gl.createTexture());
-        gl.texParameteri(gl.TEXTURE_2D, gl.TEXTURE_MIN_FILTER, gl.LINEAR);
     }
 
     /**
      * @param {Mesh} mesh
      * @param {[number, number]} placing as in `Scene`
      */
-    set({ positions, uvs, indices, texture }, placing) {
+    set({ parts }, placing) {
         const gl = this.#gl;
-        const corners = new Uint32Array(indices.slice().buffer);
+        for (const { texture } of this.#parts) {
+            gl.deleteTexture(texture);
+        }
+        const stride = 4 * CORNER_FLOATS;
+        const bytes = parts.reduce((sum, part) => sum + part.corners.byteLength, 0);
         gl.bindVertexArray(this.#vertices);
-        // Without indices, so that the shader knows each triangle's edges.
-        for (const [index, data] of [positions, uvs].entries()) {
-            const bytes = data === positions ? 12 : 8;
-            const each = new Uint8Array(bytes * corners.length);
-            for (const [at, corner] of corners.entries()) {
-                each.set(data.subarray(bytes * corner, bytes * (corner + 1)), bytes * at);
-            }
-            gl.bindBuffer(gl.ARRAY_BUFFER, this.#buffers[index] ?? null);
-            gl.bufferData(gl.ARRAY_BUFFER, each, gl.STATIC_DRAW);
+        gl.bindBuffer(gl.ARRAY_BUFFER, this.#buffer);
+        gl.bufferData(gl.ARRAY_BUFFER, bytes, gl.STATIC_DRAW);
+        let offset = 0;
+        for (const [index, floats] of LAYOUT.entries()) {
             gl.enableVertexAttribArray(index);
-            gl.vertexAttribPointer(index, bytes / 4, gl.FLOAT, false, 0, 0);
+            gl.vertexAttribPointer(index, floats, gl.FLOAT, false, stride, offset);
+            offset += 4 * floats;
         }
         gl.bindVertexArray(null);
-        gl.activeTexture(gl.TEXTURE0 + COLORS);
-        gl.texImage2D(gl.TEXTURE_2D, 0, gl.RGBA, gl.RGBA, gl.UNSIGNED_BYTE, texture);
+
+        const uploaded = new Map();
+        let first = 0;
+        this.#parts = [];
+        for (const { corners, texture: image, ...material } of parts) {
+            const count = corners.length / CORNER_FLOATS;
+            const texture = uploaded.get(image) ?? this.#upload(image);
+            uploaded.set(image, texture);
+            gl.bufferSubData(gl.ARRAY_BUFFER, stride * first, corners);
+            this.#parts.push({ ...material, first, count, texture });
+            first += count;
+        }
         gl.useProgram(this.#program);
         gl.uniform2fv(gl.getUniformLocation(this.#program, "placing"), placing);
-        this.#corners = indices.length / 4;
+    }
+
+    /** @param {ImageBitmap | undefined} image */
+    #upload(image) {
+        const gl = this.#gl;
+        const texture = gl.createTexture();
+        const white = new ImageData(new Uint8ClampedArray(4).fill(255), 1);
+        gl.activeTexture(gl.TEXTURE0 + COLORS);
+        gl.bindTexture(gl.TEXTURE_2D, texture);
+        // No mipmaps: they would mix the small islands of a generated atlas.
+        gl.texParameteri(gl.TEXTURE_2D, gl.TEXTURE_MIN_FILTER, gl.LINEAR);
+        gl.texImage2D(gl.TEXTURE_2D, 0, gl.RGBA, gl.RGBA, gl.UNSIGNED_BYTE, image ?? white);
+        image?.close();
+        return texture;
     }
 
     /**
@@ -149,7 +172,15 @@ export class MeshRenderer {
         gl.enable(gl.DEPTH_TEST);
         gl.bindVertexArray(this.#vertices);
         gl.uniform1i(gl.getUniformLocation(this.#program, "look"), look);
-        gl.drawArrays(gl.TRIANGLES, 0, this.#corners);
+        gl.activeTexture(gl.TEXTURE0 + COLORS);
+        for (const { first, count, texture, wrap, cutoff, isLit } of this.#parts) {
+            gl.bindTexture(gl.TEXTURE_2D, texture);
+            gl.texParameteri(gl.TEXTURE_2D, gl.TEXTURE_WRAP_S, wrap[0]);
+            gl.texParameteri(gl.TEXTURE_2D, gl.TEXTURE_WRAP_T, wrap[1]);
+            gl.uniform1f(gl.getUniformLocation(this.#program, "cutoff"), cutoff);
+            gl.uniform1i(gl.getUniformLocation(this.#program, "isLit"), Number(isLit));
+            gl.drawArrays(gl.TRIANGLES, first, count);
+        }
         gl.bindVertexArray(null);
         gl.disable(gl.DEPTH_TEST);
         gl.bindFramebuffer(gl.DRAW_FRAMEBUFFER, null);

@@ -2,7 +2,7 @@
 // `crates/render/src/scene.rs`, to where the cameras of the scoring expect it.
 
 /** Largest edge of the object's bounding box in scene units. */
-const OBJECT_SIZE = 1.5;
+export const OBJECT_SIZE = 1.5;
 
 /** Splats below this opacity are not drawn: it is one step of an 8-bit picture. */
 const OPACITY_MIN = 1 / 255;

@@ -2,8 +2,9 @@
 
 import { Camera } from "./viewer-camera.js";
 import { addControls } from "./viewer-controls.js";
-import { readMesh } from "./viewer-mesh.js";
+import { center, readMesh } from "./viewer-glb.js";
 import { Renderer } from "./viewer-renderer.js";
+import { OBJECT_SIZE } from "./viewer-scene.js";
 import { Sorter } from "./viewer-sorter.js";
 
 /** How long a whole turn takes when the object turns by itself. */
@@ -108,8 +109,26 @@ export class Viewer {
      */
     async showMesh(file) {
         const mesh = await readMesh(file);
-        this.triangles = mesh.indices.length / 12;
-        this.#renderer.setMesh(mesh, this.#placing);
+        // Its texture has the light.
+        const parts = mesh.parts.map((part) => ({ ...part, isLit: false }));
+        this.#setMesh({ ...mesh, parts }, this.#placing);
+    }
+
+    /** Shows a generator's own GLB, whatever its size and place. It needs no splats. @param {ArrayBuffer} file */
+    async showOriginal(file) {
+        const mesh = await readMesh(file);
+        this.#end.signal.throwIfAborted();
+        const side = center(mesh);
+        this.#camera.objectMiddle = [0, 0, 0];
+        this.#hasObject = true;
+        this.#setMesh(mesh, [0, OBJECT_SIZE / side]);
+        this.#draw();
+    }
+
+    /** @type {Renderer["setMesh"]} */
+    #setMesh(mesh, placing) {
+        this.triangles = mesh.triangles;
+        this.#renderer.setMesh(mesh, placing);
         this.#renderer.showsMesh = true;
         this.setMeshLook(0);
     }

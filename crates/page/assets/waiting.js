@@ -1,7 +1,8 @@
 // Why a task waits. The words may quote a generator, so only the task's client and the operator see them.
 
 import { aside, block, span } from "./dom.js";
-import { ago } from "./format.js";
+import { ago, sentence } from "./format.js";
+import { reworded } from "./network.js";
 
 /** @typedef {import("./api.js").Task} Task */
 
@@ -14,17 +15,17 @@ export function whyItWaits({ waiting }) {
         return null;
     }
     if (!waiting.blocked) {
-        return aside(span("cause", waiting.reason));
+        return aside(span("cause", reworded(waiting.reason)));
     }
     const end = waiting.fails_at && [" If none has made it, it fails ", ago(waiting.fails_at), "."];
-    const next = aside("It goes on by itself once a miner can work.", end);
-    return block("note stack", span("cause", waiting.reason), next);
+    const next = aside("It goes on by itself once a generator can work.", end);
+    return block("note stack", span("cause", reworded(waiting.reason)), next);
 }
 
 /** For its card: what blocks it, or why it has failed. @param {Task} task */
 export function causeOnCard(task) {
     const hasFailed = task.status === "failed" && task.results.length === 0;
-    const cause = isBlocked(task) ? task.waiting?.reason : hasFailed && task.failure;
+    const cause = isBlocked(task) ? task.waiting?.reason : hasFailed && sentence(task.failure ?? "");
     const failsAt = isBlocked(task) && task.waiting?.fails_at;
-    return [cause && span("soft cause", cause), failsAt && span("soft", "Gives up ", ago(failsAt))];
+    return [cause && span("cause", reworded(cause)), failsAt && span("soft", "Gives up ", ago(failsAt))];
 }

@@ -46,25 +46,42 @@ macro_rules! assets {
 /// Every file but `index.html`, by name.
 const ASSETS: &[Asset] = assets![
     "access.js",
+    "account.js",
     "api.js",
     "app.js",
+    "archive.js",
+    "ask.js",
+    "batch.js",
     "chart.js",
     "contact.js",
     "create.js",
+    "dialog.js",
     "dom.js",
     "downloads.js",
     "duels.js",
     "example.js",
+    "file-name.js",
+    "filters.js",
     "format.js",
     "gallery.js",
+    "generator-choice.js",
     "history.js",
     "icon.svg",
     "key.js",
+    "labels.js",
+    "library.css",
+    "library.js",
+    "list.js",
+    "listing.js",
+    "login.js",
     "mesh-file.js",
     "mesh-tools.js",
     "miners.js",
+    "network.js",
     "operator.js",
     "parts.js",
+    "picture-choice.js",
+    "progress.js",
     "reference.js",
     "refused.js",
     "results.js",
@@ -75,9 +92,12 @@ const ASSETS: &[Asset] = assets![
     "splat-file.js",
     "stage.js",
     "style.css",
+    "task.css",
     "task.js",
+    "tile.js",
     "viewer-camera.js",
     "viewer-controls.js",
+    "viewer-glb.js",
     "viewer-mesh.js",
     "viewer-renderer.js",
     "viewer-scene.js",
@@ -87,16 +107,29 @@ const ASSETS: &[Asset] = assets![
     "viewer-sorter.js",
     "viewer.js",
     "waiting.js",
+    "zip.js",
 ];
 
-/// The page itself, which names the others. Its scripts read the network's name, the contact and the most results of a task from its head.
+/// Which words and views the page has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Competition,
+    OnDemand,
+}
+
+/// The page itself, which names the others. Its scripts read these settings from its head.
 #[must_use]
-pub fn index(network: &str, contact: &str, results_max: u8) -> String {
+pub fn index(network: &str, contact: &str, results_max: u8, kind: Kind) -> String {
+    let kind = match kind {
+        Kind::Competition => "competition",
+        Kind::OnDemand => "on-demand",
+    };
     let [network, contact] = [network, contact].map(shared::escaped);
     // Escaped texts have no quotes or angle brackets, so none is taken for what is replaced after it.
     INDEX
         .replace(PLACEHOLDER, &format!("/assets/{}/", hash()))
         .replace(r#"name="results" content="4""#, &format!(r#"name="results" content="{results_max}""#))
+        .replace(r#"name="kind" content="competition""#, &format!(r#"name="kind" content="{kind}""#))
         .replace(">sn17<", &format!(">{network}<"))
         .replace(r#"name="contact" content="""#, &format!(r#"name="contact" content="{contact}""#))
 }
@@ -129,7 +162,7 @@ mod tests {
     use super::*;
 
     /// The page stays small enough for a slow connection.
-    const BYTES_MAX: usize = 200_000;
+    const BYTES_MAX: usize = 285_000;
 
     #[test]
     fn every_file_is_sent() {
@@ -151,13 +184,13 @@ mod tests {
     fn the_page_names_files_that_there_are() {
         let folder = format!("/assets/{}/", hash());
         let mut named = 0;
-        for part in index("a", "", 4).split(&folder).skip(1) {
+        for part in index("a", "", 4, Kind::OnDemand).split(&folder).skip(1) {
             let name = part.split('"').next().expect("there is a first part");
             assert!(asset(hash(), name).is_some(), "{name} is missing");
             named += 1;
         }
         assert!(named >= 2, "the page names {named} files");
-        assert!(!index("a", "", 4).contains("HASH"));
+        assert!(!index("a", "", 4, Kind::OnDemand).contains("HASH"));
         assert_eq!(asset("0123456789abcdef", "app.js"), None);
     }
 

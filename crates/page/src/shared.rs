@@ -32,7 +32,7 @@ const DOWNLOADS: [(&str, &[[&str; 3]]); 4] = [
         ],
     ),
     (
-        "Splats, as the miner made them",
+        "Gaussian splats",
         &[
             ["splat.v2.spz", "SPZ", "small"],
             ["splat.glb", "GLB", "for splat viewers"],
@@ -49,7 +49,7 @@ const AR_FILE: &str = "mesh.usdz";
 pub struct Object<'a> {
     /// What was asked for; none for a picture.
     pub prompt: Option<&'a str>,
-    /// The miner.
+    /// Who has made it, such as `generator meshy`.
     pub maker: &'a str,
     /// The network's name.
     pub network: &'a str,
@@ -148,7 +148,7 @@ impl Object<'_> {
     fn about(&self, more: &str) -> String {
         let [title, network, maker] = [self.title(), self.network, self.maker].map(escaped);
         format!(
-            r#"<section><h1 dir="auto">{title}</h1><p>Made on <bdi>{network}</bdi> by miner {maker}</p>{more}</section>"#
+            r#"<section><h1 dir="auto">{title}</h1><p>Made on <bdi>{network}</bdi> by {maker}</p>{more}</section>"#
         )
     }
 }
@@ -254,8 +254,8 @@ mod tests {
         let others = [
             snippet(markup, Some(markup)),
             gone(markup),
-            crate::index(markup, "", 4),
-            crate::index("a", markup, 4),
+            crate::index(markup, "", 4, crate::Kind::OnDemand),
+            crate::index("a", markup, 4, crate::Kind::OnDemand),
         ];
         for page in [object.page(true), object.embedded(), object.one_file(b"")].into_iter().chain(others) {
             assert!(!page.contains("<xmp") && !page.contains("'x'"), "{page}");

@@ -60,7 +60,7 @@ fn markup_with(prompt: &str) -> String {
         prompt: Some(prompt),
         maker: "a miner",
         network: prompt,
-        expires: "2027-01-01T00:00:00Z",
+        expires: Some("2027-01-01T00:00:00Z"),
         origin: "https://example.org",
         path: "/s/a",
     };

@@ -46,11 +46,13 @@ async fn oembed(State(server): State<Arc<Server>>, request: Request) -> Result<R
     } else {
         &format!("thumbnail.jpg?width={thumbnail_side}")
     };
+    let mut author = maker_of(&server, &found).await?;
+    author[..1].make_ascii_uppercase();
     let reply = json!({
         "version": "1.0",
         "type": "rich",
         "title": shared::title(prompt),
-        "author_name": format!("Miner {}", maker_of(&found)),
+        "author_name": author,
         "provider_name": server.options.network.shown_name(),
         "provider_url": format!("{origin}/"),
         "html": shared::frame(&url, prompt, side, side),

@@ -9,7 +9,8 @@ use axum::http::header::{
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
-use sn17_app::NetworkInfo;
+use sn17_app::{App, NetworkInfo};
+use sn17_page::Kind;
 
 use super::Route;
 use super::methods::get;
@@ -35,9 +36,10 @@ pub(super) fn is_wanted(headers: &HeaderMap) -> bool {
 }
 
 /// The page, or 304 if the browser has it.
-pub(super) fn answer(parts: &Parts, network: &NetworkInfo, results_max: u8) -> Response {
-    let page =
-        sn17_page::index(network.shown_name(), network.contact.as_deref().unwrap_or_default(), results_max);
+pub(super) fn answer(parts: &Parts, network: &NetworkInfo, app: &App) -> Response {
+    let kind = if app.on_demand().is_some() { Kind::OnDemand } else { Kind::Competition };
+    let contact = network.contact.as_deref().unwrap_or_default();
+    let page = sn17_page::index(network.shown_name(), contact, app.policy().tasks.copies, kind);
     let tag = entity_tag(page.as_bytes());
     let is_known = is_known(&parts.headers, &tag);
     let mut response = Response::new(if is_known { Body::empty() } else { Body::from(page) });

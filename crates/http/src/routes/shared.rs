@@ -64,7 +64,9 @@ async fn file(
             Err(gone())
         };
     };
-    let (prompt, maker, expires) = (prompt_of(&found), maker_of(&found), found.expires.map(timestamp));
+    let prompt = prompt_of(&found);
+    let maker = maker_of(&server, &found).await?;
+    let expires = found.expires.map(timestamp);
     let (url, path) = (server.public_url(&parts), format!("/s/{name}"));
     let origin = url.as_ref().map_or("", PublicUrl::as_str);
     let object = Object { prompt, maker: &maker, network, expires: expires.as_deref(), origin, path: &path };
@@ -115,9 +117,18 @@ pub(super) fn prompt_of(found: &SharedResult) -> Option<&str> {
     if let Prompt::Text(text) = &found.task.prompt { Some(text) } else { None }
 }
 
-pub(super) fn maker_of(SharedResult { task, result, .. }: &SharedResult) -> String {
-    let hotkey = ss58::encode(&task.maker(result));
-    result.registration().map_or_else(|| hotkey.clone(), |(uid, _)| format!("{uid} ({hotkey})"))
+/// Such as `generator meshy`, or in a competition `miner 7 (5F3s…)`.
+pub(super) async fn maker_of(server: &Server, found: &SharedResult) -> Result<String, Refusal> {
+    let hotkey = found.task.maker(&found.result);
+    if server.app.on_demand().is_some() {
+        let name = server.app.miner_names().await?.remove(&hotkey);
+        return Ok(name.map_or_else(|| "a generator".to_owned(), |name| format!("generator {name}")));
+    }
+    let address = ss58::encode(&hotkey);
+    Ok(match found.result.registration() {
+        Some((uid, _)) => format!("miner {uid} ({address})"),
+        None => format!("miner {address}"),
+    })
 }
 
 pub(super) fn gone() -> Refusal {

@@ -1,0 +1,146 @@
+// The objects of a key or its team: searched, in pages, and kept up to date.
+
+import { loadUsage } from "./account.js";
+import { hasEnded, Pictures, statusOf } from "./api.js";
+import { offerArchive } from "./archive.js";
+import { arrange, block, button, element, fill } from "./dom.js";
+import { Filters } from "./filters.js";
+import { counted, sentence } from "./format.js";
+import { key } from "./key.js";
+import { Listing } from "./listing.js";
+import { failure, note } from "./parts.js";
+import { Tile } from "./tile.js";
+import { isBlocked } from "./waiting.js";
+
+/** The pause between two looks grows while nothing changes, since AWS bills each request. */
+const PAUSE_MS = { first: 4_000, whileWorking: 10_000, whileIdle: 60_000 };
+
+export class Library {
+    #signal;
+    #pictures;
+    #filters;
+    #listing;
+    /** @type {Map<string, Tile>} */
+    #tiles = new Map();
+    #list = element("ul", { class: "gallery tiles" });
+    #count = element("p", { class: "soft", role: "status" }, "Loading…");
+    #warning = element("p", { class: "note warning", role: "status" });
+    #trouble = block("stack");
+    #nothing = block("stack nothing");
+    #more = button("Show more", () => this.#showMore());
+    #zip = button("Download ZIP", () => offerArchive(this.#filters.query));
+    #pauseMs = PAUSE_MS.first;
+    #timer = 0;
+    /** Reads of one listing wait for each other. */
+    #reads = Promise.resolve();
+
+    /** @param {AbortSignal} signal */
+    constructor(signal) {
+        this.#signal = signal;
+        this.#pictures = new Pictures(signal);
+        this.#filters = new Filters(signal, () => this.#restart());
+        this.#listing = new Listing(this.#filters.query, signal);
+        this.#more.hidden = true;
+        const { search, toggle, panel } = this.#filters;
+        const title = block("row", element("h2", {}, "Library"), this.#count);
+        const head = block("library-head", title, this.#zip, block("row find", search, toggle));
+        const parts = [this.#warning, head, panel, this.#trouble, this.#nothing, this.#list, this.#more];
+        this.node = element("section", { class: "library", "aria-label": "Library" }, parts);
+        this.#filters.set(new URLSearchParams(location.hash.replace(/^[^?]*/, "")));
+        document.addEventListener("visibilitychange", () => this.#poll(), { signal });
+    }
+
+    /** Shows what was just asked for, which the present filter may hide. */
+    showNew(tag = "") {
+        this.#filters.set(new URLSearchParams({ tag }));
+    }
+
+    #restart() {
+        this.#listing = new Listing(this.#filters.query, this.#signal);
+        this.#reads = Promise.resolve();
+        void this.#read((listing) => listing.more());
+    }
+
+    #poll() {
+        if (!document.hidden && !this.#signal.aborted) {
+            void this.#read((listing) => listing.refresh());
+        }
+    }
+
+    async #showMore() {
+        const shown = this.#tiles.size;
+        await this.#read((listing) => listing.more());
+        // The keyboard goes on at the first further tile, unless it has moved meanwhile.
+        if (document.activeElement === this.#more || document.activeElement === document.body) {
+            this.#list.children[shown]?.querySelector("a")?.focus();
+        }
+    }
+
+    /** @param {(listing: Listing) => Promise<void>} step */
+    #read(step) {
+        const listing = this.#listing;
+        const snapshot = () =>
+            JSON.stringify([listing.cursor, listing.tasks.map((task) => task.id + task.status)]);
+        this.#reads = this.#reads.then(async () => {
+            const before = snapshot();
+            const error = await step(listing).catch((error) => error);
+            if (listing !== this.#listing || this.#signal.aborted) {
+                return;
+            }
+            if (statusOf(error) === 401) {
+                return key.forget();
+            }
+            fill(this.#trouble, error && failure(error, () => this.#poll()));
+            this.#draw();
+            this.#schedule(snapshot() !== before);
+        });
+        return this.#reads;
+    }
+
+    /** @param {boolean} hasNews */
+    #schedule(hasNews) {
+        const isWorking = this.#listing.tasks.some((task) => !hasEnded(task) && !isBlocked(task));
+        const longest = isWorking ? PAUSE_MS.whileWorking : PAUSE_MS.whileIdle;
+        this.#pauseMs = hasNews ? PAUSE_MS.first : Math.min(1.5 * this.#pauseMs, longest);
+        clearTimeout(this.#timer);
+        this.#timer = window.setTimeout(() => this.#poll(), this.#pauseMs);
+        if (hasNews) {
+            loadUsage().then(
+                ({ library }) => say(this.#warning, sentence(library?.warning ?? "")),
+                () => {},
+            );
+        }
+    }
+
+    #draw() {
+        const { tasks, cursor, filter } = this.#listing;
+        const earlier = this.#tiles;
+        this.#tiles = new Map();
+        for (const task of tasks) {
+            const tile = earlier.get(task.id) ?? new Tile(this.#pictures);
+            tile.show(task);
+            this.#tiles.set(task.id, tile);
+        }
+        arrange(
+            this.#list,
+            [...this.#tiles.values()].map((tile) => tile.node),
+        );
+        this.#filters.suggest(tasks.flatMap((task) => task.tags ?? []));
+        const soFar = tasks.length > 0 ? `latest ${tasks.length}` : "";
+        say(this.#count, cursor === null ? counted(tasks.length, "object") : soFar);
+        this.#more.hidden = !cursor;
+        this.#zip.disabled = tasks.length === 0;
+        const nothing =
+            filter.size > 0
+                ? note("Nothing matches.", "Try fewer words, or clear the filters.")
+                : note("Nothing here yet.", "Describe an object above, such as “a red wooden robot”.");
+        fill(this.#nothing, tasks.length === 0 && cursor === null && nothing);
+    }
+}
+
+/** Screen readers repeat a status each time that it is written. @type {(status: Element, text: string) => void} */
+function say(status, text) {
+    if (status.textContent !== text) {
+        status.textContent = text;
+    }
+}

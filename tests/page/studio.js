@@ -1,0 +1,62 @@
+// A network on demand with its own generators, for the tests and the README's picture.
+
+import assert from "node:assert/strict";
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+
+/**
+ * @param {string} folder for its data, and as its home, where it saves a login
+ * @param {Record<string, string>} generators by name
+ */
+export async function startStudio(folder, generators) {
+    const program = process.env.SN17 ?? "sn17";
+    const env = { ...process.env, HOME: folder, XDG_CONFIG_HOME: folder, XDG_STATE_HOME: folder };
+    await writeFile(join(folder, "policy.json"), JSON.stringify({ submissions: { threshold: 0 } }));
+    const options = ["--listen", "127.0.0.1:0", "--models", "synthetic", "--policy", "policy.json"];
+    const words = [
+        "serve",
+        ...options,
+        ...Object.entries(generators).flatMap(([name, one]) => ["--generator", one, "--name", name]),
+    ];
+    const server = spawn(program, words, { cwd: folder, env });
+    const exit = once(server, "exit");
+    /** @type {string} */
+    const url = await new Promise((resolve, reject) => {
+        let output = "";
+        for (const stream of [server.stdout, server.stderr]) {
+            stream.on("data", (text) => {
+                output += text;
+                const found = /page +(http\S+)\s/.exec(output)?.[1];
+                if (found) {
+                    resolve(found);
+                }
+            });
+        }
+        void exit.then(() => reject(new Error(output)));
+    });
+    return {
+        url,
+        stop: () => server.kill() && exit,
+        /** @param {string[]} words */
+        run: (...words) =>
+            execFileSync(program, words, { cwd: folder, env, encoding: "utf8", stdio: "pipe" }).trim(),
+        /** A GET, or with a body a POST. @type {(key: string, path: string, body?: object) => Promise<any>} */
+        async call(key, path, body) {
+            const headers = {
+                authorization: `Bearer ${key}`,
+                "content-type": "application/json",
+                connection: "close",
+            };
+            const answer = await fetch(url + path, {
+                method: body ? "POST" : "GET",
+                headers,
+                body: JSON.stringify(body),
+            });
+            const text = await answer.text();
+            assert.ok(answer.ok, text);
+            return JSON.parse(text);
+        },
+    };
+}
