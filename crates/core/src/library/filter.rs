@@ -137,6 +137,6 @@ mod tests {
     #[test]
     fn folded_text_stands_in_json_as_it_is() {
         let folded = fold(&('\0'..='\u{ffff}').collect::<String>());
-        assert!(serde_json::to_string(&folded).unwrap().contains(&folded));
+        assert!(!folded.contains(|letter| matches!(letter, '"' | '\\' | ..' ')), "JSON would escape it");
     }
 }
