@@ -75,7 +75,7 @@ pub(crate) async fn work(batch: &mut Batch<'_>) -> anyhow::Result<()> {
             }
             Ok(None) => blockage.note_clear(begun.elapsed()),
             Err(error) if CallError::may_pass(&error) && outlasts_outage => {
-                blockage.note_clear(begun.elapsed())
+                blockage.note_clear(begun.elapsed());
             }
             Err(error) => return Err(error),
         }

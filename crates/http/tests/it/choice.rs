@@ -194,7 +194,7 @@ async fn od_2_a_batch_does_not_wait_for_a_best_miner_that_falters() {
         assert_eq!(pull(&world, 1).await, None);
         match trouble {
             "paused" => {
-                drop(pull_saying(&world, 2, "text", &json!({ "pause": { "cause": "no credit" } })).await)
+                drop(pull_saying(&world, 2, "text", &json!({ "pause": { "cause": "no credit" } })).await);
             }
             "away" => world.advance(30),
             "late" => {

@@ -58,7 +58,7 @@ impl TaskOptions {
         let wrong = |detail: String| WrongField::new(field, detail);
         match field {
             "queue_secs" if self.queue_secs.is_none() => {
-                self.queue_secs = Some(read_queue_secs(text).map_err(wrong)?)
+                self.queue_secs = Some(read_queue_secs(text).map_err(wrong)?);
             }
             "name" if self.labels.name.is_none() => {
                 self.labels.name = labels::read_name(text).map_err(|error| wrong(error.to_string()))?;

@@ -42,7 +42,7 @@ impl Observer {
                     self.new_task(world, id, task);
                 }
                 (Key::Task(id), Change::Put(Item::Task(task), _)) => {
-                    self.changed_task(world, commit, id, task)
+                    self.changed_task(world, commit, id, task);
                 }
                 (Key::Task(id), _) => {
                     self.expect("TK-1", self.deleted.contains(&id), || format!("{id} is deleted"));

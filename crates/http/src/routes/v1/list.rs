@@ -24,7 +24,7 @@ use crate::reply::{json, parameter, parameter_names};
 /// Number of tasks on a page if the request does not say how many, and the largest.
 const PAGE_TASKS: u64 = 20;
 const PAGE_TASKS_MAX: u64 = 100;
-/// Maximum number of different words in a search. A pasted prompt fits, and DynamoDB's filter stays within its 4 KB.
+/// Maximum number of different words in a search. A pasted prompt fits, and the filter of `DynamoDB` stays within its 4 KB.
 const WORDS_MAX: usize = 80;
 const DAY_SECS: u64 = 24 * 3600;
 
