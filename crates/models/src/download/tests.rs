@@ -339,10 +339,12 @@ async fn without_a_network_the_first_try_is_the_last() {
     let never = Arc::new(Notify::new());
     // It takes connections, but no handshake ends.
     let silent = Server::start([then(Vec::new(), &never, b"")]).await;
-    let closed = Server::start([]).await;
+    // It never listens. A server that is just closing would reset the connection instead of refusing it.
+    let closed = tokio::net::TcpSocket::new_v4().unwrap();
+    closed.bind(([127, 0, 0, 1], 0).into()).unwrap();
     let client = || Client::builder().no_proxy();
     for (url, client, words) in [
-        (format!("http://{}/weights", closed.host), client(), "refused"),
+        (format!("http://{}/weights", closed.local_addr().unwrap()), client(), "refused"),
         (format!("https://{}/weights", silent.host), client(), "too long"),
         (
             "http://hub.invalid/weights".to_owned(),
