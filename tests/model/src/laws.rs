@@ -7,11 +7,12 @@ mod commit;
 use std::collections::{BTreeMap, BTreeSet};
 
 use sn17_core::ledger::{Change, Stored, Write};
+use sn17_core::library::filing;
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::pull::PullReply;
 use sn17_core::state::{
     Assignment, Duel, DuelState, Entry, Item, Key, Prompt, Record, Session, Submission, SubmissionState,
-    TaskKind, TaskState,
+    Task, TaskKind, TaskState,
 };
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
@@ -61,6 +62,24 @@ pub struct Laws {
     pub(crate) results: u64,
 }
 
+/// LB-1: whether an ended task of the library has changed in nothing but the places and the size of its files.
+fn is_only_filed(id: TaskId, old: &Task, new: &Task) -> bool {
+    if !old.is_in_library() || old.state.ended().is_none() {
+        return false;
+    }
+    let mut filed = old.clone();
+    for result in &mut filed.results {
+        result.blob = filing::splat_blob(id, &result.hotkey);
+    }
+    if let Prompt::Image { blob, .. } = &mut filed.prompt {
+        *blob = filing::prompt_blob(id);
+    }
+    if let Some(kept) = filed.extras.as_mut().and_then(|extras| extras.kept.as_mut()) {
+        kept.bytes = new.library_bytes();
+    }
+    filed == *new
+}
+
 impl Laws {
     /// Checks a commit that has just taken effect.
     pub fn check_commit(
@@ -108,7 +127,11 @@ impl Laws {
                     self.pairs += 1;
                     commit.pair(nonce.0, new)?;
                 }
-                (Key::Task(_), Some(Item::Task(old)), Some(Item::Task(new))) => commit.task(old, new)?,
+                (Key::Task(id), Some(Item::Task(old)), Some(Item::Task(new)))
+                    if !is_only_filed(*id, old, new) =>
+                {
+                    commit.task(old, new)?
+                }
                 _ => {}
             }
         }
@@ -216,7 +239,10 @@ impl Laws {
                 *new == (Submission { prompt: Prompt::Text(String::new()), blob: None, ..old.clone() });
             // On demand it is written again as it is, to live for as long as its task is open.
             let is_renewed = self.on_demand.is_some() && new == old;
-            if is_forgotten || is_renewed {
+            let filed_blob = old.blob.as_ref().map(|_| filing::splat_blob(task, &hotkey));
+            let is_filed =
+                self.on_demand.is_some() && *new == (Submission { blob: filed_blob, ..old.clone() });
+            if is_forgotten || is_renewed || is_filed {
                 return Ok(());
             }
             return broken("SB-1", format!("the settled submission of {hotkey:?} for {task} has changed"));
