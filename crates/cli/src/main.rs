@@ -210,10 +210,11 @@ mod tests {
     }
 
     /// Commands whose output is no list for people: nothing, one line, a log, a script, or JSON in any case.
-    const WITHOUT_A_LIST: [&str; 36] = [
+    const WITHOUT_A_LIST: [&str; 37] = [
         "sn17 invite",
         "sn17 miners add",
         "sn17 miners remove",
+        "sn17 miners price",
         "sn17 admin export",
         "sn17 admin metagraph get",
         "sn17 admin metagraph put",

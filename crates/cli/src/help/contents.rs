@@ -42,7 +42,7 @@ pub(super) const MAIN_OPTIONS: [(&str, &str); 9] = [
 pub(super) const TOPICS: [(&str, &str); 18] = [
     (
         "Generators",
-        "name up timeout picture-* calls-per-day paid-jobs yes splats procedural known-only flawed",
+        "name up turn price timeout picture-* calls-per-day paid-jobs yes splats procedural known-only flawed",
     ),
     ("Bittensor", "validator-hotkey metagraph subtensor* network netuid spec-versions wallet.*"),
     ("Scoring", "policy competition models renderer provider render-secs no-score no-worker"),
