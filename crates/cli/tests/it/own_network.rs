@@ -7,12 +7,14 @@ use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::fd::OwnedFd;
 use std::os::unix::net::UnixStream;
+use std::path::Path;
 use std::process::{Child, Stdio};
 
 use serde_json::{Value, json};
 use sn17_app::sha256;
 use sn17_wire::{sr25519, ss58};
 
+use crate::paid_queue::until;
 use crate::user::{User, closed};
 
 /// It is killed when this is dropped.
@@ -258,9 +260,16 @@ fn a_generators_own_mesh_reaches_the_client_and_a_backup() {
         r#"--models synthetic --policy policy.json --generator "/bin/sh -c '/bin/cat own.glb' {prompt}""#,
     );
     user.is_told("make 'a pyramid' --mesh --keep -o fetched.glb", 0, &["this is the generator's own mesh"]);
+    until(|| filed_original(&user.path("data")).is_some());
     user.is_told("backup saved", 0, &["saved"]);
-    let kept = fs::read_dir(user.path("saved/blobs/kept")).unwrap().next().unwrap().unwrap().path();
-    let [own, fetched, saved] = [user.path("own.glb"), user.path("fetched.glb"), kept.join("1.original.glb")]
-        .map(|file| fs::read(file).unwrap());
-    assert!(own == fetched && own == saved);
+    let own = fs::read(user.path("own.glb")).unwrap();
+    assert!(own == fs::read(user.path("fetched.glb")).unwrap());
+    assert!(Some(own) == filed_original(&user.path("saved")));
+}
+
+/// The generator's own mesh of the only task in the library of a data folder or a backup.
+fn filed_original(folder: &Path) -> Option<Vec<u8>> {
+    let task = fs::read_dir(folder.join("blobs/objects")).ok()?.next()?.ok()?.path();
+    let mut files = fs::read_dir(task).ok()?.flatten().map(|file| file.path());
+    fs::read(files.find(|file| file.extension().is_some_and(|extension| extension == "glb"))?).ok()
 }
