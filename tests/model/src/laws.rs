@@ -130,7 +130,7 @@ impl Laws {
                 (Key::Task(id), Some(Item::Task(old)), Some(Item::Task(new)))
                     if !is_only_filed(*id, old, new) =>
                 {
-                    commit.task(old, new)?
+                    commit.task(old, new)?;
                 }
                 _ => {}
             }
