@@ -36,7 +36,8 @@ impl Unattended {
             Err(Obstacle::TooFast { .. }) => return Ok(None),
             plan => plan.context("the chain would refuse them (docs/operations.md#weights)")?,
         };
-        let (call, mut failures) = (call_of(&plan, &snapshot, None, now)?, Vec::new());
+        let call = call_of(&plan, &snapshot, None, now)?;
+        let mut failures = Vec::new();
         for endpoint in &self.nodes.endpoints {
             let mut randomness = [0; 32];
             getrandom::fill(&mut randomness).map_err(|error| anyhow::anyhow!("no randomness: {error}"))?;
