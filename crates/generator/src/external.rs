@@ -140,13 +140,15 @@ impl External {
         let service = self.adapter.service();
         let start = service.map_or_else(|| shown(&answer.file), |service| service.quote(&answer.file));
         let no_object = format!("the generator's answer is no splat or mesh; it begins with: {start}");
+        let quotes_too = |error: &anyhow::Error| {
+            matches!(error.downcast_ref(), Some(sn17_splat::ImportError::Text { .. }))
+        };
         answer.convert(self.up, started.elapsed()).await.map(Some).map_err(|error| match service {
             _ if error.is::<BadMesh>() => Permanent::of(error.context("the generator's answer")),
             // The reader's own quotation of a text could end within a key, where it would not be recognised.
-            Some(_) if matches!(error.downcast_ref(), Some(sn17_splat::ImportError::Text { .. })) => {
-                Permanent::of(no_object)
-            }
+            Some(_) if quotes_too(&error) => Permanent::of(no_object),
             Some(_) => Permanent::of(error.context(no_object)),
+            None if quotes_too(&error) => anyhow::Error::msg(no_object),
             None => error.context(no_object),
         })
     }
