@@ -19,6 +19,7 @@ use sn17_core::regime::Regime;
 use crate::App;
 
 pub(crate) use arrivals::Arrivals;
+pub(crate) use choice::find_miner;
 pub use costs::{MinerCost, cost_of_task};
 pub use pull::PullOptions;
 pub(crate) use pull::Pulled;

@@ -26,6 +26,8 @@ extern crate alloc;
 pub mod acceptance;
 pub mod alerts;
 pub mod borrowing;
+#[doc(hidden)]
+pub mod choices;
 pub mod cluster;
 pub mod cooldown;
 pub mod duel;

@@ -38,6 +38,21 @@ impl Regime {
         !self.is_competition()
     }
 
+    /// Whether people's choices among results rate the miners. In a competition a miner could ask for tasks, and prefer its own.
+    pub const fn rates_by_choices(&self) -> bool {
+        !self.is_competition()
+    }
+
+    /// By how many standard deviations two ratings must differ, if the leaderboard says which miners can be told apart.
+    pub fn certainty(&self) -> Option<f64> {
+        self.on_demand.map(|rules| rules.certainty)
+    }
+
+    /// The difference of scores within which results are too close to call. Without it, only the judge's draw is.
+    pub fn close_scores(&self) -> Option<f64> {
+        self.on_demand.map(|rules| rules.close_scores)
+    }
+
     /// Whether the built-in judge compares the metrics of the scores, instead of running its models again.
     pub const fn judges_by_stored_metrics(&self) -> bool {
         !self.is_competition()

@@ -121,7 +121,7 @@ impl Task {
     }
 
     /// The best accepted result so far: best standing, then highest rating, highest score and earliest submission. Once the
-    /// task has succeeded, that stays the same.
+    /// task has succeeded, only a person's choice changes that.
     pub fn best(&self) -> Option<&TaskResult> {
         self.results.iter().min_by(|a, b| self.order(a, b))
     }

@@ -1,5 +1,6 @@
 //! The bodies of the API `/v1`. Times are texts of RFC 3339 in UTC. New fields may be added to what is sent.
 
+mod choices;
 mod create;
 #[cfg(feature = "openapi")]
 mod description;
@@ -18,6 +19,7 @@ use sn17_core::UnixMs;
 use time::OffsetDateTime;
 use time::format_description::well_known::Rfc3339;
 
+pub use choices::{ChoiceBody, ChoiceRequest, ChoiceVerdict, HeadToHead, PeoplesChoices, PeoplesRating};
 pub use create::{CreateTask, FieldError, ImageSource, chosen_seed, read_deliveries, read_results};
 #[cfg(feature = "openapi")]
 pub use description::{BatchBody, CreateTaskBody, CreateTaskForm, TaskEvent};

@@ -4,9 +4,10 @@
 use std::collections::BTreeMap;
 
 use futures_util::future;
+use sn17_core::choices::is_too_close;
 use sn17_core::ledger::{LoadSpec, Step, Stored, View};
 use sn17_core::library::{Entry, filing};
-use sn17_core::state::{Item, Key, Prompt, Task, TaskResult, TaskState, Verdict};
+use sn17_core::state::{Item, Key, KeyHash, Prompt, Task, TaskResult, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs, index, task};
 use sn17_wire::v1::Waiting;
 
@@ -46,8 +47,12 @@ pub struct TaskDetails {
     pub originals: BTreeMap<Hotkey, OriginalOffer>,
     /// What it waits for, while it is open on demand.
     pub waiting: Option<Waiting>,
-    /// Empty in a competition.
+    /// In a competition it has nothing but choices.
     pub entry: Entry,
+    /// The account of the key that looks at it.
+    pub viewer: KeyHash,
+    /// Whether the judge cannot tell its best result from another.
+    pub is_too_close: bool,
 }
 
 impl App {
@@ -104,6 +109,7 @@ impl App {
         let expires = expires.or_else(|| is_expiring.then(|| task.expires_after(now, &self.policy)));
         let (withholds_files, (verdicts, refused, miner_names, originals)) =
             (self.withholds_files(&task), Default::default());
+        let is_too_close = self.is_too_close(&task, &entry);
         Ok(Some(TaskDetails {
             id,
             rev,
@@ -117,7 +123,13 @@ impl App {
             originals,
             waiting: None,
             entry,
+            viewer: caller.account,
+            is_too_close,
         }))
+    }
+
+    fn is_too_close(&self, task: &Task, entry: &Entry) -> bool {
+        is_too_close(task, entry.choices.as_ref(), self.regime.close_scores())
     }
 
     async fn with_verdicts(&self, details: Option<TaskDetails>) -> PortResult<Option<TaskDetails>> {
@@ -127,7 +139,9 @@ impl App {
         let entry = self.entry_of(details.id, &details.task).await?;
         let originals = self.originals(details.id, &details.task).await?;
         let waiting = self.waiting_of(&[(details.id, &details.task, &entry)]).await?.remove(&details.id);
-        let mut details = TaskDetails { verdicts, refused, originals, waiting, entry, ..details };
+        let is_too_close = self.is_too_close(&details.task, &entry);
+        let mut details =
+            TaskDetails { verdicts, refused, originals, waiting, entry, is_too_close, ..details };
         self.name_miners(std::slice::from_mut(&mut details)).await?;
         Ok(Some(details))
     }

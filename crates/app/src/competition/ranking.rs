@@ -8,10 +8,10 @@ use sn17_core::leaderboard::Leaderboard;
 use sn17_core::on_demand::Performance;
 use sn17_core::on_demand::attendance::Attendance;
 use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow};
-use sn17_wire::ss58;
-use sn17_wire::v1::MinerState;
+use sn17_wire::v1::{MinerState, PeoplesChoices, PeoplesRating};
 
 use crate::App;
+use crate::choices::ranking::Opinions;
 use crate::miners::members::Member;
 use crate::on_demand::MinerCost;
 use crate::ports::PortResult;
@@ -29,6 +29,9 @@ pub struct Ranking {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub on_demand: bool,
     pub rows: Vec<RankedMiner>,
+    /// Only on demand.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub people: Option<PeoplesChoices>,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -49,6 +52,15 @@ pub struct WorkFigures {
     pub tasks: u32,
     pub accepted_share: Option<f64>,
     pub median_secs: Option<f64>,
+    /// Half the width of the interval of the judge's rating. 0 from an earlier release.
+    #[serde(default)]
+    pub margin: f64,
+    /// The hotkeys of the miners that the judge cannot yet tell from this one.
+    #[serde(default)]
+    pub level_with: Vec<String>,
+    /// None until somebody has compared one of its results.
+    #[serde(default)]
+    pub people: Option<PeoplesRating>,
 }
 
 /// The body of `GET /admin/miners`.
@@ -106,19 +118,24 @@ impl App {
         let mut names = self.miner_names().await?;
         let LeaderboardReply { taken, synthetic, rows } = LeaderboardReply::of(&leaderboard);
         let synthetic = synthetic || performances.values().any(|performance| performance.synthetic);
-        let rows = rows.into_iter().map(|row| {
+        let opinions = self.opinions_of(&leaderboard.rows).await?;
+        let people = opinions.as_ref().map(Opinions::peoples_choices);
+        let rows = rows.into_iter().zip(&leaderboard.rows).map(|(row, miner)| {
             let performance = performances.remove(&row.hotkey).unwrap_or_default();
-            let work = on_demand.then(|| WorkFigures {
+            let work = opinions.as_ref().map(|opinions| WorkFigures {
                 present: present
                     .get(&row.hotkey)
                     .is_some_and(|miner| now < miner.presence.until && miner.presence.has_pulled()),
                 tasks: performance.tasks(),
                 accepted_share: performance.accepted_share(),
                 median_secs: performance.median_ms().map(|ms| Duration::from_millis(ms).as_secs_f64()),
+                margin: opinions.judges_margin(miner),
+                level_with: opinions.level_for_the_judge(miner),
+                people: opinions.peoples_rating(miner.hotkey),
             });
-            let name = ss58::decode(&row.hotkey).ok().and_then(|hotkey| names.remove(&hotkey));
+            let name = names.remove(&miner.hotkey);
             RankedMiner { row, name, work }
         });
-        Ok(Ranking { taken, synthetic, on_demand, rows: rows.collect() })
+        Ok(Ranking { taken, synthetic, on_demand, rows: rows.collect(), people })
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::try_join_all;
+use sn17_core::choices::can_be_chosen;
 use sn17_core::ledger::{LoadSpec, Step, View, Write};
 use sn17_core::library::{Entry, Shelving};
 use sn17_core::state::{Key, KeyHash, Task};
@@ -51,14 +52,24 @@ pub struct LabelChange {
 }
 
 impl App {
-    /// Whether a task can have an entry. One in the library keeps it if the network becomes a competition.
+    /// Whether a task can have a name and tags. One in the library keeps them if the network becomes a competition.
     pub fn takes_labels(&self, task: &Task) -> bool {
         self.regime.has_entries() || task.is_in_library()
     }
 
+    pub(super) fn may_have_entry(&self, task: &Task) -> bool {
+        self.takes_labels(task) || can_be_chosen(task)
+    }
+
+    /// The first entry of a task of a competition or of an earlier release. It lasts long enough for a task that was kept today.
+    pub(crate) fn late_entry(&self) -> Entry {
+        let until = keeping::until(self.now(), &self.policy.tasks);
+        Entry { shelving: Shelving::Expiring(until), ..Entry::default() }
+    }
+
     pub(crate) async fn entry_slot(&self, id: TaskId, task: &Task) -> PortResult<Slot<Entry>> {
         let name = entry_id(task.owner, id);
-        if self.takes_labels(task) { self.slot(name).await } else { Ok(Slot::vacant(name)) }
+        if self.may_have_entry(task) { self.slot(name).await } else { Ok(Slot::vacant(name)) }
     }
 
     /// An empty one if the task has none.
@@ -105,12 +116,7 @@ impl App {
     async fn try_to_relabel(&self, caller: &Caller, id: TaskId, change: &LabelChange) -> PortResult<()> {
         let Some(task) = self.task_of(caller, id).await? else { return Ok(()) };
         let slot = self.entry_slot(id, &task).await?;
-        // A task of an earlier release has none, and may have been kept today.
-        let first = || Entry {
-            shelving: Shelving::Expiring(keeping::until(self.now(), &self.policy.tasks)),
-            ..Entry::default()
-        };
-        let mut entry = slot.value.clone().unwrap_or_else(first);
+        let mut entry = slot.value.clone().unwrap_or_else(|| self.late_entry());
         if let Some(name) = &change.name {
             entry.labels.name = Some(name.clone()).filter(|name| !name.is_empty());
         }
@@ -132,7 +138,7 @@ impl App {
 
     /// Lets the entry of a task outside of the library last as long as that is kept.
     pub(crate) async fn prolong_entry(&self, id: TaskId, task: &Task, until: UnixMs) -> PortResult<()> {
-        if !self.takes_labels(task) {
+        if !self.may_have_entry(task) {
             return Ok(());
         }
         let prolong = |entry: Option<Entry>| {

@@ -94,7 +94,8 @@ impl App {
     async fn walk_tasks(&self, query: Query<'_>) -> PortResult<Hits> {
         let page = self.ports.ledger.tasks_of(self.now(), &query.library, query.before, query.limit).await?;
         let next = page.last().filter(|_| page.len() == query.limit).map(|(position, _)| *position);
-        let has_entry = |stored: &Stored| matches!(&stored.item, Item::Task(task) if self.takes_labels(task));
+        let has_entry =
+            |stored: &Stored| matches!(&stored.item, Item::Task(task) if self.may_have_entry(task));
         let labelled: Vec<TaskId> =
             page.iter().filter(|(_, stored)| has_entry(stored)).map(|(position, _)| position.task).collect();
         let mut entries = self.entries_of(query.library, &labelled).await?;
@@ -162,6 +163,9 @@ impl Query<'_> {
         let unfiled = as_stored(&Shelving::Unfiled);
         if let Some(progress) = &filter.progress {
             containing.push(vec![as_stored(progress), unfiled.clone()]);
+        }
+        if filter.is_decided == Some(true) {
+            containing.push(vec![as_stored(&"choices")]);
         }
         if let Some(miner) = &filter.miner {
             let mut signs = vec![as_stored(&miner.name), unfiled];

@@ -22,7 +22,7 @@ use crate::{AddTaskError, App, records};
 const LISTED_MAX: usize = 20;
 
 /// The miner with this name or address. Case matters only if it tells two names apart.
-pub(super) fn find_miner<'a>(miners: &'a [Maker], wanted: &str) -> Option<&'a Maker> {
+pub(crate) fn find_miner<'a>(miners: &'a [Maker], wanted: &str) -> Option<&'a Maker> {
     if let Ok(hotkey) = ss58::decode(wanted) {
         return miners.iter().find(|miner| miner.hotkey == hotkey);
     }

@@ -1,4 +1,4 @@
-//! The record beside each task of a network on demand.
+//! The record beside each task of a network on demand. In a competition, a task gets one with its first choice.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -6,6 +6,7 @@ use alloc::vec::Vec;
 use serde::{Deserialize, Serialize};
 
 use super::labels::Labels;
+use crate::choices::Choices;
 use crate::spending::Charge;
 use crate::state::{KeyHash, Task, TaskState};
 use crate::{Hotkey, UnixMs};
@@ -28,6 +29,9 @@ pub struct Entry {
     /// The paid calls of its miners, at the prices of their time.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub charges: Vec<Charge>,
+    /// What people think of its results. None while nobody has chosen.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub choices: Option<Choices>,
     /// Its prompt, name, tags and asker, [folded](super::fold). Empty outside of the library, where an entry may outlive its task.
     #[serde(default)]
     pub words: String,

@@ -7,6 +7,7 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use super::entry::{Entry, Progress};
 use super::labels::is_same_tag;
+use crate::choices::can_be_chosen;
 use crate::state::{Prompt, Task};
 use crate::{Hotkey, UnixMs};
 
@@ -21,6 +22,8 @@ pub struct Filter {
     pub miner: Option<MinerFilter>,
     /// Its status.
     pub progress: Option<Progress>,
+    /// It has results to choose from, and somebody has chosen, or nobody.
+    pub is_decided: Option<bool>,
     /// It was accepted then or later.
     pub since: Option<UnixMs>,
     /// It was accepted earlier.
@@ -44,12 +47,17 @@ impl Filter {
         let has_status = self.progress.is_none_or(|progress| progress == Progress::of(task));
         let has_miner = self.miner.as_ref().is_none_or(|miner| miner.has_had(task, entry));
         let has_words = self.words.is_empty() || self.has_words_in(&entry.searchable_text(&task.prompt));
-        is_in_period && has_status && has_miner && has_words && self.has_tags_in(entry)
+        let has_decision = self.is_decided.is_none() || (can_be_chosen(task) && self.has_decision_in(entry));
+        is_in_period && has_status && has_miner && has_words && has_decision && self.has_tags_in(entry)
     }
 
     /// Whether the task of an entry in the library is worth reading.
     pub fn may_find(&self, entry: &Entry) -> bool {
-        self.has_words_in(&entry.words) && self.has_tags_in(entry)
+        self.has_words_in(&entry.words) && self.has_tags_in(entry) && self.has_decision_in(entry)
+    }
+
+    fn has_decision_in(&self, entry: &Entry) -> bool {
+        self.is_decided.is_none_or(|is_decided| is_decided == entry.choices.is_some())
     }
 
     fn has_words_in(&self, folded: &str) -> bool {

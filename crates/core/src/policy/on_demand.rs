@@ -50,6 +50,10 @@ pub struct OnDemandRules {
     pub patience_secs: u64,
     /// Number of tasks that are left to one miner at most. The others read them all before each task that they take.
     pub patience_tasks: u32,
+    /// Two ratings are told apart if they differ by so many standard deviations. 1.96 is right 95 times in 100.
+    pub certainty: f64,
+    /// Results are too close to call if their scores differ by less, unless the judge has decided between them.
+    pub close_scores: f64,
     /// Number of miners that may get a task in place of those that fail, vanish or are late.
     pub replacements_max: u8,
     /// Number of failures after which a miner gives up a task, if its generator fails on no other.
@@ -86,6 +90,8 @@ impl Default for OnDemandRules {
             lead_points: 100,
             patience_secs: 4 * 3600,
             patience_tasks: 200,
+            certainty: 1.96,
+            close_scores: 0.03,
             replacements_max: 3,
             tries_max: 5,
             failing_secs: 900,
@@ -150,6 +156,8 @@ impl FullPolicy {
         setting!(file, on_demand.lead_points).at_least(1_u32)?;
         // One search reads no further.
         setting!(file, on_demand.patience_tasks).at_most(1000_u32)?;
+        setting!(file, on_demand.certainty).within(0.0, 10.0)?;
+        setting!(file, on_demand.close_scores).within(0.0, 1.0)?;
         setting!(file, on_demand.replacements_max).at_most(16_u8)?;
         setting!(file, on_demand.queue_secs).within(1_u64, OnDemandRules::QUEUE_SECS_MAX)?;
         setting!(file, on_demand.tries_max).at_least(1_u32)?;

@@ -1,6 +1,7 @@
 //! The decisions as a network experiences them: whole runs against a model ledger in virtual time.
 
 mod arena;
+mod choices;
 mod cluster;
 mod comparisons;
 mod duels;

@@ -27,6 +27,7 @@ mod originals;
 mod outage;
 mod pages;
 mod pasted;
+mod peoples_choices;
 mod photos;
 mod pictures;
 mod previews;

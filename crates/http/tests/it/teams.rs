@@ -45,11 +45,11 @@ pub(crate) fn text(value: &Value) -> String {
     value.as_str().unwrap().to_owned()
 }
 
-async fn add_key(world: &World, owner: &str, team: Option<&str>) -> String {
+pub(crate) async fn add_key(world: &World, owner: &str, team: Option<&str>) -> String {
     text(&post(world, "keys", &json!({ "owner": owner, "team": team })).await["key"])
 }
 
-async fn replace(world: &World, key: &str) -> String {
+pub(crate) async fn replace(world: &World, key: &str) -> String {
     text(&post(world, "keys/replace", &json!({ "key": key })).await["key"])
 }
 
@@ -71,7 +71,7 @@ async fn move_tasks(world: &World) -> Vec<u64> {
     }
 }
 
-async fn found(world: &World, query: &str) -> Vec<String> {
+pub(crate) async fn found(world: &World, query: &str) -> Vec<String> {
     let page = world.read_v1(&format!("/v1/tasks?limit=100&{query}")).await.json();
     page["tasks"].as_array().unwrap().iter().map(|task| text(&task["id"])).collect()
 }
@@ -134,6 +134,8 @@ async fn tm_1_on_every_route_a_team_has_its_tasks_and_for_others_they_do_not_exi
         (Method::PATCH, "/v1/tasks/ID", r#"{"name": "mine"}"#, 200),
         (Method::POST, "/v1/tasks/ID/again", "{}", 202),
         (Method::POST, "/v1/tasks/ID/cancel", "", 200),
+        (Method::POST, "/v1/tasks/ID/choice", r#"{"verdict": "equal"}"#, 409),
+        (Method::DELETE, "/v1/tasks/ID/choice", "", 200),
         (Method::POST, "/v1/tasks/ID/keep", "", 200),
         (Method::POST, "/v1/tasks/ID/webhook", "", 409),
         (Method::POST, "/v1/tasks/ID/share", "", 200),

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use sn17_core::Hotkey;
 use sn17_core::state::{Task, Verdict};
 
+use super::choices::ChoiceBody;
 use super::generators::Cost;
 use super::meshes::Original;
 use super::task::{Pictures, Splats, TaskBody};
@@ -50,6 +51,18 @@ pub struct TaskReply {
     /// What it has cost so far. None without a paid call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cost: Option<Cost>,
+    /// What people think of its results, the oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub choices: Vec<ChoiceBody>,
+    /// The hotkey of the result that was preferred last. That is its best one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub preferred: Option<String>,
+    /// The hotkey of the result that was the best before anybody chose. None without choices.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub judges_best: Option<String>,
+    /// Whether the judge cannot tell its best result from another.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub too_close: bool,
 }
 
 /// A result that the network has refused, and that its client may fetch all the same.
@@ -91,6 +104,10 @@ impl TaskReply {
             miners: Vec::new(),
             seeds: BTreeMap::new(),
             cost: None,
+            choices: Vec::new(),
+            preferred: None,
+            judges_best: None,
+            too_close: false,
         }
     }
 

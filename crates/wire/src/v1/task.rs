@@ -91,7 +91,7 @@ pub struct TaskResult {
     pub hotkey: String,
     /// The miner's rating at that time; null if it is not registered.
     pub rating: Option<f64>,
-    /// Whether it is the best result so far.
+    /// Whether it is the best result so far, or the one that a person has preferred.
     pub best: bool,
     /// Its score, at most 1.
     pub score: f64,
@@ -140,7 +140,7 @@ pub struct Measured {
     pub alignment: f64,
     /// Quality of the pictures.
     pub iqa: f64,
-    /// Perceptual similarity of neighbouring views.
+    /// Perceptual similarity of neighbouring views. The open models compute it by SSIM, not by the network LPIPS.
     pub lpips: f64,
     /// Structural similarity of neighbouring views.
     pub ssim: f64,

@@ -42,6 +42,8 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::results::image,
             super::results::file,
             super::results::refused,
+            super::choices::choose,
+            super::choices::withdraw,
             super::ended::share,
             super::ended::unshare,
             super::ended::keep,
@@ -54,12 +56,12 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::miners::alerts,
             super::rules::rules
         ),
-        components(schemas(sn17_wire::v1::Cost, sn17_wire::v1::LibraryState, sn17_wire::v1::Meshes, sn17_wire::v1::Original, sn17_wire::v1::Problem, sn17_wire::v1::RefusedResult, sn17_wire::v1::Waiting, sn17_wire::v1::WebhookBody)),
+        components(schemas(sn17_wire::v1::ChoiceBody, sn17_wire::v1::Cost, sn17_wire::v1::LibraryState, sn17_wire::v1::Meshes, sn17_wire::v1::Original, sn17_wire::v1::Problem, sn17_wire::v1::RefusedResult, sn17_wire::v1::Waiting, sn17_wire::v1::WebhookBody)),
         security(("key" = [])),
         tags(
             (name = "tasks", description = "Ask for objects, and follow them"),
             (name = "files", description = "Pictures, splats and meshes"),
-            (name = "results", description = "Share them, keep them, and have them sent"),
+            (name = "results", description = "Choose among them, share them, keep them, and have them sent"),
             (name = "account", description = "The API key"),
             (name = "miners", description = "What everybody may know of miners")
         )
@@ -143,7 +145,7 @@ fn complete(path: &str, operation: &mut Operation) {
     let has = |place| operation.parameters.iter().flatten().any(|parameter| parameter.parameter_in == place);
     let (has_body, has_part) = (operation.request_body.is_some(), has(ParameterIn::Path));
     let waits_for_the_end =
-        [paths::AGAIN, paths::FILE, paths::SHARE, paths::KEEP, paths::WEBHOOK].contains(&path);
+        [paths::AGAIN, paths::CHOICE, paths::FILE, paths::SHARE, paths::KEEP, paths::WEBHOOK].contains(&path);
     let adds_a_task = has_body && [paths::TASKS, paths::AGAIN].contains(&path);
     let problems = [
         ("403", adds_a_task, "The library is full"),

@@ -115,12 +115,12 @@ pub(super) async fn resend(
     Ok(answer(StatusCode::ACCEPTED, &task(&server, &caller, id).await?))
 }
 
-async fn owned(server: &Server, caller: &Caller, id: &str) -> Result<TaskId, Refusal> {
+pub(super) async fn owned(server: &Server, caller: &Caller, id: &str) -> Result<TaskId, Refusal> {
     let id = read_id(id)?;
     if server.app.owns(caller, id).await? { Ok(id) } else { Err(unknown_task()) }
 }
 
-async fn task(server: &Server, caller: &Caller, id: TaskId) -> Result<TaskReply, Refusal> {
+pub(super) async fn task(server: &Server, caller: &Caller, id: TaskId) -> Result<TaskReply, Refusal> {
     Ok(body_of(&server.app.task_details(caller, id).await?.ok_or_else(unknown_task)?))
 }
 

@@ -1,10 +1,10 @@
-//! Describes the members that libraries, teams and prices have added to frozen bodies.
+//! Describes the members that libraries, teams, prices and choices have added to frozen bodies.
 
 #![expect(dead_code, reason = "these types are only described")]
 
 use std::collections::BTreeMap;
 
-use sn17_wire::v1::{Cost, LibraryState};
+use sn17_wire::v1::{ChoiceBody, Cost, LibraryState};
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema as _, ToSchema};
 
@@ -35,6 +35,14 @@ struct OfTask {
     seeds: BTreeMap<String, u64>,
     /// What it has cost so far, if it has had a paid call.
     cost: Cost,
+    /// What people think of its results, the oldest first.
+    choices: Vec<ChoiceBody>,
+    /// The hotkey of the result that was preferred last. That is its best one.
+    preferred: String,
+    /// The hotkey of the result that was the best before anybody chose. Only with choices.
+    judges_best: String,
+    /// True if the judge cannot tell its best result from another.
+    too_close: bool,
 }
 
 #[derive(ToSchema)]

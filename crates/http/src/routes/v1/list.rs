@@ -29,11 +29,12 @@ const WORDS_MAX: usize = 80;
 const DAY_SECS: u64 = 24 * 3600;
 
 /// The parameters, and what callers take for them.
-const PARAMETERS: [Name; 8] = [
+const PARAMETERS: [Name; 9] = [
     ("q", &["query", "search", "text", "words", "name", "prompt"]),
     ("tag", &["tags", "label"]),
     ("miner", &["miners", "generator", "model"]),
     ("status", &["state"]),
+    ("choice", &["choices", "decided", "undecided"]),
     ("since", &["from", "after", "date"]),
     ("until", &["to", "before"]),
     ("limit", &["count", "perpage", "pagesize"]),
@@ -60,6 +61,7 @@ struct Page {
         ("q" = Option<String>, Query, description = "Words, or parts of words, that are all in its prompt, name, tags or asker"),
         ("tag" = Option<String>, Query, description = "Tags that it all has, separated by commas"),
         ("miner" = Option<String>, Query, description = "The name or the address of a miner that has had it"),
+        ("choice" = Option<String>, Query, pattern = "^(un)?decided$", description = "`decided` for tasks with a choice, `undecided` for those that have results to choose from and no choice"),
         ("since" = Option<String>, Query, format = Date, description = "The first day on which it may have been asked for, in UTC"),
         ("until" = Option<String>, Query, format = Date, description = "The last such day"),
     ),
@@ -120,9 +122,18 @@ fn read_filter(parts: &Parts) -> Result<Filter, Refusal> {
         tags: tags.map_err(|error| wrong("tag", error.to_string()))?,
         miner: None,
         progress: parameter(parts, "status").map(|text| read_progress(&text)).transpose()?,
+        is_decided: parameter(parts, "choice").map(|text| read_is_decided(&text)).transpose()?,
         since: day("since")?,
         before: day("until")?.map(|start| start.plus_secs(DAY_SECS)),
     })
+}
+
+fn read_is_decided(text: &str) -> Result<bool, Refusal> {
+    match text {
+        "decided" => Ok(true),
+        "undecided" => Ok(false),
+        _ => Err(wrong("choice", "must be `decided` or `undecided`")),
+    }
 }
 
 fn read_progress(text: &str) -> Result<Progress, Refusal> {
@@ -151,7 +162,8 @@ async fn refuse_unknown(server: &Server, parts: &Parts, filter: &Filter) -> Resu
     let detail = match meant(&unknown, &PARAMETERS) {
         Some(right) => format!("there is no such filter: did you mean `{right}`?"),
         None => {
-            "there is no such filter; there are `q`, `tag`, `miner`, `status`, `since` and `until`".to_owned()
+            "there is no such filter; there are `q`, `tag`, `miner`, `status`, `choice`, `since` and `until`"
+                .to_owned()
         }
     };
     Err(wrong(&unknown, detail))

@@ -2,6 +2,7 @@
 
 mod again;
 mod batch;
+mod choices;
 mod create;
 #[cfg(feature = "openapi")]
 mod describe;
@@ -34,7 +35,7 @@ use sn17_core::TaskId;
 use sn17_core::policy::Policy;
 use sn17_wire::names::{Name, meant};
 use sn17_wire::ss58;
-use sn17_wire::v1::{Original, ProblemKind, TaskBody, TaskReply, WrongField};
+use sn17_wire::v1::{ChoiceBody, Original, ProblemKind, TaskBody, TaskReply, WrongField};
 
 use super::Route;
 use super::client::prompt;
@@ -63,6 +64,8 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
         Route::client(paths::IMAGE, get(results::image)),
         Route::client(paths::FILE, get(results::file)),
         Route::client(paths::REFUSED, get(results::refused)),
+        Route::client(paths::CHOICE, post(choices::choose).and_delete(choices::withdraw))
+            .with_body(SMALL_BODY_BYTES),
         Route::client(paths::SHARE, post(ended::share).and_delete(ended::unshare))
             .with_body(SMALL_BODY_BYTES),
         Route::client(paths::KEEP, post(ended::keep)),
@@ -81,7 +84,8 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
 }
 
 /// The parts of paths, what callers take for them, and the path that is meant.
-const PARTS: [(Name, &str); 12] = [
+const PARTS: [(Name, &str); 13] = [
+    (("choice", &["choices", "choose", "prefer", "vote"]), paths::CHOICE),
     (("again", &["retry", "repeat", "rerun"]), paths::AGAIN),
     (("share", &["publish", "unshare"]), paths::SHARE),
     (("keep", &["pin", "save"]), paths::KEEP),
@@ -177,6 +181,12 @@ fn body_of(details: &TaskDetails) -> TaskReply {
     reply.asked_by = entry.asker.as_ref().map(|asker| asker.owner.clone());
     reply.cost = sn17_app::cost_of_task(&entry.charges);
     reply.miners = entry.chosen_miners.iter().map(|miner| miner.name.clone()).collect();
+    reply.too_close = details.is_too_close;
+    if let Some(choices) = &entry.choices {
+        reply.choices = choices.made.iter().map(|choice| ChoiceBody::new(choice, details.viewer)).collect();
+        reply.preferred = choices.preferred().as_ref().map(ss58::encode);
+        reply.judges_best = Some(ss58::encode(&choices.judges_best));
+    }
     if task.is_in_library() {
         let seed_of = |hotkey| Some((ss58::encode(hotkey), task.seed_for(*id, hotkey)?));
         reply.seeds = task.holders.iter().filter_map(|holder| seed_of(&holder.hotkey)).collect();

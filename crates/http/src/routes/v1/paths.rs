@@ -9,6 +9,7 @@ pub(super) const EVENTS: &str = "/v1/tasks/{id}/events";
 pub(super) const IMAGE: &str = "/v1/tasks/{id}/image";
 pub(super) const FILE: &str = "/v1/tasks/{id}/results/{number}/{file}";
 pub(super) const REFUSED: &str = "/v1/tasks/{id}/refused/{number}/{file}";
+pub(super) const CHOICE: &str = "/v1/tasks/{id}/choice";
 pub(super) const SHARE: &str = "/v1/tasks/{id}/share";
 pub(super) const KEEP: &str = "/v1/tasks/{id}/keep";
 pub(super) const WEBHOOK: &str = "/v1/tasks/{id}/webhook";

@@ -1,0 +1,150 @@
+//! The choices that people have made among the results of one task.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+
+use serde::{Deserialize, Serialize};
+
+use crate::state::{KeyHash, Task, TaskState};
+use crate::{Hotkey, UnixMs};
+
+/// Maximum number of keys that choose in one task. Their choices are all in one record.
+pub const CHOOSERS_MAX: usize = 200;
+
+/// What somebody thinks of a task's results.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Opinion {
+    /// That of this miner is the best.
+    Prefer(Hotkey),
+    /// They are equally good.
+    Equal,
+    /// None is of use.
+    Neither,
+}
+
+/// One person's choice.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Choice {
+    /// Whose it is. A replaced key hands its account on.
+    pub account: KeyHash,
+    /// The name of that key's owner.
+    pub owner: String,
+    /// What was chosen.
+    pub opinion: Opinion,
+    /// Whether names and scores were hidden, by the client's word.
+    pub is_blind: bool,
+    /// When it was made.
+    pub at: UnixMs,
+    /// The number of results that the task had then. One that has come later has not lost.
+    pub candidates: usize,
+    /// Whether it is in the [tally](super::Tally). A network may change its kind between a choice and its withdrawal.
+    pub rates_miners: bool,
+}
+
+/// The choices of a task that has some.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Choices {
+    /// The miner whose result was the best before anybody chose.
+    pub judges_best: Hotkey,
+    /// One for each account, the oldest first.
+    pub made: Vec<Choice>,
+}
+
+/// Why a choice is refused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum NotChosen {
+    /// More results may come.
+    #[error("the task is still open: choose when it has ended")]
+    Open,
+    /// It has failed or was cancelled.
+    #[error("the task has not succeeded, so there is nothing to choose from: ask for it again")]
+    NotSucceeded,
+    /// There is nothing to compare.
+    #[error("the task has only one accepted result: ask for two or more to choose from")]
+    OneResult,
+    /// The miner has had the task, but has no accepted result.
+    #[error("that generator's answer was refused or is missing: only an accepted result can be preferred")]
+    NotAccepted,
+    /// The miner has never had the task.
+    #[error(
+        "no result of this task is by that generator: give the name or the `hotkey` of one of its results"
+    )]
+    UnknownMiner,
+    /// See [`CHOOSERS_MAX`].
+    #[error(
+        "{CHOOSERS_MAX} keys have chosen in this task, which is the limit: one must withdraw its choice first"
+    )]
+    TooManyChoosers,
+}
+
+impl Opinion {
+    /// The miner that it prefers, if any.
+    pub const fn preferred(self) -> Option<Hotkey> {
+        match self {
+            Self::Prefer(hotkey) => Some(hotkey),
+            Self::Equal | Self::Neither => None,
+        }
+    }
+}
+
+impl Choices {
+    /// The miner of the latest preference.
+    pub fn preferred(&self) -> Option<Hotkey> {
+        self.made.iter().rev().find_map(|choice| choice.opinion.preferred())
+    }
+
+    /// The task whose best result is the preferred one, or else the judge's. Every download follows from that.
+    pub fn applied_to(&self, task: &Task) -> Task {
+        let mut task = task.clone();
+        if let TaskState::Success { best, .. } = &mut task.state {
+            *best = self.preferred().unwrap_or(self.judges_best);
+        }
+        task
+    }
+}
+
+/// Whether people can choose among the results of a task.
+pub const fn can_be_chosen(task: &Task) -> bool {
+    matches!(task.state, TaskState::Success { .. }) && task.results.len() > 1
+}
+
+/// The choices of a task after this one has replaced that of its account.
+///
+/// A repeated choice changes nothing, so a request that is sent twice cannot overrule a colleague who chose in between.
+///
+/// # Errors
+/// Why it is refused.
+pub fn with_choice(task: &Task, before: Option<&Choices>, choice: Choice) -> Result<Choices, NotChosen> {
+    let best = match task.state {
+        TaskState::Success { best, .. } => best,
+        TaskState::Open => return Err(NotChosen::Open),
+        TaskState::Failure { .. } | TaskState::Cancelled { .. } => return Err(NotChosen::NotSucceeded),
+    };
+    if let Opinion::Prefer(miner) = choice.opinion
+        && !task.results.iter().any(|result| result.hotkey == miner)
+    {
+        return Err(if task.has_holder(&miner) { NotChosen::NotAccepted } else { NotChosen::UnknownMiner });
+    }
+    if !can_be_chosen(task) {
+        return Err(NotChosen::OneResult);
+    }
+
+    let before = before.cloned().unwrap_or(Choices { judges_best: best, made: Vec::new() });
+    let is_same = |earlier: &Choice| earlier.account == choice.account && earlier.opinion == choice.opinion;
+    if before.made.iter().any(is_same) {
+        return Ok(before);
+    }
+    let mut after = without_choice(&before, choice.account);
+    if after.made.len() >= CHOOSERS_MAX {
+        return Err(NotChosen::TooManyChoosers);
+    }
+    after.made.push(choice);
+    Ok(after)
+}
+
+/// The choices without that of an account. None may be left.
+pub fn without_choice(before: &Choices, account: KeyHash) -> Choices {
+    let mut after = before.clone();
+    after.made.retain(|choice| choice.account != account);
+    after
+}

@@ -1,0 +1,89 @@
+//! `POST` and `DELETE /v1/tasks/{id}/choice`.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, Request, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use sn17_app::{Caller, TaskDetails};
+use sn17_core::choices::{NotChosen, Opinion};
+#[cfg(feature = "openapi")]
+use sn17_wire::v1::TaskBody;
+use sn17_wire::v1::{ChoiceRequest, ChoiceVerdict, WrongField};
+
+use super::ended::{owned, task};
+use super::unknown_task;
+use crate::access::Known;
+use crate::refusal::Refusal;
+use crate::reply::json;
+use crate::{Holder, Server, body};
+
+/// Choose among the results
+///
+/// A key has one choice in a task that has succeeded with several results. The latest preference of the team makes its result the
+/// best one. On demand, choices also rate the generators.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = super::paths::CHOICE, tag = "results", operation_id = "choose",
+    request_body(content = ChoiceRequest, example = json!({"verdict": "prefer", "miner": "meshy"})),
+    responses((status = 200, description = "The task", body = TaskBody))
+))]
+pub(super) async fn choose(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let id = owned(&server, &caller, &id).await?;
+    let (parts, body) = request.into_parts();
+    let body = body::read(&parts, body, &server.prompts, Holder::Key(caller.hash)).await?;
+    let request: ChoiceRequest = body::parse(&body.bytes)?;
+    let details = server.app.task_details(&caller, id).await?.ok_or_else(unknown_task)?;
+    let opinion = read_opinion(&request, &details)?;
+    server.app.choose(&caller, id, opinion, request.blind).await?.map_err(refusal_of)?;
+    Ok(json(&task(&server, &caller, id).await?))
+}
+
+/// Withdraw a choice
+///
+/// The task and the ratings are then as if this key had never chosen.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    delete, path = super::paths::CHOICE, tag = "results", operation_id = "withdraw",
+    responses((status = 200, description = "The task", body = TaskBody))
+))]
+pub(super) async fn withdraw(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+) -> Result<Response, Refusal> {
+    let id = owned(&server, &caller, &id).await?;
+    server.app.withdraw_choice(&caller, id).await?;
+    Ok(json(&task(&server, &caller, id).await?))
+}
+
+fn read_opinion(request: &ChoiceRequest, details: &TaskDetails) -> Result<Opinion, Refusal> {
+    match (request.verdict, &request.miner) {
+        (ChoiceVerdict::Equal, None) => Ok(Opinion::Equal),
+        (ChoiceVerdict::Neither, None) => Ok(Opinion::Neither),
+        (ChoiceVerdict::Prefer, Some(name)) => match details.miner_called(name.trim()) {
+            Some(miner) => Ok(Opinion::Prefer(miner)),
+            // An open task may not show that name yet.
+            None if details.task.state.ended().is_none() => Err(refusal_of(NotChosen::Open)),
+            None => Err(refusal_of(NotChosen::UnknownMiner)),
+        },
+        (_, None) => {
+            Err(wrong_miner("is missing: give the preferred result's `hotkey`, or its generator's name"))
+        }
+        (_, Some(_)) => Err(wrong_miner("goes only with the verdict `prefer`: leave it out")),
+    }
+}
+
+fn refusal_of(reason: NotChosen) -> Refusal {
+    if reason == NotChosen::UnknownMiner {
+        return wrong_miner(&reason.to_string());
+    }
+    Refusal::new(StatusCode::CONFLICT, "not_chosen", reason.to_string())
+}
+
+fn wrong_miner(detail: &str) -> Refusal {
+    Refusal::field(WrongField::new("miner", detail))
+}

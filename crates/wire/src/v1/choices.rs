@@ -1,0 +1,135 @@
+//! People's choices among a task's results, and the ratings that follow from them.
+
+use serde::{Deserialize, Serialize};
+use sn17_core::choices::{Choice, Opinion};
+use sn17_core::state::KeyHash;
+
+use crate::ss58;
+
+/// What somebody thinks of a task's results.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "lowercase")]
+#[non_exhaustive]
+pub enum ChoiceVerdict {
+    /// One is the best.
+    Prefer,
+    /// They are equally good.
+    Equal,
+    /// None is of use.
+    Neither,
+}
+
+/// A choice among a task's results. It replaces the key's earlier one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct ChoiceRequest {
+    /// What is chosen.
+    pub verdict: ChoiceVerdict,
+    /// With `prefer`: the result's `hotkey`, or its generator's name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub miner: Option<String>,
+    /// Whether names and scores were hidden from the person.
+    #[serde(default)]
+    pub blind: bool,
+}
+
+/// A choice that somebody has made.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct ChoiceBody {
+    /// The owner of its key.
+    pub by: String,
+    /// Whether it is that of the key that asks.
+    pub mine: bool,
+    /// What was chosen.
+    pub verdict: ChoiceVerdict,
+    /// That of the preferred result.
+    pub hotkey: Option<String>,
+    /// Whether names and scores were hidden from the person.
+    pub blind: bool,
+    /// When it was made.
+    pub at: String,
+}
+
+/// The sum of all choices, on the leaderboard of a network on demand.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PeoplesChoices {
+    /// Their number.
+    pub choices: u64,
+    /// How many of them prefer a result.
+    pub preferences: u64,
+    /// How many of those prefer the judge's best.
+    pub agreed: u64,
+    /// Whether people's ratings decide who gets a task.
+    pub decides: bool,
+    /// The pairs of today's miners that people have compared.
+    pub pairs: Vec<HeadToHead>,
+}
+
+/// How people have compared two miners.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct HeadToHead {
+    /// The hotkey of one.
+    pub first: String,
+    /// That of the other.
+    pub second: String,
+    /// How often the first was preferred.
+    pub first_wins: u64,
+    /// How often the second was.
+    pub second_wins: u64,
+    /// The number of choices `equal` and `neither`.
+    pub ties: u64,
+}
+
+/// How much people like the objects that a miner has delivered.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PeoplesRating {
+    /// On the scale of the judge's rating.
+    pub rating: f64,
+    /// Half the width of its interval, by default that of 95 %.
+    pub margin: f64,
+    /// The hotkeys of the miners that people's choices cannot yet tell from this one.
+    pub level_with: Vec<String>,
+    /// The number of other miners' results that one of its own was preferred to.
+    pub wins: u64,
+    /// How often another was preferred.
+    pub losses: u64,
+    /// The number of other miners' results that one of its own has tied with.
+    pub ties: u64,
+}
+
+impl ChoiceRequest {
+    /// The request of these parts.
+    #[must_use]
+    pub const fn new(verdict: ChoiceVerdict, miner: Option<String>, blind: bool) -> Self {
+        Self { verdict, miner, blind }
+    }
+}
+
+impl ChoiceBody {
+    /// A stored choice as an account sees it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn new(choice: &Choice, viewer: KeyHash) -> Self {
+        let verdict = match choice.opinion {
+            Opinion::Prefer(_) => ChoiceVerdict::Prefer,
+            Opinion::Equal => ChoiceVerdict::Equal,
+            Opinion::Neither => ChoiceVerdict::Neither,
+        };
+        Self {
+            by: choice.owner.clone(),
+            mine: choice.account == viewer,
+            verdict,
+            hotkey: choice.opinion.preferred().as_ref().map(ss58::encode),
+            blind: choice.is_blind,
+            at: super::timestamp(choice.at),
+        }
+    }
+}
