@@ -4,6 +4,7 @@ mod arrivals;
 mod choice;
 mod competition;
 mod costs;
+mod forfeits;
 mod miners;
 mod open_tasks;
 mod pull;

@@ -17,9 +17,14 @@ mod crowd;
 pub mod cursor;
 mod ending;
 #[doc(hidden)]
+pub mod forfeit;
+mod generator_errors;
+#[doc(hidden)]
 pub mod paid_job;
 mod patience;
 mod performance;
+#[doc(hidden)]
+pub mod precedence;
 mod presence;
 mod rating;
 #[doc(hidden)]
@@ -34,7 +39,7 @@ pub use assigning::{Choice, candidates, is_wanted, release};
 pub use assigning::{give_back, has_impossible_cooldown, lift_cooldown};
 pub use crowd::Crowd;
 #[doc(hidden)]
-pub use ending::GeneratorErrors;
+pub use generator_errors::GeneratorErrors;
 pub use performance::Performance;
 pub use presence::{Abilities, Presence};
 pub use rating::rated;

@@ -120,17 +120,27 @@ impl Task {
         self.holders.iter().any(|holder| holder.hotkey == *hotkey)
     }
 
-    /// The best accepted result so far: best standing, then highest rating, highest score and earliest submission. Once the
-    /// task has succeeded, only a person's choice changes that.
+    /// The best accepted result so far: best standing, then highest rating, highest score and earliest submission. On demand
+    /// the score comes before the rating. Once the task has succeeded, only a person's choice changes that.
     pub fn best(&self) -> Option<&TaskResult> {
         self.results.iter().min_by(|a, b| self.order(a, b))
     }
 
-    /// Like [`best_first`], but a result that came after the task's end never displaces the one that its client was given.
+    /// Like [`Self::judges_order`], but a result that came after the task's end never displaces the one that its client was given.
     #[doc(hidden)]
     pub fn order(&self, a: &TaskResult, b: &TaskResult) -> Ordering {
         let is_chosen = |result: &TaskResult| matches!(self.state, TaskState::Success { best, .. } if best == result.hotkey);
-        is_chosen(b).cmp(&is_chosen(a)).then_with(|| best_first(a, b))
+        is_chosen(b).cmp(&is_chosen(a)).then_with(|| self.judges_order(a, b))
+    }
+
+    /// Like [`best_first`], but on demand the score comes before the miner's rating. Nobody games the score there, and the rating
+    /// also counts failures, which say nothing of an object that was delivered.
+    #[doc(hidden)]
+    pub fn judges_order(&self, a: &TaskResult, b: &TaskResult) -> Ordering {
+        if self.queue_times().is_none() {
+            return best_first(a, b);
+        }
+        a.standing.cmp(&b.standing).then(b.score.total_cmp(&a.score)).then_with(|| best_first(a, b))
     }
 
     /// The state at `now`. An open task past its end counts as ended, even if that has not been written yet.
@@ -200,7 +210,7 @@ impl Task {
     /// The next two results to compare, the better one first; none if fewer than two are still to be compared.
     pub fn contest(&self) -> Option<[&TaskResult; 2]> {
         let mut waiting: Vec<&TaskResult> = self.results.iter().filter(|result| result.contends).collect();
-        waiting.sort_by(|a, b| best_first(a, b));
+        waiting.sort_by(|a, b| self.judges_order(a, b));
         waiting.first_chunk().copied()
     }
 

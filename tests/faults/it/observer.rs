@@ -192,9 +192,13 @@ impl Observer {
         let vanished = self.undelivered.pop();
         self.expect("TK-1", vanished.is_none(), || format!("{vanished:?} was never delivered"));
         self.tally.extend(
-            [("duels judged", self.laws.judged), ("ratings on demand", self.laws.rated)]
-                .into_iter()
-                .filter(|(_, count)| *count > 0),
+            [
+                ("duels judged", self.laws.judged),
+                ("ratings on demand", self.laws.rated),
+                ("forfeits", self.laws.forfeited),
+            ]
+            .into_iter()
+            .filter(|(_, count)| *count > 0),
         );
         Outcome {
             broken: self.broken.take(),

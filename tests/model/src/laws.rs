@@ -3,6 +3,7 @@
 //! They are stated here anew, from their wording and not from the code of the core.
 
 mod commit;
+mod forfeits;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,6 +19,7 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::ledger::MapLedger;
 use commit::Commit;
+use forfeits::Forfeits;
 
 /// What is overdue is found by a sweep within so many milliseconds.
 pub(crate) const SWEEP_MS: u64 = 60_000;
@@ -38,10 +40,13 @@ pub(crate) type Before = (Key, Option<Item>);
 /// What the laws remember of a season.
 #[derive(Debug, Default)]
 pub struct Laws {
-    /// With these, the laws OD-1, OD-2 and OD-4 hold.
+    /// With these, the laws OD-1, OD-2, OD-4 and OD-7 hold.
     pub on_demand: Option<OnDemandRules>,
     /// OD-4: ratings that a comparison of a client's results has changed.
     pub rated: u64,
+    /// OD-7: losses of failed answers.
+    pub forfeited: u64,
+    forfeits: Forfeits,
     /// RW-1: the seconds in which each registered miner's accepted results were received.
     accepted: BTreeMap<Hotkey, Vec<u64>>,
     /// DU-1: duels that ended with a verdict.
@@ -91,6 +96,10 @@ impl Laws {
         writes: &[Write],
     ) -> Checked {
         let commit = Commit { ledger, now, policy, on_demand: self.on_demand, before, writes };
+        if self.forfeits.check(&commit)? {
+            self.forfeited += 1;
+            return Ok(());
+        }
         for write in writes {
             let old = commit.before(&write.key);
             let new = match &write.change {
@@ -360,7 +369,7 @@ impl Laws {
                 _ => {}
             }
         }
-        if duels != 2 * self.judged + self.rated {
+        if duels != 2 * (self.judged + self.forfeited) + self.rated {
             return broken("DU-1", format!("{} judged duels, {duels} in the records", self.judged));
         }
         for (task, hotkey) in sides.into_iter().filter(|side| !self.lost.contains(side)) {

@@ -47,7 +47,7 @@ fn advice(takers: &[Maker], prompts: &str) -> String {
 }
 
 impl App {
-    /// The miners that a task can name, the best first.
+    /// The miners that a task can name, in the order in which they get tasks.
     pub async fn generators(&self) -> PortResult<GeneratorList> {
         let mut list = GeneratorList::default();
         list.results_max = self.policy.tasks.copies;
@@ -55,6 +55,7 @@ impl App {
         let bills = records::list::<MinerBill>(&*self.ports.ledger, self.now());
         let (ranking, bills) = try_join(self.ranking(), bills).await?;
         let mut states = lineup.states();
+        let mut by_priority = Vec::new();
         for miner in &lineup.miners {
             let address = ss58::encode(&miner.presence.hotkey);
             let Some(state) = states.remove(&address) else { continue };
@@ -72,9 +73,11 @@ impl App {
             generator.image_calls = miner.calls_for(PromptKind::Image, &bill);
             generator.usd_per_call = bill.price.map(MicroUsd::usd);
             generator.hotkey = address;
-            list.generators.push(generator);
+            by_priority
+                .push((ranking.precedence.priority(miner.presence.hotkey, generator.rating), generator));
         }
-        list.generators.sort_by(|one, other| other.rating.total_cmp(&one.rating));
+        by_priority.sort_by(|(one, _), (other, _)| other.total_cmp(one));
+        list.generators = by_priority.into_iter().map(|(_, generator)| generator).collect();
         Ok(list)
     }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::try_join;
+use sn17_core::choices::Ratings;
 use sn17_core::ledger::{LoadSpec, Step, View};
 use sn17_core::library::Entry;
 use sn17_core::on_demand::attendance::Attendance;
@@ -103,6 +104,18 @@ impl App {
         Ok(if is_starting { crowd.starting() } else { crowd })
     }
 
+    /// Adds people's ratings to a crowd. They are read only if one of these tasks has a place to give away.
+    pub(super) async fn with_peoples_say(
+        &self,
+        crowd: Crowd,
+        tasks: &[(TaskId, &Task)],
+    ) -> PortResult<Crowd> {
+        if tasks.iter().all(|(id, task)| crowd.places(*id, task) == 0) {
+            return Ok(crowd);
+        }
+        Ok(crowd.with_peoples_ratings(&Ratings::fit(&self.tally().await?, &self.policy.glicko)))
+    }
+
     /// None unless the network keeps track of who is present.
     pub(crate) async fn lineup(&self) -> PortResult<Option<Lineup>> {
         if self.regime.presence_rules().is_none() {
@@ -132,6 +145,7 @@ impl App {
         };
         let presences = lineup.miners.iter().map(|miner| miner.presence);
         let crowd = Crowd::of_network(presences, lineup.now, *rules, &self.policy).with_chosen(chosen);
+        let crowd = self.with_peoples_say(crowd, &open).await?;
         Ok(open.into_iter().map(|(id, task)| (id, lineup.waiting(id, task, &crowd))).collect())
     }
 

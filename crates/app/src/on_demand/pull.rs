@@ -84,6 +84,12 @@ impl App {
             if let Some(spent) = uncounted.take() {
                 self.count_calls(hotkey, spent.task, Some(spent.calls)).await;
             }
+            // They come of a task that was just taken back, or a crash has left them.
+            if miner.performance.has_forfeits() {
+                self.rate_forfeits(hotkey).await?;
+                decisions += 1;
+                continue;
+            }
             if let Some(held) = &miner.session.assignment {
                 if let Some(pulled) = self.repeat_or_take_back(&miner, held, options, lost, rules).await? {
                     return Ok(pulled);
@@ -205,21 +211,23 @@ impl App {
                 .unwrap_or_else(|| Attendance::unseen(hotkey))
                 .done_with(id, now, &rules);
             let position = view.task(id).map(|(_, task)| OpenPosition { created: task.created, task: id });
-            let blamed = error.clone().zip(position).and_then(|(error, position)| {
-                (miner.suspects.note_failure(position, now, &rules) == Blame::Task).then_some(error)
-            });
-            let mut records = vec![attendance.put(&miner)];
-            let step = match blamed {
-                None => on_demand::give_back(view, id, hotkey, now, &policy),
-                Some(error) => {
-                    records.push(
-                        performance.put(&performance.value.clone().unwrap_or_default().with_failure(now)),
-                    );
-                    records
-                        .push(errors.put(&errors.value.clone().unwrap_or_default().with(hotkey, error, now)));
-                    on_demand::release(view, id, hotkey, now, &policy)
-                }
+            let blame = match position.filter(|_| error.is_some()) {
+                Some(position) => miner.suspects.note_failure(position, now, &rules),
+                None => Blame::Generator,
             };
+            let mut records = vec![attendance.put(&miner)];
+            let Some(error) = error.clone().filter(|_| blame != Blame::Generator) else {
+                let step = on_demand::give_back(view, id, hotkey, now, &policy);
+                return step.map(|reply| Joined { reply, records });
+            };
+            let step = on_demand::release(view, id, hotkey, now, &policy);
+            let mut new_performance = performance.value.clone().unwrap_or_default().with_failure(now);
+            let mut new_errors = errors.value.clone().unwrap_or_default().with(hotkey, error, now);
+            if blame == Blame::Task {
+                new_performance = new_performance.with_forfeits(&step, id, hotkey);
+                new_errors.blame(hotkey);
+            }
+            records.extend([performance.put(&new_performance), errors.put(&new_errors)]);
             step.map(|reply| Joined { reply, records })
         };
         self.transact_joined(Work::Other, now, LoadSpec::keys([Key::Session(hotkey), Key::Task(id)]), decide)

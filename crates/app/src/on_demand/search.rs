@@ -89,6 +89,8 @@ impl App {
             let has_candidate = line.suiting(miner, self.now()).next().is_some();
             if has_candidate {
                 let crowd = self.crowd(rules).await?.with_chosen(line.chosen.clone());
+                let suiting: Vec<_> = line.suiting(miner, self.now()).collect();
+                let crowd = self.with_peoples_say(crowd, &suiting).await?;
                 search.choice = crowd.choose_behind(backlog, &line.in_turn(), miner);
                 search.crowd = Some(crowd);
             }

@@ -43,18 +43,18 @@ impl App {
             let (records, performance) = try_join(records, self.miner_slot(hotkey)).await?;
             let decide = decide.clone();
             let joined = move |view: &View| {
-                let step = decide(view);
-                let mut records = records.clone();
-                records.extend(performance_write(&performance, &step, view, task, hotkey));
-                step.map(|reply| Joined { reply, records })
+                join_performance(decide(view), records.clone(), &performance, view, task, hotkey)
             };
             self.transact_joined(Work::Other, now, load.clone(), joined).await
         };
-        let reply = retrying(attempt).await?;
+        let Noted { reply, has_forfeits } = retrying(attempt).await?;
         let reported = notes.spent.filter(|spent| spent.task == task).map(|spent| spent.calls);
         let may_have_paid = reported.is_some() || request.payload.is_some();
         if may_have_paid && matches!(reply, SubmitReply::Taken { .. }) {
             self.count_calls(hotkey, task, reported).await;
+        }
+        if has_forfeits {
+            self.rate_forfeits_after_commit(hotkey).await;
         }
         if !request.needs_scoring() {
             self.review_after_commit(task).await;
@@ -75,13 +75,14 @@ impl App {
             let performance = self.miner_slot(hotkey).await?;
             let decide = decide.clone();
             let joined = move |view: &View| {
-                let step = decide(view);
-                let records = Vec::from_iter(performance_write(&performance, &step, view, task, hotkey));
-                step.map(|reply| Joined { reply, records })
+                join_performance(decide(view), Vec::new(), &performance, view, task, hotkey)
             };
             self.transact_joined(work, now, load.clone(), joined).await
         };
-        let is_first = retrying(attempt).await?;
+        let Noted { reply: is_first, has_forfeits } = retrying(attempt).await?;
+        if has_forfeits {
+            self.rate_forfeits_after_commit(hotkey).await;
+        }
         self.review_after_commit(task).await;
         Ok(is_first)
     }
@@ -114,13 +115,23 @@ impl App {
     }
 }
 
-fn performance_write<R>(
+/// A decision's reply, and whether its commit leaves forfeits to rate.
+struct Noted<R> {
+    reply: R,
+    has_forfeits: bool,
+}
+
+/// Joins `records` to a step, and the miner's performance if the step adds to that.
+fn join_performance<R>(
+    step: Step<R>,
+    mut records: Vec<RecordWrite>,
     performance: &Slot<Performance>,
-    step: &Step<R>,
     view: &View,
     task: TaskId,
     hotkey: Hotkey,
-) -> Option<RecordWrite> {
-    let old = performance.value.clone().unwrap_or_default();
-    old.after(step, view, task, hotkey).map(|new| performance.put(&new))
+) -> Step<Joined<Noted<R>>> {
+    let new = performance.value.clone().unwrap_or_default().after(&step, view, task, hotkey);
+    let has_forfeits = new.as_ref().is_some_and(Performance::has_forfeits);
+    records.extend(new.map(|new| performance.put(&new)));
+    step.map(|reply| Joined { reply: Noted { reply, has_forfeits }, records })
 }

@@ -89,7 +89,7 @@ impl Crowd {
         let is_drawn = f64::from(u16::from_le_bytes([a, b])) < self.rules.random_share * 65_536.0;
         // A single result is compared with nothing, so chance would rate nobody.
         let is_random = is_drawn && task.copies > 1;
-        (if is_random { 0.0 } else { miner.rating }, hash(seed, &miner.hotkey.0))
+        (if is_random { 0.0 } else { self.priority(miner) }, hash(seed, &miner.hotkey.0))
     }
 
     /// Gives a miner the chosen task, unless another was faster. `view` has the task and the miner's session.

@@ -5,7 +5,9 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::chosen::ChosenMiners;
+use super::precedence::{Contender, Precedence};
 use super::presence::{Activity, Presence};
+use crate::choices::Ratings;
 use crate::policy::{OnDemandRules, Policy};
 use crate::random::mix;
 use crate::state::{Holder, Task};
@@ -28,6 +30,7 @@ pub struct Crowd {
     /// Why miners are paused, for the reason of a task that fails.
     pub(super) pause_causes: BTreeMap<Hotkey, String>,
     pub(super) chosen: ChosenMiners,
+    pub(super) precedence: Precedence,
 }
 
 /// How a miner stands that has a task and has not finished it.
@@ -60,6 +63,7 @@ impl Crowd {
             is_starting: false,
             pause_causes,
             chosen: ChosenMiners::default(),
+            precedence: Precedence::default(),
         }
     }
 
@@ -82,6 +86,7 @@ impl Crowd {
             is_starting: false,
             pause_causes: BTreeMap::new(),
             chosen: ChosenMiners::default(),
+            precedence: Precedence::default(),
         }
     }
 
@@ -97,6 +102,23 @@ impl Crowd {
     #[must_use]
     pub fn with_chosen(self, chosen: ChosenMiners) -> Self {
         Self { chosen, ..self }
+    }
+
+    /// The same with people's ratings, which matter only for who gets a free place.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_peoples_ratings(self, people: &Ratings) -> Self {
+        let contender = |miner: &Presence| Contender {
+            hotkey: miner.hotkey,
+            rating: miner.rating,
+            accepted_share: miner.accepted_share,
+        };
+        let miners: Vec<Contender> = self.registered().map(contender).collect();
+        Self { precedence: Precedence::new(&miners, people, &self.rules), ..self }
+    }
+
+    pub(super) fn priority(&self, miner: &Presence) -> f64 {
+        self.precedence.priority(miner.hotkey, miner.rating)
     }
 
     /// Whether a miner is away that may have a task. Only then does it matter whether the network [is starting](Self::starting).

@@ -4,41 +4,15 @@ use alloc::string::{String, ToString as _};
 use alloc::vec::Vec;
 use alloc::{format, vec};
 
-use serde::{Deserialize, Serialize};
-
 use super::chosen::names_of;
 use super::clockless;
 use super::crowd::{Crowd, Progress};
+use super::generator_errors::GeneratorErrors;
 use super::presence::{Activity, Presence};
 use crate::ledger::{LoadSpec, Step, View};
 use crate::policy::Policy;
 use crate::state::{Holder, Key, Prompt, SubmissionState, Task, TaskState};
-use crate::{Hotkey, TaskId, UnixMs, task, verdicts};
-
-/// What the generators of a task's miners have said of their failures. Only the task's client sees it.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct GeneratorErrors {
-    errors: Vec<(Hotkey, String)>,
-    /// When the record expires.
-    pub until: UnixMs,
-}
-
-impl GeneratorErrors {
-    /// They are copied into the task when it fails, and needed until then, however long the network is stopped.
-    const KEPT_SECS: u64 = 90 * 24 * 3600;
-
-    /// With this miner's error in place of its earlier one.
-    #[must_use]
-    pub fn with(mut self, hotkey: Hotkey, error: String, now: UnixMs) -> Self {
-        self.errors.retain(|(other, _)| *other != hotkey);
-        self.errors.push((hotkey, error));
-        Self { until: now.plus_secs(Self::KEPT_SECS), ..self }
-    }
-
-    fn of(&self, hotkey: Hotkey) -> Option<&str> {
-        self.errors.iter().find(|(other, _)| *other == hotkey).map(|(_, error)| error.as_str())
-    }
-}
+use crate::{TaskId, task, verdicts};
 
 impl Crowd {
     /// Whether an open task has nobody left to wait for. With a result in hand it waits for no miner that is away, late or backs off.

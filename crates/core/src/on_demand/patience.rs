@@ -27,13 +27,14 @@ impl<'a> BetterMiners<'a> {
     pub(super) fn than(miner: &Presence, crowd: &'a Crowd, backlog: &'a Backlog) -> Self {
         let is_clearly_better = |other: &&Presence| {
             let are_rated = miner.is_rated && other.is_rated;
-            let has_lead = other.rating - miner.rating >= f64::from(crowd.rules.lead_points);
-            are_rated && has_lead && other.hotkey != miner.hotkey
+            let judges_lead = are_rated.then_some(other.rating - miner.rating);
+            other.hotkey != miner.hotkey
+                && crowd.precedence.is_clearly_behind(miner.hotkey, other.hotkey, judges_lead, &crowd.rules)
         };
         let better =
             crowd.miners.iter().filter(is_clearly_better).filter(|other| other.is_on_schedule(crowd.now));
         let mut queues: Vec<_> = better.map(|miner| Queue { miner, tasks: 0 }).collect();
-        queues.sort_by(|one, other| other.miner.rating.total_cmp(&one.miner.rating));
+        queues.sort_by(|one, other| crowd.priority(other.miner).total_cmp(&crowd.priority(one.miner)));
         Self { crowd, backlog, queues }
     }
 

@@ -4,6 +4,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
+use super::forfeit::Forfeit;
 use crate::ledger::{Change, Step, View};
 use crate::policy::OnDemandRules;
 use crate::state::{Item, Key, Submission, SubmissionState, TaskKind, TaskState};
@@ -12,7 +13,7 @@ use crate::{Hotkey, TaskId, UnixMs, pull};
 /// Number of tasks that the figures are taken over.
 const TASKS_MAX: usize = 100;
 
-/// A miner's latest tasks. It holds nothing of a client's.
+/// A miner's latest tasks. It holds no prompt or object.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Performance {
@@ -22,6 +23,9 @@ pub struct Performance {
     last: UnixMs,
     /// Whether synthetic models have ever scored one.
     pub synthetic: bool,
+    /// Those that its answers have completed, won or lost, and that are not rated yet.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    forfeits: Vec<Forfeit>,
 }
 
 impl Performance {
@@ -59,7 +63,27 @@ impl Performance {
         let written = writes.iter().find(|write| write.key == Key::Submission(task, hotkey))?;
         let Change::Put(Item::Submission(submission), _) = &written.change else { return None };
         let counts = view.session(&hotkey).is_some() && Self::counts(view, task, submission);
-        counts.then(|| self.clone().with(submission))
+        counts.then(|| self.clone().with(submission).with_forfeits(step, task, hotkey))
+    }
+
+    /// Notes the forfeits that come of a step which finishes the miner's part of a task.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_forfeits<R>(mut self, step: &Step<R>, task: TaskId, hotkey: Hotkey) -> Self {
+        self.forfeits.extend(Forfeit::completed_by(step, task, hotkey));
+        self
+    }
+
+    /// Whether any wait to be rated.
+    #[doc(hidden)]
+    pub const fn has_forfeits(&self) -> bool {
+        !self.forfeits.is_empty()
+    }
+
+    /// Removes one. That must be stored in the commit that rates it.
+    #[doc(hidden)]
+    pub fn take_forfeit(&mut self) -> Option<Forfeit> {
+        self.forfeits.pop()
     }
 
     /// Adds a task that its generator has failed on for good.

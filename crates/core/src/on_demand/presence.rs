@@ -62,6 +62,9 @@ pub struct Presence {
     /// Its median time for an object.
     #[serde(default)]
     pub(super) median_ms: Option<u64>,
+    /// Of its latest tasks.
+    #[serde(default)]
+    pub(super) accepted_share: Option<f64>,
     pub(super) activity: Activity,
     /// The kinds that it cannot work on at the moment.
     #[serde(default)]
@@ -129,6 +132,7 @@ impl Presence {
             rating: record.rating.rating,
             is_rated: record.duels > 0,
             median_ms: performance.median_ms(),
+            accepted_share: performance.accepted_share(),
             activity,
             paused: Kinds::default(),
         })
@@ -149,9 +153,13 @@ impl Presence {
 
     /// Whether it is worth a write: it says something new, or a third of the old one's time has passed.
     pub fn replaces(&self, old: &Self, rules: &OnDemandRules) -> bool {
-        // The median moves with each verdict, and can wait for the next write.
-        *old != (Self { until: old.until, median_ms: old.median_ms, ..*self })
-            || self.until.ms_since(old.until) * 3 >= rules.absent_secs * 1000
+        // The median and the share move with each verdict, and can wait for the next write.
+        *old != (Self {
+            until: old.until,
+            median_ms: old.median_ms,
+            accepted_share: old.accepted_share,
+            ..*self
+        }) || self.until.ms_since(old.until) * 3 >= rules.absent_secs * 1000
     }
 
     /// False if it is only [expected](Self::expected).
@@ -174,6 +182,7 @@ impl Presence {
             rating: 0.0,
             is_rated: false,
             median_ms: None,
+            accepted_share: None,
             activity,
             paused: Kinds::default(),
         }

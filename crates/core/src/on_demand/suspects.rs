@@ -48,6 +48,8 @@ pub enum Blame {
     Generator,
     /// This miner has had its try.
     Task,
+    /// The same, but only because its generator has long failed on everything. That costs no rating.
+    Outage,
 }
 
 impl Suspects {
@@ -69,7 +71,7 @@ impl Suspects {
             return Blame::Generator;
         }
         self.tasks.retain(|suspect| suspect.task != position.task);
-        Blame::Task
+        if strikes < rules.tries_max && row.has_several_tasks { Blame::Outage } else { Blame::Task }
     }
 
     /// Notes that the generator has made an object for this task.

@@ -1,11 +1,14 @@
 //! Which tasks a free miner leaves to a better one, and how it avoids reading them again.
 
 use serde_json::{Value, json};
+use sn17_core::choices::{Opinion, Ratings, Tally};
+use sn17_core::glicko::GlickoRules;
 use sn17_core::index::OpenPosition;
 use sn17_core::on_demand::backlog::Backlog;
 use sn17_core::on_demand::cursor::{Cursors, Line};
 use sn17_core::on_demand::{Abilities, Crowd, Presence};
 use sn17_core::policy::OnDemandRules;
+use sn17_core::random::SplitMix;
 use sn17_core::state::Task;
 use sn17_core::{TaskId, UnixMs};
 
@@ -132,4 +135,65 @@ fn tasks_that_were_left_are_read_again_after_a_minute_or_when_their_miner_falter
     assert_eq!(start_of(&batch, 0, &working(NOW)), None);
     assert_eq!(start_of(&line_of(7, 1, WEEK_SECS), 0, &on_time), None, "less than a page");
     assert_eq!(start_of(&line_of(8, 1, 60), 20, &on_time), None, "they would fail meanwhile");
+}
+
+/// People have preferred the first of each pair 30 times in 40.
+fn people_preferring(pairs: &[[u16; 2]]) -> Ratings {
+    let mut tally = Tally::default();
+    for pair in pairs.iter().map(|pair| pair.map(hotkey)) {
+        for count in 0..40 {
+            tally.add(&pair, Opinion::Prefer(pair[usize::from(count >= 30)]), pair[0]);
+        }
+    }
+    Ratings::fit(&tally, &GlickoRules::default())
+}
+
+/// The numbers of the miners that would take a task with one result. It is reserved at `START`, and no longer at `NOW`.
+fn takers_at(now: UnixMs, miners: &[Presence], people: &Ratings) -> Vec<u8> {
+    let crowd =
+        Crowd::new(miners.iter().copied(), now, OnDemandRules::default()).with_peoples_ratings(people);
+    let line = line_of(1, 1, WEEK_SECS);
+    let takes =
+        |miner: &&Presence| crowd.choose_behind(&Backlog::default(), &line.in_turn(), miner).task.is_some();
+    miners.iter().filter(takes).map(|miner| miner.hotkey.0[0]).collect()
+}
+
+#[test]
+fn od_8_peoples_favourite_takes_the_place_of_the_judges_unless_it_fails_too_often() {
+    let people = people_preferring(&[[1, 2]]);
+    for (share, third_rating, taker) in [(1.0, 1550, 1), (0.7, 1550, 1), (0.65, 1550, 2), (1.0, 1800, 3)] {
+        let miners = [
+            miner(1, 1400, &json!({ "accepted_share": share })),
+            best_with(&json!({})),
+            miner(3, third_rating, &json!({})),
+        ];
+        for now in [START, NOW] {
+            assert_eq!(takers_at(now, &miners, &people), [taker], "{share} {third_rating}");
+        }
+    }
+}
+
+#[test]
+fn od_8_the_judge_orders_those_that_people_cannot_tell_apart() {
+    let miners = [worst(), best_with(&json!({})), miner(3, 1550, &json!({}))];
+    assert_eq!(takers_at(NOW, &miners, &people_preferring(&[[1, 2], [3, 2]])), [3]);
+}
+
+#[test]
+fn od_8_no_task_is_left_by_everybody() {
+    for seed in 0..300 {
+        let mut random = SplitMix(seed);
+        let mut below = |bound: u64| u16::try_from(random.bits() % bound).expect("a small bound");
+        let mut miners = Vec::new();
+        let mut pairs = Vec::new();
+        for number in 0..6 {
+            let changes =
+                json!({ "accepted_share": f64::from(5 + below(6)) / 10.0, "is_rated": below(8) > 0 });
+            miners.push(miner(number, 1000 + u32::from(below(1000)), &changes));
+            pairs.push([number, (number + 1 + below(5)) % 6]);
+        }
+        let people = people_preferring(&pairs[usize::from(below(6))..]);
+        assert_eq!(takers_at(START, &miners, &people).len(), 1, "seed {seed}");
+        assert!(!takers_at(NOW, &miners, &people).is_empty(), "seed {seed}");
+    }
 }
