@@ -6,6 +6,7 @@ mod leaderboard;
 pub mod plot;
 mod rerate;
 mod search;
+pub mod studio;
 mod svg;
 mod table;
 

@@ -10,7 +10,7 @@ use std::time::Instant;
 use anyhow::Context;
 use clap::Parser;
 use sn17_model::{Accuracy, Season};
-use sn17_season::{Budget, Comparison, Size, at_budget, contenders, plot, rerate, search, table};
+use sn17_season::{Budget, Comparison, Size, at_budget, contenders, plot, rerate, search, studio, table};
 
 #[derive(Debug, Parser)]
 #[command(about = "Seasons of the competition in virtual time")]
@@ -24,6 +24,9 @@ struct Arguments {
     /// Searches for the numbers that rank best instead, over so many seeds of the full size.
     #[arg(long, value_name = "SEEDS")]
     search: Option<u64>,
+    /// Plays so many seasons of a network on demand instead, in which a person chooses among the results.
+    #[arg(long, value_name = "SEEDS", value_parser = clap::value_parser!(u64).range(1..), exclusive = true)]
+    on_demand: Option<u64>,
     /// The share of miners whose quality changes once, in thousandths.
     #[arg(long, value_name = "SHARE", default_value_t = 0)]
     changing: u64,
@@ -33,6 +36,10 @@ fn main() -> anyhow::Result<ExitCode> {
     let arguments = Arguments::parse();
     if let Some(seeds) = arguments.search {
         look_for_better(seeds, arguments.changing)?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    if let Some(seeds) = arguments.on_demand {
+        println!("{}", studio::report(seeds)?);
         return Ok(ExitCode::SUCCESS);
     }
     let start = Instant::now();

@@ -1,5 +1,7 @@
 //! Ratings that must follow from what was played, and what a comparison tells.
 
+mod studio;
+
 use sn17_model::{Accuracy, Point, Season};
 use sn17_season::{Budget, Comparison, Size, at_budget, contenders, plot, rerate, table};
 

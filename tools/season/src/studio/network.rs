@@ -1,0 +1,174 @@
+//! Takes one task at a time through the decisions of a network on demand. Its miners are always present, and equally fast.
+
+use std::collections::BTreeMap;
+
+use anyhow::{Context as _, Result, ensure};
+use sn17_core::choices::Ratings;
+use sn17_core::judging::by_metrics;
+use sn17_core::ledger::{DecisionId, LoadSpec, Step, View};
+use sn17_core::on_demand::{self, Abilities, Crowd, GeneratorErrors, Performance, Presence, clockless};
+use sn17_core::policy::{FullPolicy, OnDemandRules, Policy, TaskRules};
+use sn17_core::scoring::Metrics;
+use sn17_core::settle::{self, Finding};
+use sn17_core::state::{Key, KeyHash, ModelSet, Neuron, Origin, Prompt, Record, Task, Verdict};
+use sn17_core::submit::{self, Payload, Submit};
+use sn17_core::task::{self, Comparison, NewTask};
+use sn17_core::{Hotkey, TaskId, UnixMs, miner};
+use sn17_model::{Committed, MapLedger};
+
+const START: UnixMs = UnixMs(1_760_000_000_000);
+/// Longer than any backoff.
+const TASK_INTERVAL_SECS: u64 = 300;
+
+#[derive(Debug)]
+pub(super) struct Network {
+    pub(super) policy: Policy,
+    pub(super) rules: OnDemandRules,
+    ledger: MapLedger,
+    performances: BTreeMap<Hotkey, Performance>,
+    now: UnixMs,
+    decisions: u128,
+}
+
+impl Network {
+    pub(super) fn new(miners: &[Hotkey]) -> Result<Self> {
+        let mut policy = FullPolicy::on_demand().base;
+        policy.judge.enabled = true;
+        // Nothing reads the histories, and each rating would copy two.
+        policy.duels.history_max = 1;
+        let mut network = Self {
+            policy,
+            rules: OnDemandRules::default(),
+            ledger: MapLedger::default(),
+            performances: miners.iter().map(|hotkey| (*hotkey, Performance::default())).collect(),
+            now: START,
+            decisions: 0,
+        };
+        for (uid, &hotkey) in (0..).zip(miners) {
+            let neuron = Neuron { uid, hotkey, coldkey: None, stake: 0.0, incentive: 0.0 };
+            network.transact(LoadSpec::default(), |view| miner::register(view, &neuron, false, &policy))?;
+        }
+        Ok(network)
+    }
+
+    pub(super) fn add_task(&mut self, copies: u8, randomness: u128) -> Result<TaskId> {
+        let now = self.now.plus_secs(TASK_INTERVAL_SECS);
+        self.now = now;
+        let new = NewTask {
+            id: TaskId::new(now, randomness),
+            prompt: Prompt::Text("a chair".to_owned()),
+            owner: KeyHash([1; 32]),
+            origin: Origin::Api,
+            webhook: None,
+        };
+        let rules = TaskRules { copies, ..self.policy.tasks };
+        let queue_secs = self.rules.queue_secs;
+        let add = |view: &View| clockless::waiting_for(task::add(view, &new, now, &rules), queue_secs);
+        self.transact(LoadSpec::keys([Key::Task(new.id)]), add)?;
+        Ok(new.id)
+    }
+
+    /// Every miner pulls. Returns those that get the task.
+    pub(super) fn assign(&mut self, id: TaskId, people: &Ratings) -> Result<Vec<Hotkey>> {
+        let policy = self.policy;
+        let presences = self.presences()?;
+        let crowd = Crowd::new(presences.clone(), self.now, self.rules).with_peoples_ratings(people);
+        let line = [(id, self.task(id)?)];
+        let mut takers = Vec::new();
+        for miner in presences.iter().filter(|miner| crowd.choose(&line, miner).task.is_some()) {
+            let load = LoadSpec::keys([Key::Task(id), Key::Session(miner.hotkey)]);
+            self.transact(load, |view| crowd.assign(view, id, miner, &policy))?;
+            takers.push(miner.hotkey);
+        }
+        let is_lawful = !takers.is_empty() || crowd.is_done_with(id, &line[0].1, &policy);
+        ensure!(is_lawful, "OD-8 is broken: every miner leaves {id} to another");
+        Ok(takers)
+    }
+
+    /// A miner hands in an object of this quality, which is scored, rated and judged.
+    pub(super) fn deliver(&mut self, id: TaskId, hotkey: Hotkey, quality: f64) -> Result<()> {
+        let Self { now, policy, .. } = *self;
+        let request = Submit {
+            hotkey,
+            task: id,
+            signature_is_valid: true,
+            signature: "signed".to_owned(),
+            submit_time: i64::try_from(now.0 * 1_000_000)?,
+            prompt_sha256: [0; 32],
+            payload: Some(Payload { blob: "splat".to_owned(), bytes: 1, sha256: hotkey.0 }),
+            refusal: None,
+        };
+        self.transact(submit::load(hotkey, id), |view| submit::decide(view, &request, now, &policy))?;
+
+        let metrics = Metrics { alignment: 0.9, iqa: quality, lpips: 0.9, ssim: 0.9 };
+        let finding = Finding::Measured { metrics, synthetic: false, models: ModelSet::Open, likeness: None };
+        let before = self.performances.remove(&hotkey).unwrap_or_default();
+        let decide = |view: &View| {
+            let step = settle::decide(view, id, hotkey, &finding, now, &policy);
+            let after = before.after(&step, view, id, hotkey);
+            step.map(|_| after)
+        };
+        let mut performance =
+            self.transact(settle::load(id, hotkey), decide)?.context("a verdict has not counted")?;
+        while let Some(forfeit) = performance.take_forfeit() {
+            self.transact(forfeit.load(), |view| {
+                forfeit.rate(view, &GeneratorErrors::default(), now, &policy)
+            })?;
+        }
+        self.performances.insert(hotkey, performance);
+        self.judge(id)
+    }
+
+    pub(super) fn task(&self, id: TaskId) -> Result<Task> {
+        self.read([Key::Task(id)], |view| Some(view.task(id)?.1.clone()))
+    }
+
+    pub(super) fn record(&self, hotkey: Hotkey) -> Result<Record> {
+        self.read([Key::Record(hotkey)], |view| Some(view.record(&hotkey)?.1.clone()))
+    }
+
+    fn judge(&mut self, id: TaskId) -> Result<()> {
+        let Self { now, policy, .. } = *self;
+        let task = self.task(id)?;
+        let Some(contest) = task.contest() else { return Ok(()) };
+        let pair = contest.map(|result| result.hotkey);
+        let outcome = by_metrics(&self.verdict(id, pair[0])?, &self.verdict(id, pair[1])?, &policy.judge)
+            .worst
+            .outcome();
+        self.transact(LoadSpec::keys([Key::Task(id)]), |view| {
+            let step = task::compared(view, id, pair, Comparison::Judged(outcome), now, &policy);
+            on_demand::rated(view, step, pair, outcome, now, &policy)
+        })
+    }
+
+    fn verdict(&self, id: TaskId, hotkey: Hotkey) -> Result<Verdict> {
+        self.read([Key::Submission(id, hotkey)], |view| {
+            view.submission(id, &hotkey)?.1.state.verdict().copied()
+        })
+    }
+
+    fn presences(&self) -> Result<Vec<Presence>> {
+        let mut presences = Vec::new();
+        for (&hotkey, performance) in &self.performances {
+            let presence = |view: &View| {
+                Presence::of(view, hotkey, Abilities::default(), performance, self.now, &self.rules)
+            };
+            presences.push(self.read([Key::Session(hotkey), Key::Record(hotkey)], presence)?);
+        }
+        Ok(presences)
+    }
+
+    fn read<R>(&self, keys: impl IntoIterator<Item = Key>, find: impl Fn(&View) -> Option<R>) -> Result<R> {
+        let (_, found) =
+            self.ledger.decide(self.now, LoadSpec::keys(keys), |view| Step::Reply(find(view)))?;
+        found.context("an item is missing")
+    }
+
+    fn transact<R>(&mut self, load: LoadSpec, decide: impl FnMut(&View) -> Step<R>) -> Result<R> {
+        let (writes, reply) = self.ledger.decide(self.now, load, decide)?;
+        self.decisions += 1;
+        let committed = self.ledger.commit(DecisionId(self.decisions), self.now, &writes);
+        ensure!(committed == Committed::Now, "a commit has failed: {committed:?}");
+        Ok(reply)
+    }
+}
