@@ -1,8 +1,13 @@
 //! The leaderboard's uncertainties, people's ratings and head-to-head table.
 
+use std::collections::BTreeMap;
+
 use sn17_core::Hotkey;
 use sn17_core::choices::{Estimate, Pair, Ratings, Tally};
 use sn17_core::leaderboard::Standings;
+use sn17_core::on_demand::Performance;
+use sn17_core::on_demand::precedence::{Contender, Precedence};
+use sn17_core::policy::OnDemandRules;
 use sn17_wire::ss58;
 use sn17_wire::v1::{HeadToHead, PeoplesChoices, PeoplesRating};
 
@@ -56,7 +61,24 @@ impl Opinions<'_> {
         Some(rating)
     }
 
-    pub(crate) fn peoples_choices(&self) -> PeoplesChoices {
+    /// The order in which the miners get tasks. `performances` are by address.
+    pub(crate) fn precedence(
+        &self,
+        performances: &BTreeMap<String, Performance>,
+        rules: &OnDemandRules,
+    ) -> Precedence {
+        let contender = |miner: &Standings| Contender {
+            hotkey: miner.hotkey,
+            rating: miner.rating,
+            accepted_share: performances
+                .get(&ss58::encode(&miner.hotkey))
+                .and_then(Performance::accepted_share),
+        };
+        let miners: Vec<Contender> = self.miners.iter().map(contender).collect();
+        Precedence::new(&miners, &self.ratings, rules)
+    }
+
+    pub(crate) fn peoples_choices(&self, precedence: &Precedence) -> PeoplesChoices {
         let is_listed = |hotkey: &Hotkey| self.miners.iter().any(|miner| miner.hotkey == *hotkey);
         let mut pairs: Vec<&Pair> =
             self.tally.pairs.iter().filter(|pair| pair.hotkeys().iter().all(is_listed)).collect();
@@ -66,6 +88,7 @@ impl Opinions<'_> {
         sum.choices = self.tally.choices;
         sum.preferences = self.tally.preferences;
         sum.agreed = self.tally.agreed;
+        sum.decides = precedence.is_decided_by_people();
         sum.pairs = pairs.into_iter().map(head_to_head).collect();
         sum
     }

@@ -7,11 +7,11 @@ use serde::{Deserialize, Serialize};
 use sn17_core::leaderboard::Leaderboard;
 use sn17_core::on_demand::Performance;
 use sn17_core::on_demand::attendance::Attendance;
+use sn17_core::on_demand::precedence::Precedence;
 use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow};
 use sn17_wire::v1::{MinerState, PeoplesChoices, PeoplesRating};
 
 use crate::App;
-use crate::choices::ranking::Opinions;
 use crate::miners::members::Member;
 use crate::on_demand::MinerCost;
 use crate::ports::PortResult;
@@ -32,6 +32,8 @@ pub struct Ranking {
     /// Only on demand.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub people: Option<PeoplesChoices>,
+    #[serde(skip)]
+    pub(crate) precedence: Precedence,
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -119,7 +121,11 @@ impl App {
         let LeaderboardReply { taken, synthetic, rows } = LeaderboardReply::of(&leaderboard);
         let synthetic = synthetic || performances.values().any(|performance| performance.synthetic);
         let opinions = self.opinions_of(&leaderboard.rows).await?;
-        let people = opinions.as_ref().map(Opinions::peoples_choices);
+        let precedence = match opinions.as_ref().zip(self.regime.presence_rules()) {
+            Some((opinions, rules)) => opinions.precedence(&performances, rules),
+            None => Precedence::default(),
+        };
+        let people = opinions.as_ref().map(|opinions| opinions.peoples_choices(&precedence));
         let rows = rows.into_iter().zip(&leaderboard.rows).map(|(row, miner)| {
             let performance = performances.remove(&row.hotkey).unwrap_or_default();
             let work = opinions.as_ref().map(|opinions| WorkFigures {
@@ -136,6 +142,6 @@ impl App {
             let name = names.remove(&miner.hotkey);
             RankedMiner { row, name, work }
         });
-        Ok(Ranking { taken, synthetic, on_demand, rows: rows.collect(), people })
+        Ok(Ranking { taken, synthetic, on_demand, rows: rows.collect(), people, precedence })
     }
 }

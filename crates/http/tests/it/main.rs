@@ -34,6 +34,7 @@ mod previews;
 mod prices;
 mod prompt_check;
 mod public;
+mod ratings;
 mod released;
 mod results;
 mod routes;
