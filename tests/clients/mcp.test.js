@@ -176,7 +176,7 @@ test("a server that cannot work lists its tools, says what to do, and spends no 
     ];
     for (const [words, variables, advice] of troubles) {
         const { client, refuses } = await assistant(words, variables);
-        assert.equal((await client.listTools()).tools.length, 9);
+        assert.equal((await client.listTools()).tools.length, 10);
         await refuses({ prompt: "a red robot" }, advice);
     }
 });

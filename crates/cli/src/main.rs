@@ -15,7 +15,7 @@ use std::io::IsTerminal as _;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
-use sn17_client::{generators, login, make, mcp, objects, spz};
+use sn17_client::{choices, generators, login, make, mcp, objects, spz};
 use sn17_console::{
     admin, backup, bench, judge, keys, library, miners, models, policy, prompts, render, score,
 };
@@ -52,6 +52,9 @@ enum Command {
     /// Find, name, tag and delete your objects.
     #[command(subcommand)]
     Objects(objects::ObjectsCommand),
+    /// Choose among a task's results, also blind, and export your team's choices.
+    #[command(subcommand)]
+    Choices(choices::ChoicesCommand),
     /// List a network's generators with their state, rating and price.
     Generators(generators::GeneratorsArgs),
     /// Save the address of a network and your API key, or use a login link.
@@ -129,6 +132,7 @@ fn main() -> ExitCode {
         Command::Miners(args) => miners::run(args),
         Command::Make(args) => make::run(&args),
         Command::Objects(command) => objects::run(&command),
+        Command::Choices(command) => choices::run(&command),
         Command::Generators(args) => generators::run(&args),
         Command::Login(args) => login::run(&args),
         Command::Mcp(args) => mcp::run(args),
@@ -210,7 +214,7 @@ mod tests {
     }
 
     /// Commands whose output is no list for people: nothing, one line, a log, a script, or JSON in any case.
-    const WITHOUT_A_LIST: [&str; 37] = [
+    const WITHOUT_A_LIST: [&str; 38] = [
         "sn17 invite",
         "sn17 miners add",
         "sn17 miners remove",
@@ -248,6 +252,8 @@ mod tests {
         "sn17 spz mesh",
         // It prints JSON anyway.
         "sn17 policy",
+        // A dialogue.
+        "sn17 choices blind",
         // A show for people.
         "sn17 demo",
     ];

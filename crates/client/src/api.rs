@@ -1,5 +1,6 @@
 //! Calls the API `/v1` of any network.
 
+mod choices;
 pub(crate) mod error;
 pub(crate) mod library;
 

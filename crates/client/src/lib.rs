@@ -7,6 +7,7 @@
 extern crate sn17_program;
 
 pub mod api;
+pub mod choices;
 mod download;
 #[cfg(test)]
 mod examples;
@@ -23,6 +24,8 @@ mod numbers;
 pub mod objects;
 mod patience;
 mod picture;
+pub mod ratings;
 mod saved;
+mod spreadsheet;
 pub mod spz;
 mod wording;

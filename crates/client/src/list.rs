@@ -4,6 +4,7 @@
 //! [`report`] tells the outcome. A run may be killed at any point, so each step is in the journal before it is taken.
 
 pub(crate) mod batch;
+mod choices;
 mod estimate;
 mod folder;
 mod item;

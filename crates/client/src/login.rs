@@ -127,7 +127,7 @@ impl Login {
 }
 
 impl AccessArgs {
-    pub(super) fn api(&self) -> anyhow::Result<Api> {
+    pub fn api(&self) -> anyhow::Result<Api> {
         let is_complete = self.url().is_some() && self.key().is_some();
         let saved = if is_complete { saved().ok().flatten() } else { saved()? };
         let url = self.url().or(saved.as_ref().map(|saved| saved.url.as_str())).map(network_url);

@@ -16,6 +16,7 @@ use sn17_wire::v1::{Status, TaskReply, TaskResult};
 use super::api::{Api, Order, describe, is_open, progress, remark};
 use super::picture::Source;
 use super::{file_name, picture, wording};
+use crate::choices::remarks::about_best;
 use crate::download::{Download, ORIGINAL_WITHIN, best_refused};
 use crate::follow::{Followed, follow};
 use crate::saved::Saved;
@@ -209,6 +210,10 @@ async fn finish(args: &MakeArgs, download: Download<'_>) -> anyhow::Result<()> {
         let file = numbered(&first, rank);
         files.push(save(download, result, &file).await?);
         say(format!("{file}  {}", describe(&task, result)))?;
+    }
+    let how_to_choose = format!("choose with `sn17 choices blind {}`", task.id);
+    if let Some(remark) = about_best(&task, &how_to_choose) {
+        eprintln!("{}", printable(&remark));
     }
     let is_in_library = task.kept && task.expires_at.is_none();
     let must_be_kept = args.keep && !is_in_library;

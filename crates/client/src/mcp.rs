@@ -31,6 +31,8 @@ use sn17_wire::v1::{TaskReply, TaskResult};
 use super::api::{Api, Order, blocked, describe, is_open, progress, remark, warning};
 use super::login::AccessArgs;
 use super::picture::{self, DECODED_BYTES_MAX, Source};
+use crate::choices::decision::Decision;
+use crate::choices::remarks::{about_best, receipt};
 use crate::download::Download;
 use crate::list::naming::looks_like_file;
 use crate::mesh::{Files, MeshArgs};
@@ -50,6 +52,8 @@ const ORIGINAL_WITHIN: Duration = Duration::from_secs(40);
 const PICTURE: Frame = Frame { side_max: 2048, bytes_max: 600_000 };
 /// The rest is for a text, whose characters take up to six bytes in JSON. An error may repeat a long argument.
 const TEXT_CHARS_MAX: usize = 10_000;
+const HOW_TO_CHOOSE: &str =
+    "show the user each rank with look_at_object, and record their choice with prefer_object";
 
 #[derive(Args, Debug)]
 pub struct McpArgs {
@@ -109,6 +113,8 @@ enum Call {
         #[serde(default)]
         remove_tags: Vec<String>,
     },
+    #[serde(rename = "prefer_object")]
+    Prefer { task: String, generator: Option<String>, verdict: Option<String> },
     #[serde(rename = "list_generators")]
     Generators {},
 }
@@ -231,6 +237,12 @@ impl Tools {
                 let change = Relabelling { name: name.as_deref(), added: &tags, removed: &remove_tags };
                 vec![text(&objects::described(&[change.apply_to(&api, &task).await?]))]
             }
+            Call::Prefer { task, generator, verdict } => {
+                let decision = Decision::of_tool(verdict.as_deref(), generator.as_deref())?;
+                let task = decision.record(&api, &task).await?;
+                let ranks = "These are the ranks from now on. Files that are saved stay as they are.";
+                vec![text(&format!("{}{ranks}", receipt(&task, &task.results)))]
+            }
             Call::Generators {} => vec![text(&generators::described(&generators::fetch(&api).await?))],
             Call::Look { task, rank } => {
                 look(&api, api.task(&task).await.context("`task`")?, rank, context).await?
@@ -309,6 +321,7 @@ impl Tools {
             lines.push(format!("saved {}, {} bytes", file.display(), bytes.len()));
         }
         lines.extend(note);
+        lines.extend(about_best(&task, HOW_TO_CHOOSE));
         Ok(lines.join("\n"))
     }
 }
@@ -350,6 +363,7 @@ async fn look(
     lines.extend(
         (1..).zip(&task.results).map(|(rank, result)| format!("rank {rank}: {}", describe(&task, result))),
     );
+    lines.extend(about_best(&task, HOW_TO_CHOOSE));
     lines.extend(task.cost.map(|cost| format!("cost: {}", wording::cost(cost))));
     let picture = api.file(&ranked(&task, rank)?.pictures.grid).await.and_then(|png| picture(&png));
     Ok(vec![text(&lines.join("\n")), picture.unwrap_or_else(|error| text(&error.to_string()))])

@@ -11,6 +11,7 @@ use sn17_wire::v1::{TaskReply, read_day};
 
 use crate::api::library::Found;
 use crate::api::{Api, task_id, tell_warning};
+use crate::choices::remarks;
 use crate::login::AccessArgs;
 use crate::wording::{self, shortened, table};
 
@@ -75,6 +76,10 @@ pub struct Search {
     /// Only those with this status.
     #[arg(long, value_parser = ["queued", "running", "succeeded", "failed", "cancelled"])]
     status: Option<String>,
+    /// Only those with several results among which nobody has chosen.
+    #[arg(long)]
+    #[serde(default)]
+    undecided: bool,
     /// Only those asked for on this day or later, such as 2027-01-31, in UTC.
     #[arg(long, value_name = "DAY", value_parser = day)]
     since: Option<String>,
@@ -155,6 +160,10 @@ impl Search {
             "this network is an older release, and filters only by status: leave out the rest"
         );
         filters.extend(self.status.clone().map(|status| ("status", status)));
+        if self.undecided {
+            api.ensure_choices().await?;
+            filters.push(("choice", "undecided".to_owned()));
+        }
         api.find(&filters, self.limit.map_or(LISTED, |limit| limit as usize)).await
     }
 }
@@ -202,8 +211,9 @@ pub(crate) fn described(tasks: &[TaskReply]) -> String {
             best.map(|best| wording::score(best.score, best.synthetic)).unwrap_or_default(),
             cost.unwrap_or_default(),
             task.tags.join(", "),
+            remarks::label(task),
         ]
     };
     let rows: Vec<_> = tasks.iter().map(row).collect();
-    table(["id", "name", "status", "day", "asked by", "generator", "score", "cost", "tags"], &rows)
+    table(["id", "name", "status", "day", "asked by", "generator", "score", "cost", "tags", "choice"], &rows)
 }

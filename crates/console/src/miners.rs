@@ -7,7 +7,8 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use hex::FromHex;
-use sn17_app::{MinerCost, MinerList, PublicUrl, RankedMiner};
+use sn17_app::{MinerCost, MinerList, PublicUrl, RankedMiner, Ranking};
+use sn17_client::ratings::{Rated, Ratings, with_margin};
 use sn17_core::Hotkey;
 use sn17_core::spending::MicroUsd;
 use sn17_program::network_url::network_url;
@@ -197,10 +198,13 @@ pub fn run(args: MinersArgs) -> anyhow::Result<()> {
 
 /// A table, and below it what keeps miners from working. A cause is too long for a column.
 fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<String> {
-    let line = |[state, rating, compared, accepted, median, name]: [&str; 6]| {
-        format!("{state:<8} {rating:>10} {compared:>9} {accepted:>12} {median:>8}  {name}")
+    let ratings = ratings_of(ranking);
+    let has_people = ratings.rows.iter().any(|row| row.people.is_some());
+    let line = |[state, rating, people, compared, accepted, median, name]: [&str; 7]| {
+        let people = if has_people { format!(" {people:>11}") } else { String::new() };
+        format!("{state:<8} {rating:>10}{people} {compared:>9} {accepted:>12} {median:>8}  {name}")
     };
-    let mut lines = vec![line(["STATE", "RATING", "COMPARED", "ACCEPTED", "MEDIAN", "NAME"])];
+    let mut lines = vec![line(["STATE", "RATING", "BY PEOPLE", "COMPARED", "ACCEPTED", "MEDIAN", "NAME"])];
     let mut causes = Vec::new();
     for RankedMiner { row, name, work } in &ranking.rows {
         let work = work.as_ref();
@@ -211,9 +215,11 @@ fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<
         causes.extend(state.filter(|state| state.detail().is_some()).map(MinerState::words));
         // An older network says only whether a miner is there.
         let presence = work.map_or("-", |work| if work.present { "present" } else { "absent" });
+        let margin = ratings.of(&row.hotkey).and_then(|rated| rated.margin).unwrap_or(row.deviation);
         lines.push(line([
             state.map_or(presence, |state| &state.state),
-            &format!("{:.0} ± {:.0}", row.rating, row.deviation),
+            &with_margin(row.rating, Some(margin)),
+            ratings.by_people(&row.hotkey).as_deref().unwrap_or("-"),
             &row.duels.to_string(),
             accepted.as_deref().unwrap_or("-"),
             median.as_deref().unwrap_or("-"),
@@ -221,8 +227,9 @@ fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<
         ]));
     }
     for name in invited.keys() {
-        lines.push(line(["invited", "-", "-", "-", "-", name]));
+        lines.push(line(["invited", "-", "-", "-", "-", "-", name]));
     }
+    lines.extend(ratings.explanation());
     if !costs.is_empty() {
         lines.push(String::new());
         lines.extend(cost_lines(&ranking.rows, costs));
@@ -235,6 +242,26 @@ fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<
         lines.push("SYNTHETIC models have scored, so the ratings mean nothing.".to_owned());
     }
     lines.iter().map(|line| printable(line).into_owned()).collect()
+}
+
+fn ratings_of(ranking: &Ranking) -> Ratings {
+    // A competition and an older release have none of this.
+    let Some(people) = ranking.people.clone() else { return Ratings::default() };
+    let rated = |RankedMiner { row, name, work }: &RankedMiner| {
+        let work = work.as_ref()?;
+        Some(Rated {
+            hotkey: row.hotkey.clone(),
+            name: name.clone(),
+            margin: Some(work.margin),
+            level_with: work.level_with.clone(),
+            people: work.people.clone(),
+        })
+    };
+    Ratings {
+        rows: ranking.rows.iter().filter_map(rated).collect(),
+        people: Some(people),
+        synthetic: ranking.synthetic,
+    }
 }
 
 /// A table of the miners that have a price or have made paid calls.

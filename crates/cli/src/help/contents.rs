@@ -2,7 +2,7 @@
 
 /// Each reader's main commands, and the others.
 pub(super) const READERS: [(&str, &[&str], &[&str]); 4] = [
-    ("For clients", &["make", "login"], &["objects", "generators", "mcp"]),
+    ("For clients", &["make", "login"], &["objects", "choices", "generators", "mcp"]),
     ("For miners", &["miner", "bench"], &["score"]),
     (
         "For operators",
@@ -33,7 +33,7 @@ pub(super) const MAIN_OPTIONS: [(&str, &str); 9] = [
     ("miner doctor", "hotkey validator join generator splat prompt"),
     ("bench", "generator against prompts count out open"),
     ("render", "output size up grid contact-sheet"),
-    ("judge try", "pairs out policy judge-url judge-model"),
+    ("judge try", "choices pairs out policy judge-url judge-model"),
     ("prompts generate", "endpoint bundled count out submit key"),
     ("prompts serve", "listen data metagraph policy"),
 ];
@@ -49,7 +49,7 @@ pub(super) const TOPICS: [(&str, &str); 18] = [
     ("Judge", "judge*"),
     ("Prompts", "prompt prompts prompt-* method categories"),
     ("Moderation", "refused-words moderation-*"),
-    ("Connections", "tls-* rate-limits trusted-proxies public-url key trust-certificate"),
+    ("Connections", "tls-* rate-limits trusted-proxies public-url url key trust-certificate"),
     ("Web page", "network-name contact"),
     ("Cluster", "peers gateways signer"),
     ("Development", "private-webhooks simulate"),
@@ -63,7 +63,7 @@ pub(super) const TOPICS: [(&str, &str); 18] = [
     ("Language model", "model api-key plain-http timeout-secs"),
 ];
 
-pub(super) const EXAMPLES: [(&str, &[&str]); 14] = [
+pub(super) const EXAMPLES: [(&str, &[&str]); 16] = [
     (
         "",
         &["sn17 demo", "sn17 serve --generator builtin:procedural --open", "sn17 make 'a red wooden robot'"],
@@ -84,6 +84,15 @@ pub(super) const EXAMPLES: [(&str, &[&str]); 14] = [
         ],
     ),
     ("objects", &["sn17 objects list chair --tag props --since 2027-01-31"]),
+    (
+        "choices",
+        &[
+            "sn17 choices blind --tag props --open",
+            "sn17 choices prefer TASK meshy",
+            "sn17 choices export -o choices.csv",
+        ],
+    ),
+    ("judge try", &["sn17 judge try --choices --pairs 100 --judge-url https://models.example/v1"]),
     (
         "login",
         &["sn17 login --url https://network.example", "sn17 login 'https://network.example/#/login/TOKEN'"],

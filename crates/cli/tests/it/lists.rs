@@ -74,7 +74,7 @@ impl Studio {
     }
 }
 
-fn url_of(operator: &User) -> String {
+pub(crate) fn url_of(operator: &User) -> String {
     let running: Value =
         serde_json::from_slice(&fs::read(operator.path("data/running.json")).unwrap()).unwrap();
     running["url"].as_str().unwrap().to_owned()
@@ -85,12 +85,12 @@ fn new_key(operator: &User, options: &str) -> String {
     String::from_utf8(printed).unwrap().trim().to_owned()
 }
 
-fn found(user: &User, search: &str) -> Vec<Value> {
+pub(crate) fn found(user: &User, search: &str) -> Vec<Value> {
     printed_json(user, &format!("objects list --json {search}"))["tasks"].as_array().unwrap().clone()
 }
 
 /// Passes a request on to the network, and returns the answer.
-fn forwarded(asked: &Asked, url: &str) -> Vec<u8> {
+pub(crate) fn forwarded(asked: &Asked, url: &str) -> Vec<u8> {
     block_in_place(|| {
         let mut stream = TcpStream::connect(url.trim_start_matches("http://")).unwrap();
         write!(stream, "{} HTTP/1.1\r\nconnection: close\r\n{}", asked.line, asked.headers).unwrap();

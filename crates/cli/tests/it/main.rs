@@ -4,6 +4,8 @@
 #[cfg(unix)]
 mod bench;
 #[cfg(unix)]
+mod choices;
+#[cfg(unix)]
 mod lists;
 #[cfg(unix)]
 mod models;

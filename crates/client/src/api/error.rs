@@ -23,6 +23,12 @@ impl CallError {
         Self::of(error).is_some_and(|call| call.retry_secs.is_some())
     }
 
+    /// Whether a task or its file is gone, or is in no state for the call. A file that the network has lost gives 500.
+    pub(crate) fn is_about_one_task(error: &anyhow::Error) -> bool {
+        Self::of(error)
+            .is_some_and(|call| call.is("not-found") || call.is("internal") || call.status == Some(409))
+    }
+
     /// Whether it is this problem, such as `not-found`.
     pub(crate) fn is(&self, kind: &str) -> bool {
         self.kind.rsplit('/').next() == Some(kind)

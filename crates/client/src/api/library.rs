@@ -13,8 +13,8 @@ use super::error::CallError;
 const PAGE_TASKS_MAX: usize = 100;
 
 #[derive(Deserialize)]
-struct Page {
-    tasks: Vec<TaskReply>,
+pub(super) struct Page {
+    pub(super) tasks: Vec<TaskReply>,
     next_cursor: Option<String>,
 }
 
@@ -30,6 +30,15 @@ pub(crate) struct Admission {
     pub(crate) key: String,
     pub(crate) owner: String,
     pub(crate) team: Option<String>,
+}
+
+/// The filter for tasks with all these tags. A script's unset variable must not stand for all tasks.
+pub(crate) fn tag_filter(tags: &[String]) -> anyhow::Result<Option<(&'static str, String)>> {
+    anyhow::ensure!(
+        tags.iter().all(|tag| !tag.trim().is_empty()),
+        "a tag is empty: name one, or leave it out"
+    );
+    Ok((!tags.is_empty()).then(|| ("tag", tags.join(","))))
 }
 
 impl Api {
@@ -49,6 +58,22 @@ impl Api {
     /// A task as it is now. The request is not held open, which costs money on AWS.
     pub(crate) async fn task_now(&self, id: &str) -> anyhow::Result<TaskReply> {
         self.call(self.about(Method::GET, id, "")?).await
+    }
+
+    /// None if the network says that this key has no such task.
+    pub(crate) async fn task_if_any(&self, id: &str) -> anyhow::Result<Option<TaskReply>> {
+        match self.task_now(id).await {
+            Err(error) if CallError::of(&error).is_some_and(|call| call.is("not-found")) => Ok(None),
+            answer => answer.map(Some),
+        }
+    }
+
+    /// None if it was deleted or lost.
+    pub(crate) async fn file_if_any(&self, path: &str) -> anyhow::Result<Option<Vec<u8>>> {
+        match self.file(path).await {
+            Err(error) if CallError::is_about_one_task(&error) => Ok(None),
+            answer => answer.map(Some),
+        }
     }
 
     /// Follows the pages of a search until it has `limit` tasks.

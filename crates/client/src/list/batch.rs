@@ -6,13 +6,13 @@ use std::path::Path;
 use sn17_core::library::labels::{TAG_CHARS_MAX, read_tags};
 use sn17_wire::v1::{GeneratorList, Status, TaskReply, UsageReply};
 
+use super::choices::changed_tasks;
 use super::estimate::{self, Estimate};
 use super::folder::Folder;
 use super::item::{self, Item, State};
 use super::journal::{self, Job, Request};
 use super::row::Locate;
 use super::source::List;
-use crate::api::error::CallError;
 use crate::api::{Api, NO_CHOICE, OWN_CLOCK, is_open, progress, warning};
 use crate::file_name::TakenNames;
 use crate::saved::Saved;
@@ -134,16 +134,20 @@ impl<'a> Batch<'a> {
 
     async fn review_jobs(&mut self) -> anyhow::Result<()> {
         let format = self.format.description();
+        let changed = changed_tasks(self.api, &self.items).await?;
+        if !changed.is_empty() {
+            let rows = counted(changed.len(), "row");
+            self.notes.push(format!("people's choices have changed for {rows}; no file is replaced"));
+        }
         for item in &mut self.items {
             let Some(id) = &item.job.task else { continue };
-            let mut wanted =
-                item.job.files.iter().filter(|file| file.stem == item.stem && file.format == format);
-            if let Some(file) = wanted.find(|file| self.folder.has(&file.name)) {
-                item.file.clone_from(&file.name);
-                item.state = State::Saved;
+            let noted = item.job.object.as_ref().map(|object| &object.choice);
+            if let Some(file) = noted.and_then(|choice| item.saved_file(choice, &format, &self.folder)) {
+                item.file = file.name.clone();
+                item.state = if changed.contains(id) { State::Open } else { State::Saved };
                 continue;
             }
-            let Some(task) = task_if_any(self.api, id).await? else {
+            let Some(task) = self.api.task_if_any(id).await? else {
                 // With the wrong login every task is missing, and would be paid for again.
                 if !item.job.has_failed && !self.settings.remakes_missing {
                     item.state = State::Failed(MISSING.to_owned());
@@ -168,7 +172,7 @@ impl<'a> Batch<'a> {
             if let Some(id) = &job.task
                 && job.object.is_none()
                 && !job.has_failed
-                && task_if_any(self.api, id).await?.is_some_and(|task| is_open(&task))
+                && self.api.task_if_any(id).await?.is_some_and(|task| is_open(&task))
             {
                 open.push(id.as_str());
             }
@@ -266,13 +270,5 @@ impl<'a> Batch<'a> {
             parts.extend((count > 0).then(|| format!("{count} {state}")));
         }
         parts.join(", ")
-    }
-}
-
-/// None if the network says that this key has no such task.
-pub(super) async fn task_if_any(api: &Api, id: &str) -> anyhow::Result<Option<TaskReply>> {
-    match api.task_now(id).await {
-        Err(error) if CallError::of(&error).is_some_and(|call| call.is("not-found")) => Ok(None),
-        answer => answer.map(Some),
     }
 }

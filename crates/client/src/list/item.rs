@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use tokio::time::Instant;
 
-use super::journal::Job;
+use super::folder::Folder;
+use super::journal::{Choice, Job, SavedFile};
 use super::row::{Cells, Locate, Wish};
 use crate::file_name::stem_of;
 use crate::wording;
@@ -80,6 +81,17 @@ impl Item {
             return reason;
         }
         self.job.object.as_ref().map_or("", |object| &object.note)
+    }
+
+    /// Whose choice its object is, or that it is too close to call.
+    pub(super) fn choice(&self) -> &str {
+        self.job.object.as_ref().map_or("", |object| &object.choice.label)
+    }
+
+    /// The file of an earlier run that has the result which this choice gives.
+    pub(super) fn saved_file(&self, choice: &Choice, format: &str, folder: &Folder) -> Option<&SavedFile> {
+        let mut of_result = self.job.files.iter().filter(|file| file.overruling == choice.overruling);
+        of_result.find(|file| file.stem == self.stem && file.format == format && folder.has(&file.name))
     }
 
     pub(super) fn score(&self) -> Option<String> {

@@ -8,9 +8,11 @@ use serde::{Deserialize, Serialize};
 use sn17_core::library::Labels;
 use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_program::host;
-use sn17_wire::v1::Cost;
+use sn17_wire::v1::{Cost, TaskReply};
 
 use super::folder::Folder;
+use crate::choices::remarks;
+use crate::file_name::stem_of;
 
 /// One object, through all the tasks that it takes.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -56,6 +58,31 @@ pub(super) struct Object {
     pub(super) is_synthetic: bool,
     pub(super) seed: Option<u32>,
     pub(super) note: String,
+    #[serde(default)]
+    pub(super) choice: Choice,
+}
+
+/// What people have made of a task's results.
+#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Choice {
+    /// Whether anybody has chosen.
+    pub(super) is_made: bool,
+    /// Whether nobody has, and the judge finds the results too close to call.
+    pub(super) is_needed: bool,
+    /// The hotkey of the preferred result; none for the judge's best.
+    pub(super) overruling: Option<String>,
+    pub(super) label: String,
+}
+
+impl Choice {
+    pub(super) fn of(task: &TaskReply) -> Self {
+        Self {
+            is_made: !task.choices.is_empty(),
+            is_needed: remarks::needs_a_choice(task),
+            overruling: remarks::overruling(task).map(str::to_owned),
+            label: remarks::label(task),
+        }
+    }
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -65,6 +92,11 @@ pub(super) struct SavedFile {
     pub(super) stem: String,
     /// With the mesh's options.
     pub(super) format: String,
+    /// Which result it holds, as in [`Choice`].
+    pub(super) overruling: Option<String>,
+    /// That of its object, for when a choice returns to it.
+    #[serde(default)]
+    pub(super) note: String,
 }
 
 impl Job {
@@ -100,7 +132,9 @@ impl Job {
 
     /// The name of its picture for the contact sheet.
     pub(super) fn thumbnail(&self) -> String {
-        format!("{:032x}-{}.jpg", self.id, self.retries)
+        let overruling = self.object.as_ref().and_then(|object| object.choice.overruling.as_deref());
+        let result = overruling.map(|hotkey| format!("-{}", stem_of(hotkey))).unwrap_or_default();
+        format!("{:032x}-{}{result}.jpg", self.id, self.retries)
     }
 
     pub(super) fn write(&self, folder: &Folder) -> anyhow::Result<()> {

@@ -4,16 +4,16 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 use serde_json::{Value, json};
-use sn17_program::terminal::printable;
 use sn17_wire::v1::Cost;
 
 use super::batch::Batch;
 use super::item::{Item, State};
 use super::journal::sum_of;
 use super::sheet;
+use crate::spreadsheet::csv_of;
 use crate::wording::{self, shortened};
 
-const CSV_COLUMNS: [&str; 14] = [
+const CSV_COLUMNS: [&str; 15] = [
     "row",
     "name",
     "status",
@@ -28,6 +28,7 @@ const CSV_COLUMNS: [&str; 14] = [
     "usd",
     "task",
     "note",
+    "choice",
 ];
 
 #[derive(Debug, Default, Serialize)]
@@ -47,6 +48,7 @@ struct Outcome<'a> {
     usd: Option<f64>,
     task: Option<&'a str>,
     note: &'a str,
+    choice: &'a str,
 }
 
 impl<'a> Outcome<'a> {
@@ -69,6 +71,7 @@ impl<'a> Outcome<'a> {
             usd: cost.usd.map(rounded),
             task: item.job.task.as_deref(),
             note: item.note(),
+            choice: item.choice(),
         }
     }
 }
@@ -83,6 +86,12 @@ pub(crate) struct Reports {
 impl Batch<'_> {
     pub(crate) fn is_complete(&self) -> bool {
         self.items.iter().all(|item| item.state == State::Saved)
+    }
+
+    /// The number of rows whose results are too close to call.
+    pub(crate) fn close_calls(&self) -> usize {
+        let objects = self.items.iter().filter_map(|item| item.job.object.as_ref());
+        objects.filter(|object| object.choice.is_needed).count()
     }
 
     fn cost(&self) -> Cost {
@@ -130,12 +139,13 @@ impl Batch<'_> {
                 outcome.made_by.unwrap_or_default().to_owned(),
                 item.score().unwrap_or_default(),
                 outcome.usd.map(wording::dollars).unwrap_or_default(),
+                outcome.choice.to_owned(),
                 outcome.note.to_owned(),
             ]
         };
         let ended = self.items.iter().filter(|item| item.state.has_ended());
         let rows: Vec<_> = ended.map(row).collect();
-        wording::table(["name", "status", "file", "generator", "score", "cost", "note"], &rows)
+        wording::table(["name", "status", "file", "generator", "score", "cost", "choice", "note"], &rows)
     }
 
     pub(crate) fn to_json(&self, reports: Option<&Reports>) -> Value {
@@ -150,40 +160,13 @@ impl Batch<'_> {
     }
 
     pub(crate) fn write_reports(&self) -> anyhow::Result<Reports> {
-        let csv = csv_of(self.items.iter().map(Outcome::of))?;
+        let csv = csv_of(&CSV_COLUMNS, self.items.iter().map(Outcome::of))?;
         let page = sheet::page(&self.name, &self.summary(), &self.items, &self.folder);
         Ok(Reports {
             table: self.folder.write_report("results", "csv", &csv)?,
             sheet: self.folder.write_report("contact-sheet", "html", page.as_bytes())?,
         })
     }
-}
-
-fn csv_of<'a>(outcomes: impl Iterator<Item = Outcome<'a>>) -> anyhow::Result<Vec<u8>> {
-    // Excel reads UTF-8 only after a byte-order mark.
-    let start = Vec::from("\u{feff}");
-    let mut writer = csv::WriterBuilder::new().quote_style(csv::QuoteStyle::NonNumeric).from_writer(start);
-    writer.write_record(CSV_COLUMNS)?;
-    for outcome in outcomes {
-        let members = serde_json::to_value(&outcome)?;
-        writer.write_record(CSV_COLUMNS.map(|column| match &members[column] {
-            Value::Null => String::new(),
-            Value::String(text) => as_text(text),
-            Value::Array(_) => as_text(&outcome.tags.join(", ")),
-            other @ (Value::Bool(_) | Value::Number(_) | Value::Object(_)) => other.to_string(),
-        }))?;
-    }
-    Ok(writer.into_inner()?)
-}
-
-/// Puts an apostrophe before what a spreadsheet would run as a formula. One that splits at semicolons begins a cell after each.
-fn as_text(text: &str) -> String {
-    let guarded = |part: &str| {
-        let start = part.trim_start_matches(|letter: char| letter.is_whitespace() || letter == '"');
-        let is_formula = start.starts_with(['=', '+', '@', '＝', '＋', '＠', '－', '-']);
-        if is_formula { format!("'{part}") } else { part.to_owned() }
-    };
-    printable(text).split_inclusive(';').map(guarded).collect()
 }
 
 #[cfg(test)]
@@ -196,7 +179,7 @@ mod tests {
         let outcome =
             Outcome { row: 2, name: "=1+1", prompt: "a \"pot\";-2\n", tags: &tags, ..Outcome::default() };
         assert_eq!(json!(outcome).as_object().unwrap().len(), CSV_COLUMNS.len());
-        let csv = String::from_utf8(csv_of([outcome].into_iter()).unwrap()).unwrap();
+        let csv = String::from_utf8(csv_of(&CSV_COLUMNS, [outcome]).unwrap()).unwrap();
         let row = csv.lines().nth(1).unwrap();
         assert!(row.starts_with(r#"2,"'=1+1","","","a ""pot"";'-2\n","'@a, b","#), "{row}");
     }

@@ -7,7 +7,7 @@ use sn17_program::terminal::printable;
 use sn17_wire::v1::{Status, TaskReply};
 use tokio::time::Instant;
 
-use super::batch::{Batch, MISSING, task_if_any};
+use super::batch::{Batch, MISSING};
 use super::item::State;
 use crate::api::error::CallError;
 use crate::api::{Order, blocked, is_open};
@@ -100,7 +100,7 @@ async fn relabel(batch: &mut Batch<'_>) -> anyhow::Result<()> {
         let new = &item.wish.labels;
         let is_outdated = old != new && matches!(item.state, State::Open | State::Saved);
         let Some(id) = item.job.task.as_ref().filter(|_| is_outdated) else { continue };
-        if has_library && let Some(task) = task_if_any(batch.api, id).await? {
+        if has_library && let Some(task) = batch.api.task_if_any(id).await? {
             let name = (old.name != new.name).then(|| new.name.as_deref().unwrap_or_default());
             let change = Relabelling { name, added: &new.tags, removed: &old.tags };
             if let Err(error) = change.apply(batch.api, &task).await {
@@ -224,7 +224,7 @@ impl Run<'_, '_> {
             let same_miners = (item.wish.generators.clone(), item.wish.image.is_some());
             let ahead = seen_open.entry(same_miners).or_insert(0);
             let Some(id) = item.job.task.as_ref().filter(|_| *ahead < watched) else { continue };
-            let Some(task) = task_if_any(self.batch.api, id).await? else {
+            let Some(task) = self.batch.api.task_if_any(id).await? else {
                 self.settle(place, State::Failed(MISSING.to_owned()));
                 continue;
             };

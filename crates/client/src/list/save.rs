@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::batch::Batch;
 use super::item::State;
-use super::journal::{Object, SavedFile};
+use super::journal::{Choice, Object, SavedFile};
 use super::sheet::THUMBNAIL_PX;
 use crate::api::error::CallError;
 use crate::download::{ORIGINAL_WITHIN, best_refused};
@@ -33,6 +33,7 @@ impl<'a> Pick<'a> {
             is_synthetic,
             seed: task.seeds.get(hotkey).copied().or(task.seed),
             note,
+            choice: Choice::of(task),
         };
         if let Some(best) = task.results.first() {
             return Some(Self {
@@ -59,13 +60,21 @@ impl Batch<'_> {
         let mut pick = Pick::of(task).with_context(|| format!("task {} names no file", task.id))?;
         pick.original = pick.original.filter(|_| self.format.prefers_original());
         let item = &mut self.items[place];
+        // A choice has confirmed the saved result, or returned to an earlier one.
+        if let Some(file) = item.saved_file(&pick.object.choice, &self.format.description(), &self.folder) {
+            pick.object.note.clone_from(&file.note);
+            item.file = file.name.clone();
+            item.job.object = Some(pick.object);
+            item.job.write(&self.folder)?;
+            return Ok(State::Saved);
+        }
         if pick.original.is_some_and(|original| !original.ready) {
             let patience = if self.settings.waits { Duration::MAX } else { ORIGINAL_WITHIN };
             if item.awaits_original_since.get_or_insert_with(Instant::now).elapsed() < patience {
                 return Ok(State::Open);
             }
         }
-        // The user may have saved something under this name since the run began.
+        // The name may be that of another result, or the user may have saved something under it since the run began.
         if self.folder.has(&item.file) {
             self.names.read(&self.folder.path)?;
             item.file = self.names.take(&item.stem, self.format.ending());
@@ -78,13 +87,13 @@ impl Batch<'_> {
             Err(error) if CallError::may_pass(&error) && !is_lost(&error) => return Err(error),
             Err(error) => return Ok(State::Failed(format!("it is made, but cannot be saved: {error:#}"))),
         };
-        if let Some(jpeg) = self.thumbnail(pick.pictures).await {
-            self.folder.write_own(&self.items[place].job.thumbnail(), &jpeg)?;
-        }
         if pick.object.note.is_empty() {
             pick.object.note = files.note.unwrap_or_default();
         }
         self.note_file(place, pick.object)?;
+        if let Some(jpeg) = self.thumbnail(pick.pictures).await {
+            self.folder.write_own(&self.items[place].job.thumbnail(), &jpeg)?;
+        }
         for (companion, bytes) in &files.beside {
             self.folder.write_new(companion, bytes)?;
         }
@@ -121,7 +130,13 @@ impl Batch<'_> {
             }
         }
         let item = &mut self.items[place];
-        item.job.files.push(SavedFile { name, stem: item.stem.clone(), format: self.format.description() });
+        item.job.files.push(SavedFile {
+            name,
+            stem: item.stem.clone(),
+            format: self.format.description(),
+            overruling: object.choice.overruling.clone(),
+            note: object.note.clone(),
+        });
         item.job.object = Some(object);
         item.job.has_failed = false;
         item.job.write(&self.folder)

@@ -52,6 +52,9 @@ fn card(item: &Item, folder: &Folder) -> String {
         let score = item.score().map(|score| format!(" · {score}")).unwrap_or_default();
         caption += &format!("<p>{}{score}</p>", escaped(&object.maker));
     }
+    if !item.choice().is_empty() {
+        caption += &format!("<p>{}</p>", escaped(item.choice()));
+    }
     if !item.note().is_empty() {
         caption += &format!(r#"<p class="note">{}</p>"#, escaped(item.note()));
     }

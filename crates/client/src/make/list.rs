@@ -13,6 +13,7 @@ use crate::list::batch::{Batch, Settings};
 use crate::list::naming::{is_object_file, list_named_by};
 use crate::list::run;
 use crate::list::source::List;
+use crate::wording::counted;
 
 /// The list that the command names, if it names one.
 pub(super) fn named(args: &MakeArgs) -> anyhow::Result<Option<List>> {
@@ -76,6 +77,12 @@ pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
         let reported = report(&batch, args.json);
         worked.map_err(|error| anyhow::anyhow!("{error:#}; run the same command again to go on"))?;
         reported?;
+        if batch.close_calls() > 0 {
+            let rows = counted(batch.close_calls(), "row");
+            eprintln!(
+                "too close to call: {rows}; choose with `sn17 choices blind`, and run this command again"
+            );
+        }
         anyhow::ensure!(
             batch.is_complete(),
             "some rows have failed; the same command tries only those again"

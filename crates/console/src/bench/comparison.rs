@@ -1,8 +1,8 @@
 //! Compares the objects of two reports, prompt by prompt.
 
-use sn17_app::{Judge, JudgeError, JudgeKind, Question, advice};
+use sn17_app::{Judge, JudgeError, Question, advice};
 use sn17_core::glicko::Outcome;
-use sn17_core::judging::{Answer, agreed, unless_card};
+use sn17_core::judging::unless_card;
 use sn17_core::policy::Policy;
 use sn17_program::terminal::printable;
 
@@ -11,7 +11,7 @@ use super::folder::{Folder, Part};
 use super::prompt::{Prompt, short_hash};
 use super::report::Report;
 use super::row::{Row, Verdict};
-use crate::judge::ask;
+use crate::judge::question::compare;
 
 pub(super) struct Comparison<'a> {
     pub(super) prompts: &'a [Prompt],
@@ -73,7 +73,7 @@ impl Comparison<'_> {
             second: second.into(),
             seed: left.number as u64,
         };
-        let (mut outcome, mut reason) = match self.ask(&question).await {
+        let (mut outcome, mut reason) = match compare(self.judge, &question).await {
             Ok(answer) => answer,
             Err(error @ JudgeError::Invalid(_)) => return Ok((None, error.to_string())),
             Err(error) => {
@@ -87,21 +87,6 @@ impl Comparison<'_> {
         }
         folder.write_json(left.number, Part::Duel, &(asked, outcome, &reason))?;
         Ok((Some(outcome), reason))
-    }
-
-    /// A judge that sees both objects at once is asked in both orders, since it favours one place.
-    async fn ask(&self, question: &Question) -> Result<(Outcome, String), JudgeError> {
-        let Answer { worst, issues } = ask(self.judge, question).await?;
-        if self.judge.kind() != JudgeKind::Pair {
-            return Ok((worst.outcome(), issues));
-        }
-        let swapped = ask(self.judge, &question.swapped()).await?.worst.outcome_swapped();
-        let reason = if swapped == worst.outcome() {
-            issues
-        } else {
-            "the judge's answer depends on the order".to_owned()
-        };
-        Ok((agreed(worst.outcome(), swapped), reason))
     }
 }
 

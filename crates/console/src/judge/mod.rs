@@ -1,15 +1,17 @@
 //! `sn17 judge try`: measures a judge on pairs with a known answer.
 
+mod choices;
+pub(crate) mod question;
 mod report;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use sn17_app::{Judge, JudgeError, JudgeKind, Question};
-use sn17_core::judging::{Answer, Worst};
+use sn17_app::{Judge, JudgeKind};
+use sn17_core::judging::Worst;
 use sn17_core::policy::Policy;
 use sn17_input_file::policy_file;
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
@@ -19,24 +21,22 @@ use sn17_program::host::{self, SystemClock};
 use sn17_program::output::check_folder;
 use sn17_program::terminal::{print, print_json};
 use sn17_program::{runtime, stop_signal};
-use sn17_render::Frame;
 use sn17_serve::pairs;
 use sn17_store::{Clock, Embedded, Options};
 
+use choices::ChoicesArgs;
+use question::{ask, draw};
 use report::{Asked, Report};
-
-/// The longest pause that a rate limit gets, in seconds. Such limits are usually per minute.
-const PAUSE_SECS_MAX: u64 = 120;
 
 #[derive(Debug, Subcommand)]
 pub enum JudgeCommand {
-    /// Test the built-in judge, or the model at --judge-url, on pairs with a known answer.
+    /// Test the built-in judge, or the model at --judge-url, on known pairs or your team's choices.
     Try(TryArgs),
 }
 
 #[derive(Args, Debug)]
 pub struct TryArgs {
-    /// Number of pairs: half with a wrong object, half with a damaged one. Ctrl-C prints the figures so far.
+    /// Number of pairs. Without --choices, half have a wrong object and half a damaged one. Ctrl-C prints the figures so far.
     #[arg(long, value_name = "N", default_value_t = 36, value_parser = clap::value_parser!(u16).range(1..))]
     pairs: u16,
     /// Folder for pictures of the pairs that it does not get right.
@@ -55,12 +55,19 @@ pub struct TryArgs {
     devices: DeviceArgs,
     #[command(flatten)]
     model: JudgeArgs,
+    #[command(flatten)]
+    people: ChoicesArgs,
 }
 
 pub fn run(JudgeCommand::Try(args): &JudgeCommand) -> anyhow::Result<()> {
     check_folder(&args.out).context("--out")?;
     runtime()?.block_on(async {
+        // First, since opening the judge may download models.
+        let trial = args.people.trial(args.pairs, &args.out).await?;
         let (judge, name) = open(args).await?;
+        if let Some(trial) = trial {
+            return trial.run(&*judge, &name, args.json).await;
+        }
         let mut report = Report::default();
         tokio::select! {
             asked = ask_all(args, &*judge, &mut report) => asked?,
@@ -128,32 +135,4 @@ async fn ask_all(args: &TryArgs, judge: &dyn Judge, report: &mut Report) -> anyh
         eprintln!("{line}");
     }
     Ok(())
-}
-
-/// Asks, and once more if a rate limit wants a short pause.
-pub(crate) async fn ask(judge: &dyn Judge, question: &Question) -> Result<Answer, JudgeError> {
-    match judge.ask(question).await {
-        Err(JudgeError::Throttled { retry_after_secs: secs @ ..=PAUSE_SECS_MAX, .. }) => {
-            tokio::time::sleep(Duration::from_secs(secs)).await;
-            judge.ask(question).await
-        }
-        answer => answer,
-    }
-}
-
-/// Writes both results side by side.
-fn draw(question: &Question, file: &Path) -> anyhow::Result<()> {
-    const GAP: [u8; 3 * 24] = [0; _];
-    let [left, right] = [&question.first, &question.second].map(|png| image::load_from_memory(png));
-    let (left, right) = (left?.into_rgb8(), right?.into_rgb8());
-    let row = 3 * left.width() as usize;
-    let rows: Vec<&[u8]> =
-        left.chunks(row).zip(right.chunks(row)).flat_map(|(left, right)| [left, &GAP, right]).collect();
-    let both = Frame {
-        width: u32::try_from((2 * row + GAP.len()) / 3)?,
-        height: left.height(),
-        pixels: rows.concat(),
-    };
-    file.parent().map(std::fs::create_dir_all).transpose()?;
-    Ok(std::fs::write(file, both.to_png()?)?)
 }

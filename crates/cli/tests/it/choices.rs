@@ -1,0 +1,321 @@
+//! `sn17 choices` and what follows a choice, on a network whose generator `green` makes green objects, and `red` red ones.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
+
+use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::process::{ChildStdout, Stdio};
+
+use serde_json::{Value, json};
+use sn17_splat::SpzDialect;
+use sn17_splat::procedural::{self, Quality};
+use sn17_test_support::judge_server::{ModelServer, Picture, greener};
+use sn17_test_support::mock_server::{Mock, answer};
+use tokio::runtime::Runtime;
+
+use crate::lists::{forwarded, found, url_of};
+use crate::own_network::{Running, printed_json, saved_key, serve_with};
+use crate::paid_queue::until;
+use crate::user::User;
+
+const MAKE_LIST: &str = "make props.csv --to network";
+
+struct Studio {
+    server: Running,
+    user: User,
+    generators: [Mock; 2],
+    runtime: Runtime,
+}
+
+impl Studio {
+    /// With `--simulate` all results have the same score, and no pictures.
+    fn new(scoring: &str) -> Self {
+        let user = User::new();
+        user.write(
+            "policy.json",
+            r#"{"on_demand": {"absent_secs": 300}, "submissions": {"threshold": 0.0}}"#,
+        );
+        let runtime = Runtime::new().unwrap();
+        let generators = ["a green apple", "a red chair"].map(|prompt| {
+            let splats = procedural::object(prompt, Quality::Intact, 17);
+            let spz = sn17_splat::encode_spz(&splats, SpzDialect::Network, 1).unwrap();
+            runtime.block_on(Mock::start(move |asked| {
+                answer(200, "", if asked.line.starts_with("POST") { &spz } else { b"" })
+            }))
+        });
+        let [green, red] = generators.each_ref().map(Mock::url);
+        let miners = format!("--generator {green} --name green --generator {red} --name red");
+        let (server, _) = serve_with(&user, &format!("{scoring} --policy policy.json {miners}"));
+        until(|| printed_json(&user, "generators --json").to_string().matches("\"ready\"").count() == 2);
+        Self { server, user, generators, runtime }
+    }
+
+    /// Returns the task's id.
+    fn make(&self, wish: &str) -> String {
+        let task = printed_json(&self.user, &format!("make {wish} --to network --json"));
+        assert_eq!(task["results"].as_array().unwrap().len(), 2, "{task}");
+        task["id"].as_str().unwrap().to_owned()
+    }
+}
+
+/// The generators of the latest task's results, the best first.
+fn ranking(user: &User) -> [String; 2] {
+    let task = &found(user, "")[0];
+    let hotkeys = [0, 1].map(|rank| task["results"][rank]["hotkey"].as_str().unwrap());
+    hotkeys.map(|hotkey| task["miner_names"][hotkey].as_str().unwrap().to_owned())
+}
+
+/// A command that is answered line by line.
+struct Dialogue {
+    command: Running,
+    output: BufReader<ChildStdout>,
+}
+
+impl Dialogue {
+    fn start(user: &User, line: &str) -> Self {
+        let mut child = user.command(line).stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        Self { output: BufReader::new(child.stdout.take().unwrap()), command: Running(child) }
+    }
+
+    fn say(&mut self, line: impl std::fmt::Display) {
+        writeln!(self.command.0.stdin.as_mut().unwrap(), "{line}").unwrap();
+    }
+
+    #[track_caller]
+    fn read_until(&mut self, words: &str) -> String {
+        let mut text = String::new();
+        while !text.contains(words) {
+            assert!(self.output.read_line(&mut text).unwrap() > 0, "no `{words}` in:\n{text}");
+        }
+        text
+    }
+
+    /// The answer of an MCP server.
+    fn request(&mut self, method: &str, params: Value) -> String {
+        self.say(json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params }));
+        self.read_until("\"id\":1")
+    }
+}
+
+/// The number of the green result in a picture whose last two panels are the results.
+fn green_number(user: &User) -> u32 {
+    let sheet = image::open(user.path("seen.png")).unwrap();
+    let panels = sheet.width() / 1000;
+    let width = sheet.width() / panels;
+    let green = |number: &u32| {
+        let pixels = sheet.crop_imm((panels + number - 3) * width, 0, width, sheet.height()).into_rgb8();
+        Picture { media_type: String::new(), pixels }.green()
+    };
+    [1, 2].into_iter().max_by_key(green).unwrap()
+}
+
+#[test]
+fn a_choice_is_what_make_gives_and_is_rated_exported_changed_and_withdrawn() {
+    let studio = Studio::new("--simulate");
+    let user = &studio.user;
+    let id = studio.make("'a pot' --name '=1+1' --tag pots");
+    let [best, second] = ranking(user);
+    let fetch = format!("make --task {id} --to network");
+    user.is_told(&fetch, 0, &["too close to call", &format!("sn17 choices blind {id}")]);
+    user.is_told("objects list --undecided", 0, &[&id, "too close to call"]);
+    user.is_told("judge try --choices", 1, &["no result is preferred"]);
+    user.is_told("choices blind", 1, &["1 task had to be left out"]);
+    user.is_told(
+        &format!("choices prefer {id} blue"),
+        1,
+        &[&format!("`blue`: choose among {best}, {second}")],
+    );
+
+    for _repeat in 0..2 {
+        user.is_told(
+            &format!("choices prefer {id} {second}"),
+            0,
+            &[&format!("gives the result of {second}")],
+        );
+    }
+    let whose = format!("operator prefers the result of {second}; the judge's best is that of {best}");
+    user.is_told(&fetch, 0, &[&format!("by miner {second}"), &whose]);
+    assert!(found(user, "--undecided").is_empty());
+    let listed = printed_json(user, "generators --json");
+    let people = &listed["generators"][0]["people"];
+    let rating =
+        format!("{:.0} ± {:.0}", people["rating"].as_f64().unwrap(), people["margin"].as_f64().unwrap());
+    let head_to_head = format!("{second} against {best}  1    0     0");
+    for command in ["generators", "miners list"] {
+        user.is_told(command, 0, &[&rating, "People cannot yet tell", "0 of 1 preference.", &head_to_head]);
+    }
+
+    let table = String::from_utf8(user.run("choices export --tag pots").stdout).unwrap().replace('"', "");
+    let rows: Vec<Vec<&str>> = table.lines().map(|line| line.split(',').collect()).collect();
+    let column = |name: &str| {
+        let place = rows[0].iter().position(|heading| *heading == name).unwrap();
+        rows[1..].iter().map(|row| row[place]).collect::<Vec<_>>()
+    };
+    assert_eq!(column("name"), ["'=1+1"; 2]);
+    assert_eq!(column("generator"), [second.as_str(), best.as_str()]);
+    assert_eq!([column("chosen"), column("judges_best")], [["true", "false"], ["false", "true"]]);
+    assert!(column("iqa")[0].parse::<f64>().is_ok());
+    assert_eq!(printed_json(user, "choices export --json")["tasks"][0]["name"], "=1+1");
+    user.is_told("choices export --tag cups", 0, &["0 choices"]);
+    user.is_told("choices export --tag ''", 1, &["a tag is empty"]);
+    user.write("mine/choices.json", "[1]");
+    user.is_told("choices export --objects mine", 1, &["no earlier export"]);
+
+    user.is_told(
+        &format!("choices equal {id}"),
+        0,
+        &["finds the results equal", &format!("result of {best}")],
+    );
+    user.is_told(&format!("choices neither {id}"), 0, &["finds no result good"]);
+    user.is_told(&format!("choices withdraw {id}"), 0, &["nobody has chosen"]);
+    assert_eq!(found(user, "--undecided").len(), 1);
+}
+
+#[test]
+fn a_list_follows_a_choice_and_its_withdrawal_without_replacing_or_paying() {
+    let studio = Studio::new("--simulate");
+    let user = &studio.user;
+    let read = |name: &str| fs::read(user.path("props-3d").join(name)).unwrap();
+    let run_again = || {
+        let row = &printed_json(user, &format!("{MAKE_LIST} --json"))["rows"][0];
+        ["file", "made_by", "choice"].map(|member| row[member].as_str().unwrap()).join(", ")
+    };
+    user.write("props.csv", "name,prompt\npot,a pot\n");
+    user.is_told(MAKE_LIST, 0, &["too close to call: 1 row"]);
+    let id = &found(user, "")[0]["id"];
+    let [best, second] = ranking(user);
+    let first_file = read("pot.spz");
+
+    user.is_told(&format!("choices prefer {id} {best}"), 0, &[]);
+    assert_eq!(run_again(), format!("pot.spz, {best}, preferred by operator"));
+    for _round in 0..2 {
+        user.is_told(&format!("choices withdraw {id}"), 0, &[]);
+        assert_eq!(run_again(), format!("pot.spz, {best}, too close to call"));
+        user.is_told(&format!("choices prefer {id} {second}"), 0, &[]);
+        assert_eq!(run_again(), format!("pot-2.spz, {second}, preferred by operator"));
+    }
+    user.is_told(&format!("objects delete {id}"), 0, &[]);
+    assert_eq!(run_again(), format!("pot-2.spz, {second}, preferred by operator"));
+
+    assert!(read("pot.spz") == first_file && read("pot-2.spz") != first_file);
+    for report in ["results.csv", "contact-sheet.html"] {
+        let text = String::from_utf8(read(report)).unwrap();
+        assert!(text.contains("pot-2.spz") && text.contains("preferred by operator"), "{text}");
+    }
+    for generator in &studio.generators {
+        assert_eq!(generator.asked().iter().filter(|asked| asked.line.starts_with("POST")).count(), 1);
+    }
+}
+
+#[test]
+fn an_assistant_is_told_of_a_close_call_and_records_the_users_choice() {
+    let studio = Studio::new("--simulate");
+    let id = studio.make("'a pot'");
+    let mut server = Dialogue::start(&studio.user, "mcp --folder objects");
+    let client = json!({ "name": "test", "version": "1" });
+    server.request(
+        "initialize",
+        json!({ "protocolVersion": "2025-06-18", "capabilities": {}, "clientInfo": client }),
+    );
+    server.say(json!({ "jsonrpc": "2.0", "method": "notifications/initialized" }));
+    for (tool, arguments, words) in [
+        ("find_objects", json!({ "undecided": true }), id.as_str()),
+        ("look_at_object", json!({ "task": id }), "too close to call; show the user"),
+        ("prefer_object", json!({ "task": id, "rank": 2 }), "give either `generator`"),
+        ("prefer_object", json!({ "task": id, "generator": "red" }), "gives the result of red"),
+        ("look_at_object", json!({ "task": id }), "operator prefers the result of red"),
+        ("find_objects", json!({ "undecided": true }), "no object found"),
+        ("list_generators", json!({}), "red against green"),
+        ("prefer_object", json!({ "task": id, "verdict": "withdraw" }), "nobody has chosen"),
+    ] {
+        let said = server.request("tools/call", json!({ "name": tool, "arguments": arguments }));
+        assert!(said.contains(words), "{said}");
+    }
+}
+
+#[test]
+fn an_older_network_is_said_to_keep_no_choices_and_still_serves_a_list() {
+    let studio = Studio::new("--simulate");
+    let user = &studio.user;
+    user.write("props.csv", "prompt\na pot\n");
+    user.is_told(MAKE_LIST, 0, &[]);
+    let tasks = found(user, "");
+    let prefer = format!("choices prefer {} red", tasks[0]["id"]);
+    let ignored_filter = answer(200, "", json!({ "tasks": tasks }).to_string().as_bytes());
+    let refused_filter = answer(400, "", b"");
+    for page in [ignored_filter, refused_filter] {
+        let url = url_of(user);
+        let older = studio.runtime.block_on(Mock::start(move |asked| {
+            if asked.line.starts_with("GET /v1/tasks?") { page.clone() } else { forwarded(asked, &url) }
+        }));
+        let access = format!("--url {} --key {}", older.url(), saved_key(user));
+        for command in
+            [&prefer, "choices blind", "choices export", "objects list --undecided", "judge try --choices"]
+        {
+            user.is_told(&format!("{command} {access}"), 1, &["older release, and keeps no choices"]);
+        }
+        user.is_told(&format!("{MAKE_LIST} {access}"), 0, &["1 row, 1 saved"]);
+    }
+}
+
+#[test]
+#[ignore = "renders and scores on a running network; `cargo xtask ci long` runs it"]
+fn blind_choices_are_made_by_pictures_and_measure_a_judge_also_from_a_folder() {
+    let studio = Studio::new("--models synthetic");
+    let user = &studio.user;
+    studio.make("'a pot' --tag props -o pot.spz");
+    let from_picture = studio.make("--image pot.spz.png --tag props");
+    user.is_told("choices blind --tag sets", 0, &["no undecided task"]);
+    let mut mistaken = Dialogue::start(user, "choices blind");
+    mistaken.say("3\nn\nu\ns");
+    assert!(mistaken.read_until("0 choices made").contains("is withdrawn"));
+
+    let mut blind = Dialogue::start(user, "choices blind --tag props --picture seen.png");
+    assert_eq!(blind.read_until("seen.png"), "[1/2] made from the picture without a number\nsee seen.png\n");
+    blind.say(3 - green_number(user));
+    assert!(blind.read_until("seen.png").ends_with("the result of red\n\n[2/2] a pot\nsee seen.png\n"));
+    let number = green_number(user);
+    blind.say(number);
+    let revealed = blind.read_until("2 choices made");
+    assert!(
+        revealed.contains(&format!("{number}  green")) && revealed.contains("prefers the result of green")
+    );
+    assert_eq!(found(user, "")[0]["choices"][0]["blind"], true);
+
+    let address = "127.0.0.1:0".parse().unwrap();
+    let judge = studio.runtime.block_on(ModelServer::start(address, None, greener)).unwrap();
+    let trial = format!("judge try --judge-url {} --choices", judge.url());
+    user.is_told(&trial, 0, &["makes 4 calls", "50 % (1 of 2)", &from_picture, "prefer red to green"]);
+    assert_eq!(judge.received().iter().map(|asked| asked.pictures.len()).collect::<Vec<_>>(), [3, 3, 2, 2]);
+    assert_eq!(user.files("sn17-judge").len(), 1);
+
+    user.is_told("choices export --objects chosen", 0, &["2 choices of 2 tasks"]);
+    drop(studio.server);
+    assert_eq!(user.files(format!("chosen/{from_picture}")).len(), 5);
+    let latest = printed_json(user, &format!("{trial} chosen --pairs 1 --json"));
+    assert!(latest["pairs"] == 1 && latest["verdicts"][0]["verdict"] == "wrong", "{latest}");
+    user.is_told(
+        "judge try --choices chosen --models synthetic",
+        0,
+        &["makes 0 calls", "SYNTHETIC", "of 2)"],
+    );
+
+    let biased = ModelServer::start(address, None, |_| Ok(r#"{"issues": "", "worst": 2}"#.to_owned()));
+    let biased = studio.runtime.block_on(biased).unwrap();
+    user.is_told(
+        &format!("judge try --choices chosen --judge-url {}", biased.url()),
+        0,
+        &["drawn            100 %"],
+    );
+
+    // Four pairs, of which a judge that refuses every call gets only three.
+    let index: Value = serde_json::from_slice(&fs::read(user.path("chosen/choices.json")).unwrap()).unwrap();
+    user.write("chosen/choices.json", json!({ "tasks": vec![&index["tasks"][1]; 4] }).to_string());
+    let broken =
+        studio.runtime.block_on(ModelServer::start(address, None, |_| Err("no credit".to_owned()))).unwrap();
+    user.is_told(
+        &format!("judge try --choices chosen --judge-url {}", broken.url()),
+        1,
+        &["(3 of 3)", "answered 400"],
+    );
+}

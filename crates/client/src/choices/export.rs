@@ -1,0 +1,185 @@
+//! `sn17 choices export`: a team's choices as a table, as JSON, or as a folder with the objects.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::Context as _;
+use clap::{Args, ValueHint};
+use serde_json::{Value, json};
+use sn17_program::output::{Output, check_file, check_folder};
+use sn17_program::terminal::{printable, printable_json};
+use sn17_program::whole_file::write_whole;
+use sn17_wire::v1::ChoiceBody;
+
+use super::dataset::{Candidate, Dataset, DecidedTask, INDEX};
+use crate::api::{Api, task_id};
+use crate::file_name::stem_of;
+use crate::login::AccessArgs;
+use crate::spreadsheet::csv_of;
+use crate::wording::counted;
+
+const COLUMNS: [&str; 21] = [
+    "task",
+    "name",
+    "prompt",
+    "image",
+    "tags",
+    "by",
+    "at",
+    "blind",
+    "verdict",
+    "generator",
+    "hotkey",
+    "chosen",
+    "judges_best",
+    "too_close",
+    "score",
+    "synthetic",
+    "models",
+    "alignment",
+    "iqa",
+    "lpips",
+    "ssim",
+];
+/// The number of tasks between two lines of progress.
+const TELL_EVERY: usize = 25;
+
+#[derive(Args, Debug)]
+pub struct ExportArgs {
+    /// Only tasks with this tag. May be repeated.
+    #[arg(long = "tag", value_name = "TAG")]
+    tags: Vec<String>,
+    /// The file to write, as .csv or .json [default: standard output].
+    #[arg(long, short, value_name = "FILE", value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
+    out: Option<Output>,
+    /// Write one JSON object instead of CSV.
+    #[arg(long)]
+    json: bool,
+    /// Write a folder instead, with every result's splats and pictures. `sn17 judge try --choices DIR` reads it.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["out", "json"])]
+    objects: Option<PathBuf>,
+    #[command(flatten)]
+    access: AccessArgs,
+}
+
+pub(super) async fn run(args: &ExportArgs) -> anyhow::Result<()> {
+    let index = args.objects.as_deref().map(index_in).transpose()?;
+    let file = index.as_deref().or_else(|| args.out.as_ref()?.file());
+    if index.is_none() {
+        file.map(check_file).transpose()?;
+    }
+    let dataset = gather(args).await?;
+    let extension = file.and_then(Path::extension).unwrap_or_default();
+    let bytes = if args.json || extension.eq_ignore_ascii_case("json") {
+        (printable_json(serde_json::to_string(&dataset)?) + "\n").into_bytes()
+    } else {
+        csv_of(&COLUMNS, dataset.tasks.iter().flat_map(rows))?
+    };
+    match &index {
+        Some(index) => write_with_folder(index, &bytes)?,
+        None => args.out.as_ref().unwrap_or(&Output::Standard).write(&bytes)?,
+    }
+    let choices: usize = dataset.tasks.iter().map(|task| task.choices.len()).sum();
+    let place = file.map(|file| format!(" to {}", file.display())).unwrap_or_default();
+    eprintln!("exported {} of {}{place}", counted(choices, "choice"), counted(dataset.tasks.len(), "task"));
+    Ok(())
+}
+
+/// Fails if it cannot be written, or would replace anything but an earlier export.
+fn index_in(folder: &Path) -> anyhow::Result<PathBuf> {
+    check_folder(folder).context("--objects")?;
+    let index = folder.join(INDEX);
+    let is_foreign = index.exists() && Dataset::read(folder).is_err();
+    anyhow::ensure!(!is_foreign, "{} is no earlier export: choose another folder", index.display());
+    Ok(index)
+}
+
+async fn gather(args: &ExportArgs) -> anyhow::Result<Dataset> {
+    let api = args.access.api()?;
+    let listed = Dataset::fetch(&api, &args.tags).await?.tasks;
+    let mut tasks = Vec::new();
+    for (number, DecidedTask { id, .. }) in (1_usize..).zip(&listed) {
+        // Only a single task has its metrics.
+        let Some(task) = api.task_if_any(id).await? else { continue };
+        let mut task = DecidedTask::of(&task);
+        if let Some(folder) = &args.objects {
+            save_files(&api, &mut task, folder).await.context("the same command goes on from here")?;
+        }
+        tasks.push(task);
+        if number.is_multiple_of(TELL_EVERY) {
+            eprintln!("{number} of {} tasks", listed.len());
+        }
+    }
+    Ok(Dataset { tasks })
+}
+
+/// One for each choice and result.
+fn rows(task: &DecidedTask) -> impl Iterator<Item = Value> {
+    task.choices
+        .iter()
+        .flat_map(move |choice| task.results.iter().map(move |result| row(task, choice, result)))
+}
+
+fn row(task: &DecidedTask, choice: &ChoiceBody, result: &Candidate) -> Value {
+    json!({
+        "task": task.id,
+        "name": task.name,
+        "prompt": task.prompt,
+        "image": task.image,
+        "tags": task.tags,
+        "by": choice.by,
+        "at": choice.at,
+        "blind": choice.blind,
+        "verdict": choice.verdict,
+        "generator": result.generator,
+        "hotkey": result.hotkey,
+        "chosen": choice.hotkey.as_ref() == Some(&result.hotkey),
+        "judges_best": task.judges_best.as_ref() == Some(&result.hotkey),
+        "too_close": task.too_close,
+        "score": result.score,
+        "synthetic": result.synthetic,
+        "models": result.models,
+        "alignment": result.metrics.map(|metrics| metrics.alignment),
+        "iqa": result.metrics.map(|metrics| metrics.iqa),
+        "lpips": result.metrics.map(|metrics| metrics.lpips),
+        "ssim": result.metrics.map(|metrics| metrics.ssim),
+    })
+}
+
+/// Downloads a task's files, and puts their paths in place of their addresses.
+async fn save_files(api: &Api, task: &mut DecidedTask, folder: &Path) -> anyhow::Result<()> {
+    let id = task_id(&task.id)?;
+    if let Some(address) = &mut task.image
+        && let Some(picture) = api.file_if_any(address).await?
+    {
+        let extension = image::guess_format(&picture)?.extensions_str().first().unwrap_or(&"png");
+        *address = format!("{id}/prompt.{extension}");
+        write_with_folder(&folder.join(address), &picture)?;
+    }
+    for result in &mut task.results {
+        // Not by rank, which changes with the choices. Two generators' names may give the same stem.
+        let stem = format!("{id}/{}-{:.8}", stem_of(&result.generator), stem_of(&result.hotkey));
+        result.views = save_once(api, &result.views, folder, format!("{stem}.png")).await?;
+        if let Some(address) = &result.splats {
+            result.splats = Some(save_once(api, address, folder, format!("{stem}.spz")).await?);
+        }
+    }
+    Ok(())
+}
+
+/// Returns the name. A result's files never change, so those of an earlier export are kept.
+async fn save_once(api: &Api, address: &str, folder: &Path, name: String) -> anyhow::Result<String> {
+    let file = folder.join(&name);
+    if !file.exists() {
+        match api.file_if_any(address).await? {
+            Some(bytes) => write_with_folder(&file, &bytes)?,
+            None => eprintln!("warning: the network cannot give {}", printable(address)),
+        }
+    }
+    Ok(name)
+}
+
+fn write_with_folder(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+    let made = file.parent().map(std::fs::create_dir_all).transpose();
+    made.with_context(|| format!("cannot make the folder of {}", file.display()))?;
+    write_whole(file, bytes)
+}
