@@ -81,3 +81,9 @@ export async function expectNoBarriers(page, view) {
     const words = found.map(({ id, nodes }) => `${id}: ${nodes.map((node) => node.html).join()}`);
     assert.deepEqual(words, [], view);
 }
+
+/** The file that an action downloads. @type {(page: import("playwright-core").Page, action: () => Promise<void>) => Promise<{ name: string, content: Buffer }>} */
+export async function saved(page, action) {
+    const [download] = await Promise.all([page.waitForEvent("download"), action()]);
+    return { name: download.suggestedFilename(), content: await readFile(await download.path()) };
+}

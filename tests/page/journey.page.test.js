@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
-import { colors, DESKTOP, openPage, startBrowser } from "./browser.js";
+import { colors, DESKTOP, openPage, saved, startBrowser } from "./browser.js";
 import { POLICY } from "./serve-assets.js";
 import { ends, skip, startNetwork, until } from "./two-miners.js";
 import { ball } from "./viewer-page.js";
@@ -37,7 +37,7 @@ test("a wish becomes an object that turns", { skip }, async () => {
     second(ball(9000, [0.01, 0.05]));
     await page.getByText("Done: 2 miners delivered.").waitFor();
 
-    const canvas = page.getByRole("img", { name: "The object." });
+    const canvas = page.getByRole("img", { name: "The object." }).first();
     await page.getByText("Drag to turn").waitFor();
     await until(async () => (await colors(canvas)) > 100);
     // The first key also shows where the focus is.
@@ -54,12 +54,19 @@ test("a wish becomes an object that turns", { skip }, async () => {
     assert.equal(file.suggestedFilename(), "a-green-lantern.spz");
     assert.equal(gunzipSync(await readFile(await file.path())).toString("latin1", 0, 4), "NGSP");
 
-    const runnerUp = page.getByRole("group", { name: "Candidates" }).getByRole("button").last();
+    const runnerUp = page.getByRole("button", { name: /^Miner \d/, pressed: false });
     await runnerUp.press("Enter");
     assert.equal(await page.locator(":focus").getAttribute("aria-pressed"), "true");
     const other = page.waitForEvent("download");
     await page.getByRole("button", { name: "Download SPZ" }).click();
     assert.equal((await other).suggestedFilename(), "a-green-lantern-2.spz");
+
+    await page.getByText("It moves no rating or reward.").waitFor();
+    await page.locator(".candidate:has([aria-pressed=true])").getByText("Prefer this").click();
+    await page.getByText(/You preferred Miner \d/).waitFor();
+    const preferred = await saved(page, () => page.getByRole("button", { name: "Download SPZ" }).click());
+    assert.equal(preferred.name, "a-green-lantern.spz");
+    assert.ok(preferred.content.equals(await readFile(await (await other).path())));
 
     await page.getByRole("button", { name: "Keep" }).click();
     await page.getByRole("button", { name: "Keep" }).waitFor({ state: "detached" });

@@ -5,6 +5,9 @@ import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { expectNoBarriers } from "./browser.js";
+
+const COMPETITION_WORDS = /miner|hotkey|validator|duel|reward|cooldown|\b5\w{5}…|\b5\w{47}/i;
 
 /**
  * @param {string} folder for its data, and as its home, where it saves a login
@@ -59,4 +62,14 @@ export async function startStudio(folder, generators) {
             return JSON.parse(text);
         },
     };
+}
+
+/**
+ * Fails if a view has a competition's word or a barrier, or is wider than the screen.
+ * @type {(page: import("playwright-core").Page, view: string) => Promise<void>}
+ */
+export async function expectSoundView(page, view) {
+    assert.doesNotMatch(await page.locator("body").innerText(), COMPETITION_WORDS);
+    assert.ok(await page.evaluate("document.documentElement.scrollWidth <= visualViewport.width"), view);
+    await expectNoBarriers(page, view);
 }

@@ -1,14 +1,14 @@
 // A team's work on a network on demand. The environment variable SN17 names the program.
 
 import assert from "node:assert/strict";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, before, describe, test } from "node:test";
 import { gzipSync } from "node:zlib";
-import { colors, DESKTOP, expectNoBarriers, openPage, PHONE, startBrowser } from "./browser.js";
+import { colors, DESKTOP, expectNoBarriers, openPage, PHONE, saved, startBrowser } from "./browser.js";
 import { serveAssets } from "./serve-assets.js";
-import { startStudio } from "./studio.js";
+import { expectSoundView, startStudio } from "./studio.js";
 import { ends, skip, until } from "./two-miners.js";
 import { unzip } from "./unzip.js";
 import { ball } from "./viewer-page.js";
@@ -17,7 +17,6 @@ import { ball } from "./viewer-page.js";
 /** @typedef {import("playwright-core").Locator} Locator */
 
 const MARKUP = "<img src=x> <b>ball</b>";
-const COMPETITION_WORDS = /miner|hotkey|validator|duel|reward|cooldown|\b5\w{5}…|\b5\w{47}/i;
 /** It returns a mesh, or for the prompt "broken" something else. */
 const GENERATOR = `sh -c 'if [ "$0" = broken ]; then echo no > "$1"; else cp ball.glb "$1"; fi' {prompt} {out.glb}`;
 
@@ -82,11 +81,7 @@ describe("the workspace", { skip }, () => {
             const page = await open(ann, "/", device);
             const check = async (/** @type {string} */ content) => {
                 await page.getByText(content).first().waitFor();
-                assert.doesNotMatch(await page.locator("body").innerText(), COMPETITION_WORDS);
-                assert.ok(
-                    await page.evaluate("document.documentElement.scrollWidth <= visualViewport.width"),
-                );
-                await expectNoBarriers(page, content);
+                await expectSoundView(page, content);
             };
             const first = await tiles(page).first().boundingBox();
             assert.ok(first && first.y < 800, "the library begins on the first screen");
@@ -104,6 +99,7 @@ describe("the workspace", { skip }, () => {
             await check("Median time");
             await page.goto(`${address}/#/tasks/${failed.id}`);
             await check("Its only generator made nothing");
+            assert.match(await page.locator(".state").innerText(), /no splat or mesh; it begins with: no\.$/);
             await page.goto((await studio.call(ann, `${made.url}/share`, {})).url);
             await check("by generator clay");
             await page.goto(studio.url);
@@ -327,10 +323,4 @@ describe("the workspace", { skip }, () => {
 /** @type {(page: Page, titles: string[]) => Promise<void>} */
 function expectTiles(page, titles) {
     return until(async () => assert.deepEqual(await tiles(page).allTextContents(), titles));
-}
-
-/** @type {(page: Page, action: () => Promise<void>) => Promise<{ name: string, content: Buffer }>} */
-async function saved(page, action) {
-    const [download] = await Promise.all([page.waitForEvent("download"), action()]);
-    return { name: download.suggestedFilename(), content: await readFile(await download.path()) };
 }

@@ -32,8 +32,14 @@ import { reworded } from "./network.js";
  *     kept: boolean, share: { url: string, result: number } | null, miner_names?: Record<string, string>,
  *     originals?: Record<string, Original>, refused?: Refused[], ended_at: string | null, seed: number | null,
  *     name?: string, tags?: string[], asked_by?: string, miners?: string[], seeds?: Record<string, number>, cost?: Cost,
- *     waiting?: { reason: string, blocked: boolean, fails_at: string | null }
+ *     waiting?: { reason: string, blocked: boolean, fails_at: string | null },
+ *     choices?: Choice[], preferred?: string, judges_best?: string, too_close?: boolean
  * }} Task
+ */
+/**
+ * @typedef {{
+ *     by: string, mine: boolean, verdict: "prefer" | "equal" | "neither", hotkey: string | null, blind: boolean, at: string
+ * }} Choice
  */
 /**
  * @typedef {{
@@ -237,7 +243,7 @@ export class Pictures {
             const address = this.addresses.get(path) ?? this.load(path);
             this.addresses.set(path, address);
             const found = await address;
-            if (image.dataset.path === path) {
+            if (image.dataset.path === path && image.src !== found) {
                 image.src = found;
             }
         } catch {

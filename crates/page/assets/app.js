@@ -14,6 +14,7 @@ import { failure } from "./parts.js";
 /** The other views by the first part of their address. @type {Map<string, () => Promise<{ show: View }>>} */
 const VIEWS = new Map([
     ["tasks", () => import("./task.js")],
+    ["blind", () => import("./blind.js")],
     ["duels", () => (IS_ON_DEMAND ? home() : import("./duels.js"))],
     ["login", () => import("./login.js")],
     ["generators", () => import("./miners.js")],
@@ -46,7 +47,7 @@ async function navigate(isFirst = false) {
         history.replaceState(null, "", "#/login");
     }
     for (const link of header.querySelectorAll("nav a")) {
-        const isCurrent = link.getAttribute("href") === `#/${area === "tasks" ? "" : area}`;
+        const isCurrent = link.getAttribute("href") === `#/${["tasks", "blind"].includes(area) ? "" : area}`;
         link.setAttribute("aria-current", isCurrent ? "page" : "false");
     }
     const place = block("view");

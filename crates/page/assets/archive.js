@@ -43,7 +43,9 @@ export function offerArchive(filter) {
         fill(omissions, missing.length > 0 && table("Left out", ["Left out", "Why"], missing, 5));
     });
     const which = filter.size > 0 ? "that matches" : "in the library";
-    const about = aside(`The best result of every object ${which}, under its name. ${LIMITS}`);
+    const about = aside(
+        `The preferred or else the best result of every object ${which}, under its name. ${LIMITS}`,
+    );
     const start = block("row end", button("Download", download, "main"));
     const dialog = openDialog(
         "Download as ZIP",

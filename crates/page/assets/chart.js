@@ -21,13 +21,15 @@ const hour = new Intl.DateTimeFormat("en", { hour: "numeric", minute: "2-digit" 
 export const outcomeOf = ({ score }) => (score === 1 ? "Won" : score === 0 ? "Lost" : "Draw");
 
 /**
- * The chart, drawn anew whenever its width changes.
  * @param {Past[]} duels at least one, oldest first
  * @param {AbortSignal} signal
  */
-export function ratingChart(duels, signal) {
+export const ratingChart = (duels, signal) => fitted((width) => draw(duels, width), signal);
+
+/** A drawing that is made anew whenever its width changes. @type {(make: (width: number) => Element, signal: AbortSignal) => HTMLElement} */
+export function fitted(make, signal) {
     const place = block("chart");
-    const observer = new ResizeObserver(() => fill(place, draw(duels, place.clientWidth)));
+    const observer = new ResizeObserver(() => fill(place, make(place.clientWidth)));
     observer.observe(place);
     signal.addEventListener("abort", () => observer.disconnect());
     return place;

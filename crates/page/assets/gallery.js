@@ -20,7 +20,8 @@ import { isCalm, Stage } from "./stage.js";
  * @param {(prompt: string) => void} askFor puts a prompt into the form
  */
 export function gallery(signal, askFor) {
-    const stage = new Stage(new Pictures(signal), signal, { letsPageScroll: true });
+    const pictures = new Pictures(signal);
+    const stage = new Stage(signal, { letsPageScroll: true });
     const caption = block("caption");
     const large = element("section", { class: "showcase", "aria-label": "An object" }, stage.node, caption);
     const list = element("ul", { class: "gallery" });
@@ -36,8 +37,14 @@ export function gallery(signal, askFor) {
     };
     /** @param {Winner} winner */
     const open = ({ duel, prompt, hotkey, uid, score, models, won_at, front, turntable, unpacked }) => {
-        stage.showPicture(isCalm ? front : turntable, prompt);
-        void stage.showSplats(unpacked, async () => (await call(unpacked, { signal })).arrayBuffer());
+        stage.show([
+            {
+                name: unpacked,
+                words: prompt,
+                showPicture: (image) => pictures.show(image, isCalm ? front : turntable),
+                splats: async () => (await call(unpacked, { signal })).arrayBuffer(),
+            },
+        ]);
         const won = [miner(hotkey, uid), " ", link(`#/duels/${duel}`, "won a duel"), " ", ago(won_at)];
         describe(prompt, ...won, `. Score ${score.toFixed(2)} `, modelsLabel(models));
         for (const pick of list.querySelectorAll("button")) {
@@ -71,7 +78,7 @@ export function gallery(signal, askFor) {
             ? " This page drew it, not a generator."
             : " This page drew it, not a miner. Winners of duels will appear here.";
         describe(EXAMPLE_PROMPT, span("label", "Example"), why);
-        await stage.showSplats(EXAMPLE_PROMPT, async () => example());
+        stage.show([{ name: EXAMPLE_PROMPT, words: EXAMPLE_PROMPT, splats: async () => example() }]);
     };
     // If the network does not answer, the example will do.
     const none = Promise.resolve({ winners: [] });

@@ -8,6 +8,7 @@ import { Filters } from "./filters.js";
 import { counted, sentence } from "./format.js";
 import { key } from "./key.js";
 import { Listing } from "./listing.js";
+import { IS_ON_DEMAND } from "./network.js";
 import { failure, note } from "./parts.js";
 import { Tile } from "./tile.js";
 import { isBlocked } from "./waiting.js";
@@ -29,6 +30,7 @@ export class Library {
     #nothing = block("stack nothing");
     #more = button("Show more", () => this.#showMore());
     #zip = button("Download ZIP", () => offerArchive(this.#filters.query));
+    #blind = element("a", { class: "button" }, "Choose blind");
     #pauseMs = PAUSE_MS.first;
     #timer = 0;
     /** Reads of one listing wait for each other. */
@@ -43,7 +45,12 @@ export class Library {
         this.#more.hidden = true;
         const { search, toggle, panel } = this.#filters;
         const title = block("row", element("h2", {}, "Library"), this.#count);
-        const head = block("library-head", title, this.#zip, block("row find", search, toggle));
+        const head = block(
+            "library-head",
+            title,
+            block("row", IS_ON_DEMAND && this.#blind, this.#zip),
+            block("row find", search, toggle),
+        );
         const parts = [this.#warning, head, panel, this.#trouble, this.#nothing, this.#list, this.#more];
         this.node = element("section", { class: "library", "aria-label": "Library" }, parts);
         this.#filters.set(new URLSearchParams(location.hash.replace(/^[^?]*/, "")));
@@ -56,6 +63,8 @@ export class Library {
     }
 
     #restart() {
+        const tag = this.#filters.query.get("tag");
+        this.#blind.href = tag ? `#/blind?${new URLSearchParams({ tag })}` : "#/blind";
         this.#listing = new Listing(this.#filters.query, this.#signal);
         this.#reads = Promise.resolve();
         void this.#read((listing) => listing.more());

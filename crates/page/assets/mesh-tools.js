@@ -30,8 +30,14 @@ export function meshChoices() {
  * @param {import("./viewer.js").Viewer} viewer
  */
 export function meshLooks(viewer) {
+    const select = lookChoice((look) => viewer.setMeshLook(look));
+    return [`${viewer.triangles.toLocaleString("en")} triangles `, select];
+}
+
+/** @param {(look: number) => void} onChange */
+export function lookChoice(onChange) {
     const looks = ["Textured", "Untextured", "Wireframe"].map((name) => element("option", {}, name));
     const select = element("select", { "aria-label": "Look of the mesh" }, looks);
-    select.onchange = () => viewer.setMeshLook(select.selectedIndex);
-    return [`${viewer.triangles.toLocaleString("en")} triangles `, select];
+    select.onchange = () => onChange(select.selectedIndex);
+    return select;
 }

@@ -12,17 +12,23 @@ import { facts, loading, miner, minerNames, note, syntheticLabel, table } from "
  * @typedef {{
  *     rank: number, hotkey: string, uid: number, rating: number, deviation: number, accepted: number,
  *     weight: number, duels: number, win_rate: number | null, name?: string, present?: boolean,
- *     tasks?: number, accepted_share?: number | null, median_secs?: number | null
+ *     tasks?: number, accepted_share?: number | null, median_secs?: number | null, margin?: number, level_with?: string[],
+ *     people?: { rating: number, margin: number, level_with: string[], wins: number, losses: number, ties: number } | null
  * }} Row
  */
-/** @typedef {{ taken: number | null, synthetic: boolean, rows: Row[] }} Standings */
+/**
+ * @typedef {{
+ *     choices: number, preferences: number, agreed: number, decides: boolean,
+ *     pairs: { first: string, second: string, first_wins: number, second_wins: number, ties: number }[]
+ * }} People
+ */
+/** @typedef {{ taken: number | null, synthetic: boolean, rows: Row[], people?: People }} Standings */
 /** @typedef {import("./chart.js").Past} Past */
 
 const COLUMNS = ["Place", "Miner", "Rating", "Accepted", "Reward share", "Duels won"];
 /** A miner's last duels are shown down to here at first. */
 const ROWS_SHOWN = 10;
 const CONTESTS = IS_ON_DEMAND ? "comparisons" : "duels";
-const ON_DEMAND_COLUMNS = ["Place", "Generator", "Rating", "Accepted", "Median time", "Comparisons won"];
 /** A duel's nonce is a time. Smaller ones number the comparisons of clients' results, which are private. */
 const DUEL_NONCE_MIN = 1e9;
 
@@ -36,14 +42,6 @@ export async function loadStandings(signal) {
     return standings;
 }
 
-/** @param {Row} row */
-function workCells({ tasks, accepted_share: share, median_secs: secs }) {
-    return [
-        typeof share === "number" ? [percent(share), span("soft", ` of ${tasks}`)] : "–",
-        typeof secs === "number" ? `${secs.toFixed(1)} s` : "–",
-    ];
-}
-
 /** @type {import("./app.js").View} */
 export async function show(place, signal, hotkey) {
     if (hotkey) {
@@ -51,6 +49,13 @@ export async function show(place, signal, hotkey) {
     }
     const title = heading(`${MAKER_TITLE}s`);
     fill(place, title, loading());
+    if (IS_ON_DEMAND) {
+        const [{ leaderboard }, standings] = await Promise.all([
+            import("./leaderboard.js"),
+            loadStandings(signal),
+        ]);
+        return fill(place, await leaderboard(title, standings, signal));
+    }
     const { taken, synthetic, rows } = await loadStandings(signal);
     const highest = Math.max(...rows.map((row) => row.weight)) || 1;
     const found = block("standings");
@@ -65,32 +70,30 @@ export async function show(place, signal, hotkey) {
             rows.length > 0 ? "No miner here has this hotkey or uid." : `No ${MAKER} is registered here yet.`;
         const standings = meant.map((row) => [
             row.rank,
-            [miner(row.hotkey, row.uid, ""), row.present === false && span("soft", " away")],
+            miner(row.hotkey, row.uid, ""),
             [Math.round(row.rating), span("soft", ` ± ${Math.round(row.deviation)}`)],
-            ...(IS_ON_DEMAND
-                ? workCells(row)
-                : [count(row.accepted), [percent(row.weight), bar(row.weight / highest)]]),
+            count(row.accepted),
+            [percent(row.weight), bar(row.weight / highest)],
             row.win_rate === null ? "–" : percent(row.win_rate),
         ]);
         fill(
             found,
             meant.length > 0
-                ? table("Standings", IS_ON_DEMAND ? ON_DEMAND_COLUMNS : COLUMNS, standings)
+                ? table("Standings", COLUMNS, standings)
                 : note(none, `${MAKER_TITLE}s appear here once they are registered.`),
         );
     };
     search.addEventListener("input", update);
     update();
-    const words = IS_ON_DEMAND
-        ? "Ratings come from the judge's comparisons of what generators made for this network's clients."
-        : "The reward follows from a miner's rating and its accepted results of the last hours.";
+    const words =
+        "The reward follows from a miner's rating and its accepted results of the last hours. ± is one standard deviation.";
     const label = element("label", { for: "search" }, "Find your hotkey or uid");
     const computed = taken === null ? [] : [" Computed ", ago(taken), ". "];
     fill(
         place,
         title,
         aside(words, ...computed, synthetic && syntheticLabel()),
-        !IS_ON_DEMAND && element("div", {}, label, search),
+        element("div", {}, label, search),
         found,
     );
 }
@@ -126,7 +129,12 @@ async function showMiner(place, signal, hotkey) {
             : note(`This ${IS_ON_DEMAND ? "generator" : "hotkey"} is not registered here.`),
         // They tell strangers of their cooldowns and registration. A generator's trouble is in the form.
         !IS_ON_DEMAND && alertsOf(`/v1/miners/${path}`, history),
-        section("Rating", duels.length > 1 ? ratingChart(duels, signal) : noDuels),
+        section(
+            IS_ON_DEMAND ? "The judge's rating" : "Rating",
+            duels.length > 1
+                ? [ratingChart(duels, signal), aside("The band is one standard deviation to each side.")]
+                : noDuels,
+        ),
         resultsOf(`/v1/miners/${path}`, history, signal),
         duels.length > 0 && pastDuels(duels),
     );
@@ -139,19 +147,33 @@ async function showMiner(place, signal, hotkey) {
 function figures(row, { rows, synthetic }) {
     const won = row.win_rate === null ? "–" : percent(row.win_rate);
     const made = facts("figures", [
-        ["Place", row.rank, `of ${rows.length}`],
-        ["Rating", Math.round(row.rating), `± ${Math.round(row.deviation)}`],
         IS_ON_DEMAND
-            ? ["Accepted", percent(row.accepted_share ?? 0), `of ${counted(row.tasks ?? 0, "task")}`]
+            ? ["People's rating", ...(row.people ? withMargin(row.people) : ["–", "no choices yet"])]
+            : ["Place", row.rank, `of ${rows.length}`],
+        IS_ON_DEMAND
+            ? ["Judge's rating", ...withMargin(row)]
+            : ["Rating", Math.round(row.rating), `± ${Math.round(row.deviation)}, one standard deviation`],
+        IS_ON_DEMAND
+            ? [
+                  "Accepted",
+                  row.tasks ? percent(row.accepted_share ?? 0) : "–",
+                  `of ${counted(row.tasks ?? 0, "task")}`,
+              ]
             : ["Reward share", percent(row.weight), counted(row.accepted, "accepted result")],
         [IS_ON_DEMAND ? "Comparisons won" : "Duels won", won, `of ${row.duels}; a draw counts half`],
     ]);
     return block("stack", made, synthetic && paragraph(syntheticLabel()));
 }
 
+/** @param {{ rating: number, margin?: number }} estimate */
+const withMargin = ({ rating, margin = 0 }) => [
+    Math.round(rating),
+    `± ${Math.round(margin)}, its margin of error`,
+];
+
 /** @param {Past[]} duels */
 function pastDuels(duels) {
-    const columns = ["Outcome", "Against", "Rating after it", "Change", "Judged"];
+    const columns = ["Outcome", "Against", "Rating after it ± deviation", "Change", "Judged"];
     const rows = duels
         .toReversed()
         .map((duel) => [

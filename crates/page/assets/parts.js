@@ -14,13 +14,12 @@ import { IS_ON_DEMAND, MAKER, MAKER_TITLE, reworded } from "./network.js";
  * }} Verdict
  */
 
-/** What a score is made of. */
-const METRICS = /** @type {const} */ ([
-    ["alignment", "Match", "How well the object fits the words or the picture."],
-    ["iqa", "Quality", "How clean and detailed its views look. This counts most."],
-    ["lpips", "Even look", "How alike neighbouring views look to a person (LPIPS)."],
-    ["ssim", "Even shape", "How well the structures of neighbouring views agree (SSIM)."],
-]);
+/** @type {Record<string, string>} How each kind of models computes what the API calls `lpips`. */
+const LPIPS = {
+    original: "by LPIPS",
+    open: "by SSIM of small pictures. The API calls it lpips, but the open models have no LPIPS",
+    synthetic: "by random filters in place of LPIPS",
+};
 
 /** @type {Record<string, string>} */
 const VERDICTS = { accepted: "Accepted", rejected: "Refused", empty: "Skipped", failed: "Not scored" };
@@ -162,12 +161,28 @@ export function facts(kind, rows) {
 /**
  * What a score is made of, as bars.
  * @param {import("./api.js").Metrics} metrics
- * @param {boolean} [isExplained] in plain words
+ * @param {string} models
  */
-export function metricBars(metrics, isExplained) {
-    const row = (/** @type {typeof METRICS[number]} */ [name, label, words]) =>
-        /** @type {const} */ ([label, bar(metrics[name]), metrics[name].toFixed(2), isExplained && words]);
-    return facts("metrics", METRICS.map(row));
+export function metricBars({ alignment, iqa, lpips, ssim }, models) {
+    /** @type {(label: string, value: number, words: string) => [string, ...Part[]]} */
+    const row = (label, value, words) => [label, bar(value), value.toFixed(2), words];
+    return facts("metrics", [
+        row("Match", alignment, "A model's estimate of how well it fits the words or the picture."),
+        row("Quality", iqa, "A model's estimate of how clean its views look. This counts most."),
+        row(
+            "Even look",
+            lpips,
+            `How alike neighbouring views are, ${LPIPS[models] ?? "by this network's own model"}.`,
+        ),
+        row("Even detail", ssim, "How alike neighbouring views are, by SSIM at full size."),
+    ]);
+}
+
+/** Why a result was refused, with its numbers called what they are. @type {(reason: string, models?: string | null) => string} */
+export function refusal(reason, models) {
+    return reworded(
+        models === "open" ? reason.replace(/, lpips (?=\d)/, ", ssim of small pictures ") : reason,
+    );
 }
 
 /**
@@ -195,11 +210,11 @@ export function table(title, columns, rows, shown = rows.length) {
     return block("stack", element("div", settings, content), more);
 }
 
-/** A verdict with its reason. @param {Pick<Verdict, "verdict" | "reason">} verdict */
-export function verdictCell({ verdict, reason }) {
+/** A verdict with its reason. @param {Pick<Verdict, "verdict" | "reason" | "models">} verdict */
+export function verdictCell({ verdict, reason, models }) {
     return [
         span(`label ${verdict}`, VERDICTS[verdict] ?? verdict),
-        reason && span("reason", reworded(reason)),
+        reason && span("reason", refusal(reason, models)),
     ];
 }
 
@@ -213,7 +228,7 @@ export function verdictTable(verdicts) {
     }
     const hasMiners = verdicts.some((verdict) => verdict.miner);
     const rows = verdicts.map(({ time, miner: hotkey, score, models, ...verdict }) => [
-        verdictCell(verdict),
+        verdictCell({ ...verdict, models }),
         ...(hasMiners ? [hotkey && miner(hotkey)] : []),
         typeof score === "number" ? [score.toFixed(2), " ", modelsLabel(models)] : "–",
         ago(time),

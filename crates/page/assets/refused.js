@@ -3,8 +3,7 @@
 import { call } from "./api.js";
 import { aside, block, button, element, span } from "./dom.js";
 import { ON_ITS_WAY, save, stemOf } from "./downloads.js";
-import { reworded } from "./network.js";
-import { attempts, miner, syntheticLabel } from "./parts.js";
+import { attempts, miner, refusal, syntheticLabel } from "./parts.js";
 
 /**
  * @param {import("./api.js").Task} task
@@ -29,7 +28,7 @@ export function refusedResults(task, pictures) {
             {},
             result.pictures && block("plate", image, span("label", "Refused")),
             element("h3", {}, miner(result.hotkey, null)),
-            aside(reworded(result.reason), " ", result.synthetic && syntheticLabel()),
+            aside(refusal(result.reason, task.results[0]?.models), " ", result.synthetic && syntheticLabel()),
             button("Download anyway", download(result.splats?.spz_v2 ?? result.file, "spz")),
             original?.ready && button("Generator's own mesh", download(original.glb, "glb")),
             original?.ready === false && aside(`Its generator's own mesh is ${ON_ITS_WAY}.`),

@@ -1,8 +1,23 @@
-// The candidates of a task, side by side.
+// The candidates of a task side by side, and the choice among them.
 
-import { element, span } from "./dom.js";
-import { makerName } from "./parts.js";
+import { call } from "./api.js";
+import {
+    canChoose,
+    choiceInWords,
+    choose,
+    EFFECT,
+    judgesLabel,
+    myChoice,
+    option,
+    withdraw,
+} from "./choice.js";
+import { aside, block, button, element, paragraph, Slot, span } from "./dom.js";
+import { meshOf } from "./downloads.js";
+import { ago } from "./format.js";
+import { attempts, makerName } from "./parts.js";
+import { CAN_DRAW, isCalm, Stage, VIEWERS_MAX } from "./stage.js";
 
+/** @typedef {import("./api.js").Task} Task */
 /** @typedef {import("./api.js").Result} Result */
 
 /**
@@ -11,20 +26,171 @@ import { makerName } from "./parts.js";
  */
 export const nameOf = (result) => result?.pictures.front ?? "";
 
-/**
- * @param {Result} result
- * @param {boolean} isChosen
- * @param {import("./api.js").Pictures} pictures
- * @param {() => void} onclick
- */
-export function candidate(result, isChosen, pictures, onclick) {
-    const image = element("img", { alt: "" });
-    void pictures.show(image, result.pictures.front);
-    return element(
-        "button",
-        { type: "button", "aria-pressed": `${isChosen}`, onclick },
-        span("plate", image),
-        element("strong", {}, makerName(result.hotkey, result.uid)),
-        span("soft", result.score.toFixed(2), " ", result.best && span("label best", "best")),
+export class Candidates {
+    /** @type {Task | undefined} */
+    #task;
+    /** The name of the result that the user has selected; until then the best one is. */
+    #selected = "";
+    #isEnlarged = false;
+    /** @type {Map<string, Slot>} By name, in the order in which they were first seen, so that a choice moves none. */
+    #captions = new Map();
+    #history = new Slot(element("div", { role: "status" }));
+    #verdicts = new Slot(block("row"));
+    #attempts = attempts();
+    #bar = block("choice-bar", this.#history.node, this.#verdicts.node, this.#attempts.error);
+    #enlarge = button("", () => this.#toggleSize(), "quiet");
+    /** Choices are sent one after the other, so that the last click is what stays. */
+    #sending = Promise.resolve();
+    #stage;
+    #pictures;
+    #signal;
+    #update;
+
+    /**
+     * @param {import("./api.js").Pictures} pictures
+     * @param {AbortSignal} signal
+     * @param {(task: Task) => void} update shows the whole task anew
+     */
+    constructor(pictures, signal, update) {
+        this.#pictures = pictures;
+        this.#signal = signal;
+        this.#update = update;
+        this.#stage = new Stage(signal);
+        this.#stage.tools.prepend(this.#enlarge);
+        this.#bar.hidden = true;
+        this.node = element(
+            "div",
+            { role: "group", "aria-label": "Candidates" },
+            this.#stage.node,
+            this.#bar,
+        );
+    }
+
+    /** The result whose files and facts are offered. @param {Task} task */
+    selectedOf(task) {
+        return task.results.find((result) => nameOf(result) === this.#selected) ?? task.results[0];
+    }
+
+    /** @param {Task} task */
+    show(task) {
+        this.#task = task;
+        for (const name of task.results.map(nameOf)) {
+            this.#captions.set(name, this.#captions.get(name) ?? new Slot(block("candidate")));
+        }
+        const selected = this.selectedOf(task);
+        const all = [...this.#captions.keys()].flatMap((name) =>
+            task.results.filter((one) => nameOf(one) === name),
+        );
+        const turning = [...new Set([selected, ...all])].slice(0, VIEWERS_MAX);
+        this.#stage.show(all.map((result) => this.#exhibit(task, result, turning.includes(result))));
+        this.#stage.lineup.classList.toggle("enlarged", this.#isEnlarged);
+        this.#enlarge.hidden = all.length < 2;
+        this.#enlarge.textContent = this.#isEnlarged ? "Side by side" : "Enlarge";
+        this.#bar.hidden = !canChoose(task);
+        this.#history.show([task.choices, task.too_close], () => historyOf(task));
+        this.#verdicts.show([myChoice(task), all.length], () => this.#otherVerdicts(task));
+    }
+
+    #toggleSize() {
+        this.#isEnlarged = !this.#isEnlarged;
+        if (this.#task) {
+            this.show(this.#task);
+        }
+    }
+
+    /** @type {(task: Task, result: Result, hasViewer: boolean) => import("./stage.js").Exhibit} */
+    #exhibit(task, result, hasViewer) {
+        const { splats, meshes, pictures } = result;
+        const original = task.originals?.[result.hotkey];
+        const loader = (/** @type {string} */ path) => async () =>
+            (await call(path, { signal: this.#signal })).arrayBuffer();
+        const isStill = isCalm || (CAN_DRAW && splats);
+        const crowded = hasViewer ? "" : `${VIEWERS_MAX} turn at once. Select another one to turn it.`;
+        return {
+            name: original?.ready ? original.glb : nameOf(result),
+            words: `What ${makerName(result.hotkey, result.uid)} made`,
+            showPicture: (image) => this.#pictures.show(image, isStill ? pictures.front : pictures.turntable),
+            splats: splats ? loader(splats.unpacked) : undefined,
+            original: original?.ready ? loader(`${original.glb}?direct=1`) : undefined,
+            mesh: meshes ? async () => (await meshOf(task, meshes.glb)).arrayBuffer() : undefined,
+            onlyPicture: splats ? crowded : "You can turn it yourself once the task has ended.",
+            caption: task.results.length > 1 ? this.#caption(task, result) : undefined,
+        };
+    }
+
+    /** @type {(task: Task, result: Result) => HTMLElement | undefined} */
+    #caption(task, result) {
+        const slot = this.#captions.get(nameOf(result));
+        const isSelected = result === this.selectedOf(task);
+        const select = () => {
+            this.#selected = nameOf(result);
+            this.#update(this.#task ?? task);
+        };
+        slot?.show([task, isSelected], () => {
+            const name = makerName(result.hotkey, result.uid);
+            const isMine = myChoice(task)?.hotkey === result.hotkey;
+            const isPreferred = task.preferred !== undefined && result.best;
+            const send = this.#sender(() => choose(task.url, { verdict: "prefer", miner: result.hotkey }));
+            const prefer = option(isMine ? "Your choice" : "Prefer this", isMine, send, "verdict");
+            prefer.append(span("only-read", `: ${name}`));
+            return [
+                option(name, isSelected, select, "select"),
+                span("soft", `Score ${result.score.toFixed(2)}`),
+                span("marks", isPreferred && span("label best", "Preferred"), judgesLabel(task, result)),
+                canChoose(task) && prefer,
+            ];
+        });
+        return slot?.node;
+    }
+
+    /** @param {Task} task */
+    #otherVerdicts(task) {
+        const mine = myChoice(task);
+        /** @type {(text: string, verdict: "equal" | "neither") => HTMLElement} */
+        const offer = (text, verdict) =>
+            option(
+                text,
+                mine?.verdict === verdict,
+                this.#sender(() => choose(task.url, { verdict })),
+                "verdict",
+            );
+        const undo = button("Withdraw", mine ? this.#sender(() => withdraw(task.url)) : () => {}, "quiet");
+        // Not `disabled`, which would drop the focus.
+        undo.setAttribute("aria-disabled", String(!mine));
+        return [
+            offer("Equal", "equal"),
+            offer(task.results.length > 2 ? "None" : "Neither", "neither"),
+            undo,
+        ];
+    }
+
+    /** @param {() => Promise<Task>} send */
+    #sender(send) {
+        return this.#attempts.attempt(() => {
+            const sent = this.#sending.then(send).then((task) => {
+                this.#signal.throwIfAborted();
+                this.#selected = "";
+                this.#update(task);
+            });
+            this.#sending = sent.catch(() => {});
+            return sent;
+        });
+    }
+}
+
+/** @param {Task} task */
+function historyOf(task) {
+    const which = task.results.length > 2 ? "the best ones" : "them";
+    const choices = (task.choices ?? []).map((choice) =>
+        paragraph(
+            choiceInWords(task, choice),
+            span("soft", choice.blind && " · blind", " · ", ago(choice.at)),
+        ),
     );
+    return [
+        task.too_close &&
+            paragraph(element("strong", {}, "Too close to call."), ` The judge cannot tell ${which} apart.`),
+        ...choices,
+        aside(EFFECT),
+    ];
 }

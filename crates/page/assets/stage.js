@@ -1,251 +1,194 @@
-// Shows one object large: its splats or its mesh to turn and zoom, or its turning picture until they are loaded or where
-// they cannot be.
+// Shows one object, or several side by side that turn and zoom together.
 
-import { call, hasEnded, Problem } from "./api.js";
-import { block, button, element } from "./dom.js";
-import { MAKING } from "./mesh-file.js";
-import { meshLooks } from "./mesh-tools.js";
-import { makerName } from "./parts.js";
-import { Viewer } from "./viewer.js";
+import { arrange, block, button, element, Slot } from "./dom.js";
+import { count } from "./format.js";
+import { lookChoice } from "./mesh-tools.js";
+import { Plate } from "./plate.js";
+import { SharedView, Viewer } from "./viewer.js";
 import { letPageScroll } from "./viewer-scrolling.js";
+
+/** @typedef {import("./plate.js").Exhibit & { caption?: HTMLElement }} Exhibit */
+/**
+ * @typedef {object} StageOptions
+ * @property {boolean} [letsPageScroll] for objects that the user has not asked for: they leave the wheel to the page until
+ *     they are clicked, and each is first seen whole
+ * @property {boolean} [isBlind] it tells nothing about the files, and leaves the keys to its view
+ * @property {() => void} [onSettled] nothing is being loaded any more
+ */
 
 /** Whether the user wants things to stand still. */
 export const isCalm = matchMedia("(prefers-reduced-motion: reduce)").matches;
+export const CAN_DRAW = Viewer.isSupported();
+/** Each takes a WebGL context. Beyond eight of those, a phone's browser ends the oldest. */
+export const VIEWERS_MAX = 6;
 
 /** From here, objects with a wide base are seen whole too. */
 const DISTANCE = 2.7;
 
-/** The large place for the chosen object. */
 export class Stage {
+    view = new SharedView();
+    /** @type {Exhibit[]} */
+    #exhibits = [];
+    /** @type {{ plate: Plate, node: HTMLElement }[]} Later objects reuse them, and so their contexts. */
+    #places = [];
+    /** @type {import("./plate.js").Form} */
+    #form = "usual";
+    #usage = `Drag to turn, ${matchMedia("(hover: hover)").matches ? "scroll" : "pinch"} to zoom`;
+    #isArranging = false;
+    #empty = block("plate stage working");
+    #hint = new Slot(element("p"));
+    #look = lookChoice(() => this.#refresh());
+    #turn = button(
+        "",
+        () => this.#viewers()[0]?.[this.view.isTurning ? "stopTurning" : "startTurning"](),
+        "quiet",
+    );
+    #switch = button("", () => this.#switchForm(), "quiet");
+    #reset = button("Reset view", () => this.#viewers()[0]?.reset(), "quiet");
+    #signal;
+    #options;
+    lineup = block("lineup");
+    tools = element("div", { hidden: true }, this.#switch, this.#turn, this.#reset);
+    node = element(
+        "div",
+        {},
+        this.lineup,
+        block("section-head soft stage-foot", this.#hint.node, this.tools),
+    );
+
     /**
-     * @param {import("./api.js").Pictures} pictures
      * @param {AbortSignal} signal ends the view
-     * @param {{ letsPageScroll?: boolean }} [options] for objects that the user has not asked for: they leave the wheel to
-     *     the page until they are clicked, and each is first seen whole
+     * @param {StageOptions} [options]
      */
-    constructor(pictures, signal, { letsPageScroll = false } = {}) {
-        this.pictures = pictures;
-        this.signal = signal;
-        this.letsPageScroll = letsPageScroll;
-        /** @type {Viewer | null} */
-        this.viewer = null;
-        /** The name of the object that is shown or being loaded. */
-        this.shown = "";
-        /** @type {(() => Promise<Response>) | null | undefined} Fetches their mesh, if they have one. */
-        this.fetchMesh = null;
-        /** @type {(() => Promise<ArrayBuffer>) | null} Fetches the splats, while a generator's own mesh stands for them. */
-        this.fetchSplats = null;
-        this.hasOriginal = false;
-        /** The viewer takes one file after the other, so that the last choice is what stays. */
-        this.queue = Promise.resolve();
-        this.isTurning = false;
-        const hasMouse = matchMedia("(hover: hover)").matches;
-        /** How the object is moved. */
-        this.usage = hasMouse ? "Drag to turn, scroll to zoom" : "Drag to turn, pinch to zoom";
-        this.image = element("img", { alt: "" });
-        this.plate = block("plate stage", this.image);
-        this.hint = element("p");
-        this.turn = button("", () => this.setTurning(!this.isTurning), "quiet");
-        this.kind = button("", () => this.switchKind(), "quiet");
-        const reset = !letsPageScroll && button("Reset view", () => this.viewer?.reset(), "quiet");
-        this.tools = element("div", { hidden: true }, this.kind, this.turn, reset);
-        const foot = block("section-head soft", this.hint, this.tools);
-        this.node = element("div", {}, this.plate, foot);
-        signal.addEventListener("abort", () => this.viewer?.dispose());
+    constructor(signal, options = {}) {
+        this.#signal = signal;
+        this.#options = options;
+        this.#reset.hidden = Boolean(options.letsPageScroll);
+        this.show([]);
+        signal.addEventListener("abort", () => this.#closeFrom(0));
     }
 
-    /**
-     * Shows a result, or that there is none yet.
-     * @param {import("./api.js").Task} task
-     * @param {import("./api.js").Result | undefined} result
-     * @param {(path: string) => Promise<Response>} fetchMesh
-     */
-    show(task, result, fetchMesh) {
-        this.plate.classList.toggle("working", !hasEnded(task) && !result);
-        if (!result) {
+    /** Without any, it shows an empty plate. @param {Exhibit[]} exhibits */
+    show(exhibits) {
+        if (this.#signal.aborted) {
             return;
         }
-        const picture = isCalm ? result.pictures.front : result.pictures.turntable;
-        this.showPicture(picture, `What ${makerName(result.hotkey, result.uid)} made`);
-        const { splats, meshes } = result;
-        if (!splats) {
-            return this.hideViewer("You can turn it yourself once the task has ended.");
-        }
-        const original = task.originals?.[result.hotkey];
-        const name = original?.ready ? original.glb : splats.unpacked;
-        if (name === this.shown) {
-            return;
-        }
-        const { signal } = this;
-        const ourMesh = meshes && (() => fetchMesh(meshes.glb));
-        const loadSplats = async () => (await call(splats.unpacked, { signal })).arrayBuffer();
-        const withoutOriginal = () => {
-            this.hasOriginal = false;
-            this.fetchMesh = ourMesh;
-            this.fetchSplats = null;
-            this.shown = "";
-            return this.showSplats(name, loadSplats);
-        };
-        if (!original?.ready || !Viewer.isSupported()) {
-            return void withoutOriginal();
-        }
-        this.shown = name;
-        this.hasOriginal = true;
-        this.fetchMesh = () => call(`${name}?direct=1`, { signal });
-        this.fetchSplats = loadSplats;
-        this.hideViewer("Loading the generator's mesh…");
-        this.showMesh(name).catch((error) => {
-            if (this.isShowing(name)) {
-                console.warn(error);
-                void withoutOriginal();
-            }
+        this.#exhibits = exhibits;
+        this.#isArranging = true;
+        this.#closeFrom(exhibits.length);
+        const nodes = exhibits.map((exhibit, index) => {
+            const { plate, node } = this.#places[index] ?? this.#addPlace();
+            const onlyPicture = CAN_DRAW
+                ? exhibit.onlyPicture
+                : "This browser has no WebGL 2, so it shows pictures only.";
+            plate.show({ ...exhibit, onlyPicture }, this.#form);
+            arrange(node, exhibit.caption ? [plate.node, exhibit.caption] : [plate.node]);
+            return node;
         });
+        arrange(this.lineup, nodes.length > 0 ? nodes : [this.#empty]);
+        this.lineup.dataset.count = String(nodes.length);
+        this.#isArranging = false;
+        this.#refresh();
     }
 
-    /** @param {string} name */
-    async showMesh(name) {
-        const mesh = await (await this.fetchMesh?.())?.arrayBuffer();
-        if (mesh) {
-            await this.present(name, (viewer) =>
-                this.hasOriginal ? viewer.showOriginal(mesh) : viewer.showMesh(mesh),
-            );
+    /** @param {(camera: SharedView["camera"]) => void} move */
+    moveCamera(move) {
+        move(this.view.camera);
+        this.#viewers()[0]?.setView({});
+    }
+
+    #viewers() {
+        return [...this.view.viewers];
+    }
+
+    #addPlace() {
+        const plate = new Plate(
+            (node, onLost) => this.#open(node, onLost),
+            () => this.#refresh(),
+        );
+        const place = { plate, node: block("exhibit") };
+        this.#places.push(place);
+        return place;
+    }
+
+    /** @param {number} index */
+    #closeFrom(index) {
+        for (const { plate } of this.#places.splice(index)) {
+            plate.close();
         }
     }
 
-    /** @type {(name: string, action: (viewer: Viewer) => unknown) => Promise<void>} */
-    present(name, action) {
-        const done = this.queue.then(async () => {
-            if (this.isShowing(name)) {
-                this.viewer ??= this.open();
-                await action(this.viewer);
-            }
-            if (this.isShowing(name)) {
-                this.reveal();
-            }
-        });
-        this.queue = done.catch(() => {});
-        return done;
+    #meshes() {
+        return this.#places
+            .map(({ plate }) => plate)
+            .filter(({ shows }) => shows === "mesh" || shows === "original");
     }
 
-    reveal() {
-        const { viewer } = this;
-        if (!viewer) {
+    #switchForm() {
+        this.#form = this.#meshes().length > 0 ? "splats" : "mesh";
+        this.show(this.#exhibits);
+    }
+
+    #refresh() {
+        if (this.#isArranging || this.#signal.aborted) {
             return;
         }
-        if (this.tools.hidden) {
-            this.setTurning(!isCalm);
+        const plates = this.#places.map(({ plate }) => plate);
+        const meshes = this.#meshes();
+        for (const { viewer } of meshes) {
+            viewer?.setMeshLook(this.#look.selectedIndex);
         }
-        this.plate.classList.add("live");
-        this.tools.hidden = false;
-        this.kind.hidden = !this.fetchMesh;
-        this.kind.textContent = viewer.showsMesh ? "Show splats" : "Show mesh";
-        const whose = this.hasOriginal ? "Own mesh, " : "";
-        this.hint.replaceChildren(...(viewer.showsMesh ? [whose, ...meshLooks(viewer)] : [this.usage]));
-    }
-
-    /**
-     * Sets the picture that is seen while no splats are.
-     * @param {string} path
-     * @param {string} words what it shows
-     */
-    showPicture(path, words) {
-        if (this.image.dataset.path !== path) {
-            this.image.alt = words;
-            void this.pictures.show(this.image, path);
+        this.tools.hidden = this.view.viewers.size === 0;
+        this.#turn.textContent = this.view.isTurning ? "Stop turning" : "Turn";
+        this.#switch.hidden = !this.#exhibits.some((exhibit) => exhibit.mesh);
+        this.#switch.textContent = meshes.length > 0 ? "Show splats" : "Show mesh";
+        const words = plates.find((plate) => plate.notice)?.notice ?? this.#about(meshes);
+        this.#hint.show([words, meshes.length > 0], () => [words, " ", meshes.length > 0 && this.#look]);
+        if (plates.length > 0 && !plates.some((plate) => plate.isLoading)) {
+            this.#options.onSettled?.();
         }
     }
 
-    /**
-     * @param {string} name tells these splats from others
-     * @param {() => Promise<ArrayBuffer>} load
-     */
-    async showSplats(name, load) {
-        if (name === this.shown) {
-            return;
+    /** @param {Plate[]} meshes */
+    #about(meshes) {
+        if (meshes.length === 0 || this.#options.isBlind) {
+            return this.tools.hidden ? "" : this.#usage;
         }
-        this.shown = name;
-        if (!Viewer.isSupported()) {
-            return this.hideViewer("This browser has no WebGL 2, so it shows pictures only.");
-        }
-        this.hideViewer("Loading the splats…");
-        try {
-            const splats = await load();
-            await this.present(name, (viewer) => viewer.show(splats));
-        } catch (error) {
-            if (this.isShowing(name)) {
-                console.warn(error);
-                this.hideViewer("The splats cannot be shown here, only their picture.");
-            }
-        }
+        const own = meshes.length > 1 ? "Own meshes, " : "Own mesh, ";
+        const areOwn = meshes.every((plate) => plate.shows === "original");
+        const triangles = this.#places.map(({ plate }) =>
+            meshes.includes(plate) ? count(plate.viewer?.triangles ?? 0) : "–",
+        );
+        return `${areOwn ? own : ""}${triangles.join(" / ")} triangles`;
     }
 
-    /** @param {string} name */
-    isShowing(name) {
-        return name === this.shown && !this.signal.aborted;
-    }
-
-    /** Goes from the splats to their mesh, or back. */
-    async switchKind() {
-        const name = this.shown;
-        try {
-            if (this.viewer?.showsMesh) {
-                const splats = await this.fetchSplats?.();
-                await this.present(name, (viewer) => (splats ? viewer.show(splats) : viewer.showSplats()));
-            } else {
-                this.hint.textContent = this.hasOriginal ? "Loading…" : MAKING;
-                await this.showMesh(name);
-            }
-        } catch (error) {
-            if (this.isShowing(name)) {
-                this.hint.textContent =
-                    error instanceof Problem ? error.message : "That cannot be shown here.";
-            }
-        }
-    }
-
-    open() {
-        const label = "The object. Arrow keys turn it, plus and minus zoom.";
-        const canvas = element("canvas", { tabindex: 0, role: "img", "aria-label": label });
-        this.plate.append(canvas);
-        const onLost = () => {
-            this.viewer = null;
-            canvas.remove();
-            this.hideViewer("The browser has stopped drawing. Load the page again to turn the object.");
-        };
+    /** @type {(place: HTMLElement, onLost: () => void) => Viewer} */
+    #open(place, onLost) {
+        const { letsPageScroll, isBlind } = this.#options;
+        const label = `The object. Arrow keys ${isBlind ? "with Shift " : ""}turn it, plus and minus zoom.`;
+        const canvas = element("canvas", { role: "img", "aria-label": label });
         const onFirstFrame = () => {
-            if (this.letsPageScroll) {
-                viewer.frame();
-                viewer.setView({ distance: DISTANCE });
+            if (letsPageScroll) {
+                this.view.camera.frame();
+                this.view.camera.distance = DISTANCE;
             }
         };
-        const viewer = new Viewer(canvas, { onLost, onFirstFrame, onTurning: (is) => this.setTurning(is) });
+        const viewer = new Viewer(
+            canvas,
+            { onLost, onFirstFrame, onTurning: () => this.#refresh() },
+            this.view,
+        );
+        place.append(canvas);
+        if (isBlind) {
+            canvas.removeAttribute("tabindex");
+        }
         const onHint = (/** @type {string} */ usage) => {
-            this.usage = usage;
-            if (!this.tools.hidden) {
-                this.hint.textContent = usage;
-            }
+            this.#usage = usage;
+            this.#refresh();
         };
-        if (this.letsPageScroll) {
-            letPageScroll(this.plate, canvas, onHint, this.signal);
+        if (letsPageScroll) {
+            letPageScroll(place, canvas, onHint, this.#signal);
         }
         return viewer;
-    }
-
-    /** Goes back to the picture. @param {string} hint */
-    hideViewer(hint) {
-        this.plate.classList.remove("live");
-        this.tools.hidden = true;
-        this.hint.textContent = hint;
-    }
-
-    /** @param {boolean} isTurning */
-    setTurning(isTurning) {
-        this.isTurning = isTurning;
-        this.turn.textContent = isTurning ? "Stop turning" : "Turn";
-        if (isTurning) {
-            this.viewer?.startTurning();
-        } else {
-            this.viewer?.stopTurning();
-        }
     }
 }

@@ -1,22 +1,31 @@
-// One task: its candidates, the chosen one large, and what can be done with it.
+// One task: its candidates, and what can be done with the selected one.
 
 import { keyForm } from "./access.js";
 import { call, follow, followLate, hasEnded, json, Pictures, statusOf } from "./api.js";
 import { postOnce } from "./batch.js";
 import { confirm } from "./dialog.js";
 import { aside, block, button, element, fill, heading, link, paragraph, rename, Slot, span } from "./dom.js";
-import { downloads, meshOf } from "./downloads.js";
+import { downloads } from "./downloads.js";
 import { libraryAddress } from "./filters.js";
 import { ago, cost } from "./format.js";
 import { key } from "./key.js";
 import { editLabels, tagLinks, titleOf } from "./labels.js";
 import { IS_ON_DEMAND, MAKER, MAKER_TITLE } from "./network.js";
-import { attempts, commandBox, facts, metricBars, miner, minerNames, modelsLabel, note } from "./parts.js";
+import {
+    attempts,
+    commandBox,
+    facts,
+    makerName,
+    metricBars,
+    miner,
+    minerNames,
+    modelsLabel,
+    note,
+} from "./parts.js";
 import { stateOf, steps } from "./progress.js";
 import { refusedResults } from "./refused.js";
-import { candidate, nameOf } from "./results.js";
+import { Candidates, nameOf } from "./results.js";
 import { sharing } from "./sharing.js";
-import { Stage } from "./stage.js";
 import { isBlocked, whyItWaits } from "./waiting.js";
 
 /** @typedef {import("./api.js").Task} Task */
@@ -56,12 +65,10 @@ export async function show(place, signal, id) {
 class TaskView {
     /** @type {Task | undefined} */
     task;
-    /** The name of the result that the user has chosen; until then the best one is shown. */
-    #chosen = "";
     #wasBlocked = false;
     #title;
     #pictures;
-    #stage;
+    #candidates;
     #state = element("p", { class: "loading", role: "status" }, "Loading…");
     #edit = button(
         "Edit name and tags",
@@ -69,11 +76,9 @@ class TaskView {
         "quiet small",
     );
     #tags = new Slot(block("tags"));
-    #candidates = new Slot(
-        element("div", { class: "candidates", role: "group", "aria-label": "Candidates" }),
-    );
     #side = {
         progress: new Slot(),
+        selected: new Slot(block("stack selected")),
         download: new Slot(),
         facts: new Slot(),
         // Two places, so that the focus never passes from Cancel to a button that pays.
@@ -94,8 +99,7 @@ class TaskView {
     constructor(place, title, signal) {
         this.#title = title;
         this.#pictures = new Pictures(signal);
-        this.#stage = new Stage(this.#pictures, signal);
-        this.#stage.node.prepend(this.#candidates.node);
+        this.#candidates = new Candidates(this.#pictures, signal, this.update);
         const side = block(
             "side",
             this.#state,
@@ -110,7 +114,7 @@ class TaskView {
                 title,
                 block("row", this.#tags.node, IS_ON_DEMAND && this.#edit),
             ),
-            block("task-body", this.#stage.node, side),
+            block("task-body", this.#candidates.node, side),
             this.#refused.node,
             block("task-foot", this.#command.node, this.#removal.node),
         );
@@ -121,7 +125,7 @@ class TaskView {
         Object.assign(minerNames, task.miner_names);
         const oldBest = this.task?.results[0];
         const best = task.results[0];
-        const result = task.results.find((one) => nameOf(one) === this.#chosen) ?? best;
+        const result = this.#candidates.selectedOf(task);
         this.task = task;
         rename(this.#title, titleOf(task));
         this.#tags.show(task.tags, () => tagLinks(task));
@@ -137,19 +141,10 @@ class TaskView {
 
     /** @type {(task: Task, result: Result | undefined) => void} */
     #showObject(task, result) {
-        const card = (/** @type {Result} */ one) =>
-            candidate(one, one === result, this.#pictures, () => {
-                this.#chosen = nameOf(one);
-                this.update(this.task ?? task);
-            });
-        this.#candidates.show(
-            [task.results, this.#chosen],
-            () => task.results.length > 1 && task.results.map(card),
-        );
-        this.#stage.show(task, result, (path) => meshOf(task, path));
+        this.#candidates.show(task);
         // An empty stage would push the cause off a phone's screen. It stays away, or each try of a generator would move the page.
         this.#wasBlocked ||= isBlocked(task);
-        this.#stage.node.hidden = !result && (hasEnded(task) || this.#wasBlocked);
+        this.#candidates.node.hidden = !result && (hasEnded(task) || this.#wasBlocked);
     }
 
     /** @type {(task: Task, result: Result | undefined) => void} */
@@ -159,6 +154,8 @@ class TaskView {
         const original = result && task.originals?.[result.hotkey];
         const rank = result && task.results.indexOf(result);
         side.progress.show(task, () => [whyItWaits(task), isOpen && steps(task)]);
+        const whose = result && task.results.length > 1 && `Files of ${makerName(result.hotkey, result.uid)}`;
+        side.selected.show(whose, () => whose && element("h2", {}, whose));
         side.download.show([result?.splats, original, rank, task.name], () =>
             result?.splats
                 ? downloads(task, result)
@@ -174,7 +171,8 @@ class TaskView {
         const summary = element("summary", {}, "What the score is made of");
         side.score.show(
             result?.metrics,
-            () => result?.metrics && element("details", {}, summary, metricBars(result.metrics, true)),
+            () =>
+                result?.metrics && element("details", {}, summary, metricBars(result.metrics, result.models)),
         );
     }
 }
@@ -185,12 +183,13 @@ function factsOf(task, result, pictures) {
     if (picture) {
         void pictures.show(picture, task.image ?? "");
     }
-    const rated = typeof result?.rating === "number" && span("soft", ` rated ${Math.round(result.rating)}`);
+    const rating = typeof result?.rating === "number" && `${Math.round(result.rating)} then, by the judge`;
     const seed = task.seeds?.[result?.hotkey ?? ""] ?? task.seed;
     const rows = Object.entries({
         // Without a name, the words are the heading.
         Prompt: picture ?? (task.name && task.prompt),
-        [MAKER_TITLE]: result ? span("", miner(result.hotkey, result.uid), rated) : task.miners?.join(", "),
+        [MAKER_TITLE]: result ? miner(result.hotkey, result.uid) : task.miners?.join(", "),
+        "Its rating": rating,
         Score: result && span("", result.score.toFixed(2), " ", modelsLabel(result.models)),
         Judge: result?.comparison && COMPARISONS[result.comparison],
         Seed: seed?.toString(),

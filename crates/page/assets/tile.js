@@ -68,5 +68,8 @@ function stateOf(task) {
     if (!hasEnded(task)) {
         return `${counted(made, "result")} so far`;
     }
+    if (task.preferred) {
+        return `Preferred of ${made}`;
+    }
     return made > 1 && counted(made, "result");
 }

@@ -24,6 +24,16 @@ const LABEL = "The object in 3D. Arrow keys turn it, plus and minus zoom, F show
  * @property {() => void} [onLost] The browser has taken the GPU away, and the viewer has ended.
  */
 
+/** What viewers have in common that turn and zoom together. */
+export class SharedView {
+    camera = new Camera();
+    /** @type {Set<Viewer>} */
+    viewers = new Set();
+    isTurning = !matchMedia("(prefers-reduced-motion: reduce)").matches;
+    /** All viewers get the same time for a frame, so only the first one turns the camera. */
+    frameTime = 0;
+}
+
 /**
  * The canvas takes its size from the page's styles, and the page shows around the object. The object turns by
  * itself until somebody moves it, or not at all if the user prefers reduced motion.
@@ -35,16 +45,15 @@ export class Viewer {
     #events;
     #renderer;
     #sorter;
-    #camera = new Camera();
+    #view;
+    #camera;
     /** The direction that the splats are sorted for. */
     #sortedFor = "";
     /** @type {[number, number]} As in `Scene`. */
     #placing = [0, 1];
-    #isTurning = !matchMedia("(prefers-reduced-motion: reduce)").matches;
     #hasObject = false;
     #isVisible = true;
     #frame = 0;
-    #frameTime = 0;
     #end = new AbortController();
 
     /** Whether this browser can show splats. */
@@ -58,11 +67,14 @@ export class Viewer {
      * @param {HTMLCanvasElement} canvas which no other viewer has had
      * @param {ViewerEvents} [events]
      */
-    constructor(canvas, events = {}) {
+    constructor(canvas, events = {}, view = new SharedView()) {
         this.#canvas = canvas;
         this.#events = events;
         this.#renderer = new Renderer(canvas);
         this.#sorter = new Sorter();
+        this.#view = view;
+        this.#camera = view.camera;
+        view.viewers.add(this);
 
         canvas.tabIndex = 0;
         if (!canvas.hasAttribute("aria-label")) {
@@ -130,13 +142,16 @@ export class Viewer {
         this.triangles = mesh.triangles;
         this.#renderer.setMesh(mesh, placing);
         this.#renderer.showsMesh = true;
-        this.setMeshLook(0);
+        this.#renderer.meshLook = 0;
+        this.#drawSoon();
     }
 
     /** @param {number} look 0 textured, 1 untextured, 2 wireframe */
     setMeshLook(look) {
-        this.#renderer.meshLook = look;
-        this.#drawSoon();
+        if (look !== this.#renderer.meshLook) {
+            this.#renderer.meshLook = look;
+            this.#drawSoon();
+        }
     }
 
     /** Goes back from the mesh to the splats. */
@@ -206,6 +221,7 @@ export class Viewer {
     /** Ends the viewer and frees its memory. */
     dispose() {
         this.#hasObject = false;
+        this.#view.viewers.delete(this);
         this.#end.abort();
         this.#sorter.end();
         this.#renderer.dispose();
@@ -219,15 +235,21 @@ export class Viewer {
     /** Somebody has chosen a view. */
     #moved() {
         this.#setTurning(false);
-        this.#drawSoon();
+        this.#drawAllSoon();
     }
 
     /** @param {boolean} isTurning */
     #setTurning(isTurning) {
-        if (this.#isTurning !== isTurning) {
-            this.#isTurning = isTurning;
+        if (this.#view.isTurning !== isTurning) {
+            this.#view.isTurning = isTurning;
             this.#events.onTurning?.(isTurning);
-            this.#drawSoon();
+            this.#drawAllSoon();
+        }
+    }
+
+    #drawAllSoon() {
+        for (const viewer of this.#view.viewers) {
+            viewer.#drawSoon();
         }
     }
 
@@ -241,11 +263,11 @@ export class Viewer {
     /** @param {number} time milliseconds */
     #drawFrame(time) {
         this.#frame = 0;
-        if (this.#isTurning) {
-            this.#camera.turn((360 * Math.min(time - this.#frameTime, STEP_MS_MAX)) / TURN_MS, 0);
+        if (this.#view.isTurning) {
+            this.#camera.turn((360 * Math.min(time - this.#view.frameTime, STEP_MS_MAX)) / TURN_MS, 0);
             this.#drawSoon();
         }
-        this.#frameTime = time;
+        this.#view.frameTime = time;
         // While the worker sorts, the order of an earlier view has to do.
         const isSorted = String(this.#camera.axes().forward) === this.#sortedFor;
         if (!isSorted && !this.showsMesh && !this.#sorter.isBusy) {

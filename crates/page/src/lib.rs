@@ -52,7 +52,12 @@ const ASSETS: &[Asset] = assets![
     "archive.js",
     "ask.js",
     "batch.js",
+    "blind-round.js",
+    "blind-run.js",
+    "blind.js",
     "chart.js",
+    "choice.js",
+    "choices.css",
     "contact.js",
     "create.js",
     "dialog.js",
@@ -69,6 +74,7 @@ const ASSETS: &[Asset] = assets![
     "icon.svg",
     "key.js",
     "labels.js",
+    "leaderboard.js",
     "library.css",
     "library.js",
     "list.js",
@@ -81,10 +87,12 @@ const ASSETS: &[Asset] = assets![
     "operator.js",
     "parts.js",
     "picture-choice.js",
+    "plate.js",
     "progress.js",
     "reference.js",
     "refused.js",
     "results.js",
+    "scatter.js",
     "shared-page.js",
     "shared.css",
     "shared.js",
@@ -162,7 +170,7 @@ mod tests {
     use super::*;
 
     /// The page stays small enough for a slow connection.
-    const BYTES_MAX: usize = 285_000;
+    const BYTES_MAX: usize = 350_000;
 
     #[test]
     fn every_file_is_sent() {

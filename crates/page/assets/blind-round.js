@@ -1,0 +1,91 @@
+// One task of a blind run with its files, which are fetched before it is shown.
+
+import { call, json, Problem, statusOf, withPatience } from "./api.js";
+import { CAN_DRAW, VIEWERS_MAX } from "./stage.js";
+
+/** @typedef {import("./api.js").Task} Task */
+/** @typedef {import("./api.js").Result} Result */
+/** @typedef {{ result: Result, picture: string, exhibit: import("./plate.js").Exhibit }} Candidate */
+/** The candidates are shuffled; `wish` is the picture that was asked for. @typedef {{ task: Task, wish: string | null, candidates: Candidate[] }} Content */
+
+export class Round {
+    #end = new AbortController();
+    #signal;
+    hasFailed = false;
+
+    /**
+     * @param {string} url the task's
+     * @param {AbortSignal} signal
+     */
+    constructor(url, signal) {
+        this.url = url;
+        this.#signal = AbortSignal.any([signal, this.#end.signal]);
+        this.content = this.#load();
+        this.content.catch(() => {
+            this.hasFailed = true;
+        });
+    }
+
+    /** Stops its downloads, and frees its pictures. */
+    free() {
+        this.#end.abort();
+    }
+
+    /** @returns {Promise<Content>} */
+    async #load() {
+        /** @type {Task} Lists leave out the generators' own meshes. */
+        const task = await withPatience(() => json(this.url, { signal: this.#signal }));
+        const [wish, candidates] = await Promise.all([
+            task.image && this.#picture(task.image),
+            Promise.all(shuffled(task.results).map((result, index) => this.#candidate(task, result, index))),
+        ]);
+        return { task, wish, candidates };
+    }
+
+    /** @type {(task: Task, result: Result, index: number) => Promise<Candidate>} */
+    async #candidate(task, result, index) {
+        // All turn or none does, so that none has an advantage.
+        const turns = CAN_DRAW && task.results.length <= VIEWERS_MAX;
+        const own = task.originals?.[result.hotkey];
+        const splats = result.splats?.unpacked ?? "";
+        const usual = own?.ready ? `${own.glb}?direct=1` : splats;
+        const [picture, file] = await Promise.all([
+            this.#picture(turns ? result.pictures.front : result.pictures.grid),
+            turns && this.#fetch(usual),
+        ]);
+        const loader = (/** @type {string} */ path) => async () =>
+            (file && path === usual ? file : await this.#fetch(path)).arrayBuffer();
+        const exhibit = {
+            name: usual,
+            words: `Candidate ${index + 1}`,
+            showPicture: (/** @type {HTMLImageElement} */ image) => image.setAttribute("src", picture),
+            splats: loader(splats),
+            original: own?.ready ? loader(usual) : undefined,
+            onlyPicture: turns ? "" : "These are too many to turn, so each is seen from four sides.",
+        };
+        return { result, picture, exhibit };
+    }
+
+    /** @param {string} path */
+    async #fetch(path) {
+        try {
+            return await withPatience(async () => (await call(path, { signal: this.#signal })).blob());
+        } catch (error) {
+            // Only the task's own 404 means that it was deleted.
+            throw statusOf(error) === 404 ? new Problem(0, "One of its files is missing.") : error;
+        }
+    }
+
+    /** @param {string} path */
+    async #picture(path) {
+        const address = URL.createObjectURL(await this.#fetch(path));
+        this.#signal.addEventListener("abort", () => URL.revokeObjectURL(address));
+        return address;
+    }
+}
+
+/** @param {Result[]} results */
+function shuffled(results) {
+    const drawn = results.map((result) => ({ result, lot: Math.random() }));
+    return drawn.sort((one, other) => one.lot - other.lot).map(({ result }) => result);
+}
