@@ -35,6 +35,7 @@ for (const generator of GENERATORS) {
 
         await checkBatch(call, [{ prompt: "a blue teapot" }, inJson.fields]);
         await checkMiner(network, call, first.results[0].hotkey);
+        await checkChoice(network, call);
         assert.equal((await call("usage")).key.owner, "tester");
         assert.equal((await call("rules")).miners.cooldown_secs, 0);
         assert.deepEqual((await call("generators")).generators, []);
@@ -103,6 +104,20 @@ async function checkEndedTask(call, id) {
     assert.equal((await call("keep", { id })).kept, true);
     await until(async () => (await call("task", { id })).webhook.tries.length > 0);
     assert.equal((await call("resend", { id })).id, id);
+}
+
+/** @type {(network: Network, call: Call) => Promise<void>} */
+async function checkChoice(network, call) {
+    const { id } = await call("create", {}, json({ prompt: "a green chair", results: 2 }));
+    for (const handIn of [await network.startMiner(0), await network.startMiner(1)]) {
+        handIn(OBJECT);
+    }
+    await until(async () => Boolean((await call("task", { id, wait: 20 })).ended_at));
+    const [best, runnerUp] = (await call("task", { id })).results;
+    const fields = { verdict: "prefer", miner: runnerUp.hotkey };
+    const chosen = await call("choose", { id }, { model: "ChoiceRequest", fields });
+    assert.deepEqual([chosen.preferred, chosen.choices[0].verdict], [runnerUp.hotkey, "prefer"]);
+    assert.equal((await call("withdraw", { id })).results[0].hotkey, best.hotkey);
 }
 
 /** @type {(call: Call, tasks: object[]) => Promise<void>} */

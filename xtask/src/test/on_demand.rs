@@ -1,5 +1,5 @@
 //! Tests the policy `on-demand` on a deployment: a guest joins, answers a client with a splat and with a mesh, and is removed.
-//! Then a colleague finds that mesh in the team's library.
+//! Then a colleague finds that mesh in the team's library, and a person chooses among the results of several guests.
 
 use std::path::Path;
 use std::process::Command;
@@ -89,7 +89,48 @@ fn visit(workspace: &Workspace, network: &Outputs) -> anyhow::Result<()> {
         mine("0").is_err_and(|error| error.to_string().contains("removed its miner")),
         "a removed guest has joined"
     );
-    use_library(url, home.path(), &succeed)
+    use_library(url, home.path(), &succeed)?;
+    choose(url, key.trim(), &succeed)
+}
+
+/// Two guests make a teapot, and a third hands in the robot that [`visit`] has saved. The client prefers the runner-up.
+fn choose(
+    url: &str,
+    key: &str,
+    succeed: &(dyn Fn(&[&str]) -> anyhow::Result<String> + Sync),
+) -> anyhow::Result<()> {
+    let json_of = |arguments: &[&str]| -> anyhow::Result<Value> {
+        Ok(serde_json::from_str(&succeed(&[arguments, &["--url", url, "--json"]].concat())?)?)
+    };
+    let client = |arguments: &[&str]| json_of(&[arguments, &["--key", key]].concat());
+    let guests = [("Ada", "--procedural"), ("Ben", "--procedural"), ("Cleo", "--splats=meshes")];
+    thread::scope(|scope| {
+        let mut miners = Vec::new();
+        for (name, source) in guests {
+            let link = succeed(&["invite", name, "--url", url])?;
+            let mine = move |count| succeed(&["miner", "--join", &link, source, "--submissions", count]);
+            mine("0")?;
+            miners.push(scope.spawn(move || mine("1")));
+        }
+        client(&["make", "a blue ceramic teapot"])?;
+        miners.into_iter().try_for_each(|miner| miner.join().expect("it returns its errors").map(drop))
+    })?;
+
+    let task = client(&["objects", "list", "--undecided"])?["tasks"][0].take();
+    let id = task["id"].as_str().context("no task is undecided")?;
+    let runner_up = task["results"][1]["hotkey"].as_str().context("the task has no runner-up")?;
+    let chosen = client(&["choices", "prefer", id, runner_up])?;
+    ensure!(chosen["results"][0]["hotkey"] == runner_up, "the preferred result is not the best: {chosen}");
+
+    let leaderboard = json_of(&["miners", "list"])?;
+    let rows = leaderboard["rows"].as_array().context("the leaderboard has no rows")?;
+    let has_won = |row: &Value| row["hotkey"] == runner_up && row["people"]["wins"] == 1;
+    ensure!(rows.iter().any(has_won), "the choice has rated nobody: {leaderboard}");
+    let has_forfeited = |row: &Value| row["name"] == "Cleo" && row["duels"] == 2 && row["win_rate"] == 0.0;
+    ensure!(rows.iter().any(has_forfeited), "the refused answer has not lost twice: {leaderboard}");
+
+    // The next edge finds the network without miners.
+    guests.iter().try_for_each(|(name, _)| succeed(&["miners", "remove", name, "--url", url]).map(drop))
 }
 
 /// A colleague finds, tags, fetches and deletes the mesh that [`visit`] has saved in `home`.
