@@ -177,6 +177,7 @@ impl<'a> Picture<'a> {
             && orientation == Orientation::NoTransforms
             && let Some(bytes) = self.without_metadata()
             && bytes.len() <= frame.bytes_max
+            && self.is_still_readable(&bytes, alloc_bytes_max)
         {
             return Ok(bytes);
         }
@@ -191,6 +192,13 @@ impl<'a> Picture<'a> {
             None => profile.as_deref().and_then(colour::kept),
         };
         Ok(encoded(image, profile, frame.bytes_max)?.into())
+    }
+
+    /// In a WebP, a chunk of pixels with a damaged name is removed like metadata. The decoder forgives the name, but not the gap.
+    fn is_still_readable(&self, without_metadata: &[u8], alloc_bytes_max: u64) -> bool {
+        let may_have_a_gap = self.format == ImageFormat::WebP && without_metadata != self.bytes;
+        !may_have_a_gap
+            || Picture { bytes: without_metadata, format: self.format }.pixels(Some(alloc_bytes_max)).is_ok()
     }
 
     /// A JPEG of this size with the whole picture in its middle, on white.
@@ -325,6 +333,24 @@ mod tests {
         assert_eq!(image.dimensions(), (width, width / 2));
         let (above, below) = (image.get_pixel(width / 4, 1).0, image.get_pixel(width / 4, width / 2 - 2).0);
         assert!(above[0] > 200 && above[2] < 50 && below[0] < 50 && below[2] > 200, "{above:?} {below:?}");
+    }
+
+    #[test]
+    fn a_damaged_animation_is_refused_or_becomes_a_picture_that_can_be_read() {
+        let whole = include_bytes!("../../../tests/fuzz/corpus/picture/webp_animated");
+        let mut encoded_anew = 0;
+        for at in 0..whole.len() {
+            let mut damaged = *whole;
+            damaged[at] = 0;
+            let Ok(fitted) = Picture::new(&damaged).and_then(|picture| picture.fitted(FRAME, 1 << 20)) else {
+                continue;
+            };
+            let picture = Picture::new(&fitted).unwrap();
+            assert!(picture.size().is_ok() && picture.decode().is_ok(), "byte {at}");
+            let could_be_stripped = Picture::new(&damaged).unwrap().without_metadata().is_some();
+            encoded_anew += usize::from(could_be_stripped && picture.format != ImageFormat::WebP);
+        }
+        assert!(encoded_anew > 0, "no damage has left a gap");
     }
 
     #[test]
