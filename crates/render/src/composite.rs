@@ -43,6 +43,8 @@ pub(crate) struct Tile {
 }
 
 impl Tile {
+    pub(crate) const EMPTY: Self = Self { color: [[0.0; _]; 3], transmittance: [1.0; _] };
+
     /// Composites the splats with the indices `order`, nearest first, in the tile whose first pixel is `origin`.
     pub(crate) fn composite(
         level: Level,
@@ -50,10 +52,8 @@ impl Tile {
         order: &[u32],
         origin: [usize; 2],
     ) -> Self {
-        let mut tile = Self { color: [[0.0; _]; 3], transmittance: [1.0; _] };
-        if !order.is_empty() {
-            dispatch!(level, simd => tile.add_all(simd, projected, order, origin));
-        }
+        let mut tile = Self::EMPTY;
+        dispatch!(level, simd => tile.add_all(simd, projected, order, origin));
         tile
     }
 
@@ -141,6 +141,8 @@ impl<S: Simd> Pixels<S> {
         let mut splats = [Projected::HIDDEN; GROUP];
         let mut reached = [0; GROUP];
         let mut pairs = [(0_u8, 0_u8); GROUP * u64::BITS as usize];
+        let mut sigmas = [S::f32s::splat(self.simd, 0.0); GROUP];
+        let mut falloffs = sigmas;
         for group in order.chunks(GROUP) {
             for (splat, index) in splats.iter_mut().zip(group) {
                 *splat = projected[*index as usize];
@@ -155,18 +157,38 @@ impl<S: Simd> Pixels<S> {
                     (count, vectors) = (count + 1, vectors & (vectors - 1));
                 }
             }
-            for &(splat, vector) in &pairs[..count] {
-                // The remainders change nothing. They let the compiler leave out its checks of bounds.
-                let (splat, vector) =
-                    (&splats[usize::from(splat) % GROUP], usize::from(vector) % Self::VECTORS);
-                let places = vector * S::f32s::LEN..(vector + 1) * S::f32s::LEN;
-                let (alpha, visible) = self.opacity(splat, places.clone());
-                open &= !(u64::from(!visit(splat, places, alpha, visible).any_true()) << vector);
+            for pairs in pairs[..count].chunks(GROUP) {
+                // In one loop, each step would wait for the one before it. Short loops let the processor overlap their rounds.
+                for (sigma, pair) in sigmas.iter_mut().zip(pairs) {
+                    let (splat, vector) = Self::of_pair(&splats, *pair);
+                    *sigma = self.sigma(splat, Self::places(vector));
+                }
+                for (falloff, sigma) in falloffs.iter_mut().zip(&sigmas[..pairs.len()]) {
+                    *falloff = exp::<S>(self.simd, -*sigma);
+                }
+                for (pair, (sigma, falloff)) in pairs.iter().zip(sigmas.iter().zip(&falloffs)) {
+                    let (splat, vector) = Self::of_pair(&splats, *pair);
+                    let alpha = *falloff * splat.opacity;
+                    let visible = sigma.simd_ge(0.0) & alpha.simd_ge(ALPHA_FLOOR);
+                    let unfinished = visit(splat, Self::places(vector), alpha, visible);
+                    open &= !(u64::from(!unfinished.any_true()) << vector);
+                }
             }
             if open == 0 {
                 break;
             }
         }
+    }
+
+    /// The remainders change nothing. They let the compiler leave out its checks of bounds.
+    #[inline(always)]
+    fn of_pair(splats: &[Projected; GROUP], (splat, vector): (u8, u8)) -> (&Projected, usize) {
+        (&splats[usize::from(splat) % GROUP], usize::from(vector) % Self::VECTORS)
+    }
+
+    #[inline(always)]
+    const fn places(vector: usize) -> Range<usize> {
+        vector * S::f32s::LEN..(vector + 1) * S::f32s::LEN
     }
 
     /// One bit for each vector that the splat can reach. The four bands are looked at together.
@@ -191,16 +213,15 @@ impl<S: Simd> Pixels<S> {
         })
     }
 
+    /// The negated exponent of the Gaussian at these pixels.
     #[inline(always)]
-    fn opacity(&self, splat: &Projected, places: Range<usize>) -> (S::f32s, S::mask32s) {
+    fn sigma(&self, splat: &Projected, places: Range<usize>) -> S::f32s {
         let simd = self.simd;
         let dx = S::f32s::splat(simd, splat.center[0])
             - S::f32s::from_slice(simd, &self.centres[0][places.clone()]);
         let dy = S::f32s::splat(simd, splat.center[1]) - S::f32s::from_slice(simd, &self.centres[1][places]);
         let [xx, xy, yy] = splat.conic;
-        let sigma = (dx * xx * dx + dy * yy * dy) * 0.5 + dx * xy * dy;
-        let alpha = exp::<S>(simd, -sigma) * splat.opacity;
-        (alpha, sigma.simd_ge(0.0) & alpha.simd_ge(ALPHA_FLOOR))
+        (dx * xx * dx + dy * yy * dy) * 0.5 + dx * xy * dy
     }
 }
 
@@ -264,10 +285,10 @@ mod tests {
         ];
         let camera = Camera::orbit(24.0, -15.0, 2.5, 64);
         let scene = normalise(&object("a red robot", Quality::Noisy, 1), 1.5).unwrap();
-        let projected: Vec<Projected> =
-            scene.gaussians.iter().filter_map(|splat| project(splat, &camera)).collect();
-        let order: Vec<u32> = (0..u32::try_from(projected.len()).unwrap()).collect();
+        let order: Vec<u32> = (0..u32::try_from(scene.gaussians.len()).unwrap()).collect();
         let bits = |level: Level, origin: [usize; 2]| -> Vec<u32> {
+            let mut projected = vec![Projected::HIDDEN; order.len()];
+            project(level, &scene.gaussians, &camera, &mut projected);
             let tile = Tile::composite(level, &projected, &order, origin);
             let surface = SurfaceTile::find(level, &projected, &order, origin);
             let rows = tile.color.iter().chain([&tile.transmittance, &surface.depths]);

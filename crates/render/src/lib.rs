@@ -25,6 +25,7 @@
 
 #![warn(missing_docs)]
 
+mod bins;
 mod camera;
 mod composite;
 mod cushion;

@@ -1,10 +1,12 @@
-//! Projection of one Gaussian to the picture: gsplat 1.5.3's `fully_fused_projection`, mode "classic".
+//! Projection of Gaussians to the picture, eight at a time: gsplat 1.5.3's `fully_fused_projection`, mode "classic".
 #![expect(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
     clippy::cast_precision_loss,
     reason = "tile numbers are clamped to the picture before they are narrowed"
 )]
+
+use fearless_simd::{Level, dispatch, f32x8, f64x8, i32x8, prelude::*};
 
 use crate::{camera::Camera, scene::Gaussian};
 
@@ -91,125 +93,272 @@ pub(crate) struct Reach {
     pub(crate) shrink: f32,
 }
 
-/// Projects a Gaussian. Returns `None` if it is too near, too far, outside the picture or too transparent to be
-/// visible.
-pub(crate) fn project(gaussian: &Gaussian, camera: &Camera) -> Option<Projected> {
-    let [x, y, z] = to_camera(camera, gaussian.mean);
-    if !(z >= camera.near && z <= camera.far && gaussian.opacity >= ALPHA_FLOOR) {
-        return None;
-    }
-    let [xx, xy, yy] = picture_covariance(camera, gaussian, [x, y, z]);
-    let (xx, yy) = (xx + BLUR_PX2, yy + BLUR_PX2);
-    let determinant = fused(xx, yy, -(xy * xy));
-    if !(determinant > 0.0 && determinant.is_finite()) {
-        return None;
-    }
+/// Gaussians that are projected together.
+const LANES: usize = 8;
 
-    let cut_off = EXTENT_SIGMAS.min((2.0 * (gaussian.opacity / ALPHA_FLOOR).ln()).sqrt());
-    let radius = [(cut_off * xx.sqrt()).ceil(), (cut_off * yy.sqrt()).ceil()];
-    if radius[0] <= 0.0 && radius[1] <= 0.0 {
-        return None;
-    }
-    let inverse_z = 1.0 / z;
-    let center = [
-        camera.focal_px * x * inverse_z + camera.principal_px,
-        camera.focal_px * y * inverse_z + camera.principal_px,
-    ];
-    let conic = [yy / determinant, -xy / determinant, xx / determinant];
-    let finite = center.iter().chain(&conic).chain(&gaussian.color).all(|value| value.is_finite());
-    if !finite || !touches_picture(center, radius, camera.size_px as f32) {
-        return None;
-    }
-    Some(Projected {
-        center,
-        conic,
-        opacity: gaussian.opacity,
-        color: gaussian.color,
-        depth: z,
-        tiles: tiles(center, radius, camera.size_px),
-        reach: reach(conic, gaussian.opacity, center),
-    })
+/// Fills `projected`, which is as long as `gaussians`. One that is too near, too far, outside the picture or too transparent to
+/// be visible becomes [`Projected::HIDDEN`].
+pub(crate) fn project(level: Level, gaussians: &[Gaussian], camera: &Camera, projected: &mut [Projected]) {
+    dispatch!(level, simd => project_all(simd, gaussians, camera, projected));
 }
 
-fn to_camera(camera: &Camera, mean: [f32; 3]) -> [f32; 3] {
-    let [x, y, z] = mean;
-    camera.world_to_camera.map(|row| fused(row[2], z, fused(row[1], y, row[0] * x)) + row[3])
+#[inline(always)]
+fn project_all<S: Simd>(simd: S, gaussians: &[Gaussian], camera: &Camera, projected: &mut [Projected]) {
+    let mut fading = Fading::of(1.0);
+    for (gaussians, projected) in gaussians.chunks(LANES).zip(projected.chunks_mut(LANES)) {
+        let mut batch = Batch::default();
+        for (lane, gaussian) in gaussians.iter().enumerate() {
+            // Logarithms are slow, and the splats of an opaque mesh all have one opacity.
+            if gaussian.opacity.to_bits() != fading.opacity.to_bits() {
+                fading = Fading::of(gaussian.opacity);
+            }
+            batch.set(lane, gaussian, fading);
+        }
+        project_batch(simd, &batch, gaussians, camera, projected);
+    }
+}
+
+/// Where a splat of some opacity falls below [`ALPHA_FLOOR`].
+#[derive(Clone, Copy)]
+struct Fading {
+    opacity: f32,
+    /// In standard deviations.
+    cut_off: f32,
+    /// As the exponent of the Gaussian.
+    sigma_max: f64,
+}
+
+impl Fading {
+    fn of(opacity: f32) -> Self {
+        let above_floor = opacity / ALPHA_FLOOR;
+        Self {
+            opacity,
+            cut_off: EXTENT_SIGMAS.min((2.0 * above_floor.ln()).sqrt()),
+            sigma_max: f64::from(above_floor).ln(),
+        }
+    }
+}
+
+/// The figures of some Gaussians, each in an array of its own.
+#[derive(Default)]
+struct Batch {
+    mean: [[f32; LANES]; 3],
+    covariance: [[f32; LANES]; 6],
+    cut_off: [f32; LANES],
+    sigma_max: [f64; LANES],
+}
+
+impl Batch {
+    #[inline(always)]
+    fn set(&mut self, lane: usize, gaussian: &Gaussian, fading: Fading) {
+        for (lanes, value) in self.mean.iter_mut().zip(&gaussian.mean) {
+            lanes[lane] = *value;
+        }
+        for (lanes, value) in self.covariance.iter_mut().zip(&gaussian.covariance) {
+            lanes[lane] = *value;
+        }
+        self.cut_off[lane] = fading.cut_off;
+        self.sigma_max[lane] = fading.sigma_max;
+    }
+}
+
+/// Scores depend on the last bit of these figures, so the order of the operations must stay. There are no closures here and
+/// below: one that is not inlined would be compiled without the vector instructions.
+#[inline(always)]
+fn project_batch<S: Simd>(
+    simd: S,
+    batch: &Batch,
+    gaussians: &[Gaussian],
+    camera: &Camera,
+    projected: &mut [Projected],
+) {
+    let [right, down, forward] = camera.world_to_camera;
+    let x = along(simd, right, batch);
+    let y = along(simd, down, batch);
+    let z = along(simd, forward, batch);
+    let inverse_z = f32x8::splat(simd, 1.0) / z;
+
+    let row_x = jacobian_row(camera, right, x, z, inverse_z);
+    let row_y = jacobian_row(camera, down, y, z, inverse_z);
+    let half_x = covariance_times(simd, batch, row_x);
+    let half_y = covariance_times(simd, batch, row_y);
+    let xx = dot(row_x, half_x) + BLUR_PX2;
+    let xy = dot(row_x, half_y);
+    let yy = dot(row_y, half_y) + BLUR_PX2;
+    let determinant = fused(xx, yy, -(xy * xy));
+    let conic = [yy / determinant, -xy / determinant, xx / determinant];
+
+    let cut_off = f32x8::load_array(simd, batch.cut_off);
+    let radius = [(cut_off * xx.sqrt()).ceil(), (cut_off * yy.sqrt()).ceil()];
+    let center = [
+        x * camera.focal_px * inverse_z + camera.principal_px,
+        y * camera.focal_px * inverse_z + camera.principal_px,
+    ];
+
+    let mut visible = z.simd_ge(camera.near) & z.simd_le(camera.far);
+    visible &= determinant.simd_gt(0.0) & determinant.is_finite();
+    visible &= conic[0].is_finite() & conic[1].is_finite() & conic[2].is_finite();
+    visible &= radius[0].simd_gt(0.0) | radius[1].simd_gt(0.0);
+    for (center, radius) in center.into_iter().zip(radius) {
+        // This also fails for a centre that is not finite.
+        visible &= (center + radius).simd_gt(0.0) & (center - radius).simd_lt(camera.size_px as f32);
+    }
+    let visible = visible.to_bitmask();
+
+    let [first_column, end_column] = tiles(center[0], radius[0], camera.size_px);
+    let [first_row, end_row] = tiles(center[1], radius[1], camera.size_px);
+    let reaches = Reaches::of(conic, f64x8::load_array(simd, batch.sigma_max), center);
+    for (lane, (gaussian, projected)) in (0..LANES).zip(gaussians.iter().zip(projected)) {
+        let has_color = gaussian.color.into_iter().all(f32::is_finite);
+        let is_visible = visible >> lane & 1 == 1 && gaussian.opacity >= ALPHA_FLOOR && has_color;
+        if !is_visible {
+            *projected = Projected::HIDDEN;
+            continue;
+        }
+        *projected = Projected {
+            center: [center[0][lane], center[1][lane]],
+            conic: [conic[0][lane], conic[1][lane], conic[2][lane]],
+            opacity: gaussian.opacity,
+            color: gaussian.color,
+            depth: z[lane],
+            tiles: TileRect {
+                columns: (first_column[lane] as u16, end_column[lane] as u16),
+                rows: (first_row[lane] as u16, end_row[lane] as u16),
+            },
+            reach: reaches.get(lane),
+        };
+    }
+}
+
+/// The coordinates of the centres along one axis of the camera.
+#[inline(always)]
+fn along<S: Simd>(simd: S, axis: [f32; 4], batch: &Batch) -> f32x8<S> {
+    let [x, y, z] = batch.mean;
+    let sum = f32x8::load_array(simd, x) * axis[0];
+    let sum = fused(f32x8::splat(simd, axis[1]), f32x8::load_array(simd, y), sum);
+    fused(f32x8::splat(simd, axis[2]), f32x8::load_array(simd, z), sum) + axis[3]
 }
 
 /// `a * b + c` rounded once, as on the GPU. The order of two splats at nearly equal depth depends on this rounding.
 ///
 /// The product is exact in f64; rounding the sum there first changes the result less than once in a hundred million.
-fn fused(a: f32, b: f32, c: f32) -> f32 {
-    (f64::from(a) * f64::from(b) + f64::from(c)) as f32
+#[inline(always)]
+fn fused<S: Simd>(a: f32x8<S>, b: f32x8<S>, c: f32x8<S>) -> f32x8<S> {
+    to_f32(to_f64(a) * to_f64(b) + to_f64(c))
 }
 
-/// Projects the covariance through the affine approximation of the perspective at the centre (Zwicker et al. 2001).
+#[inline(always)]
+fn to_f64<S: Simd>(values: f32x8<S>) -> f64x8<S> {
+    let (low, high) = values.simd.widen_f32x8(values);
+    values.simd.combine_f64x4(low, high)
+}
+
+#[inline(always)]
+fn to_f32<S: Simd>(values: f64x8<S>) -> f32x8<S> {
+    let (low, high) = values.simd.split_f64x8(values);
+    values.simd.narrow_f64x4(low, high)
+}
+
+/// A row of Jacobian × rotation, which takes a covariance from the world to the picture: the affine approximation of the
+/// perspective at the centre (Zwicker et al. 2001).
 ///
 /// The point of approximation is clamped to 1.3 × the field of view: outside it the approximation explodes.
-fn picture_covariance(camera: &Camera, gaussian: &Gaussian, [x, y, z]: [f32; 3]) -> [f32; 3] {
-    let (focal, principal, size) = (camera.focal_px, camera.principal_px, camera.size_px as f32);
+#[inline(always)]
+fn jacobian_row<S: Simd>(
+    camera: &Camera,
+    axis: [f32; 4],
+    along_axis: f32x8<S>,
+    z: f32x8<S>,
+    inverse_z: f32x8<S>,
+) -> [f32x8<S>; 3] {
+    let focal = camera.focal_px;
+    let size = camera.size_px as f32;
     let margin = 0.3 * (0.5 * size / focal);
-    let (limit_low, limit_high) = (-(principal / focal + margin), (size - principal) / focal + margin);
-    let inverse_z = 1.0 / z;
-    let clamped_x = z * (x * inverse_z).max(limit_low).min(limit_high);
-    let clamped_y = z * (y * inverse_z).max(limit_low).min(limit_high);
+    let limit_low = -(camera.principal_px / focal + margin);
+    let limit_high = (size - camera.principal_px) / focal + margin;
+    let clamped = z * (along_axis * inverse_z).max(limit_low).min(limit_high);
 
-    let scale = focal * inverse_z;
-    let shear_x = -focal * clamped_x * inverse_z * inverse_z;
-    let shear_y = -focal * clamped_y * inverse_z * inverse_z;
-
-    // Rows of Jacobian × rotation, so that the covariance is transformed once, from world to picture.
-    let [right, down, forward] = &camera.world_to_camera;
-    let row_x: [f32; 3] = std::array::from_fn(|axis| scale * right[axis] + shear_x * forward[axis]);
-    let row_y: [f32; 3] = std::array::from_fn(|axis| scale * down[axis] + shear_y * forward[axis]);
-    let [cxx, cxy, cxz, cyy, cyz, czz] = gaussian.covariance;
-    let times = |row: [f32; 3]| {
-        [
-            cxx * row[0] + cxy * row[1] + cxz * row[2],
-            cxy * row[0] + cyy * row[1] + cyz * row[2],
-            cxz * row[0] + cyz * row[1] + czz * row[2],
-        ]
-    };
-    let dot = |a: [f32; 3], b: [f32; 3]| a[0] * b[0] + a[1] * b[1] + a[2] * b[2];
-    let (half_x, half_y) = (times(row_x), times(row_y));
-    [dot(row_x, half_x), dot(row_x, half_y), dot(row_y, half_y)]
+    let scale = inverse_z * focal;
+    let shear = clamped * -focal * inverse_z * inverse_z;
+    let forward = camera.world_to_camera[2];
+    [
+        scale * axis[0] + shear * forward[0],
+        scale * axis[1] + shear * forward[1],
+        scale * axis[2] + shear * forward[2],
+    ]
 }
 
-fn touches_picture(center: [f32; 2], radius: [f32; 2], size: f32) -> bool {
-    (0..2).all(|axis| center[axis] + radius[axis] > 0.0 && center[axis] - radius[axis] < size)
-}
-
-fn tiles(center: [f32; 2], radius: [f32; 2], size_px: u32) -> TileRect {
-    let count = (size_px as usize).div_ceil(TILE_PX) as f32;
-    let range = |axis: usize| {
-        let (middle, half) = (center[axis] / TILE_PX as f32, radius[axis] / TILE_PX as f32);
-        let first = (middle - half).floor().clamp(0.0, count);
-        let end = (middle + half).ceil().clamp(0.0, count);
-        (first as u16, end as u16)
-    };
-    TileRect { columns: range(0), rows: range(1) }
-}
-
-/// Bounds where `opacity * exp(-sigma)` can reach the floor, wide enough for the rounding of sigma in f32.
-fn reach(conic: [f32; 3], opacity: f32, center: [f32; 2]) -> Reach {
-    const EVERYWHERE: Reach = Reach { height: f32::MAX, slant: 0.0, width2: f32::MAX, shrink: 0.0 };
-    const CENTER_PX_MAX: f32 = 1e5;
-    let [xx, xy, yy] = conic.map(f64::from);
-    let determinant = xx * yy - xy * xy;
-    // Rounding can make the inverse covariance of a very thin splat indefinite; such a splat reaches along a whole
-    // line. With a very distant centre, the rounding error of the distance to it is no longer small compared with a
-    // pixel.
-    if determinant <= 0.0 || center.iter().any(|coordinate| coordinate.abs() > CENTER_PX_MAX) {
-        return EVERYWHERE;
+#[inline(always)]
+fn covariance_times<S: Simd>(simd: S, batch: &Batch, row: [f32x8<S>; 3]) -> [f32x8<S>; 3] {
+    let mut covariance = [f32x8::splat(simd, 0.0); 6];
+    for (vector, lanes) in covariance.iter_mut().zip(&batch.covariance) {
+        *vector = f32x8::load_array_ref(simd, lanes);
     }
-    let sigma_max = f64::from(opacity / ALPHA_FLOOR).ln();
-    // Sigma is a difference of terms as large as this; each carries a few roundings of 2^-24.
-    let largest_term = (2.0 * sigma_max + 1.0) * xx * yy / determinant;
-    let sigma_bound = sigma_max + 0.01 + 1e-6 * largest_term;
-    Reach {
-        height: (2.0 * sigma_bound * xx / determinant).sqrt() as f32 + SLACK_PX,
-        slant: (-xy / xx) as f32,
-        width2: (2.0 * sigma_bound / xx) as f32,
-        shrink: (determinant / (xx * xx)) as f32,
+    let [xx, xy, xz, yy, yz, zz] = covariance;
+    [dot([xx, xy, xz], row), dot([xy, yy, yz], row), dot([xz, yz, zz], row)]
+}
+
+#[inline(always)]
+fn dot<S: Simd>(a: [f32x8<S>; 3], b: [f32x8<S>; 3]) -> f32x8<S> {
+    a[0] * b[0] + a[1] * b[1] + a[2] * b[2]
+}
+
+/// The first tile along one axis, and the one after the last.
+#[inline(always)]
+fn tiles<S: Simd>(center: f32x8<S>, radius: f32x8<S>, size_px: u32) -> [i32x8<S>; 2] {
+    let count = (size_px as usize).div_ceil(TILE_PX) as f32;
+    let middle = center / TILE_PX as f32;
+    let half = radius / TILE_PX as f32;
+    let first = (middle - half).floor().max(0.0).min(count);
+    let end = (middle + half).ceil().max(0.0).min(count);
+    [first.to_int(), end.to_int()]
+}
+
+/// A [`Reach`] in each lane.
+struct Reaches<S: Simd> {
+    height: f32x8<S>,
+    slant: f32x8<S>,
+    width2: f32x8<S>,
+    shrink: f32x8<S>,
+    /// A bit for each lane whose splat may reach any pixel.
+    unbounded: u64,
+}
+
+impl<S: Simd> Reaches<S> {
+    /// Bounds where `opacity * exp(-sigma)` can reach the floor, wide enough for the rounding of sigma in f32.
+    #[inline(always)]
+    fn of(conic: [f32x8<S>; 3], sigma_max: f64x8<S>, center: [f32x8<S>; 2]) -> Self {
+        const CENTER_PX_MAX: f32 = 1e5;
+        let xx = to_f64(conic[0]);
+        let xy = to_f64(conic[1]);
+        let yy = to_f64(conic[2]);
+        let determinant = xx * yy - xy * xy;
+        // Rounding can make the inverse covariance of a very thin splat indefinite; such a splat reaches along a whole line.
+        let indefinite = determinant.simd_le(0.0);
+        // With a very distant centre, the rounding error of the distance to it is no longer small compared with a pixel.
+        let distant = center[0].abs().max(center[1].abs()).simd_gt(CENTER_PX_MAX);
+        // Sigma is a difference of terms as large as this; each carries a few roundings of 2^-24.
+        let largest_term = (sigma_max * 2.0 + 1.0) * xx * yy / determinant;
+        let sigma_bound = sigma_max + 0.01 + largest_term * 1e-6;
+        Self {
+            height: to_f32((sigma_bound * 2.0 * xx / determinant).sqrt()) + SLACK_PX,
+            slant: -conic[1] / conic[0],
+            width2: to_f32(sigma_bound * 2.0 / xx),
+            shrink: to_f32(determinant / (xx * xx)),
+            unbounded: indefinite.to_bitmask() | distant.to_bitmask(),
+        }
+    }
+
+    #[inline(always)]
+    fn get(&self, lane: usize) -> Reach {
+        if self.unbounded >> lane & 1 == 1 {
+            return Reach { height: f32::MAX, slant: 0.0, width2: f32::MAX, shrink: 0.0 };
+        }
+        Reach {
+            height: self.height[lane],
+            slant: self.slant[lane],
+            width2: self.width2[lane],
+            shrink: self.shrink[lane],
+        }
     }
 }

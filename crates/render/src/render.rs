@@ -5,10 +5,11 @@ use std::time::Duration;
 use fearless_simd::Level;
 use rayon::prelude::*;
 
+use crate::bins::Bins;
 use crate::camera::Camera;
 use crate::composite::{Tile, place};
 use crate::frame::Frame;
-use crate::project::{Projected, TILE_PX, TileRect, project};
+use crate::project::TILE_PX;
 use crate::scene::Scene;
 use crate::surface_tile::SurfaceTile;
 
@@ -19,7 +20,7 @@ pub const WHITE: [f32; 3] = [1.0; 3];
 /// allocated.
 ///
 /// Besides the scene and the finished pictures with their coverage, rendering holds at most
-/// `80 · splats_max + 4 · tile_pairs_max` bytes and 8 bytes per tile: 240 MB with the defaults, whatever the number of
+/// `88 · splats_max + 4 · tile_pairs_max` bytes and 8 bytes per tile: 256 MB with the defaults, whatever the number of
 /// views and threads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RenderBudget {
@@ -162,8 +163,19 @@ pub fn render_view(
     background: [f32; 3],
     budget: &RenderBudget,
 ) -> Result<View, RenderError> {
-    let (projected, bins) = prepare(scene, camera, budget)?;
-    Ok(composite(&projected, &bins, camera.size_px, background))
+    view_with(&mut Bins::default(), scene, camera, background, budget)
+}
+
+/// Like [`render_view`], in the memory of an earlier view.
+pub(crate) fn view_with(
+    bins: &mut Bins,
+    scene: &Scene,
+    camera: &Camera,
+    background: [f32; 3],
+    budget: &RenderBudget,
+) -> Result<View, RenderError> {
+    prepare(bins, scene, camera, budget)?;
+    Ok(composite(bins, camera.size_px, background))
 }
 
 /// Returns the depth of the object's surface along the view direction for each pixel, row by row. It is the depth of
@@ -172,18 +184,19 @@ pub fn render_view(
 /// # Errors
 /// [`RenderError`] if the budget does not allow it.
 pub(crate) fn surface_depths(
+    bins: &mut Bins,
     scene: &Scene,
     camera: &Camera,
     budget: &RenderBudget,
 ) -> Result<Vec<f32>, RenderError> {
-    let (projected, bins) = prepare(scene, camera, budget)?;
+    prepare(bins, scene, camera, budget)?;
     let size = camera.size_px as usize;
     let mut depths = vec![f32::INFINITY; size * size];
     let level = Level::new();
     depths.par_chunks_mut(TILE_PX * size).enumerate().for_each(|(tile_row, strip)| {
         for tile_column in 0..bins.tiles_per_row {
             let origin = [tile_column * TILE_PX, tile_row * TILE_PX];
-            let tile = SurfaceTile::find(level, &projected, bins.tile(tile_row, tile_column), origin);
+            let tile = SurfaceTile::find(level, &bins.projected, bins.tile(tile_row, tile_column), origin);
             let (first, last) = (origin[0], (origin[0] + TILE_PX).min(size));
             for (row, depths) in strip.chunks_mut(size).enumerate() {
                 for (column, depth) in depths[first..last].iter_mut().enumerate() {
@@ -197,31 +210,16 @@ pub(crate) fn surface_depths(
 
 /// Projects the scene and sorts its visible splats into tiles.
 fn prepare(
+    bins: &mut Bins,
     scene: &Scene,
     camera: &Camera,
     budget: &RenderBudget,
-) -> Result<(Vec<Projected>, Bins), RenderError> {
+) -> Result<(), RenderError> {
     check_budget(scene, camera, budget)?;
-    let projected: Vec<Projected> = scene
-        .gaussians
-        .par_iter()
-        .map(|gaussian| project(gaussian, camera).unwrap_or(Projected::HIDDEN))
-        .collect();
-    // One pass gathers all that sorting needs, in arrays that are small enough to stay in the cache.
-    let (mut keys, mut rects) = (Vec::with_capacity(projected.len()), Vec::with_capacity(projected.len()));
-    let (mut pairs, mut footprint) = (0, 0);
-    for (splat, number) in projected.iter().zip(0_u64..) {
-        rects.push(splat.tiles);
-        if splat.tiles.area() > 0 {
-            // Positive floats sort like their bits. The splat's index breaks ties by the order in the file.
-            keys.push(u64::from(splat.depth.to_bits()) << 32 | number);
-            pairs += splat.tiles.area();
-            footprint += u64::from(splat.footprint());
-        }
-    }
-    budget.check_view(camera.size_px, pairs, footprint)?;
-    let bins = Bins::fill(keys, &rects, camera.size_px as usize);
-    Ok((projected, bins))
+    let cost = bins.project(scene, camera);
+    budget.check_view(camera.size_px, cost.tile_pairs, cost.footprint_px)?;
+    bins.fill();
+    Ok(())
 }
 
 /// Renders several views over white, one after the other (each uses every thread), so that memory does not grow with
@@ -249,62 +247,12 @@ pub(crate) fn check_budget(scene: &Scene, camera: &Camera, budget: &RenderBudget
     Ok(())
 }
 
-/// For every tile, row by row, the indices of the splats that touch it, nearest first.
-struct Bins {
-    splats: Vec<u32>,
-    /// Where each tile's part of `splats` ends.
-    ends: Vec<usize>,
-    tiles_per_row: usize,
-}
-
-impl Bins {
-    /// Sorts all splats once by depth. Distributing them to the tiles in this order leaves every tile sorted.
-    #[expect(
-        clippy::cast_possible_truncation,
-        reason = "the low half of a key is the number of a splat; pictures are too small for 2^32 splats"
-    )]
-    fn fill(mut keys: Vec<u64>, rects: &[TileRect], size_px: usize) -> Self {
-        keys.par_sort_unstable();
-
-        let tiles_per_row = size_px.div_ceil(TILE_PX);
-        let mut starts = vec![0_usize; tiles_per_row * tiles_per_row];
-        for &rect in rects {
-            for_each_tile(rect, tiles_per_row, |tile| starts[tile] += 1);
-        }
-        let mut total = 0;
-        for start in &mut starts {
-            total += std::mem::replace(start, total);
-        }
-        let mut splats = vec![0; total];
-        for key in keys {
-            let number = key as u32;
-            for_each_tile(rects[number as usize], tiles_per_row, |tile| {
-                splats[starts[tile]] = number;
-                starts[tile] += 1;
-            });
-        }
-        // Every start has been advanced to the end of its tile.
-        Self { splats, ends: starts, tiles_per_row }
-    }
-
-    fn tile(&self, row: usize, column: usize) -> &[u32] {
-        let tile = row * self.tiles_per_row + column;
-        let start = if tile == 0 { 0 } else { self.ends[tile - 1] };
-        &self.splats[start..self.ends[tile]]
-    }
-}
-
-fn for_each_tile(rect: TileRect, tiles_per_row: usize, mut visit: impl FnMut(usize)) {
-    for row in rect.rows.0..rect.rows.1 {
-        for column in rect.columns.0..rect.columns.1 {
-            visit(usize::from(row) * tiles_per_row + usize::from(column));
-        }
-    }
-}
-
-fn composite(projected: &[Projected], bins: &Bins, size_px: u32, background: [f32; 3]) -> View {
+fn composite(bins: &Bins, size_px: u32, background: [f32; 3]) -> View {
     let size = size_px as usize;
-    let mut frame = Frame::black(size_px, size_px);
+    // Most tiles are empty, and keep these values.
+    let mut blank = [0; 3];
+    Tile::EMPTY.write_row(0, background, &mut blank);
+    let mut frame = Frame { width: size_px, height: size_px, pixels: blank.repeat(size * size) };
     let mut coverage = vec![0.0; size * size];
     let level = Level::new();
     let strips = frame
@@ -315,7 +263,11 @@ fn composite(projected: &[Projected], bins: &Bins, size_px: u32, background: [f3
     strips.for_each(|(tile_row, (strip, covered))| {
         for tile_column in 0..bins.tiles_per_row {
             let origin = [tile_column * TILE_PX, tile_row * TILE_PX];
-            let tile = Tile::composite(level, projected, bins.tile(tile_row, tile_column), origin);
+            let order = bins.tile(tile_row, tile_column);
+            if order.is_empty() {
+                continue;
+            }
+            let tile = Tile::composite(level, &bins.projected, order, origin);
             let (first, last) = (origin[0], (origin[0] + TILE_PX).min(size));
             let rows = strip.chunks_mut(size * 3).zip(covered.chunks_mut(size));
             for (row, (pixels, covered)) in rows.enumerate() {

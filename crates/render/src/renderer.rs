@@ -6,9 +6,10 @@ use std::time::{Duration, Instant};
 use rayon::prelude::*;
 
 use crate::{
+    bins::Bins,
     camera::Camera,
     frame::Frame,
-    render::{RenderBudget, RenderError, View, render_view, surface_depths},
+    render::{RenderBudget, RenderError, View, surface_depths, view_with},
     scene::Scene,
 };
 
@@ -119,14 +120,31 @@ impl Renderer for CpuRenderer {
     ) -> Result<Views, RenderError> {
         let size_px = common_size(cameras);
         let mut views = Views { size_px, pixels: Vec::new(), coverage: Vec::new(), background };
+        // The last of the scored views is the first once more.
+        let is_full_turn = matches!(cameras, [first, .., last] if first == last);
+        let distinct = &cameras[..cameras.len() - usize::from(is_full_turn)];
         let hurry = Hurry::new(budget);
-        for cameras in cameras.chunks(views_together(scene, budget)) {
+        let mut bins = bins_of_views_together(scene, budget);
+        for together in distinct.chunks(bins.len()) {
             hurry.check()?;
-            let drawn = cameras.par_iter().map(|camera| render_view(scene, camera, background, budget));
+            let drawn = together
+                .par_iter()
+                .zip(&mut bins)
+                .map(|(camera, bins)| view_with(bins, scene, camera, background, budget));
             for view in drawn.collect::<Result<Vec<View>, _>>()? {
+                // Only now is the size known to be within the budget.
+                if views.is_empty() {
+                    views.pixels.reserve_exact(cameras.len() * view.frame.pixels.len());
+                    views.coverage.reserve_exact(cameras.len() * view.coverage.len());
+                }
                 views.pixels.extend(view.frame.pixels);
                 views.coverage.extend(view.coverage);
             }
+        }
+        if is_full_turn {
+            let pixels = views.pixels_each();
+            views.pixels.extend_from_within(..3 * pixels);
+            views.coverage.extend_from_within(..pixels);
         }
         Ok(views)
     }
@@ -139,9 +157,13 @@ impl Renderer for CpuRenderer {
     ) -> Result<Vec<f32>, RenderError> {
         let mut depths = Vec::new();
         let hurry = Hurry::new(budget);
-        for cameras in cameras.chunks(views_together(scene, budget)) {
+        let mut bins = bins_of_views_together(scene, budget);
+        for cameras in cameras.chunks(bins.len()) {
             hurry.check()?;
-            let found = cameras.par_iter().map(|camera| surface_depths(scene, camera, budget));
+            let found = cameras
+                .par_iter()
+                .zip(&mut bins)
+                .map(|(camera, bins)| surface_depths(bins, scene, camera, budget));
             depths.extend(found.collect::<Result<Vec<_>, _>>()?.into_iter().flatten());
         }
         Ok(depths)
@@ -152,9 +174,10 @@ impl Renderer for CpuRenderer {
     }
 }
 
-/// Number of views that are drawn at the same time.
-fn views_together(scene: &Scene, budget: &RenderBudget) -> usize {
-    (budget.splats_max / scene.gaussians.len().max(1)).clamp(1, rayon::current_num_threads())
+/// One for each of the views that are drawn at the same time.
+fn bins_of_views_together(scene: &Scene, budget: &RenderBudget) -> Vec<Bins> {
+    let views = (budget.splats_max / scene.gaussians.len().max(1)).clamp(1, rayon::current_num_threads());
+    (0..views).map(|_| Bins::default()).collect()
 }
 
 /// The time limit of a call. It is checked before each group of views; the budget's other limits bound the cost of a
