@@ -8,8 +8,10 @@
     reason = "the window's weights are computed in f64 and used in f32; counts of pixels are far below 2^52"
 )]
 
+use std::iter::repeat_n;
 use std::ops::Range;
 
+use fearless_simd::{Level, dispatch, f32x16, prelude::*};
 use rayon::prelude::*;
 
 /// Half the window's width: the window is 11 pixels wide.
@@ -45,7 +47,7 @@ pub fn cyclic_pairs(frames: &[u8], width: usize, height: usize) -> Vec<f32> {
         .into_par_iter()
         .map(|number| {
             let rows = number * BAND_ROWS..height.min((number + 1) * BAND_ROWS);
-            Band { width, height, rows, weights }.sums(&frames)
+            Band { width, height, rows, columns: 0..width, weights }.without_background(&frames).sums(&frames)
         })
         .collect();
     let sum = |pair: usize| bands.iter().map(|sums| sums[pair]).sum::<f64>();
@@ -65,6 +67,8 @@ struct Band {
     width: usize,
     height: usize,
     rows: Range<usize>,
+    /// The columns that are computed. Those beside them have the similarity of the nearest one.
+    columns: Range<usize>,
     weights: [f32; WINDOW],
 }
 
@@ -79,6 +83,30 @@ struct Moments {
 }
 
 impl Band {
+    /// Leaves out the columns at both sides that have one colour in all frames, which is most of a view. A margin stays, so
+    /// that the outermost windows see only that colour, and the sums keep their bits.
+    fn without_background(self, frames: &[&[u8]]) -> Self {
+        const MARGIN: usize = RADIUS + 1;
+        let Some(frame) = frames.first() else { return self };
+        let background = frame[..CHANNELS].repeat(self.width);
+        let mut differences = vec![0; background.len()];
+        for row in frames.iter().flat_map(|frame| self.rows_of(frame)) {
+            for (difference, (value, background)) in differences.iter_mut().zip(row.iter().zip(&background)) {
+                *difference |= value ^ background;
+            }
+        }
+        let first = differences.iter().position(|&bits| bits != 0).unwrap_or(0) / CHANNELS;
+        let last = differences.iter().rposition(|&bits| bits != 0).unwrap_or(0) / CHANNELS;
+        Self { columns: first.saturating_sub(MARGIN)..self.width.min(last + 1 + MARGIN), ..self }
+    }
+
+    /// The band's whole rows in a frame, and [`RADIUS`] more above and below.
+    fn rows_of<'a>(&self, frame: &'a [u8]) -> impl Iterator<Item = &'a [u8]> {
+        let row_values = CHANNELS * self.width;
+        (self.rows.start..self.rows.end + 2 * RADIUS)
+            .map(move |shifted| &frame[reflect(shifted, self.height) * row_values..][..row_values])
+    }
+
     /// For each frame, the sum over this band of its similarity map with the next frame.
     fn sums(&self, frames: &[&[u8]]) -> Vec<f64> {
         let Some(first) = frames.first().map(|frame| self.moments(frame)) else { return Vec::new() };
@@ -94,13 +122,11 @@ impl Band {
     }
 
     fn moments(&self, frame: &[u8]) -> Moments {
-        let row_values = CHANNELS * self.width;
+        let row_values = CHANNELS * self.columns.len();
         let mut values = Vec::with_capacity((self.rows.len() + 2 * RADIUS) * row_values);
-        for shifted in self.rows.start..self.rows.end + 2 * RADIUS {
-            let row = reflect(shifted, self.height);
-            values.extend(
-                frame[row * row_values..(row + 1) * row_values].iter().map(|&value| f32::from(value)),
-            );
+        for row in self.rows_of(frame) {
+            let row = &row[CHANNELS * self.columns.start..][..row_values];
+            values.extend(row.iter().map(|&value| f32::from(value)));
         }
         let mean = self.blur(&values);
         let squares: Vec<f32> = values.iter().map(|value| value * value).collect();
@@ -122,13 +148,21 @@ impl Band {
                 / ((mean_x * mean_x + mean_y * mean_y + C1) * (variance_x + variance_y + C2));
         }
         // f32 is exact enough for the sum of one row; the rows are added in f64.
-        map.chunks_exact(CHANNELS * self.width).map(|row| f64::from(row.iter().sum::<f32>())).sum()
+        map.chunks_exact(CHANNELS * self.columns.len()).map(|row| f64::from(self.sum_of_row(row))).sum()
+    }
+
+    /// Adds the values of a whole row one by one, since a product for the background would be rounded differently.
+    fn sum_of_row(&self, computed: &[f32]) -> f32 {
+        let pixels = computed.as_chunks::<CHANNELS>().0;
+        let left = repeat_n(&pixels[0], self.columns.start);
+        let right = repeat_n(&pixels[pixels.len() - 1], self.width - self.columns.end);
+        left.chain(pixels).chain(right).flatten().sum()
     }
 
     /// The weighted means around the band's values. At the left and right border, the row is reflected without
     /// repeating the edge.
     fn blur(&self, values: &[f32]) -> Vec<f32> {
-        let row_values = CHANNELS * self.width;
+        let row_values = CHANNELS * self.columns.len();
         let border = CHANNELS * RADIUS;
         let mut blurred = vec![0.0; self.rows.len() * row_values];
         let mut padded = vec![0.0; row_values + 2 * border];
@@ -139,7 +173,7 @@ impl Band {
                 for channel in 0..CHANNELS {
                     let at = |pixel: usize| pixel * CHANNELS + channel;
                     padded[at(RADIUS - distance)] = padded[at(RADIUS + distance)];
-                    let last = RADIUS + self.width - 1;
+                    let last = RADIUS + self.columns.len() - 1;
                     padded[at(last + distance)] = padded[at(last - distance)];
                 }
             }
@@ -151,19 +185,21 @@ impl Band {
     /// Applies the window along one axis, whose values are `step` apart. The window of the value at index i of `target`
     /// begins at index i of `source`.
     fn weigh(&self, source: &[f32], step: usize, target: &mut [f32]) {
+        dispatch!(Level::new(), simd => self.weigh_with(simd, source, step, target));
+    }
+
+    #[inline(always)]
+    fn weigh_with<S: Simd>(&self, simd: S, source: &[f32], step: usize, target: &mut [f32]) {
         // The last block may overlap the one before it and compute some values twice. Every frame is wide enough for
         // one block.
         let last = target.len() - BLOCK;
         for block in 0..target.len().div_ceil(BLOCK) {
             let first = last.min(block * BLOCK);
-            let mut sums = [0.0; BLOCK];
+            let mut sums = f32x16::splat(simd, 0.0);
             for (tap, weight) in self.weights.iter().enumerate() {
-                let values = &source[first + tap * step..][..BLOCK];
-                for (sum, value) in sums.iter_mut().zip(values) {
-                    *sum += weight * value;
-                }
+                sums += f32x16::from_slice(simd, &source[first + tap * step..][..BLOCK]) * *weight;
             }
-            target[first..first + BLOCK].copy_from_slice(&sums);
+            sums.store_slice(&mut target[first..first + BLOCK]);
         }
     }
 }
@@ -239,6 +275,24 @@ mod tests {
         check(w, h, &ramp(w, h, 0), &noise(w, h), 0.008_866_339_187_552_908);
         check(w, h, &disc(w, h, 0), &disc(w, h, 8), 0.975_070_310_551_780_6);
         check(w, h, &disc(w, h, 0), &white, 0.940_363_261_722_445_2);
+    }
+
+    #[test]
+    fn leaving_out_the_background_changes_no_bit() {
+        const SIDE: usize = 40;
+        let with_dot =
+            |at| picture(SIDE, SIDE, |x, y, channel| if [x, y] == at { 9 } else { 250 - 70 * channel });
+        let band = || Band { width: SIDE, height: SIDE, rows: 8..16, columns: 0..SIDE, weights: weights() };
+        // In the band, in the last row that its windows see, and beyond.
+        for row in [10, 20, 21] {
+            for column in 0..SIDE {
+                let frames = [with_dot([20, row]), with_dot([column, row])];
+                let frames = frames.each_ref().map(Vec::as_slice);
+                let narrow = band().without_background(&frames);
+                assert!(narrow.columns.len() < SIDE);
+                assert_eq!(narrow.sums(&frames), band().sums(&frames), "a dot at {column}, {row}");
+            }
+        }
     }
 
     #[test]
