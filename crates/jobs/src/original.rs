@@ -5,7 +5,7 @@ use std::error::Error;
 use sn17_core::originals::check_likeness;
 use sn17_render::{BBOX_DEFAULT, Camera, CpuRenderer, RenderBudget, Renderer as _, Views, WHITE};
 use sn17_splat::{Limits, Splats};
-use sn17_splat_file::{Shading, splats_of_glb};
+use sn17_splat_file::{Shading, encode_for_network, splats_of_glb};
 
 /// Azimuth and elevation of each view, in degrees.
 const SIDES: [(f32, f32); 6] =
@@ -22,7 +22,12 @@ pub fn check_original(glb: &[u8], splat: &[u8], budget: &RenderBudget) -> Result
 }
 
 fn compare(glb: &[u8], splat: &[u8], budget: &RenderBudget) -> Result<(), Box<dyn Error>> {
-    let mesh = views_of_mesh(glb, Shading::WhereNeeded)?;
+    let converted = splats_of_mesh(glb, Shading::WhereNeeded)?;
+    // Our own miner has made the same file, unless it has turned or thinned the object.
+    if encode_for_network(&converted).is_ok_and(|file| file == splat) {
+        return Ok(());
+    }
+    let mesh = views(&converted, &RenderBudget::default())?;
     let limits = Limits::default().with_splats_max(u32::try_from(budget.splats_max).unwrap_or(u32::MAX));
     let splat = views(&sn17_splat::decode(splat, &limits)?, budget)?;
     let Likeness { overlap, mut colour_difference } = likeness(&mesh, &splat);
@@ -51,8 +56,11 @@ fn likeness(mesh: &Views, splat: &Views) -> Likeness {
 }
 
 fn views_of_mesh(glb: &[u8], shading: Shading) -> Result<Views, Box<dyn Error>> {
-    let splats = splats_of_glb(glb, shading).map_err(|error| format!("{error:#}"))?;
-    views(&splats, &RenderBudget::default())
+    views(&splats_of_mesh(glb, shading)?, &RenderBudget::default())
+}
+
+fn splats_of_mesh(glb: &[u8], shading: Shading) -> Result<Splats, String> {
+    splats_of_glb(glb, shading).map_err(|error| format!("{error:#}"))
 }
 
 /// Centred by its bounding box, which does not depend on where the splats are dense.
@@ -78,7 +86,7 @@ mod tests {
     use sn17_mesh::{Mesh, Options};
     use sn17_splat::MeshFormat;
     use sn17_splat::procedural::{Quality, object};
-    use sn17_splat_file::{Turn, Up, UpAxes, encode_for_network, import_upright, upright_glb};
+    use sn17_splat_file::{Turn, Up, UpAxes, import_upright, upright_glb};
 
     use super::*;
 
