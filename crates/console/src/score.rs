@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use sn17_app::{LoadedPrompt, Scored};
+use sn17_app::{LoadedPrompt, Scored, ScoringJob};
 use sn17_core::acceptance::Assessment;
 use sn17_core::policy::{SubmissionRules, TaskRules};
 use sn17_core::scoring::{MetricRules, Metrics};
@@ -12,6 +12,7 @@ use sn17_core::settle::Finding;
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_jobs::{DeviceArgs, JobError, measure};
 use sn17_library::pictures::fitted;
+use sn17_miner::precheck;
 use sn17_models::Choice;
 use sn17_program::runtime;
 use sn17_program::terminal::printable;
@@ -45,6 +46,9 @@ pub struct ScoreArgs {
     /// The models: `open` (the default; it is `open-3`), `open-2`, `open-1`, `original`, `synthetic`, or a folder.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
+    /// Score as a network on demand does, which has no rules against tricks.
+    #[arg(long)]
+    on_demand: bool,
     #[command(flatten)]
     devices: DeviceArgs,
     /// Print one JSON object.
@@ -81,8 +85,9 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     }
     let budget = args.devices.render_budget(SPLATS_MAX.max(splats));
     let mut renderer = args.devices.renderer()?;
+    let job = ScoringJob { looks_for_tricks: !args.on_demand, ..precheck::job(&splat, prompt, rules, false) };
     let Scored { finding, remarks, .. } =
-        measure(&splat, &prompt, &rules, budget, &mut *renderer, &mut scorer).map_err(with_advice)?;
+        measure(&job, budget, &mut *renderer, &mut scorer).map_err(with_advice)?;
     let (metrics, synthetic) = match finding {
         Finding::Measured { metrics, synthetic, .. } => (metrics, synthetic),
         Finding::Invalid { reason } | Finding::Failed { reason } => {

@@ -58,6 +58,12 @@ impl Regime {
         !self.is_competition()
     }
 
+    /// Whether the rules against tricks hold: those of the models, the least number of splats, and the judge's against copies,
+    /// flat cards and text that is written for it. Each also hits some honest objects.
+    pub const fn looks_for_tricks(&self) -> bool {
+        self.is_competition()
+    }
+
     /// Whether an object is refused if its miner has handed it in for another prompt.
     pub const fn searches_for_repeats(&self) -> bool {
         self.is_competition()

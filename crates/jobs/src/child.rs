@@ -31,6 +31,7 @@ use crate::measure::{Drawn, Measured, Unpacked};
 use crate::messages::{AnswerHeader, JobHeader, Ready, read_exactly, read_line, write_answer, write_line};
 use crate::original::check_original;
 use crate::utilisation::{Stage, Utilisation};
+use crate::wanted::Wanted;
 
 /// The command-line arguments of the scoring process.
 #[derive(Args, Clone, Debug)]
@@ -52,7 +53,7 @@ struct Job {
     splat: Vec<u8>,
     prompt: LoadedPrompt,
     rules: MetricRules,
-    sketch_salt: Option<u64>,
+    wanted: Wanted,
 }
 
 /// A job between two stages, with the output of the previous stage.
@@ -158,9 +159,9 @@ fn read_jobs(
         } else {
             LoadedPrompt::Text(String::from_utf8(prompt).map_err(io::Error::other)?)
         };
-        let JobHeader { id, rules, sketch_salt, .. } = header;
+        let JobHeader { id, rules, wanted, .. } = header;
         let is_taken = if !header.is_grid {
-            next.send(Job { id, splat, prompt, rules, sketch_salt }).is_ok()
+            next.send(Job { id, splat, prompt, rules, wanted }).is_ok()
         } else if let Some(made) = Drawn::of_grid(&splat) {
             models.send(Step { id, prompt, rules, made }).is_ok()
         } else {
@@ -183,9 +184,9 @@ fn unpack_all(
     answers: &Answers,
 ) -> Result<(), JobError> {
     let _guard = EndsTheProcess;
-    for Job { id, splat, prompt, rules, sketch_salt } in jobs {
+    for Job { id, splat, prompt, rules, wanted } in jobs {
         let unpacked = utilisation.during(Stage::Unpack, || {
-            check_container(&splat).and_then(|()| Unpacked::new(&splat, budget, sketch_salt, has_trick_rules))
+            check_container(&splat).and_then(|()| Unpacked::new(&splat, budget, wanted, has_trick_rules))
         });
         match unpacked {
             Ok(made) => {

@@ -1,5 +1,7 @@
 //! The pictures of an object that a judge sees, and the fingerprints that tell it from other objects.
 
+use std::sync::Arc;
+
 use sn17_app::Previews;
 use sn17_core::judging::{Likeness, Sketch};
 use sn17_render::{DUEL_VIEWS, FRONT_VIEW, Surface, Views};
@@ -12,8 +14,8 @@ use crate::turntable::turntable;
 pub(crate) struct Exhibit {
     /// Pictures for people and for the judge.
     pub(crate) previews: Previews,
-    /// Fingerprints that identify the object.
-    pub(crate) likeness: Likeness,
+    /// Fingerprints that identify the object, if they are wanted.
+    pub(crate) likeness: Option<Likeness>,
 }
 
 /// What the likeness needs besides the surface.
@@ -26,28 +28,38 @@ pub(crate) struct Traits {
     pub(crate) salt: u64,
 }
 
+/// What an exhibit is made of.
+#[derive(Debug)]
+pub(crate) struct Material {
+    pub(crate) views: Arc<Views>,
+    pub(crate) for_likeness: Option<(Surface, Traits)>,
+    pub(crate) wants_neutral: bool,
+}
+
 impl Exhibit {
     /// Makes the pictures for people and for the judge, and computes the likeness, on all cores.
     ///
     /// # Errors
     /// [`JobError::Png`] or [`JobError::Turntable`] if a picture cannot be encoded.
-    pub(crate) fn new(views: &Views, surface: &Surface, traits: &Traits) -> Result<Self, JobError> {
+    pub(crate) fn new(material: &Material) -> Result<Self, JobError> {
+        let views = &*material.views;
         let front = views.view(FRONT_VIEW);
         let duel = DUEL_VIEWS.map(|view| views.view(view));
-        let likeness = || Likeness {
+        let likeness_of = |(surface, traits): &(Surface, Traits)| Likeness {
             geometry: traits.geometry,
             sketch: Sketch(sn17_render::geometry_sketch(surface, traits.salt)),
             picture: sn17_render::picture_hash(&front),
             sides: sn17_render::depth_of_sides(surface),
         };
-        let neutral = || sn17_render::neutral_grid(duel.each_ref()).to_png();
+        let likeness = || material.for_likeness.as_ref().map(likeness_of);
+        let neutral = || material.wants_neutral.then(|| sn17_render::neutral_grid(duel.each_ref()).to_png());
         let ((neutral, turntable), likeness) =
             rayon::join(|| rayon::join(neutral, || turntable(views)), likeness);
         let grid = sn17_render::duel_grid(duel.each_ref().map(|view| &view.frame)).to_png()?;
         let previews = Previews {
             front: front.frame.to_png()?.into(),
             grid: grid.into(),
-            neutral: neutral?.into(),
+            neutral: neutral.transpose()?.unwrap_or_default().into(),
             turntable: turntable?.into(),
         };
         Ok(Self { previews, likeness })
@@ -68,7 +80,9 @@ mod tests {
         let views = cpu.views(&scene, &scoring_views(), WHITE, &budget).unwrap();
         let surface = Surface::of(&scene, &mut cpu, &budget).unwrap();
         let traits = Traits { geometry: sn17_render::geometry_fingerprint(splats), salt };
-        Exhibit::new(&views, &surface, &traits).unwrap()
+        let material =
+            Material { views: views.into(), for_likeness: Some((surface, traits)), wants_neutral: true };
+        Exhibit::new(&material).unwrap()
     }
 
     #[test]
@@ -81,11 +95,11 @@ mod tests {
         let original = encoded(&object("a red robot", Quality::Intact, 1));
         let (first, copy) = (exhibit(&original, 1), exhibit(&encoded(&original), 1));
         let other = exhibit(&object("a wooden chair", Quality::Intact, 1), 1);
-        assert!(first.likeness.is_same(&copy.likeness));
-        assert!(!first.likeness.is_same(&other.likeness));
+        assert!(first.likeness.unwrap().is_same(&copy.likeness.unwrap()));
+        assert!(!first.likeness.unwrap().is_same(&other.likeness.unwrap()));
         let salted = exhibit(&original, 2);
-        assert!(first.likeness.sketch.similarity(&salted.likeness.sketch) < 0.1);
-        assert!(first.likeness.sides > 0.1, "{:?}", first.likeness);
+        assert!(first.likeness.unwrap().sketch.similarity(&salted.likeness.unwrap().sketch) < 0.1);
+        assert!(first.likeness.unwrap().sides > 0.1, "{:?}", first.likeness);
         let Previews { front, grid, neutral, turntable } = first.previews;
         for png in [&front, &grid, &neutral] {
             assert!(png.starts_with(b"\x89PNG"));

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use bytes::Bytes;
-use sn17_app::{LoadedPrompt, Scored};
+use sn17_app::{LoadedPrompt, Scored, ScoringJob};
 use sn17_core::language::by_quality;
 use sn17_core::repeats::{Meaning, Profile};
 use sn17_core::scoring::{Calibration, MetricRules, Metrics, RawViews};
@@ -13,7 +13,7 @@ use sn17_core::state::ModelSet;
 use sn17_picture::Picture;
 use sn17_render::{
     BBOX_DEFAULT, FRONT_VIEW, Frame, Framed, RenderBudget, RenderError, Renderer, SCORING_SIZE_PX, Scene,
-    Surface, ValidityRules, Views, WHITE, scoring_views,
+    Surface, Views, WHITE, scoring_views,
 };
 use sn17_score::language::Reading;
 use sn17_score::tricks::{Answers, Examined, Sight};
@@ -21,26 +21,54 @@ use sn17_score::{PromptRef, Scorer};
 use sn17_splat::Limits;
 
 use crate::error::JobError;
-use crate::exhibit::{Exhibit, Traits};
+use crate::exhibit::{Exhibit, Material, Traits};
 use crate::thumbnail::thumbnail;
+use crate::validity::check_validity;
+use crate::wanted::Wanted;
 
-/// Measures one splat against a prompt, in a single call and without pictures. The scoring process runs the same steps
-/// as a pipeline.
+/// Does a job in a single call. The scoring process runs the same stages as a pipeline.
 ///
 /// # Errors
 /// Failures that are not the splat's fault: of the renderer's device, the models or the prompt picture.
 pub fn measure(
-    splat: &[u8],
-    prompt: &LoadedPrompt,
-    rules: &MetricRules,
+    job: &ScoringJob,
     budget: RenderBudget,
     renderer: &mut dyn Renderer,
     scorer: &mut Scorer,
 ) -> Result<Scored, JobError> {
-    Ok(measure_for_each(splat, &[prompt], rules, budget, renderer, scorer)?.remove(0))
+    measure_by_stage(job, budget, renderer, scorer, &mut || {})
 }
 
-/// Like [`measure`], for several prompts. The splat is rendered once.
+/// Like [`measure`], and calls `stage_done` after each of unpacking, rendering, the models and the pictures.
+///
+/// # Errors
+/// As [`measure`].
+pub fn measure_by_stage(
+    job: &ScoringJob,
+    budget: RenderBudget,
+    renderer: &mut dyn Renderer,
+    scorer: &mut Scorer,
+    stage_done: &mut dyn FnMut(),
+) -> Result<Scored, JobError> {
+    let has_trick_rules = scorer.manifest().tricks.is_some();
+    let unpacked = match Unpacked::new(&job.splat, budget, Wanted::by(job), has_trick_rules) {
+        Ok(unpacked) => unpacked,
+        Err(reason) => return Ok(Finding::Invalid { reason }.into()),
+    };
+    stage_done();
+    let (mut drawn, material) = match unpacked.drawn(renderer) {
+        Err(error) if !error.is_ours() => return Ok(Finding::Invalid { reason: error.to_string() }.into()),
+        drawn => drawn?,
+    };
+    stage_done();
+    let measured = drawn.measure(&job.prompt, &job.rules, scorer)?;
+    stage_done();
+    let scored = Measured { exhibit: material.map(start_exhibit), ..measured }.finish()?;
+    stage_done();
+    Ok(scored)
+}
+
+/// Measures a splat against several prompts, as a competition does and without pictures. It is rendered once.
 ///
 /// # Errors
 /// As [`measure`].
@@ -52,7 +80,8 @@ pub fn measure_for_each(
     renderer: &mut dyn Renderer,
     scorer: &mut Scorer,
 ) -> Result<Vec<Scored>, JobError> {
-    let mut drawn = match Unpacked::new(splat, budget, None, scorer.manifest().tricks.is_some()) {
+    let wanted = Wanted { trick_rules: true, ..Wanted::default() };
+    let mut drawn = match Unpacked::new(splat, budget, wanted, scorer.manifest().tricks.is_some()) {
         Ok(unpacked) => unpacked.draw(renderer)?,
         Err(reason) => Err(reason),
     };
@@ -68,7 +97,8 @@ pub fn measure_for_each(
 pub(crate) struct Unpacked {
     object: Object,
     budget: RenderBudget,
-    /// `None` if no exhibit is wanted.
+    wanted: Wanted,
+    /// `None` if no likeness is wanted.
     traits: Option<Traits>,
 }
 
@@ -86,8 +116,8 @@ pub(crate) enum Drawn {
     /// The 16 of a submission. Its exhibit is being made in the background, on idle cores.
     Submission {
         views: Arc<Views>,
-        /// With rules against tricks only.
-        sight: Option<Box<(Sight, Profile, Answers)>>,
+        /// Only for a set with rules against tricks; the profile only where they hold.
+        sight: Option<Box<(Sight, Option<Profile>, Answers)>>,
         exhibit: Option<Receiver<Result<Exhibit, JobError>>>,
     },
     /// The pixels of the four that a judge sees.
@@ -112,29 +142,29 @@ pub(crate) struct Measured {
 }
 
 impl Unpacked {
-    /// Decodes, checks and normalises. If there is a `sketch_salt`, an exhibit will be made; the salt must be the same
-    /// for all results that are to be compared.
+    /// Decodes, checks and normalises.
     ///
     /// # Errors
     /// Says what is wrong with the submission, in words for the miner.
     pub(crate) fn new(
         splat: &[u8],
         budget: RenderBudget,
-        sketch_salt: Option<u64>,
+        wanted: Wanted,
         has_trick_rules: bool,
     ) -> Result<Self, String> {
         let limits = Limits::default().with_splats_max(u32::try_from(budget.splats_max).unwrap_or(u32::MAX));
         let splats = sn17_splat::decode(splat, &limits).map_err(|error| error.to_string())?;
-        sn17_render::check(&splats, &ValidityRules::default()).map_err(|error| error.to_string())?;
+        check_validity(&splats, wanted.trick_rules).map_err(|error| error.to_string())?;
         let object = if has_trick_rules {
             Framed::new(&splats).map(Object::Framed)
         } else {
             sn17_render::normalise(&splats, BBOX_DEFAULT).map(Object::Normalised)
         };
         let object = object.map_err(|error| error.to_string())?;
-        let traits =
-            sketch_salt.map(|salt| Traits { geometry: sn17_render::geometry_fingerprint(&splats), salt });
-        Ok(Self { object, budget, traits })
+        let traits = wanted
+            .sketch_salt
+            .map(|salt| Traits { geometry: sn17_render::geometry_fingerprint(&splats), salt });
+        Ok(Self { object, budget, wanted, traits })
     }
 
     /// Renders the views and starts making the exhibit. The inner error says that the splat is too costly to render, in
@@ -143,38 +173,64 @@ impl Unpacked {
     /// # Errors
     /// When the renderer's device fails.
     pub(crate) fn draw(self, renderer: &mut dyn Renderer) -> Result<Result<Drawn, String>, JobError> {
-        match self.drawn(renderer) {
-            Err(error) if !error.is_ours() => Ok(Err(error.to_string())),
-            drawn => Ok(Ok(drawn?)),
+        let (mut drawn, material) = match self.drawn(renderer) {
+            Err(error) if !error.is_ours() => return Ok(Err(error.to_string())),
+            drawn => drawn?,
+        };
+        if let Drawn::Submission { exhibit, .. } = &mut drawn {
+            *exhibit = material.map(start_exhibit);
         }
+        Ok(Ok(drawn))
     }
 
-    fn drawn(self, renderer: &mut dyn Renderer) -> Result<Drawn, RenderError> {
+    fn drawn(self, renderer: &mut dyn Renderer) -> Result<(Drawn, Option<Material>), RenderError> {
         let (Object::Normalised(scene) | Object::Framed(Framed { scene, .. })) = &self.object;
         let views = Arc::new(renderer.views(scene, &scoring_views(), WHITE, &self.budget)?);
-        let (surface, sight) = match &self.object {
+        let surface = self.surface(renderer)?;
+        let sight = match &self.object {
             Object::Framed(framed) => {
-                let surface = Surface::of_framed(framed, renderer, &self.budget)?;
-                let sight =
-                    Sight::new(renderer.views(scene, &framed.own_views(), WHITE, &self.budget)?, &surface);
-                let profile = sn17_render::profile(&surface, &views);
-                (Some(surface), Some(Box::new((sight, profile, Answers::default()))))
+                let own_views = renderer.views(scene, &framed.own_views(), WHITE, &self.budget)?;
+                let for_rules = surface.as_ref().filter(|_| self.wanted.trick_rules);
+                let sight = match for_rules {
+                    Some(surface) => Sight::new(own_views, surface),
+                    None => Sight::without_rules(own_views),
+                };
+                let profile = for_rules.map(|surface| sn17_render::profile(surface, &views));
+                Some(Box::new((sight, profile, Answers::default())))
             }
-            Object::Normalised(_) => {
-                (self.traits.map(|_| Surface::of(scene, renderer, &self.budget)).transpose()?, None)
-            }
+            Object::Normalised(_) => None,
         };
-        let Some((traits, surface)) = self.traits.zip(surface) else {
-            return Ok(Drawn::Submission { views, sight, exhibit: None });
-        };
-        let (tell, exhibit) = sync_channel(1);
-        let seen = Arc::clone(&views);
-        rayon::spawn(move || {
-            // The receiver is gone if the models have failed.
-            let _ = tell.send(Exhibit::new(&seen, &surface, &traits));
+        let material = self.wanted.pictures.then(|| Material {
+            views: Arc::clone(&views),
+            for_likeness: surface.zip(self.traits),
+            wants_neutral: self.wanted.trick_rules,
         });
-        Ok(Drawn::Submission { views, sight, exhibit: Some(exhibit) })
+        Ok((Drawn::Submission { views, sight, exhibit: None }, material))
     }
+
+    /// None unless the rules or the likeness need it: it takes six more views.
+    fn surface(&self, renderer: &mut dyn Renderer) -> Result<Option<Surface>, RenderError> {
+        let wants_likeness = self.traits.is_some();
+        match &self.object {
+            Object::Framed(framed) if wants_likeness || self.wanted.trick_rules => {
+                Surface::of_framed(framed, renderer, &self.budget).map(Some)
+            }
+            Object::Normalised(scene) if wants_likeness => {
+                Surface::of(scene, renderer, &self.budget).map(Some)
+            }
+            Object::Framed(_) | Object::Normalised(_) => Ok(None),
+        }
+    }
+}
+
+/// Makes an exhibit in the background.
+fn start_exhibit(material: Material) -> Receiver<Result<Exhibit, JobError>> {
+    let (tell, exhibit) = sync_channel(1);
+    rayon::spawn(move || {
+        // The receiver is gone if the models have failed.
+        let _ = tell.send(Exhibit::new(&material));
+    });
+    exhibit
 }
 
 impl Drawn {
@@ -213,10 +269,11 @@ impl Drawn {
         if !raw.is_finite() {
             tracing::error!("the models gave figures that are no finite numbers, so the score is 0");
         }
-        let (reading, meaning) = match prompt {
-            LoadedPrompt::Text(text) => (Some(scorer.reading(text)?), scorer.meaning(text)?),
-            LoadedPrompt::Image(_) => (None, None),
+        let text = match prompt {
+            LoadedPrompt::Text(text) => Some(text),
+            LoadedPrompt::Image(_) => None,
         };
+        let reading = text.map(|text| scorer.reading(text)).transpose()?;
         let manifest = scorer.manifest();
         let calibration = manifest.calibration.of(prompt.kind());
         let mut metrics = aggregate(&raw.to_views(), prompt, rules, calibration, reading);
@@ -228,11 +285,17 @@ impl Drawn {
         let refusal = refusal.as_ref().map(ToString::to_string);
         let (front, profile, exhibit) = match self {
             Self::Submission { views, sight, exhibit } => {
-                (Some(views.frame(FRONT_VIEW)), sight.as_ref().map(|sight| sight.1), exhibit.take())
+                (Some(views.frame(FRONT_VIEW)), sight.as_ref().and_then(|sight| sight.1), exhibit.take())
             }
             Self::Grid(_) => (None, None, None),
         };
-        Ok(Measured { metrics, refusal, profile, meaning, models: manifest.set(), front, exhibit })
+        let models = manifest.set();
+        // Only the search for repeats reads it, which needs a profile.
+        let meaning = match text {
+            Some(text) if profile.is_some() => scorer.meaning(text)?,
+            Some(_) | None => None,
+        };
+        Ok(Measured { metrics, refusal, profile, meaning, models, front, exhibit })
     }
 }
 
@@ -247,7 +310,7 @@ impl Measured {
         let mut remarks = Remarks::default().with_refusal(refusal).with_profile(profile);
         remarks.meaning = meaning;
         Ok(Scored {
-            finding: Finding::Measured { metrics, synthetic, models, likeness },
+            finding: Finding::Measured { metrics, synthetic, models, likeness: likeness.flatten() },
             remarks,
             previews,
             thumbnail,
@@ -284,7 +347,7 @@ mod tests {
     fn unpacked() -> Unpacked {
         let splats = object("a red robot", Quality::Intact, 1);
         let spz = sn17_splat::encode_spz(&splats, SpzDialect::Network, 1).unwrap();
-        Unpacked::new(&spz, RenderBudget::default(), Some(1), false).unwrap()
+        Unpacked::new(&spz, RenderBudget::default(), Wanted::default(), false).unwrap()
     }
 
     #[test]
@@ -307,6 +370,21 @@ mod tests {
         let calibration = Some(Calibration { offset: 0.03, scale: 0.1 });
         assert!(score_by(calibration, Reading::English) < f64::EPSILON, "its alignment is 0.2");
         assert!(score_by(calibration, other(0.2)) > 0.6);
+    }
+
+    #[test]
+    fn without_rules_against_tricks_nothing_is_made_for_them() {
+        let splats = object("a red robot", Quality::Intact, 1);
+        let spz = sn17_splat::encode_spz(&splats, SpzDialect::Network, 1).unwrap();
+        let wanted = Wanted { pictures: true, ..Wanted::default() };
+        let unpacked = Unpacked::new(&spz, RenderBudget::default(), wanted, true).unwrap();
+        assert!(unpacked.surface(&mut CpuRenderer).unwrap().is_none());
+
+        let (_, material) = unpacked.drawn(&mut CpuRenderer).unwrap();
+        let Exhibit { previews, likeness } = Exhibit::new(&material.unwrap()).unwrap();
+
+        assert!(likeness.is_none() && previews.neutral.is_empty());
+        assert!(!previews.grid.is_empty() && !previews.turntable.is_empty());
     }
 
     #[test]

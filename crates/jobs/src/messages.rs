@@ -10,6 +10,7 @@ use sn17_core::scoring::MetricRules;
 use sn17_core::settle::{Finding, Remarks};
 
 use crate::error::JobError;
+use crate::wanted::Wanted;
 
 /// Maximum length of a header line, in bytes.
 pub(crate) const HEADER_BYTES_MAX: u64 = 64 << 10;
@@ -39,8 +40,7 @@ pub(crate) struct JobHeader {
     /// Whether the prompt is a picture.
     pub(crate) is_image: bool,
     pub(crate) rules: MetricRules,
-    /// Salt for the geometry sketch; present if the pictures and the likeness are wanted.
-    pub(crate) sketch_salt: Option<u64>,
+    pub(crate) wanted: Wanted,
 }
 
 /// The header of an answer. Answers may arrive in any order.

@@ -12,7 +12,6 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::Mutex as BlockingMutex;
 use sn17_app::{LoadedPrompt, Previews, Scored, Scorer, ScoringJob};
-use sn17_core::TaskId;
 use sn17_core::policy::Policy;
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::Finding;
@@ -26,6 +25,7 @@ use crate::devices::DeviceArgs;
 use crate::environment::is_inherited;
 use crate::error::{JobError, in_one_line};
 use crate::messages::{AnswerHeader, HEADER_BYTES_MAX, JobHeader, Ready};
+use crate::wanted::Wanted;
 
 /// Time limit for loading the models, which includes downloading the runtime library the first time.
 const READY_WITHIN: Duration = Duration::from_secs(300);
@@ -162,7 +162,7 @@ impl ScoringProcess {
             prompt_bytes: bytes_of(prompt).len() as u64,
             is_image: matches!(prompt, LoadedPrompt::Image(_)),
             rules,
-            sketch_salt: None,
+            wanted: Wanted::default(),
         }
     }
 
@@ -227,8 +227,8 @@ impl Scorer for ScoringProcess {
     }
 
     async fn score(&self, job: ScoringJob) -> Scored {
-        let sketch_salt = job.wants_pictures.then_some(sketch_salt(job.task));
-        let header = JobHeader { sketch_salt, ..self.header(&job.splat, &job.prompt, job.rules) };
+        let header =
+            JobHeader { wanted: Wanted::by(&job), ..self.header(&job.splat, &job.prompt, job.rules) };
         self.run(&header, [&job.splat, bytes_of(&job.prompt)]).await.unwrap_or_else(failed)
     }
 }
@@ -338,13 +338,6 @@ impl Answers {
         let read = (&mut self.0).take(bytes).read_to_end(&mut payload).await?;
         if read as u64 == bytes { Ok(Bytes::from(payload)) } else { Err(ended().into()) }
     }
-}
-
-/// The salt for a task's sketches: the random half of the task's id, so it is the same for all results of one task and
-/// different for other tasks.
-#[expect(clippy::cast_possible_truncation, reason = "the upper half is the time")]
-const fn sketch_salt(task: TaskId) -> u64 {
-    task.0 as u64
 }
 
 fn ended() -> io::Error {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
-use sn17_app::LoadedPrompt;
+use sn17_app::{LoadedPrompt, ScoringJob};
 use sn17_core::Hotkey;
 use sn17_core::acceptance::Assessment;
 use sn17_core::policy::Policy;
@@ -27,7 +27,7 @@ use super::network::{Found, Subnet, Validator};
 use super::rules::Rules;
 use super::sample::{paid_calls, sample};
 use super::troubles::Unregistered;
-use super::{Opened, RunArgs, scorer};
+use super::{Opened, RunArgs, precheck, scorer};
 
 /// Maximum difference between the clocks of miner and validator, in seconds. Validators refuse requests beyond it.
 const SKEW_SECS_MAX: u64 = 4;
@@ -98,7 +98,8 @@ pub(super) async fn run(args: &DoctorArgs) -> anyhow::Result<()> {
             line(if miner.identity.names_validators() { "hotkey" } else { "validator" }, Err(error));
         }
     }
-    let largest = check_source(args, &mut line).await?;
+    let looks_for_tricks = !are_all_on_demand(&links).await;
+    let largest = check_source(args, looks_for_tricks, &mut line).await?;
     for link in &links {
         line("large result", large_result(link, largest.max(LARGE_BYTES)).await);
     }
@@ -106,10 +107,21 @@ pub(super) async fn run(args: &DoctorArgs) -> anyhow::Result<()> {
         line("notify", async { Webhook::new(url)?.test().await }.await);
     }
     if let (Some(file), Some(prompt)) = (&args.splat, &args.prompt) {
-        line("splat", local_score(file, prompt, models.as_ref()).await);
+        line("splat", local_score(file, prompt, models.as_ref(), looks_for_tricks).await);
     }
     anyhow::ensure!(troubles == 0, "{troubles} of these must be put right before mining");
     Ok(())
+}
+
+/// False without a validator, since the miner may be meant for a competition.
+async fn are_all_on_demand(links: &[Link]) -> bool {
+    for link in links {
+        let is_on_demand = link.rules().await.is_ok() && link.heartbeat_interval().is_some();
+        if !is_on_demand {
+            return false;
+        }
+    }
+    !links.is_empty()
 }
 
 /// The edition of the open set that the first of the named validators says that it scores by.
@@ -122,6 +134,7 @@ async fn told_edition(opened: &Opened) -> Option<Choice> {
 /// largest object.
 async fn check_source(
     args: &DoctorArgs,
+    looks_for_tricks: bool,
     line: &mut impl FnMut(&str, anyhow::Result<String>),
 ) -> anyhow::Result<usize> {
     let miner = &args.miner;
@@ -147,7 +160,7 @@ async fn check_source(
                 generator.check().await?;
                 anyhow::bail!("it answers, but was asked for no object: {refusal}");
             }
-            let sample = sample(&generator, &picture).await?;
+            let sample = sample(&generator, &picture, looks_for_tricks).await?;
             largest = largest.max(sample.spz.len());
             Ok(sample.words)
         };
@@ -343,14 +356,20 @@ async fn large_result(link: &Link, bytes: usize) -> anyhow::Result<String> {
     Err(anyhow::anyhow!("one of {size} does not arrive: {error}{advice}"))
 }
 
-async fn local_score(file: &Path, prompt: &str, models: Option<&Choice>) -> anyhow::Result<String> {
+async fn local_score(
+    file: &Path,
+    prompt: &str,
+    models: Option<&Choice>,
+    looks_for_tricks: bool,
+) -> anyhow::Result<String> {
     let folder = sn17_models::for_scoring(models).await?;
     let bytes = sn17_splat_file::read_for_network(file)?;
     let policy = Policy::default();
     let mut scorer = Scorer::load(&folder, &ScorerOptions::default())?;
     let prompt = LoadedPrompt::Text(prompt.to_owned());
     let budget = RenderBudget { splats_max: policy.submissions.splats_max, ..RenderBudget::default() };
-    let scored = measure(&bytes, &prompt, &policy.metrics, budget, &mut CpuRenderer, &mut scorer)?;
+    let job = ScoringJob { looks_for_tricks, ..precheck::job(&bytes, prompt, policy.metrics, false) };
+    let scored = measure(&job, budget, &mut CpuRenderer, &mut scorer)?;
     match scored.finding {
         Finding::Invalid { reason } | Finding::Failed { reason } => anyhow::bail!("{reason}"),
         Finding::Measured { metrics, synthetic, .. } => {

@@ -40,7 +40,9 @@ pub(super) async fn examine(
     rules: &Rules,
     scorer: Option<&dyn Scorer>,
 ) -> Result<(), Flaw> {
-    let depth = check(spz, &rules.submissions).await;
+    // On demand a miner hands in every object unchecked.
+    let looks_for_tricks = true;
+    let depth = check(spz, &rules.submissions, looks_for_tricks).await;
     let depth = depth.map_err(|error| Flaw { reason: format!("{error:#}"), worth: None })?;
     let threshold = rules.submissions.threshold;
     let assessed = match scorer {
@@ -78,7 +80,7 @@ async fn assess(
     }
 }
 
-/// The job of scoring an object outside a network.
+/// The job of scoring an object outside a network, as a competition would.
 pub fn job(spz: &[u8], prompt: LoadedPrompt, rules: MetricRules, wants_pictures: bool) -> ScoringJob {
     ScoringJob {
         task: TaskId(0),
@@ -87,6 +89,8 @@ pub fn job(spz: &[u8], prompt: LoadedPrompt, rules: MetricRules, wants_pictures:
         prompt,
         rules,
         wants_pictures,
+        wants_likeness: wants_pictures,
+        looks_for_tricks: true,
     }
 }
 
@@ -127,18 +131,18 @@ pub fn check_size(spz: &[u8], rules: &SubmissionRules) -> anyhow::Result<()> {
 }
 
 /// Fails if the network would refuse this object whatever it was asked for. Returns its depth.
-pub async fn check(spz: &[u8], rules: &SubmissionRules) -> anyhow::Result<f64> {
+pub async fn check(spz: &[u8], rules: &SubmissionRules, looks_for_tricks: bool) -> anyhow::Result<f64> {
     let (spz, rules) = (spz.to_vec(), *rules);
-    tokio::task::spawn_blocking(move || draw(&spz, &rules))
+    tokio::task::spawn_blocking(move || draw(&spz, &rules, looks_for_tricks))
         .await?
         .context("the network would refuse this splat")
 }
 
-fn draw(spz: &[u8], rules: &SubmissionRules) -> anyhow::Result<f64> {
+fn draw(spz: &[u8], rules: &SubmissionRules, looks_for_tricks: bool) -> anyhow::Result<f64> {
     check_size(spz, rules)?;
     let limits = Limits::default().with_splats_max(u32::try_from(rules.splats_max).unwrap_or(u32::MAX));
     let splats = sn17_splat::decode(spz, &limits)?;
-    sn17_render::check(&splats, &ValidityRules::default())?;
+    sn17_jobs::check_validity(&splats, looks_for_tricks)?;
     let scene = sn17_render::normalise(&splats, BBOX_DEFAULT)?;
     let views: Vec<_> = scoring_views().into_iter().step_by(VIEWS_STEP).collect();
     let budget = RenderBudget { splats_max: rules.splats_max, ..RenderBudget::default() };
@@ -161,7 +165,10 @@ mod tests {
 
     fn said(splats: &Splats) -> String {
         let spz = network_splat(&encode_ply(splats).unwrap()).unwrap();
-        draw(&spz, &SubmissionRules::default()).err().map(|error| format!("{error:#}")).unwrap_or_default()
+        draw(&spz, &SubmissionRules::default(), true)
+            .err()
+            .map(|error| format!("{error:#}"))
+            .unwrap_or_default()
     }
 
     #[test]
@@ -190,6 +197,6 @@ mod tests {
         let words = "the object has 6999 splats, at least 7000 are needed";
         assert_eq!(said(&few(least - 1)), words);
         assert_eq!(said(&few(least)), "");
-        assert!(draw(b"no splat", &SubmissionRules::default()).is_err());
+        assert!(draw(b"no splat", &SubmissionRules::default(), true).is_err());
     }
 }

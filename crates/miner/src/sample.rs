@@ -41,7 +41,11 @@ pub(super) fn paid_calls(generator: &Generator) -> u32 {
 }
 
 /// Asks a generator for one object: by a text, or by a picture if it takes nothing else. Saves four views of it in `picture`.
-pub(super) async fn sample(generator: &Generator, picture: &Path) -> anyhow::Result<Sample> {
+pub(super) async fn sample(
+    generator: &Generator,
+    picture: &Path,
+    looks_for_tricks: bool,
+) -> anyhow::Result<Sample> {
     generator.check_for(TASK).await?;
     let task = |kind, prompt| ProtocolTask { seed: None, kind, id: TASK.to_owned(), prompt };
     let (made, of) = match generator.make(&task(PromptKind::Text, PROMPT.to_owned())).await {
@@ -66,7 +70,7 @@ pub(super) async fn sample(generator: &Generator, picture: &Path) -> anyhow::Res
             picture.display()
         ),
     };
-    precheck::check(&spz, &SubmissionRules::default()).await?;
+    precheck::check(&spz, &SubmissionRules::default(), looks_for_tricks).await?;
     let (count, secs, bytes) = (splats.len(), took.as_secs_f32(), spz.len());
     let mut words =
         format!("made {count} splats in {secs:.1} s ({bytes} bytes when compressed) of {of}; {saved}");

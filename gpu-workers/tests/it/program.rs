@@ -96,6 +96,8 @@ pub(crate) fn job(splat: Vec<u8>, wants_pictures: bool) -> ScoringJob {
         prompt: LoadedPrompt::Text("a red wooden robot".to_owned()),
         rules: MetricRules::default(),
         wants_pictures,
+        wants_likeness: wants_pictures,
+        looks_for_tricks: true,
     }
 }
 

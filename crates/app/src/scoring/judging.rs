@@ -369,7 +369,7 @@ impl App {
             PortError::new(PortErrorKind::NotFound, format!("no pictures of {miner} for task {task}"))
         })?;
         let neutral = if self.policy.judge.neutral { read(Picture::Neutral).await? } else { None };
-        Ok(Exhibit { entrant, grid, neutral })
+        Ok(Exhibit { entrant, grid, neutral: neutral.filter(|picture| !picture.is_empty()) })
     }
 }
 

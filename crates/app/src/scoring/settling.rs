@@ -36,8 +36,12 @@ pub struct ScoringJob {
     pub prompt: LoadedPrompt,
     /// How metrics are computed from what the models say of each view.
     pub rules: MetricRules,
-    /// Whether a judge will compare the result, which takes its pictures and its likeness.
+    /// Whether a judge will compare the result, which takes its pictures.
     pub wants_pictures: bool,
+    /// Whether its depth, and the fingerprints by which a copy is known, come with the pictures.
+    pub wants_likeness: bool,
+    /// As [`sn17_core::regime::Regime::looks_for_tricks`] says.
+    pub looks_for_tricks: bool,
 }
 
 /// The output of a scorer.
@@ -210,7 +214,17 @@ impl App {
         match (splat, prompt) {
             (Ok(splat), Ok(prompt)) => {
                 let rules = self.policy.metrics;
-                let job = ScoringJob { task, hotkey, splat, prompt, rules, wants_pictures };
+                let looks_for_tricks = self.regime.looks_for_tricks();
+                let job = ScoringJob {
+                    task,
+                    hotkey,
+                    splat,
+                    prompt,
+                    rules,
+                    wants_pictures,
+                    wants_likeness: looks_for_tricks,
+                    looks_for_tricks,
+                };
                 Ok(Some((job, Received::of(submission))))
             }
             (Err(error), _) | (_, Err(error))

@@ -20,6 +20,8 @@ mod service_manager;
 #[cfg(unix)]
 mod teams;
 #[cfg(unix)]
+mod trusted;
+#[cfg(unix)]
 mod user;
 
 use std::io::Read as _;

@@ -286,7 +286,9 @@ impl Smoke {
     async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<(Vec<u8>, String)> {
         let spz = self.generator.make(task).await?.context("the generator has nothing")?.spz;
         if !self.generator.is_built_in() {
-            precheck::check(&spz, &Default::default()).await?;
+            // Only the network knows whether it looks for tricks, and its verdict says so.
+            let looks_for_tricks = false;
+            precheck::check(&spz, &Default::default(), looks_for_tricks).await?;
         }
         let words = format!("{} bytes", spz.len());
         Ok((spz, words))

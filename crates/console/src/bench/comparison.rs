@@ -19,6 +19,7 @@ pub(super) struct Comparison<'a> {
     pub(super) judge: &'a dyn Judge,
     pub(super) judge_name: &'a str,
     pub(super) policy: &'a Policy,
+    pub(super) looks_for_tricks: bool,
 }
 
 impl Comparison<'_> {
@@ -82,7 +83,9 @@ impl Comparison<'_> {
         };
         let [left_depth, right_depth] =
             [left, right].map(|row| row.measured.map(|measured| measured.likeness.sides));
-        if unless_card(outcome, left_depth, right_depth, self.policy.judge.sides_ratio_min) != outcome {
+        let is_won_by_a_card =
+            unless_card(outcome, left_depth, right_depth, self.policy.judge.sides_ratio_min) != outcome;
+        if self.looks_for_tricks && is_won_by_a_card {
             (outcome, reason) = (Outcome::Draw, "the one that looks better is much flatter".to_owned());
         }
         folder.write_json(left.number, Part::Duel, &(asked, outcome, &reason))?;

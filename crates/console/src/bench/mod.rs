@@ -20,6 +20,7 @@ use clap::Args;
 use futures_util::future::select_ok;
 use sn17_app::Judge;
 use sn17_core::policy::Policy;
+use sn17_core::regime::Regime;
 use sn17_generator::{ConsentArgs, Generator, GeneratorArgs};
 use sn17_input_file::policy_file;
 use sn17_jobs::{BuiltInJudge, DeviceArgs, ScoringProcess};
@@ -68,7 +69,7 @@ pub struct BenchArgs {
     /// Open the report's page in a browser.
     #[arg(long)]
     open: bool,
-    /// The policy: `default`, `small`, or a JSON file.
+    /// The policy: `default`, `small`, `on-demand` (without rules against tricks), or a JSON file.
     #[arg(long, value_name = "POLICY", default_value = "default")]
     policy: PathBuf,
     /// The models that score: `open` (the default; it is `open-3`), `open-2`, `open-1`, `original`, `synthetic`, or a folder.
@@ -99,7 +100,9 @@ pub fn run(args: &BenchArgs) -> anyhow::Result<()> {
 }
 
 async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
-    let policy = policy_file::read(&args.policy)?;
+    let full_policy = policy_file::read_full(&args.policy)?;
+    let looks_for_tricks = Regime::new(full_policy.on_demand).looks_for_tricks();
+    let policy = full_policy.base;
     policy.validate()?;
     let options = args.generating.for_each(args.generator.len() + args.against.iter().len())?;
     let (options, rival_options) = options.split_at(args.generator.len());
@@ -125,10 +128,11 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
     let timeout = args.generating.timeout.unwrap_or_else(|| generators[0].timeout().as_secs());
     let [settings, rival_settings] =
         [(&args.generator[..], options), (args.against.as_slice(), rival_options)].map(|(names, options)| {
-            Settings::new(names, &ready, seed, timeout, &policy, &prompts).with_options(options)
+            Settings::new(names, &ready, seed, timeout, &policy, looks_for_tricks, &prompts)
+                .with_options(options)
         });
     let folder = Folder::choose(args.out.as_deref(), &settings)?;
-    let run = Run { prompts: &prompts, seed, policy: &policy, scorer: &process };
+    let run = Run { prompts: &prompts, seed, policy: &policy, looks_for_tricks, scorer: &process };
     let (mut calls, mut left) = (run.paid_calls(&generators, &folder), generators[0].calls_left());
     if let Some(Rival::Generator(generator)) = &rival {
         calls += run.paid_calls(std::slice::from_ref(generator), &folder.for_rival(&rival_settings)?);
@@ -160,10 +164,16 @@ async fn bench(args: &BenchArgs) -> anyhow::Result<()> {
     if let Some((other_folder, other)) = &other {
         let (judge, name) = judge(vision_model, process, &args.judge, &policy);
         let sides = [(&folder, &report), (other_folder, other)];
-        let duels =
-            Comparison { prompts: &prompts, sides, judge: &*judge, judge_name: &name, policy: &policy }
-                .duels()
-                .await?;
+        let duels = Comparison {
+            prompts: &prompts,
+            sides,
+            judge: &*judge,
+            judge_name: &name,
+            policy: &policy,
+            looks_for_tricks,
+        }
+        .duels()
+        .await?;
         report.against = Some(Against::new(&report, other, name, duels));
     }
     let page = page::write((&folder, &report), other.as_ref().map(|(folder, other)| (folder, other)));

@@ -47,9 +47,15 @@ impl Settings {
         seed: u32,
         timeout_secs: u64,
         policy: &Policy,
+        looks_for_tricks: bool,
         prompts: &[Prompt],
     ) -> Self {
         let keys: String = prompts.iter().map(|prompt| prompt.key.as_str()).collect();
+        let mut rules = format!("{:?}", (policy.submissions, policy.metrics));
+        // A competition's hash stays that of earlier reports.
+        if !looks_for_tricks {
+            rules.push_str(" without tricks");
+        }
         Self {
             generator: generator.iter().map(|typed| name::of(typed)).collect(),
             models: models.model_version.clone(),
@@ -57,7 +63,7 @@ impl Settings {
             seed,
             timeout_secs,
             threshold: policy.submissions.threshold,
-            rules: short_hash(format!("{:?}", (policy.submissions, policy.metrics)).as_bytes()),
+            rules: short_hash(rules.as_bytes()),
             prompts: short_hash(keys.as_bytes()),
         }
     }

@@ -46,6 +46,7 @@ pub(super) struct Run<'a> {
     pub(super) prompts: &'a [Prompt],
     pub(super) seed: u32,
     pub(super) policy: &'a Policy,
+    pub(super) looks_for_tricks: bool,
     pub(super) scorer: &'a dyn Scorer,
 }
 
@@ -232,7 +233,8 @@ impl Run<'_> {
             return Ok(Row { verdict: Verdict::Refused, reason: Some(error.to_string()), ..row });
         }
         folder.write(row.number, Part::Object, &spz)?;
-        let job = precheck::job(&spz, prompt.content.clone(), metric_rules, true);
+        let mut job = precheck::job(&spz, prompt.content.clone(), metric_rules, true);
+        job.looks_for_tricks = self.looks_for_tricks;
         let Scored { finding, remarks, previews, .. } = self.scorer.score(job).await;
         row.reason = match finding {
             Finding::Measured { metrics, likeness, .. } => {
@@ -243,7 +245,7 @@ impl Run<'_> {
                 let assessment =
                     Assessment::new(&metrics, remarks.refusal.as_deref(), &metric_rules, rules.threshold);
                 row.measured = Some(Measured { score: assessment.score, metrics, likeness });
-                row.remarks.extend(precheck::too_flat(likeness.sides));
+                row.remarks.extend(precheck::too_flat(likeness.sides).filter(|_| self.looks_for_tricks));
                 assessment.reason()
             }
             Finding::Invalid { reason } => Some(reason),

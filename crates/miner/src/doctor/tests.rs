@@ -112,11 +112,11 @@ async fn a_generator_is_tried_with_what_it_takes() {
     .await;
     let named = |name: String| Generator::named(&name, &sn17_generator::GeneratorArgs::default()).unwrap();
     let picture = tempfile::NamedTempFile::new().unwrap();
-    let words = sample(&named(server.url()), picture.path()).await.unwrap().words;
+    let words = sample(&named(server.url()), picture.path(), true).await.unwrap().words;
     assert!(std::fs::read(&picture).unwrap().starts_with(b"\x89PNG"));
     assert!(words.contains("of a picture"), "{words}");
     assert!(server.asked().last().unwrap().has("PNG"), "a picture that can be opened");
-    assert!(sample(&named(nowhere().await.to_string()), picture.path()).await.is_err());
+    assert!(sample(&named(nowhere().await.to_string()), picture.path(), true).await.is_err());
 }
 
 #[test]
@@ -146,7 +146,7 @@ async fn a_grey_chair_that_shows_its_back_is_warned_of_until_it_is_turned() {
     for (turn, shows) in [("0", Some("its back")), ("90", Some("its side")), ("180", None)] {
         let args = sn17_generator::GeneratorArgs { turn: vec![turn.parse().unwrap()], ..Default::default() };
         let generator = Generator::named(&server.url(), &args).unwrap();
-        let words = sample(&generator, picture.path()).await.unwrap().words;
+        let words = sample(&generator, picture.path(), true).await.unwrap().words;
         assert!(words.contains("bare shape"), "{words}");
         match shows {
             Some(side) => assert!(words.contains(side) && words.contains("set --turn 180"), "{words}"),

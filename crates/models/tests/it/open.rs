@@ -4,6 +4,7 @@ mod converted;
 mod languages;
 mod third;
 mod tricks;
+mod trusted;
 
 use std::path::PathBuf;
 use std::sync::LazyLock;

@@ -113,10 +113,14 @@ struct Match {
 
 impl Case<'_> {
     fn apply_all(&mut self, views: &[u8]) -> Result<(), Stop> {
-        self.shape_rules()?;
+        if self.sight.looks_for_tricks {
+            self.shape_rules()?;
+        }
         let rated = self.answers.rated(self.scorer, self.sight)?;
         self.raw.iqa.clone_from(&rated.iqa);
-        self.head_rules(&rated)?;
+        if self.sight.looks_for_tricks {
+            self.head_rules(&rated)?;
+        }
         self.raw.cosines = match self.prompt {
             PromptRef::Text(text) => vec![self.text_rules(text)?],
             PromptRef::Image { rgba, width, height } => {
@@ -193,6 +197,7 @@ impl Case<'_> {
         if plain < writing.agreement_min || !self.scorer.reading(text)?.is_read() {
             return Ok(cosine);
         }
+        // The mirror is a part of the alignment, so it is also looked into where it refuses nothing.
         let lead = self.lead(&best.vector, &writing.decoy.replace(PROMPT, &best.text), &best.text)?;
         let mut is_writing_asked_for = false;
         if lead > writing.lead_max {
@@ -210,7 +215,9 @@ impl Case<'_> {
                 cosine = cosine.min(in_mirror);
             }
         }
-        self.colour_rule(text, &best)?;
+        if self.sight.looks_for_tricks {
+            self.colour_rule(text, &best)?;
+        }
         Ok(cosine)
     }
 
@@ -237,14 +244,18 @@ impl Case<'_> {
         let (Some(Subject::Picture(subject)), Some(rules)) =
             (&self.subject, self.scorer.manifest().subjects.clone())
         else {
-            let shown = Colours::of(picture.as_chunks::<3>().0.iter().copied().step_by(7));
-            self.foreign_rule(colours::foreign(&self.sight.look.colours, &shown, 0.0))?;
+            if self.sight.looks_for_tricks {
+                let shown = Colours::of(picture.as_chunks::<3>().0.iter().copied().step_by(7));
+                self.foreign_rule(colours::foreign(&self.sight.look.colours, &shown, 0.0))?;
+            }
             return Ok(cosines(&rated.embeddings, &self.scorer.embedding(self.prompt)?));
         };
         let embeddings = self.answers.embedded(self.scorer, self.sight, BROAD)?;
         let (likeness, colours) = subject.likeness(&embeddings, &rated.patches, &rules.picture);
         // Of a wrong object, its miner should hear that, and not that it has other colours.
-        if let Some(shown) = colours.filter(|_| likeness >= rules.picture.colours_from) {
+        if self.sight.looks_for_tricks
+            && let Some(shown) = colours.filter(|_| likeness >= rules.picture.colours_from)
+        {
             // A picture shows one side, and its light may be warm.
             let sides = BROAD.map(|view| {
                 [0.0, subject.warmth].map(|warmth| colours::in_warm_light(&self.sight.views, view, warmth))
@@ -264,7 +275,8 @@ impl Case<'_> {
     }
 
     fn refuse_unless(&mut self, excuse: &Excuse, refusal: Refusal) -> Result<(), Stop> {
-        if self.is_excused(excuse)? { Ok(()) } else { Err(Stop::Refused(refusal)) }
+        let is_let_off = !self.sight.looks_for_tricks || self.is_excused(excuse)?;
+        if is_let_off { Ok(()) } else { Err(Stop::Refused(refusal)) }
     }
 
     fn is_excused(&mut self, excuse: &Excuse) -> Result<bool, ScoreError> {

@@ -30,6 +30,8 @@ pub struct Sight {
     pub shape: Shape,
     pub look: Look,
     pub relief: Relief,
+    /// If not, no rule is applied, and shape and relief are not measured.
+    looks_for_tricks: bool,
 }
 
 impl Sight {
@@ -37,6 +39,13 @@ impl Sight {
     pub fn new(mut views: Views, surface: &Surface) -> Self {
         let (shape, look) = rayon::join(|| Shape::of(surface), || Look::of(&views));
         views.make_pale_visible(&look);
-        Self { views, shape, look, relief: Relief::of(surface) }
+        Self { views, shape, look, relief: Relief::of(surface), looks_for_tricks: true }
+    }
+
+    /// For an object of a trusted miner. It gets the metrics that it would get if it passed every rule.
+    pub fn without_rules(mut views: Views) -> Self {
+        let look = Look::of(&views);
+        views.make_pale_visible(&look);
+        Self { views, shape: Shape::default(), look, relief: Relief::default(), looks_for_tricks: false }
     }
 }

@@ -112,6 +112,8 @@ async fn score_all(
                     prompt: LoadedPrompt::Text(format!("hamburger number {}", task.0)),
                     rules: MetricRules::default(),
                     wants_pictures: false,
+                    wants_likeness: false,
+                    looks_for_tricks: true,
                 });
                 let finding = scored.await.finding;
                 ensure!(matches!(finding, Finding::Measured { .. }), "{finding:?}");

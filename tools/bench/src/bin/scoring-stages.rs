@@ -101,7 +101,7 @@ fn whole(stages: &mut Stages, folder: &Path, spz: &[u8]) -> Outcome<()> {
     })?;
     let mut submit = |prompt: LoadedPrompt| {
         let (rules, budget) = (MetricRules::default(), RenderBudget::default());
-        Ok(sn17_jobs::measure(spz, &prompt, &rules, budget, &mut CpuRenderer, &mut scorer)?)
+        Ok(sn17_jobs::measure_for_each(spz, &[&prompt], &rules, budget, &mut CpuRenderer, &mut scorer)?)
     };
     let text = |text: &str| LoadedPrompt::Text(text.to_owned());
     stages.time("the first submission", 1, || submit(text(PROMPT)))?;

@@ -89,6 +89,8 @@ impl Network {
             prompt: prompt.clone(),
             rules: self.policy.metrics,
             wants_pictures,
+            wants_likeness: wants_pictures,
+            looks_for_tricks: true,
         };
         Judged::of(self.process.score(job).await, &self.policy)
     }

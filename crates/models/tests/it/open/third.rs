@@ -22,7 +22,7 @@ const LONG: &str = "We are preparing a trade fair and the booth has a large touc
     thank you very much. What is still missing from the list is a friendly robot.";
 
 /// The tests share the models, which take seconds to convert.
-fn with_scorer(test: impl FnOnce(&mut Scorer)) {
+pub(super) fn with_scorer(test: impl FnOnce(&mut Scorer)) {
     static SCORER: LazyLock<Mutex<Scorer>> = LazyLock::new(|| {
         let folder = tempfile::tempdir().unwrap();
         open::write(Edition::Three, &super::folder(), folder.path()).unwrap();
