@@ -73,6 +73,11 @@ fn run(bytes: &[u8]) -> anyhow::Result<Run> {
     }))
 }
 
+/// A textured GLB of 40,000 triangles.
+pub(super) fn small_glb() -> anyhow::Result<Vec<u8>> {
+    glb(&ball(100))
+}
+
 fn ball(side: u16) -> Ball {
     let (mut vertices, mut triangles) = (Vec::new(), Vec::new());
     let grid = |size| (0..=side).flat_map(move |row| (0..=side).map(move |column| (size, row, column)));

@@ -11,6 +11,7 @@ mod library;
 mod many_tasks;
 mod mesh;
 mod mesh_import;
+mod mesh_to_score;
 mod on_demand;
 mod pull;
 mod render_cpu;
@@ -24,7 +25,7 @@ mod submit;
 use crate::contest::Benchmark;
 
 /// Every measurement, in the order in which they are made.
-pub(crate) const BENCHMARKS: [Benchmark; 30] = [
+pub(crate) const BENCHMARKS: [Benchmark; 31] = [
     // First, since they measure the memory of this process.
     mesh_import::GLB,
     mesh_import::PLY,
@@ -39,6 +40,7 @@ pub(crate) const BENCHMARKS: [Benchmark; 30] = [
     render_gsplat::BENCHMARK,
     score::BENCHMARK,
     score_networks::BENCHMARK,
+    mesh_to_score::BENCHMARK,
     pull::BENCHMARK,
     library::BENCHMARK,
     get_status::BENCHMARK,
