@@ -88,7 +88,7 @@ impl Trial<'_> {
         let mut failures_in_a_row = 0;
         for (number, pair) in (1..=count).zip(all()) {
             let tell = |word: &str| {
-                eprintln!("{number:>4} of {count}  {word:<11}  {}", printable(&pair.to_string()))
+                eprintln!("{number:>4} of {count}  {word:<11}  {}", printable(&pair.to_string()));
             };
             let Some(question) = self.question(&pair).await? else {
                 tell("no pictures");
