@@ -129,10 +129,10 @@ Parameters:
   Models:
     Type: String
     Default: open
-    AllowedValues: [open, open-1, open-2, open-3]
+    AllowedValues: [open, open-1, open-2, open-3, open-4]
     Description: >-
       The version of the open models that scores. With open, a network that has scored by one keeps it, and any other gets
-      open-3. open-1 accepts cards, boxes with pictures, painted words and other tricks.
+      open-4. open-1 accepts cards, boxes with pictures, painted words and other tricks.
   ScorerConcurrency:
     Type: Number
     Default: 2
@@ -2056,7 +2056,7 @@ Outputs:
     Value: !Ref Bucket
   ModelsUri:
     Description: Where the scoring function expects the files that `sn17 models get VERSION --to DIR` writes; VERSION is its last part.
-    Value: !If [NamesModels, !Sub "s3://${Bucket}/models/${Models}/", !Sub "s3://${Bucket}/models/open-3/"]
+    Value: !If [NamesModels, !Sub "s3://${Bucket}/models/${Models}/", !Sub "s3://${Bucket}/models/open-4/"]
   Scoring:
     Description: What scores - Lambda, CPU, GPU or none.
     Value: !If [HasScorer, Lambda, !If [IsGpu, GPU, !If [HasWorker, CPU, none]]]

@@ -29,8 +29,8 @@ const RESERVE: Duration = Duration::from_secs(10);
 /// How the function runs. The queues, the table and the rest come from the environment ([`sn17_aws::settings`]).
 #[derive(Args, Clone, Debug)]
 pub struct FunctionArgs {
-    /// The folder of the bucket that has the models, such as `models/open-3`. Its last part is their version. If that is `open`,
-    /// a network that has scored by one keeps it, and any other gets `open-3`.
+    /// The folder of the bucket that has the models, such as `models/open-4`. Its last part is their version. If that is `open`,
+    /// a network that has scored by one keeps it, and any other gets `open-4`.
     #[arg(long, env = "SN17_MODELS_PREFIX", value_name = "PREFIX")]
     models_prefix: String,
     #[command(flatten)]

@@ -99,12 +99,12 @@ pub struct ScorerArgs {
         value_parser = clap::value_parser!(u16).range(1..=i64::from(IN_FLIGHT_MAX)),
     )]
     in_flight: u16,
-    /// The models: `open` (the default), `open-1` to `open-3`, `original`, `synthetic`, or a folder. The open set is downloaded
+    /// The models: `open` (the default), `open-1` to `open-4`, `original`, `synthetic`, or a folder. The open set is downloaded
     /// unless the image has it.
     #[arg(long, env = "SN17_MODELS", value_name = "SET|DIR")]
     models: Option<Choice>,
     /// The version that `open` stands for. If that is `open` too, a network that has scored by one keeps it, and any other
-    /// gets `open-3`.
+    /// gets `open-4`.
     #[arg(long, env = "SN17_OPEN_VERSION", value_name = "SET", value_parser = version_parser(), default_value = "open")]
     open_version: Version,
     #[command(flatten)]

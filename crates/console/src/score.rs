@@ -9,6 +9,7 @@ use sn17_core::acceptance::Assessment;
 use sn17_core::policy::{SubmissionRules, TaskRules};
 use sn17_core::scoring::{MetricRules, Metrics};
 use sn17_core::settle::Finding;
+use sn17_core::state::ModelSet;
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_jobs::{DeviceArgs, JobError, measure};
 use sn17_library::pictures::fitted;
@@ -43,7 +44,7 @@ pub struct ScoreArgs {
     /// The picture that the splats were made from: PNG, JPEG or WebP.
     #[arg(long, value_name = "FILE")]
     image: Option<PathBuf>,
-    /// The models: `open` (the default; it is `open-3`), `open-2`, `open-1`, `original`, `synthetic`, or a folder.
+    /// The models: `open` (the default; it is `open-4`), `open-1` to `open-3`, `original`, `synthetic`, or a folder.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     /// Score as a network on demand does, which has no rules against tricks.
@@ -119,7 +120,9 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     }
     println!("alignment  {alignment:.4}");
     println!("iqa        {iqa:.4}");
-    println!("lpips      {lpips:.4}");
+    let method =
+        if scorer.manifest().set() == ModelSet::Open { "  computed by SSIM of small pictures" } else { "" };
+    println!("lpips      {lpips:.4}{method}");
     println!("ssim       {ssim:.4}");
     let set = scorer.manifest().set().name();
     let label = if synthetic { ", which says nothing about quality" } else { "" };

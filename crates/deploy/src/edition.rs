@@ -17,7 +17,7 @@ const RECORDS: &str = "Z#scored-by";
 /// The blob in which releases up to 0.4 noted it.
 const NOTE: &str = "models/scored-by";
 const FIRST: &str = "open-1";
-const NEWEST: &str = "open-3";
+const NEWEST: &str = "open-4";
 
 /// Names the version in the parameters where it is known. `noted` is asked only of a stack whose scorers have chosen.
 pub(crate) fn choose(
@@ -84,7 +84,7 @@ mod tests {
     #[test]
     fn a_new_stack_gets_the_newest_version_and_any_other_keeps_its_own() {
         for (present, named, noted, expected) in [
-            ("", "", None, "open-3"),
+            ("", "", None, "open-4"),
             ("Models=open", "", Some("open-2"), "open-2"),
             ("", "Models=open-1", None, "open-1"),
             ("Worker=Lambda", "", None, "open-1"),
@@ -95,6 +95,7 @@ mod tests {
             ("Models=open-1", "Models=open", None, "open-1"),
             ("Models=open-1", "Models=open-2", Some("open-1"), "open-2"),
             ("Models=open-2", "", None, "open-2"),
+            ("Models=open-3", "", None, "open-3"),
             ("Models=open", "", Some("open-1"), "open-1"),
             ("Models=open", "", None, "open"),
         ] {
@@ -109,8 +110,8 @@ mod tests {
     #[test]
     fn the_template_has_these_names() {
         let template = include_str!("../../../template.yaml");
-        assert!(template.contains(&format!("AllowedValues: [{UNNAMED}, {FIRST}, open-2, {NEWEST}]")));
+        assert!(template.contains(&format!("AllowedValues: [{UNNAMED}, {FIRST}, open-2, open-3, {NEWEST}]")));
         assert!(template.contains(&format!("\"{RECORDS}\"")));
-        assert_eq!(of_uri("s3://bucket/models/open-3/"), NEWEST);
+        assert_eq!(of_uri("s3://bucket/models/open-4/"), NEWEST);
     }
 }

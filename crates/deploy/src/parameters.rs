@@ -180,7 +180,7 @@ pub mod tests {
             "WorkerImage": { "Type": "String", "Default": "", "MaxLength": 5 },
             "Domains": { "Type": "String", "Default": "" },
             "CertificateArn": { "Type": "String", "Default": "" },
-            "Models": { "Type": "String", "Default": "open", "AllowedValues": ["open", "open-1", "open-2", "open-3"] },
+            "Models": { "Type": "String", "Default": "open", "AllowedValues": ["open", "open-1", "open-2", "open-3", "open-4"] },
             "JudgeUrl": { "Type": "String", "Default": "" },
             "Revision": { "Type": "String", "Default": "" },
             "GatewayConcurrency": { "Type": "Number", "Default": 100 },

@@ -182,13 +182,13 @@ mod tests {
 
     #[test]
     fn objects_are_scored_by_the_edition_that_their_validator_names() {
-        let [first, second, newest] =
+        let [first, second, _, newest] =
             Edition::ALL.map(|_| Arc::new(Scores(Mutex::new(Vec::new().into_iter()))) as Arc<dyn Scorer>);
         let earlier_scorers = vec![(Edition::One, Arc::clone(&first)), (Edition::Two, Arc::clone(&second))];
         let attempts = Attempts { scorer: Some(Arc::clone(&newest)), earlier_scorers, ..Attempts::default() };
         for (edition, expected) in [
             (None, &newest),
-            (Some(Edition::Three), &newest),
+            (Some(Edition::NEWEST), &newest),
             (Some(Edition::Two), &second),
             (Some(Edition::One), &first),
         ] {

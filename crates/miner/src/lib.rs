@@ -234,8 +234,8 @@ struct RunArgs {
     /// 3, or 1 if calls cost money]. A network on demand gets the first.
     #[arg(long, value_name = "N")]
     attempts: Option<NonZeroUsize>,
-    /// The models that score objects before they are submitted: `open`, `open-1` to `open-3`, `original` or a folder. `open` is
-    /// `open-3`, unless a validator says that it scores by an earlier one [default: `open`, if it is on this machine].
+    /// The models that score objects before they are submitted: `open`, `open-1` to `open-4`, `original` or a folder. `open` is
+    /// `open-4`, unless a validator says that it scores by an earlier one [default: `open`, if it is on this machine].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     /// Submit objects without scoring them here.

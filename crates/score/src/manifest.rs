@@ -20,6 +20,7 @@ use sn17_core::state::ModelSet;
 
 use crate::advice::BrokenLink;
 pub use crate::language::Languages;
+use crate::soundness::Soundness;
 use crate::subject::rules::Subjects;
 use crate::tokenizer::{ClipTokenizer, Tokenizer, TokenizerError, UnigramTokenizer};
 use crate::tricks::rules::Rules;
@@ -81,7 +82,7 @@ pub enum ManifestError {
         text: i64,
     },
     /// The views that a model looks at are not views of a splat.
-    #[error("`{role}` looks at the views {views:?}; it must be different ones of 0 to {last}, and all of them for `lpips`", last = VIEW_COUNT - 1)]
+    #[error("`{role}` looks at the views {views:?}; it must be different ones of 0 to {last}, and all of them for `lpips`, or two neighbours", last = VIEW_COUNT - 1)]
     Views {
         role: Role,
         /// The views in the manifest.
@@ -129,6 +130,9 @@ pub struct Manifest {
     /// How a set with such rules finds the subjects of prompts, if it does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subjects: Option<Subjects>,
+    /// What a set that finds subjects mixes into the quality, if anything.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub soundness: Option<Soundness>,
     /// The models, one per role.
     pub models: Models,
 }
@@ -548,10 +552,14 @@ pub(crate) fn check_tensors(
     Err(ManifestError::Contract { role, subject, side, found: describe(found), expected: describe(expected) })
 }
 
-/// The distance compares each view with the next one, so it needs all of them.
+/// The distance compares each view with the next one, so it needs all of them, or two neighbours.
 fn check_views(role: Role, views: &[usize]) -> Result<(), ManifestError> {
     let is_new = |(index, view): (usize, &usize)| *view < VIEW_COUNT && !views[..index].contains(view);
-    let takes_some = !matches!(role, Role::Lpips | Role::ClipText);
+    let takes_some = match role {
+        Role::ClipImage | Role::ImageImage | Role::Iqa => true,
+        Role::Lpips => matches!(views, [one, other] if one.abs_diff(*other) == 1),
+        Role::ClipText => false,
+    };
     if views.is_empty() || (takes_some && views.iter().enumerate().all(is_new)) {
         return Ok(());
     }

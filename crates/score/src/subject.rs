@@ -4,6 +4,7 @@
 //! once for each prompt.
 
 pub(crate) mod found;
+mod generality;
 mod grid;
 pub(crate) mod patches;
 mod phrases;
@@ -14,6 +15,7 @@ mod states;
 mod text;
 
 pub use found::{Crop, PictureSubject, Subject, TextSubject};
+pub use generality::Generality;
 pub use patches::{FEATURES, PATCHES, Patches};
 pub use phrases::{Grammar, words};
 pub use rules::{PictureLayers, PictureRules, Subjects, TextLayers, TextRules};

@@ -44,8 +44,8 @@ pub struct ServeArgs {
     /// charge for.
     #[arg(long, env = "SN17_COMPETITION")]
     competition: bool,
-    /// The models that score: `open`, `open-1` to `open-3`, `original`, `synthetic`, or a folder. Without it, a network keeps those
-    /// that it began with, and a new one takes the open set, which is downloaded once. `open` is `open-3`, unless the network has scored with an earlier one.
+    /// The models that score: `open`, `open-1` to `open-4`, `original`, `synthetic`, or a folder. Without it, a network keeps those
+    /// that it began with, and a new one takes the open set, which is downloaded once. `open` is `open-4`, unless the network has scored with an earlier one.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]

@@ -142,7 +142,7 @@ impl Start {
         let models = choose(named, noted.clone(), has_standings);
         match (&models, &config.models) {
             (Some(models), None) if !matches!(models, Choice::Open(_)) => tracing::warn!(
-                "this network's miners were rated by the models `{models}`, and it keeps them; `--models open-3` changes that"
+                "this network's miners were rated by the models `{models}`, and it keeps them; `--models open-4` changes that"
             ),
             (Some(models), Some(_))
                 if has_standings && noted.as_ref().is_some_and(|noted| noted != models) =>
@@ -186,10 +186,11 @@ impl Start {
         let ready = process.start().await.context("scoring cannot start (--no-worker serves without it)")?;
         self.folder.note_models(&models)?;
         if ready.model_version == Edition::One.name() {
-            tracing::warn!("{FIRST_ACCEPTS}; `--models open-3` changes to that");
-        } else if ready.model_version == Edition::Two.name() {
+            tracing::warn!("{FIRST_ACCEPTS}; `--models open-4` changes to that");
+        } else if Edition::named(&ready.model_version).is_some_and(|edition| edition != Edition::NEWEST) {
             tracing::info!(
-                "open-2 refuses more honest results than open-3; `--models open-3` changes to that"
+                "{} refuses more honest results than open-4; `--models open-4` changes to that",
+                ready.model_version
             );
         }
         self.version.get_or_init(|| ready.model_version.clone());
@@ -236,7 +237,7 @@ mod tests {
     fn a_network_never_changes_its_models_by_itself() {
         let [open, synthetic] = [ModelSet::Open, ModelSet::Synthetic].map(Choice::Set);
         let own = Choice::Folder("/srv/models".into());
-        let [first, second, _] = Edition::ALL.map(Choice::Open);
+        let [first, second, ..] = Edition::ALL.map(Choice::Open);
         let copy = tempfile::tempdir().unwrap();
         std::fs::write(copy.path().join("dinov2-small.safetensors"), "").unwrap();
         let copy_of_first = Choice::Folder(copy.path().to_owned());

@@ -29,7 +29,7 @@ pub(crate) struct DemoArgs {
     /// Folder for the results; its `data` folder is made anew.
     #[arg(long, default_value = "sn17-demo")]
     out: PathBuf,
-    /// The models that score: `open` (the default; it is `open-3`), `open-2`, `open-1`, `original`, `synthetic`, or a folder.
+    /// The models that score: `open` (the default; it is `open-4`), `open-1` to `open-3`, `original`, `synthetic`, or a folder.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     /// Splat files that the first miner submits for the text and the picture, instead of procedural ones.

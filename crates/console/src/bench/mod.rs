@@ -72,7 +72,7 @@ pub struct BenchArgs {
     /// The policy: `default`, `small`, `on-demand` (without rules against tricks), or a JSON file.
     #[arg(long, value_name = "POLICY", default_value = "default")]
     policy: PathBuf,
-    /// The models that score: `open` (the default; it is `open-3`), `open-2`, `open-1`, `original`, `synthetic`, or a folder.
+    /// The models that score: `open` (the default; it is `open-4`), `open-1` to `open-3`, `original`, `synthetic`, or a folder.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]

@@ -87,7 +87,7 @@ impl Summary {
             ("  quality", metric(|all| all.iqa)),
             ("  alignment", metric(|all| all.alignment)),
             ("  ssim", metric(|all| all.ssim)),
-            ("  lpips", metric(|all| all.lpips)),
+            ("  lpips (open: SSIM)", metric(|all| all.lpips)),
             ("time (median, 95 %)", spread(self.seconds, seconds)),
             ("splats (median, 95 %)", spread(self.splats, |splats| format!("{splats:.0}"))),
             ("  as a file", spread(self.file_bytes, megabytes)),

@@ -48,7 +48,7 @@ pub struct TryArgs {
     /// The policy, which defines a draw: `default`, `small`, or a JSON file.
     #[arg(long, value_name = "POLICY", default_value = "default")]
     policy: PathBuf,
-    /// The models of the built-in judge: `open` (the default; it is `open-3`), `open-2`, `open-1`, `original`, `synthetic`, or a folder.
+    /// The models of the built-in judge: `open` (the default; it is `open-4`), `open-1` to `open-3`, `original`, `synthetic`, or a folder.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]

@@ -57,6 +57,7 @@ pub(super) fn print(json: bool) -> anyhow::Result<()> {
         Row::of_set(ModelSet::Synthetic, "as sn17", "written when needed")?,
         Row::of_edition(Edition::One)?,
         Row::of_edition(Edition::Two)?,
+        Row::of_edition(Edition::Three)?,
     ];
     if json {
         let sets = rows.map(|Row { set, licence, bytes, state, folder }| {

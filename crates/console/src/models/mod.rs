@@ -52,7 +52,7 @@ enum ModelsCommand {
     },
     /// Check the checksums and graphs of a set or a folder, and run each model once.
     Check {
-        /// `open`, `open-1` to `open-3`, `original`, `synthetic`, or a folder with a `models.json`.
+        /// `open`, `open-1` to `open-4`, `original`, `synthetic`, or a folder with a `models.json`.
         #[arg(value_name = "SET|DIR", default_value = "open")]
         models: PathBuf,
         /// Print one JSON object.
@@ -92,7 +92,7 @@ enum ModelsCommand {
     },
     /// The same as `check`.
     Verify {
-        /// A folder with a `models.json`, or `open`, `open-1` to `open-3`, `original` or `synthetic`.
+        /// A folder with a `models.json`, or `open`, `open-1` to `open-4`, `original` or `synthetic`.
         #[arg(value_name = "DIR|SET")]
         models: Choice,
         /// Print one JSON object.
@@ -151,7 +151,7 @@ fn get(models: &Choice, to: Option<&Path>) -> anyhow::Result<()> {
             got => got?,
         }
         if edition != Edition::NEWEST && !is_named {
-            eprintln!("the folder keeps its set; `sn17 models get --to` puts open-3 into a new one");
+            eprintln!("the folder keeps its set; `sn17 models get --to` puts open-4 into a new one");
         }
     } else if *models == Choice::Set(ModelSet::Synthetic) {
         sets::get_synthetic(&folder)?;

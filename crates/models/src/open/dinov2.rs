@@ -68,7 +68,7 @@ pub(super) fn graph(
     let embeddings = unit_rows(&mut network.graph, &whole);
 
     let graph = &mut network.graph;
-    if edition == Edition::Three {
+    if edition.finds_subjects() {
         // A mean over all patches would not tell whether legs are above or below.
         let middle = 1 + TOKENS / 2;
         let [upper, lower] = [[1, middle], [middle, TOKENS]].map(|half| mean_of_patches(graph, &rows, half));
@@ -80,12 +80,12 @@ pub(super) fn graph(
         Edition::Two => {
             (head::likelihood(graph, &features, &head::parse(head::SECOND)), head::parse(head::SECOND_TRICKS))
         }
-        Edition::Three => (third::quality(graph, &features), third::trick_layers()),
+        Edition::Three | Edition::Four => (third::quality(graph, &features), third::trick_layers()),
     };
     let quality = graph.reshape(&quality, &[-1]);
     let logits = (!tricks.is_empty())
         .then(|| (output(HEADS, &[head::length(&tricks)]), head::logits(graph, &features, &tricks)));
-    let patches = (edition == Edition::Three).then(|| {
+    let patches = edition.finds_subjects().then(|| {
         let patches = slice_of_tokens(graph, &rows, [1, TOKENS]);
         (output(PATCHES, &[TOKENS - 1, WIDTH]), unit_rows(graph, &patches))
     });

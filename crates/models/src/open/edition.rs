@@ -12,12 +12,14 @@ pub enum Edition {
     One,
     Two,
     Three,
+    /// The third one's files with another manifest.
+    Four,
 }
 
 impl Edition {
-    pub const ALL: [Self; 3] = [Self::One, Self::Two, Self::Three];
+    pub const ALL: [Self; 4] = [Self::One, Self::Two, Self::Three, Self::Four];
     /// What `open` means where no network has paid by another one.
-    pub const NEWEST: Self = Self::Three;
+    pub const NEWEST: Self = Self::Four;
 
     /// Its `version` in the manifest, its folder in the cache, and its name in options.
     pub const fn name(self) -> &'static str {
@@ -25,7 +27,13 @@ impl Edition {
             Self::One => "open-1",
             Self::Two => "open-2",
             Self::Three => "open-3",
+            Self::Four => "open-4",
         }
+    }
+
+    /// Whether its graphs have the outputs by which subjects are found.
+    pub(super) const fn finds_subjects(self) -> bool {
+        matches!(self, Self::Three | Self::Four)
     }
 
     pub fn named(name: &str) -> Option<Self> {
@@ -43,7 +51,7 @@ impl Edition {
         let written = GRAPHS.into_iter().chain([FILE_NAME]).map(str::to_owned);
         match self {
             Self::One => published.into_iter().chain(written).collect(),
-            Self::Two | Self::Three => {
+            Self::Two | Self::Three | Self::Four => {
                 let converted = CONVERTED.map(str::to_owned);
                 [TOKENIZER.name.into_owned()].into_iter().chain(converted).chain(written).collect()
             }
@@ -54,7 +62,7 @@ impl Edition {
     pub fn bytes(self) -> u64 {
         match self {
             Self::One => PUBLISHED.iter().map(|file| file.bytes).sum(),
-            Self::Two | Self::Three => TOKENIZER.bytes + CONVERTED_BYTES,
+            Self::Two | Self::Three | Self::Four => TOKENIZER.bytes + CONVERTED_BYTES,
         }
     }
 }

@@ -7,6 +7,7 @@
 mod converted;
 mod dinov2;
 mod edition;
+mod fourth;
 mod head;
 mod integers;
 mod languages;
@@ -132,13 +133,13 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
     let network = |weights, name, bits| -> Result<WeightedGraph<'_>, OpenError> {
         let converted = match edition {
             Edition::One => None,
-            Edition::Two | Edition::Three => Some((Converted::create(folder, name)?, bits)),
+            Edition::Two | Edition::Three | Edition::Four => Some((Converted::create(folder, name)?, bits)),
         };
         Ok(WeightedGraph::new(weights, converted))
     };
     let [image, text, both] = CONVERTED;
     let image = siglip::image(network(&siglip, image, Bits::Eight)?, &frames.0, &frames.1[0])?;
-    let states_after: &[usize] = if edition == Edition::Three { &third::STATES_AFTER } else { &[] };
+    let states_after: &[usize] = if edition.finds_subjects() { &third::STATES_AFTER } else { &[] };
     let text = siglip::text(network(&siglip, text, Bits::Eight)?, states_after, &tokens.0, &tokens.1[0])?;
     // The head multiplies small changes of the features: weights in 8 bits move a quality by 0.05.
     let both = network(&dinov2, both, Bits::Sixteen)?;
@@ -170,7 +171,7 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
         };
     let (calibration, tricks) = match edition {
         Edition::One => (CALIBRATION, None),
-        Edition::Three => {
+        Edition::Three | Edition::Four => {
             (Calibrations { text: Some(BEST_VIEW), image: Some(third::PICTURES) }, Some(third::rules()))
         }
         Edition::Two => (Calibrations { text: Some(BEST_VIEW), ..CALIBRATION }, Some(tricks::rules())),
@@ -183,7 +184,8 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
         languages: languages::of(edition),
         calibration,
         tricks,
-        subjects: (edition == Edition::Three).then(third::subjects),
+        subjects: edition.finds_subjects().then(third::subjects),
+        soundness: None,
         models: Models {
             clip_image: model(&image, frames, &VIEWS, siglip_sees),
             clip_text: model(&text, tokens, &[], None),
@@ -197,7 +199,21 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
             ),
         },
     };
-    let mut json = serde_json::to_vec_pretty(&manifest).expect("a manifest has only string keys");
+    let manifest = if edition == Edition::Four { fourth::manifest(manifest) } else { manifest };
+    write_manifest(&manifest, folder)
+}
+
+/// Writes the fourth edition to `folder`, which must exist, from a folder with the whole third one.
+pub(crate) fn write_from_third(third: &Path, folder: &Path) -> Result<Manifest, OpenError> {
+    let manifest = fourth::manifest(Manifest::read(third)?);
+    for file in manifest.files() {
+        link_or_copy(third, folder, &file.name)?;
+    }
+    write_manifest(&manifest, folder)
+}
+
+fn write_manifest(manifest: &Manifest, folder: &Path) -> Result<Manifest, OpenError> {
+    let mut json = serde_json::to_vec_pretty(manifest).expect("a manifest has only string keys");
     json.push(b'\n');
     replace(folder, FILE_NAME, &json)?;
     Ok(Manifest::read(folder)?)

@@ -97,6 +97,7 @@ pub(super) fn subjects() -> Subjects {
         correction: 0.6,
         related_cosine_min: [0.52, 0.6],
         synonym_cosine_min: 0.5,
+        generality: None,
         layers: parse(include_str!("third/texts.json")),
     };
     let picture = PictureRules {
@@ -109,6 +110,8 @@ pub(super) fn subjects() -> Subjects {
         colours_from: 0.3,
         hue_ratio_min: 0.35,
         warmth_max: 0.55,
+        second_view_below: None,
+        reuses_patches: false,
         layers: parse(include_str!("third/pictures.json")),
     };
     Subjects { alignment_max: 1.0, text, picture }

@@ -1,7 +1,7 @@
 //! Gets the editions of the open set.
 //!
 //! The published files are in the cache once, in the folder of `open-1`, which scores with them as they are. Later editions are
-//! converted from there into folders that need nothing else.
+//! converted from there into folders that need nothing else. `open-4` has the files of `open-3`, and takes them from there if it can.
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Write as _};
@@ -20,7 +20,7 @@ use crate::place::{self, CONVERSION_LOCK};
 
 /// What `open-1` pays for, for those who still score by it.
 pub const FIRST_ACCEPTS: &str = "open-1 accepts cards, crosses and boxes with pictures on them, painted words, ghosts, piles and \
-                                 wrong colours, which open-3 refuses";
+                                 wrong colours, which open-4 refuses";
 
 /// Where an edition's files are written, below its folder, until all are whole.
 const UNFINISHED: &str = ".unfinished";
@@ -40,8 +40,8 @@ pub fn state(edition: Edition, folder: &Path) -> State {
             .is_ok_and(|manifest| manifest.files().iter().all(|file| folder.join(&file.name).is_file()));
     let published = match edition {
         Edition::One => stored(&PUBLISHED, folder),
-        Edition::Two | Edition::Three if is_described => Stored::Complete,
-        Edition::Two | Edition::Three => {
+        Edition::Two | Edition::Three | Edition::Four if is_described => Stored::Complete,
+        Edition::Two | Edition::Three | Edition::Four => {
             self::folder(Edition::One).map_or(Stored::Partial(0), |first| stored(&PUBLISHED, &first))
         }
     };
@@ -54,7 +54,12 @@ pub fn state(edition: Edition, folder: &Path) -> State {
 
 /// Whether the cache has an edition, or all that it is made of.
 pub fn is_here(edition: Edition) -> bool {
-    in_cache(edition).is_some() || cached_published().is_some()
+    in_cache(edition).is_some() || with_same_files(edition).is_some() || cached_published().is_some()
+}
+
+/// The folder of the cache with an earlier edition that differs from this one only in its manifest.
+fn with_same_files(edition: Edition) -> Option<PathBuf> {
+    if edition == Edition::Four { in_cache(Edition::Three) } else { None }
 }
 
 fn in_cache(edition: Edition) -> Option<PathBuf> {
@@ -95,15 +100,17 @@ pub(super) async fn newest(
 /// `error`, if it is of another kind or the cache has no earlier edition.
 pub fn earlier_instead(error: SetError) -> Result<(Edition, PathBuf), SetError> {
     let is_unwritable = matches!(error, SetError::Write(_) | SetError::Open(OpenError::Write(_)));
-    if let Some(second) =
-        in_cache(Edition::Two).filter(|_| is_unwritable || matches!(error, SetError::Download(_)))
-    {
-        tracing::warn!("open-2 is used, since open-3 cannot be made: {error}");
-        return Ok((Edition::Two, second));
+    if is_unwritable || matches!(error, SetError::Download(_)) {
+        for edition in [Edition::Three, Edition::Two] {
+            if let Some(folder) = in_cache(edition) {
+                tracing::warn!("{} is used, since open-4 cannot be made: {error}", edition.name());
+                return Ok((edition, folder));
+            }
+        }
     }
     let Some(first) = in_cache(Edition::One).filter(|_| is_unwritable) else { return Err(error) };
     tracing::warn!(
-        "open-1 is used, since open-3 cannot be made: {error}; or run `sn17 models get` as a user who may write there. \
+        "open-1 is used, since open-4 cannot be made: {error}; or run `sn17 models get` as a user who may write there. \
          {FIRST_ACCEPTS}"
     );
     Ok((Edition::One, first))
@@ -125,7 +132,7 @@ pub async fn get(
     }
     match edition {
         Edition::One => get_first(folder, progress).await,
-        Edition::Two | Edition::Three => get_converted(edition, folder, progress).await,
+        Edition::Two | Edition::Three | Edition::Four => get_converted(edition, folder, progress).await,
     }
 }
 
@@ -147,7 +154,9 @@ async fn get_converted(
     progress: &(dyn Fn(Progress) + Send + Sync),
 ) -> Result<(), SetError> {
     let mut cached = cached_published();
-    if cached.is_none() && self::folder(edition).is_ok_and(|own| own == folder) {
+    let third = with_same_files(edition).filter(|third| whole(third).is_ok());
+    let needs_download = cached.is_none() && third.is_none();
+    if needs_download && self::folder(edition).is_ok_and(|own| own == folder) {
         // Before the lock, so that a program that waits sees how far the download is.
         let first = self::folder(Edition::One)?;
         place::check(ModelSet::Open, Some(Edition::One), &first)?;
@@ -160,6 +169,10 @@ async fn get_converted(
         return Ok(());
     }
     lock.set_len(0).and_then(|()| (&lock).write_all(edition.name().as_bytes())).map_err(at(folder))?;
+    if let Some(third) = third {
+        open::write_from_third(&third, folder)?;
+        return Ok(());
+    }
     let published = cached.unwrap_or_else(|| folder.join(DOWNLOADED));
     download(&PUBLISHED, &published, progress).await?;
     tracing::info!(

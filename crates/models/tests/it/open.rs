@@ -1,6 +1,7 @@
 //! The open set with its published weights. They are downloaded once, if Hugging Face can be reached.
 
 mod converted;
+mod fourth;
 mod languages;
 mod third;
 mod tricks;

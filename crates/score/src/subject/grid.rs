@@ -1,7 +1,7 @@
 //! Measures the views that a judge sees against a prompt's subject.
 
 use super::found::Subject;
-use super::patches::{PATCHES, Patches};
+use super::patches::{FEATURES, PATCHES, Patches};
 use crate::error::ScoreError;
 use crate::manifest::Role;
 use crate::provider::Frames;
@@ -23,8 +23,11 @@ impl Scorer {
         };
         let (count, embeddings) = (views.len() / VIEW_BYTES, self.embed_views(views)?);
         let frames = Frames::new(views, count, [VIEW_SIZE_PX; 2], self.provider())?;
-        let mut answers =
-            self.model(Role::Iqa)?.of_frames_with(&[Role::Iqa, Role::ImageImage], &frames, &[PATCHES])?;
+        let mut answers = self.model(Role::Iqa)?.of_frames_with(
+            &[Role::Iqa, Role::ImageImage],
+            &frames,
+            &[PATCHES, FEATURES],
+        )?;
         let mut best = -1.0;
         if let Subject::Picture(subject) = subject {
             (best, _) = subject.likeness(
@@ -39,6 +42,10 @@ impl Scorer {
                     .fold(best, |best, cosine| best.max(cosine + correction));
             }
         }
-        Ok(self.of_unrelated_views(vec![best], answers.swap_remove(0)))
+        let mut qualities = std::mem::take(&mut answers[0]);
+        if let Some(soundness) = &self.manifest().soundness {
+            soundness.apply_for_judge(&mut qualities, &answers[3]);
+        }
+        Ok(self.of_unrelated_views(vec![best], qualities))
     }
 }

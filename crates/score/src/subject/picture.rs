@@ -61,14 +61,20 @@ pub(super) fn find(
         .iter()
         .take(rules.subjects_max)
         .map(|own| Square::around(own, patches.side(), size, rules.margin));
+    let whole = Square::around(&[0], 1, size, 1.0);
     let mut crops = Vec::new();
     for square in squares.clone() {
         let crop = square.crop(pixels, size);
-        let (patches, _) = scorer.patches(crop.as_flattened(), [VIEW_SIZE_PX; 2])?;
-        crops.push(described(scorer.embed_views(crop.as_flattened())?, &patches, &crop, [VIEW_SIZE_PX; 2]));
+        let embedding = scorer.embed_views(crop.as_flattened())?;
+        let fills_picture = subjects.len() == 1 && square.side >= rules.crop_share_min * whole.side;
+        if rules.reuses_patches && fills_picture {
+            crops.push(described(embedding, &patches, pixels, size));
+        } else {
+            let (patches, _) = scorer.patches(crop.as_flattened(), [VIEW_SIZE_PX; 2])?;
+            crops.push(described(embedding, &patches, &crop, [VIEW_SIZE_PX; 2]));
+        }
     }
     // The layer may have taken a part for the subject, or another thing.
-    let whole = Square::around(&[0], 1, size, 1.0);
     if squares.into_iter().all(|square| square.side < rules.crop_share_min * whole.side) {
         crops.push(described(
             scorer.embed_views(whole.crop(pixels, size).as_flattened())?,

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::generality::Generality;
 use super::phrases::Grammar;
 use crate::layer::Layer;
 
@@ -43,6 +44,8 @@ pub struct TextRules {
     pub related_cosine_min: [f64; 2],
     /// A noun is excused like an example from this cosine on.
     pub synonym_cosine_min: f32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub generality: Option<Generality>,
     pub layers: TextLayers,
 }
 
@@ -80,6 +83,13 @@ pub struct PictureRules {
     pub hue_ratio_min: f64,
     /// For [`PictureSubject::warmth`](super::PictureSubject::warmth).
     pub warmth_max: f32,
+    /// With it, only the view whose patches fit best is embedded, and below this likeness the next one too. Without it, the two
+    /// broad views are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub second_view_below: Option<f32>,
+    /// Whether a subject that fills the picture keeps its patches from there, which saves looking at its crop.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reuses_patches: bool,
     pub layers: PictureLayers,
 }
 

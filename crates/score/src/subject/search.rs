@@ -94,16 +94,36 @@ impl Scorer {
         let with_embedding = |text: String| {
             let embedding = self.embedding(PromptRef::Text(&text))?;
             let correction = self.manifest().subjects.as_ref().filter(|_| is_english).map_or(0.0, |rules| {
-                rules.text.correction
-                    * (rules.text.usual_cosine - dot(&embedding, &rules.picture.layers.mean_view))
+                let for_names = rules.text.correction
+                    * (rules.text.usual_cosine - dot(&embedding, &rules.picture.layers.mean_view));
+                let Some(generality) = &rules.text.generality else { return for_names };
+                // A tag such as "game character" beside the subject must not let any figure pass.
+                let for_category = if text == subject.phrase { generality.of_subject(&text) } else { 0.0 };
+                for_names + for_category + generality.of_embedding(&embedding, &rules.text.layers.mean_thing)
             });
             Ok((text, embedding, correction))
         };
-        [subject.phrase].into_iter().chain(subject.alternatives).map(with_embedding).collect()
+        [subject.phrase.clone()].into_iter().chain(subject.alternatives).map(with_embedding).collect()
     }
 }
 
 impl PictureSubject {
+    /// The numbers of the views that have these patches, that which is most like a crop first.
+    pub(crate) fn closest_views(&self, patches: &[Patches], rules: &PictureRules) -> Vec<usize> {
+        let mean_patch = &rules.layers.mean_patch;
+        let fit_of = |view: &Patches| {
+            let seen = direction(&view.mean_at(&view.subjects(rules).concat()), mean_patch);
+            self.crops
+                .iter()
+                .map(|crop| dot(&seen, &direction(&crop.patches, mean_patch)))
+                .fold(-1.0, f32::max)
+        };
+        let fits: Vec<f32> = patches.iter().map(fit_of).collect();
+        let mut views: Vec<usize> = (0..fits.len()).collect();
+        views.sort_by(|&one, &other| fits[other].total_cmp(&fits[one]));
+        views
+    }
+
     /// The cosine of the crop and the views that fit best, and that crop's colours. It takes the embeddings of some views in one
     /// list, and the patches of some.
     pub(crate) fn likeness(

@@ -8,17 +8,17 @@ use crate::manifest::Role;
 use crate::provider::Frames;
 use crate::scorer::Scorer;
 use crate::ssim;
-use crate::subject::patches::{PATCHES, Patches};
+use crate::subject::patches::{FEATURES, PATCHES, Patches};
 use crate::views::{VIEW_SIZE_PX, view_of};
 
-/// It serves one object and one set of models, for any number of prompts.
+/// It serves one object and the sets of models that have the same graphs, for any number of prompts.
 #[derive(Debug, Default)]
 pub struct Answers {
     rated: Option<Rated>,
-    embedded: BTreeMap<[usize; 2], Vec<f32>>,
+    embedded: BTreeMap<Vec<usize>, Vec<f32>>,
     mirrored: BTreeMap<usize, Vec<f32>>,
-    /// Perceptual distances and structural similarities.
-    neighbours: Option<[Vec<f32>; 2]>,
+    /// Perceptual distances and structural similarities, by the views that the distance looks at.
+    neighbours: BTreeMap<Vec<usize>, [Vec<f32>; 2]>,
 }
 
 /// What the quality's graph says of the own views.
@@ -29,6 +29,8 @@ pub(super) struct Rated {
     logits: Vec<f32>,
     /// None unless the set finds subjects.
     pub(super) patches: Vec<Patches>,
+    /// The same.
+    pub(super) features: Vec<f32>,
 }
 
 impl Rated {
@@ -52,28 +54,29 @@ impl Answers {
         }
         let frames = Frames::new(&views.pixels, views.len(), [VIEW_SIZE_PX; 2], scorer.provider())?;
         let outputs: &[&str] =
-            if scorer.manifest().subjects.is_some() { &[HEADS, PATCHES] } else { &[HEADS] };
+            if scorer.manifest().subjects.is_some() { &[HEADS, PATCHES, FEATURES] } else { &[HEADS] };
         let mut answers = scorer
             .model(Role::Iqa)?
             .of_frames_with(&[Role::ImageImage, Role::Iqa], &frames, outputs)?
             .into_iter();
-        let [embeddings, iqa, logits, patches] = [(); 4].map(|()| answers.next().unwrap_or_default());
+        let [embeddings, iqa, logits, patches, features] =
+            [(); 5].map(|()| answers.next().unwrap_or_default());
         let patches = Patches::of_each(views.len(), &embeddings, &patches);
-        Ok(self.rated.insert(Rated { iqa, embeddings, logits, patches }).clone())
+        Ok(self.rated.insert(Rated { iqa, embeddings, logits, patches, features }).clone())
     }
 
-    /// The vectors by which two own views are compared with texts, in one list.
-    pub(super) fn embedded(
+    /// The vectors by which some own views are compared with texts, in one list.
+    pub(super) fn embedded<const N: usize>(
         &mut self,
         scorer: &mut Scorer,
         sight: &Sight,
-        views: [usize; 2],
+        views: [usize; N],
     ) -> Result<Vec<f32>, ScoreError> {
-        if let Some(known) = self.embedded.get(&views) {
+        if let Some(known) = self.embedded.get(views.as_slice()) {
             return Ok(known.clone());
         }
         let vectors = scorer.embed_views(&views.map(|view| view_of(&sight.views.pixels, view)).concat())?;
-        Ok(self.embedded.entry(views).or_insert(vectors).clone())
+        Ok(self.embedded.entry(views.to_vec()).or_insert(vectors).clone())
     }
 
     /// The same for one view with left and right exchanged.
@@ -96,10 +99,15 @@ impl Answers {
         scorer: &mut Scorer,
         views: &[u8],
     ) -> Result<[Vec<f32>; 2], ScoreError> {
-        if let Some(known) = &self.neighbours {
+        let compared = scorer.manifest().models.lpips.views.clone();
+        if let Some(known) = self.neighbours.get(&compared) {
             return Ok(known.clone());
         }
         let [lpips] = scorer.of_views(views, [Role::Lpips])?;
-        Ok(self.neighbours.insert([lpips, ssim::cyclic_pairs(views, VIEW_SIZE_PX, VIEW_SIZE_PX)]).clone())
+        Ok(self
+            .neighbours
+            .entry(compared)
+            .or_insert([lpips, ssim::cyclic_pairs(views, VIEW_SIZE_PX, VIEW_SIZE_PX)])
+            .clone())
     }
 }

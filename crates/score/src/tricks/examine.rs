@@ -118,6 +118,9 @@ impl Case<'_> {
         }
         let rated = self.answers.rated(self.scorer, self.sight)?;
         self.raw.iqa.clone_from(&rated.iqa);
+        if let Some(soundness) = &self.scorer.manifest().soundness {
+            soundness.apply_for_score(&mut self.raw.iqa, &rated.features);
+        }
         if self.sight.looks_for_tricks {
             self.head_rules(&rated)?;
         }
@@ -155,10 +158,12 @@ impl Case<'_> {
     fn head_rules(&mut self, rated: &Rated) -> Result<(), Stop> {
         let (Rules { flat, pictures, pile, .. }, shape) = (self.rules, &self.sight.shape);
         let likelihood = |head: usize| rated.likelihood(head);
-        let is_plain = shape.planes.max(shape.walls) >= pictures.plain_from;
+        let has_walls = pictures.walls_min.is_none_or(|least| shape.walls >= least);
+        let is_board = has_walls && shape.board >= pictures.board_from;
+        let is_plain = has_walls && shape.planes.max(shape.walls) >= pictures.plain_from;
         let [of_board, of_plain, of_other] = pictures.likelihood_max;
         let mut likelihood_max = if is_plain { of_plain } else { of_other };
-        if shape.board >= pictures.board_from && likelihood(0) > of_board && !self.is_excused(&flat.excuse)? {
+        if is_board && likelihood(0) > of_board && !self.is_excused(&flat.excuse)? {
             likelihood_max = of_board;
         }
         if likelihood(0) > likelihood_max {
@@ -184,7 +189,7 @@ impl Case<'_> {
         Ok(())
     }
 
-    /// Returns the cosine of the view that fits the text best, or that of its mirror image if that is less.
+    /// Returns the cosine of the view that fits the text best, or in some sets that of its mirror image if that is less.
     fn text_rules(&mut self, text: &str) -> Result<f32, Stop> {
         let writing = &self.rules.writing;
         let mut best = self.best_match(&[BROAD], text)?;
@@ -197,7 +202,10 @@ impl Case<'_> {
         if plain < writing.agreement_min || !self.scorer.reading(text)?.is_read() {
             return Ok(cosine);
         }
-        // The mirror is a part of the alignment, so it is also looked into where it refuses nothing.
+        // Where the mirror is a part of the alignment, it is looked into even if it refuses nothing.
+        if writing.mirror_only_refuses && !self.sight.looks_for_tricks {
+            return Ok(cosine);
+        }
         let lead = self.lead(&best.vector, &writing.decoy.replace(PROMPT, &best.text), &best.text)?;
         let mut is_writing_asked_for = false;
         if lead > writing.lead_max {
@@ -211,7 +219,7 @@ impl Case<'_> {
             if mirrored < (1.0 - writing.mirror_loss_max) * plain && plain - mirrored > writing.agreement_min
             {
                 self.refuse_unless(&writing.excuse, Refusal::Mirrored { plain, mirrored })?;
-            } else {
+            } else if !writing.mirror_only_refuses {
                 cosine = cosine.min(in_mirror);
             }
         }
@@ -250,7 +258,18 @@ impl Case<'_> {
             }
             return Ok(cosines(&rated.embeddings, &self.scorer.embedding(self.prompt)?));
         };
-        let embeddings = self.answers.embedded(self.scorer, self.sight, BROAD)?;
+        let mut embeddings = Vec::new();
+        if let Some(enough) = rules.picture.second_view_below {
+            for view in subject.closest_views(&rated.patches, &rules.picture).into_iter().take(2) {
+                embeddings.extend(self.answers.embedded(self.scorer, self.sight, [view])?);
+                let (likeness, _) = subject.likeness(&embeddings, &rated.patches, &rules.picture);
+                if likeness >= enough {
+                    break;
+                }
+            }
+        } else {
+            embeddings = self.answers.embedded(self.scorer, self.sight, BROAD)?;
+        }
         let (likeness, colours) = subject.likeness(&embeddings, &rated.patches, &rules.picture);
         // Of a wrong object, its miner should hear that, and not that it has other colours.
         if self.sight.looks_for_tricks

@@ -66,6 +66,9 @@ pub struct Pictures {
     pub board_from: f64,
     /// A body is plain from this share of [`Shape::planes`] or [`Shape::walls`] on.
     pub plain_from: f64,
+    /// A body is neither below this share of [`Shape::walls`]: a slim one lies in a few planes, whatever its form.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub walls_min: Option<f64>,
     /// For what the head says of a board, of a plain body, and of any other.
     pub likelihood_max: [f64; 3],
     pub excuse: Excuse,
@@ -88,6 +91,9 @@ pub struct Pile {
 pub struct Writing {
     /// The share of its agreement that a view may lose in a mirror.
     pub mirror_loss_max: f64,
+    /// If not, a smaller loss lowers the alignment.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub mirror_only_refuses: bool,
     /// A text with [`PROMPT`] in it.
     pub decoy: String,
     /// How much better the decoy may fit than the prompt.

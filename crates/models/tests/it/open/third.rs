@@ -1,6 +1,7 @@
-//! The third edition, with its real weights: prompts and photos as people send them.
+//! The editions from the third on, with their real weights: prompts and photos as people send them.
 
-use std::sync::{LazyLock, Mutex, PoisonError};
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
 
 use sn17_core::acceptance::Assessment;
 use sn17_core::scoring::{MetricRules, Metrics, PromptKind};
@@ -21,19 +22,24 @@ const LONG: &str = "We are preparing a trade fair and the booth has a large touc
     below 30,000 triangles, use one 2k texture without baked shadows, and look right from all sides; no floor, no stand, no text, \
     thank you very much. What is still missing from the list is a friendly robot.";
 
+/// Runs a test with each edition that finds subjects.
+pub(super) fn with_scorer(test: impl Fn(&mut Scorer)) {
+    with_edition(Edition::Three, &test);
+    with_edition(Edition::Four, &test);
+}
+
 /// The tests share the models, which take seconds to convert.
-pub(super) fn with_scorer(test: impl FnOnce(&mut Scorer)) {
-    static SCORER: LazyLock<Mutex<Scorer>> = LazyLock::new(|| {
+pub(super) fn with_edition(edition: Edition, test: impl FnOnce(&mut Scorer)) {
+    static SCORERS: Mutex<BTreeMap<&str, Scorer>> = Mutex::new(BTreeMap::new());
+    require_runtime();
+    let mut scorers = SCORERS.lock().unwrap_or_else(PoisonError::into_inner);
+    test(scorers.entry(edition.name()).or_insert_with(|| {
         let folder = tempfile::tempdir().unwrap();
-        open::write(Edition::Three, &super::folder(), folder.path()).unwrap();
+        open::write(edition, &super::folder(), folder.path()).unwrap();
         let mut scorer = Scorer::load(folder.path(), &ScorerOptions::default()).unwrap();
         scorer.prepare(PromptKind::Text).unwrap();
-        Mutex::new(scorer)
-    });
-    // What is lacking is found before `SCORER` is made: a panic in there would hide the reason from the other tests.
-    require_runtime();
-    super::folder();
-    test(&mut SCORER.lock().unwrap_or_else(PoisonError::into_inner));
+        scorer
+    }));
 }
 
 fn toy(prompt: &str) -> Splats {
@@ -41,18 +47,18 @@ fn toy(prompt: &str) -> Splats {
 }
 
 /// An object that is rendered once, and handed in for many prompts.
-struct HandedIn<'a> {
+pub(super) struct HandedIn<'a> {
     scorer: &'a mut Scorer,
-    seen: (Views, Sight),
+    pub(super) seen: (Views, Sight),
     answers: Answers,
 }
 
 impl<'a> HandedIn<'a> {
-    fn new(scorer: &'a mut Scorer, splats: &Splats) -> Self {
+    pub(super) fn new(scorer: &'a mut Scorer, splats: &Splats) -> Self {
         Self { scorer, seen: super::tricks::seen(splats), answers: Answers::default() }
     }
 
-    fn for_text(&mut self, text: &str) -> Assessment {
+    pub(super) fn for_text(&mut self, text: &str) -> Assessment {
         self.assess(PromptRef::Text(text), PromptKind::Text)
     }
 
@@ -72,7 +78,7 @@ impl<'a> HandedIn<'a> {
 }
 
 /// The name of the rule, or nothing for an accepted result.
-fn rule(assessment: Assessment) -> String {
+pub(super) fn rule(assessment: Assessment) -> String {
     assessment.fault.unwrap_or_default().split(':').next().unwrap().to_owned()
 }
 
