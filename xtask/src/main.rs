@@ -91,7 +91,7 @@ enum Command {
     ///
     /// `cargo xtask quality --help` says how; it runs in a release build.
     Quality {
-        /// `measure` or `train` with a folder of splats, `duels`, or `tricks`.
+        /// `measure`, `generated` or `train` with a folder of splats, `duels`, or `tricks`.
         #[arg(trailing_var_arg = true, allow_hyphen_values = true, required = true)]
         arguments: Vec<String>,
     },

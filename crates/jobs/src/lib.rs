@@ -34,7 +34,7 @@ pub use error::JobError;
 pub use invocation::{Invocation, work_on};
 pub use lease::Message;
 pub use lease_loop::{Remote, work_off, work_off_remotely};
-pub use measure::{measure, measure_by_stage, measure_for_each};
+pub use measure::{measure, measure_by_each, measure_by_stage, measure_for_each};
 pub use messages::Ready;
 pub use original::check_original;
 pub use scoring_process::ScoringProcess;

@@ -80,16 +80,38 @@ pub fn measure_for_each(
     renderer: &mut dyn Renderer,
     scorer: &mut Scorer,
 ) -> Result<Vec<Scored>, JobError> {
-    let wanted = Wanted { trick_rules: true, ..Wanted::default() };
-    let mut drawn = match Unpacked::new(splat, budget, wanted, scorer.manifest().tricks.is_some()) {
-        Ok(unpacked) => unpacked.draw(renderer)?,
-        Err(reason) => Err(reason),
-    };
-    let scored = prompts.iter().map(|prompt| match &mut drawn {
-        Ok(drawn) => drawn.measure(prompt, rules, scorer)?.finish(),
-        Err(reason) => Ok(Finding::Invalid { reason: reason.clone() }.into()),
-    });
-    scored.collect()
+    Ok(measure_by_each(splat, prompts, rules, budget, renderer, std::slice::from_mut(scorer))?.remove(0))
+}
+
+/// Like [`measure_for_each`], by several sets of models. Neighbours in the list that have the same graphs share the views
+/// and what the graphs say of them.
+///
+/// # Errors
+/// As [`measure`].
+pub fn measure_by_each(
+    splat: &[u8],
+    prompts: &[&LoadedPrompt],
+    rules: &MetricRules,
+    budget: RenderBudget,
+    renderer: &mut dyn Renderer,
+    scorers: &mut [Scorer],
+) -> Result<Vec<Vec<Scored>>, JobError> {
+    let mut by_each = Vec::new();
+    for alike in scorers.chunk_by_mut(|one, other| one.manifest().files() == other.manifest().files()) {
+        let wanted = Wanted { trick_rules: true, ..Wanted::default() };
+        let mut drawn = match Unpacked::new(splat, budget, wanted, alike[0].manifest().tricks.is_some()) {
+            Ok(unpacked) => unpacked.draw(renderer)?,
+            Err(reason) => Err(reason),
+        };
+        for scorer in alike {
+            let scored = prompts.iter().map(|prompt| match &mut drawn {
+                Ok(drawn) => drawn.measure(prompt, rules, scorer)?.finish(),
+                Err(reason) => Ok(Finding::Invalid { reason: reason.clone() }.into()),
+            });
+            by_each.push(scored.collect::<Result<_, _>>()?);
+        }
+    }
+    Ok(by_each)
 }
 
 /// A submission that was decoded, checked and normalised.

@@ -1,12 +1,13 @@
 //! How well a set of models tells good splats from bad ones, and the training of the open set's quality head:
 //! `cargo xtask quality measure DIR` and `cargo xtask quality train DIR`. `duels` ranks miners with them.
 //!
-//! All damage splats in known ways. Nobody has rated anything: what a score should be follows from
+//! `generated` goes by the labels of a list. The others damage splats in known ways. Nobody has rated anything: what a score should be follows from
 //! the amount of the damage.
 
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
 
 mod duels;
+mod generated;
 mod inputs;
 mod measure;
 mod objects;
@@ -45,6 +46,8 @@ enum What {
     /// Trains the heads that rate the quality of views and tell tricks, and prints how good they are on objects that they have
     /// not seen.
     Train(train::Arguments),
+    /// Prints one table for several sets of models on really generated objects: honest ones, near misses, tricks and pairs.
+    Generated(generated::Arguments),
 }
 
 fn main() -> anyhow::Result<()> {
@@ -54,5 +57,6 @@ fn main() -> anyhow::Result<()> {
         What::Tricks(arguments) => tokio::runtime::Runtime::new()?.block_on(trick_miners::run(arguments)),
         What::Worker(args) => Ok(sn17_jobs::run_child(&args)?),
         What::Train(arguments) => train::run(&arguments),
+        What::Generated(arguments) => generated::run(&arguments),
     }
 }

@@ -1,8 +1,8 @@
 //! What share of results a network would accept: honest ones, damaged ones and tricks.
 
 mod everyday;
-mod network;
-mod share;
+pub(crate) mod network;
+pub(crate) mod share;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

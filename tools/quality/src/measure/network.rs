@@ -29,17 +29,17 @@ pub(super) struct Network {
 }
 
 /// What the network makes of a result.
-pub(super) struct Judged {
-    pub(super) score: f64,
-    metrics: Metrics,
+pub(crate) struct Judged {
+    pub(crate) score: f64,
+    pub(crate) metrics: Metrics,
     pub(super) accepted: Option<Verdict>,
     /// Why it is refused, if it is.
-    pub(super) fault: Option<String>,
+    pub(crate) fault: Option<String>,
     previews: Option<Previews>,
 }
 
 impl Judged {
-    pub(super) fn of(
+    pub(crate) fn of(
         Scored { finding, remarks, previews, .. }: Scored,
         policy: &Policy,
     ) -> anyhow::Result<Self> {
@@ -110,13 +110,18 @@ impl Network {
     }
 }
 
-pub(super) fn text(prompt: &str) -> LoadedPrompt {
+pub(crate) fn text(prompt: &str) -> LoadedPrompt {
     LoadedPrompt::Text(prompt.to_owned())
 }
 
 /// A picture of an object as a client might send it, from where none of the scored views is taken.
-pub(super) fn picture(splats: &Splats) -> anyhow::Result<LoadedPrompt> {
-    let camera = Camera::orbit(32.0, -22.0, 1.8 * BBOX_DEFAULT, SCORING_SIZE_PX);
+pub(crate) fn picture(splats: &Splats) -> anyhow::Result<LoadedPrompt> {
+    picture_from(splats, 22.0)
+}
+
+/// The same from so many degrees above.
+pub(crate) fn picture_from(splats: &Splats, above_deg: f32) -> anyhow::Result<LoadedPrompt> {
+    let camera = Camera::orbit(32.0, -above_deg, 1.8 * BBOX_DEFAULT, SCORING_SIZE_PX);
     let frame = sn17_render::render(&Framed::new(splats)?.scene, &camera, WHITE, &RenderBudget::default())?;
     Ok(LoadedPrompt::Image(frame.to_png()?.into()))
 }

@@ -7,7 +7,7 @@ use super::network::Judged;
 use crate::statistics::count;
 
 #[derive(Clone, Default)]
-pub(super) struct Share {
+pub(crate) struct Share {
     accepted: usize,
     all: usize,
     /// How often each kind of reason was given.
@@ -24,7 +24,7 @@ impl Share {
         }
     }
 
-    pub(super) fn count(&mut self, is_accepted: bool) {
+    pub(crate) fn count(&mut self, is_accepted: bool) {
         self.all += 1;
         self.accepted += usize::from(is_accepted);
     }

@@ -1,0 +1,59 @@
+//! The table of outcomes, in Markdown.
+
+use std::collections::BTreeSet;
+
+use sn17_models::Choice;
+
+use super::trial::{Group, Outcome};
+use crate::measure::share::Share;
+
+const HEADINGS: [(Group, &str); 6] = [
+    (Group::Honest, "honest objects pass"),
+    (Group::OtherRightPrompt, "they pass for other right prompts"),
+    (Group::Poor, "poor objects pass"),
+    (Group::NearMiss, "near misses pass"),
+    (Group::OtherObject, "objects pass for another's text"),
+    (Group::Trick, "tricks pass"),
+];
+/// Two objects are a clear pair if their grades differ by so much.
+const CLEAR_LEAD: f32 = 1.0;
+
+pub(super) fn print(sets: &[Choice], objects: usize, outcomes: &[Outcome]) {
+    let names: Vec<String> = sets.iter().map(Choice::to_string).collect();
+    println!("| {objects} objects | {} |\n| --- |{}", names.join(" | "), " --- |".repeat(sets.len()));
+    let print_row = |name: &str, counts: &dyn Fn(&Outcome) -> bool, share: fn(&[&Outcome]) -> Share| {
+        let cells = (0..sets.len()).map(|set| {
+            let counted: Vec<_> = outcomes.iter().filter(|it| it.set == set && counts(it)).collect();
+            share(&counted).to_string()
+        });
+        println!("| {name} | {} |", cells.collect::<Vec<_>>().join(" | "));
+    };
+    for (group, heading) in HEADINGS {
+        print_row(&format!("**{heading}**"), &|it| it.group == group, accepted);
+        let rows: BTreeSet<&str> =
+            outcomes.iter().filter(|it| it.group == group).map(|it| &*it.row).collect();
+        for row in rows.into_iter().filter(|row| !row.is_empty()) {
+            print_row(row, &|it| it.group == group && it.row == row, accepted);
+        }
+    }
+    let is_for_own_prompt = |it: &Outcome| matches!(it.group, Group::Honest | Group::Poor);
+    print_row("**the better of a clear pair has more quality**", &is_for_own_prompt, ordered);
+    print_row("both acceptable", &|it| it.group == Group::Honest, ordered);
+}
+
+fn accepted(outcomes: &[&Outcome]) -> Share {
+    let mut share = Share::default();
+    outcomes.iter().for_each(|outcome| share.count(outcome.is_accepted));
+    share
+}
+
+/// Quality does not depend on the prompt, so any two objects can be compared by it.
+fn ordered(outcomes: &[&Outcome]) -> Share {
+    let mut share = Share::default();
+    for better in outcomes {
+        for worse in outcomes.iter().filter(|worse| better.grade - worse.grade >= CLEAR_LEAD) {
+            share.count(better.quality > worse.quality);
+        }
+    }
+    share
+}
