@@ -254,7 +254,7 @@ fn manifest_of(report: &Report, out: &Path, options: &ExportOptions) -> Result<M
         languages: Languages::English,
         tricks: None,
         subjects: None,
-        soundness: None,
+        judged_flaws: Vec::new(),
         calibration: Calibrations::default(),
         models,
     })

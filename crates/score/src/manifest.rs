@@ -19,8 +19,8 @@ use sn17_core::scoring::{Calibration, PromptKind};
 use sn17_core::state::ModelSet;
 
 use crate::advice::BrokenLink;
+use crate::flaw::Flaw;
 pub use crate::language::Languages;
-use crate::soundness::Soundness;
 use crate::subject::rules::Subjects;
 use crate::tokenizer::{ClipTokenizer, Tokenizer, TokenizerError, UnigramTokenizer};
 use crate::tricks::rules::Rules;
@@ -130,9 +130,9 @@ pub struct Manifest {
     /// How a set with such rules finds the subjects of prompts, if it does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subjects: Option<Subjects>,
-    /// What a set that finds subjects mixes into the quality, if anything.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub soundness: Option<Soundness>,
+    /// What the built-in judge marks down beyond the quality, in a set that finds subjects.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub judged_flaws: Vec<Flaw>,
     /// The models, one per role.
     pub models: Models,
 }

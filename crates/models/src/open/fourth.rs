@@ -6,7 +6,7 @@ use sn17_core::scoring::Calibration;
 use sn17_score::manifest::Calibrations;
 use sn17_score::subject::{Generality, Subjects};
 use sn17_score::tricks::Rules;
-use sn17_score::{Manifest, Soundness};
+use sn17_score::{Flaw, Layer, Manifest};
 
 use super::edition::Edition;
 use super::{head, third};
@@ -28,11 +28,24 @@ pub(super) fn manifest(of_third: Manifest) -> Manifest {
         calibration: Calibrations { image: Some(PICTURES), ..of_third.calibration },
         tricks: Some(rules()),
         subjects: Some(subjects()),
-        // The second edition's layer as it is: trained further on generated objects, it ordered those of other sources no better.
-        soundness: Some(Soundness { score_share: 0.25, layer: head::parse(head::SECOND) }),
+        judged_flaws: judged_flaws(),
         models,
         ..of_third
     }
+}
+
+/// The second edition's quality sees small holes and squashed or faint objects, which the third one's hardly does. It likes
+/// smooth surfaces and ignores which way is up, so two of the third one's flaws count once more.
+fn judged_flaws() -> Vec<Flaw> {
+    let whole: Layer = head::parse(head::SECOND);
+    let damaged = Layer { bias: -whole.bias, weights: whole.weights.iter().map(|weight| -weight).collect() };
+    let layers = third::view_layers();
+    let once_more = |name: &str| Flaw { name: name.to_owned(), cost: 0.3, layer: layers[name].clone() };
+    vec![
+        Flaw { name: "damaged".to_owned(), cost: 1.0, layer: damaged },
+        once_more("untextured"),
+        once_more("upside-down"),
+    ]
 }
 
 /// The classifiers are often sure and wrong about generated objects, so the shape must agree with them.
@@ -58,6 +71,7 @@ fn subjects() -> Subjects {
     subjects.text.generality = Some(Generality {
         plain_cosine: 0.9,
         slope: 0.1,
+        loss_max: 0.015,
         categories: CATEGORIES.to_owned(),
         category_words_max: 4,
         category_bonus: 0.033,

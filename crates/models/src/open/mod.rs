@@ -185,7 +185,7 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
         calibration,
         tricks,
         subjects: edition.finds_subjects().then(third::subjects),
-        soundness: None,
+        judged_flaws: Vec::new(),
         models: Models {
             clip_image: model(&image, frames, &VIEWS, siglip_sees),
             clip_text: model(&text, tokens, &[], None),

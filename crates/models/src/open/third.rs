@@ -33,7 +33,7 @@ const FLAWS: [(&str, f32); 7] = [
 /// The flaws that break an object: from which likelihood on they take from all of its quality, and how steeply.
 const DAMAGE: [(&str, f32, f32); 2] = [("garbled", 0.25, 1.4), ("incomplete", 0.6, 1.25)];
 
-fn view_layers() -> BTreeMap<String, Layer> {
+pub(super) fn view_layers() -> BTreeMap<String, Layer> {
     parse(include_str!("third/views.json"))
 }
 

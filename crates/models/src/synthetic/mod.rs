@@ -49,7 +49,7 @@ pub fn write(folder: &Path) -> Result<Manifest, WriteError> {
         languages: Languages::English,
         tricks: None,
         subjects: None,
-        soundness: None,
+        judged_flaws: Vec::new(),
         calibration: Calibrations::default(),
         models: Models {
             clip_image: model(Role::ClipImage)?,

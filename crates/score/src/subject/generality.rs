@@ -14,6 +14,7 @@ pub struct Generality {
     pub plain_cosine: f32,
     /// The share of its distance from that cosine which a text loses.
     pub slope: f32,
+    pub loss_max: f32,
     /// Nouns that name a whole category, such as "animal", separated by spaces.
     pub categories: String,
     /// A subject of more words is no category, whatever its noun.
@@ -25,7 +26,7 @@ impl Generality {
     /// For a text with this embedding, which has the length 1.
     pub(super) fn of_embedding(&self, embedding: &[f32], mean_thing: &[f32]) -> f32 {
         let cosine = dot(embedding, mean_thing) / dot(mean_thing, mean_thing).sqrt();
-        self.slope * (cosine - self.plain_cosine)
+        (self.slope * (cosine - self.plain_cosine)).max(-self.loss_max)
     }
 
     /// For the phrase of a text's subject.
@@ -46,6 +47,7 @@ mod tests {
         let rules = Generality {
             plain_cosine: 1.0,
             slope: 0.5,
+            loss_max: 0.75,
             categories: "animal tool".to_owned(),
             category_words_max: 3,
             category_bonus: 0.25,
@@ -54,5 +56,6 @@ mod tests {
         assert_eq!(phrases.map(|phrase| rules.of_subject(phrase) > 0.0), [true, false, false, false, false]);
         assert!(rules.of_embedding(&[1.0, 0.0], &[2.0, 0.0]).abs() < f32::EPSILON);
         assert!((rules.of_embedding(&[0.0, 1.0], &[2.0, 0.0]) + 0.5).abs() < f32::EPSILON);
+        assert!((rules.of_embedding(&[-1.0, 0.0], &[2.0, 0.0]) + 0.75).abs() < f32::EPSILON);
     }
 }

@@ -43,8 +43,8 @@ impl Scorer {
             }
         }
         let mut qualities = std::mem::take(&mut answers[0]);
-        if let Some(soundness) = &self.manifest().soundness {
-            soundness.apply_for_judge(&mut qualities, &answers[3]);
+        for flaw in &self.manifest().judged_flaws {
+            flaw.mark_down(&mut qualities, &answers[3]);
         }
         Ok(self.of_unrelated_views(vec![best], qualities))
     }

@@ -97,6 +97,10 @@ impl Scorer {
                 let for_names = rules.text.correction
                     * (rules.text.usual_cosine - dot(&embedding, &rules.picture.layers.mean_view));
                 let Some(generality) = &rules.text.generality else { return for_names };
+                // Tags without commas lower the cosine instead of raising it.
+                if subject.phrase.split_whitespace().count() >= rules.text.long_from {
+                    return for_names;
+                }
                 // A tag such as "game character" beside the subject must not let any figure pass.
                 let for_category = if text == subject.phrase { generality.of_subject(&text) } else { 0.0 };
                 for_names + for_category + generality.of_embedding(&embedding, &rules.text.layers.mean_thing)

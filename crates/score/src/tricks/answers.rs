@@ -8,7 +8,7 @@ use crate::manifest::Role;
 use crate::provider::Frames;
 use crate::scorer::Scorer;
 use crate::ssim;
-use crate::subject::patches::{FEATURES, PATCHES, Patches};
+use crate::subject::patches::{PATCHES, Patches};
 use crate::views::{VIEW_SIZE_PX, view_of};
 
 /// It serves one object and the sets of models that have the same graphs, for any number of prompts.
@@ -29,8 +29,6 @@ pub(super) struct Rated {
     logits: Vec<f32>,
     /// None unless the set finds subjects.
     pub(super) patches: Vec<Patches>,
-    /// The same.
-    pub(super) features: Vec<f32>,
 }
 
 impl Rated {
@@ -54,15 +52,14 @@ impl Answers {
         }
         let frames = Frames::new(&views.pixels, views.len(), [VIEW_SIZE_PX; 2], scorer.provider())?;
         let outputs: &[&str] =
-            if scorer.manifest().subjects.is_some() { &[HEADS, PATCHES, FEATURES] } else { &[HEADS] };
+            if scorer.manifest().subjects.is_some() { &[HEADS, PATCHES] } else { &[HEADS] };
         let mut answers = scorer
             .model(Role::Iqa)?
             .of_frames_with(&[Role::ImageImage, Role::Iqa], &frames, outputs)?
             .into_iter();
-        let [embeddings, iqa, logits, patches, features] =
-            [(); 5].map(|()| answers.next().unwrap_or_default());
+        let [embeddings, iqa, logits, patches] = [(); 4].map(|()| answers.next().unwrap_or_default());
         let patches = Patches::of_each(views.len(), &embeddings, &patches);
-        Ok(self.rated.insert(Rated { iqa, embeddings, logits, patches, features }).clone())
+        Ok(self.rated.insert(Rated { iqa, embeddings, logits, patches }).clone())
     }
 
     /// The vectors by which some own views are compared with texts, in one list.

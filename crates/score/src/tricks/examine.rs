@@ -118,9 +118,6 @@ impl Case<'_> {
         }
         let rated = self.answers.rated(self.scorer, self.sight)?;
         self.raw.iqa.clone_from(&rated.iqa);
-        if let Some(soundness) = &self.scorer.manifest().soundness {
-            soundness.apply_for_score(&mut self.raw.iqa, &rated.features);
-        }
         if self.sight.looks_for_tricks {
             self.head_rules(&rated)?;
         }
