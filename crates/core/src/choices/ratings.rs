@@ -67,7 +67,8 @@ impl Ratings {
 
     /// Whether two ratings differ by more than `certainty` standard deviations of their difference. False if one is missing.
     pub fn tells_apart(&self, one: &Hotkey, other: &Hotkey, certainty: f64) -> bool {
-        let (Some(one), Some(other)) = (self.index_of(one), self.index_of(other)) else { return false };
+        let Some(one) = self.index_of(one) else { return false };
+        let Some(other) = self.index_of(other) else { return false };
         let covariance = &self.covariance;
         let variance = covariance[one][one] + covariance[other][other] - 2.0 * covariance[one][other];
         (self.strengths[one] - self.strengths[other]).abs() > certainty * libm::sqrt(variance)

@@ -47,7 +47,8 @@ impl Filter {
         let has_status = self.progress.is_none_or(|progress| progress == Progress::of(task));
         let has_miner = self.miner.as_ref().is_none_or(|miner| miner.has_had(task, entry));
         let has_words = self.words.is_empty() || self.has_words_in(&entry.searchable_text(&task.prompt));
-        let has_decision = self.is_decided.is_none() || (can_be_chosen(task) && self.has_decision_in(entry));
+        let is_decided_as_asked = can_be_chosen(task) && self.has_decision_in(entry);
+        let has_decision = self.is_decided.is_none() || is_decided_as_asked;
         is_in_period && has_status && has_miner && has_words && has_decision && self.has_tags_in(entry)
     }
 

@@ -91,7 +91,8 @@ impl Precedence {
             return judges_lead.is_some_and(is_clear);
         };
         let lead = judges_lead.map(|lead| lead.max(others.lifted_rating - own.lifted_rating));
-        others.place < own.place && (own.behind.contains(&other) || lead.is_some_and(is_clear))
+        let has_clear_lead = own.behind.contains(&other) || lead.is_some_and(is_clear);
+        others.place < own.place && has_clear_lead
     }
 }
 
