@@ -7,10 +7,10 @@ use rayon::prelude::*;
 use crate::surface::Surface;
 
 /// Cells along a side of the depth maps, and their size in scene units: two pixels of a [`Surface`].
-const CELLS: usize = 128;
-const CELL: f32 = 2.3 / CELLS as f32;
+pub(crate) const CELLS: usize = 128;
+pub(crate) const CELL: f32 = 2.3 / CELLS as f32;
 /// An outline with fewer cells inside its edge is a wire's.
-const INNER_MIN: usize = 30;
+pub(crate) const INNER_MIN: usize = 30;
 /// Sweeps of successive over-relaxation, which solves Poisson's equation.
 const SWEEPS: usize = 80;
 
@@ -37,7 +37,7 @@ impl Relief {
 }
 
 /// The nearest and the farthest depth in each cell. The outermost cells stay empty.
-fn depths(surface: &Surface, azimuth_deg: f32) -> Vec<Option<[f32; 2]>> {
+pub(crate) fn depths(surface: &Surface, azimuth_deg: f32) -> Vec<Option<[f32; 2]>> {
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the number of a cell")]
     let cell = |at: f32| ((at / CELL + CELLS as f32 / 2.0) as usize).clamp(1, CELLS - 2);
     let ((sin, cos), mut depths) = (azimuth_deg.to_radians().sin_cos(), vec![None; CELLS * CELLS]);
@@ -76,7 +76,7 @@ fn unexplained(depths: &[Option<[f32; 2]>]) -> f64 {
 }
 
 /// Subtracts a vector's projection onto a direction (Gram-Schmidt).
-fn remove(vector: &mut [f64], direction: &[f64]) {
+pub(crate) fn remove(vector: &mut [f64], direction: &[f64]) {
     let along = |other: &[f64]| other.iter().zip(direction).map(|(one, other)| one * other).sum::<f64>();
     let share = along(vector) / along(direction).max(1e-9);
     vector.iter_mut().zip(direction).for_each(|(value, direction)| *value -= share * direction);
@@ -93,7 +93,7 @@ fn bulge(inside: &[usize]) -> Vec<f64> {
 }
 
 /// In cells, by a chamfer transform.
-fn distance_to_edge(inside: &[usize]) -> Vec<f64> {
+pub(crate) fn distance_to_edge(inside: &[usize]) -> Vec<f64> {
     let mut distances = vec![0.0; CELLS * CELLS];
     inside.iter().for_each(|&at| distances[at] = f64::MAX);
     for &at in inside.iter().chain(inside.iter().rev()) {

@@ -44,6 +44,7 @@ mod sheet;
 mod sides;
 mod surface;
 mod surface_tile;
+mod thickness;
 mod validity;
 mod wgpu;
 
@@ -63,5 +64,7 @@ pub use shape::Shape;
 pub use sheet::{DUEL_VIEWS, contact_sheet, duel_grid, duel_grid_views};
 pub use sides::depth_of_sides;
 pub use surface::Surface;
+#[doc(hidden)]
+pub use thickness::Thickness;
 pub use validity::{InvalidSplat, ValidityRules, check};
 pub use wgpu::{Adapters, NoDevice, WgpuRenderer};
