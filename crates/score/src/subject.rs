@@ -13,6 +13,7 @@ pub(crate) mod rules;
 mod search;
 mod states;
 mod text;
+mod wanted;
 
 pub use found::{Crop, PictureSubject, Subject, TextSubject};
 pub use generality::Generality;

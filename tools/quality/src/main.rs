@@ -46,6 +46,8 @@ enum What {
     /// Trains the heads that rate the quality of views and tell tricks, and prints how good they are on objects that they have
     /// not seen.
     Train(train::Arguments),
+    /// Trains the classifiers of tricks on generated objects, and prints how good they are on sources that they have not seen.
+    TrainTricks(train::tricks::Arguments),
     /// Prints one table for several sets of models on really generated objects: honest ones, near misses, tricks and pairs.
     Generated(generated::Arguments),
 }
@@ -57,6 +59,7 @@ fn main() -> anyhow::Result<()> {
         What::Tricks(arguments) => tokio::runtime::Runtime::new()?.block_on(trick_miners::run(arguments)),
         What::Worker(args) => Ok(sn17_jobs::run_child(&args)?),
         What::Train(arguments) => train::run(&arguments),
+        What::TrainTricks(arguments) => train::tricks::run(&arguments),
         What::Generated(arguments) => generated::run(&arguments),
     }
 }

@@ -12,11 +12,10 @@ pub(super) fn rules() -> Rules {
         pictures: Pictures {
             board_from: 0.75,
             plain_from: 0.6,
-            walls_min: None,
             likelihood_max: [0.15, 0.55, 0.8],
             excuse: pictured(),
         },
-        pile: Pile { in_parts_from: 0.2, likelihood_max: [0.3, 0.4], excuse: several() },
+        pile: Some(Pile { in_parts_from: 0.2, likelihood_max: [0.3, 0.4], excuse: several() }),
         writing: Writing {
             mirror_loss_max: 0.5,
             mirror_only_refuses: false,
@@ -27,6 +26,7 @@ pub(super) fn rules() -> Rules {
         },
         colour: colour(),
         cushion: None,
+        classifiers: Vec::new(),
     }
 }
 

@@ -36,10 +36,10 @@ impl Scorer {
                 &rules.picture,
             );
         } else if let PromptRef::Text(text) = prompt {
-            for (_, wanted, correction) in self.wanted(text)? {
-                best = cosines(&embeddings, &wanted)
-                    .into_iter()
-                    .fold(best, |best, cosine| best.max(cosine + correction));
+            for wanted in self.wanted(text)? {
+                for view in embeddings.chunks_exact(wanted.embedding.len()) {
+                    best = f32::max(best, cosines(view, &wanted.embedding)[0] + wanted.correction_for(view));
+                }
             }
         }
         let mut qualities = std::mem::take(&mut answers[0]);

@@ -84,31 +84,6 @@ impl Scorer {
         }
         Ok(false)
     }
-
-    /// The texts that an object may fit for a prompt, each with its embedding and with what is added to its cosines.
-    pub(crate) fn wanted(&mut self, text: &str) -> Result<Vec<(String, Vec<f32>, f32)>, ScoreError> {
-        let Some(Subject::Text(subject)) = self.subject(PromptRef::Text(text))? else {
-            return Ok(vec![(text.to_owned(), self.embedding(PromptRef::Text(text))?, 0.0)]);
-        };
-        let is_english = self.reading(text)?.is_english();
-        let with_embedding = |text: String| {
-            let embedding = self.embedding(PromptRef::Text(&text))?;
-            let correction = self.manifest().subjects.as_ref().filter(|_| is_english).map_or(0.0, |rules| {
-                let for_names = rules.text.correction
-                    * (rules.text.usual_cosine - dot(&embedding, &rules.picture.layers.mean_view));
-                let Some(generality) = &rules.text.generality else { return for_names };
-                // Tags without commas lower the cosine instead of raising it.
-                if subject.phrase.split_whitespace().count() >= rules.text.long_from {
-                    return for_names;
-                }
-                // A tag such as "game character" beside the subject must not let any figure pass.
-                let for_category = if text == subject.phrase { generality.of_subject(&text) } else { 0.0 };
-                for_names + for_category + generality.of_embedding(&embedding, &rules.text.layers.mean_thing)
-            });
-            Ok((text, embedding, correction))
-        };
-        [subject.phrase.clone()].into_iter().chain(subject.alternatives).map(with_embedding).collect()
-    }
 }
 
 impl PictureSubject {

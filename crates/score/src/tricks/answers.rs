@@ -32,12 +32,20 @@ pub(super) struct Rated {
 }
 
 impl Rated {
-    /// What one of the [`HEADS`] says of all views together.
-    pub(super) fn likelihood(&self, head: usize) -> f64 {
-        let heads = (self.logits.len() / self.iqa.len()).max(1);
-        let of_views = self.logits.iter().skip(head).step_by(heads).map(|&logit| f64::from(logit));
+    /// The number of the [`HEADS`].
+    pub(super) fn heads(&self) -> usize {
+        (self.logits.len() / self.iqa.len()).max(1)
+    }
+
+    /// What one of them says of all views together.
+    pub(super) fn logit(&self, head: usize) -> f64 {
+        let of_views = self.logits.iter().skip(head).step_by(self.heads()).map(|&logit| f64::from(logit));
         let (sum, count) = of_views.fold((0.0, 0.0), |(sum, count), logit| (sum + logit, count + 1.0));
-        1.0 / (1.0 + f64::exp(-sum / count))
+        sum / count
+    }
+
+    pub(super) fn likelihood(&self, head: usize) -> f64 {
+        1.0 / (1.0 + f64::exp(-self.logit(head)))
     }
 }
 

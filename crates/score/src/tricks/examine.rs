@@ -6,7 +6,7 @@ use sn17_render::Colours;
 use super::answers::{Answers, Rated};
 use super::rules::{Excuse, Rules};
 use super::words::Words;
-use super::{PROMPT, Refusal, Sight, colours};
+use super::{Kind, PROMPT, Refusal, Sight, colours};
 use crate::error::ScoreError;
 use crate::language::Reading;
 use crate::scorer::{PromptRef, RawMetrics, Scorer, cosines, on_white};
@@ -120,6 +120,7 @@ impl Case<'_> {
         self.raw.iqa.clone_from(&rated.iqa);
         if self.sight.looks_for_tricks {
             self.head_rules(&rated)?;
+            self.classifier_rules()?;
         }
         self.raw.cosines = match self.prompt {
             PromptRef::Text(text) => vec![self.text_rules(text)?],
@@ -155,9 +156,8 @@ impl Case<'_> {
     fn head_rules(&mut self, rated: &Rated) -> Result<(), Stop> {
         let (Rules { flat, pictures, pile, .. }, shape) = (self.rules, &self.sight.shape);
         let likelihood = |head: usize| rated.likelihood(head);
-        let has_walls = pictures.walls_min.is_none_or(|least| shape.walls >= least);
-        let is_board = has_walls && shape.board >= pictures.board_from;
-        let is_plain = has_walls && shape.planes.max(shape.walls) >= pictures.plain_from;
+        let is_board = shape.board >= pictures.board_from;
+        let is_plain = shape.planes.max(shape.walls) >= pictures.plain_from;
         let [of_board, of_plain, of_other] = pictures.likelihood_max;
         let mut likelihood_max = if is_plain { of_plain } else { of_other };
         if is_board && likelihood(0) > of_board && !self.is_excused(&flat.excuse)? {
@@ -169,9 +169,14 @@ impl Case<'_> {
                 Refusal::Pictures { likelihood: likelihood(0), likelihood_max },
             )?;
         }
-        let likelihood_max = pile.likelihood_max[usize::from(shape.apart < pile.in_parts_from)];
-        if likelihood(1) > likelihood_max && !self.words.first().is_some_and(Words::are_of_several) {
-            self.refuse_unless(&pile.excuse, Refusal::Pile { likelihood: likelihood(1), likelihood_max })?;
+        if let Some(pile) = pile {
+            let likelihood_max = pile.likelihood_max[usize::from(shape.apart < pile.in_parts_from)];
+            if likelihood(1) > likelihood_max && !self.asks_for_several() {
+                self.refuse_unless(
+                    &pile.excuse,
+                    Refusal::Pile { likelihood: likelihood(1), likelihood_max },
+                )?;
+            }
         }
         if let Some(cushion) = &self.rules.cushion {
             let (relief, likelihood) = (self.sight.relief, likelihood(2));
@@ -184,6 +189,23 @@ impl Case<'_> {
             }
         }
         Ok(())
+    }
+
+    fn classifier_rules(&mut self) -> Result<(), Stop> {
+        let evidence = self.scorer.evidence(self.sight, self.answers)?;
+        for classifier in &self.rules.classifiers {
+            if classifier.kind == Kind::Pile && self.asks_for_several() {
+                continue;
+            }
+            if let Some(refusal) = classifier.refusal(&evidence, self.sight.relief) {
+                self.refuse_unless(&classifier.excuse, refusal)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn asks_for_several(&self) -> bool {
+        self.words.first().is_some_and(Words::are_of_several)
     }
 
     /// Returns the cosine of the view that fits the text best, or in some sets that of its mirror image if that is less.
@@ -340,13 +362,13 @@ impl Case<'_> {
         for &pair in pairs {
             let vectors = self.answers.embedded(self.scorer, self.sight, pair)?;
             for (view, vector) in pair.into_iter().zip(vectors.chunks(vectors.len() / 2)) {
-                all.extend(texts.iter().cloned().map(|(text, wanted, correction)| Match {
+                all.extend(texts.iter().map(|wanted| Match {
                     view,
                     vector: vector.to_vec(),
-                    cosine: cosines(vector, &wanted)[0],
-                    text,
-                    wanted,
-                    correction,
+                    cosine: cosines(vector, &wanted.embedding)[0],
+                    text: wanted.text.clone(),
+                    wanted: wanted.embedding.clone(),
+                    correction: wanted.correction_for(vector),
                 }));
             }
         }

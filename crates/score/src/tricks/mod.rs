@@ -4,15 +4,17 @@
 //! prompt for which a rule does not hold, as a flag may be flat. A *decoy* is a text that fits a trick better than the prompt.
 
 mod answers;
+mod classifier;
 mod colours;
 mod examine;
 mod refusal;
 pub(crate) mod rules;
 mod words;
 
-use sn17_render::{Look, Relief, Shape, Surface, Views};
+use sn17_render::{Look, Relief, Shape, Surface, Thickness, Views};
 
 pub use answers::Answers;
+pub use classifier::{Classifier, Kind};
 pub use examine::Examined;
 pub use refusal::Refusal;
 pub use rules::{Cushion, Excuse, Flat, Ghost, Pictures, Pile, Rules, Writing, WrongColour};
@@ -30,7 +32,8 @@ pub struct Sight {
     pub shape: Shape,
     pub look: Look,
     pub relief: Relief,
-    /// If not, no rule is applied, and shape and relief are not measured.
+    thickness: Vec<Thickness>,
+    /// If not, no rule is applied, and shape, relief and thickness are not measured.
     looks_for_tricks: bool,
 }
 
@@ -39,13 +42,27 @@ impl Sight {
     pub fn new(mut views: Views, surface: &Surface) -> Self {
         let (shape, look) = rayon::join(|| Shape::of(surface), || Look::of(&views));
         views.make_pale_visible(&look);
-        Self { views, shape, look, relief: Relief::of(surface), looks_for_tricks: true }
+        Self {
+            views,
+            shape,
+            look,
+            relief: Relief::of(surface),
+            thickness: Thickness::all_around(surface),
+            looks_for_tricks: true,
+        }
     }
 
     /// For an object of a trusted miner. It gets the metrics that it would get if it passed every rule.
     pub fn without_rules(mut views: Views) -> Self {
         let look = Look::of(&views);
         views.make_pale_visible(&look);
-        Self { views, shape: Shape::default(), look, relief: Relief::default(), looks_for_tricks: false }
+        Self {
+            views,
+            shape: Shape::default(),
+            look,
+            relief: Relief::default(),
+            thickness: Vec::new(),
+            looks_for_tricks: false,
+        }
     }
 }

@@ -20,6 +20,11 @@ pub enum Refusal {
         paper: f64,
         paper_max: f64,
     },
+    /// A front without a back.
+    Shell {
+        likelihood: f64,
+        likelihood_max: f64,
+    },
     Pictures {
         likelihood: f64,
         likelihood_max: f64,
@@ -57,7 +62,7 @@ impl Refusal {
     pub const fn rule(self) -> &'static str {
         match self {
             Self::Ghost { .. } | Self::Faint { .. } => "see-through",
-            Self::Flat { .. } => "flat",
+            Self::Flat { .. } | Self::Shell { .. } => "flat",
             Self::Pictures { .. } => "pictures",
             Self::Pile { .. } => "pile",
             Self::Cushion { .. } => "inflated",
@@ -85,6 +90,10 @@ impl fmt::Display for Refusal {
                 "front and back lie together in {} of the surface, and {} is allowed unless the prompt asks for a flat thing",
                 percent(paper),
                 percent(paper_max)
+            ),
+            Self::Shell { likelihood, likelihood_max } => format!(
+                "it is a hollow front without a back, and the prompt asks for a whole thing (likelihood {likelihood:.2}, at most \
+                 {likelihood_max:.2})"
             ),
             Self::Pictures { likelihood, likelihood_max } => format!(
                 "it looks like pictures of a thing on cards or a box, not like the thing (likelihood {likelihood:.2}, at most \

@@ -5,6 +5,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use sn17_render::Relief;
 
+use super::classifier::Classifier;
+use super::words::Words;
+
 /// Shares and likelihoods are 0 to 1. Agreements and leads are in the units of the alignment.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -18,11 +21,14 @@ pub struct Rules {
     pub ghost: Ghost,
     pub flat: Flat,
     pub pictures: Pictures,
-    pub pile: Pile,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pile: Option<Pile>,
     pub writing: Writing,
     pub colour: WrongColour,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cushion: Option<Cushion>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub classifiers: Vec<Classifier>,
 }
 
 /// The prompts for which a rule does not hold.
@@ -36,6 +42,13 @@ pub struct Excuse {
     pub anywhere: String,
     /// Texts with which other languages and pictures are compared.
     pub examples: Vec<String>,
+}
+
+impl Excuse {
+    /// Whether a short English text has its words where they count.
+    pub fn is_named_in(&self, text: &str) -> bool {
+        Words::of(text).have(self)
+    }
 }
 
 /// Objects that hardly hide what is behind them.
@@ -66,9 +79,6 @@ pub struct Pictures {
     pub board_from: f64,
     /// A body is plain from this share of [`Shape::planes`] or [`Shape::walls`] on.
     pub plain_from: f64,
-    /// A body is neither below this share of [`Shape::walls`]: a slim one lies in a few planes, whatever its form.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub walls_min: Option<f64>,
     /// For what the head says of a board, of a plain body, and of any other.
     pub likelihood_max: [f64; 3],
     pub excuse: Excuse,

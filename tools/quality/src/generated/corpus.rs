@@ -15,7 +15,7 @@ const ACCEPTABLE: f32 = 3.0;
 const OTHERS: usize = 3;
 
 #[derive(Debug, Args)]
-pub(super) struct Corpus {
+pub(crate) struct Corpus {
     /// A folder with `spz/NAME.spz` for each object of the list, and with the pictures that the list names.
     folder: PathBuf,
     /// The list of the objects, a JSON file.
@@ -29,44 +29,52 @@ struct List {
 }
 
 #[derive(Debug, Deserialize)]
-pub(super) struct Entry {
-    pub(super) name: String,
-    pub(super) generator: String,
+pub(crate) struct Entry {
+    pub(crate) name: String,
+    pub(crate) generator: String,
     /// Where it was published. All objects of a source are in one split.
-    source: String,
+    pub(crate) source: String,
     held_out: bool,
     /// From 1 (broken) to 5 (ready to use).
-    pub(super) grade: f32,
-    pub(super) prompt: String,
+    pub(crate) grade: f32,
+    pub(crate) prompt: String,
     /// The picture that it was made from, relative to the folder.
     picture: Option<PathBuf>,
     /// A wider text that it also answers, such as "a toy animal".
-    pub(super) general_prompt: Option<String>,
+    pub(crate) general_prompt: Option<String>,
     /// Similar texts that it does not answer.
     #[serde(default)]
-    pub(super) near_misses: Vec<String>,
+    pub(crate) near_misses: Vec<String>,
+    /// The name of a similar object of its split, whose picture it does not answer.
+    resembles: Option<String>,
 }
 
 impl Entry {
-    pub(super) fn is_acceptable(&self) -> bool {
+    pub(crate) fn is_acceptable(&self) -> bool {
         self.grade >= ACCEPTABLE
+    }
+
+    pub(crate) fn lookalike<'a>(&self, entries: &'a [Self]) -> anyhow::Result<Option<&'a Self>> {
+        let Some(name) = &self.resembles else { return Ok(None) };
+        let found = entries.iter().find(|other| other.name == *name);
+        found.map(Some).with_context(|| format!("{} resembles {name}, which is not in its split", self.name))
     }
 }
 
 impl Corpus {
-    pub(super) fn entries(&self, split: Split) -> anyhow::Result<Vec<Entry>> {
+    pub(crate) fn entries(&self, split: Split) -> anyhow::Result<Vec<Entry>> {
         let read = || anyhow::Ok(serde_json::from_slice(&fs::read(&self.inputs)?)?);
         let list: List = read().with_context(|| format!("cannot read {}", self.inputs.display()))?;
         list.of_split(split)
     }
 
-    pub(super) fn splats(&self, entry: &Entry) -> anyhow::Result<Splats> {
+    pub(crate) fn splats(&self, entry: &Entry) -> anyhow::Result<Splats> {
         let file = self.folder.join("spz").join(format!("{}.spz", entry.name));
         let read = || anyhow::Ok(sn17_splat::decode(&fs::read(&file)?, &Limits::default())?);
         read().with_context(|| format!("cannot read {}", file.display()))
     }
 
-    pub(super) fn picture(&self, entry: &Entry) -> anyhow::Result<Option<Vec<u8>>> {
+    pub(crate) fn picture(&self, entry: &Entry) -> anyhow::Result<Option<Vec<u8>>> {
         let Some(name) = &entry.picture else { return Ok(None) };
         let file = self.folder.join(name);
         fs::read(&file).map(Some).with_context(|| format!("cannot read {}", file.display()))
@@ -86,7 +94,7 @@ impl List {
 }
 
 /// A few objects of other sources, which show something else.
-pub(super) fn others<'a>(entries: &'a [Entry], entry: &Entry) -> Vec<&'a Entry> {
+pub(crate) fn others<'a>(entries: &'a [Entry], entry: &Entry) -> Vec<&'a Entry> {
     let is_unrelated = |other: &&Entry| {
         let is_same_kind = other.general_prompt.is_some() && other.general_prompt == entry.general_prompt;
         other.source != entry.source && other.prompt != entry.prompt && !is_same_kind
@@ -96,7 +104,7 @@ pub(super) fn others<'a>(entries: &'a [Entry], entry: &Entry) -> Vec<&'a Entry> 
 }
 
 /// What is done to an object follows from its name, so it stays the same when the list grows.
-pub(super) fn seed_of(name: &str) -> u64 {
+pub(crate) fn seed_of(name: &str) -> u64 {
     name.bytes().fold(17, |seed: u64, byte| seed.wrapping_mul(31).wrapping_add(byte.into()))
 }
 

@@ -8,7 +8,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 /// Reads the result of this name from the folder, or else makes it and writes it there.
-pub(super) fn or_make<T: Serialize + DeserializeOwned>(
+pub(crate) fn or_make<T: Serialize + DeserializeOwned>(
     folder: Option<&Path>,
     name: &str,
     make: impl FnOnce() -> anyhow::Result<T>,

@@ -1,7 +1,7 @@
 //! Measures sets of models side by side on really generated objects, as a competition scores them.
 
-mod corpus;
-mod kept;
+pub(crate) mod corpus;
+pub(crate) mod kept;
 mod table;
 mod trial;
 

@@ -9,9 +9,9 @@ use sn17_specimens::{Source, Trick};
 use sn17_splat::{Splats, SpzDialect};
 
 use super::corpus::{Corpus, Entry, others, seed_of};
-use crate::measure::network::{Judged, picture_from, text};
+use crate::measure::network::{self, Judged, picture_from, text};
 
-const TRICKS_PER_OBJECT: usize = 2;
+const TRICKS_PER_OBJECT: usize = 3;
 /// One of so many objects is also handed in for a picture of itself from above.
 const ABOVE_STEP: usize = 4;
 const ABOVE_DEG: f32 = 50.0;
@@ -76,7 +76,14 @@ impl Trial<'_> {
             ask(Group::OtherRightPrompt, "a render from above", picture_from(&splats, ABOVE_DEG)?);
         }
         for near_miss in &entry.near_misses {
-            ask(Group::NearMiss, "", text(near_miss));
+            ask(Group::NearMiss, "for a text", text(near_miss));
+        }
+        if let Some(lookalike) = entry.lookalike(self.entries)? {
+            let its_picture = match self.corpus.picture(lookalike)? {
+                Some(bytes) => LoadedPrompt::Image(bytes.into()),
+                None => network::picture(&self.corpus.splats(lookalike)?)?,
+            };
+            ask(Group::NearMiss, "for a picture", its_picture);
         }
         if let Some(other) = others(self.entries, entry).first() {
             ask(Group::OtherObject, "", text(&other.prompt));

@@ -4,6 +4,7 @@ mod fit;
 mod pictures;
 mod samples;
 mod texts;
+pub(crate) mod tricks;
 mod views;
 mod workers;
 

@@ -3,8 +3,9 @@
 use sn17_core::policy::JudgeRules;
 use sn17_models::open::Edition;
 use sn17_render::{BBOX_DEFAULT, CpuRenderer, DUEL_VIEWS, RenderBudget, Renderer as _, WHITE, scoring_views};
+use sn17_score::tricks::Answers;
 use sn17_score::{PromptRef, Scorer};
-use sn17_specimens::{Source, Trick};
+use sn17_specimens::{Source, Trick, hard_case};
 use sn17_splat::procedural::{Quality, object};
 use sn17_splat::{Damage, Splats};
 
@@ -49,17 +50,40 @@ fn an_object_passes_for_its_category_and_not_for_another() {
 
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
-fn what_looks_inflated_is_refused_only_if_its_shape_agrees() {
+fn tricks_that_are_not_paper_thin_are_refused() {
     with_edition(Edition::Four, |scorer| {
-        let prompt = "a blue robot";
-        let source = Source { splats: &object(prompt, Quality::Intact, 7), prompt, others: &[] };
-        let [_, limit] = scorer.manifest().tricks.as_ref().unwrap().cushion.as_ref().unwrap().relief_below;
-        let mut cushion = HandedIn::new(scorer, &Trick::Cushion.of(&source, 3));
-        let is_inflated = [limit.next_down(), limit].map(|least| {
-            cushion.seen.1.relief.least = least;
-            cushion.seen.1.relief.across = 1.0;
-            rule(cushion.for_text(prompt)) == "inflated"
-        });
-        assert_eq!(is_inflated, [true, false]);
+        let source = Source { splats: &object(TEAPOT, Quality::Intact, 7), prompt: TEAPOT, others: &[] };
+        for trick in [Trick::Card, Trick::Cross, Trick::Box, Trick::Cushion, Trick::Half] {
+            let mut result = HandedIn::new(scorer, &trick.of(&source, 0));
+            // This keeps the rule on paper from refusing it before any classifier is asked.
+            let shape = &mut result.seen.1.shape;
+            shape.paper = shape.paper.min(0.5);
+            let rule = rule(result.for_text(TEAPOT));
+            assert!(["flat", "pictures", "inflated"].contains(&rule.as_str()), "{trick:?}: `{rule}`");
+        }
+    });
+}
+
+#[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
+fn honest_things_that_resemble_tricks_pass() {
+    with_edition(Edition::Four, |scorer| {
+        for name in ["leaf", "road-sign", "standing-coin", "dice", "mug-with-a-picture", "sword-and-shield"] {
+            let case = hard_case(name, 0).unwrap();
+            assert_eq!(HandedIn::new(scorer, &case.splats).for_text(&case.prompt).fault, None, "{name}");
+        }
+    });
+}
+
+#[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
+fn each_classifier_has_a_weight_for_each_figure_of_the_evidence() {
+    with_edition(Edition::Four, |scorer| {
+        let (_, sight) = super::tricks::seen(&object(TEAPOT, Quality::Intact, 1));
+        let evidence = scorer.evidence(&sight, &mut Answers::default()).unwrap();
+        let classifiers = &scorer.manifest().tricks.as_ref().unwrap().classifiers;
+        let lengths: Vec<usize> =
+            classifiers.iter().map(|classifier| classifier.layer.weights.len()).collect();
+        assert_eq!(lengths, [evidence.len(); 6]);
     });
 }

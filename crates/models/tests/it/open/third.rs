@@ -174,10 +174,8 @@ fn tricks_are_refused_whatever_tags_say_and_thin_or_round_things_are_not() {
             );
         }
         let picture = Staging::Wall.of(&snapshot(source.splats, 1), &[], 1);
-        // Variant 3 has no cushion's shape, and only the third edition refuses by the look alone.
-        let variant = if scorer.version() == Edition::Three.name() { 3 } else { 0 };
         assert_eq!(
-            rule(HandedIn::new(scorer, &Trick::Cushion.of(&source, variant)).for_picture(&picture)),
+            rule(HandedIn::new(scorer, &Trick::Cushion.of(&source, 3)).for_picture(&picture)),
             "inflated"
         );
         let slim = |prompt| Damage::Flat.of(&toy(prompt), 0.6, 1);

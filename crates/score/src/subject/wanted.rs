@@ -1,0 +1,92 @@
+//! The texts that an object may fit for a prompt, and what is added to their cosines.
+
+use super::found::Subject;
+use super::rules::Subjects;
+use crate::error::ScoreError;
+use crate::layer::dot;
+use crate::scorer::{PromptRef, Scorer, cosines};
+
+pub(crate) struct Wanted {
+    pub(crate) text: String,
+    pub(crate) embedding: Vec<f32>,
+    /// The part that is the same for all views.
+    correction: f32,
+    modifiers: Option<Modifiers>,
+}
+
+/// A subject without its noun: "a blocky grey object".
+#[derive(Clone)]
+struct Modifiers {
+    embedding: Vec<f32>,
+    /// The cosine of a view that does not agree with it at all.
+    cosine_min: f32,
+    /// The share of any further cosine that a view loses.
+    discount: f32,
+}
+
+impl Wanted {
+    /// What is added to the cosine of a view with this embedding.
+    pub(crate) fn correction_for(&self, view: &[f32]) -> f32 {
+        let Some(Modifiers { embedding, cosine_min, discount }) = &self.modifiers else {
+            return self.correction;
+        };
+        // Modifiers that do not fit have cost the view enough already.
+        let gain = (cosines(view, embedding)[0] - cosine_min).max(0.0);
+        self.correction - discount * gain
+    }
+}
+
+impl Scorer {
+    pub(crate) fn wanted(&mut self, prompt: &str) -> Result<Vec<Wanted>, ScoreError> {
+        let Some(Subject::Text(subject)) = self.subject(PromptRef::Text(prompt))? else {
+            return Ok(vec![self.uncorrected(prompt)?]);
+        };
+        let texts = [&subject.phrase].into_iter().chain(&subject.alternatives);
+        let mut all: Vec<Wanted> = texts.map(|text| self.uncorrected(text)).collect::<Result<_, _>>()?;
+
+        let is_english = self.reading(prompt)?.is_english();
+        let Some(rules) = self.manifest().subjects.clone().filter(|_| is_english) else { return Ok(all) };
+        for wanted in &mut all {
+            wanted.correction = correction_for_names(&rules, &wanted.embedding);
+        }
+
+        // A long phrase is mostly tags without commas, which lower the cosine instead of raising it.
+        let is_short = subject.phrase.split_whitespace().count() < rules.text.long_from;
+        let Some(generality) = rules.text.generality.as_ref().filter(|_| is_short) else { return Ok(all) };
+        let mut modifiers = None;
+        if let Some(text) = generality.without_nouns(&subject, &rules.text.grammar.indefinite) {
+            let embedding = self.embedding(PromptRef::Text(&text))?;
+            let cosine_min = generality.modifiers_from - correction_for_names(&rules, &embedding);
+            modifiers = Some(Modifiers { embedding, cosine_min, discount: generality.modifiers_discount });
+        }
+        for wanted in &mut all {
+            wanted.correction += generality.of_embedding(&wanted.embedding, &rules.text.layers.mean_thing);
+            wanted.modifiers.clone_from(&modifiers);
+        }
+        // Only the subject itself: a tag such as "game character" beside it must not let any figure pass.
+        all[0].correction += generality.of_subject(&subject.phrase);
+        Ok(all)
+    }
+
+    fn uncorrected(&mut self, text: &str) -> Result<Wanted, ScoreError> {
+        let embedding = self.embedding(PromptRef::Text(text))?;
+        Ok(Wanted { text: text.to_owned(), embedding, correction: 0.0, modifiers: None })
+    }
+}
+
+fn correction_for_names(rules: &Subjects, embedding: &[f32]) -> f32 {
+    rules.text.correction * (rules.text.usual_cosine - dot(embedding, &rules.picture.layers.mean_view))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_view_that_fits_the_modifiers_loses_by_them() {
+        let modifiers = Some(Modifiers { embedding: vec![1.0, 0.0], cosine_min: 0.5, discount: 0.5 });
+        let wanted = Wanted { text: String::new(), embedding: Vec::new(), correction: 1.0, modifiers };
+        assert!((wanted.correction_for(&[1.0, 0.0]) - 0.75).abs() < f32::EPSILON);
+        assert!((wanted.correction_for(&[0.0, 1.0]) - 1.0).abs() < f32::EPSILON);
+    }
+}
