@@ -1,7 +1,7 @@
 //! How well a set of models tells good splats from bad ones, and the training of the open set's quality head:
 //! `cargo xtask quality measure DIR` and `cargo xtask quality train DIR`. `duels` ranks miners with them.
 //!
-//! `generated` goes by the labels of a list. The others damage splats in known ways. Nobody has rated anything: what a score should be follows from
+//! `generated` and `train-tricks` go by the labels of a list. The others damage splats in known ways. Nobody has rated anything: what a score should be follows from
 //! the amount of the damage.
 
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
