@@ -11,6 +11,7 @@ use crate::server::{Answer, Server};
 on_every_host!(
     a_task_of_v1_goes_through_miners_and_back,
     a_repeated_request_is_one_task_and_a_deleted_task_is_gone,
+    a_preferred_result_is_downloaded_until_the_choice_is_withdrawn,
 );
 
 /// A client's request with its key as a bearer's token.
@@ -129,4 +130,32 @@ async fn a_repeated_request_is_one_task_and_a_deleted_task_is_gone(host: Host) {
     assert_eq!((gone.status, gone.header("content-type")), (404, "application/problem+json"));
     let wrong = ask(&server, Method::POST, "/v1/tasks", &[], Some(json!({ "prompt": "a" }))).await;
     assert_eq!((wrong.status, wrong.json()["errors"][0]["pointer"].as_str()), (422, Some("#/prompt")));
+}
+
+async fn a_preferred_result_is_downloaded_until_the_choice_is_withdrawn(host: Host) {
+    let policy =
+        json!({ "tasks": { "copies": 2, "first_result_secs": 300 }, "miners": { "strong_miners": 0 } });
+    let server = host.with_clients(2, policy).await;
+    let id = server.add_task("a marble lighthouse").await;
+    let miners = [server.miner(1), server.miner(2)];
+    let splats = [1, 2].map(|seed| payload::Random::new(seed).bytes(5000));
+    let mut tasks = Vec::new();
+    for (miner, score) in miners.iter().zip([0.9, 0.7]) {
+        tasks.push(miner.task(&server).await);
+        server.script(miner, json!({ "score": score })).await;
+    }
+    for (place, miner) in miners.iter().enumerate() {
+        assert_eq!(miner.submit(&server, &tasks[place], &splats[place]).await.message(), "Success");
+    }
+    server.ended(&id).await;
+
+    let choice = format!("/v1/tasks/{id}/choice");
+    let preference = json!({ "verdict": "prefer", "miner": miners[1].address() });
+    for (method, body, best) in
+        [(Method::POST, Some(preference), &splats[1]), (Method::DELETE, None, &splats[0])]
+    {
+        let answer = ask(&server, method, &choice, &[], body).await;
+        assert_eq!(answer.status, 200, "{}", answer.text());
+        assert!(server.get(&format!("/get_result?id={id}")).await.body == *best, "{}", answer.text());
+    }
 }

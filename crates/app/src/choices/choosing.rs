@@ -43,6 +43,7 @@ impl App {
         id: TaskId,
         opinion: Opinion,
         is_blind: bool,
+        results_seen: Option<usize>,
     ) -> PortResult<Result<(), NotChosen>> {
         retrying(|| async {
             let Some(found) = self.find_for_choice(caller, id).await? else { return Ok(Ok(())) };
@@ -52,7 +53,7 @@ impl App {
                 opinion,
                 is_blind,
                 at: self.now(),
-                candidates: found.task.results.len(),
+                candidates: choices::candidates(&found.task, opinion, results_seen),
                 rates_miners: self.regime.rates_by_choices(),
             };
             match choices::with_choice(&found.task, found.choices(), choice) {

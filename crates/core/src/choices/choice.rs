@@ -35,7 +35,7 @@ pub struct Choice {
     pub is_blind: bool,
     /// When it was made.
     pub at: UnixMs,
-    /// The number of results that the task had then. One that has come later has not lost.
+    /// The number of results that the person has seen. One that has come later has not lost.
     pub candidates: usize,
     /// Whether it is in the [tally](super::Tally). A network may change its kind between a choice and its withdrawal.
     pub rates_miners: bool,
@@ -106,6 +106,14 @@ impl Choices {
 /// Whether people can choose among the results of a task.
 pub const fn can_be_chosen(task: &Task) -> bool {
     matches!(task.state, TaskState::Success { .. }) && task.results.len() > 1
+}
+
+/// The number of results that a choice compares, in the order of their arrival. One may arrive while a person looks at the others,
+/// so the client's word counts as far as it can be true.
+pub fn candidates(task: &Task, opinion: Opinion, results_seen: Option<usize>) -> usize {
+    let preferred = task.results.iter().position(|result| Some(result.hotkey) == opinion.preferred());
+    let least = preferred.map_or(0, |position| position + 1).max(2);
+    results_seen.unwrap_or(usize::MAX).max(least).min(task.results.len())
 }
 
 /// The choices of a task after this one has replaced that of its account.

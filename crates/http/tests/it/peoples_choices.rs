@@ -170,6 +170,20 @@ async fn the_latest_preference_holds_and_a_repeated_request_is_not_a_later_one()
 }
 
 #[tokio::test]
+async fn a_result_that_the_person_has_not_seen_does_not_lose() {
+    let world = studio(3).await;
+    let id = made(&world, &[0.95, 0.8, 0.7]).await;
+    for (miner, seen, has_seen_third) in
+        [("m1", 2, false), ("m2", 99, true), ("m1", 0, false), ("m3", 2, true)]
+    {
+        let chosen = choose(&world, &id, &json!({ "verdict": "prefer", "miner": miner, "seen": seen })).await;
+        let unseen = if has_seen_third { Value::Null } else { json!([hotkey(3)]) };
+        assert_eq!(chosen["choices"][0]["unseen"], unseen, "{miner}, {seen}");
+        assert_eq!(row_of(&world, "m3").await["people"].is_object(), has_seen_third, "{miner}, {seen}");
+    }
+}
+
+#[tokio::test]
 async fn a_choice_that_cannot_count_is_refused_with_its_reason() {
     let world = studio(3).await;
     let with_refused = made(&world, &[0.95, 0.8, 0.1]).await;

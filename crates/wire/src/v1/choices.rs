@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::choices::{Choice, Opinion};
-use sn17_core::state::KeyHash;
+use sn17_core::state::{KeyHash, Task};
 
 use crate::ss58;
 
@@ -34,6 +34,9 @@ pub struct ChoiceRequest {
     /// Whether names and scores were hidden from the person.
     #[serde(default)]
     pub blind: bool,
+    /// The number of results that the person has seen, so that a later one does not lose. Without it, all that the task has.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub seen: Option<usize>,
 }
 
 /// A choice that somebody has made.
@@ -53,6 +56,9 @@ pub struct ChoiceBody {
     pub blind: bool,
     /// When it was made.
     pub at: String,
+    /// The hotkeys of the results that came too late to be compared.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unseen: Vec<String>,
 }
 
 /// The sum of all choices, on the leaderboard of a network on demand.
@@ -109,7 +115,7 @@ impl ChoiceRequest {
     /// The request of these parts.
     #[must_use]
     pub const fn new(verdict: ChoiceVerdict, miner: Option<String>, blind: bool) -> Self {
-        Self { verdict, miner, blind }
+        Self { verdict, miner, blind, seen: None }
     }
 }
 
@@ -117,7 +123,7 @@ impl ChoiceBody {
     /// A stored choice as an account sees it.
     #[doc(hidden)]
     #[must_use]
-    pub fn new(choice: &Choice, viewer: KeyHash) -> Self {
+    pub fn new(choice: &Choice, task: &Task, viewer: KeyHash) -> Self {
         let verdict = match choice.opinion {
             Opinion::Prefer(_) => ChoiceVerdict::Prefer,
             Opinion::Equal => ChoiceVerdict::Equal,
@@ -130,6 +136,12 @@ impl ChoiceBody {
             hotkey: choice.opinion.preferred().as_ref().map(ss58::encode),
             blind: choice.is_blind,
             at: super::timestamp(choice.at),
+            unseen: task
+                .results
+                .iter()
+                .skip(choice.candidates)
+                .map(|late| ss58::encode(&late.hotkey))
+                .collect(),
         }
     }
 }

@@ -1,6 +1,5 @@
 //! The pairs with a known answer that people's choices give.
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use sn17_client::choices::dataset::{Candidate, DecidedTask};
@@ -13,13 +12,13 @@ pub(super) struct Pair<'a> {
 
 /// Two results are a pair, once, if more people have preferred one than the other. "Equal" and "neither" give none.
 pub(super) fn of(task: &DecidedTask) -> impl Iterator<Item = Pair<'_>> {
-    let mut votes: BTreeMap<&String, usize> = BTreeMap::new();
-    for hotkey in task.choices.iter().filter_map(|choice| choice.hotkey.as_ref()) {
-        *votes.entry(hotkey).or_default() += 1;
-    }
+    let votes = |winner: &Candidate, loser: &Candidate| {
+        let for_winner = task.choices.iter().filter(|choice| choice.hotkey.as_ref() == Some(&winner.hotkey));
+        for_winner.filter(|choice| !choice.unseen.contains(&loser.hotkey)).count()
+    };
     let against_all = move |preferred| task.results.iter().map(move |other| Pair { task, preferred, other });
     let pairs = task.results.iter().flat_map(against_all);
-    pairs.filter(move |pair| votes.get(&pair.preferred.hotkey) > votes.get(&pair.other.hotkey))
+    pairs.filter(move |pair| votes(pair.preferred, pair.other) > votes(pair.other, pair.preferred))
 }
 
 impl Pair<'_> {
@@ -40,12 +39,15 @@ mod tests {
 
     use super::*;
 
-    /// The pairs of the results a, b and c after a choice for each letter. `=` is "equal".
+    /// The pairs of the results a, b and c after a choice for each letter. `=` is "equal", and a capital was chosen before c came.
     fn pairs_after(votes: &str) -> Vec<String> {
         let choice = |vote: char| {
-            let hotkey = (vote != '=').then_some(vote);
+            let hotkey = (vote != '=').then_some(vote.to_ascii_lowercase());
+            let unseen = Vec::from_iter(vote.is_uppercase().then_some("c"));
             let verdict = hotkey.map_or("equal", |_| "prefer");
-            let choice = json!({ "by": "", "mine": false, "verdict": verdict, "hotkey": hotkey, "blind": true, "at": "" });
+            let choice = json!({
+                "by": "", "mine": false, "verdict": verdict, "hotkey": hotkey, "blind": true, "at": "", "unseen": unseen,
+            });
             serde_json::from_value(choice).unwrap()
         };
         let results =
@@ -61,5 +63,11 @@ mod tests {
         assert_eq!(pairs_after("ab"), ["a>c", "b>c"]);
         assert_eq!(pairs_after("bba"), ["a>c", "b>a", "b>c"]);
         assert!(pairs_after("=").is_empty());
+    }
+
+    #[test]
+    fn a_result_is_in_no_pair_by_those_who_have_not_seen_it() {
+        assert_eq!(pairs_after("A"), ["a>b"]);
+        assert_eq!(pairs_after("AAc"), ["a>b", "c>a", "c>b"]);
     }
 }

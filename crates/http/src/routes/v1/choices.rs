@@ -39,7 +39,7 @@ pub(super) async fn choose(
     let request: ChoiceRequest = body::parse(&body.bytes)?;
     let details = server.app.task_details(&caller, id).await?.ok_or_else(unknown_task)?;
     let opinion = read_opinion(&request, &details)?;
-    server.app.choose(&caller, id, opinion, request.blind).await?.map_err(refusal_of)?;
+    server.app.choose(&caller, id, opinion, request.blind, request.seen).await?.map_err(refusal_of)?;
     Ok(json(&task(&server, &caller, id).await?))
 }
 

@@ -183,7 +183,11 @@ fn body_of(details: &TaskDetails) -> TaskReply {
     reply.miners = entry.chosen_miners.iter().map(|miner| miner.name.clone()).collect();
     reply.too_close = details.is_too_close;
     if let Some(choices) = &entry.choices {
-        reply.choices = choices.made.iter().map(|choice| ChoiceBody::new(choice, details.viewer)).collect();
+        reply.choices = choices
+            .made
+            .iter()
+            .map(|choice| ChoiceBody::new(choice, &details.task, details.viewer))
+            .collect();
         reply.preferred = choices.preferred().as_ref().map(ss58::encode);
         reply.judges_best = Some(ss58::encode(&choices.judges_best));
     }
