@@ -57,8 +57,12 @@ impl Ratings {
         lines
             .extend(self.level_pairs("People", |row| row.people.as_ref().map_or(&[], |own| &own.level_with)));
         lines.push(agreement(people));
-        let decider = if people.decides { "People's" } else { "The judge's" };
-        lines.push(format!("{decider} ratings decide who gets a task."));
+        let decider = if people.decides {
+            "People's ratings decide who gets a task, unless a generator's failures outweigh them."
+        } else {
+            "The judge's ratings decide who gets a task."
+        };
+        lines.push(decider.to_owned());
         lines.extend(self.head_to_head(people));
         lines
     }
@@ -155,7 +159,7 @@ mod tests {
             "The judge cannot yet tell meshy from b.",
             "People cannot yet tell b from \\u{1b}.",
             "People have made 10 choices; the judge agrees with 4 of 9 preferences.",
-            "People's ratings decide who gets a task.",
+            "People's ratings decide who gets a task, unless a generator's failures outweigh them.",
             "",
             "people's choices  won  lost  tied",
             "meshy against b   7    2     1",

@@ -172,6 +172,39 @@ fn a_choice_is_what_make_gives_and_is_rated_exported_changed_and_withdrawn() {
 }
 
 #[test]
+fn an_exported_folder_keeps_other_tags_and_deleted_tasks_but_no_withdrawn_choice() {
+    let studio = Studio::new("--simulate");
+    let user = &studio.user;
+    let [pot, cup] = ["'a pot' --tag pots", "'a cup' --tag cups"].map(|wish| studio.make(wish));
+    for id in [&pot, &cup] {
+        user.is_told(&format!("choices prefer {id} red"), 0, &[]);
+    }
+    user.is_told("choices export --objects chosen --tag pots", 0, &["1 choice of 1 task"]);
+    user.is_told("choices export --objects chosen --tag cups", 0, &["2 choices of 2 tasks"]);
+
+    user.is_told(&format!("objects delete {pot}"), 0, &[]);
+    user.is_told(&format!("choices withdraw {cup}"), 0, &[]);
+    user.is_told("choices export --objects chosen", 0, &["1 choice of 1 task"]);
+    assert!(fs::read_to_string(user.path("chosen/choices.json")).unwrap().contains(&pot));
+}
+
+#[test]
+fn who_was_overruled_by_a_colleague_can_prefer_the_same_result_again() {
+    let studio = Studio::new("--simulate");
+    let user = &studio.user;
+    let [ann, ben] = ["Ann", "Ben"].map(|owner| {
+        let key =
+            String::from_utf8(user.run(&format!("keys add --owner {owner} --team props")).stdout).unwrap();
+        format!("--url {} --key {}", url_of(user), key.trim())
+    });
+    let id = studio.make(&format!("'a pot' {ann}"));
+    for (access, generator) in [(&ann, "red"), (&ben, "green"), (&ann, "red")] {
+        let prefer = format!("choices prefer {id} {generator} {access}");
+        user.is_told(&prefer, 0, &[&format!("gives the result of {generator}")]);
+    }
+}
+
+#[test]
 fn a_list_follows_a_choice_and_its_withdrawal_without_replacing_or_paying() {
     let studio = Studio::new("--simulate");
     let user = &studio.user;

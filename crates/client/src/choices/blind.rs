@@ -158,7 +158,10 @@ impl Session<'_> {
         let mut results = task.results.clone();
         results.sort_by_cached_key(|_| host::random());
         self.show(&task, &results).await?;
-        if let Some(choice) = self.ask(&results).await? {
+        if let Some(mut choice) = self.ask(&results).await? {
+            choice.seen = Some(results.len());
+            // Whoever has chosen here before has been told the names.
+            choice.blind = !task.choices.iter().any(|earlier| earlier.mine);
             let task = self.api.choose(id, &choice).await?;
             print(&receipt(&task, &results))?;
             self.decided.push(task);
@@ -206,9 +209,14 @@ impl Session<'_> {
 
     /// That task is not shown again now, since its generators have just been named.
     async fn undo(&mut self) -> anyhow::Result<()> {
-        let Some(task) = self.decided.pop() else { return print("there is no choice to undo\n") };
-        self.api.withdraw(&task.id).await?;
-        let subject = printable(task.prompt.as_ref().unwrap_or(&task.id));
+        let Some(task) = self.decided.last() else { return print("there is no choice to undo\n") };
+        let subject = printable(task.prompt.as_ref().unwrap_or(&task.id)).into_owned();
+        // That says nothing about the task that is shown now.
+        if let Err(error) = self.api.withdraw(&task.id).await {
+            let reason = printable(&format!("{error:#}")).into_owned();
+            return print(&format!("your choice for \"{subject}\" could not be withdrawn: {reason}\n"));
+        }
+        self.decided.pop();
         print(&format!("your choice for \"{subject}\" is withdrawn; now back to the pictures above\n"))
     }
 

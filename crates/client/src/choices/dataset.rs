@@ -16,7 +16,7 @@ pub(super) const INDEX: &str = "choices.json";
 
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Dataset {
-    /// The latest first.
+    /// The latest first, and then those that are kept from earlier exports.
     pub tasks: Vec<DecidedTask>,
 }
 

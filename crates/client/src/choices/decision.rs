@@ -42,6 +42,12 @@ impl<'a> Decision<'a> {
 async fn prefer(api: &Api, id: &str, generator: &str) -> anyhow::Result<TaskReply> {
     let task = api.task_now(id).await?;
     let choice = ChoiceRequest::new(ChoiceVerdict::Prefer, Some(miner_called(&task, generator)), false);
+    // The network takes a repeated choice for a request that was sent twice, but this person means to overrule a colleague.
+    let own = task.choices.iter().find(|choice| choice.mine).and_then(|choice| choice.hotkey.as_ref());
+    let is_repeated = own.is_some() && own == choice.miner.as_ref();
+    if is_repeated && own != task.preferred.as_ref() {
+        api.withdraw(id).await?;
+    }
     let is_unknown = |call: &CallError| call.is("invalid-field") && !task.results.is_empty();
     match api.choose(id, &choice).await {
         Err(error) if CallError::of(&error).is_some_and(is_unknown) => {

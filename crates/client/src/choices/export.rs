@@ -109,14 +109,40 @@ async fn gather(args: &ExportArgs) -> anyhow::Result<Dataset> {
             eprintln!("{number} of {} tasks", listed.len());
         }
     }
-    Ok(Dataset { tasks })
+    let mut dataset = Dataset { tasks };
+    if let Some(folder) = args.objects.as_deref().filter(|folder| folder.join(INDEX).exists()) {
+        keep_earlier(&api, &mut dataset, Dataset::read(folder)?).await?;
+    }
+    Ok(dataset)
 }
 
-/// One for each choice and result.
+/// Keeps what only an earlier export still has: tasks that were deleted or have other tags, and metrics that have expired.
+async fn keep_earlier(api: &Api, dataset: &mut Dataset, earlier: Dataset) -> anyhow::Result<()> {
+    for mut old in earlier.tasks {
+        if let Some(new) = dataset.tasks.iter_mut().find(|new| new.id == old.id) {
+            for result in new.results.iter_mut().filter(|result| result.metrics.is_none()) {
+                let same = old.results.iter().find(|same| same.hotkey == result.hotkey);
+                result.metrics = same.and_then(|same| same.metrics);
+            }
+            continue;
+        }
+        // A choice may have been changed or withdrawn since.
+        if let Some(task) = api.task_if_any(&task_id(&old.id)?.to_string()).await? {
+            old.choices = task.choices;
+        }
+        if !old.choices.is_empty() {
+            dataset.tasks.push(old);
+        }
+    }
+    Ok(())
+}
+
+/// One for each choice, and each result that it compares.
 fn rows(task: &DecidedTask) -> impl Iterator<Item = Value> {
-    task.choices
-        .iter()
-        .flat_map(move |choice| task.results.iter().map(move |result| row(task, choice, result)))
+    task.choices.iter().flat_map(move |choice| {
+        let seen = task.results.iter().filter(|result| !choice.unseen.contains(&result.hotkey));
+        seen.map(move |result| row(task, choice, result))
+    })
 }
 
 fn row(task: &DecidedTask, choice: &ChoiceBody, result: &Candidate) -> Value {
