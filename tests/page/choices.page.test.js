@@ -281,7 +281,7 @@ describe("choices", { skip }, () => {
         );
         await page.goto(`${address}/#/generators`);
         await page.getByText("Log in to see prices.").waitFor();
-        await page.getByText("since their choices tell generators apart").waitFor();
+        await page.getByText("unless a generator's failures outweigh it").waitFor();
         await page.locator("svg g text").nth(19).waitFor();
         const boxes = await page
             .locator("svg text")
@@ -298,6 +298,26 @@ describe("choices", { skip }, () => {
         }
         assert.equal(await button(page, "Export").count(), 0);
         await expectSoundView(page, "a visitor's leaderboard");
+    });
+
+    test("a task that a colleague decides after it was loaded ahead is left out", async () => {
+        const page = await open("/");
+        const ahead = page.waitForResponse(`**${tasks[1].url}`);
+        await page.getByRole("link", { name: "Choose blind" }).click();
+        await offered(page, "a ball");
+        await ahead;
+        await studio.call(ben, `${tasks[1].url}/choice`, { verdict: "neither" });
+        await page.keyboard.press("e");
+        await offered(page, "a marble");
+    });
+
+    test("who was overruled by a colleague can prefer the same result again", async () => {
+        await studio.call(ann, `${tasks[0].url}/choice`, { verdict: "prefer", miner: "clay" });
+        await studio.call(ben, `${tasks[0].url}/choice`, { verdict: "prefer", miner: "wax" });
+        const page = await open(`/tasks/${tasks[0].id}`);
+        await page.getByText("Files of wax").waitFor();
+        await button(page, "Your choice").click();
+        await page.getByText("Files of clay").waitFor();
     });
 
     // The last one, since it deletes a task.

@@ -170,23 +170,28 @@ export async function follow(id, report, signal) {
 /**
  * Reports what is added to a task after its end, which has no events: late results, and generators' own meshes.
  * @param {Task} ended
- * @param {(task: Task) => void} report
+ * @param {{ task?: Task, update: (task: Task) => void }} view
  * @param {AbortSignal} signal
  */
-export async function followLate(ended, report, signal) {
+export async function followLate(ended, view, signal) {
     let known = ended;
     const isOld = Date.now() - Date.parse(ended.ended_at ?? "") > 3_600_000;
     await repeat(isOld ? LATE_PAUSE_MS.old : LATE_PAUSE_MS.recent, signal, async () => {
         if (!mayGrow(known)) {
             return false;
         }
+        const shown = view.task;
         /** @type {Task} */
         const task = await json(known.url, { signal }).catch((error) => {
             const isGone = error instanceof Problem && [401, 404].includes(error.status);
             return isGone ? Promise.reject(error) : known;
         });
+        // A choice was saved meanwhile, which this answer may not have yet.
+        if (view.task !== shown) {
+            return true;
+        }
         if (!signal.aborted && JSON.stringify(task) !== JSON.stringify(known)) {
-            report(task);
+            view.update(task);
         }
         known = task;
     });

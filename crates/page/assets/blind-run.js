@@ -1,6 +1,6 @@
 // The way through the undecided tasks: which one is next, and what has become of those before it.
 
-import { statusOf } from "./api.js";
+import { json, statusOf, withPatience } from "./api.js";
 import { Round } from "./blind-round.js";
 import { choose, judgesPick, myChoice, withdraw } from "./choice.js";
 import { titleOf } from "./labels.js";
@@ -54,7 +54,7 @@ export class Run {
         this.#freeDistantRounds();
         try {
             const content = await this.#round(place)?.content;
-            const theirs = content?.task.choices?.find((choice) => !choice.mine);
+            const theirs = content && (await this.#colleaguesChoice(content.task.url));
             if (!theirs || this.#revealed.has(content?.task.url ?? "")) {
                 // Only now, so that it does not slow the present one.
                 this.#round(place + 1);
@@ -71,7 +71,9 @@ export class Run {
     async decide(answer) {
         const url = this.#urlAt(this.steps.length);
         try {
-            const task = await choose(url, { ...answer, blind: !this.#revealed.has(url) });
+            const shown = await this.#round(this.steps.length)?.content;
+            const seen = shown?.candidates.length;
+            const task = await choose(url, { ...answer, seen, blind: !this.#revealed.has(url) });
             const preferred = myChoice(task)?.hotkey;
             this.#revealed.add(url);
             this.steps.push({
@@ -111,6 +113,13 @@ export class Run {
     restart() {
         this.#listing = new Listing(this.#listing.filter, this.#signal);
         this.steps = [];
+    }
+
+    /** Asks anew, since a round is loaded while the one before it is still being looked at. @param {string} url */
+    async #colleaguesChoice(url) {
+        /** @type {import("./api.js").Task} */
+        const task = await withPatience(() => json(url, { signal: this.#signal }));
+        return task.choices?.find((choice) => !choice.mine);
     }
 
     /** @param {number} place */

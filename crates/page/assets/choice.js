@@ -7,7 +7,7 @@ import { makerName } from "./parts.js";
 
 /** @typedef {import("./api.js").Task} Task */
 /** @typedef {import("./api.js").Result} Result */
-/** @typedef {{ verdict: import("./api.js").Choice["verdict"], miner?: string, blind?: boolean }} Answer */
+/** @typedef {{ verdict: import("./api.js").Choice["verdict"], miner?: string, blind?: boolean, seen?: number }} Answer */
 
 export const EFFECT = IS_ON_DEMAND
     ? "Your choice decides what is downloaded, and rates the generators."
@@ -24,6 +24,16 @@ export const choose = (url, body) => withPatience(() => json(`${url}/choice`, { 
 
 /** @type {(url: string) => Promise<Task>} */
 export const withdraw = (url) => withPatience(() => json(`${url}/choice`, { method: "DELETE" }));
+
+/** Chooses among the results that a task's page shows. @type {(task: Task, answer: Answer) => Promise<Task>} */
+export async function chooseIn(task, answer) {
+    // The network takes a repeated choice for a request that was sent twice, but this person means to overrule a colleague.
+    const isRepeated = answer.verdict === "prefer" && myChoice(task)?.hotkey === answer.miner;
+    if (isRepeated && task.preferred !== answer.miner) {
+        await withdraw(task.url);
+    }
+    return choose(task.url, { ...answer, seen: task.results.length });
+}
 
 /** @param {Task} task */
 export const judgesPick = (task) =>

@@ -80,8 +80,8 @@ function summary({ choices, preferences, agreed, decides }) {
             ? [percent(agreed / preferences), `in ${count(agreed)} of ${counted(preferences, "preference")}`]
             : ["–", "nobody has preferred a result yet"];
     const decider = decides
-        ? ["People's rating", "since their choices tell generators apart"]
-        : ["The judge's rating", "until people's choices tell generators apart"];
+        ? ["People's rating", "unless a generator's failures outweigh it"]
+        : ["The judge's rating", "until people clearly prefer a generator that delivers"];
     return facts("figures", [
         ["People's choices", count(choices), "of all teams on this network"],
         ["The judge agrees", ...agreement],
@@ -239,6 +239,6 @@ async function exportChoices(signal) {
     }
     save(
         new Blob([JSON.stringify({ tasks: listing.tasks }, null, 2)], { type: "application/json" }),
-        "choices.json",
+        "decided-tasks.json",
     );
 }

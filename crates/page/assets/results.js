@@ -4,7 +4,7 @@ import { call } from "./api.js";
 import {
     canChoose,
     choiceInWords,
-    choose,
+    chooseIn,
     EFFECT,
     judgesLabel,
     myChoice,
@@ -130,7 +130,7 @@ export class Candidates {
             const name = makerName(result.hotkey, result.uid);
             const isMine = myChoice(task)?.hotkey === result.hotkey;
             const isPreferred = task.preferred !== undefined && result.best;
-            const send = this.#sender(() => choose(task.url, { verdict: "prefer", miner: result.hotkey }));
+            const send = this.#sender(() => chooseIn(task, { verdict: "prefer", miner: result.hotkey }));
             const prefer = option(isMine ? "Your choice" : "Prefer this", isMine, send, "verdict");
             prefer.append(span("only-read", `: ${name}`));
             return [
@@ -151,7 +151,7 @@ export class Candidates {
             option(
                 text,
                 mine?.verdict === verdict,
-                this.#sender(() => choose(task.url, { verdict })),
+                this.#sender(() => chooseIn(task, { verdict })),
                 "verdict",
             );
         const undo = button("Withdraw", mine ? this.#sender(() => withdraw(task.url)) : () => {}, "quiet");

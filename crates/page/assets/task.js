@@ -48,7 +48,7 @@ export async function show(place, signal, id) {
     try {
         await follow(id, view.update, signal);
         if (view.task) {
-            await followLate(view.task, view.update, signal);
+            await followLate(view.task, view, signal);
         }
     } catch (error) {
         if (statusOf(error) === 401) {
