@@ -2,42 +2,12 @@
 //!
 //! Either alone is often sure and wrong: a flamingo looks inflated, and a wardrobe has the shape of a box with pictures.
 
-use serde::{Deserialize, Serialize};
 use sn17_render::{Relief, Shape, Thickness};
 
-use super::rules::Excuse;
+use super::rules::{Classifier, Kind};
 use super::{Answers, Refusal, Sight};
 use crate::error::ScoreError;
-use crate::layer::Layer;
 use crate::scorer::Scorer;
-
-/// A logistic regression for one kind of trick.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Classifier {
-    pub kind: Kind,
-    /// It looks at [`Scorer::evidence`].
-    pub layer: Layer,
-    pub likelihood_max: f64,
-    pub excuse: Excuse,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Kind {
-    /// One picture.
-    Card,
-    /// Pictures that cross each other.
-    Cross,
-    /// Pictures on the walls of a body.
-    Box,
-    /// Many objects at once.
-    Pile,
-    /// One picture, inflated.
-    Cushion,
-    /// An object without its back.
-    Half,
-}
 
 impl Classifier {
     /// Why an object is refused unless its prompt excuses it. None if it is no such trick.
@@ -88,6 +58,8 @@ fn of_shape(sight: &Sight) -> Vec<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::layer::Layer;
+    use crate::tricks::rules::Excuse;
 
     #[test]
     fn an_object_is_refused_above_the_limit_and_not_at_it() {

@@ -14,10 +14,11 @@ mod words;
 use sn17_render::{Look, Relief, Shape, Surface, Thickness, Views};
 
 pub use answers::Answers;
-pub use classifier::{Classifier, Kind};
 pub use examine::Examined;
 pub use refusal::Refusal;
-pub use rules::{Cushion, Excuse, Flat, Ghost, Pictures, Pile, Rules, Writing, WrongColour};
+pub use rules::{
+    Classifier, Cushion, Excuse, Flat, Ghost, Kind, Pictures, Pile, Rules, Writing, WrongColour,
+};
 
 /// What stands for the prompt in a decoy.
 pub const PROMPT: &str = "{prompt}";

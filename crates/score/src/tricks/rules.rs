@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use sn17_render::Relief;
 
-use super::classifier::Classifier;
-use super::words::Words;
+use crate::layer::Layer;
 
 /// Shares and likelihoods are 0 to 1. Agreements and leads are in the units of the alignment.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -44,11 +43,32 @@ pub struct Excuse {
     pub examples: Vec<String>,
 }
 
-impl Excuse {
-    /// Whether a short English text has its words where they count.
-    pub fn is_named_in(&self, text: &str) -> bool {
-        Words::of(text).have(self)
-    }
+/// A logistic regression for one kind of trick.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Classifier {
+    pub kind: Kind,
+    /// It looks at [`Scorer::evidence`](crate::Scorer::evidence).
+    pub layer: Layer,
+    pub likelihood_max: f64,
+    pub excuse: Excuse,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Kind {
+    /// One picture.
+    Card,
+    /// Pictures that cross each other.
+    Cross,
+    /// Pictures on the walls of a body.
+    Box,
+    /// Many objects at once.
+    Pile,
+    /// One picture, inflated.
+    Cushion,
+    /// An object without its back.
+    Half,
 }
 
 /// Objects that hardly hide what is behind them.

@@ -49,6 +49,13 @@ impl Words {
     }
 }
 
+impl Excuse {
+    /// Whether a short English text has its words where they count.
+    pub fn is_named_in(&self, text: &str) -> bool {
+        Words::of(text).have(self)
+    }
+}
+
 /// Where the phrases of a list stand among some words, in the singular or a regular plural.
 fn places<'a>(words: &'a [String], phrases: &'a str) -> impl Iterator<Item = std::ops::Range<usize>> + 'a {
     phrases.split(',').flat_map(move |phrase| {
