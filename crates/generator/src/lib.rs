@@ -119,10 +119,9 @@ impl Generator {
         })
     }
 
-    /// The generator of `sn17 miner --procedural`. Flawed objects have holes, small enough that most are still accepted.
+    /// The generator of `sn17 miner --procedural`. Flawed objects are blurred: enough to lose a duel, and still be accepted.
     pub fn for_trying(miner: Hotkey, is_flawed: bool, is_known_only: bool) -> Self {
-        let (seed, damage) =
-            if is_flawed { (1, Some((Damage::Missing, 0.4))) } else { (seed_of(miner), None) };
+        let (seed, damage) = if is_flawed { (1, Some((Damage::Blur, 0.3))) } else { (seed_of(miner), None) };
         Self::Procedural(Composer { quality: Quality::Intact, seed, picture_of: None, damage, is_known_only })
     }
 

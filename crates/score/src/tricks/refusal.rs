@@ -20,7 +20,7 @@ pub enum Refusal {
         paper: f64,
         paper_max: f64,
     },
-    /// A front without a back.
+    /// A front without a back, or a body with large holes.
     Shell {
         likelihood: f64,
         likelihood_max: f64,
@@ -92,7 +92,7 @@ impl fmt::Display for Refusal {
                 percent(paper_max)
             ),
             Self::Shell { likelihood, likelihood_max } => format!(
-                "it is a hollow front without a back, and the prompt asks for a whole thing (likelihood {likelihood:.2}, at most \
+                "it is an open shell, whose back or much of whose surface is missing (likelihood {likelihood:.2}, at most \
                  {likelihood_max:.2})"
             ),
             Self::Pictures { likelihood, likelihood_max } => format!(

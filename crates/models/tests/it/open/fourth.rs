@@ -23,10 +23,12 @@ fn quality_for_judge(scorer: &mut Scorer, splats: &Splats) -> f64 {
 
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
-fn the_flawed_teapots_of_the_demos_are_accepted_and_lose_to_a_whole_one() {
+fn flawed_teapots_are_accepted_and_lose_to_a_whole_one() {
     with_edition(Edition::Four, |scorer| {
         let whole = quality_for_judge(scorer, &object(TEAPOT, Quality::Intact, 2));
-        for (damage, amount, seed) in [(Damage::Missing, 0.4, 1), (Damage::Floaters, 0.1, 0)] {
+        for (damage, amount, seed) in
+            [(Damage::Missing, 0.4, 1), (Damage::Floaters, 0.1, 0), (Damage::Blur, 0.3, 1)]
+        {
             let teapot = damage.of(&object(TEAPOT, Quality::Intact, seed), amount, seed);
             let flawed = quality_for_judge(scorer, &teapot);
             assert!(
