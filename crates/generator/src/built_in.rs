@@ -16,6 +16,9 @@ const KNOWN_ONLY: &str = "known-only";
 /// The amount of a damage that is named without one.
 const AMOUNT: f32 = 0.5;
 
+/// The share of its depth that a squashed object loses. With more, a teapot looks like an inflated picture.
+const SQUASH: f32 = 0.2;
+
 /// Composes objects from simple shapes.
 #[derive(Clone, Copy, Debug)]
 pub struct Composer {
@@ -26,6 +29,8 @@ pub struct Composer {
     pub(super) picture_of: Option<&'static str>,
     /// Its kind, and its amount from 0 to 1.
     pub(super) damage: Option<(Damage, f32)>,
+    /// Blur leaves the shape as it is, so the object could be taken for a copy of another miner's.
+    pub(super) is_squashed: bool,
     /// Whether it passes on what it does not know, instead of making the nearest thing.
     pub(super) is_known_only: bool,
 }
@@ -39,6 +44,7 @@ impl Composer {
             seed: 0,
             picture_of: None,
             damage,
+            is_squashed: false,
             is_known_only: name == KNOWN_ONLY,
         })
     }
@@ -55,6 +61,7 @@ impl Composer {
         } else {
             nearest::object(words, self.quality, seed)
         };
+        let whole = if self.is_squashed { Damage::Flat.of(&whole, SQUASH, seed) } else { whole };
         Some(match self.damage {
             Some((damage, amount)) => damage.of(&whole, amount, seed),
             None => whole,

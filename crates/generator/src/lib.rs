@@ -115,14 +115,22 @@ impl Generator {
             seed: seed_of(miner),
             picture_of,
             damage: None,
+            is_squashed: false,
             is_known_only: true,
         })
     }
 
-    /// The generator of `sn17 miner --procedural`. Flawed objects are blurred: enough to lose a duel, and still be accepted.
+    /// The generator of `sn17 miner --procedural`. Flawed objects are squashed and blurred: enough to lose a duel, and still be accepted.
     pub fn for_trying(miner: Hotkey, is_flawed: bool, is_known_only: bool) -> Self {
         let (seed, damage) = if is_flawed { (1, Some((Damage::Blur, 0.3))) } else { (seed_of(miner), None) };
-        Self::Procedural(Composer { quality: Quality::Intact, seed, picture_of: None, damage, is_known_only })
+        Self::Procedural(Composer {
+            quality: Quality::Intact,
+            seed,
+            picture_of: None,
+            damage,
+            is_squashed: is_flawed,
+            is_known_only,
+        })
     }
 
     pub fn folder(folder: &Path, up: impl Into<UpAxes>) -> anyhow::Result<Self> {

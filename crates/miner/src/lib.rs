@@ -220,7 +220,7 @@ struct RunArgs {
     /// With --procedural: skip texts for unknown things too. Real models would refuse most of their objects.
     #[arg(long, conflicts_with_all = ["generator", "splats"])]
     known_only: bool,
-    /// With --procedural: blur the objects, so that a judge has something to decide.
+    /// With --procedural: squash and blur the objects, so that a judge has something to decide.
     #[arg(long, conflicts_with_all = ["generator", "splats"])]
     flawed: bool,
     /// Stop after this number of submissions to each validator.
