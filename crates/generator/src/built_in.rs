@@ -16,7 +16,7 @@ const KNOWN_ONLY: &str = "known-only";
 /// The amount of a damage that is named without one.
 const AMOUNT: f32 = 0.5;
 
-/// The share of its depth that a squashed object loses. With more, a teapot looks like an inflated picture.
+/// The share of its depth that a squashed object loses. The more it loses, the more a teapot looks like an inflated picture.
 const SQUASH: f32 = 0.2;
 
 /// Composes objects from simple shapes.
@@ -29,7 +29,7 @@ pub struct Composer {
     pub(super) picture_of: Option<&'static str>,
     /// Its kind, and its amount from 0 to 1.
     pub(super) damage: Option<(Damage, f32)>,
-    /// Blur leaves the shape as it is, so the object could be taken for a copy of another miner's.
+    /// Whether it is flattened a little first. Blur keeps the shape, which could be taken for a copy of another miner's.
     pub(super) is_squashed: bool,
     /// Whether it passes on what it does not know, instead of making the nearest thing.
     pub(super) is_known_only: bool,

@@ -211,7 +211,7 @@ impl Session<'_> {
     async fn undo(&mut self) -> anyhow::Result<()> {
         let Some(task) = self.decided.last() else { return print("there is no choice to undo\n") };
         let subject = printable(task.prompt.as_ref().unwrap_or(&task.id)).into_owned();
-        // That says nothing about the task that is shown now.
+        // A failure concerns the earlier task. Returned as an error, it would skip the one that is shown now.
         if let Err(error) = self.api.withdraw(&task.id).await {
             let reason = printable(&format!("{error:#}")).into_owned();
             return print(&format!("your choice for \"{subject}\" could not be withdrawn: {reason}\n"));
