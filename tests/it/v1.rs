@@ -11,7 +11,6 @@ use crate::server::{Answer, Server};
 on_every_host!(
     a_task_of_v1_goes_through_miners_and_back,
     a_repeated_request_is_one_task_and_a_deleted_task_is_gone,
-    a_preferred_result_is_downloaded_until_the_choice_is_withdrawn,
 );
 
 /// A client's request with its key as a bearer's token.
@@ -132,10 +131,13 @@ async fn a_repeated_request_is_one_task_and_a_deleted_task_is_gone(host: Host) {
     assert_eq!((wrong.status, wrong.json()["errors"][0]["pointer"].as_str()), (422, Some("#/prompt")));
 }
 
-async fn a_preferred_result_is_downloaded_until_the_choice_is_withdrawn(host: Host) {
+/// Not on every host: the shared deployment ends a task a second after its first result, and a choice needs two.
+/// `xtask/src/test/on_demand.rs` checks the same on Lambda and the edges, whose tasks wait there.
+#[tokio::test]
+async fn a_preferred_result_is_downloaded_until_the_choice_is_withdrawn() {
     let policy =
         json!({ "tasks": { "copies": 2, "first_result_secs": 300 }, "miners": { "strong_miners": 0 } });
-    let server = host.with_clients(2, policy).await;
+    let server = Host::Embedded.with_clients(2, policy).await;
     let id = server.add_task("a marble lighthouse").await;
     let miners = [server.miner(1), server.miner(2)];
     let splats = [1, 2].map(|seed| payload::Random::new(seed).bytes(5000));

@@ -90,13 +90,15 @@ fn visit(workspace: &Workspace, network: &Outputs) -> anyhow::Result<()> {
         "a removed guest has joined"
     );
     use_library(url, home.path(), &succeed)?;
-    choose(url, key.trim(), &succeed)
+    choose(url, key.trim(), home.path(), &succeed)
 }
 
-/// Two guests make a teapot, and a third hands in the robot that [`visit`] has saved. The client prefers the runner-up.
+/// Two guests make a teapot, and a third hands in the robot that [`visit`] has saved in `home`.
+/// The client prefers the runner-up, and withdraws that choice.
 fn choose(
     url: &str,
     key: &str,
+    home: &Path,
     succeed: &(dyn Fn(&[&str]) -> anyhow::Result<String> + Sync),
 ) -> anyhow::Result<()> {
     let json_of = |arguments: &[&str]| -> anyhow::Result<Value> {
@@ -119,8 +121,14 @@ fn choose(
     let task = client(&["objects", "list", "--undecided"])?["tasks"][0].take();
     let id = task["id"].as_str().context("no task is undecided")?;
     let runner_up = task["results"][1]["hotkey"].as_str().context("the task has no runner-up")?;
+    let download = |name: &str| -> anyhow::Result<Vec<u8>> {
+        client(&["make", "--task", id, "-o", name])?;
+        Ok(fs::read(home.join(name))?)
+    };
+    let judges_best = download("undecided.spz")?;
     let chosen = client(&["choices", "prefer", id, runner_up])?;
     ensure!(chosen["results"][0]["hotkey"] == runner_up, "the preferred result is not the best: {chosen}");
+    ensure!(download("preferred.spz")? != judges_best, "the download ignores the choice");
 
     let leaderboard = json_of(&["miners", "list"])?;
     let rows = leaderboard["rows"].as_array().context("the leaderboard has no rows")?;
@@ -128,6 +136,9 @@ fn choose(
     ensure!(rows.iter().any(has_won), "the choice has rated nobody: {leaderboard}");
     let has_forfeited = |row: &Value| row["name"] == "Cleo" && row["duels"] == 2 && row["win_rate"] == 0.0;
     ensure!(rows.iter().any(has_forfeited), "the refused answer has not lost twice: {leaderboard}");
+
+    client(&["choices", "withdraw", id])?;
+    ensure!(download("withdrawn.spz")? == judges_best, "the download follows a withdrawn choice");
 
     // The next edge finds the network without miners.
     guests.iter().try_for_each(|(name, _)| succeed(&["miners", "remove", name, "--url", url]).map(drop))
