@@ -172,6 +172,15 @@ fn a_choice_is_what_make_gives_and_is_rated_exported_changed_and_withdrawn() {
 }
 
 #[test]
+fn a_blind_run_goes_on_after_a_task_with_one_result() {
+    let studio = Studio::new("--simulate");
+    let user = &studio.user;
+    let single = &printed_json(user, "make 'a cup' --results 1 --to network --json")["id"];
+    let pair = studio.make("'a pot'");
+    user.is_told(&format!("choices blind {single} {pair}"), 1, &["two or more results", "[2/2] a pot"]);
+}
+
+#[test]
 fn an_exported_folder_keeps_other_tags_and_deleted_tasks_but_no_withdrawn_choice() {
     let studio = Studio::new("--simulate");
     let user = &studio.user;
@@ -289,6 +298,23 @@ fn an_older_network_is_said_to_keep_no_choices_and_still_serves_a_list() {
         }
         user.is_told(&format!("{MAKE_LIST} {access}"), 0, &["1 row, 1 saved"]);
     }
+}
+
+#[test]
+#[ignore = "renders and scores on a running network; `cargo xtask ci long` runs it"]
+fn an_undo_that_fails_does_not_skip_the_task_that_is_shown() {
+    let studio = Studio::new("--models synthetic");
+    let user = &studio.user;
+    let [pot, cup] = ["'a pot'", "'a cup'"].map(|wish| studio.make(wish));
+    let mut blind = Dialogue::start(user, &format!("choices blind {pot} {cup}"));
+    blind.say("n");
+    blind.read_until("[2/2] a cup");
+
+    user.is_told(&format!("objects delete {pot}"), 0, &[]);
+    blind.say("u\ne");
+
+    assert!(blind.read_until("choices made").contains("\"a pot\" could not be withdrawn"));
+    assert_eq!(found(user, "")[0]["choices"][0]["verdict"], "equal");
 }
 
 #[test]

@@ -92,6 +92,8 @@ struct Session<'a> {
     picture: PathBuf,
     /// The tasks as they were after this session's choices.
     decided: Vec<TaskReply>,
+    /// The number of tasks in which no choice could be made.
+    left_out: usize,
     has_quit: bool,
 }
 
@@ -109,22 +111,21 @@ pub(super) async fn run(args: &BlindArgs) -> anyhow::Result<()> {
     if ids.is_empty() {
         return print("no undecided task found; only one with two or more results needs a choice\n");
     }
-    let mut session = Session { args, api, picture, decided: Vec::new(), has_quit: false };
-    let mut failures = 0;
+    let mut session = Session { args, api, picture, decided: Vec::new(), left_out: 0, has_quit: false };
     for (number, id) in (1..).zip(&ids) {
         match session.decide(id, &format!("[{number}/{}]", ids.len())).await {
             Ok(()) if session.has_quit => break,
             Ok(()) => {}
             // One task without its pictures would otherwise stop every session at the same place.
             Err(error) if CallError::is_about_one_task(&error) => {
-                eprintln!("{}", printable(&format!("task {id} is left out: {error:#}")));
-                failures += 1;
+                session.leave_out(id, &format!("{error:#}"))
             }
             Err(error) => return Err(error),
         }
     }
     print(&session.summary())?;
-    anyhow::ensure!(failures == 0, "{} had to be left out, as said above", counted(failures, "task"));
+    let left_out = session.left_out;
+    anyhow::ensure!(left_out == 0, "{} had to be left out, as said above", counted(left_out, "task"));
     Ok(())
 }
 
@@ -145,11 +146,14 @@ impl Session<'_> {
     async fn decide(&mut self, id: &str, counter: &str) -> anyhow::Result<()> {
         let task = self.api.task_now(id).await?;
         let can_choose = task.status == Status::Succeeded && task.results.len() > 1;
-        anyhow::ensure!(
-            can_choose,
-            "a choice needs a task that has ended with two or more results; {id}: {}",
-            progress(&task)
-        );
+        if !can_choose {
+            let state = progress(&task);
+            self.leave_out(
+                id,
+                &format!("{state}; a choice needs a task that has ended with two or more results"),
+            );
+            return Ok(());
+        }
         let subject = task.prompt.as_deref().unwrap_or("made from the picture without a number");
         print(&format!("{counter} {}\n", printable(subject)))?;
         if self.args.tasks.is_empty() && !task.choices.is_empty() {
@@ -167,6 +171,11 @@ impl Session<'_> {
             self.decided.push(task);
         }
         print("\n")
+    }
+
+    fn leave_out(&mut self, id: &str, reason: &str) {
+        eprintln!("{}", printable(&format!("task {id} is left out: {reason}")));
+        self.left_out += 1;
     }
 
     async fn show(&self, task: &TaskReply, results: &[TaskResult]) -> anyhow::Result<()> {
