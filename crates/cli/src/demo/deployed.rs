@@ -288,6 +288,12 @@ impl<'a> Journey<'a> {
         let score = verdict
             .score
             .with_context(|| format!("miner {miner} got no score, but `{}{reason}`", verdict.verdict))?;
+        // Without this result the judge has nothing to compare, and the demo would wait for it in vain.
+        anyhow::ensure!(
+            verdict.verdict == "accepted",
+            "the result of miner {miner} for {prompt} is `{}{reason}`, but the demo needs it accepted",
+            verdict.verdict
+        );
         self.report.answered(Row {
             miner,
             prompt: prompt.to_owned(),
