@@ -82,8 +82,18 @@ def make_exact(description: dict) -> None:
             fields = {field: schema for field, schema in body["properties"].items() if field != other}
             kinds.append(body | {"properties": fields, "required": [needed]})
         schemas[name] = {"oneOf": kinds}
-    share = paths["/v1/tasks/{id}/share"]["post"]["requestBody"]["content"]["application/json"]
-    share["schema"] = {"oneOf": [{"type": "null"}, share["schema"]]}
+    choice = schemas["ChoiceRequest"]
+    preference = {"verdict": {"enum": ["prefer"]}, "miner": {"type": "string"}}
+    no_preference = {"verdict": {"enum": ["equal", "neither"]}, "miner": {"type": "null"}}
+    schemas["ChoiceRequest"] = {
+        "oneOf": [
+            choice | {"properties": choice["properties"] | preference, "required": ["verdict", "miner"]},
+            choice | {"properties": choice["properties"] | no_preference},
+        ]
+    }
+    for path in ("/v1/tasks/{id}/share", "/v1/tasks/{id}/again"):
+        optional_body = paths[path]["post"]["requestBody"]["content"]["application/json"]
+        optional_body["schema"] = {"oneOf": [{"type": "null"}, optional_body["schema"]]}
     events = paths["/v1/tasks/{id}/events"]["get"]["responses"]["200"]["content"]["text/event-stream"]
     events["schema"] = events.pop("x-itemSchema")
 

@@ -32,6 +32,7 @@ RIGHTLY_REFUSED = [
     "has more than 32 tags",
     "different words: search for at most",
     "of the names that `GET /v1/generators` lists",
+    "no result of this task is by that generator",
 ]
 
 

@@ -173,9 +173,12 @@ async fn the_latest_preference_holds_and_a_repeated_request_is_not_a_later_one()
 async fn a_result_that_the_person_has_not_seen_does_not_lose() {
     let world = studio(3).await;
     let id = made(&world, &[0.95, 0.8, 0.7]).await;
-    for (miner, seen, has_seen_third) in
-        [("m1", 2, false), ("m2", 99, true), ("m1", 0, false), ("m3", 2, true)]
-    {
+    for (miner, seen, has_seen_third) in [
+        ("m1", json!(2.0), false),
+        ("m2", json!(1e30), true),
+        ("m1", json!(0), false),
+        ("m3", json!(2), true),
+    ] {
         let chosen = choose(&world, &id, &json!({ "verdict": "prefer", "miner": miner, "seen": seen })).await;
         let unseen = if has_seen_third { Value::Null } else { json!([hotkey(3)]) };
         assert_eq!(chosen["choices"][0]["unseen"], unseen, "{miner}, {seen}");
@@ -199,6 +202,8 @@ async fn a_choice_that_cannot_count_is_refused_with_its_reason() {
         (&with_refused, prefer(&hotkey(9)), 422, "no result of this task"),
         (&with_refused, json!({ "verdict": "prefer" }), 422, "is missing"),
         (&with_refused, json!({ "verdict": "equal", "miner": "m1" }), 422, "leave it out"),
+        (&with_refused, json!({ "verdict": "equal", "seen": 2.5 }), 400, "`seen` must be a whole number"),
+        (&with_refused, json!({ "verdict": "equal", "seen": -1 }), 400, "`seen` must be a whole number"),
         (&single, prefer("m1"), 409, "only one accepted result"),
         (&failed, json!({ "verdict": "neither" }), 409, "has not succeeded"),
         (&deleted, prefer("m1"), 404, "no such task"),

@@ -1,6 +1,6 @@
 //! People's choices among a task's results, and the ratings that follow from them.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize, de};
 use sn17_core::choices::{Choice, Opinion};
 use sn17_core::state::{KeyHash, Task};
 
@@ -35,8 +35,23 @@ pub struct ChoiceRequest {
     #[serde(default)]
     pub blind: bool,
     /// The number of results that the person has seen, so that a later one does not lose. Without it, all that the task has.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "results_seen")]
     pub seen: Option<usize>,
+}
+
+/// Takes `2.0` for 2, as JSON Schema does.
+#[expect(
+    clippy::cast_possible_truncation,
+    clippy::cast_sign_loss,
+    reason = "a huge count saturates, and means all"
+)]
+fn results_seen<'de, D: Deserializer<'de>>(json: D) -> Result<Option<usize>, D::Error> {
+    let Some(number) = Option::<f64>::deserialize(json)? else { return Ok(None) };
+    let is_count = number >= 0.0 && number.fract() == 0.0;
+    if !is_count {
+        return Err(de::Error::custom("`seen` must be a whole number of results, such as 2"));
+    }
+    Ok(Some(number as usize))
 }
 
 /// A choice that somebody has made.
