@@ -320,6 +320,31 @@ describe("choices", { skip }, () => {
         await page.getByText("Files of clay").waitFor();
     });
 
+    test("a poll for late results that began before a choice does not hide that choice", async () => {
+        const { id, url, miner_names: names } = tasks[0];
+        // The page polls while a miner owes its result. Each answer differs from the last, and none has the choice.
+        const owing = (/** @type {string} */ name) => ({
+            ...tasks[0],
+            miner_names: { ...names, late: name },
+        });
+        /** @type {import("playwright-core").Route[]} */
+        const requests = [];
+        const page = await open(`/tasks/${id}`, DESKTOP, async (page) => {
+            await page.route(`**${url}/events`, (route) => route.abort());
+            await page.route(`**${url}`, (route) => requests.push(route));
+        });
+        const nextRequest = () => until(async () => requests.shift() ?? assert.fail("the page does not ask"));
+        await (await nextRequest()).fulfill({ json: owing("slow") });
+        const poll = await nextRequest();
+
+        await button(page, "Prefer this").nth(1).click();
+        await button(page, "Your choice").waitFor();
+        await poll.fulfill({ json: owing("slower") });
+        await nextRequest();
+
+        assert.equal(await button(page, "Your choice").count(), 1);
+    });
+
     // The last one, since it deletes a task.
     test("lost requests, a deleted task and a colleague's choice are said, and the run goes on", async () => {
         const page = await open("/blind", DESKTOP, (page) =>
