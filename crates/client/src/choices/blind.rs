@@ -118,7 +118,7 @@ pub(super) async fn run(args: &BlindArgs) -> anyhow::Result<()> {
             Ok(()) => {}
             // One task without its pictures would otherwise stop every session at the same place.
             Err(error) if CallError::is_about_one_task(&error) => {
-                session.leave_out(id, &format!("{error:#}"))
+                session.leave_out(id, &format!("{error:#}"));
             }
             Err(error) => return Err(error),
         }
