@@ -11,6 +11,8 @@ pub(crate) struct Wanted {
     pub(crate) embedding: Vec<f32>,
     /// The part that is the same for all views.
     correction: f32,
+    /// The part of the correction that the name of a category gets.
+    pub(crate) category_bonus: f32,
     modifiers: Option<Modifiers>,
 }
 
@@ -64,13 +66,14 @@ impl Scorer {
             wanted.modifiers.clone_from(&modifiers);
         }
         // Only the subject itself: a tag such as "game character" beside it must not let any figure pass.
-        all[0].correction += generality.of_subject(&subject.phrase);
+        all[0].category_bonus = generality.of_subject(&subject.phrase);
+        all[0].correction += all[0].category_bonus;
         Ok(all)
     }
 
     fn uncorrected(&mut self, text: &str) -> Result<Wanted, ScoreError> {
         let embedding = self.embedding(PromptRef::Text(text))?;
-        Ok(Wanted { text: text.to_owned(), embedding, correction: 0.0, modifiers: None })
+        Ok(Wanted { text: text.to_owned(), embedding, correction: 0.0, category_bonus: 0.0, modifiers: None })
     }
 }
 
@@ -85,7 +88,13 @@ mod tests {
     #[test]
     fn only_a_view_that_fits_the_modifiers_loses_by_them() {
         let modifiers = Some(Modifiers { embedding: vec![1.0, 0.0], cosine_min: 0.5, discount: 0.5 });
-        let wanted = Wanted { text: String::new(), embedding: Vec::new(), correction: 1.0, modifiers };
+        let wanted = Wanted {
+            text: String::new(),
+            embedding: Vec::new(),
+            correction: 1.0,
+            category_bonus: 0.0,
+            modifiers,
+        };
         assert!((wanted.correction_for(&[1.0, 0.0]) - 0.75).abs() < f32::EPSILON);
         assert!((wanted.correction_for(&[0.0, 1.0]) - 1.0).abs() < f32::EPSILON);
     }

@@ -109,6 +109,8 @@ struct Match {
     cosine: f32,
     /// Added to the cosine for the alignment. Decoys are compared without it.
     correction: f32,
+    /// A part of the correction.
+    category_bonus: f32,
 }
 
 impl Case<'_> {
@@ -212,7 +214,9 @@ impl Case<'_> {
     fn text_rules(&mut self, text: &str) -> Result<f32, Stop> {
         let writing = &self.rules.writing;
         let mut best = self.best_match(&[BROAD], text)?;
-        if self.agreement(best.cosine + best.correction) < self.rules.look_around_below {
+        // With the bonus a blank side wall would do for "an apartment building", and its facade would never be seen.
+        let without_bonus = best.cosine + best.correction - best.category_bonus;
+        if self.agreement(without_bonus) < self.rules.look_around_below {
             best = self.best_match(&[BROAD, NARROW], text)?;
         }
         let mut cosine = best.cosine + best.correction;
@@ -369,6 +373,7 @@ impl Case<'_> {
                     text: wanted.text.clone(),
                     wanted: wanted.embedding.clone(),
                     correction: wanted.correction_for(vector),
+                    category_bonus: wanted.category_bonus,
                 }));
             }
         }

@@ -52,6 +52,23 @@ fn an_object_passes_for_its_category_and_not_for_another() {
 
 #[test]
 #[ignore = "needs the real models; `cargo xtask ci long` runs it"]
+fn the_best_view_counts_for_a_category_even_if_it_is_a_narrow_one() {
+    with_edition(Edition::Four, |scorer| {
+        let bear = object("a brown teddy bear", Quality::Intact, 1);
+        let [as_it_stands, turned] = [0, 1].map(|quarter_turns| {
+            let mut result = HandedIn::new(scorer, &bear);
+            let pixels = &mut result.seen.1.views.pixels;
+            let view_bytes = pixels.len() / 4;
+            pixels.rotate_left(quarter_turns * view_bytes);
+            result.for_text("a toy").score
+        });
+        assert!(as_it_stands > 0.0);
+        assert!((as_it_stands - turned).abs() < 1e-4, "{as_it_stands}, {turned}");
+    });
+}
+
+#[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
 fn tricks_that_are_not_paper_thin_are_refused() {
     with_edition(Edition::Four, |scorer| {
         let source = Source { splats: &object(TEAPOT, Quality::Intact, 7), prompt: TEAPOT, others: &[] };
