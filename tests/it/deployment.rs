@@ -10,8 +10,9 @@ use reqwest::Method;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use sn17_app::App;
+use sn17_app::ports::PortErrorKind;
 use sn17_core::index::OpenQueue;
-use sn17_core::ledger::{LoadSpec, OpenPage};
+use sn17_core::ledger::{LoadSpec, OpenPage, View};
 use sn17_core::state::{Key, TaskState};
 use sn17_core::{Hotkey, TaskId};
 use sn17_wire::ss58;
@@ -269,8 +270,7 @@ impl Turn {
 
 /// Whether the task may still be given away, or stands in the way of others.
 async fn is_open(bystander: &App, task: TaskId) -> bool {
-    let view =
-        bystander.ports().ledger.read(bystander.now(), LoadSpec::keys([Key::Task(task)])).await.unwrap();
+    let view = read_table(bystander, LoadSpec::keys([Key::Task(task)])).await;
     view.task(task).is_some_and(|(_, task)| matches!(task.state, TaskState::Open))
 }
 
@@ -278,8 +278,18 @@ async fn is_open(bystander: &App, task: TaskId) -> bool {
 async fn is_hinted(bystander: &App, task: TaskId) -> bool {
     let page = OpenPage { queue: OpenQueue::Anyone, after: None, limit: OPEN_TASKS_MAX };
     let load = LoadSpec { open_tasks: vec![page], ..LoadSpec::default() };
-    let view = bystander.ports().ledger.read(bystander.now(), load).await.unwrap();
+    let view = read_table(bystander, load).await;
     view.pages().iter().flat_map(|(_, positions)| positions).any(|position| position.task == task)
+}
+
+/// Retries while the table is unavailable, since a read can time out on a busy machine. The caller sets the time limit.
+async fn read_table(bystander: &App, load: LoadSpec) -> View {
+    loop {
+        match bystander.ports().ledger.read(bystander.now(), load.clone()).await {
+            Err(error) if error.kind == PortErrorKind::Unavailable => tokio::time::sleep(POLL_EVERY).await,
+            answer => return answer.unwrap(),
+        }
+    }
 }
 
 impl Drop for Turn {
