@@ -5,7 +5,10 @@ use std::fmt::Write as _;
 use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
 use sn17_core::on_demand::attendance::Pause;
+use sn17_core::scoring::PromptKind;
 use sn17_core::spending::{CallsPerTask, Spent};
+
+use crate::v1::Warning;
 
 /// The request header with a [`Report`] as JSON.
 pub const REPORT_HEADER: &str = "x-sn17-report";
@@ -15,6 +18,8 @@ pub const ABSENT_AFTER_HEADER: &str = "x-sn17-absent-after";
 pub const LATE_HEADER: &str = "x-sn17-late";
 /// Number of characters that are kept of a cause. Escaped, they stay below the 8 KB that proxies allow a header.
 pub const CAUSE_CHARS_MAX: usize = 400;
+/// Maximum number of parked tasks in a report.
+pub const PARKED_MAX: usize = 16;
 
 /// A miner's report. The default says nothing.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,6 +43,24 @@ pub struct Report {
     /// The paid calls for its current or its last task.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spent: Option<Spent>,
+    /// With `failed`: the generator rejected the request, as opposed to crashing or hanging.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub rejected: bool,
+    /// The generator has just made an object from a control prompt, so it works for tasks of this kind.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub verified: Option<PromptKind>,
+    /// All tasks whose paid jobs the miner has set aside to retry later. The miner is free for other tasks meanwhile.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub parked: Vec<TaskId>,
+    /// Why the task that the miner holds is now parked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub parked_because: Option<String>,
+    /// The parked task that the miner wants to be assigned again.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub resumes: Option<TaskId>,
+    /// With a submission: what was substituted, thinned or dropped.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Warning>,
 }
 
 impl Report {
@@ -67,7 +90,7 @@ impl Report {
 
     fn with_plain_texts(mut self) -> Self {
         let cause = self.pause.as_mut().map(|pause| &mut pause.cause);
-        for text in cause.into_iter().chain(&mut self.error) {
+        for text in cause.into_iter().chain(&mut self.error).chain(&mut self.parked_because) {
             *text = one_short_line(text);
         }
         self

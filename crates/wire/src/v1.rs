@@ -13,6 +13,7 @@ mod problem;
 mod reply;
 mod task;
 mod waiting;
+mod warning;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
@@ -38,6 +39,7 @@ pub use task::{
     TaskPage, TaskResult, read_status,
 };
 pub use waiting::{MinerState, Waiting};
+pub use warning::Warning;
 
 /// What an API key may do, and what it has done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

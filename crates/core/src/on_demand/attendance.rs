@@ -20,6 +20,12 @@ use crate::{Hotkey, TaskId, UnixMs};
 pub struct Pause {
     /// Such as "20 of 20 paid calls used".
     pub cause: String,
+    /// The code of the cause's category, such as `out_of_credit`. Empty if the miner has sent none.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub category: String,
+    /// The task during which the generator reported the cause. Only that task's team and the operator may read the cause.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub task: Option<TaskId>,
     /// None if it ends when its cause does.
     pub until: Option<UnixMs>,
     /// The kind of task that it cannot take, if it can take the other one.

@@ -12,6 +12,7 @@ use super::generators::Cost;
 use super::meshes::Original;
 use super::task::{Pictures, Splats, TaskBody};
 use super::waiting::Waiting;
+use super::warning::Warning;
 use crate::ss58;
 
 /// The frozen [`TaskBody`], and what came after it.
@@ -63,6 +64,9 @@ pub struct TaskReply {
     /// Whether the judge cannot tell its best result from another.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub too_close: bool,
+    /// What was substituted, thinned or dropped.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<Warning>,
 }
 
 /// A result that the network has refused, and that its client may fetch all the same.
@@ -108,6 +112,7 @@ impl TaskReply {
             preferred: None,
             judges_best: None,
             too_close: false,
+            warnings: Vec::new(),
         }
     }
 
