@@ -1,0 +1,3 @@
+//! Pure rules that are not part of the released API of `sn17-core`, and are therefore free to change.
+
+pub mod category;
