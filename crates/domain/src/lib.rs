@@ -1,3 +1,4 @@
 //! Pure rules that are not part of the released API of `sn17-core`, and are therefore free to change.
 
+pub mod audience;
 pub mod category;

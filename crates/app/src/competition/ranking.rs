@@ -8,6 +8,7 @@ use sn17_core::leaderboard::Leaderboard;
 use sn17_core::on_demand::Performance;
 use sn17_core::on_demand::attendance::Attendance;
 use sn17_core::on_demand::precedence::Precedence;
+use sn17_domain::audience::Audience;
 use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow};
 use sn17_wire::v1::{MinerState, PeoplesChoices, PeoplesRating};
 
@@ -99,7 +100,7 @@ impl App {
         let members = records::list::<Member>(&*self.ports.ledger, self.now()).await?;
         let invited =
             members.into_iter().filter_map(|(name, member)| Some((name, member.expires()?.secs()))).collect();
-        let states = self.lineup().await?.map(|lineup| lineup.states()).unwrap_or_default();
+        let states = self.lineup().await?.map(|lineup| lineup.states(Audience::Operator)).unwrap_or_default();
         let costs = self.miner_costs().await?;
         Ok(MinerList {
             ranking: self.ranking_of(self.current_leaderboard().await?).await?,

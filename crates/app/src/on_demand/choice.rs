@@ -10,6 +10,7 @@ use sn17_core::scoring::PromptKind;
 use sn17_core::spending::{MicroUsd, MinerBill};
 use sn17_core::state::{KeyHash, Task};
 use sn17_core::{Hotkey, TaskId};
+use sn17_domain::audience::Audience;
 use sn17_wire::members::read_name;
 use sn17_wire::ss58;
 use sn17_wire::v1::{Generator, GeneratorList};
@@ -54,7 +55,7 @@ impl App {
         let Some(lineup) = self.lineup().await? else { return Ok(list) };
         let bills = records::list::<MinerBill>(&*self.ports.ledger, self.now());
         let (ranking, bills) = try_join(self.ranking(), bills).await?;
-        let mut states = lineup.states();
+        let mut states = lineup.states(Audience::Anyone);
         let mut by_priority = Vec::new();
         for miner in &lineup.miners {
             let address = ss58::encode(&miner.presence.hotkey);

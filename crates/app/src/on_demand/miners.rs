@@ -15,6 +15,7 @@ use sn17_core::policy::OnDemandRules;
 use sn17_core::spending::MinerBill;
 use sn17_core::state::{Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::audience::{self, Audience};
 use sn17_wire::ss58;
 use sn17_wire::v1::{MinerState, Waiting};
 
@@ -58,20 +59,21 @@ pub(crate) struct Lineup {
 }
 
 impl Lineup {
-    fn waiting(&self, id: TaskId, task: &Task, crowd: &Crowd) -> Waiting {
+    fn waiting(&self, id: TaskId, task: &Task, crowd: &Crowd, team: Audience<'_>) -> Waiting {
         let fails_at = task.queue_times().map_or(task.deadline, |times| times.waits_until);
-        let wait = Wait::of(id, task, &self.miners, crowd);
+        let wait = Wait::of(id, task, &self.miners, crowd, &team);
         Waiting::new(&wait, task.results.is_empty().then_some(fails_at), |hotkey| self.name_of(hotkey))
     }
 
     /// By address.
-    pub(crate) fn states(&self) -> BTreeMap<String, MinerState> {
+    pub(crate) fn states(&self, reader: Audience<'_>) -> BTreeMap<String, MinerState> {
         let state_of = |miner: &Attendance| {
             let Presence { hotkey, until, .. } = miner.presence;
-            let mut state = MinerState::new(self.name_of(&hotkey), &miner.availability(None, self.now));
+            let mut state =
+                MinerState::new(self.name_of(&hotkey), &miner.availability(None, self.now, &reader));
             // It is ready or working, but cannot take every task.
-            if let Some(pause) = miner.pause.as_ref().filter(|_| self.now < until) {
-                state.cause = Some(pause.cause.clone());
+            if let Some(pause) = miner.pause(&reader).filter(|_| self.now < until) {
+                state.cause = Some(pause.cause);
                 state.until = pause.until.map(sn17_wire::v1::timestamp);
             }
             (ss58::encode(&hotkey), state)
@@ -92,8 +94,7 @@ impl App {
     pub(super) async fn crowd(&self, rules: &OnDemandRules) -> PortResult<Crowd> {
         let now = self.now();
         let miners = self.attendances().await?;
-        let cause_of = |miner: &Attendance| Some((miner.presence.hotkey, miner.pause.clone()?.cause));
-        let pause_causes = miners.iter().filter_map(cause_of).collect();
+        let pause_causes = audience::pause_causes(&miners);
         let presences = miners.iter().map(|miner| miner.presence);
         let crowd = Crowd::of_network(presences, now, *rules, &self.policy).with_pause_causes(pause_causes);
         if !crowd.misses_a_holder() {
@@ -125,7 +126,7 @@ impl App {
         Ok(Some(Lineup { miners, names, now: self.now() }))
     }
 
-    /// What these tasks wait for, for those of them that have something to say.
+    /// What these tasks wait for, for those of them that have something to say. The reader must own all the tasks.
     pub(crate) async fn waiting_of(
         &self,
         tasks: &[(TaskId, &Task, &Entry)],
@@ -146,7 +147,11 @@ impl App {
         let presences = lineup.miners.iter().map(|miner| miner.presence);
         let crowd = Crowd::of_network(presences, lineup.now, *rules, &self.policy).with_chosen(chosen);
         let crowd = self.with_peoples_say(crowd, &open).await?;
-        Ok(open.into_iter().map(|(id, task)| (id, lineup.waiting(id, task, &crowd))).collect())
+        let owned: Vec<TaskId> = tasks.iter().map(|(id, ..)| *id).collect();
+        Ok(open
+            .into_iter()
+            .map(|(id, task)| (id, lineup.waiting(id, task, &crowd, Audience::OwnerOf(&owned))))
+            .collect())
     }
 
     /// Runs the decision by which a miner leaves the network. Its records go in the same commit.

@@ -10,6 +10,7 @@ use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::PullReply;
 use sn17_core::state::{Assignment, Key, Session, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::audience;
 use sn17_wire::report::Report;
 
 use super::arrivals::{Arrival, Arrivals};
@@ -139,8 +140,11 @@ impl App {
         let Some((presence, (_, session))) = presence.zip(view.session(&hotkey)) else { return Ok(None) };
 
         let old = slot.value.clone().unwrap_or_else(|| Attendance::unseen(hotkey));
-        let mut attendance = old.after_pull(presence, options.report.pause.clone(), now);
-        attendance.calls = options.report.calls;
+        let report = &options.report;
+        let pause =
+            report.pause.as_ref().map(|pause| audience::attribute(pause, report.failed, report.keeps, &old));
+        let mut attendance = old.after_pull(presence, pause, now);
+        attendance.calls = report.calls;
         if attendance.replaces(&old, rules) {
             self.write_record(slot.put(&attendance)).await?;
         }
@@ -245,8 +249,11 @@ impl App {
         let library = search.library();
         let (Some(id), Some(crowd)) = (search.choice.task, search.crowd) else {
             if let Some(cursors) = search.cursors {
-                let moved =
-                    |stored: Option<Attendance>| Some(Attendance { cursors: cursors.clone(), ..stored? });
+                let moved = |stored: Option<Attendance>| {
+                    let mut stored = stored?;
+                    stored.cursors.clone_from(&cursors);
+                    Some(stored)
+                };
                 self.update_record(&sn17_wire::ss58::encode(&hotkey), moved).await?;
             }
             return Ok(search.choice);

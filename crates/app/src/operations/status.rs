@@ -13,6 +13,7 @@ use sn17_core::ledger::{LoadSpec, QueueName};
 use sn17_core::state::{Key, Neuron, PastVerdict};
 use sn17_core::verdicts::PAGE_VERDICTS;
 use sn17_core::{Hotkey, UnixMs};
+use sn17_domain::audience::Audience;
 use sn17_wire::history::verdict_of;
 use sn17_wire::ss58;
 use sn17_wire::status::{SettledSubmission, Status};
@@ -139,7 +140,7 @@ impl App {
 
     pub async fn full_status(&self, figures: Status) -> PortResult<FullStatus> {
         let mode = Some(self.switches().await?.mode).filter(|mode| *mode != Mode::Running);
-        let states = self.lineup().await?.map(|lineup| lineup.states()).unwrap_or_default();
+        let states = self.lineup().await?.map(|lineup| lineup.states(Audience::Operator)).unwrap_or_default();
         Ok(FullStatus {
             figures,
             mode,

@@ -41,6 +41,12 @@ impl Pause {
     }
 }
 
+/// Decides how much of a pause's cause a reader may see.
+pub trait Redact {
+    /// The text to show in place of the cause.
+    fn cause(&self, pause: &Pause) -> String;
+}
+
 /// The kind of a task with this prompt.
 pub const fn kind_of(prompt: &Prompt) -> PromptKind {
     match prompt {
@@ -58,9 +64,9 @@ pub struct Attendance {
     /// About when that was.
     #[serde(default)]
     pub seen: Option<UnixMs>,
-    /// What it said then.
+    /// Private because the cause may quote any team's prompt: [`Self::pause`] requires a reader.
     #[serde(default)]
-    pub pause: Option<Pause>,
+    pause: Option<Pause>,
     /// The tasks that its generator has failed on.
     #[serde(default)]
     pub suspects: Suspects,
@@ -99,6 +105,11 @@ impl Attendance {
             calls: None,
             cursors: Cursors::default(),
         }
+    }
+
+    /// The pause of the last pull, redacted for `reader`.
+    pub fn pause(&self, reader: &impl Redact) -> Option<Pause> {
+        self.pause.as_ref().map(|pause| Pause { cause: reader.cause(pause), ..pause.clone() })
     }
 
     /// After a pull, for which `presence` was made.
@@ -162,14 +173,14 @@ impl Attendance {
     }
 
     /// For a task of this kind, or for any.
-    pub fn availability(&self, kind: Option<PromptKind>, now: UnixMs) -> Availability {
+    pub fn availability(&self, kind: Option<PromptKind>, now: UnixMs, reader: &impl Redact) -> Availability {
         if now >= self.presence.until || !self.presence.has_pulled() {
             return Availability::Away { since: self.seen };
         }
-        let stops = |pause: &&Pause| kind.map_or(!self.can_begin(), |kind| pause.covers(kind));
-        match (self.pause.as_ref().filter(stops), self.presence.activity) {
+        let stops = |pause: &Pause| kind.map_or(!self.can_begin(), |kind| pause.covers(kind));
+        match (self.pause(reader).filter(stops), self.presence.activity) {
             (Some(pause), _) if pause.is_backlog => Availability::Working,
-            (Some(pause), _) => Availability::Paused(pause.clone()),
+            (Some(pause), _) => Availability::Paused(pause),
             (None, Activity::Working { .. }) => Availability::Working,
             (None, Activity::BackingOff { until_secs }) if now.secs() < until_secs => {
                 Availability::Paused(Pause {

@@ -28,7 +28,7 @@ pub struct Crowd {
     /// Whether the network has just come back, so that its miners have had no time to pull.
     is_starting: bool,
     /// Why miners are paused, for the reason of a task that fails.
-    pub(super) pause_causes: BTreeMap<Hotkey, String>,
+    pause_causes: BTreeMap<(Hotkey, Option<TaskId>), String>,
     pub(super) chosen: ChosenMiners,
     pub(super) precedence: Precedence,
 }
@@ -90,10 +90,10 @@ impl Crowd {
         }
     }
 
-    /// The same with the causes that paused miners have given.
+    /// The same with the causes that paused miners have given. A cause with a task is quoted only in that task; the others are public.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_pause_causes(self, pause_causes: BTreeMap<Hotkey, String>) -> Self {
+    pub fn with_pause_causes(self, pause_causes: BTreeMap<(Hotkey, Option<TaskId>), String>) -> Self {
         Self { pause_causes, ..self }
     }
 
@@ -115,6 +115,11 @@ impl Crowd {
         };
         let miners: Vec<Contender> = self.registered().map(contender).collect();
         Self { precedence: Precedence::new(&miners, people, &self.rules), ..self }
+    }
+
+    /// Why a miner is paused, in the words that this task's team may read.
+    pub(super) fn pause_cause(&self, hotkey: Hotkey, id: TaskId) -> Option<&String> {
+        self.pause_causes.get(&(hotkey, Some(id))).or_else(|| self.pause_causes.get(&(hotkey, None)))
     }
 
     pub(super) fn priority(&self, miner: &Presence) -> f64 {

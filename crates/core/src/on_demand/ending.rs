@@ -156,7 +156,7 @@ impl Crowd {
 
     fn why_untaken(&self, id: TaskId, task: &Task) -> String {
         let mut present_takers = self.takers(id, task).filter(|miner| self.now < miner.until);
-        if let Some(cause) = present_takers.find_map(|miner| self.pause_causes.get(&miner.hotkey)) {
+        if let Some(cause) = present_takers.find_map(|miner| self.pause_cause(miner.hotkey, id)) {
             return format!("no miner took the task in time; one is paused: {cause}");
         }
         let mut takers = self.takers(id, task).peekable();
@@ -193,7 +193,7 @@ impl Crowd {
             (Some(_), _) => "made a result that could not be scored".to_string(),
             (None, None) => match self.progress(id, holder) {
                 Progress::Overdue => format!("has not finished within {} s", self.work_secs),
-                Progress::Paused => match self.pause_causes.get(&holder.hotkey) {
+                Progress::Paused => match self.pause_cause(holder.hotkey, id) {
                     Some(cause) => format!("was paused until the task's time was up: {cause}"),
                     None => "was paused until the task's time was up".to_string(),
                 },

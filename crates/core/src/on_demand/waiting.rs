@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use super::attendance::{Attendance, Availability, kind_of};
+use super::attendance::{Attendance, Availability, Redact, kind_of};
 use super::crowd::Crowd;
 use super::presence::Activity;
 use crate::state::Task;
@@ -25,12 +25,12 @@ pub struct Wait {
 
 impl Wait {
     /// `miners` are all that are registered, and `crowd` is made of them.
-    pub fn of(id: TaskId, task: &Task, miners: &[Attendance], crowd: &Crowd) -> Self {
+    pub fn of(id: TaskId, task: &Task, miners: &[Attendance], crowd: &Crowd, reader: &impl Redact) -> Self {
         let has_choice = !crowd.chosen.of(id).is_empty();
         let mut wait = Self { is_being_scored: task.judging, has_choice, ..Self::default() };
         for miner in miners {
             let hotkey = miner.presence.hotkey;
-            let availability = miner.availability(Some(kind_of(&task.prompt)), crowd.now);
+            let availability = miner.availability(Some(kind_of(&task.prompt)), crowd.now, reader);
             let is_unfinished = task.holders.iter().any(|holder| holder.hotkey == hotkey && !holder.finished);
             let has_moved_on = match miner.presence.activity {
                 Activity::Working { task, .. } => task != id,

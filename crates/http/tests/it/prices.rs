@@ -153,7 +153,7 @@ async fn prices_and_reports_have_limits() {
 #[tokio::test]
 async fn a_key_sees_the_generators_with_their_calls_and_prices() {
     let network = present(3).await;
-    let rented = json!({ "calls": { "text": 2, "image": 1 }, "pause": { "cause": "no credit" } });
+    let rented = json!({ "calls": { "text": 2, "image": 1 }, "pause": { "cause": "no credit", "category": "out_of_credit" } });
     pull_saying(&network, 1, "text,image,paid", &rented).await;
     pull_saying(&network, 2, "image", &json!({})).await;
     set_price(&network, "m2", Some(0.05)).await;
@@ -163,7 +163,7 @@ async fn a_key_sees_the_generators_with_their_calls_and_prices() {
     let row_of = |generator: &Value| columns.map(|column| generator[column].clone());
     let rows: Vec<_> = list["generators"].as_array().unwrap().iter().map(row_of).collect();
     let expected = json!([
-        ["m1", "paused", "no credit", 2, 1, null],
+        ["m1", "paused", "out of credit", 2, 1, null],
         ["m2", "ready", null, null, 1, 0.05],
         ["m3", "ready", null, 0, 0, null],
     ]);

@@ -98,15 +98,20 @@ async fn a_client_says_how_long_its_task_may_wait_and_a_stop_does_not_count() {
 async fn a_task_whose_time_ends_during_a_pause_fails_with_its_cause() {
     let world = present(1).await;
     world.app.sweep().await.unwrap();
-    let asked = world.ask_for(&json!({ "prompt": PROMPT, "queue_secs": 60 })).await;
+    let request = json!({ "prompt": PROMPT, "queue_secs": 60 });
+    let (own, other) = (world.ask_for(&request).await, world.ask_for(&request).await);
+    let pause =
+        json!({ "cause": "the account has no credit", "category": "out_of_credit", "task": own["id"] });
     for _ in 0..6 {
-        world.pause(1, "the account has no credit").await;
+        world.report(1, &json!({ "pause": pause })).await;
         world.run_for(20, 20).await;
     }
-    assert_eq!(
-        task(&world, asked["id"].as_str().unwrap()).await["failure"],
-        "no miner took the task in time; one is paused: the account has no credit"
-    );
+    for (asked, cause) in [(own, "the account has no credit"), (other, "out of credit")] {
+        assert_eq!(
+            task(&world, asked["id"].as_str().unwrap()).await["failure"],
+            format!("no miner took the task in time; one is paused: {cause}")
+        );
+    }
 }
 
 #[tokio::test]
