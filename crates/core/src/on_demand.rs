@@ -21,6 +21,8 @@ pub mod forfeit;
 mod generator_errors;
 #[doc(hidden)]
 pub mod paid_job;
+#[doc(hidden)]
+pub mod parking;
 mod patience;
 mod performance;
 #[doc(hidden)]

@@ -117,6 +117,7 @@ impl MinerBill {
         let earlier = earlier.map(|charge| charge.spending).unwrap_or_default();
         let counted = earlier.calls.max(u64::from(self.last_calls(spent.task)));
         let calls = u64::from(spent.calls.min(TASK_CALLS_MAX)).saturating_sub(counted);
+        self.last = Some(Spent { calls: u32::try_from(counted + calls).unwrap_or(u32::MAX), ..spent });
         if calls == 0 {
             return None;
         }
@@ -125,8 +126,12 @@ impl MinerBill {
         charges.retain(|charge| charge.hotkey != hotkey);
         charges.push(Charge { hotkey, spending: earlier.plus(new) });
         self.spending = self.spending.plus(new);
-        self.last = Some(spent);
         Some(new)
+    }
+
+    /// Whether the last report was about this task, so that its calls are known without the task's charges.
+    pub fn remembers(&self, task: TaskId) -> bool {
+        self.last_calls(task) > 0
     }
 
     fn last_calls(&self, task: TaskId) -> u32 {

@@ -2,3 +2,5 @@
 
 pub mod audience;
 pub mod category;
+pub mod giving_back;
+pub mod losses;

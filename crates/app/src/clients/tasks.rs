@@ -224,6 +224,7 @@ impl App {
         blobs.sort_by(|one, other| one.0.cmp(&other.0));
         blobs.dedup();
         self.delete_blobs(&blobs).await?;
+        retrying(|| self.forget_generator_errors(id, &task)).await?;
         let deleted = retrying(|| self.delete_with_records(id)).await?;
         // It may have been kept or filed meanwhile.
         if let Some(kept) = deleted.filter(|deleted| deleted.extras().kept != task.extras().kept) {

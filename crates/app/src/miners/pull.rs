@@ -37,6 +37,8 @@ pub enum PullAnswer {
         cooldown_until: u64,
         /// The miner's violations: pulls during its cooldown that were counted.
         violations: u32,
+        /// Whether the parked task that the miner wants to resume can take no object.
+        is_withdrawn: bool,
     },
     Task(AssignedTask),
 }
@@ -87,10 +89,10 @@ impl App {
             };
             let (id, prompt) = match reply {
                 PullReply::Unregistered { cooldown_until } => {
-                    return Ok(PullAnswer::Wait { cooldown_until, violations: 0 });
+                    return Ok(PullAnswer::Wait { cooldown_until, violations: 0, is_withdrawn });
                 }
                 PullReply::OnCooldown { cooldown_until, violations } => {
-                    return Ok(PullAnswer::Wait { cooldown_until, violations });
+                    return Ok(PullAnswer::Wait { cooldown_until, violations, is_withdrawn });
                 }
                 PullReply::Task { id, prompt } => (id, prompt),
             };

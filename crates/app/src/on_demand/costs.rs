@@ -87,13 +87,26 @@ impl App {
     /// Counts a registered miner's calls for a task: those that it reports, or else those assumed for an object.
     ///
     /// It has a commit of its own, so that no submission fails over it. Our miner repeats its report with its next pull.
-    pub(super) async fn count_calls(&self, hotkey: Hotkey, task: TaskId, reported: Option<u32>) {
-        if let Err(error) = retrying(|| self.try_to_count_calls(hotkey, task, reported)).await {
+    /// `is_current` says that the task was the miner's assignment when the report arrived.
+    pub(super) async fn count_calls(
+        &self,
+        hotkey: Hotkey,
+        task: TaskId,
+        reported: Option<u32>,
+        is_current: bool,
+    ) {
+        if let Err(error) = retrying(|| self.try_to_count_calls(hotkey, task, reported, is_current)).await {
             tracing::warn!(task.id = %task, %error, "paid calls could not be counted, so the estimated costs may be too low");
         }
     }
 
-    async fn try_to_count_calls(&self, hotkey: Hotkey, id: TaskId, reported: Option<u32>) -> PortResult<()> {
+    async fn try_to_count_calls(
+        &self,
+        hotkey: Hotkey,
+        id: TaskId,
+        reported: Option<u32>,
+        is_current: bool,
+    ) -> PortResult<()> {
         let bill_slot = self.miner_slot::<MinerBill>(hotkey).await?;
         let mut bill = bill_slot.value.unwrap_or_default();
         let spent = Spent { task: id, calls: reported.unwrap_or_else(|| bill.assumed_calls()) };
@@ -101,17 +114,24 @@ impl App {
             return Ok(());
         }
         let Some(task) = self.latest_task(id).await? else {
+            // The calls for a parked task were counted in charges that are deleted with the task.
+            if !is_current && !bill.remembers(id) {
+                return Ok(());
+            }
             // It was deleted, and nobody knows any more whose it was.
             bill.count(hotkey, spent, &mut Vec::new());
             return self.write_record(bill_slot.put(&bill)).await;
         };
-        if !task.has_holder(&hotkey) {
+        if !task.has_holder(&hotkey) && self.generator_errors(id).await?.strikes(hotkey).is_none() {
             return Ok(());
         }
 
         let entry_slot = self.entry_slot(id, &task).await?;
         let mut entry = entry_slot.value.clone().unwrap_or_default();
-        let Some(new) = bill.count(hotkey, spent, &mut entry.charges) else { return Ok(()) };
+        let Some(new) = bill.count(hotkey, spent, &mut entry.charges) else {
+            // The miner has returned to an earlier task, whose count must outlast a deletion.
+            return self.write_record(bill_slot.put(&bill)).await;
+        };
         let mut records = vec![bill_slot.put(&bill)];
         // A task of an earlier release has none.
         if entry_slot.value.is_some() {

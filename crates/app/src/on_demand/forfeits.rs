@@ -1,8 +1,10 @@
-//! Rates the forfeits that are noted in a miner's performance (OD-7).
+//! Rates the forfeits that are noted in a miner's performance, and the losses that are pending in its attendance (OD-7).
 
 use sn17_core::Hotkey;
 use sn17_core::ledger::View;
-use sn17_core::on_demand::{GeneratorErrors, Performance};
+use sn17_core::on_demand::Performance;
+use sn17_core::on_demand::attendance::Attendance;
+use sn17_domain::losses;
 
 use crate::App;
 use crate::ports::{Joined, PortResult};
@@ -22,12 +24,35 @@ impl App {
         Ok(())
     }
 
+    pub(super) async fn rate_pending_losses(&self, hotkey: Hotkey) -> PortResult<()> {
+        while retrying(|| self.rate_next_loss(hotkey)).await? {}
+        Ok(())
+    }
+
+    /// Returns whether anything has changed.
+    async fn rate_next_loss(&self, hotkey: Hotkey) -> PortResult<bool> {
+        let slot = self.miner_slot::<Attendance>(hotkey).await?;
+        let Some(miner) = slot.value.clone() else { return Ok(false) };
+        let (now, policy) = (self.now(), self.policy);
+        let load = losses::load(&miner, now);
+        if load.keys.is_empty() {
+            return Ok(false);
+        }
+        let decide = move |view: &View| {
+            losses::rate_next(view, &miner, now, &policy).map(|updated| Joined {
+                reply: updated.is_some(),
+                records: updated.iter().map(|miner| slot.put(miner)).collect(),
+            })
+        };
+        self.transact_joined(Work::Other, now, load, decide).await
+    }
+
     /// Returns whether more are left.
     async fn rate_next_forfeit(&self, hotkey: Hotkey) -> PortResult<bool> {
         let slot = self.miner_slot::<Performance>(hotkey).await?;
         let mut performance = slot.value.clone().unwrap_or_default();
         let Some(forfeit) = performance.take_forfeit() else { return Ok(false) };
-        let errors: GeneratorErrors = self.record(&forfeit.task.to_string()).await?.unwrap_or_default();
+        let errors = self.generator_errors(forfeit.task).await?;
 
         let now = self.now();
         let policy = self.policy;

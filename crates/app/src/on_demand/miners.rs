@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use futures_util::future::try_join;
+use futures_util::future::{try_join, try_join_all};
 use sn17_core::choices::Ratings;
 use sn17_core::ledger::{LoadSpec, Step, View};
 use sn17_core::library::Entry;
@@ -59,9 +59,16 @@ pub(crate) struct Lineup {
 }
 
 impl Lineup {
-    fn waiting(&self, id: TaskId, task: &Task, crowd: &Crowd, team: Audience<'_>) -> Waiting {
+    fn waiting(
+        &self,
+        id: TaskId,
+        task: &Task,
+        errors: &GeneratorErrors,
+        crowd: &Crowd,
+        team: Audience<'_>,
+    ) -> Waiting {
         let fails_at = task.queue_times().map_or(task.deadline, |times| times.waits_until);
-        let wait = Wait::of(id, task, &self.miners, crowd, &team);
+        let wait = Wait::of(id, task, errors, &self.miners, crowd, &team);
         Waiting::new(&wait, task.results.is_empty().then_some(fails_at), |hotkey| self.name_of(hotkey))
     }
 
@@ -95,8 +102,7 @@ impl App {
         let now = self.now();
         let miners = self.attendances().await?;
         let pause_causes = audience::pause_causes(&miners);
-        let presences = miners.iter().map(|miner| miner.presence);
-        let crowd = Crowd::of_network(presences, now, *rules, &self.policy).with_pause_causes(pause_causes);
+        let crowd = Crowd::of_network(&miners, now, *rules, &self.policy).with_pause_causes(pause_causes);
         if !crowd.misses_a_holder() {
             return Ok(crowd);
         }
@@ -144,14 +150,23 @@ impl App {
             open.retain(|(_, task)| task.queue_times().is_some());
             return Ok(open.into_iter().map(|(id, _)| (id, Waiting::for_competition())).collect());
         };
-        let presences = lineup.miners.iter().map(|miner| miner.presence);
-        let crowd = Crowd::of_network(presences, lineup.now, *rules, &self.policy).with_chosen(chosen);
+        let crowd = Crowd::of_network(&lineup.miners, lineup.now, *rules, &self.policy).with_chosen(chosen);
         let crowd = self.with_peoples_say(crowd, &open).await?;
         let owned: Vec<TaskId> = tasks.iter().map(|(id, ..)| *id).collect();
-        Ok(open
-            .into_iter()
-            .map(|(id, task)| (id, lineup.waiting(id, task, &crowd, Audience::OwnerOf(&owned))))
-            .collect())
+        let errors = try_join_all(open.iter().map(|(id, _)| self.errors_if_any(*id, &lineup))).await?;
+        let mut waiting = BTreeMap::new();
+        for ((id, task), errors) in open.into_iter().zip(errors) {
+            waiting.insert(id, lineup.waiting(id, task, &errors, &crowd, Audience::OwnerOf(&owned)));
+        }
+        Ok(waiting)
+    }
+
+    /// Reads nothing unless a miner may have failed on the task, or has parked the task.
+    async fn errors_if_any(&self, id: TaskId, lineup: &Lineup) -> PortResult<GeneratorErrors> {
+        if lineup.miners.iter().any(|miner| miner.suspects.may_include(id) || miner.parked.contains(&id)) {
+            return self.generator_errors(id).await;
+        }
+        Ok(GeneratorErrors::default())
     }
 
     /// Runs the decision by which a miner leaves the network. Its records go in the same commit.

@@ -1,22 +1,23 @@
 //! A pull on demand.
 
 use futures_util::future::{select, try_join};
-use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{LoadSpec, Step, View};
-use sn17_core::on_demand::attendance::{Attendance, Pause, kind_of};
-use sn17_core::on_demand::suspects::Blame;
-use sn17_core::on_demand::{self, Abilities, Choice, Crowd, GeneratorErrors, Performance, Presence};
+use sn17_core::on_demand::attendance::{Attendance, kind_of};
+use sn17_core::on_demand::parking::{self, Resumption};
+use sn17_core::on_demand::{self, Abilities, Choice, Crowd, Performance, Presence};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::PullReply;
-use sn17_core::state::{Assignment, Key, Session, TaskState};
+use sn17_core::state::{Assignment, Key, Session};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::audience;
-use sn17_wire::report::Report;
+use sn17_domain::audience::{self, Audience};
+use sn17_domain::giving_back::TaskError;
+use sn17_domain::losses;
+use sn17_wire::report::{PARKED_MAX, Report};
 
 use super::arrivals::{Arrival, Arrivals};
 use crate::App;
 use crate::ports::{Joined, PortResult};
-use crate::records::{Slot, retrying};
+use crate::records::retrying;
 use crate::transact::Work;
 
 /// After so many decisions that brought it no task, a miner is told to pull again.
@@ -33,6 +34,25 @@ pub struct PullOptions {
     pub timeout_secs: u64,
     /// Whether the platform refuses large results before this host sees them, so that a task may never be answered.
     pub may_lose_results: bool,
+}
+
+impl PullOptions {
+    fn parked(&self) -> impl Iterator<Item = TaskId> {
+        self.report.parked.iter().copied().take(PARKED_MAX).filter(|id| Some(*id) != self.report.resumes)
+    }
+
+    fn parks(&self, id: TaskId) -> bool {
+        self.parked().any(|parked| parked == id)
+    }
+
+    /// Whether the miner still has a job for a task that it had parked.
+    fn has_job(&self, id: TaskId) -> bool {
+        self.parks(id) || self.report.resumes == Some(id)
+    }
+
+    fn keeps(&self, id: TaskId) -> bool {
+        self.report.keeps == Some(id) || self.has_job(id)
+    }
 }
 
 /// The reply to a pull, with what the miner is told of its task besides.
@@ -75,6 +95,9 @@ impl App {
         let hold_until = self.now().plus_secs(hold_secs);
         let mut decisions = 0;
         let mut uncounted = options.report.spent;
+        let mut needs_follow_up = !options.is_heartbeat;
+        // While this pull is held, a newer pull may resume a task that this report lists as parked.
+        let mut is_report_current = true;
         while decisions < DECISIONS_MAX {
             // Before the search, so that no task arrives unseen in between.
             let arrival = self.arrivals.as_ref().filter(|_| hold_secs > 0).map(Arrivals::next);
@@ -83,7 +106,9 @@ impl App {
                 return Ok(Pulled::without_task(PullReply::Unregistered { cooldown_until }));
             };
             if let Some(spent) = uncounted.take() {
-                self.count_calls(hotkey, spent.task, Some(spent.calls)).await;
+                let is_current =
+                    miner.session.assignment.as_ref().is_some_and(|held| held.task == spent.task);
+                self.count_calls(hotkey, spent.task, Some(spent.calls), is_current).await;
             }
             // They come of a task that was just taken back, or a crash has left them.
             if miner.performance.has_forfeits() {
@@ -91,9 +116,25 @@ impl App {
                 decisions += 1;
                 continue;
             }
+            if is_report_current && self.park_or_take_back(&miner, options, rules).await? {
+                decisions += 1;
+                continue;
+            }
+            if std::mem::take(&mut needs_follow_up) && self.follow_up(&miner.attendance, options).await? {
+                continue;
+            }
             if let Some(held) = &miner.session.assignment {
-                if let Some(pulled) = self.repeat_or_take_back(&miner, held, options, lost, rules).await? {
+                if let Some(pulled) = self.repeat_or_release(&miner, held, options, lost, rules).await? {
                     return Ok(pulled);
+                }
+                decisions += 1;
+                continue;
+            }
+            if let Some(id) = options.report.resumes.filter(|_| !options.is_heartbeat) {
+                let resumption =
+                    retrying(|| self.resume_parked(hotkey, id, &miner.performance, rules)).await?;
+                if resumption == Resumption::Withdrawn {
+                    return Ok(Pulled { is_withdrawn: true, ..Pulled::come_back_at(self.now().secs()) });
                 }
                 decisions += 1;
                 continue;
@@ -111,6 +152,7 @@ impl App {
                 return Ok(Pulled::come_back_at(self.now().secs()));
             }
             let choice = self.assign_next(&miner, rules).await?;
+            is_report_current = choice.task.is_some();
             let now = self.now();
             let pause_secs = if choice.is_deferred { 1 } else { miner.performance.idle_secs(now, rules) };
             match arrival.filter(|_| !self.is_leaving()) {
@@ -145,14 +187,67 @@ impl App {
             report.pause.as_ref().map(|pause| audience::attribute(pause, report.failed, report.keeps, &old));
         let mut attendance = old.after_pull(presence, pause, now);
         attendance.calls = report.calls;
+        // Tasks leave the list only in the commit that resumes or abandons them.
+        for id in options.parked() {
+            let is_held = session.assignment.as_ref().is_some_and(|held| held.task == id);
+            if !is_held && !attendance.parked.contains(&id) && attendance.parked.len() < PARKED_MAX {
+                attendance.parked.push(id);
+            }
+        }
         if attendance.replaces(&old, rules) {
             self.write_record(slot.put(&attendance)).await?;
         }
         Ok(Some(CheckedIn { attendance, performance, session: session.clone() }))
     }
 
+    /// Frees a miner that parks its task, or is paused without having paid for the task. Returns whether it did.
+    async fn park_or_take_back(
+        &self,
+        miner: &CheckedIn,
+        options: &PullOptions,
+        rules: &OnDemandRules,
+    ) -> PortResult<bool> {
+        let Some(held) = &miner.session.assignment else { return Ok(false) };
+        let (id, hotkey, report) = (held.task, miner.attendance.presence.hotkey, &options.report);
+        let pause = miner.attendance.pause(&Audience::OwnerOf(&[id]));
+        if options.parks(id) && !options.is_heartbeat {
+            // After a lost response, the reason may be about another team's task.
+            let reason = report.parked_because.as_ref().filter(|_| report.keeps == Some(id));
+            retrying(|| self.park(hotkey, id, reason.cloned(), rules)).await?;
+        } else if let Some(pause) =
+            pause.filter(|pause| !options.keeps(id) && pause.covers(kind_of(&held.prompt)))
+        {
+            let error = TaskError { message: pause.cause, is_rejection: report.rejected };
+            let error = (report.failed == Some(id)).then_some(error);
+            retrying(|| self.take_back(hotkey, id, error.clone(), rules)).await?;
+        } else {
+            return Ok(false);
+        }
+        self.review_after_commit(id).await;
+        Ok(true)
+    }
+
+    /// Handles what an ordinary pull means for the miner's earlier tasks. Returns whether a parked task was dropped.
+    ///
+    /// A failure in the same report has been noted before: `verified` must not blame a task that was not retried since.
+    async fn follow_up(&self, miner: &Attendance, options: &PullOptions) -> PortResult<bool> {
+        let hotkey = miner.presence.hotkey;
+        if let Some(kind) = options.report.verified {
+            self.note_verified(hotkey, kind).await?;
+        }
+        if options.report.verified.is_some() || !losses::load(miner, self.now()).keys.is_empty() {
+            self.rate_pending_losses(hotkey).await?;
+        }
+        let dropped: Vec<TaskId> = miner.parked.iter().copied().filter(|id| !options.has_job(*id)).collect();
+        for &id in &dropped {
+            retrying(|| self.abandon_parked(hotkey, id)).await?;
+            self.review_after_commit(id).await;
+        }
+        Ok(!dropped.is_empty())
+    }
+
     /// The task that a miner holds (AS-1). None if the miner no longer has it.
-    async fn repeat_or_take_back(
+    async fn repeat_or_release(
         &self,
         miner: &CheckedIn,
         held: &Assignment,
@@ -160,32 +255,26 @@ impl App {
         lost: Option<TaskId>,
         rules: &OnDemandRules,
     ) -> PortResult<Option<Pulled>> {
-        let (id, presence, report) = (held.task, miner.attendance.presence, &options.report);
-        let hotkey = presence.hotkey;
-        let is_kept = report.keeps == Some(id);
-        if let Some(pause) =
-            report.pause.as_ref().filter(|pause| !is_kept && pause.covers(kind_of(&held.prompt)))
-        {
-            let failure = (report.failed == Some(id)).then_some(pause);
-            retrying(|| self.take_back(hotkey, id, failure, rules)).await?;
-            self.review_after_commit(id).await;
-            return Ok(None);
-        }
-
+        let (id, hotkey) = (held.task, miner.attendance.presence.hotkey);
+        let is_kept = options.keeps(id);
         let (now, policy) = (self.now(), self.policy);
         let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?;
         let task = view.task(id).map(|(_, task)| task);
         let is_wanted = on_demand::is_wanted(&view, id, now);
-        let takes_late_object = task.is_some_and(|task| {
-            task.queue_times().is_some()
-                && matches!(task.state, TaskState::Success { .. } | TaskState::Failure { .. })
-        });
-        let alone = Crowd::of_network(std::iter::once(presence), now, *rules, &policy);
+        let takes_late_object = task.is_some_and(parking::takes_late_object);
+        let alone = Crowd::of_network(std::slice::from_ref(&miner.attendance), now, *rules, &policy);
         let is_overdue = task.is_some_and(|task| alone.is_overdue(id, task, hotkey));
         let goes_on = if is_kept { is_wanted || takes_late_object } else { is_wanted && !is_overdue };
-        let can_go_on = lost != Some(id) && goes_on;
+        let is_lost = lost == Some(id);
+        let moved_prompt =
+            task.map(|task| &task.prompt).filter(|prompt| is_lost && goes_on && **prompt != held.prompt);
+        if moved_prompt.is_some() {
+            let decide = move |view: &View| parking::refresh_prompt(view, id, hotkey);
+            self.transact(now, parking::load(id, hotkey), decide).await?;
+        }
+        let can_go_on = goes_on && (!is_lost || moved_prompt.is_some());
         if options.is_heartbeat || can_go_on {
-            let reply = PullReply::Task { id, prompt: held.prompt.clone() };
+            let reply = PullReply::Task { id, prompt: moved_prompt.unwrap_or(&held.prompt).clone() };
             let seed = task.and_then(|task| task.seed_for(id, &hotkey));
             return Ok(Some(Pulled { reply, seed, is_withdrawn: !is_wanted, takes_late_object }));
         }
@@ -193,49 +282,6 @@ impl App {
         self.transact(now, LoadSpec::keys([Key::Session(hotkey), Key::Task(id)]), decide).await?;
         self.review_after_commit(id).await;
         Ok(None)
-    }
-
-    /// Takes back the task of a miner that cannot work. That uses up its try only if the `failure` is the task's fault.
-    async fn take_back(
-        &self,
-        hotkey: Hotkey,
-        id: TaskId,
-        failure: Option<&Pause>,
-        rules: &OnDemandRules,
-    ) -> PortResult<()> {
-        let (attendance, performance) =
-            try_join(self.miner_slot::<Attendance>(hotkey), self.miner_slot::<Performance>(hotkey)).await?;
-        let errors: Slot<GeneratorErrors> = self.slot(id.to_string()).await?;
-        let (now, policy, rules) = (self.now(), self.policy, *rules);
-        let error = failure.map(|pause| pause.cause.clone());
-        let decide = move |view: &View| {
-            let mut miner = attendance
-                .value
-                .clone()
-                .unwrap_or_else(|| Attendance::unseen(hotkey))
-                .done_with(id, now, &rules);
-            let position = view.task(id).map(|(_, task)| OpenPosition { created: task.created, task: id });
-            let blame = match position.filter(|_| error.is_some()) {
-                Some(position) => miner.suspects.note_failure(position, now, &rules),
-                None => Blame::Generator,
-            };
-            let mut records = vec![attendance.put(&miner)];
-            let Some(error) = error.clone().filter(|_| blame != Blame::Generator) else {
-                let step = on_demand::give_back(view, id, hotkey, now, &policy);
-                return step.map(|reply| Joined { reply, records });
-            };
-            let step = on_demand::release(view, id, hotkey, now, &policy);
-            let mut new_performance = performance.value.clone().unwrap_or_default().with_failure(now);
-            let mut new_errors = errors.value.clone().unwrap_or_default().with(hotkey, error, now);
-            if blame == Blame::Task {
-                new_performance = new_performance.with_forfeits(&step, id, hotkey);
-                new_errors.blame(hotkey);
-            }
-            records.extend([performance.put(&new_performance), errors.put(&new_errors)]);
-            step.map(|reply| Joined { reply, records })
-        };
-        self.transact_joined(Work::Other, now, LoadSpec::keys([Key::Session(hotkey), Key::Task(id)]), decide)
-            .await
     }
 
     /// Tries to assign the chosen task. Whether that has succeeded stands in the miner's session.

@@ -31,7 +31,7 @@ impl App {
     pub(super) async fn review(&self, crowd: &Crowd, id: TaskId, task: &Task) -> PortResult<()> {
         let load = LoadSpec::keys([Key::Task(id)]);
         if crowd.is_done_with(id, task, &self.policy) {
-            let may_fail = task.results.is_empty() && !task.holders.is_empty();
+            let may_fail = task.results.is_empty();
             let errors = if may_fail { self.record::<GeneratorErrors>(&id.to_string()).await? } else { None };
             let (crowd, now, errors, policy) =
                 (crowd.clone(), crowd.now, errors.unwrap_or_default(), self.policy);

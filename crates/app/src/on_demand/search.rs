@@ -4,7 +4,7 @@ use sn17_core::index::OpenPosition;
 use sn17_core::on_demand::attendance::Attendance;
 use sn17_core::on_demand::backlog::Backlog;
 use sn17_core::on_demand::cursor::{Cursors, Line};
-use sn17_core::on_demand::{Choice, Crowd, Presence};
+use sn17_core::on_demand::{Choice, Crowd};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::{PAGE, SEARCH_MAX};
 use sn17_core::state::KeyHash;
@@ -50,13 +50,13 @@ impl App {
         // While its generator fails, the miner tries one task after the other. That shows whether the tasks are to blame.
         let last_failure = miner.suspects.last_failure();
         if last_failure > start {
-            let behind = self.search_after(last_failure, &backlog, presence, rules).await?;
+            let behind = self.search_after(last_failure, &backlog, miner, rules).await?;
             if behind.choice.task.is_some() {
                 return Ok(behind);
             }
         }
 
-        let mut search = self.search_after(start, &backlog, presence, rules).await?;
+        let mut search = self.search_after(start, &backlog, miner, rules).await?;
         cursors.pass_unsuited(&search.line, presence, self.now());
         let has_found_nothing = search.choice.task.is_none() && !search.choice.is_deferred;
         if has_found_nothing && let Some(crowd) = &search.crowd {
@@ -70,9 +70,11 @@ impl App {
         &self,
         mut after: Option<OpenPosition>,
         backlog: &Backlog,
-        miner: &Presence,
+        attendance: &Attendance,
         rules: &OnDemandRules,
     ) -> PortResult<Search> {
+        let miner = &attendance.presence;
+        let is_rotating = attendance.suspects.last_failure().is_some();
         let mut search = Search::default();
         let line = &mut search.line;
         for limit in PAGES {
@@ -91,7 +93,9 @@ impl App {
                 let crowd = self.crowd(rules).await?.with_chosen(line.chosen.clone());
                 let suiting: Vec<_> = line.suiting(miner, self.now()).collect();
                 let crowd = self.with_peoples_say(crowd, &suiting).await?;
-                search.choice = crowd.choose_behind(backlog, &line.in_turn(), miner);
+                // If surplus tasks came last here too, one failing task would keep the miner from all older surplus tasks.
+                let tasks = if is_rotating { line.with_ids().collect() } else { line.in_turn() };
+                search.choice = crowd.choose_behind(backlog, &tasks, miner);
                 search.crowd = Some(crowd);
             }
             if search.choice.task.is_some() || after.is_none() {

@@ -51,7 +51,7 @@ impl App {
         let reported = notes.spent.filter(|spent| spent.task == task).map(|spent| spent.calls);
         let may_have_paid = reported.is_some() || request.payload.is_some();
         if may_have_paid && matches!(reply, SubmitReply::Taken { .. }) {
-            self.count_calls(hotkey, task, reported).await;
+            self.count_calls(hotkey, task, reported, true).await;
         }
         if has_forfeits {
             self.rate_forfeits_after_commit(hotkey).await;
@@ -99,9 +99,7 @@ impl App {
         let attendance = self.miner_slot::<Attendance>(hotkey).await?;
         if let Some(old) = &attendance.value {
             let mut new = old.done_with(task, now, rules);
-            if request.payload.is_some() {
-                new.suspects.note_object(task);
-            }
+            self.note_submission(&mut new.suspects, request).await?;
             records.push(attendance.put(&new));
         }
         if let Some(original) = notes.original.as_ref().filter(|_| request.needs_scoring()) {

@@ -9,7 +9,7 @@ use super::crowd::Crowd;
 use super::patience::BetterMiners;
 use super::presence::{Activity, Presence};
 use crate::cooldown::is_on_cooldown;
-use crate::ledger::{Effect, Step, View, Write};
+use crate::ledger::{Effect, Step, Stored, View, Write};
 use crate::policy::Policy;
 use crate::random::mix;
 use crate::state::{Assignment, Item, Key, Session, Task, TaskKind, TaskState};
@@ -103,26 +103,54 @@ impl Crowd {
         if !is_free || !self.suits(id, task, miner) || self.places(id, task) == 0 {
             return Step::Reply(());
         }
-        let assignment =
-            Assignment { task: id, assigned_at: now, kind: TaskKind::Organic, prompt: task.prompt.clone() };
-        let session = Item::Session(session.clone().holding(assignment, None, now));
-        // Without a strong holder the task stays in a queue, where a replacement finds it.
-        let mut task = task::assign(task, hotkey, false, now);
-        let mut timer = None;
-        if task.queue_times().is_some() {
-            task.set_progress(Some(now));
-        } else if task.first_result_due.is_some() {
-            // A miner that comes after the first result gets its full time, or its work would be paid for nothing.
-            task.first_result_due = Some(now.plus_secs(policy.tasks.first_result_secs));
-            timer = Some(Effect::Timer { task: id, at: task.due() });
-        }
-        let task =
-            timer.into_iter().fold(Write::replace(Key::Task(id), task_row, Item::Task(task)), Write::causing);
-        Step::Commit {
-            writes: vec![task, Write::replace(Key::Session(hotkey), session_row, session)],
-            reply: (),
-        }
+        let writes = vec![
+            adding_holder((task_row, task), id, hotkey, now, policy),
+            assigning((session_row, session), hotkey, id, task, now),
+        ];
+        Step::Commit { writes, reply: () }
     }
+}
+
+/// The write that makes a task the assignment of a session.
+pub(super) fn assigning(
+    (row, session): (&Stored, &Session),
+    hotkey: Hotkey,
+    id: TaskId,
+    task: &Task,
+    now: UnixMs,
+) -> Write {
+    let assignment =
+        Assignment { task: id, assigned_at: now, kind: TaskKind::Organic, prompt: task.prompt.clone() };
+    Write::replace(Key::Session(hotkey), row, Item::Session(session.clone().holding(assignment, None, now)))
+}
+
+pub(super) fn adding_holder(
+    (row, task): (&Stored, &Task),
+    id: TaskId,
+    hotkey: Hotkey,
+    now: UnixMs,
+    policy: &Policy,
+) -> Write {
+    // Without a strong holder the task stays in a queue, where a replacement finds it.
+    let mut task = task::assign(task, hotkey, false, now);
+    let mut timer = None;
+    if task.queue_times().is_some() {
+        task.set_progress(Some(now));
+    } else if task.first_result_due.is_some() {
+        // A miner that comes after the first result gets its full time, or its work would be paid for nothing.
+        task.first_result_due = Some(now.plus_secs(policy.tasks.first_result_secs));
+        timer = Some(Effect::Timer { task: id, at: task.due() });
+    }
+    timer.into_iter().fold(Write::replace(Key::Task(id), row, Item::Task(task)), Write::causing)
+}
+
+pub(super) fn removing_holder((row, task): (&Stored, &Task), id: TaskId, hotkey: Hotkey) -> Write {
+    let mut task = task.clone();
+    task.holders.retain(|holder| holder.hotkey != hotkey);
+    if clockless::needs_a_miner(&task) {
+        task.set_progress(None);
+    }
+    Write::replace(Key::Task(id), row, Item::Task(task))
 }
 
 fn hash(seed: u64, bytes: &[u8]) -> u64 {
@@ -150,14 +178,9 @@ pub fn release(view: &View, id: TaskId, hotkey: Hotkey, now: UnixMs, policy: &Po
 pub fn give_back(view: &View, id: TaskId, hotkey: Hotkey, now: UnixMs, policy: &Policy) -> Step<()> {
     let mut step = release(view, id, hotkey, now, policy);
     let Step::Commit { writes, .. } = &mut step else { return step };
-    let Some((row, task)) = view.task(id).filter(|_| is_wanted(view, id, now)) else { return step };
-    let mut task = task.clone();
-    task.holders.retain(|holder| holder.hotkey != hotkey);
-    if clockless::needs_a_miner(&task) {
-        task.set_progress(None);
-    }
+    let Some(task) = view.task(id).filter(|_| is_wanted(view, id, now)) else { return step };
     writes.retain(|write| write.key != Key::Task(id));
-    writes.push(Write::replace(Key::Task(id), row, Item::Task(task)));
+    writes.push(removing_holder(task, id, hotkey));
     step
 }
 

@@ -1,6 +1,7 @@
 //! All that a network on demand remembers of a miner's pulls, also while the miner is away.
 
 use alloc::string::String;
+use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
@@ -67,9 +68,12 @@ pub struct Attendance {
     /// Private because the cause may quote any team's prompt: [`Self::pause`] requires a reader.
     #[serde(default)]
     pause: Option<Pause>,
-    /// The tasks that its generator has failed on.
-    #[serde(default)]
+    /// The tasks that its generator has failed on. Release 0.6.0 stored another shape as `suspects`, which is ignored.
+    #[serde(default, rename = "failures", skip_serializing_if = "Suspects::is_empty")]
     pub suspects: Suspects,
+    /// The tasks whose paid jobs the miner has [set aside](super::parking).
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub parked: Vec<TaskId>,
     /// What it has said of its paid calls, if anything.
     #[serde(default)]
     pub calls: Option<CallsPerTask>,
@@ -102,6 +106,7 @@ impl Attendance {
             seen: None,
             pause: None,
             suspects: Suspects::default(),
+            parked: Vec::new(),
             calls: None,
             cursors: Cursors::default(),
         }
@@ -130,20 +135,37 @@ impl Attendance {
         now: UnixMs,
         rules: &OnDemandRules,
     ) -> Self {
-        Self { presence: self.presence.working_on(task, performance, now, rules), ..self.clone() }
+        Self {
+            presence: self.presence.working_on(task, performance, now, rules),
+            ..self.without_parked(task)
+        }
     }
 
     /// After it has handed in or given back this task.
     #[must_use]
     pub fn done_with(&self, task: TaskId, now: UnixMs, rules: &OnDemandRules) -> Self {
         let presence = self.presence.after_submitting(task, now, rules).unwrap_or(self.presence);
-        Self { presence, seen: Some(now), ..self.clone() }
+        Self { presence, seen: Some(now), ..self.without_parked(task) }
+    }
+
+    /// After this task has stopped being parked.
+    #[must_use]
+    pub fn without_parked(&self, task: TaskId) -> Self {
+        let mut attendance = self.clone();
+        attendance.parked.retain(|parked| *parked != task);
+        attendance
+    }
+
+    /// With the pause redacted for good. None unless the pause belongs to this task.
+    pub fn without_message_of(&self, task: TaskId, reader: &impl Redact) -> Option<Self> {
+        let pause = self.pause(reader).filter(|pause| pause.task == Some(task))?;
+        Some(Self { pause: Some(pause), ..self.clone() })
     }
 
     /// Whether it is worth a write.
     pub fn replaces(&self, old: &Self, rules: &OnDemandRules) -> bool {
         let is_clock_set_back = self.presence.until.plus_secs(rules.absent_secs) < old.presence.until;
-        let has_news = self.pause != old.pause || self.calls != old.calls;
+        let has_news = self.pause != old.pause || self.calls != old.calls || self.parked != old.parked;
         is_clock_set_back || has_news || self.presence.replaces(&old.presence, rules)
     }
 

@@ -1,9 +1,10 @@
 //! The miners of a network, and the places that a task has for them.
 
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
+use super::attendance::Attendance;
 use super::chosen::ChosenMiners;
 use super::precedence::{Contender, Precedence};
 use super::presence::{Activity, Presence};
@@ -29,6 +30,7 @@ pub struct Crowd {
     is_starting: bool,
     /// Why miners are paused, for the reason of a task that fails.
     pause_causes: BTreeMap<(Hotkey, Option<TaskId>), String>,
+    parked: BTreeSet<(Hotkey, TaskId)>,
     pub(super) chosen: ChosenMiners,
     pub(super) precedence: Precedence,
 }
@@ -41,6 +43,10 @@ pub(super) enum Progress {
     Paying,
     /// It keeps the task while it cannot work, since it has paid for it.
     Paused,
+    /// The miner has set its paid job aside, and keeps its place.
+    Parked,
+    /// The same after `failing_secs`, when other miners may take the task.
+    ParkedTooLong,
     /// Its object waits for a score.
     HandedIn,
     Late,
@@ -62,6 +68,7 @@ impl Crowd {
             work_secs: u64::MAX,
             is_starting: false,
             pause_causes,
+            parked: BTreeSet::new(),
             chosen: ChosenMiners::default(),
             precedence: Precedence::default(),
         }
@@ -69,13 +76,13 @@ impl Crowd {
 
     /// All miners of a network. A task waits also for those that are away.
     #[doc(hidden)]
-    pub fn of_network(
-        registered: impl Iterator<Item = Presence>,
-        now: UnixMs,
-        rules: OnDemandRules,
-        policy: &Policy,
-    ) -> Self {
-        let (miners, away) = registered.partition(|miner| now < miner.until);
+    pub fn of_network(registered: &[Attendance], now: UnixMs, rules: OnDemandRules, policy: &Policy) -> Self {
+        let mut parked = BTreeSet::new();
+        for miner in registered {
+            parked.extend(miner.parked.iter().map(|task| (miner.presence.hotkey, *task)));
+        }
+        let (miners, away) =
+            registered.iter().map(|miner| miner.presence).partition(|miner| now < miner.until);
         let work_secs = policy.tasks.deadline_secs;
         Self {
             miners,
@@ -85,6 +92,7 @@ impl Crowd {
             work_secs,
             is_starting: false,
             pause_causes: BTreeMap::new(),
+            parked,
             chosen: ChosenMiners::default(),
             precedence: Precedence::default(),
         }
@@ -171,6 +179,10 @@ impl Crowd {
     }
 
     pub(super) fn progress(&self, id: TaskId, holder: &Holder) -> Progress {
+        if !holder.finished && self.parked.contains(&(holder.hotkey, id)) {
+            let keeps_place = self.now < holder.assigned_at.plus_secs(self.rules.failing_secs);
+            return if keeps_place { Progress::Parked } else { Progress::ParkedTooLong };
+        }
         // It may have come, or got the task, after the crowd was read.
         let is_new = self.now < holder.assigned_at.plus_secs(self.rules.absent_secs);
         let silent = if is_new || self.is_starting { Progress::OnTime } else { Progress::Absent };
@@ -214,8 +226,12 @@ impl Crowd {
     /// How many more miners may get a task: one for each result that it lacks and nobody is on time with (OD-2).
     pub fn places(&self, id: TaskId, task: &Task) -> usize {
         let is_coming = |holder: &&Holder| match self.progress(id, holder) {
-            Progress::OnTime | Progress::Paying | Progress::Paused | Progress::HandedIn => !holder.finished,
-            Progress::Late | Progress::Overdue | Progress::Absent => false,
+            Progress::OnTime
+            | Progress::Paying
+            | Progress::Paused
+            | Progress::Parked
+            | Progress::HandedIn => !holder.finished,
+            Progress::ParkedTooLong | Progress::Late | Progress::Overdue | Progress::Absent => false,
         };
         let covered = task.results.len() + task.holders.iter().filter(is_coming).count();
         let holders_max = usize::from(task.copies) + usize::from(self.rules.replacements_max);

@@ -74,7 +74,8 @@ impl Line {
         tasks
     }
 
-    fn with_ids(&self) -> impl Iterator<Item = (TaskId, &Task)> {
+    /// The oldest first, whether surplus or not.
+    pub fn with_ids(&self) -> impl Iterator<Item = (TaskId, &Task)> {
         self.tasks.iter().map(|(position, task)| (position.task, task))
     }
 
@@ -111,6 +112,13 @@ impl Cursors {
     /// Drops the shortcut if a miner has come, gone, paused or become late since it was set.
     pub fn check_shortcut(&mut self, crowd: &Crowd) {
         self.shortcut.take_if(|shortcut| shortcut.crowd_digest != crowd.digest());
+    }
+
+    /// Starts over if a task that suits the miner again has been passed, as happens while the task is parked.
+    pub fn rewind_to(&mut self, position: OpenPosition) {
+        if self.start().is_some_and(|cursor| position <= cursor.after) {
+            *self = Self::default();
+        }
     }
 
     /// Where a search begins. None at the head of the line.

@@ -48,11 +48,13 @@ impl Crowd {
     fn awaits(&self, id: TaskId, task: &Task, holder: &Holder, is_time_up: bool) -> bool {
         let lacks_results = task.results.len() < usize::from(task.copies);
         let has_result = !task.results.is_empty();
+        let is_within_wait = task.queue_times().is_none_or(|times| self.now < times.waits_until);
         match self.progress(id, holder) {
             Progress::OnTime => lacks_results,
             // Ending the task would cancel a job that has cost money.
             Progress::Paying => true,
-            Progress::Paused => task.queue_times().is_none_or(|times| self.now < times.waits_until),
+            Progress::Paused | Progress::Parked => is_within_wait,
+            Progress::ParkedTooLong => is_within_wait && !has_result,
             // Once the time is up, the decision looks whether there is a submission indeed.
             Progress::HandedIn => lacks_results && !is_time_up,
             Progress::Late => !has_result,
@@ -108,11 +110,16 @@ impl Crowd {
         {
             let outcome = |holder| self.outcome(view, id, holder, errors);
             let outcomes: Vec<String> = task.holders.iter().map(outcome).collect();
+            let last_error = errors.latest_first().find(|(hotkey, _)| !task.has_holder(hotkey));
             *reason = match &outcomes[..] {
+                [] if last_error.is_some() => "no miner made an object in time".to_string(),
                 [] => self.why_untaken(id, task),
                 [only] => format!("its only miner {only}"),
                 all => format!("none of its {} miners succeeded: one {}", all.len(), all.join("; one ")),
             };
+            if let Some((_, error)) = last_error {
+                *reason = format!("{reason}; a generator's last error for this task: {error}");
+            }
         }
         self.commit_end(view, id, state, policy)
     }
@@ -182,7 +189,9 @@ impl Crowd {
 
     fn outcome(&self, view: &View, id: TaskId, holder: &Holder, errors: &GeneratorErrors) -> String {
         let state = view.submission(id, &holder.hotkey).map(|(_, submission)| &submission.state);
-        match (state, errors.of(holder.hotkey)) {
+        let progress = self.progress(id, holder);
+        let is_parked = matches!(progress, Progress::Parked | Progress::ParkedTooLong);
+        match (state, errors.of(holder.hotkey).filter(|_| !is_parked)) {
             (Some(SubmissionState::Rejected { reason, .. }), _) => {
                 format!("had its result refused ({})", verdicts::short(reason))
             }
@@ -191,7 +200,14 @@ impl Crowd {
             }
             (Some(SubmissionState::Empty), None) => "got nothing from its generator".to_string(),
             (Some(_), _) => "made a result that could not be scored".to_string(),
-            (None, None) => match self.progress(id, holder) {
+            (None, None) => match progress {
+                Progress::Parked | Progress::ParkedTooLong => {
+                    let outcome = "is still retrying a paid job, whose object will be added if it arrives";
+                    match errors.parking_reason(holder.hotkey) {
+                        Some(reason) => format!("{outcome}: {reason}"),
+                        None => outcome.to_string(),
+                    }
+                }
                 Progress::Overdue => format!("has not finished within {} s", self.work_secs),
                 Progress::Paused => match self.pause_cause(holder.hotkey, id) {
                     Some(cause) => format!("was paused until the task's time was up: {cause}"),

@@ -56,9 +56,9 @@ pub struct OnDemandRules {
     pub close_scores: f64,
     /// Number of miners that may get a task in place of those that fail, vanish or are late.
     pub replacements_max: u8,
-    /// Number of failures after which a miner gives up a task, if its generator fails on no other.
+    /// Number of failures after which a miner gives up a task, if its generator has made another object before the last failure.
     pub tries_max: u32,
-    /// Seconds after which a generator that fails on every task costs one. The next one is given up after twice as long, and so on.
+    /// Seconds from its first assignment for which a miner with a parked paid job keeps its place, so that no other miner is paid.
     pub failing_secs: u64,
     /// Number of refused or empty results in a row without a backoff.
     pub failures_allowed: u32,

@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
 mod addresses;
+mod blame;
 mod choice;
 mod client;
 mod collector;
@@ -26,12 +27,14 @@ mod ops;
 mod originals;
 mod outage;
 mod pages;
+mod parking;
 mod pasted;
 mod peoples_choices;
 mod photos;
 mod pictures;
 mod previews;
 mod prices;
+mod privacy;
 mod prompt_check;
 mod public;
 mod ratings;

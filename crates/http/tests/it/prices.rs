@@ -172,3 +172,41 @@ async fn a_key_sees_the_generators_with_their_calls_and_prices() {
     assert_eq!(network.send(Request::get("/v1/generators").body(Body::empty()).unwrap()).await.status, 401);
     assert_eq!(world().await.get("/v1/generators").await.json()["generators"], json!([]));
 }
+
+#[tokio::test]
+async fn a_paid_image_is_counted_for_a_task_that_was_given_back() {
+    let world = present(1).await;
+    set_price(&world, "m1", Some(0.25)).await;
+    let id = begin(&world).await;
+    let mut report = json!({ "calls": { "text": 1, "image": 0 }, "pause": { "cause": "down" } });
+    for calls in [0, 1, 1, 2] {
+        report["spent"] = json!({ "task": id, "calls": calls });
+        pull_saying(&world, 1, "text,image,heartbeat", &report).await;
+    }
+    let waiting = task(&world, &id).await;
+    assert_eq!(json!([waiting["status"], waiting["cost"]["calls"]]), json!(["queued", 2]));
+    let generator = &world.get("/v1/generators").await.json()["generators"][0];
+    assert_eq!(json!([generator["text_calls"], generator["image_calls"]]), json!([1, 0]));
+    pull(&world, 1).await.unwrap();
+    submit_after_calls(&world, &id, 2, &[1]).await;
+    assert_eq!(cost_of_key(&world).await, json!({ "calls": 2, "usd": 0.5 }));
+}
+
+#[tokio::test]
+async fn a_parked_task_that_is_deleted_is_not_counted_twice() {
+    for is_resumed_first in [false, true] {
+        let world = present(1).await;
+        let ids = world.queue(2).await;
+        pull(&world, 1).await;
+        let spent = json!({ "task": ids[0], "calls": 2 });
+        world.report(1, &json!({ "parked": [ids[0]], "spent": spent })).await;
+        submit_after_calls(&world, &ids[1], 1, &[1]).await;
+        let resuming = json!({ "resumes": ids[0], "spent": spent });
+        if is_resumed_first {
+            world.report(1, &resuming).await;
+        }
+        world.act(Method::DELETE, &ids[0], "", "").await;
+        world.report(1, &resuming).await;
+        assert_eq!(cost_of_miner(&world).await["calls"], 3);
+    }
+}

@@ -9,6 +9,7 @@ use sn17_core::settle::Finding;
 
 use crate::choice::{address, pull_saying};
 use crate::on_demand::{PROMPT, ask, deliver, present, pull, submit, task};
+use crate::parking::{resume, take_and_park};
 use crate::world::{World, miner};
 
 const REFUSED: f64 = 0.1;
@@ -54,6 +55,12 @@ async fn crash(world: &World, number: u8, id: &str) {
     pull_saying(world, number, ABILITIES, &json!({ "pause": { "cause": "it crashed" }, "failed": id })).await;
 }
 
+/// The miner's generator makes an object from a control prompt. The miner takes no task yet.
+async fn verify(world: &World, number: u8) {
+    pull_saying(world, number, ABILITIES, &json!({ "pause": { "cause": "backoff" }, "verified": "text" }))
+        .await;
+}
+
 /// Which of two free miners gets a task with one result, though the task is no longer reserved. It delivers.
 async fn taker_of_one_result(world: &World, order_of_pulls: [u8; 2]) -> u8 {
     world.advance(120);
@@ -88,6 +95,7 @@ async fn od_7_each_kind_of_failure_loses_once_before_or_after_the_accepted_answe
                 for _ in 0..4 {
                     crash(&world, 1, &id).await;
                 }
+                verify(&world, 1).await;
                 pull(&world, 1).await.unwrap();
             }
             for number in order {
@@ -198,21 +206,88 @@ async fn od_7_nothing_is_lost_without_a_fault() {
 }
 
 #[tokio::test]
-async fn od_7_a_task_that_is_given_up_in_a_long_outage_costs_no_rating() {
-    let world = present(2).await;
-    let first = ask(&world, 1).await;
-    world.advance(10);
-    let second = ask(&world, 1).await;
-    crash(&world, 1, &first).await;
-    world.advance(900);
-    crash(&world, 1, &second).await;
-    for id in [first, second] {
-        assert_eq!(pull(&world, 2).await.unwrap(), id);
+async fn od_7_a_task_that_ends_before_the_retry_is_lost_once_the_generator_is_seen_to_work() {
+    for is_control_prompt in [true, false] {
+        let world = without_a_judge(3).await;
+        let id = task_of_all(&world, 3).await;
+        crash(&world, 1, &id).await;
         deliver(&world, 2, &id, 0.9).await;
+        deliver(&world, 3, &id, 0.9).await;
+        pull_saying(&world, 1, ABILITIES, &json!({ "verified": "image" })).await;
+        assert_eq!(games_of(&world, 1).await, [0, 0]);
+        for _ in 0..2 {
+            if is_control_prompt {
+                verify(&world, 1).await;
+            } else {
+                world.advance(60);
+                deliver(&world, 1, &task_of_all(&world, 1).await, 0.9).await;
+            }
+            tokio::join!(pull(&world, 1), pull(&world, 1));
+            assert_eq!([games_of(&world, 1).await, games_of(&world, 3).await], [[0, 2], [1, 0]]);
+        }
     }
-    let performance: Performance = world.app.record(&address(1)).await.unwrap().unwrap();
-    assert_eq!(performance.tasks(), 1, "it has had its try");
-    assert_eq!(games_of(&world, 1).await, [0, 0]);
+}
+
+#[tokio::test]
+async fn od_7_an_outage_costs_no_rating_except_for_tasks_that_fail_in_another_run() {
+    // A miner has at most 64 pending losses.
+    for (count, failing_again, losses) in [(2, 0, 2), (2, 2, 2), (3, 0, 0), (3, 1, 1), (65, 65, 64)] {
+        let world = present(2).await;
+        world.advance(60);
+        let ids = world.queue(count).await;
+        for run in [&ids[..], &ids[..failing_again]] {
+            for id in run {
+                crash(&world, 1, id).await;
+            }
+            verify(&world, 1).await;
+        }
+        for _ in &ids {
+            deliver(&world, 2, &pull(&world, 2).await.unwrap(), 0.9).await;
+        }
+        pull(&world, 1).await;
+        assert_eq!(games_of(&world, 1).await, [0, losses], "{count} tasks, {failing_again} again");
+    }
+}
+
+#[tokio::test]
+async fn od_7_a_retry_or_a_cancellation_settles_an_earlier_failure() {
+    for (ending, losses) in [("delivered", 0), ("refused", 1), ("cancelled", 0), ("too slow", 1)] {
+        let world = without_a_judge(2).await;
+        let id = task_of_all(&world, 2).await;
+        crash(&world, 1, &id).await;
+        verify(&world, 1).await;
+        pull(&world, 1).await.unwrap();
+        deliver(&world, 2, &id, 0.9).await;
+        pull(&world, 1).await.unwrap();
+        match ending {
+            "delivered" => deliver(&world, 1, &id, 0.9).await,
+            "refused" => deliver(&world, 1, &id, REFUSED).await,
+            "cancelled" => post(&world, &format!("/v1/tasks/{id}/cancel"), &json!({})).await,
+            _ => {}
+        }
+        for _ in 0..2 {
+            world.run_for(600, 60).await;
+            verify(&world, 1).await;
+        }
+        assert_eq!(games_of(&world, 1).await, [0, losses], "{ending}");
+    }
+}
+
+#[tokio::test]
+async fn od_7_a_failure_also_loses_to_a_late_result() {
+    let world = without_a_judge(3).await;
+    let id = task_of_all(&world, 3).await;
+    take_and_park(&world, &id).await;
+    crash(&world, 2, &id).await;
+    deliver(&world, 3, &id, 0.9).await;
+    world.run_for(900, 60).await;
+    verify(&world, 2).await;
+    assert_eq!(games_of(&world, 2).await, [0, 1]);
+    resume(&world, &id).await;
+    deliver(&world, 1, &id, 0.9).await;
+    world.advance(600);
+    pull(&world, 2).await;
+    assert_eq!([games_of(&world, 1).await, games_of(&world, 2).await], [[1, 0], [0, 2]]);
 }
 
 #[tokio::test]

@@ -61,7 +61,7 @@ async fn released_routes_are_still_served() {
 
 /// The paths of a router, with a `*` for each part that may be anything. Axum shows them to debuggers alone; this is
 /// how new ones come into the list, and those that are in it are asked for in any case.
-fn paths_of(router: &Router) -> Vec<String> {
+pub(crate) fn paths_of(router: &Router) -> Vec<String> {
     let text = format!("{router:?}");
     let paths = text.split('"').filter(|part| part.starts_with('/') && !part.contains("__private"));
     let is_any = |part: &str| if part.starts_with('{') { "*".to_owned() } else { part.to_owned() };

@@ -19,7 +19,7 @@ const DAY_SECS: u64 = 24 * 3600;
 
 impl World {
     /// A pull of a miner with a rented generator.
-    async fn report(&self, number: u8, report: &Value) -> Answer {
+    pub(crate) async fn report(&self, number: u8, report: &Value) -> Answer {
         let mut request = self.pull_request(&miner(number));
         request.headers.push(("x-sn17-abilities", "text,image,paid,heartbeat".to_owned()));
         request.headers.push((REPORT_HEADER, report.to_string()));
@@ -30,27 +30,20 @@ impl World {
         assert!(self.report(number, &json!({ "pause": { "cause": cause } })).await.json()["task"].is_null());
     }
 
-    /// The miner's generator fails on its next task, which is returned.
-    async fn fail(&self, number: u8) -> String {
-        let id = pull(self, number).await.unwrap();
-        self.report(number, &json!({ "pause": { "cause": "CUDA out of memory" }, "failed": id })).await;
-        id
-    }
-
     /// Lets time pass with a sweep every `step_secs`, as while the network runs.
-    async fn run_for(&self, secs: u64, step_secs: u64) {
+    pub(crate) async fn run_for(&self, secs: u64, step_secs: u64) {
         for _ in 0..secs / step_secs {
             self.advance(step_secs);
             self.app.sweep().await.unwrap();
         }
     }
 
-    async fn ask_for(&self, request: &Value) -> Value {
+    pub(crate) async fn ask_for(&self, request: &Value) -> Value {
         self.create(request, &[]).await.json()
     }
 
     /// So many tasks, in the order of their turns.
-    async fn queue(&self, count: usize) -> Vec<String> {
+    pub(crate) async fn queue(&self, count: usize) -> Vec<String> {
         let mut ids = Vec::new();
         for _ in 0..count {
             ids.push(ask(self, 1).await);
@@ -189,59 +182,6 @@ async fn a_busy_generator_uses_up_no_try() {
         world.run_for(8, 8).await;
     }
     assert_eq!(task(&world, &id).await["status"], "queued");
-}
-
-#[tokio::test]
-async fn a_generator_that_fails_on_everything_for_ten_minutes_costs_no_task() {
-    for count in [2, 12, 100] {
-        let world = present(1).await;
-        let ids = world.queue(count).await;
-        for _ in 0..75 {
-            world.fail(1).await;
-            world.run_for(8, 8).await;
-        }
-        while let Some(id) = pull(&world, 1).await {
-            deliver(&world, 1, &id, 0.9).await;
-        }
-        for id in ids {
-            assert_eq!(task(&world, &id).await["status"], "succeeded", "of {count}");
-        }
-    }
-}
-
-#[tokio::test]
-async fn a_task_that_crashes_generators_ends_with_their_error() {
-    for count in [1, 3, 12] {
-        let world = present(1).await;
-        let ids = world.queue(count).await;
-        let mut crashes = 0;
-        while let Some(id) = pull(&world, 1).await {
-            if id == ids[0] {
-                world.fail(1).await;
-                crashes += 1;
-            } else {
-                deliver(&world, 1, &id, 0.9).await;
-            }
-        }
-        assert_eq!(crashes, 5, "of {count}");
-        let failure = "its only miner got nothing from its generator: CUDA out of memory";
-        assert_eq!(task(&world, &ids[0]).await["failure"], failure);
-    }
-}
-
-#[tokio::test]
-async fn tasks_that_all_crash_the_generator_end_ever_more_slowly() {
-    let world = present(1).await;
-    world.queue(3).await;
-    let (began, mut ends_secs) = (world.app.now(), Vec::new());
-    while pull(&world, 1).await.is_some() {
-        let id = world.fail(1).await;
-        if task(&world, &id).await["status"] == "failed" {
-            ends_secs.push(world.app.now().ms_since(began) / 1000);
-        }
-        world.advance(20);
-    }
-    assert_eq!(ends_secs, [900, 1800, 3600]);
 }
 
 #[tokio::test]

@@ -67,10 +67,13 @@ async fn pull_task(
     })?;
     let answer = answer?;
     let assigned = if let PullAnswer::Task(task) = &answer { Some(task.id) } else { None };
-    let is_withdrawn = matches!(&answer, PullAnswer::Task(task) if task.is_withdrawn);
+    let is_withdrawn = match &answer {
+        PullAnswer::Task(task) => task.is_withdrawn,
+        PullAnswer::Wait { is_withdrawn, .. } => *is_withdrawn,
+    };
     let takes_late_object = matches!(&answer, PullAnswer::Task(task) if task.takes_late_object);
     let reply = match answer {
-        PullAnswer::Wait { cooldown_until, violations } => PullTaskReply {
+        PullAnswer::Wait { cooldown_until, violations, .. } => PullTaskReply {
             cooldown_until,
             cooldown_violations: u64::from(violations),
             ..PullTaskReply::default()
@@ -92,7 +95,7 @@ async fn pull_task(
         Some(share) => respond_within(answer, share),
         None => respond(answer),
     };
-    if assigned.is_some() {
+    if assigned.is_some() || is_withdrawn {
         let state = HeaderValue::from_static(if is_withdrawn { "withdrawn" } else { "wanted" });
         response.headers_mut().insert("x-sn17-task", state);
     }
