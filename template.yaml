@@ -863,7 +863,12 @@ Resources:
               - Sid: Pictures
                 Effect: Allow
                 Action: s3:GetObject
-                Resource: [!Sub "${Bucket.Arn}/library/*", !Sub "${Bucket.Arn}/prompts/*"]
+                Resource:
+                  - !Sub "${Bucket.Arn}/library/*"
+                  - !Sub "${Bucket.Arn}/prompts/*"
+                  # A paid job may be resumed after its task has been kept or filed.
+                  - !Sub "${Bucket.Arn}/kept/*/prompt"
+                  - !Sub "${Bucket.Arn}/objects/*/prompt"
               # Without it S3 answers 403 for a blob that is not there.
               - { Sid: MissingBlobs, Effect: Allow, Action: s3:ListBucket, Resource: !GetAtt Bucket.Arn }
               - Sid: Backlog
@@ -1244,6 +1249,8 @@ Resources:
                 Effect: Allow
                 Action: s3:GetObject
                 Resource:
+                  # A late object is scored against the image of a task that may be kept by then.
+                  - !Sub "${Bucket.Arn}/kept/*/prompt"
                   - !Sub "${Bucket.Arn}/library/*"
                   - !Sub "${Bucket.Arn}/models/*"
                   # An original may be checked after its splat has been filed.

@@ -306,6 +306,8 @@ Resources:
                 Resource:
                   - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/submissions/*"
                   - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/prompts/*"
+                  # A late object is scored against the image of a task that may be kept by then.
+                  - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/kept/*/prompt"
                   - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/library/*"
                   # An original may be checked after its splat has been filed.
                   - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/objects/*"

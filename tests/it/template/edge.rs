@@ -33,8 +33,11 @@ fn edges_may_do_what_the_http_functions_may_and_no_more() {
     let edges: BTreeSet<Permission> = permissions(edge.properties("EdgePolicy")).collect();
     let surplus: Vec<&Permission> =
         edges.iter().filter(|permission| !expected.contains(permission)).collect();
-    let missing: Vec<&&Permission> =
-        expected.iter().filter(|permission| !edges.contains(**permission)).collect();
+    // The right to a prefix includes the tasks' images in it.
+    let is_granted = |(action, resource): &Permission| {
+        edges.contains(&(action.clone(), resource.trim_end_matches("/prompt").to_owned()))
+    };
+    let missing: Vec<&&Permission> = expected.iter().filter(|permission| !is_granted(permission)).collect();
     assert!(surplus.is_empty() && missing.is_empty(), "surplus: {surplus:#?}, missing: {missing:#?}");
 }
 

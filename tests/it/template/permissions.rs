@@ -278,6 +278,8 @@ fn secrets_and_calendars_are_for_those_who_need_them() {
     // The sweeper renews the files of tasks that wait.
     assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/submissions/*")), ["Gateway", "Miner", "Sweeper"]);
     assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/prompts/*")), ["Gateway", "Sweeper"]);
+    assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/objects/*/prompt")), ["Miner"]);
+    assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/kept/*/prompt")), ["Miner", "Scorer"]);
     assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/own/*")), ["Sweeper"]);
     assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/library/*")), ["Sweeper"]);
     assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/library/*")), ["Miner", "Sweeper", "Scorer"]);
@@ -334,6 +336,8 @@ fn wildcards(template: &Template, used: &mut BTreeSet<(&'static str, &'static st
 }
 
 fn is_key_prefix(resource: &str) -> bool {
+    // The images of tasks are a part of a prefix.
+    let resource = resource.strip_suffix("/prompt").unwrap_or(resource);
     let buckets = ["${Bucket.Arn}/", "arn:${AWS::Partition}:s3:::${Bucket}/"];
     let key = buckets.iter().find_map(|bucket| resource.strip_prefix(bucket)?.strip_suffix('*'));
     key.is_some_and(|prefix| {
