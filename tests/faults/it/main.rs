@@ -52,14 +52,16 @@ const MUST_HAPPEN: [&str; 20] = [
     "throttled calls",
 ];
 
-const MUST_HAPPEN_IN_STUDIOS: [&str; 8] = [
+const MUST_HAPPEN_IN_STUDIOS: [&str; 10] = [
     "confirmed originals",
     "crashes of a host",
     "empty accounts",
+    "failures of a generator",
     "filed results",
     "kills of a miner",
     "lost answers",
     "outages of a generator",
+    "parked jobs",
     "stops of the network",
 ];
 

@@ -96,6 +96,10 @@ pub(crate) enum What {
 pub(crate) enum Setback {
     Outage,
     EmptyAccount,
+    /// The generator fails on every new task, before anything is paid.
+    Errors,
+    /// The running jobs are unreachable, so the miner parks them.
+    StuckJobs,
     /// Its miner is killed, and started again afterwards.
     Kill,
 }
@@ -195,7 +199,18 @@ impl Plan {
         let mut whats: Vec<What> = (0..random.between(2, 12)).map(|_| ask(random)).collect();
         whats.extend((0..random.between(2, 16)).map(|_| What::Setback {
             generator: random.index(2),
-            setback: pick(random, &[Setback::Outage, Setback::EmptyAccount, Setback::Kill, Setback::Kill]),
+            setback: pick(
+                random,
+                &[
+                    Setback::Outage,
+                    Setback::EmptyAccount,
+                    Setback::Errors,
+                    Setback::StuckJobs,
+                    Setback::Kill,
+                    Setback::Kill,
+                    Setback::Kill,
+                ],
+            ),
             secs: pick(random, &[1, 20, 120, 600]),
         }));
         whats.extend((0..random.index(3)).map(|_| What::Stop { secs: pick(random, &[10, 100, 400]) }));

@@ -119,6 +119,8 @@ async fn happen(world: Arc<World>, Event { at_ms, host, what }: Event) {
             match setback {
                 Setback::Outage => state.outage_until_ms = at_ms + secs * 1000,
                 Setback::EmptyAccount => state.paused_until_ms = at_ms + secs * 1000,
+                Setback::Errors => state.failing_until_ms = at_ms + secs * 1000,
+                Setback::StuckJobs => state.stuck_until_ms = at_ms + secs * 1000,
                 Setback::Kill => {
                     state.down_secs = secs;
                     rig.killed.notify_waiters();

@@ -40,9 +40,14 @@ pub(crate) struct State {
     pub(crate) outage_until_ms: u64,
     /// Until when the account is empty.
     pub(crate) paused_until_ms: u64,
+    /// Until when the generator fails on every new task.
+    pub(crate) failing_until_ms: u64,
+    /// Until when running jobs are unreachable.
+    pub(crate) stuck_until_ms: u64,
     /// For how long the miner stays down after it is killed.
     pub(crate) down_secs: u64,
     job: Option<Job>,
+    parked: Vec<Job>,
     /// By day.
     calls: BTreeMap<u64, u32>,
 }
@@ -52,6 +57,8 @@ struct Job {
     task: TaskId,
     state: JobState,
     paid: u32,
+    /// The miner asks for such a job's task with each pull.
+    is_resumed: bool,
     /// When the service has finished the last paid step.
     done_at_ms: u64,
 }
@@ -92,21 +99,53 @@ impl Miner<'_> {
     async fn round(&self) {
         let obstacle = self.obstacle();
         let is_paused = obstacle.is_some();
-        let Some(answer) = self.pull(obstacle).await else { return };
+        if !is_paused {
+            self.park_or_resume();
+        }
+        let Some(answer) = self.pull(obstacle, None).await else { return };
+        let is_withdrawn = matches!(answer, PullAnswer::Wait { is_withdrawn: true, .. });
         let task = if let PullAnswer::Task(task) = answer { Some(task) } else { None };
         let stale = self.state().job.filter(|job| task.as_ref().is_none_or(|task| task.id != job.task));
-        if stale.is_some() {
-            self.forget();
+        match stale {
+            Some(job) if job.is_resumed && !is_withdrawn => self.park(job),
+            Some(_) => self.forget(),
+            None => {}
         }
-        let Some(task) = task.filter(|_| !is_paused) else { return };
+        let is_parked = |task: &AssignedTask| self.state().parked.iter().any(|job| job.task == task.id);
+        let Some(task) = task.filter(|task| !is_paused && !is_parked(task)) else { return };
         let demand = match (task.is_withdrawn, task.takes_late_object) {
             (false, _) => Demand::Wanted,
             (true, true) => Demand::Late,
             (true, false) => Demand::Gone,
         };
         let stored = self.state().job;
+        if stored.is_none() && self.world.elapsed_ms() < self.state().failing_until_ms {
+            self.world.observer.lock().generator_failed(task.id, KEYS[self.number].hotkey());
+            self.pull(Some(Pause::default()), Some(task.id)).await;
+            return;
+        }
         let Some(job) = stored.or_else(|| self.reserve(task.id)) else { return };
         self.step(&task, job, demand).await;
+    }
+
+    fn park_or_resume(&self) {
+        let is_stuck = self.world.elapsed_ms() < self.state().stuck_until_ms;
+        let current = self.state().job;
+        match current {
+            Some(job) if is_stuck && job.state == JobState::Running => self.park(job),
+            None if !is_stuck => {
+                let mut state = self.state();
+                state.job = state.parked.pop().map(|job| Job { is_resumed: true, ..job });
+            }
+            Some(_) | None => {}
+        }
+    }
+
+    fn park(&self, job: Job) {
+        self.world.observer.lock().parked(job.task, KEYS[self.number].hotkey());
+        let mut state = self.state();
+        state.job = None;
+        state.parked.push(job);
     }
 
     fn obstacle(&self) -> Option<Pause> {
@@ -128,12 +167,14 @@ impl Miner<'_> {
         Some(Pause { cause: cause.to_owned(), until, ..Pause::default() })
     }
 
-    async fn pull(&self, pause: Option<Pause>) -> Option<PullAnswer> {
+    async fn pull(&self, pause: Option<Pause>, failed: Option<TaskId>) -> Option<PullAnswer> {
         let keeps = self.state().job.filter(|job| job.state != JobState::Reserved).map(|job| job.task);
         let mut options = PullOptions { is_heartbeat: pause.is_some(), ..PullOptions::default() };
         options.abilities.heartbeats = true;
         options.abilities.paid = true;
-        options.report = Report { pause, keeps, ..Report::default() };
+        let resumes = self.state().job.filter(|job| job.is_resumed).map(|job| job.task);
+        let parked = self.state().parked.iter().map(|job| job.task).collect();
+        options.report = Report { pause, keeps, failed, parked, resumes, ..Report::default() };
         let process = self.world.process(self.world.dice(20).index(3))?;
         let hotkey = KEYS[self.number].hotkey();
         let sent_at = self.world.now();
@@ -149,7 +190,13 @@ impl Miner<'_> {
             return None;
         }
         *used += CALLS_PER_OBJECT;
-        Some(*state.job.insert(Job { task, state: JobState::Reserved, paid: 0, done_at_ms: 0 }))
+        Some(*state.job.insert(Job {
+            task,
+            state: JobState::Reserved,
+            paid: 0,
+            is_resumed: false,
+            done_at_ms: 0,
+        }))
     }
 
     async fn step(&self, task: &AssignedTask, job: Job, demand: Demand) {

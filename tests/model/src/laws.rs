@@ -55,6 +55,10 @@ pub struct Laws {
     departed_duels: u64,
     /// AS-1: tasks that their miner may exchange for another, since their prompts are gone.
     pub lost: BTreeSet<(TaskId, Hotkey)>,
+    /// AS-1 and OD-1: paid jobs that their miners have set aside, and may resume even after the task's end.
+    pub parked: BTreeSet<(TaskId, Hotkey)>,
+    /// OD-7: tasks that miners have reported a generator's failure for.
+    pub failed: BTreeSet<(TaskId, Hotkey)>,
     /// SB-1: verdicts that took effect.
     pub verdicts: u64,
     /// CD-2: cooldowns that were recomputed.
@@ -96,7 +100,7 @@ impl Laws {
         writes: &[Write],
     ) -> Checked {
         let commit = Commit { ledger, now, policy, on_demand: self.on_demand, before, writes };
-        if self.forfeits.check(&commit)? {
+        if self.forfeits.check(&commit, &self.failed)? {
             self.forfeited += 1;
             return Ok(());
         }
@@ -162,8 +166,14 @@ impl Laws {
                 broken("AS-1", format!("{:?} took the place of {:?}", new.task, held.task))
             }
             (Some(held), None) if commit.takes_back(held.task, hotkey) => Ok(()),
+            (Some(held), None) if self.parked.contains(&(held.task, hotkey)) => Ok(()),
             (Some(held), None) => {
                 broken("SB-3", format!("{hotkey:?} lost {:?} without handing it in", held.task))
+            }
+            (None, Some(new))
+                if self.parked.contains(&(new.task, hotkey)) && commit.may_deliver(new.task, hotkey) =>
+            {
+                Ok(())
             }
             (None, Some(new)) if !commit.is_wanted(new.task) => {
                 broken("OD-1", format!("no client waits for {:?}", new.task))
@@ -372,7 +382,9 @@ impl Laws {
         if duels != 2 * (self.judged + self.forfeited) + self.rated {
             return broken("DU-1", format!("{} judged duels, {duels} in the records", self.judged));
         }
-        for (task, hotkey) in sides.into_iter().filter(|side| !self.lost.contains(side)) {
+        for (task, hotkey) in
+            sides.into_iter().filter(|side| !self.lost.contains(side) && !self.parked.contains(side))
+        {
             let is_held = holds.get(&hotkey) == Some(&task);
             let is_handed_in = ledger.live(now, &Key::Submission(task, hotkey)).is_some();
             let is_registered = ledger.live(now, &Key::Session(hotkey)).is_some();

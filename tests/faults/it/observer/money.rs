@@ -38,6 +38,16 @@ impl Observer {
         self.bills.lost_answers.insert((task, hotkey));
     }
 
+    pub(crate) fn parked(&mut self, task: TaskId, hotkey: Hotkey) {
+        self.count("parked jobs");
+        self.laws.parked.insert((task, hotkey));
+    }
+
+    pub(crate) fn generator_failed(&mut self, task: TaskId, hotkey: Hotkey) {
+        self.count("failures of a generator");
+        self.laws.failed.insert((task, hotkey));
+    }
+
     pub(crate) fn confirmed(&mut self, task: TaskId, hotkey: Hotkey) {
         if self.bills.confirmed.insert((task, hotkey)) {
             self.count("confirmed originals");
@@ -71,7 +81,8 @@ impl Observer {
     }
 
     /// OD-6: every paid call belongs to an object that its client can fetch with its original, to a task that was cancelled, or to a
-    /// lost answer. Or it was part of a job that is cancelled, since its task has ended while its miner was away.
+    /// lost answer. Or it was part of a job that is cancelled, since its task has ended while its miner was away, or had
+    /// parked the job for longer than `failing_secs`.
     pub(super) fn check_bills(&mut self) {
         let jobs: Vec<_> = self.bills.calls.iter().map(|(job, calls)| (*job, *calls)).collect();
         for ((id, hotkey), calls) in jobs {
@@ -90,7 +101,13 @@ impl Observer {
                     (hotkey, UnixMs(ended.0 - PRESENT_MS))..(hotkey, UnixMs(ended.0 - PRESENT_MS / 3));
                 self.bills.pulls.range(before).next().is_none()
             });
-            let is_cut_short = calls < CALLS_PER_OBJECT && was_away;
+            let reserved_secs = self.laws.on_demand.unwrap().failing_secs;
+            let was_parked_too_long = self.laws.parked.contains(&(id, hotkey))
+                && task.holders.iter().any(|holder| {
+                    holder.hotkey == hotkey
+                        && task.state.ended() >= Some(holder.assigned_at.plus_secs(reserved_secs))
+                });
+            let is_cut_short = calls < CALLS_PER_OBJECT && (was_away || was_parked_too_long);
             if is_cut_short {
                 self.count("jobs cancelled half way");
             }

@@ -173,6 +173,16 @@ impl Commit<'_> {
         self.on_demand.is_some() && matches!(item, Some(Item::Task(task)) if !is_at_work(task))
     }
 
+    /// OD-6: whether the task would still take an object of this miner.
+    pub(super) fn may_deliver(&self, task: TaskId, hotkey: Hotkey) -> bool {
+        let item = self.ledger.live(self.now, &Key::Task(task)).map(|stored| &stored.item);
+        let is_live =
+            matches!(item, Some(Item::Task(task)) if !matches!(task.state, TaskState::Cancelled { .. }));
+        is_live
+            && !self.takes_back(task, hotkey)
+            && self.ledger.live(self.now, &Key::Submission(task, hotkey)).is_none()
+    }
+
     /// TK-1: an ended task stays as it is, and no deadline moves. One without a clock may wait longer, and gain a late result.
     pub(super) fn task(&self, old: &Task, new: &Task) -> Checked {
         let has_clock = old.queue_times().is_none();

@@ -15,14 +15,18 @@ pub(super) struct Forfeits(BTreeMap<[Hotkey; 2], Account>);
 
 #[derive(Debug, Default)]
 struct Account {
-    /// Those that both have finished, only the winner with a result.
+    /// Those in which the winner has a result, and the loser has failed.
     tasks: BTreeSet<TaskId>,
     rated: usize,
 }
 
 impl Forfeits {
     /// Returns whether the commit rates a forfeit.
-    pub(super) fn check(&mut self, commit: &Commit<'_>) -> Result<bool, Broken> {
+    pub(super) fn check(
+        &mut self,
+        commit: &Commit<'_>,
+        failed: &BTreeSet<(TaskId, Hotkey)>,
+    ) -> Result<bool, Broken> {
         if commit.on_demand.is_none() {
             return Ok(false);
         }
@@ -32,6 +36,11 @@ impl Forfeits {
             }
         }
         let Some(pair) = winner_and_loser(commit) else { return Ok(false) };
+        for (id, _) in failed.iter().filter(|(_, hotkey)| *hotkey == pair[1]) {
+            if has_ended_with_winner_only(commit, *id, pair) {
+                self.0.entry(pair).or_default().tasks.insert(*id);
+            }
+        }
         self.note_rating(pair).map(|()| true)
     }
 
@@ -60,6 +69,14 @@ impl Forfeits {
         }
         Ok(())
     }
+}
+
+fn has_ended_with_winner_only(commit: &Commit<'_>, id: TaskId, pair: [Hotkey; 2]) -> bool {
+    let item = commit.ledger.live(commit.now, &Key::Task(id)).map(|stored| &stored.item);
+    let Some(Item::Task(task)) = item else { return false };
+    let have_results = pair.map(|hotkey| task.results.iter().any(|result| result.hotkey == hotkey));
+    matches!(task.state, TaskState::Success { .. } | TaskState::Failure { .. })
+        && have_results == [true, false]
 }
 
 /// None unless the commit gives one miner a win and another a loss, and changes nothing else.
