@@ -88,7 +88,7 @@ impl Studio {
     fn new() -> Self {
         let mut user = User::new();
         user.variables.push(("MESHY_API_KEY", KEY.to_owned()));
-        user.write("meshy.json", include_str!("../../../../tests/fixtures/meshy-v1.json"));
+        user.write("meshy.json", include_str!("../../../generator/presets/superseded/meshy-v1.json"));
         user.write("a.obj", "v 0 0 0\nv 1 0 0\nv 0 1 0\nv 0 0 1\nf 1 3 2\nf 1 2 4\nf 1 4 3\nf 2 3 4\n");
         user.is_told("spz mesh a.obj own.glb --triangles 200", 0, &["triangles"]);
         // No miner seems away, however slow the machine is.

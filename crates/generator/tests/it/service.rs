@@ -75,7 +75,7 @@ impl Service {
 
     /// A user's copy of the preset of release 0.5.0, for which a text takes two paid calls.
     pub(crate) fn meshy_v1(&self) -> Generator {
-        let copy = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/fixtures/meshy-v1.json");
+        let copy = concat!(env!("CARGO_MANIFEST_DIR"), "/presets/superseded/meshy-v1.json");
         self.named(&format!("preset:{copy}@{}", self.api.url())).unwrap()
     }
 
