@@ -8,6 +8,7 @@ mod colour;
 mod content;
 mod metadata;
 mod png;
+mod webp;
 
 use std::borrow::Cow;
 use std::io::Cursor;
@@ -215,6 +216,9 @@ impl<'a> Picture<'a> {
         if self.format == ImageFormat::Png && png::has_cut_palette(self.bytes) {
             return Err(self.broken("its palette ends within a colour").into());
         }
+        if self.format == ImageFormat::WebP && webp::has_wrong_frame_size(self.bytes) {
+            return Err(self.broken("the size of its first frame does not match the pixel data").into());
+        }
         let mut decoder = self.reader(alloc_bytes_max).into_decoder()?;
         let mut limits = limits(alloc_bytes_max);
         limits.reserve(decoder.total_bytes())?;
@@ -336,6 +340,24 @@ mod tests {
     }
 
     #[test]
+    fn a_frame_with_a_damaged_chunk_name_is_not_emptied() {
+        let file = include_bytes!("../../../tests/fuzz/corpus/picture/webp_animated_damaged_frame");
+        let picture = Picture::new(file).unwrap();
+        assert!(picture.without_metadata().is_none());
+        let fitted = picture.fitted(FRAME, 1 << 20).unwrap();
+        assert_eq!(Picture::new(&fitted).unwrap().size().unwrap(), (8, 6));
+    }
+
+    #[test]
+    fn a_transparent_frame_of_the_wrong_size_is_refused() {
+        let intact = include_bytes!("../../../tests/fuzz/corpus/picture/webp_animated_alpha");
+        assert_eq!(Picture::new(intact).unwrap().decode().unwrap().width(), 24);
+        let damaged = include_bytes!("../../../tests/fuzz/corpus/picture/bad_webp_frame_size");
+        let error = Picture::new(damaged).unwrap().decode().unwrap_err();
+        assert!(error.to_string().contains("first frame"), "{error}");
+    }
+
+    #[test]
     fn a_damaged_animation_is_refused_or_becomes_a_picture_that_can_be_read() {
         let whole = include_bytes!("../../../tests/fuzz/corpus/picture/webp_animated");
         let mut encoded_anew = 0;
@@ -347,8 +369,10 @@ mod tests {
             };
             let picture = Picture::new(&fitted).unwrap();
             assert!(picture.size().is_ok() && picture.decode().is_ok(), "byte {at}");
-            let could_be_stripped = Picture::new(&damaged).unwrap().without_metadata().is_some();
-            encoded_anew += usize::from(could_be_stripped && picture.format != ImageFormat::WebP);
+            if let Some(stripped) = Picture::new(&damaged).unwrap().without_metadata() {
+                assert!(Picture::new(&stripped).unwrap().decode().is_ok(), "byte {at}");
+            }
+            encoded_anew += usize::from(picture.format != ImageFormat::WebP);
         }
         assert!(encoded_anew > 0, "no damage has left a gap");
     }

@@ -127,7 +127,12 @@ fn of_webp_frame(frame: &[u8]) -> Option<Vec<u8>> {
     const FIELD_BYTES: usize = 16;
     let (fields, chunks) = frame.split_at_checked(FIELD_BYTES)?;
     let mut kept = fields.to_vec();
-    for RiffChunk { name, content } in RiffChunk::all_of(chunks)? {
+    let chunks = RiffChunk::all_of(chunks)?;
+    // If the name of the pixel chunk is damaged, removing that chunk as metadata would leave an empty frame.
+    if !chunks.iter().any(|chunk| matches!(chunk.name, b"VP8 " | b"VP8L")) {
+        return None;
+    }
+    for RiffChunk { name, content } in chunks {
         if matches!(name, b"VP8 " | b"VP8L" | b"ALPH") {
             push_riff_chunk(&mut kept, name, content)?;
         }
