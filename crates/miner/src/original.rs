@@ -28,6 +28,8 @@ const ANSWER_BYTES_MAX: usize = 64 << 10;
 struct Refusal {
     status: StatusCode,
     message: String,
+    /// Whether the body has the format of the network's errors, unlike that of a proxy or a bucket.
+    is_from_network: bool,
 }
 
 /// When a mesh is next asked about.
@@ -82,14 +84,14 @@ fn after_failure(
     error: &anyhow::Error,
     report: &impl Fn(Event<'_>),
 ) {
-    let Some(Refusal { status, .. }) = error.downcast_ref() else { return };
+    let Some(Refusal { status, is_from_network, .. }) = error.downcast_ref() else { return };
     let was_never_submitted = original.state == JobState::Fetched && *status == StatusCode::FORBIDDEN;
     let is_orphaned = was_never_submitted && schedule.began.elapsed() >= SUBMITTED_WITHIN;
-    if *status == StatusCode::GONE || is_orphaned {
+    if *status == StatusCode::GONE && *is_from_network {
         return outbox.remove(original);
     }
     schedule.refusals += u32::from(!was_never_submitted);
-    if *status == StatusCode::UNPROCESSABLE_ENTITY || schedule.refusals >= REFUSALS_MAX {
+    if is_orphaned || *status == StatusCode::UNPROCESSABLE_ENTITY || schedule.refusals >= REFUSALS_MAX {
         let kept = outbox.set_aside(original).map(|file| format!("; it is kept as {}", file.display()));
         report(Event::Failed(format!("the generator's own mesh: {error:#}{}", kept.unwrap_or_default())));
     }
@@ -101,8 +103,11 @@ async fn step(link: &Link, outbox: &Outbox, original: &Original) -> anyhow::Resu
     let ticket = &original.ticket;
     let next = send(link.client.post(&url).header(TICKET_HEADER, ticket).header(CONTENT_LENGTH, 0)).await?;
     // An upload that can never be made is given up like one that is refused.
-    let impossible =
-        |error: anyhow::Error| Refusal { status: StatusCode::BAD_REQUEST, message: format!("{error:#}") };
+    let impossible = |error: anyhow::Error| Refusal {
+        status: StatusCode::BAD_REQUEST,
+        message: format!("{error:#}"),
+        is_from_network: false,
+    };
     let upload = match serde_json::from_slice(&next)? {
         Next::Upload { url: None } => link.client.put(url).header(TICKET_HEADER, ticket),
         Next::Upload { url: Some(presigned) } => upload_to(link, &presigned).map_err(impossible)?,
@@ -136,7 +141,12 @@ async fn send(request: RequestBuilder) -> anyhow::Result<Vec<u8>> {
         .as_str()
         .map_or_else(|| format!("status {status} with {}", words_of(&body)), str::to_owned);
     let is_refused = status.is_client_error() && !matches!(status.as_u16(), 408 | 429);
-    Err(if is_refused { Refusal { status, message }.into() } else { anyhow::anyhow!(message) })
+    let is_from_network = answer["message"].is_string();
+    Err(if is_refused {
+        Refusal { status, message, is_from_network }.into()
+    } else {
+        anyhow::anyhow!(message)
+    })
 }
 
 #[cfg(test)]

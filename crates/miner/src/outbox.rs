@@ -3,7 +3,6 @@
 use std::fs;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use anyhow::Context as _;
 use parking_lot::Mutex;
@@ -15,9 +14,8 @@ use tokio::sync::Notify;
 
 /// A miner takes no task while so many wait.
 const WAITING_MAX: usize = 16;
-/// The subfolder of the meshes that the network has not taken.
+/// The subfolder of the meshes that the network has not taken. They may be the only copies, so only the operator deletes them.
 const REFUSED: &str = "refused";
-const REFUSED_KEPT_FOR: Duration = Duration::from_secs(30 * 24 * 3600);
 
 /// The meshes of one miner for one network.
 pub(crate) struct Outbox {
@@ -40,6 +38,9 @@ pub(crate) struct Original {
     /// The mesh, if it is not on disk.
     #[serde(skip)]
     unsaved: Option<std::sync::Arc<[u8]>>,
+    /// True in a competition, where most tasks are synthetic and keeping their meshes would fill the disk.
+    #[serde(skip)]
+    is_disposable: bool,
 }
 
 /// What a submission says of its original.
@@ -59,6 +60,7 @@ impl Original {
             bytes,
             name: random(),
             unsaved,
+            is_disposable: true,
         }
     }
 
@@ -77,50 +79,59 @@ impl Outbox {
             waiting.extend(
                 notes.filter_map(|note| serde_json::from_slice::<Original>(&fs::read(note).ok()?).ok()),
             );
-            // A kill has come between a mesh and its note, and so before its submission.
-            let halves = files.iter().filter(|file| file.is_file() && !file.with_extension("json").exists());
-            let old = files_in(&folder.join(REFUSED))
-                .into_iter()
-                .filter(|file| age_of(file) > Some(REFUSED_KEPT_FOR));
-            halves.cloned().chain(old).for_each(|file| drop(fs::remove_file(file)));
+            for file in files.iter().filter(|file| file.is_file()) {
+                if !file.with_extension("json").exists() {
+                    clean_up_after_kill(folder, file);
+                }
+            }
         }
         Self { folder, waiting: Mutex::new(waiting), arrived: Notify::new() }
     }
 
     /// Writes a mesh and its ticket before its splat is submitted. If the disk is full, it waits in memory.
     pub(crate) fn store(&self, task: &str, glb: Vec<u8>) -> Original {
+        let original = self.save(Original { is_disposable: false, ..Original::in_memory(task, glb) });
         // The network still wants a submission for the task, so an earlier one has not arrived.
         for earlier in self.waiting().iter().filter(|earlier| earlier.task == task) {
-            self.remove(earlier);
+            if original.unsaved.is_none() && self.read(earlier).ok() == self.read(&original).ok() {
+                self.remove(earlier);
+            } else if let Some(file) = self.set_aside(earlier) {
+                tracing::warn!(task.id = task, "an earlier source mesh is kept as {}", file.display());
+            }
         }
-        let original = Original::in_memory(task, glb);
-        let Some(folder) = &self.folder else { return original };
-        let write = || {
-            fs::DirBuilder::new()
-                .recursive(true)
-                .mode(0o700)
-                .create(folder)
-                .context("cannot make its folder")?;
-            write_secret(
-                &file_of(folder, &original, "glb"),
-                original.unsaved.as_deref().unwrap_or_default(),
-            )?;
-            write_note(folder, &original)
+        original
+    }
+
+    /// Moves a mesh from memory to disk, if possible.
+    fn save(&self, original: Original) -> Original {
+        let Some((folder, glb)) = self.folder_for(&original).zip(original.unsaved.as_deref()) else {
+            return original;
         };
-        match write() {
+        let written = create_folder(folder)
+            .and_then(|()| write_secret(&file_of(folder, &original, "glb"), glb))
+            .and_then(|()| write_note(folder, &original));
+        match written {
             Ok(()) => Original { unsaved: None, ..original },
             Err(error) => {
                 tracing::warn!("a generator's own mesh would not outlast a restart: {error:#}");
-                self.remove(&original);
+                let _ = fs::remove_file(file_of(folder, &original, "new"));
                 original
             }
         }
     }
 
-    /// Queues a mesh for its upload, if the answer to its submission has a ticket.
+    fn folder_for(&self, original: &Original) -> Option<&Path> {
+        self.folder.as_deref().filter(|_| !original.is_disposable)
+    }
+
+    /// Queues a mesh for its upload. Without a ticket, the response may have been lost after the network accepted the
+    /// submission, so the proposed ticket is tried.
     pub(crate) fn submitted(&self, original: Original, ticket: Option<String>) {
-        let Some(ticket) = ticket else { return self.remove(&original) };
-        let original = Original { ticket, state: JobState::Submitted, ..original };
+        let original = match ticket {
+            Some(ticket) => Original { ticket, state: JobState::Submitted, ..original },
+            None if original.is_disposable => return,
+            None => original,
+        };
         if let Some(folder) = self.folder.as_ref().filter(|_| original.unsaved.is_none())
             && let Err(error) = write_note(folder, &original)
         {
@@ -161,25 +172,73 @@ impl Outbox {
         }
     }
 
-    /// Keeps a mesh that the network does not take where its operator finds it. Returns the file.
+    /// Keeps a mesh that the network does not take where its operator finds it. Returns the file. If the file cannot be
+    /// written, the mesh stays in the queue.
     pub(crate) fn set_aside(&self, original: &Original) -> Option<PathBuf> {
-        let moved = self.folder.as_ref().and_then(|folder| {
-            // The task's id is the network's word, and must not name a path.
-            let id: String = original
-                .task
-                .chars()
-                .filter(|letter| letter.is_ascii_alphanumeric() || *letter == '-')
-                .collect();
-            let file = folder.join(REFUSED).join(format!("{id}.glb"));
-            let from = file_of(folder, original, "glb");
-            let is_moved = from.exists()
-                && fs::create_dir_all(folder.join(REFUSED)).is_ok()
-                && fs::rename(from, &file).is_ok();
-            is_moved.then_some(file)
-        });
-        self.remove(original);
-        moved
+        let Some(folder) = self.folder_for(original) else {
+            self.remove(original);
+            return None;
+        };
+        match move_to_refused(folder, original) {
+            Ok(file) => {
+                self.remove(original);
+                file
+            }
+            Err(error) => {
+                tracing::warn!(task.id = original.task, "cannot set a source mesh aside: {error:#}");
+                None
+            }
+        }
     }
+}
+
+impl Drop for Outbox {
+    /// The disk may have space again for the meshes that are only in memory.
+    fn drop(&mut self) {
+        for original in self.waiting() {
+            self.save(original);
+        }
+    }
+}
+
+/// Returns none if the mesh no longer exists.
+fn move_to_refused(folder: &Path, original: &Original) -> anyhow::Result<Option<PathBuf>> {
+    let source = file_of(folder, original, "glb");
+    if original.unsaved.is_none() && !source.try_exists()? {
+        return Ok(None);
+    }
+    // The task's id is the network's word, and must not name a path.
+    let id: String =
+        original.task.chars().filter(|letter| letter.is_ascii_alphanumeric() || *letter == '-').collect();
+    let refused = folder.join(REFUSED);
+    create_folder(&refused)?;
+    let mut file = refused.join(format!("{id}.glb"));
+    if file.exists() {
+        file = refused.join(format!("{id}-{}.glb", original.name));
+    }
+    match &original.unsaved {
+        Some(glb) => write_secret(&file, glb)?,
+        None => fs::rename(source, &file).with_context(|| format!("cannot write {}", file.display()))?,
+    }
+    Ok(Some(file))
+}
+
+/// Handles a file without a note: a draft is removed, and a complete mesh is set aside. A failure is retried at the next start.
+fn clean_up_after_kill(folder: &Path, file: &Path) {
+    if file.extension().is_none_or(|ending| ending != "glb") {
+        let _ = fs::remove_file(file);
+        return;
+    }
+    let refused = folder.join(REFUSED);
+    let kept = refused.join(file.file_name().unwrap_or_default());
+    if create_folder(&refused).is_ok() && fs::rename(file, &kept).is_ok() {
+        tracing::warn!("a source mesh from an interrupted run is kept as {}", kept.display());
+    }
+}
+
+fn create_folder(folder: &Path) -> anyhow::Result<()> {
+    let created = fs::DirBuilder::new().recursive(true).mode(0o700).create(folder);
+    created.with_context(|| format!("cannot create {}", folder.display()))
 }
 
 fn file_of(folder: &Path, original: &Original, ending: &str) -> PathBuf {
@@ -194,6 +253,5 @@ fn files_in(folder: &Path) -> Vec<PathBuf> {
     fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
 }
 
-fn age_of(file: &Path) -> Option<Duration> {
-    file.metadata().ok()?.modified().ok()?.elapsed().ok()
-}
+#[cfg(test)]
+mod tests;

@@ -104,3 +104,28 @@ async fn of_a_mesh_that_cannot_be_cleaned_only_the_splat_is_sent() {
     assert!(!submission.headers.contains(BYTES_HEADER));
     assert!(request(&sent, "PUT /originals/1").is_none());
 }
+
+#[tokio::test]
+async fn a_mesh_is_deleted_only_if_the_network_reports_its_task_as_deleted() {
+    let json = r#"{"message": "no"}"#;
+    for (status, body, is_kept) in
+        [(410, json, false), (410, "<h1>Gone</h1>", true), (403, json, true), (422, json, true)]
+    {
+        let server = Mock::start(move |_| answer(status, "", body.as_bytes())).await;
+        let keypair = Keypair::from_mini_secret(&[1; 32]);
+        let axon = Axon { ip: "127.0.0.1".to_owned(), port: server.address.port(), hotkey: keypair.hotkey() };
+        let link = Link::new(axon, Arc::new(keypair)).unwrap();
+        let folder = tempfile::tempdir().unwrap();
+        let outbox = Outbox::open(Some(folder.path().to_owned()));
+        let original = outbox.store("1", b"mesh".to_vec());
+        outbox.submitted(original.clone(), None);
+
+        let error = step(&link, &outbox, &original).await.unwrap_err();
+        let mut schedule = Schedule { began: Instant::now() - SUBMITTED_WITHIN, ..Schedule::new() };
+        for _ in 0..REFUSALS_MAX {
+            after_failure(&outbox, &original, &mut schedule, &error, &|_| ());
+        }
+        assert!(outbox.waiting().is_empty());
+        assert_eq!(folder.path().join("refused/1.glb").exists(), is_kept, "{status} {body}");
+    }
+}
