@@ -7,4 +7,5 @@ pub(crate) mod requests;
 pub(crate) mod sharing;
 pub(crate) mod takedown;
 pub(crate) mod tasks;
+pub(crate) mod warnings;
 pub(crate) mod webhooks;

@@ -1,6 +1,8 @@
 //! The files of results.
 
 pub(crate) mod blobs;
+pub(crate) mod expiry;
+pub(crate) mod input_images;
 pub(crate) mod meshes;
 pub(crate) mod names;
 pub(crate) mod originals;

@@ -40,6 +40,7 @@ pub use competition::gallery::{GALLERY_PLACES, GALLERY_SPLAT_BYTES_MAX, Winner};
 pub use competition::ranking::{MinerList, RankedMiner, Ranking, WorkFigures};
 pub use competition::standings::{RestoreMode, STANDINGS_PAGE_MAX, is_really_scored};
 pub use files::blobs::former_blob;
+pub use files::expiry::ExpiryClock;
 pub use files::meshes::{MeshRequest, NoMesh};
 pub use files::names::FileKind;
 pub use files::originals::{Announcement, OriginalError, OriginalOffer};

@@ -431,6 +431,18 @@ pub fn cancel(view: &View, id: TaskId, now: UnixMs, policy: &Policy) -> Step<()>
     Step::Commit { writes: alloc::vec![write], reply: () }
 }
 
+/// Fails an open task that has no result.
+#[doc(hidden)]
+pub fn fail(view: &View, id: TaskId, reason: &str, now: UnixMs, policy: &Policy) -> Step<()> {
+    let Some((stored, task)) = view.task(id) else { return Step::Reply(()) };
+    if task.state_at(now) != TaskState::Open || !task.results.is_empty() {
+        return Step::Reply(());
+    }
+    let state = TaskState::Failure { ended: now, reason: reason.into() };
+    let write = ended(id, stored, Task { state, ..task.clone() }, now, policy);
+    Step::Commit { writes: alloc::vec![write], reply: () }
+}
+
 /// Deletes an ended task, and returns it: the caller deletes its blobs. None if there is none, or it is open.
 pub fn delete(view: &View, id: TaskId, now: UnixMs) -> Step<Option<Task>> {
     let Some((stored, task)) = view.task(id).filter(|(_, task)| task.state_at(now) != TaskState::Open) else {

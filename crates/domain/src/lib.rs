@@ -4,3 +4,4 @@ pub mod audience;
 pub mod category;
 pub mod giving_back;
 pub mod losses;
+pub mod warnings;

@@ -17,6 +17,8 @@ pub(super) const BLOB_PREFIXES: [&str; 5] = ["duels/", "kept/", "previews/", "pr
 const LASTING_PREFIXES: [&str; 4] = ["library/", "models/", "objects/", "own/"];
 /// The one kind of preview that others than scorers write.
 const MESHES_PREFIX: &str = "previews/meshes/";
+/// The input images in the library, without the results beside them.
+const FILED_IMAGES: &str = "${Bucket.Arn}/objects/*/prompt";
 
 /// Actions for which AWS knows no resource (Service Authorization Reference, ECR and ECS), or none that is known
 /// before it exists, and what AWS's own policy for deployments allows of alarms.
@@ -319,7 +321,7 @@ fn wildcards(template: &Template, used: &mut BTreeSet<(&'static str, &'static st
                 };
                 for resource in list(&statement["Resource"]) {
                     let text = text_of(resource);
-                    if !text.contains(['*', '?']) || is_key_prefix(text) {
+                    if !text.contains(['*', '?']) || is_key_prefix(text) || text == FILED_IMAGES {
                         continue;
                     }
                     match EXCEPTIONS.iter().find(|exception| **exception == (action, text)) {

@@ -64,6 +64,7 @@ impl App {
         if task.is_in_library() {
             return self.file_task(id).await.map(Ok);
         }
+        self.store_mesh_gaps(id, task).await?;
         let mut originals = self.originals(id, task).await?;
         let is_result = |hotkey: &Hotkey| task.results.iter().any(|result| result.hotkey == *hotkey);
         originals.retain(|hotkey, original| original.is_ready && is_result(hotkey));

@@ -214,7 +214,7 @@ impl App {
         &self,
         caller: &Caller,
         new: NewTask,
-        AddTask { prompt, mut extras, has_mesh_mode, options, .. }: AddTask,
+        AddTask { prompt, mut extras, has_mesh_mode, options, results, .. }: AddTask,
         name: Option<RequestName>,
         rules: TaskRules,
         now: UnixMs,
@@ -259,6 +259,7 @@ impl App {
                 labels: options.labels,
                 asker: Some(Asker { owner: caller.key.owner.clone(), account: Some(caller.account) }),
                 chosen_miners,
+                requested_results: results.filter(|results| *results > 1),
                 shelving: if library.is_some() {
                     Shelving::Unfiled
                 } else {

@@ -9,7 +9,8 @@ use sn17_core::ledger::{LoadSpec, Step, Stored, View};
 use sn17_core::library::{Entry, filing};
 use sn17_core::state::{Item, Key, KeyHash, Prompt, Task, TaskResult, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs, index, task};
-use sn17_wire::v1::Waiting;
+use sn17_domain::warnings::used_seed;
+use sn17_wire::v1::{Waiting, Warning};
 
 use crate::clients::keeping::blobs_of;
 use crate::clients::requests::prompt_key;
@@ -53,6 +54,14 @@ pub struct TaskDetails {
     pub viewer: KeyHash,
     /// Whether the judge cannot tell its best result from another.
     pub is_too_close: bool,
+    pub warnings: Vec<Warning>,
+}
+
+impl TaskDetails {
+    /// The seed that a miner was given, unless its generator ignored the seed.
+    pub fn used_seed(&self, hotkey: &Hotkey) -> Option<u32> {
+        used_seed(self.id, &self.task, &self.entry, hotkey)
+    }
 }
 
 impl App {
@@ -110,6 +119,7 @@ impl App {
         let (withholds_files, (verdicts, refused, miner_names, originals)) =
             (self.withholds_files(&task), Default::default());
         let is_too_close = self.is_too_close(&task, &entry);
+        let warnings = self.warnings_of(id, &task, &entry).await?;
         Ok(Some(TaskDetails {
             id,
             rev,
@@ -125,6 +135,7 @@ impl App {
             entry,
             viewer: caller.account,
             is_too_close,
+            warnings,
         }))
     }
 
@@ -136,12 +147,13 @@ impl App {
         let Some(details) = details else { return Ok(None) };
         let verdicts = self.verdicts(details.id, &details.task.results, self.now()).await?;
         let refused = self.refused_results(details.id, &details.task).await?;
-        let entry = self.entry_of(details.id, &details.task).await?;
-        let originals = self.originals(details.id, &details.task).await?;
+        let mut entry = self.entry_of(details.id, &details.task).await?;
+        let originals = self.originals_updating(details.id, &details.task, &mut entry).await?;
+        let warnings = self.warnings_of(details.id, &details.task, &entry).await?;
         let waiting = self.waiting_of(&[(details.id, &details.task, &entry)]).await?.remove(&details.id);
         let is_too_close = self.is_too_close(&details.task, &entry);
         let mut details =
-            TaskDetails { verdicts, refused, originals, waiting, entry, is_too_close, ..details };
+            TaskDetails { verdicts, refused, originals, waiting, entry, is_too_close, warnings, ..details };
         self.name_miners(std::slice::from_mut(&mut details)).await?;
         Ok(Some(details))
     }
@@ -218,6 +230,10 @@ impl App {
         for hotkey in makers {
             blobs.extend(self.forget_submission(id, hotkey).await?.map(BlobKey));
         }
+        if task.is_in_library() {
+            // Read after the submissions, because a concurrent filing moves these names from the submissions to the entry.
+            blobs.extend(self.entry_of(id, &task).await?.uploads.into_iter().map(BlobKey));
+        }
         blobs.extend(blobs_of(&task));
         blobs.extend(filed_blobs(id, &task));
         blobs.push(prompt_key(id));
@@ -239,6 +255,8 @@ impl App {
         let mut records = Vec::from_iter(self.entry_slot(id, &seen).await?.delete());
         if seen.is_in_library() {
             records.extend(self.resizing(0, seen.library_bytes()).await?);
+        }
+        if seen.is_in_library() || self.regime.waits_for_originals() {
             records.extend(self.releasing_originals(id).await?);
         }
         let now = self.now();

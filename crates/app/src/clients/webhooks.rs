@@ -13,7 +13,7 @@ use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::state::{Key, KeyHash, Task, TaskState, Try, Webhook};
 use sn17_core::webhook::{NotResent, Sent};
 use sn17_core::{TaskId, webhook};
-use sn17_wire::v1::{TaskBody, WebhookBody};
+use sn17_wire::v1::{TaskBody, TaskReply, Warning, WebhookBody};
 
 use crate::App;
 use crate::ports::PortResult;
@@ -150,7 +150,7 @@ impl App {
             let verdicts = self.verdicts(id, &task.results, now).await?;
             // Without its tries the message is the same each time.
             let body = TaskBody { webhook: None, ..TaskBody::new(id, task, stored.expires, None, &verdicts) };
-            let body = WebhookBody::new(event(task), body).to_json();
+            let body = to_json(WebhookBody::new(event(task), body), self.load_warnings(id, task).await?);
             (None, sender.send(&WebhookMessage { url, id: format!("msg_{id}"), secret, body }).await)
         } else {
             return Ok(());
@@ -169,6 +169,20 @@ impl App {
         let now = self.now();
         self.change_task(id, move |view| webhook::resend(view, id, now)).await
     }
+}
+
+/// Adds the warnings, for which the frozen [`WebhookBody`] has no field.
+fn to_json(WebhookBody { event, timestamp, data }: WebhookBody, warnings: Vec<Warning>) -> String {
+    #[derive(serde::Serialize)]
+    struct Message {
+        r#type: String,
+        timestamp: String,
+        data: TaskReply,
+    }
+
+    let mut data = TaskReply::new(data);
+    data.warnings = warnings;
+    serde_json::to_string(&Message { r#type: event, timestamp, data }).expect("a task is valid JSON")
 }
 
 /// The name of what has happened.

@@ -25,7 +25,7 @@ pub(crate) async fn put(blobs: &dyn Blobs, key: &BlobKey, bytes: Bytes) -> PortR
 
 /// Reads a whole blob of at most `bytes_max`.
 pub(crate) async fn fetch(blobs: &dyn Blobs, key: &BlobKey, bytes_max: u64) -> PortResult<Bytes> {
-    fetch_within(blobs, key, bytes_max, |_| true).await
+    whole(blobs.get(key).await?, &key.0, bytes_max, |_| true).await
 }
 
 /// Reads a blob in which releases up to 0.4 kept what is a record now. None if it is missing or damaged.
@@ -36,18 +36,8 @@ pub async fn former_blob(blobs: &dyn Blobs, name: &str) -> PortResult<Option<Byt
     }
 }
 
-/// Like [`fetch`], but first asks `has_room` with the blob's size, before reading any of it. Returns `Throttled` if
-/// there is no room.
-pub(crate) async fn fetch_within(
-    blobs: &dyn Blobs,
-    key: &BlobKey,
-    bytes_max: u64,
-    has_room: impl FnOnce(u64) -> bool + Send,
-) -> PortResult<Bytes> {
-    whole(blobs.get(key).await?, &key.0, bytes_max, has_room).await
-}
-
-/// Like [`fetch_within`], for a blob that is open already. `name` is for errors.
+/// Like [`fetch`], for a blob that is open already. `name` is for errors. It first asks `has_room` with the blob's size, and
+/// returns `Throttled` if there is no room.
 pub(crate) async fn whole(
     mut read: BlobRead,
     name: &str,

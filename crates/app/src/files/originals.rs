@@ -6,14 +6,16 @@ mod record;
 
 use std::collections::BTreeMap;
 
+use sn17_core::library::{Entry, MeshGap};
 use sn17_core::state::{Key, Task, TaskResult};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::warnings::is_mesh_late;
 
 use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::{App, records};
 pub use receiving::{Announcement, OriginalError};
 pub(crate) use record::kept_original_key;
-use record::{Original, Stage, checked_key, upload_key};
+use record::{Original, Stage, checked_key, update_gaps, upload_key};
 
 /// How long a request waits for an original that is on its way. With the making of our own mesh after that, it still ends
 /// within the 30 s of a CDN.
@@ -31,14 +33,25 @@ pub struct OriginalOffer {
 impl App {
     /// The originals of a task's results, refused ones included, that are ready or on their way, by miner.
     pub async fn originals(&self, id: TaskId, task: &Task) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
+        self.originals_updating(id, task, &mut Entry::default()).await
+    }
+
+    /// Like [`Self::originals`]. The same read brings the mesh gaps in `entry` up to date.
+    pub(crate) async fn originals_updating(
+        &self,
+        id: TaskId,
+        task: &Task,
+        entry: &mut Entry,
+    ) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
         let has_any = task.holders.iter().any(|holder| self.delivers_object_of(task, holder.hotkey));
         if !has_any || self.withholds_files(task) {
             return Ok(BTreeMap::new());
         }
         let mut all = self.stored_originals(id).await?;
-        all.retain(|one| {
-            !matches!(one.stage, Stage::Refused(_)) && self.delivers_object_of(task, one.hotkey)
-        });
+        if self.takes_labels(task) {
+            update_gaps(entry, &all);
+        }
+        all.retain(|one| self.is_offered(task, one) && self.delivers_object_of(task, one.hotkey));
         let offers = all.iter().map(|one| {
             let is_kept = one.stage == Stage::Kept;
             (
@@ -47,6 +60,33 @@ impl App {
             )
         });
         Ok(offers.collect())
+    }
+
+    /// The library accepts a source mesh at any time, but clients and deliveries must not wait for the mesh forever.
+    fn is_offered(&self, task: &Task, original: &Original) -> bool {
+        match original.gap() {
+            None => true,
+            Some(MeshGap::Pending(since)) => {
+                !is_mesh_late(task, since, self.policy.submissions.lifetime_secs, self.now())
+            }
+            Some(MeshGap::Refused(_)) => false,
+        }
+    }
+
+    /// Stores the mesh gaps in the task's entry, which lists read and which lives as long as the task.
+    pub(crate) async fn store_mesh_gaps(&self, id: TaskId, task: &Task) -> PortResult<()> {
+        if self.takes_labels(task) {
+            records::retrying(|| self.try_to_store_mesh_gaps(id, task)).await
+        } else {
+            Ok(())
+        }
+    }
+
+    async fn try_to_store_mesh_gaps(&self, id: TaskId, task: &Task) -> PortResult<()> {
+        let slot = self.entry_slot(id, task).await?;
+        let Some(mut entry) = slot.value.clone() else { return Ok(()) };
+        update_gaps(&mut entry, &self.stored_originals(id).await?);
+        if slot.value.as_ref() == Some(&entry) { Ok(()) } else { self.write_record(slot.put(&entry)).await }
     }
 
     /// Whether the task's client can fetch what this miner has handed in.

@@ -1,7 +1,9 @@
 //! The request that repeats a task with its settings.
 
 use sn17_core::TaskId;
+use sn17_core::library::Entry;
 use sn17_core::state::{Extras, Prompt, Task};
+use sn17_domain::warnings;
 use sn17_wire::ss58;
 
 use crate::files::blobs::whole;
@@ -39,8 +41,9 @@ impl App {
         seed: AgainSeed,
     ) -> Result<AddTask, AgainError> {
         let task = self.task_of(caller, id).await?.ok_or(AgainError::NoTask)?;
+        let entry = self.entry_of(id, &task).await?;
         let seed = match seed {
-            AgainSeed::Same => used_seed(id, &task)?,
+            AgainSeed::Same => used_seed(id, &task, &entry)?,
             AgainSeed::New => None,
         };
         let prompt = match &task.prompt {
@@ -52,13 +55,13 @@ impl App {
                 )
             }
         };
+        let has_default_count = entry.requested_results.is_none() && task.copies == self.policy.tasks.copies;
         let mut request = AddTask {
-            results: Some(task.copies),
+            results: (!has_default_count).then_some(task.copies),
             extras: Extras { seed, ..Extras::default() },
             ..AddTask::new(prompt, task.origin)
         };
         if self.regime.has_entries() {
-            let entry = self.entry_of(id, &task).await?;
             request.options.labels = entry.labels;
             request.options.miners =
                 entry.chosen_miners.iter().map(|miner| ss58::encode(&miner.hotkey)).collect();
@@ -67,9 +70,9 @@ impl App {
     }
 }
 
-fn used_seed(id: TaskId, task: &Task) -> Result<Option<u32>, AgainError> {
+fn used_seed(id: TaskId, task: &Task, entry: &Entry) -> Result<Option<u32>, AgainError> {
     match task.best() {
-        Some(best) => task.seed_for(id, &best.hotkey).map(Some).ok_or(AgainError::NoSeed),
+        Some(best) => warnings::used_seed(id, task, entry, &best.hotkey).map(Some).ok_or(AgainError::NoSeed),
         // Without a result there is nothing to reproduce, so any seed will do.
         None => Ok(task.holders.first().map_or(task.extras().seed, |first| task.seed_for(id, &first.hotkey))),
     }

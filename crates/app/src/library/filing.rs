@@ -22,6 +22,8 @@ struct Copies {
     bytes: u64,
     /// The miners whose originals are among them.
     originals: Vec<Hotkey>,
+    /// The miners whose checked source meshes have expired instead.
+    lost_originals: Vec<Hotkey>,
 }
 
 /// Every blob that a filing of this task may have written, also one that a crash has cut off.
@@ -88,8 +90,13 @@ impl App {
         }
         for LooseObject { hotkey, blob } in self.loose_originals(plan, as_of).await? {
             let filed = kept_original_key(&filing::splat_blob(id, &hotkey));
-            copies.bytes += self.copy_needed(id, &blob, filed).await?;
-            copies.originals.push(hotkey);
+            let bytes = self.copy_needed(id, &blob, filed).await?;
+            copies.bytes += bytes;
+            if bytes > 0 {
+                copies.originals.push(hotkey);
+            } else {
+                copies.lost_originals.push(hotkey);
+            }
         }
         Ok(copies)
     }
@@ -104,10 +111,13 @@ impl App {
     }
 
     async fn commit_filing(&self, plan: &Plan, copies: &Copies, as_of: UnixMs) -> PortResult<Filed> {
-        let originals = self.filing_originals(plan.id, &copies.originals, as_of).await?;
-        let expects_more = plan.has_more || originals.has_pending || plan.expects_late_object(self.now());
         let slot = self.entry_slot(plan.id, &plan.task).await?;
         let mut entry = slot.value.clone().unwrap_or_default();
+        let originals = self
+            .filing_originals(plan.id, &copies.originals, &copies.lost_originals, &mut entry, as_of)
+            .await?;
+        let expects_more = plan.has_more || originals.has_pending || plan.expects_late_object(self.now());
+        entry.uploads.extend_from_slice(&plan.uploads);
         entry.shelving = if expects_more { Shelving::Unfiled } else { Shelving::Filed };
         entry.ending = Some(Progress::of(&plan.task));
         entry.index(&plan.task.prompt);
@@ -115,7 +125,7 @@ impl App {
 
         let has_new_files =
             plan.picture.is_some() || !plan.objects.is_empty() || !copies.originals.is_empty();
-        if !has_new_files && slot.value.as_ref() == Some(&entry) {
+        if !has_new_files && originals.write.is_none() && slot.value.as_ref() == Some(&entry) {
             return Ok(Filed::Done);
         }
         let mut records = vec![slot.put(&entry)];

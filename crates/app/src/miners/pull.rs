@@ -8,9 +8,8 @@ use sn17_core::{Hotkey, TaskId};
 use sn17_wire::dendrite::VerifiedDendrite;
 
 use crate::App;
-use crate::files::blobs::fetch_within;
 use crate::on_demand::{PullOptions, Pulled};
-use crate::ports::{BlobKey, Nonce, PortErrorKind, PortResult};
+use crate::ports::{Nonce, PortErrorKind, PortResult};
 
 /// A task as a miner sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -111,7 +110,10 @@ impl App {
                     }));
                 }
                 // The picture of an old assignment has expired: assign another task, but only once per request.
-                Err(error) if error.kind == PortErrorKind::NotFound && lost.is_none() => lost = Some(id),
+                Err(error) if error.kind == PortErrorKind::NotFound && lost.is_none() => {
+                    self.fail_for_lost_image(id).await?;
+                    lost = Some(id);
+                }
                 Err(error) => return Err(error),
             }
         }
@@ -140,11 +142,7 @@ impl App {
     ) -> PortResult<String> {
         match prompt {
             Prompt::Text(text) => Ok(text.clone()),
-            Prompt::Image { blob, .. } => {
-                let (blob, bytes_max) = (BlobKey(blob.clone()), self.policy.tasks.image_bytes_max as u64);
-                let bytes = fetch_within(&*self.ports.blobs, &blob, bytes_max, has_room).await?;
-                Ok(STANDARD.encode(bytes))
-            }
+            Prompt::Image { blob, .. } => Ok(STANDARD.encode(self.input_image(blob, has_room).await?)),
         }
     }
 

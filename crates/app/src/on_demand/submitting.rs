@@ -8,6 +8,7 @@ use sn17_core::policy::OnDemandRules;
 use sn17_core::spending::Spent;
 use sn17_core::submit::{Submit, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_wire::v1::Warning;
 
 use crate::App;
 use crate::files::originals::Announcement;
@@ -24,6 +25,8 @@ pub struct SubmitNotes {
     pub error: Option<String>,
     /// Its paid calls, if it keeps track of them.
     pub spent: Option<Spent>,
+    /// What was substituted, thinned or dropped.
+    pub warnings: Vec<Warning>,
 }
 
 impl App {
@@ -109,6 +112,7 @@ impl App {
             let errors: Slot<GeneratorErrors> = self.slot(task.to_string()).await?;
             records.push(errors.put(&errors.value.clone().unwrap_or_default().with(hotkey, error, now)));
         }
+        records.extend(self.warnings_write(task, hotkey, &notes.warnings).await?);
         Ok(records)
     }
 }

@@ -209,7 +209,10 @@ impl App {
         };
         let blobs = &*self.ports.blobs;
         let splat = fetch(blobs, &BlobKey(blob.clone()), self.policy.submissions.splat_bytes_max).await;
-        let prompt = self.scoring_prompt(&submission.prompt).await;
+        let prompt = match &submission.prompt {
+            Prompt::Text(text) => Ok(LoadedPrompt::Text(text.clone())),
+            Prompt::Image { blob, .. } => self.input_image(blob, |_| true).await.map(LoadedPrompt::Image),
+        };
         let wants_pictures = submission.kind != TaskKind::Synthetic;
         match (splat, prompt) {
             (Ok(splat), Ok(prompt)) => {

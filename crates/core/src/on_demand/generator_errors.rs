@@ -69,7 +69,8 @@ impl GeneratorErrors {
         self.blamed.contains(&hotkey)
     }
 
-    pub(super) fn of(&self, hotkey: Hotkey) -> Option<&str> {
+    /// The last error of this miner's generator.
+    pub fn of(&self, hotkey: Hotkey) -> Option<&str> {
         get(&self.errors, hotkey).map(String::as_str)
     }
 

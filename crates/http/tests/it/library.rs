@@ -3,6 +3,7 @@
 use axum::body::Body;
 use axum::http::{Method, Request};
 use serde_json::{Value, json};
+use sn17_app::ExpiryClock;
 use sn17_app::ports::{BlobKey, Queue as _};
 use sn17_app::records::{ONLY, Records as _};
 use sn17_core::UnixMs;
@@ -15,7 +16,7 @@ use sn17_wire::ss58;
 
 use crate::on_demand::{PROMPT, ask, deliver, present, pull, task};
 use crate::waiting::AnyMesh;
-use crate::world::{ADMIN_KEY, World, measured, miner};
+use crate::world::{ADMIN_KEY, Answer, World, measured, miner};
 
 pub(crate) const DAY_SECS: u64 = 24 * 3600;
 
@@ -71,6 +72,11 @@ impl World {
             self.app.examine(&delivery, &AnyMesh).await.unwrap();
             self.store.ack(&delivery.receipt).await.unwrap();
         }
+    }
+
+    async fn poll_original(&self, made: &Made) -> Answer {
+        let request = Request::post(format!("/originals/{}", made.id)).header(TICKET_HEADER, &made.ticket);
+        self.send(request.body(Body::empty()).unwrap()).await
     }
 
     async fn two_years_after(&self, made: &Made) {
@@ -266,4 +272,113 @@ async fn two_miners_of_one_task_get_different_seeds() {
     }
     let seeds: Vec<Value> = task(&world, &id).await["seeds"].as_object().unwrap().values().cloned().collect();
     assert_ne!(seeds[0], seeds[1]);
+}
+
+#[tokio::test]
+async fn lb_1_a_source_mesh_is_accepted_years_after_its_result() {
+    for (quality, folder) in [(0.9, "results"), (0.1, "refused")] {
+        let world = present(1).await;
+        let made = world.make_mesh_of_quality(quality).await;
+        world.fire_timers().await;
+        world.advance(3599);
+        assert!(world.warnings(&made.id).await.is_null());
+        world.advance(1);
+        assert_eq!(world.warnings(&made.id).await[0]["code"], "source_mesh_delayed");
+
+        world.two_years_after(&made).await;
+        assert!(task(&world, &made.id).await["originals"].is_null(), "clients would wait forever");
+        assert_eq!(world.poll_original(&made).await.json()["next"], "upload");
+        world.hand_in_original(&made).await;
+        assert_eq!(world.poll_original(&made).await.json()["next"], "done");
+        world.two_years_after(&made).await;
+        world.assert_whole(&made, folder).await;
+        assert!(world.warnings(&made.id).await.is_null());
+    }
+}
+
+#[tokio::test]
+async fn a_ticket_is_valid_right_after_a_long_sleep() {
+    let world = present(1).await;
+    let made = world.make_mesh_of_quality(0.9).await;
+    world.advance(3 * DAY_SECS);
+    world.hand_in_original(&made).await;
+    assert_eq!(world.poll_original(&made).await.json()["next"], "done");
+    world.assert_whole(&made, "results").await;
+}
+
+#[tokio::test]
+async fn a_source_mesh_that_expires_before_its_check_or_filing_is_requested_again() {
+    let world = present(1).await;
+    let made = world.make_mesh_of_quality(0.9).await;
+    world.fire_timers().await;
+    let upload = Request::put(format!("/originals/{}", made.id)).header(TICKET_HEADER, &made.ticket);
+    world.send(upload.body(Body::from("mesh")).unwrap()).await;
+    assert_eq!(world.poll_original(&made).await.json()["next"], "wait");
+    world.advance(3 * DAY_SECS);
+    let uploaded = BlobKey(format!("submissions/{}.{}.glb", made.id, ss58::encode(&miner(1).hotkey())));
+    world.app.ports().blobs.delete(&uploaded).await.unwrap();
+    assert_eq!(world.poll_original(&made).await.json()["next"], "upload");
+
+    world.hand_in_original(&made).await;
+    world.two_years_after(&made).await;
+    for next in ["wait", "upload"] {
+        assert_eq!(world.poll_original(&made).await.json()["next"], next);
+    }
+    world.hand_in_original(&made).await;
+    assert_eq!(world.poll_original(&made).await.json()["next"], "done");
+    world.assert_whole(&made, "results").await;
+}
+
+#[tokio::test]
+async fn a_miner_can_tell_a_deleted_task_from_an_expired_task() {
+    let world = present(1).await;
+    world.set_library(&json!({ "keeps": false })).await;
+    let deleted = world.make_mesh_of_quality(0.9).await;
+    let expired = world.make_mesh_of_quality(0.9).await;
+    world.act(Method::DELETE, &deleted.id, "", "").await;
+    world.advance(DAY_SECS + 1);
+    assert_eq!(world.poll_original(&deleted).await.status, 410);
+    assert_eq!(world.poll_original(&expired).await.status, 422);
+}
+
+#[tokio::test]
+async fn deleting_a_filed_task_deletes_the_uploaded_files() {
+    for (quality, is_adopted) in [(0.9, false), (0.1, false), (0.9, true)] {
+        let world = present(1).await;
+        world.set_library(&json!({ "keeps": !is_adopted })).await;
+        let made = world.make_mesh_of_quality(quality).await;
+        world.hand_in_original(&made).await;
+        if is_adopted {
+            world.act(Method::POST, &made.id, "/keep", "").await;
+            world.set_library(&json!({ "keeps": true })).await;
+            world.at_library(Method::POST, "/adopt", &Value::Null).await;
+        }
+        world.fire_timers().await;
+        assert_eq!(world.library_state().await["used_bytes"], 5);
+        world.act(Method::DELETE, &made.id, "", "").await;
+        for blob in &made.short_lived {
+            assert!(world.app.ports().blobs.get(blob).await.is_err(), "{blob:?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn bl_1_nothing_expires_after_a_sleep_until_every_task_is_renewed_or_filed() {
+    let world = present(1).await;
+    world.app.sweep().await.unwrap();
+    // One sweep files only four tasks.
+    for _ in 0..6 {
+        world.make_mesh_of_quality(0.9).await;
+    }
+    let mut clock = ExpiryClock::default();
+    let bedtime = clock.read(&world.app).await.unwrap();
+    assert_eq!(bedtime, world.app.now());
+
+    world.advance(63 * 3600);
+    for _ in 0..2 {
+        assert_eq!(clock.read(&world.app).await.unwrap(), bedtime.plus_secs(30 * 3600));
+        world.app.sweep().await.unwrap();
+    }
+    assert_eq!(world.library_state().await["used_bytes"], 6);
+    assert_eq!(clock.read(&world.app).await.unwrap(), world.app.now());
 }

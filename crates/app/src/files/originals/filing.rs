@@ -1,16 +1,17 @@
 //! The originals' part in bringing a task into the library, and in deleting it there.
 
+use sn17_core::library::Entry;
 use sn17_core::library::filing::{LooseObject, Plan};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
-use super::record::{FOR_EVER, Original, Stage, checked_key, kept_original_key};
+use super::record::{FOR_EVER, Original, Stage, checked_key, kept_original_key, update_gaps};
 use crate::App;
 use crate::ports::PortResult;
 use crate::records::{RecordWrite, Slot};
 
 /// What a filing makes of a task's originals.
 pub(crate) struct FiledOriginals {
-    /// None if no original was copied.
+    /// None if nothing has changed.
     pub(crate) write: Option<RecordWrite>,
     /// Whether another one is on its way.
     pub(crate) has_pending: bool,
@@ -35,25 +36,31 @@ impl App {
         Ok(loose)
     }
 
-    /// Notes that the originals of these miners have been copied.
+    /// Records which source meshes were `copied`, and asks again for those that were `lost` before they could be copied. From
+    /// now on no ticket of the task expires.
     pub(crate) async fn filing_originals(
         &self,
         id: TaskId,
         copied: &[Hotkey],
+        lost: &[Hotkey],
+        entry: &mut Entry,
         as_of: UnixMs,
     ) -> PortResult<FiledOriginals> {
         let slot = self.originals_slot(id, as_of).await?;
         let mut all = slot.value.clone().unwrap_or_default();
-        for original in all.iter_mut().filter(|original| copied.contains(&original.hotkey)) {
-            original.stage = Stage::Kept;
+        for original in &mut all {
             original.until = FOR_EVER;
+            if copied.contains(&original.hotkey) {
+                original.stage = Stage::Kept;
+            } else if lost.contains(&original.hotkey) && original.stage == Stage::Checked {
+                original.stage = Stage::Announced;
+            }
         }
-        let is_pending = |original: &Original| {
-            let is_settled = matches!(original.stage, Stage::Kept | Stage::Refused(_));
-            !is_settled && self.now() < original.until
-        };
-        let write = (!copied.is_empty()).then(|| slot.put(&all));
-        Ok(FiledOriginals { write, has_pending: all.iter().any(is_pending) })
+        update_gaps(entry, &all);
+        let has_pending =
+            all.iter().any(|original| !matches!(original.stage, Stage::Kept | Stage::Refused(_)));
+        let has_changed = slot.value.as_ref().is_some_and(|stored| *stored != all);
+        Ok(FiledOriginals { write: has_changed.then(|| slot.put(&all)), has_pending })
     }
 
     /// The write that lets a deleted task's originals expire. Until then a miner's ticket still tells it that the task is gone.
@@ -61,12 +68,13 @@ impl App {
         let slot = self.originals_slot(id, self.now()).await?;
         let Some(mut all) = slot.value.clone() else { return Ok(None) };
         for original in &mut all {
+            original.is_task_deleted = true;
             original.until = original.until.min(self.now().plus_secs(self.policy.submissions.lifetime_secs));
         }
         Ok(Some(slot.put(&all)))
     }
 
-    async fn originals_slot(&self, id: TaskId, as_of: UnixMs) -> PortResult<Slot<Vec<Original>>> {
+    pub(super) async fn originals_slot(&self, id: TaskId, as_of: UnixMs) -> PortResult<Slot<Vec<Original>>> {
         Slot::read(&*self.ports.ledger, as_of, id.to_string()).await
     }
 }

@@ -4,8 +4,8 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
 use sn17_core::ledger::{Effect, LoadSpec, View};
 use sn17_core::originals::{BYTES_MAX, WITHIN_SECS};
-use sn17_core::state::{Key, SubmissionState};
-use sn17_core::{Hotkey, TaskId};
+use sn17_core::state::{Key, SubmissionState, TaskState};
+use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::originals::Next;
 
 use super::record::{Original, Stage, checked_key, upload_key};
@@ -124,6 +124,8 @@ impl App {
             stage,
             until,
             check_due: None,
+            announced: Some(self.now()),
+            is_task_deleted: false,
         });
         Some(all)
     }
@@ -149,27 +151,34 @@ impl App {
 
     /// Moves an original on as far as it can go now, and says what its miner does next. Safe to repeat.
     pub async fn next_for_original(&self, task: TaskId, ticket: &str) -> Result<Next, OriginalError> {
-        let (Original { hotkey, bytes, stage, check_due, .. }, view) =
+        let (Original { hotkey, bytes, stage, check_due, until, is_task_deleted, .. }, view) =
             self.original_of_ticket(task, ticket).await?;
         let (blobs, key) = (&*self.ports.blobs, upload_key(task, hotkey));
-        if view
-            .submission(task, &hotkey)
-            .is_some_and(|(_, one)| matches!(one.state, SubmissionState::Submitted { .. }))
-        {
+        if self.awaits_verdict(&view, task, hotkey) {
             return Ok(Next::Wait);
         }
         if !self.is_delivered(&view, task, hotkey) {
             self.delete_blobs(&[key, checked_key(task, hotkey)]).await?;
-            if view.task(task).is_none() {
-                return Err(OriginalError::TaskGone);
-            }
-            return Err(OriginalError::Refused("its splat is not among the task's results".to_owned()));
+            let reason = match view.task(task) {
+                Some(_) => "its splat is not among the task's results",
+                // A miner deletes its copy after `TaskGone`, and keeps the copy after a refusal.
+                None if self.regime.waits_for_originals() && !is_task_deleted => {
+                    "its task has expired, or was deleted before the result arrived"
+                }
+                None => return Err(OriginalError::TaskGone),
+            };
+            return Err(OriginalError::Refused(reason.to_owned()));
         }
+        let (_, stored) = view.task(task).ok_or(OriginalError::TaskGone)?;
         match stage {
-            Stage::Announced if self.blob_if_any(&key).await?.is_none() => {
+            Stage::Uploaded if check_due.is_some_and(|due| self.now() < due) => Ok(Next::Wait),
+            Stage::Announced | Stage::Uploaded if self.blob_if_any(&key).await?.is_none() => {
+                if stage == Stage::Uploaded {
+                    // The upload has expired before its check.
+                    self.advance_original(task, hotkey, &UNCHECKED, Stage::Announced, until).await?;
+                }
                 Ok(Next::Upload { url: blobs.presign_upload(&key, WITHIN_SECS, bytes).await? })
             }
-            Stage::Uploaded if check_due.is_some_and(|due| self.now() < due) => Ok(Next::Wait),
             // It has just arrived, or the message about it is lost.
             Stage::Announced | Stage::Uploaded => {
                 self.ask_for_check(task, hotkey).await?;
@@ -177,16 +186,37 @@ impl App {
             }
             Stage::Checked | Stage::Kept => {
                 blobs.delete(&key).await?;
-                if let Some((_, kept)) = view.task(task).filter(|(_, task)| task.extras().kept.is_some()) {
-                    self.keep_late_originals(kept.owner, task).await?;
+                if stored.is_in_library() {
+                    return Ok(self.file_original(task, hotkey).await?);
+                }
+                if stored.extras().kept.is_some() {
+                    self.keep_late_originals(stored.owner, task).await?;
                 }
                 Ok(Next::Done)
             }
             Stage::Refused(reason) => {
                 blobs.delete(&key).await?;
+                self.store_mesh_gaps(task, stored).await?;
                 Err(OriginalError::Refused(reason))
             }
         }
+    }
+
+    fn awaits_verdict(&self, view: &View, id: TaskId, hotkey: Hotkey) -> bool {
+        if let Some((_, submission)) = view.submission(id, &hotkey) {
+            return matches!(submission.state, SubmissionState::Submitted { .. });
+        }
+        // After a long stop, the submissions of an open task read as expired until the sweep has renewed them.
+        let is_open = view.task(id).is_some_and(|(_, task)| task.state == TaskState::Open);
+        is_open && self.regime.waits_for_originals() && !self.is_delivered(view, id, hotkey)
+    }
+
+    /// The miner deletes its copy after `Done`, so this first confirms that the filing has found the checked mesh.
+    async fn file_original(&self, task: TaskId, hotkey: Hotkey) -> PortResult<Next> {
+        self.file_task(task).await?;
+        let all = self.stored_originals(task).await?;
+        let is_stored = all.iter().any(|original| original.hotkey == hotkey && original.gap().is_none());
+        Ok(if is_stored { Next::Done } else { Next::Wait })
     }
 
     /// Stores an upload where the blob store has no URL of its own. `reserve` takes memory once the ticket has proved valid.
@@ -223,26 +253,25 @@ impl App {
         scorer: &dyn Scorer,
     ) -> PortResult<Disposition> {
         let blobs = &*self.ports.blobs;
-        if !self
-            .stored_originals(task)
-            .await?
-            .iter()
-            .any(|one| one.hotkey == hotkey && UNCHECKED.contains(&one.stage))
-        {
-            return Ok(Disposition::Done);
-        }
-        let view =
-            self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Submission(task, hotkey)])).await?;
-        let Some(splat) = view.submission(task, &hotkey).and_then(|(_, submission)| submission.blob.clone())
+        let all = self.stored_originals(task).await?;
+        let Some(original) = all.iter().find(|one| one.hotkey == hotkey && UNCHECKED.contains(&one.stage))
         else {
             return Ok(Disposition::Done);
         };
+        // A submission that has expired during a long stop is still stored.
+        let as_of = original.announced.unwrap_or_default();
+        let view = self.ports.ledger.read(as_of, LoadSpec::keys([Key::Submission(task, hotkey)])).await?;
+        let splat = view.submission(task, &hotkey).and_then(|(_, submission)| submission.blob.clone());
         if let Err(secs) = scorer.get_ready().await {
             return Ok(Disposition::PutOff(secs));
         }
         let checked = async {
             let glb = fetch(blobs, &upload_key(task, hotkey), BYTES_MAX).await?;
-            let splat = fetch(blobs, &BlobKey(splat), self.policy.submissions.splat_bytes_max).await?;
+            let Some(splat) = self.splat_if_any(splat).await? else {
+                return Ok(Stage::Refused(
+                    "it cannot be checked, because its splat is not stored".to_owned(),
+                ));
+            };
             match scorer.check_original(&glb, &splat).await {
                 Ok(()) => put(blobs, &checked_key(task, hotkey), glb).await.map(|()| Stage::Checked),
                 Err(reason) => Ok(Stage::Refused(reason)),
@@ -261,22 +290,39 @@ impl App {
         Ok(Disposition::Done)
     }
 
+    async fn splat_if_any(&self, blob: Option<String>) -> PortResult<Option<Bytes>> {
+        let Some(blob) = blob else { return Ok(None) };
+        match fetch(&*self.ports.blobs, &BlobKey(blob), self.policy.submissions.splat_bytes_max).await {
+            Err(error) if error.kind == PortErrorKind::NotFound => Ok(None),
+            splat => splat.map(Some),
+        }
+    }
+
     async fn original_of_ticket(
         &self,
         task: TaskId,
         ticket: &str,
     ) -> Result<(Original, View), OriginalError> {
-        let found = self
-            .stored_originals(task)
-            .await?
-            .into_iter()
-            .find(|one| one.ticket_sha256 == sha256(ticket.as_bytes()));
+        // After a long stop, the miner may ask before the sweep has renewed the ticket or filed the task.
+        let as_of = if self.regime.waits_for_originals() { UnixMs(0) } else { self.now() };
+        let all = self.originals_slot(task, as_of).await?.value.unwrap_or_default();
+        let found =
+            all.into_iter().find(|one| one.ticket_sha256 == sha256(ticket.as_bytes()) && as_of < one.until);
         let original = found.ok_or(OriginalError::Ticket)?;
         // A decision, since a plain read may show the verdict before the task's result.
         let load = LoadSpec::keys([Key::Task(task), Key::Submission(task, original.hotkey)]);
         let view = self
             .transact(self.now(), load, |view: &View| sn17_core::ledger::Step::Reply(view.clone()))
             .await?;
+        if original.until <= self.now()
+            && self.regime.waits_for_originals()
+            && let Some((_, stored)) = view.task(task)
+        {
+            if !stored.is_in_library() && stored.state != TaskState::Open {
+                return Err(OriginalError::Ticket);
+            }
+            self.renew_originals(task, as_of).await?;
+        }
         Ok((original, view))
     }
 }

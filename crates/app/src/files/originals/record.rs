@@ -1,6 +1,7 @@
 //! The record and the blobs of a task's originals.
 
 use serde::{Deserialize, Serialize};
+use sn17_core::library::{Entry, MeshGap};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::ss58;
 
@@ -12,7 +13,7 @@ use crate::records::{self, Record};
 /// The `until` of an original in the library.
 pub(super) const FOR_EVER: UnixMs = UnixMs(u64::MAX);
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Original {
     pub(super) hotkey: Hotkey,
     pub(super) bytes: u64,
@@ -22,6 +23,33 @@ pub(super) struct Original {
     /// When its check is asked for again.
     #[serde(default)]
     pub(super) check_due: Option<UnixMs>,
+    /// When the mesh was announced. None in records of releases up to 0.6.0.
+    #[serde(default)]
+    pub(super) announced: Option<UnixMs>,
+    /// Distinguishes a deleted task from an expired task, whose mesh the miner must keep.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_task_deleted: bool,
+}
+
+impl Original {
+    /// None if the mesh is available.
+    pub(super) fn gap(&self) -> Option<MeshGap> {
+        match &self.stage {
+            Stage::Announced | Stage::Uploaded => {
+                Some(MeshGap::Pending(self.announced.max(self.check_due).unwrap_or_default()))
+            }
+            Stage::Refused(reason) => Some(MeshGap::Refused(reason.clone())),
+            Stage::Checked | Stage::Kept => None,
+        }
+    }
+}
+
+/// Copies the state of these source meshes to the entry. Gaps of other miners stay, since their records may have expired.
+pub(super) fn update_gaps(entry: &mut Entry, originals: &[Original]) {
+    for original in originals {
+        entry.mesh_gaps.retain(|(hotkey, _)| *hotkey != original.hotkey);
+        entry.mesh_gaps.extend(original.gap().map(|gap| (original.hotkey, gap)));
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -75,7 +103,7 @@ impl App {
         let change = |all: Option<Vec<Original>>| {
             let mut all = all?;
             let own = all.iter_mut().find(|one| one.hotkey == hotkey && from.contains(&one.stage))?;
-            (own.stage, own.until) = (to.clone(), until);
+            (own.stage, own.until) = (to.clone(), own.until.max(until));
             Some(all)
         };
         records::update(&*self.ports.ledger, self.now(), &task.to_string(), change).await.map(drop)

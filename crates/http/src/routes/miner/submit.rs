@@ -86,7 +86,7 @@ fn notes_of(server: &Server, headers: &HeaderMap) -> Result<SubmitNotes, Refusal
     let original_bytes = header(BYTES_HEADER).and_then(|bytes| bytes.parse().ok());
     let original = original_bytes.map(|bytes| server.app.announcement(bytes, header(TICKET_HEADER)));
     let report = report_of(headers)?;
-    Ok(SubmitNotes { original, error: report.error, spent: report.spent })
+    Ok(SubmitNotes { original, error: report.error, spent: report.spent, warnings: report.warnings })
 }
 
 fn refusal_of(error: SubmitError, hotkey: &Hotkey, ip: Option<IpAddr>) -> Refusal {

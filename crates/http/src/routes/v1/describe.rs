@@ -56,7 +56,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::miners::alerts,
             super::rules::rules
         ),
-        components(schemas(sn17_wire::v1::ChoiceBody, sn17_wire::v1::Cost, sn17_wire::v1::LibraryState, sn17_wire::v1::Meshes, sn17_wire::v1::Original, sn17_wire::v1::Problem, sn17_wire::v1::RefusedResult, sn17_wire::v1::Waiting, sn17_wire::v1::WebhookBody)),
+        components(schemas(sn17_wire::v1::ChoiceBody, sn17_wire::v1::Cost, sn17_wire::v1::LibraryState, sn17_wire::v1::Meshes, sn17_wire::v1::Original, sn17_wire::v1::Problem, sn17_wire::v1::RefusedResult, sn17_wire::v1::Waiting, sn17_wire::v1::Warning, sn17_wire::v1::WebhookBody)),
         security(("key" = [])),
         tags(
             (name = "tasks", description = "Ask for objects, and follow them"),

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use sn17_wire::v1::{ChoiceBody, Cost, LibraryState};
+use sn17_wire::v1::{ChoiceBody, Cost, LibraryState, Warning};
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema as _, ToSchema};
 
@@ -43,6 +43,14 @@ struct OfTask {
     judges_best: String,
     /// True if the judge cannot tell its best result from another.
     too_close: bool,
+    /// What was substituted, thinned or dropped. Only from a network on demand.
+    warnings: Vec<Warning>,
+}
+
+#[derive(ToSchema)]
+struct OfPage {
+    /// The query parameters that were ignored.
+    warnings: Vec<Warning>,
 }
 
 #[derive(ToSchema)]
@@ -61,6 +69,7 @@ pub(super) fn add_to(schemas: &mut BTreeMap<String, RefOr<Schema>>) {
         ("CreateTaskBody", OfRequest::schema()),
         ("CreateTaskForm", OfRequest::schema()),
         ("TaskBody", OfTask::schema()),
+        ("TaskPage", OfPage::schema()),
         ("Usage", OfUsage::schema()),
     ];
     for (name, addition) in additions {

@@ -175,6 +175,7 @@ fn body_of(details: &TaskDetails) -> TaskReply {
         }
     }
     reply.waiting.clone_from(&details.waiting);
+    reply.warnings.clone_from(&details.warnings);
     let entry = &details.entry;
     reply.name.clone_from(&entry.labels.name);
     reply.tags.clone_from(&entry.labels.tags);
@@ -192,7 +193,7 @@ fn body_of(details: &TaskDetails) -> TaskReply {
         reply.judges_best = Some(ss58::encode(&choices.judges_best));
     }
     if task.is_in_library() {
-        let seed_of = |hotkey| Some((ss58::encode(hotkey), task.seed_for(*id, hotkey)?));
+        let seed_of = |hotkey| Some((ss58::encode(hotkey), details.used_seed(hotkey)?));
         reply.seeds = task.holders.iter().filter_map(|holder| seed_of(&holder.hotkey)).collect();
     }
     reply

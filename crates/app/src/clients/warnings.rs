@@ -1,0 +1,74 @@
+//! Stores and reads a task's warnings. They are part of the task's entry, so they move and are deleted with the task.
+
+use sn17_core::library::{Entry, MinerWarning};
+use sn17_core::on_demand::GeneratorErrors;
+use sn17_core::state::Task;
+use sn17_core::{Hotkey, TaskId};
+use sn17_domain::warnings::{self, TaskWarning};
+use sn17_wire::ss58;
+use sn17_wire::v1::Warning;
+
+use crate::App;
+use crate::ports::{PortError, PortErrorKind, PortResult};
+use crate::records::RecordWrite;
+
+impl App {
+    /// The write that stores a miner's warnings in the commit of its submission.
+    pub(crate) async fn warnings_write(
+        &self,
+        id: TaskId,
+        hotkey: Hotkey,
+        reported: &[Warning],
+    ) -> PortResult<Option<RecordWrite>> {
+        if reported.is_empty() {
+            return Ok(None);
+        }
+        let Some(task) = self.latest_task(id).await? else { return Ok(None) };
+        if !task.holders.iter().any(|holder| holder.hotkey == hotkey && !holder.finished) {
+            return Ok(None);
+        }
+        let slot = self.entry_slot(id, &task).await?;
+        if slot.value.is_none() && self.latest_task(id).await?.is_none_or(|latest| latest.owner != task.owner)
+        {
+            return Err(PortError::new(PortErrorKind::Conflict, "the task was moved or deleted meanwhile"));
+        }
+        let mut entry = slot.value.clone().unwrap_or_else(|| self.late_entry());
+        entry.warnings.retain(|earlier| earlier.hotkey != hotkey);
+        for Warning { code, message, .. } in reported.iter().cloned() {
+            warnings::record(&mut entry, &task, MinerWarning { hotkey, code, message });
+        }
+        Ok(Some(slot.put(&entry)))
+    }
+
+    /// The warnings of a task whose entry has been read. They may quote generators, so only the task's team may see them.
+    pub(crate) async fn warnings_of(
+        &self,
+        id: TaskId,
+        task: &Task,
+        entry: &Entry,
+    ) -> PortResult<Vec<Warning>> {
+        let errors: Option<GeneratorErrors> = if warnings::needs_generator_errors(task, entry) {
+            self.record(&id.to_string()).await?
+        } else {
+            None
+        };
+        let all = warnings::of_task(task, entry, &errors.unwrap_or_default(), self.now(), &self.policy);
+        Ok(all.into_iter().map(to_wire).collect())
+    }
+
+    /// Like [`Self::warnings_of`], but reads the entry and the state of the source meshes.
+    pub(crate) async fn load_warnings(&self, id: TaskId, task: &Task) -> PortResult<Vec<Warning>> {
+        if !self.takes_labels(task) {
+            return Ok(Vec::new());
+        }
+        let mut entry = self.entry_of(id, task).await?;
+        self.originals_updating(id, task, &mut entry).await?;
+        self.warnings_of(id, task, &entry).await
+    }
+}
+
+fn to_wire(TaskWarning { code, message, hotkey }: TaskWarning) -> Warning {
+    let mut warning = Warning::new(&code, message);
+    warning.hotkey = hotkey.as_ref().map(ss58::encode);
+    warning
+}

@@ -1,0 +1,125 @@
+//! Decides which warnings a task has. `docs/api.md` lists the codes.
+
+use sn17_core::library::{Entry, MeshGap, MinerWarning};
+use sn17_core::on_demand::GeneratorErrors;
+use sn17_core::policy::Policy;
+use sn17_core::state::{Task, TaskState};
+use sn17_core::{Hotkey, TaskId, UnixMs};
+
+pub const SEED_IGNORED: &str = "seed_ignored";
+pub const SOURCE_MESH_MISSING: &str = "source_mesh_missing";
+const SOURCE_MESH_DELAYED: &str = "source_mesh_delayed";
+const FEWER_RESULTS: &str = "fewer_results";
+const GENERATOR_FAILED: &str = "generator_failed";
+
+/// A source mesh usually follows its result within seconds, but its check shares the scoring queue.
+const MESH_DELAYED_SECS: u64 = 3600;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TaskWarning {
+    pub code: String,
+    pub message: String,
+    /// None if the warning applies to the whole task.
+    pub hotkey: Option<Hotkey>,
+}
+
+/// Adds a miner's warning to the task's entry. An ignored seed is worth a warning only if the client chose the seed.
+pub fn record(entry: &mut Entry, task: &Task, warning: MinerWarning) {
+    let is_about_seed = warning.code == SEED_IGNORED;
+    if is_about_seed && !entry.unseeded.contains(&warning.hotkey) {
+        entry.unseeded.push(warning.hotkey);
+    }
+    let is_relevant = !is_about_seed || task.extras().seed.is_some();
+    if is_relevant && !entry.warnings.contains(&warning) {
+        entry.warnings.push(warning);
+    }
+}
+
+/// The seed that a miner was given, unless its generator ignored the seed.
+pub fn used_seed(id: TaskId, task: &Task, entry: &Entry, hotkey: &Hotkey) -> Option<u32> {
+    task.seed_for(id, hotkey).filter(|_| !entry.unseeded.contains(hotkey))
+}
+
+/// Whether a pending source mesh is at least `secs` late. Time before the task's end does not count, because the upload waits
+/// for the score.
+pub fn is_mesh_late(task: &Task, pending_since: UnixMs, secs: u64, now: UnixMs) -> bool {
+    task.state.ended().is_some_and(|ended| now >= ended.max(pending_since).plus_secs(secs))
+}
+
+/// Whether [`of_task`] needs the generators' errors. Ordinary tasks save that read.
+pub fn needs_generator_errors(task: &Task, entry: &Entry) -> bool {
+    unmet_request(task, entry).is_some() && failed_miners(task).next().is_some()
+}
+
+/// All warnings of a task.
+pub fn of_task(
+    task: &Task,
+    entry: &Entry,
+    errors: &GeneratorErrors,
+    now: UnixMs,
+    policy: &Policy,
+) -> Vec<TaskWarning> {
+    let mut warnings = shortfall_warnings(task, entry, errors, policy);
+    for MinerWarning { hotkey, code, message } in entry.warnings.iter().cloned() {
+        warnings.push(TaskWarning { code, message, hotkey: Some(hotkey) });
+    }
+    warnings.extend(entry.mesh_gaps.iter().filter_map(|(hotkey, gap)| mesh_warning(task, *hotkey, gap, now)));
+    warnings
+}
+
+fn mesh_warning(task: &Task, hotkey: Hotkey, gap: &MeshGap, now: UnixMs) -> Option<TaskWarning> {
+    let (code, message) = match gap {
+        MeshGap::Refused(reason) => (
+            SOURCE_MESH_MISSING,
+            format!("the network refused the source mesh ({reason}); ask the miner's operator for the file"),
+        ),
+        MeshGap::Pending(since) if is_mesh_late(task, *since, MESH_DELAYED_SECS, now) => (
+            SOURCE_MESH_DELAYED,
+            "the source mesh was announced over an hour ago and is not available; check that its miner is running".to_owned(),
+        ),
+        MeshGap::Pending(_) => return None,
+    };
+    Some(TaskWarning { code: code.to_owned(), message, hotkey: Some(hotkey) })
+}
+
+fn shortfall_warnings(
+    task: &Task,
+    entry: &Entry,
+    errors: &GeneratorErrors,
+    policy: &Policy,
+) -> Vec<TaskWarning> {
+    let Some(requested) = unmet_request(task, entry) else { return Vec::new() };
+    let failures = failed_miners(task).count();
+    // Clients send the maximum to mean "every generator", however few the network has.
+    let is_open_ended = entry.chosen_miners.is_empty() && requested >= usize::from(policy.tasks.copies);
+    let cause = match failures {
+        0 if is_open_ended => return Vec::new(),
+        0 => "no other generator delivered before the task ended".to_owned(),
+        1 => "1 generator failed or had its result refused".to_owned(),
+        _ => format!("{failures} generators failed or had their results refused"),
+    };
+    let message = format!("the task has {} of {requested} requested results: {cause}", task.results.len());
+    let mut warnings = vec![TaskWarning { code: FEWER_RESULTS.to_owned(), message, hotkey: None }];
+    for hotkey in failed_miners(task) {
+        if let Some(error) = errors.of(hotkey) {
+            let message = format!("the generator failed: {error}");
+            warnings.push(TaskWarning { code: GENERATOR_FAILED.to_owned(), message, hotkey: Some(hotkey) });
+        }
+    }
+    warnings
+}
+
+/// The number of results that the client asked for, by number or by naming miners, if the task has succeeded with fewer.
+fn unmet_request(task: &Task, entry: &Entry) -> Option<usize> {
+    let requested = match entry.chosen_miners.len() {
+        0 => usize::from(entry.requested_results?),
+        named => named,
+    };
+    let requested = requested.min(usize::from(task.copies));
+    (matches!(task.state, TaskState::Success { .. }) && task.results.len() < requested).then_some(requested)
+}
+
+fn failed_miners(task: &Task) -> impl Iterator<Item = Hotkey> {
+    let finished = task.holders.iter().filter(|holder| holder.finished).map(|holder| holder.hotkey);
+    finished.filter(|hotkey| task.results.iter().all(|result| result.hotkey != *hotkey))
+}
