@@ -4,8 +4,9 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
-use sn17_app::App;
-use sn17_app::ports::{Delivery, PortError};
+use sn17_app::ports::{Delivery, PortError, PortResult};
+use sn17_app::{App, ExpiryClock};
+use sn17_core::UnixMs;
 use sn17_core::ledger::{Effect, QueueName};
 use sn17_program::host::SystemClock;
 use sn17_store::{Embedded, FolderBlobs};
@@ -69,6 +70,7 @@ async fn handle(app: Arc<App>, delivery: Delivery) {
 pub(crate) async fn sweeps(app: Arc<App>, store: Embedded) {
     let mut sweep = tokio::time::interval(SWEEP_EVERY);
     let mut clean = tokio::time::interval(CLEAN_EVERY);
+    let mut clock = ExpiryClock::default();
     loop {
         tokio::select! {
             _ = sweep.tick() => {
@@ -82,7 +84,7 @@ pub(crate) async fn sweeps(app: Arc<App>, store: Embedded) {
                 }
             }
             _ = clean.tick() => {
-                if let Err(error) = store.sweep(app.now()).await {
+                if let Err(error) = remove_expired_rows(&app, &store, &mut clock).await {
                     tracing::warn!(%error, "expired items could not be removed");
                 }
             }
@@ -90,16 +92,29 @@ pub(crate) async fn sweeps(app: Arc<App>, store: Embedded) {
     }
 }
 
+async fn remove_expired_rows(app: &App, store: &Embedded, clock: &mut ExpiryClock) -> PortResult<usize> {
+    store.sweep(clock.read(app).await?).await
+}
+
 /// Removes old files. That takes a look at every file, so with many it is done less often.
-pub(crate) async fn old_files(blobs: Arc<FolderBlobs>) {
+pub(crate) async fn old_files(app: Arc<App>, blobs: Arc<FolderBlobs>) {
+    let mut clock = ExpiryClock::default();
     loop {
         let begun = Instant::now();
-        // Files have times of the system's clock, even if a simulation has moved the network's clock.
-        if let Err(error) = blobs.sweep(SystemClock::default().now()).await {
+        if let Err(error) = remove_old_files(&app, &blobs, &mut clock).await {
             tracing::warn!(%error, "expired files could not be removed");
         }
         tokio::time::sleep(pause_after(begun.elapsed())).await;
     }
+}
+
+async fn remove_old_files(app: &App, blobs: &FolderBlobs, clock: &mut ExpiryClock) -> PortResult<usize> {
+    // Files have times of the system's clock, even if a simulation has moved the network's clock. The system's clock is read
+    // first, so that a sleep between these lines can only delay a removal.
+    let system_time = SystemClock::default().now();
+    let expiry_time = clock.read(app).await?;
+    let lag_ms = app.now().ms_since(expiry_time);
+    blobs.sweep(UnixMs(system_time.0.saturating_sub(lag_ms))).await
 }
 
 fn pause_after(search: Duration) -> Duration {

@@ -200,7 +200,7 @@ impl Server {
             tokio::spawn(loops::competition(Arc::clone(&app))),
             tokio::spawn(loops::prompts(Arc::clone(&app))),
             tokio::spawn(loops::sweeps(Arc::clone(&app), store.clone())),
-            tokio::spawn(loops::old_files(blobs)),
+            tokio::spawn(loops::old_files(Arc::clone(&app), blobs)),
             tokio::spawn(lost_blobs::name(store.clone(), config.data.clone())),
             registered,
         ]);
