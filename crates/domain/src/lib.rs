@@ -5,3 +5,5 @@ pub mod category;
 pub mod giving_back;
 pub mod losses;
 pub mod warnings;
+pub mod failure;
+pub mod retry;
