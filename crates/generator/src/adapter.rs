@@ -4,15 +4,13 @@ use anyhow::Context as _;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::answer::Answer;
-use crate::args::GeneratorArgs;
 use crate::comfyui::ComfyUi;
 use crate::command::Command;
 use crate::endpoint::Endpoint;
 use crate::gradio::Gradio;
-use crate::job::Job;
+use crate::job::{Job, JobOptions};
 use crate::key::Environment;
 use crate::order::Order;
-use crate::placeholders::Values;
 use crate::preset::Preset;
 use crate::service::Service;
 use crate::workflow::Workflow;
@@ -30,28 +28,37 @@ impl Adapter {
     pub(crate) fn of_preset(
         name: &str,
         preset: Preset,
-        args: &GeneratorArgs,
+        options: &JobOptions,
         environment: Environment<'_>,
     ) -> anyhow::Result<Self> {
         let service = Service::new(name, &preset, environment)?;
-        let constants =
-            Values(preset.model_parts().map(|(name, value)| (name.to_owned(), value.into())).collect());
+        let constants = preset.constants();
         if let Some(steps) = preset.job {
-            return Job::new(
-                service,
-                steps,
-                constants,
-                args.journals(environment).as_deref(),
-                args.calls_per_day,
-            )
-            .map(Self::Job);
+            return Job::new(service, steps, constants, options).map(Self::Job);
         }
         if let Some(steps) = preset.gradio {
             return Ok(Self::Gradio(Gradio { service, steps }));
         }
         let file =
             preset.comfyui.and_then(|comfyui| comfyui.workflow).context("the preset names no `workflow`")?;
-        ComfyUi::new(service, Workflow::read(&file)?, environment).map(Self::ComfyUi)
+        ComfyUi::new(service, Workflow::read(&file)?, options, environment).map(Self::ComfyUi)
+    }
+
+    /// The adapter of a superseded preset, if an earlier release has left open jobs in its journal.
+    pub(crate) fn with_open_jobs(
+        name: &str,
+        preset: Preset,
+        options: &JobOptions,
+        environment: Environment<'_>,
+    ) -> anyhow::Result<Option<Self>> {
+        let service = Service::new(name, &preset, environment)?;
+        let constants = preset.constants();
+        let Some(steps) = preset.job else { return Ok(None) };
+        if !options.journal_folder(&service, &steps, &constants).is_some_and(|folder| folder.exists()) {
+            return Ok(None);
+        }
+        let job = Job::new(service, steps, constants, options)?;
+        Ok(job.has_open_task("").then_some(Self::Job(job)))
     }
 
     pub(crate) fn advice(&self) -> Option<String> {
@@ -69,8 +76,16 @@ impl Adapter {
         }
     }
 
-    pub(crate) const fn job(&self) -> Option<&Job> {
-        if let Self::Job(job) = self { Some(job) } else { None }
+    pub(crate) fn job(&self) -> Option<&Job> {
+        match self {
+            Self::Job(job) => Some(job),
+            Self::ComfyUi(comfyui) => comfyui.paid_job.as_deref(),
+            Self::Endpoint(_) | Self::Command(_) | Self::Gradio(_) => None,
+        }
+    }
+
+    pub(crate) fn paid_job(&self) -> Option<&Job> {
+        self.job().filter(|job| job.is_paid())
     }
 
     pub(crate) const fn service(&self) -> Option<&Service> {
@@ -94,12 +109,14 @@ impl Adapter {
 
     pub(crate) async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Answer> {
         match self {
-            Self::Endpoint(endpoint) => order.unless_gone(endpoint.generate(task)).await.map(Answer::from),
+            Self::Endpoint(endpoint) => {
+                order.unless_gone(endpoint.generate(task, order)).await.map(Answer::from)
+            }
             Self::Command(command) => order.unless_gone(command.generate(task)).await,
             // It knows itself which of its requests must be finished.
             Self::Job(job) => job.generate(task, order).await.map(Answer::from),
             Self::Gradio(gradio) => order.unless_gone(gradio.generate(task)).await.map(Answer::from),
-            Self::ComfyUi(comfyui) => order.unless_gone(comfyui.generate(task)).await.map(Answer::from),
+            Self::ComfyUi(comfyui) => comfyui.generate(task, order).await.map(Answer::from),
         }
     }
 }

@@ -5,14 +5,18 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::Context as _;
+use bytes::Bytes;
 use sn17_cleanup::Scratch;
+use sn17_core::originals;
 use sn17_input_file::read_within;
 use sn17_splat::{Container, Dialect, Format, Limits};
 use sn17_splat_file::{
     BadMesh, Turn, Up, UpAxes, encode_for_network, glb_without_metadata, import_upright, upright_glb,
 };
+use sn17_wire::v1::Warning;
 
 use crate::formats::ANSWER_BYTES_MAX;
+use crate::order::Order;
 use crate::{archive, bare_spz};
 
 /// Number of characters that an error shows of an answer.
@@ -34,10 +38,42 @@ pub struct Made {
     pub took: Duration,
 }
 
+/// A generator's file after its conversion.
+pub(crate) struct Converted {
+    spz: Vec<u8>,
+    /// `None` if the generator has made splats. The error says why the mesh cannot be sent.
+    source_mesh: Option<anyhow::Result<Vec<u8>>>,
+    /// What the conversion has changed or left out.
+    notes: Vec<String>,
+}
+
+impl Converted {
+    /// Reports what is lost as warnings. `keep_file` stores the generator's file, and says where.
+    pub(crate) fn into_made(
+        self,
+        took: Duration,
+        order: &Order<'_>,
+        keep_file: impl FnOnce() -> String,
+    ) -> Made {
+        let original = self.source_mesh.transpose().unwrap_or_else(|error| {
+            let mut message = format!("clients will not get the generator's own mesh: {error:#}");
+            if order.is_on_demand() {
+                message = format!("the source mesh is not in the library: {error:#}; {}", keep_file());
+            }
+            order.warn(Warning::new("source_mesh_missing", message));
+            None
+        });
+        for note in self.notes {
+            order.warn(Warning::new("conversion", format!("while converting the generator's file: {note}")));
+        }
+        Made { spz: self.spz, original, took }
+    }
+}
+
 /// A generator's file, which is empty if it has nothing to offer.
 #[derive(Debug)]
 pub(crate) struct Answer {
-    pub(crate) file: Vec<u8>,
+    pub(crate) file: Bytes,
     /// Where the files that it names lie, such as textures.
     folder: Option<PathBuf>,
     /// Keeps that folder until the file is converted.
@@ -46,7 +82,7 @@ pub(crate) struct Answer {
 
 impl From<Vec<u8>> for Answer {
     fn from(file: Vec<u8>) -> Self {
-        Self { file, folder: None, scratch: None }
+        Self { file: file.into(), folder: None, scratch: None }
     }
 }
 
@@ -54,10 +90,10 @@ impl Answer {
     pub(crate) async fn read(path: PathBuf, scratch: Option<Scratch>) -> anyhow::Result<Self> {
         let folder = path.parent().map(Path::to_owned);
         let file = tokio::task::spawn_blocking(move || read_within(&path, ANSWER_BYTES_MAX as u64)).await??;
-        Ok(Self { file, folder, scratch })
+        Ok(Self { file: file.into(), folder, scratch })
     }
 
-    pub(crate) async fn convert(self, up: UpAxes, took: Duration) -> anyhow::Result<Made> {
+    pub(crate) async fn convert(self, up: UpAxes) -> anyhow::Result<Converted> {
         let Self { file, folder, scratch } = self;
         let convert = move || {
             if !archive::is_to_unpack(&file) {
@@ -67,23 +103,19 @@ impl Answer {
             let object = archive::unpack(&file, unpacked.path(), ANSWER_BYTES_MAX as u64).context(BadMesh)?;
             upright_splat(&read_within(&object, ANSWER_BYTES_MAX as u64)?, object.parent(), up)
         };
-        let (spz, original) = tokio::task::spawn_blocking(convert).await??;
+        let converted = tokio::task::spawn_blocking(convert).await??;
         drop(scratch);
-        Ok(Made { spz, original, took })
+        Ok(converted)
     }
 }
 
 /// Converts any splat file or mesh to the network's SPZ format. A file that has this format already is returned unchanged,
 /// except for what follows its splats.
 pub fn network_splat(bytes: &[u8]) -> anyhow::Result<Vec<u8>> {
-    Ok(upright_splat(bytes, None, UpAxes::default())?.0)
+    Ok(upright_splat(bytes, None, UpAxes::default())?.spz)
 }
 
-fn upright_splat(
-    bytes: &[u8],
-    folder: Option<&Path>,
-    up: UpAxes,
-) -> anyhow::Result<(Vec<u8>, Option<Vec<u8>>)> {
+fn upright_splat(bytes: &[u8], folder: Option<&Path>, up: UpAxes) -> anyhow::Result<Converted> {
     let bytes = without_log(bytes);
     let is_upright = matches!(up.splats, None | Some(Up::Y));
     if is_upright
@@ -91,26 +123,34 @@ fn upright_splat(
         && let Ok(info) = sn17_splat::inspect(bytes)
         && info.format == Format::Spz(Container::Network)
     {
-        return Ok((bare_spz::without_metadata(bytes, &info)?, None));
+        return Ok(Converted {
+            spz: bare_spz::without_metadata(bytes, &info)?,
+            source_mesh: None,
+            notes: Vec::new(),
+        });
     }
     let limits = Limits { compressed_bytes_max: ANSWER_BYTES_MAX as u64, ..Limits::default() };
     let (imported, notes) = import_upright(Cursor::new(bytes), folder, &limits, up)?;
-    for note in notes {
-        tracing::warn!("{note}");
-    }
-    let original = (imported.dialect == Dialect::Mesh && bytes.starts_with(b"glTF")).then(|| {
-        let glb = for_clients(bytes, up);
-        glb.inspect_err(|error| tracing::warn!("clients will not get the generator's own mesh: {error:#}"))
-            .ok()
-    });
-    Ok((encode_for_network(&imported.splats)?, original.flatten()))
+    let source_mesh = (imported.dialect == Dialect::Mesh).then(|| for_clients(bytes, up));
+    Ok(Converted { spz: encode_for_network(&imported.splats)?, source_mesh, notes })
 }
 
 /// A generator's own mesh as it may be sent.
 fn for_clients(glb: &[u8], up: UpAxes) -> anyhow::Result<Vec<u8>> {
+    anyhow::ensure!(
+        glb.starts_with(b"glTF"),
+        "only GLB files are passed on, so let the generator export GLB"
+    );
     let cleaned =
         glb_without_metadata(glb).context("its metadata, which may hold keys, cannot be removed")?;
-    upright_glb(&cleaned, up)
+    let upright = upright_glb(&cleaned, up)?;
+    anyhow::ensure!(
+        upright.len() as u64 <= originals::BYTES_MAX,
+        "it has {} MiB, and the limit is {} MiB",
+        upright.len().div_ceil(1 << 20),
+        originals::BYTES_MAX >> 20
+    );
+    Ok(upright)
 }
 
 /// The file after the lines that a generator, or a library in it, has printed to the same stream. Progress bars end theirs

@@ -4,21 +4,26 @@ mod outputs;
 
 use std::time::Duration;
 
-use anyhow::ensure;
+use anyhow::{Context as _, anyhow, ensure};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use reqwest::RequestBuilder;
 use serde_json::{Value, json};
+use sn17_domain::failure::Failure;
 use sn17_program::host;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
+use sn17_wire::v1::Warning;
 
 use crate::backoff::Backoff;
 use crate::cancel::CancelOnDrop;
-use crate::download::download;
-use crate::failure::{OtherKindOnly, Permanent};
+use crate::download::{RETRY_SECS, download};
+use crate::failure::{Diagnosis, OtherKindOnly, is_permanent, lost_response, unusable_file};
+use crate::job::{Attempt, Job, JobOptions};
 use crate::key::{ApiKey, Environment};
+use crate::order::Order;
 use crate::placeholders::{Values, descendants, plain};
 use crate::preset::{Key, Request};
 use crate::prompt::{png_or_jpeg, seed_of};
-use crate::service::Service;
+use crate::service::{Reply, Service};
 use crate::workflow::Workflow;
 
 /// The server answers slowly or not at all while it loads a model.
@@ -33,22 +38,19 @@ pub(crate) struct ComfyUi {
     pub(crate) workflow: Workflow,
     /// For partner nodes, which ComfyUI's own window pays with its user's login.
     partner_key: Option<ApiKey>,
-}
-
-/// A job that ComfyUI has taken.
-struct Queued {
-    id: String,
-    /// It leaves out the outputs that need a node with an error, and runs the others.
-    node_errors: Value,
+    /// With a partner key every run may cost money, so it counts as a paid job.
+    pub(crate) paid_job: Option<Box<Job>>,
 }
 
 impl ComfyUi {
     pub(crate) fn new(
         service: Service,
         workflow: Workflow,
+        options: &JobOptions,
         environment: Environment<'_>,
     ) -> anyhow::Result<Self> {
         let mut partner_key = None;
+        let mut paid_job = None;
         if environment(PARTNER_KEY_VARIABLE).is_some_and(|key| !key.trim().is_empty()) {
             sn17_outbound::check_secrecy(service.base.as_str())?;
             let key = Key {
@@ -57,8 +59,14 @@ impl ComfyUi {
                 prefix: String::new(),
             };
             partner_key = Some(ApiKey::read(&key, environment)?);
+            // The journal only needs to know that the first of two steps is paid.
+            let kind = if workflow.takes == PromptKind::Text { "text" } else { "picture" };
+            let steps =
+                json!({ kind: [{ "request": "POST /prompt", "paid": true }, { "request": "GET /history" }] });
+            let job = Job::new(service.clone(), serde_json::from_value(steps)?, Values::default(), options)?;
+            paid_job = Some(Box::new(job));
         }
-        Ok(Self { service, workflow, partner_key })
+        Ok(Self { service, workflow, partner_key, paid_job })
     }
 
     pub(crate) fn advice(&self) -> Option<String> {
@@ -71,16 +79,91 @@ impl ComfyUi {
         self.service.get("/queue").await.map(drop)
     }
 
-    pub(crate) async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
+    pub(crate) async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Vec<u8>> {
         ensure!(task.kind == self.workflow.takes, OtherKindOnly(task.kind));
-        let Queued { id, node_errors } = self.queue(task).await?;
-        let cancel = CancelOnDrop(vec![
+        let Some(job) = &self.paid_job else { return order.unless_gone(self.run_free(task, order)).await };
+        self.run_paid(job.begin(task, order)?, task, order)
+            .await
+            .inspect_err(|error| job.note_failure(task, error))
+    }
+
+    async fn run_free(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Vec<u8>> {
+        let reply = self.service.send(self.queue_request(task).await?).await?;
+        let id = self.queued_id(&reply)?;
+        let cancel = self.cancel_on_drop(&id)?;
+        for warning in self.check_dropped_outputs(&reply.json["node_errors"])? {
+            order.warn(warning);
+        }
+        let ended = self.wait_for(&id, None).await?.ok_or_else(|| self.lost_job())?;
+        cancel.disarm();
+        self.check_ended(&ended)?;
+        let queries = outputs::object_queries(&ended["outputs"], &self.workflow);
+        self.fetch_first(&queries.map_err(|words| self.service.failure(&words))?, RETRY_SECS).await
+    }
+
+    async fn run_paid(
+        &self,
+        mut attempt: Attempt<'_, '_>,
+        task: &ProtocolTask,
+        order: &Order<'_>,
+    ) -> anyhow::Result<Vec<u8>> {
+        if let Some(file) = attempt.stored_result()? {
+            return Ok(file);
+        }
+        let id = match attempt.saved().0.get("id") {
+            Some(id) => plain(id),
+            None => self.start_paid(&mut attempt, task).await?,
+        };
+        // On demand, the job outlives a timeout and a shutdown of the miner.
+        let cancel = if attempt.can_park() { CancelOnDrop(Vec::new()) } else { self.cancel_on_drop(&id)? };
+        let ended = order.unless_gone(self.wait_for(&id, Some(&attempt))).await;
+        cancel.disarm();
+        if ended.as_ref().is_err_and(|error| Diagnosis::of(error).failure == Failure::Withdrawn) {
+            drop(self.cancel_on_drop(&id)?);
+        }
+        // The partner may have billed a job that ComfyUI has lost in a restart.
+        let ended = ended?.ok_or_else(|| lost_response(self.lost_job()))?;
+        self.check_ended(&ended).map_err(|error| attempt.job_failed(error))?;
+        let queries = outputs::object_queries(&ended["outputs"], &self.workflow).map_err(|words| {
+            unusable_file(format!("{} {words}; see job {id} in its history", self.service.name))
+        })?;
+        let file = order.unless_gone(self.fetch_first(&queries, attempt.download_retry_secs())).await?;
+        attempt.store_result(&file);
+        Ok(file)
+    }
+
+    /// Returns the job's ID.
+    async fn start_paid(&self, attempt: &mut Attempt<'_, '_>, task: &ProtocolTask) -> anyhow::Result<String> {
+        let request = tokio::time::timeout(attempt.timeout, self.queue_request(task)).await;
+        let request = request.with_context(|| format!("{} does not respond", self.service.name))??;
+        let reply = attempt.pay(request).await?;
+        let id = match self.queued_id(&reply) {
+            Err(error) if reply.status.is_success() => return Err(attempt.unexpected_response(&reply, error)),
+            id => id?,
+        };
+        let cancel = self.cancel_on_drop(&id)?;
+        let warnings = self.check_dropped_outputs(&reply.json["node_errors"]);
+        for warning in warnings.map_err(|error| attempt.job_failed(error))? {
+            attempt.warn(warning);
+        }
+        cancel.disarm();
+        attempt.advance(Values([("id".to_owned(), id.as_str().into())].into()));
+        Ok(id)
+    }
+
+    fn cancel_on_drop(&self, id: &str) -> anyhow::Result<CancelOnDrop> {
+        Ok(CancelOnDrop(vec![
             self.service.request(&Request::post("/queue"))?.json(&json!({ "delete": [id] })),
             self.service.request(&Request::post("/interrupt"))?.json(&json!({ "prompt_id": id })),
-        ]);
-        self.check_dropped_outputs(&node_errors)?;
-        let ended = self.wait_for(&id).await?;
-        cancel.disarm();
+        ]))
+    }
+
+    fn lost_job(&self) -> anyhow::Error {
+        anyhow!("{} has lost the job; it may have crashed, see its log", self.service.name)
+    }
+
+    /// Fails if a job's entry in the history reports an error.
+    fn check_ended(&self, ended: &Value) -> anyhow::Result<()> {
         if ended["status"]["status_str"] == "error" {
             let exception =
                 descendants(&ended["status"]).into_iter().find(|one| one["exception_message"].is_string());
@@ -95,23 +178,24 @@ impl ComfyUi {
             };
             return Err(self.service.failure(&format!("has failed: {cause}{advice}")));
         }
-        let queries = outputs::object_queries(&ended["outputs"], &self.workflow);
-        self.fetch_first(&queries.map_err(|words| self.service.failure(&words))?).await
+        Ok(())
     }
 
-    async fn fetch_first(&self, queries: &[String]) -> anyhow::Result<Vec<u8>> {
+    async fn fetch_first(&self, queries: &[String], retry_secs: &[u64]) -> anyhow::Result<Vec<u8>> {
         let mut first_refusal = None;
         for query in queries {
-            match download(&self.service, &format!("/view?{query}")).await {
-                Err(error) if error.is::<Permanent>() => first_refusal.get_or_insert(error),
+            match download(&self.service, &format!("/view?{query}"), retry_secs).await {
+                Err(error) if is_permanent(&error) => first_refusal.get_or_insert(error),
                 fetched => return fetched,
             };
         }
         Err(first_refusal.unwrap_or_else(|| self.service.failure("lists no file")))
     }
 
+    /// ComfyUI leaves out the outputs that need a node with an error, and runs the others.
     /// Without one of its 3D outputs, a job would give an earlier stage, such as a shape without its texture.
-    fn check_dropped_outputs(&self, node_errors: &Value) -> anyhow::Result<()> {
+    fn check_dropped_outputs(&self, node_errors: &Value) -> anyhow::Result<Vec<Warning>> {
+        let mut warnings = Vec::new();
         let is_needed = |output: &Value| {
             let id = plain(output);
             let class = plain(&self.workflow.graph[&id]["class_type"]).to_lowercase();
@@ -123,9 +207,12 @@ impl ComfyUi {
             if node["dependent_outputs"].as_array().into_iter().flatten().any(is_needed) {
                 return Err(self.service.failure(&format!("leaves out a stage of the workflow: {fault}")));
             }
-            tracing::warn!("{} leaves out a part of the workflow: {fault}", self.service.name);
+            warnings.push(Warning::new(
+                "workflow_incomplete",
+                format!("ComfyUI leaves out a part of the workflow: {fault}"),
+            ));
         }
-        Ok(())
+        Ok(warnings)
     }
 
     fn fault_of(&self, id: &str, node: &Value) -> String {
@@ -156,7 +243,7 @@ impl ComfyUi {
         seed_max
     }
 
-    async fn queue(&self, task: &ProtocolTask) -> anyhow::Result<Queued> {
+    async fn queue_request(&self, task: &ProtocolTask) -> anyhow::Result<RequestBuilder> {
         let (service, mut values) = (&self.service, Values::of(task));
         let seed_max = self.seed_max().await;
         values.set("seed", u64::from(seed_of(task)) % (seed_max + 1));
@@ -164,6 +251,12 @@ impl ComfyUi {
             let stored = service
                 .json(service.upload(&Request::post("/upload/image"), "image", &png_or_jpeg(task)?)?)
                 .await?;
+            ensure!(
+                stored["name"].is_string(),
+                "{} has not stored the image: {}",
+                service.name,
+                service.quote(stored.to_string())
+            );
             let parts = ["subfolder", "name"].map(|member| stored[member].as_str().unwrap_or_default());
             values.set("image", parts.join("/").trim_start_matches('/'));
         }
@@ -173,45 +266,59 @@ impl ComfyUi {
         if let Some(key) = &self.partner_key {
             body["extra_data"] = json!({ "api_key_comfy_org": key.value.to_str()? });
         }
-        let reply = service.send(service.request(&Request::post("/prompt"))?.json(&body)).await?;
-        let node_errors = reply.json["node_errors"].clone();
-        let fault = node_errors.as_object().and_then(|nodes| nodes.iter().next());
+        Ok(service.request(&Request::post("/prompt"))?.json(&body))
+    }
+
+    fn queued_id(&self, reply: &Reply) -> anyhow::Result<String> {
+        let service = &self.service;
+        let fault = reply.json["node_errors"].as_object().and_then(|nodes| nodes.iter().next());
         if let Some((id, node)) = fault.filter(|_| !reply.status.is_success()) {
             return Err(service.failure(&format!("refuses the workflow: {}", self.fault_of(id, node))));
         }
-        service.check_status(&reply)?;
+        service.check_status(reply)?;
         let Some(id) = reply.json["prompt_id"].as_str() else {
-            return Err(service.failure(&format!("answers without `prompt_id`: {}", service.message(&reply))));
+            return Err(service.failure(&format!("answers without `prompt_id`: {}", service.message(reply))));
         };
-        Ok(Queued { id: id.to_owned(), node_errors })
+        Ok(id.to_owned())
     }
 
-    /// The job's entry in the history.
-    async fn wait_for(&self, id: &str) -> anyhow::Result<Value> {
+    /// The job's entry in the history, or `None` if ComfyUI does not know the job.
+    async fn wait_for(&self, id: &str, paid: Option<&Attempt<'_, '_>>) -> anyhow::Result<Option<Value>> {
         let (mut backoff, mut lost) = (Backoff::default(), 0);
+        let lost_max = if paid.is_some_and(Attempt::can_park) { 0 } else { LOST_POLLS_MAX };
         loop {
-            // In this order, a job that ends between the two requests is in both.
-            let polled = async {
-                anyhow::Ok((
-                    self.service.get("/queue").await?,
-                    self.service.get(&format!("/history/{id}")).await?,
-                ))
-            };
-            match polled.await {
-                Ok((_, history)) if history[id].is_object() => return Ok(history[id].clone()),
-                Ok((queue, _)) => {
-                    let is_queued = descendants(&queue).into_iter().any(|value| value == id);
-                    ensure!(
-                        is_queued,
-                        "{} has lost the job; it may have crashed, see its log",
-                        self.service.name
-                    );
-                    lost = 0;
-                }
-                Err(error) if lost >= LOST_POLLS_MAX || error.is::<Permanent>() => return Err(error),
+            match self.poll(id).await {
+                Ok(Polled::Ended(entry)) => return Ok(Some(entry)),
+                Ok(Polled::Unknown) => return Ok(None),
+                Ok(Polled::Queued) => lost = 0,
+                Err(error) if lost >= lost_max || is_permanent(&error) => return Err(error),
                 Err(_) => lost += 1,
             }
+            paid.map_or(Ok(()), Attempt::check_time)?;
             backoff.wait(Duration::ZERO).await;
         }
     }
+
+    async fn poll(&self, id: &str) -> anyhow::Result<Polled> {
+        // In this order, a job that ends between the two requests is in both.
+        let queue = self.service.get("/queue").await?;
+        let history = self.service.get(&format!("/history/{id}")).await?;
+        if history[id].is_object() {
+            return Ok(Polled::Ended(history[id].clone()));
+        }
+        if descendants(&queue).into_iter().any(|value| value == id) {
+            return Ok(Polled::Queued);
+        }
+        // The responses are not quoted, since the queue holds other people's prompts.
+        let is_well_formed = queue["queue_running"].is_array() && history == json!({});
+        ensure!(is_well_formed, "{} responds without its queue or its history", self.service.name);
+        Ok(Polled::Unknown)
+    }
+}
+
+enum Polled {
+    Queued,
+    /// With the job's entry in the history.
+    Ended(Value),
+    Unknown,
 }

@@ -287,7 +287,7 @@ mod tests {
 
     async fn answer(line: &str, kind: PromptKind, prompt: &str) -> anyhow::Result<String> {
         let task = ProtocolTask { seed: Some(7), kind, id: "1".to_owned(), prompt: prompt.to_owned() };
-        Ok(String::from_utf8(Command::new(line, LONG)?.generate(&task).await?.file)?)
+        Ok(String::from_utf8(Command::new(line, LONG)?.generate(&task).await?.file.into())?)
     }
 
     async fn failure(line: &str) -> String {

@@ -7,29 +7,22 @@ use base64::Engine as _;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 use reqwest::{Client, Url};
 use serde_json::Value;
+use sn17_domain::category::Category;
+use sn17_domain::failure::Failure;
 use sn17_program::proxy::Proxy;
 
-use crate::failure::Permanent;
+use crate::failure::{Diagnosis, is_permanent, permanent};
 use crate::formats::{EXTENSIONS, rank_by_extension};
 use crate::placeholders::descendants;
 use crate::preset::Request;
-use crate::service::{POLL_TIMEOUT, Service, builder_for, host_of};
+use crate::service::{DOWNLOAD_TIMEOUT, POLL_TIMEOUT, Service, builder_for, host_of};
 
 /// The pauses between the tries of a download.
-const RETRY_SECS: [u64; 4] = [1, 2, 4, 8];
+pub(crate) const RETRY_SECS: &[u64] = &[1, 2, 4, 8];
 const BASE64: GeneralPurpose = GeneralPurpose::new(
     &base64::alphabet::STANDARD,
     GeneralPurposeConfig::new().with_decode_padding_mode(DecodePaddingMode::Indifferent),
 );
-
-/// The file at the first of `pointers` that leads to one: a URL, a data URI or base64.
-pub(crate) async fn file_in(
-    service: &Service,
-    answer: &Value,
-    pointers: &[String],
-) -> anyhow::Result<Vec<u8>> {
-    fetch(service, find(service, answer, pointers)?).await
-}
 
 /// What stands for the file. An archive or FBX is taken only if no pointer leads to anything else.
 pub(crate) fn find<'a>(service: &Service, answer: &'a Value, pointers: &[String]) -> anyhow::Result<&'a str> {
@@ -40,10 +33,16 @@ pub(crate) fn find<'a>(service: &Service, answer: &'a Value, pointers: &[String]
     })
 }
 
-pub(crate) async fn fetch(service: &Service, found: &str) -> anyhow::Result<Vec<u8>> {
+/// Whether a file has to be downloaded, as opposed to decoded.
+pub(crate) fn is_link(found: &str) -> bool {
     // Base64 may begin with a slash too, but has no dot.
-    if is_url(found) || found.starts_with('/') && found.contains('.') {
-        return download(service, found).await;
+    is_url(found) || found.starts_with('/') && found.contains('.')
+}
+
+/// `found` is a URL, a data URI or base64.
+pub(crate) async fn fetch(service: &Service, found: &str, retry_secs: &[u64]) -> anyhow::Result<Vec<u8>> {
+    if is_link(found) {
+        return download(service, found, retry_secs).await;
     }
     let encoded = found.split_once("base64,").map_or(found, |(_, encoded)| encoded);
     let decoded = BASE64.decode(encoded).or_else(|_| BASE64.decode(encoded.replace(['\r', '\n'], "")));
@@ -79,21 +78,27 @@ fn choose(value: &Value) -> Option<&str> {
     texts.filter_map(|text| Some((rank(text)?, text))).min_by_key(|(rank, _)| *rank).map(|(_, text)| text)
 }
 
-pub(crate) async fn download(service: &Service, address: &str) -> anyhow::Result<Vec<u8>> {
+pub(crate) async fn download(
+    service: &Service,
+    address: &str,
+    retry_secs: &[u64],
+) -> anyhow::Result<Vec<u8>> {
     let url = service.url(address)?;
     let failed = || format!("the result cannot be downloaded from {}", host_of(&url));
-    let client = client_for(&service.base, &url).await.map_err(Permanent::of).with_context(failed)?;
+    let client = client_for(&service.base, &url).await.map_err(permanent).with_context(failed)?;
     let once = async || {
         let mut reply = service.send(client.get(url.clone())).await?;
         // Only the service itself gets the key, and only if it wants it for its files.
         if matches!(reply.status.as_u16(), 401 | 403 | 404) && url.origin() == service.base.origin() {
-            reply = service.send(service.request(&Request::get(address))?).await?;
+            reply = service.send_for_file(service.request(&Request::get(address))?).await?;
         }
-        service.check_status(&reply).map(|()| reply.body)
+        // The status of the file's host says nothing about the task or the account.
+        let Err(error) = service.check_status(&reply) else { return anyhow::Ok(reply.body) };
+        Err(Diagnosis::of(&error).with(Failure::Uncertain).in_category(Category::GeneratorError).into())
     };
-    for secs in RETRY_SECS {
+    for &secs in retry_secs {
         match once().await {
-            Err(error) if !error.is::<Permanent>() => tracing::warn!("downloading again: {error:#}"),
+            Err(error) if !is_permanent(&error) => tracing::warn!("downloading again: {error:#}"),
             ended => return ended.with_context(failed),
         }
         tokio::time::sleep(Duration::from_secs(secs)).await;
@@ -103,7 +108,7 @@ pub(crate) async fn download(service: &Service, address: &str) -> anyhow::Result
 
 /// A client without the key. A service on the internet cannot send it into the miner's own network.
 async fn client_for(service: &Url, file: &Url) -> anyhow::Result<Client> {
-    let builder = || builder_for(file).read_timeout(POLL_TIMEOUT);
+    let builder = || builder_for(file).read_timeout(POLL_TIMEOUT).timeout(DOWNLOAD_TIMEOUT);
     let is_private = async || {
         let addresses = tokio::net::lookup_host((host_of(service), 0)).await;
         addresses.is_ok_and(|mut addresses| addresses.any(|address| !sn17_outbound::is_public(address.ip())))

@@ -9,6 +9,8 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use reqwest::{Client, StatusCode, Url};
+use sn17_domain::category::Category;
+use sn17_domain::failure::Failure;
 use sn17_outbound::address;
 use sn17_program::asked_pause::AskedPause;
 use sn17_program::proxy::Proxy;
@@ -17,9 +19,10 @@ use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use super::answer::shown;
 use super::formats::ANSWER_BYTES_MAX;
-use crate::failure::{OtherKindOnly, Unavailable};
+use crate::failure::{Diagnosis, OtherKindOnly};
+use crate::order::{Order, seed_ignored};
 use crate::prompt::{decode_picture, extension_of, random_seed};
-use crate::service::{RETRY_AFTER_MAX, host_of, is_busy};
+use crate::service::{RETRY_AFTER_MAX, host_of};
 
 const CONNECTED_WITHIN: Duration = Duration::from_secs(5);
 /// Timeout for the answer to a check. A server that has accepted the connection but answers later is busy.
@@ -99,7 +102,9 @@ impl Endpoint {
         let url = &self.routes[0];
         match self.client.get(url.clone()).timeout(CHECKED_WITHIN).send().await {
             Ok(answer) if is_down(answer.status()) => {
-                anyhow::bail!("{} is not ready: it answers with status {}", self.named(url), answer.status())
+                let message =
+                    format!("{} is not ready: it answers with status {}", self.named(url), answer.status());
+                Err(Diagnosis::of_status(answer.status(), message).into())
             }
             Err(error) if error.is_connect() || !error.is_timeout() => {
                 Err(error.without_url()).with_context(|| {
@@ -116,7 +121,19 @@ impl Endpoint {
     }
 
     /// Asks for a splat. Returns the answer's body, which is empty if the generator has nothing to offer.
-    pub(super) async fn generate(&self, task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
+    pub(super) async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Vec<u8>> {
+        // On demand every task has a seed, and a strict server rejects a field that it does not know.
+        match self.try_layouts(task).await {
+            Err(error) if order.is_on_demand() && task.seed.is_some() && may_be_about_seed(&error) => {
+                let file = self.try_layouts(&ProtocolTask { seed: None, ..task.clone() }).await?;
+                order.warn(seed_ignored());
+                Ok(file)
+            }
+            result => result,
+        }
+    }
+
+    async fn try_layouts(&self, task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
         let (known, layouts): (_, &[Layout]) = match task.kind {
             PromptKind::Text => (&self.layouts[0], &[Layout::Encoded, Layout::Part, Layout::Json]),
             PromptKind::Image => {
@@ -125,6 +142,7 @@ impl Endpoint {
         };
         let mut refusals: Vec<String> = Vec::new();
         let mut has_crashed = false;
+        let mut last_status = StatusCode::NOT_FOUND;
         'routes: for route in from(self.route.load(Ordering::Relaxed), self.routes.len()) {
             for index in from(known.load(Ordering::Relaxed), layouts.len()) {
                 if has_crashed && layouts[index] != Layout::Json {
@@ -138,6 +156,7 @@ impl Endpoint {
                     return Ok(body);
                 }
                 let refusal = format!("status {status}: {}", address::shown_in(&shown(&body)));
+                last_status = status;
                 match status {
                     StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED => {
                         refusals.push(refusal);
@@ -154,11 +173,10 @@ impl Endpoint {
                         refusals.push(refusal);
                         has_crashed = true;
                     }
-                    _ if is_busy(status) => {
-                        let words = format!("{} answers with {refusal}", self.named(&self.routes[route]));
-                        return Err(Unavailable(words).into());
+                    _ => {
+                        let message = format!("{} answers with {refusal}", self.named(&self.routes[route]));
+                        return Err(Diagnosis::of_status(status, message).into());
                     }
-                    _ => anyhow::bail!("{} answers with {refusal}", self.named(&self.routes[route])),
                 }
             }
             // The route exists, but takes none of the forms.
@@ -168,7 +186,9 @@ impl Endpoint {
             return Err(OtherKindOnly(task.kind).into());
         }
         refusals.dedup();
-        anyhow::bail!("{} answers with {}", self.named(&self.routes[0]), refusals.join("; with "))
+        let message = format!("{} answers with {}", self.named(&self.routes[0]), refusals.join("; with "));
+        let status = if has_crashed { StatusCode::INTERNAL_SERVER_ERROR } else { last_status };
+        Err(Diagnosis::of_status(status, message).into())
     }
 
     /// Posts a task. One without a seed gets a seed only if the server misses it, since the server may have a better default.
@@ -204,11 +224,12 @@ impl Endpoint {
         };
         let failed = |error: reqwest::Error| {
             if error.is_timeout() && !error.is_connect() {
-                anyhow::anyhow!(
+                let message = format!(
                     "{} has not finished its answer within {} s",
                     self.named(url),
                     self.within.as_secs()
-                )
+                );
+                Diagnosis::new(message).in_category(Category::Timeout).into()
             } else {
                 anyhow::Error::from(error.without_url())
                     .context(format!("{} does not answer", self.named(url)))
@@ -225,6 +246,12 @@ impl Endpoint {
             body.with_context(|| format!("{} answers with over {ANSWER_BYTES_MAX} bytes", self.named(url)))?;
         Ok((answer.status(), body))
     }
+}
+
+fn may_be_about_seed(error: &anyhow::Error) -> bool {
+    let diagnosis = Diagnosis::of(error);
+    diagnosis.failure == Failure::Rejected
+        || diagnosis.failure == Failure::Uncertain && diagnosis.to_string().contains("seed")
 }
 
 /// Whether a proxy answers in place of the server, or the server is still starting.

@@ -5,6 +5,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow};
 use sn17_core::on_demand::attendance::Pause;
+use sn17_core::on_demand::paid_job::JobState;
+use sn17_domain::category::Category;
+use sn17_domain::failure::Failure;
 use sn17_splat_file::{BadMesh, UpAxes};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
@@ -14,15 +17,20 @@ use crate::args::GeneratorArgs;
 use crate::catalogue::{self, Spec};
 use crate::command::Command;
 use crate::endpoint::Endpoint;
-use crate::failure::{OtherKindOnly, Permanent};
-use crate::job::Job;
+use crate::failure::{Diagnosis, OtherKindOnly};
+use crate::job::{Job, JobOptions};
 use crate::key::Environment;
 use crate::order::Order;
-use crate::pictures;
 use crate::service::Service;
+use crate::{kept, pictures};
 
 /// Longest time for one task, with all attempts at it, unless a preset or the user says otherwise.
 pub const GENERATED_WITHIN: Duration = Duration::from_secs(280);
+
+/// The delays before the immediate retries of a paid job. After the last retry, the miner parks the job.
+const PAID_RETRY_SECS: [u64; 3] = [1, 2, 4];
+/// No immediate retry begins later than this after the first failure.
+const PAID_RETRIES_WITHIN: Duration = Duration::from_secs(10);
 
 /// Whether a check fails for the day's limit of paid calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -34,6 +42,8 @@ pub(crate) enum Limits {
 #[derive(Debug)]
 pub struct External {
     adapter: Adapter,
+    /// Finishes the jobs that an earlier release has started with another version of the preset.
+    superseded: Option<Adapter>,
     /// Only if the generator may need it.
     picture_server: Option<Job>,
     may_refuse_texts: bool,
@@ -59,8 +69,15 @@ impl External {
         let up = args.axes_or(preset.up);
         let (may_refuse_texts, mut advice) = (preset.may_refuse_texts, None);
         let mut remarks = Vec::from_iter(preset.advice.clone());
+        let options = JobOptions::new(args, environment, timeout);
+        let mut superseded = None;
+        if let Some(spec) = &spec
+            && let Some(earlier) = spec.superseded_preset()?
+        {
+            superseded = Adapter::with_open_jobs(spec.name, earlier, &options, environment)?;
+        }
         let adapter = match spec {
-            Some(spec) => Adapter::of_preset(spec.name, preset, args, environment)?,
+            Some(spec) => Adapter::of_preset(spec.name, preset, &options, environment)?,
             None if Command::is_meant(name) => Adapter::Command(Command::new(name, timeout)?),
             None => {
                 advice = catalogue::advice(name);
@@ -72,9 +89,10 @@ impl External {
         remarks.extend(adapter.advice());
         let may_need_pictures = may_refuse_texts || adapter.takes(PromptKind::Text) != Some(true);
         let url = args.picture_server.as_ref().filter(|_| may_need_pictures);
-        let picture_server = url.map(|url| pictures::server(url, args, environment)).transpose()?;
+        let picture_server = url.map(|url| pictures::server(url, args, &options, environment)).transpose()?;
         Ok(Self {
             adapter,
+            superseded,
             picture_server,
             may_refuse_texts,
             up,
@@ -85,12 +103,39 @@ impl External {
         })
     }
 
+    fn adapters(&self) -> impl Iterator<Item = &Adapter> {
+        std::iter::once(&self.adapter).chain(&self.superseded)
+    }
+
+    fn adapter_for(&self, task: &ProtocolTask) -> &Adapter {
+        let superseded = self.superseded.as_ref();
+        superseded
+            .filter(|adapter| adapter.job().is_some_and(|job| job.has_open_task(&task.id)))
+            .unwrap_or(&self.adapter)
+    }
+
     pub(crate) fn jobs(&self) -> impl Iterator<Item = &Job> {
-        self.adapter.job().into_iter().chain(&self.picture_server)
+        self.adapters().filter_map(Adapter::job).chain(&self.picture_server)
     }
 
     pub(crate) fn has_job(&self, prefix: &str) -> bool {
-        self.adapter.job().is_some_and(|job| job.open_task(prefix).is_some())
+        self.adapters().filter_map(Adapter::job).any(|job| job.has_open_task(prefix))
+    }
+
+    pub(crate) fn is_hosted(&self) -> bool {
+        self.adapter.paid_job().is_some()
+    }
+
+    /// An image that is already on disk is not an open job: it waits there for the next attempt at its task.
+    pub(crate) fn paid_tasks(&self, prefix: &str) -> Vec<String> {
+        let objects = self.adapters().filter_map(Adapter::paid_job).flat_map(|job| job.open_tasks(prefix));
+        let images = self.picture_server.iter().flat_map(|server| server.open_tasks(prefix));
+        objects.chain(images.filter(|(_, state)| *state != JobState::Fetched)).map(|(task, _)| task).collect()
+    }
+
+    pub(crate) fn has_paid_image(&self, task_id: &str) -> bool {
+        let mut images = self.picture_server.iter().flat_map(|server| server.open_tasks(task_id));
+        images.any(|(_, state)| state == JobState::Fetched)
     }
 
     /// Whether it is not known to refuse prompts of this kind.
@@ -132,32 +177,76 @@ impl External {
     }
 
     pub(crate) async fn make(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Option<Made>> {
+        let Some(parks_at) = order.parks_at else { return self.make_once(task, order).await };
+        // The seed is part of a job's name, and a network may derive another seed after an upgrade.
+        let started = self.jobs().find_map(|job| job.as_started(task));
+        let task = started.as_ref().unwrap_or(task);
+        let mut made = self.make_once(task, order).await;
+        let retries_end = parks_at.min(tokio::time::Instant::now() + PAID_RETRIES_WITHIN);
+        for secs in PAID_RETRY_SECS {
+            let retry_at = tokio::time::Instant::now() + Duration::from_secs(secs);
+            let Err(error) = &made else { break };
+            let may_pass = matches!(
+                Diagnosis::of(error).failure,
+                Failure::Uncertain | Failure::Rejected | Failure::Unavailable
+            );
+            if !may_pass || retry_at > retries_end || self.paid_tasks(&task.id).is_empty() {
+                break;
+            }
+            tokio::time::sleep_until(retry_at).await;
+            made = self.make_once(task, order).await;
+        }
+        made
+    }
+
+    async fn make_once(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Option<Made>> {
+        order.warnings.lock().clear();
         let started = Instant::now();
-        let answer = self.answer(task, order).await?;
-        if answer.file.is_empty() {
+        let answer = Box::pin(self.answer(task, order)).await?;
+        let took = started.elapsed();
+        let paid_job = self.adapter_for(task).paid_job();
+        if answer.file.is_empty() && !(paid_job.is_some() && order.is_on_demand()) {
             return Ok(None);
         }
+        let file = answer.file.clone();
+        match (answer.convert(self.up).await, paid_job) {
+            (Ok(converted), _) => {
+                paid_job.inspect(|job| job.accept_file(task));
+                let folder = self.state_folder.as_deref();
+                Ok(Some(
+                    converted
+                        .into_made(took, order, || kept::location(&kept::store(folder, &task.id, &file))),
+                ))
+            }
+            (Err(error), Some(job)) => {
+                Err(job.reject_file(task, &file, order, self.unreadable(&file, error)))
+            }
+            (Err(error), None) => Err(self.unreadable(&file, error)),
+        }
+    }
+
+    /// Explains why a file could not be converted.
+    fn unreadable(&self, file: &[u8], error: anyhow::Error) -> anyhow::Error {
         let service = self.adapter.service();
-        let start = service.map_or_else(|| shown(&answer.file), |service| service.quote(&answer.file));
+        let start = service.map_or_else(|| shown(file), |service| service.quote(file));
         let no_object = format!("the generator's answer is no splat or mesh; it begins with: {start}");
-        let quotes_too = |error: &anyhow::Error| {
-            matches!(error.downcast_ref(), Some(sn17_splat::ImportError::Text { .. }))
-        };
-        answer.convert(self.up, started.elapsed()).await.map(Some).map_err(|error| match service {
-            _ if error.is::<BadMesh>() => Permanent::of(error.context("the generator's answer")),
+        let mut diagnosis = if error.is::<BadMesh>() {
+            Diagnosis::new(error.context("the generator's answer")).with(Failure::Rejected).permanent()
+        } else if matches!(error.downcast_ref(), Some(sn17_splat::ImportError::Text { .. })) {
             // The reader's own quotation of a text could end within a key, where it would not be recognised.
-            Some(_) if quotes_too(&error) => Permanent::of(no_object),
-            Some(_) => Permanent::of(error.context(no_object)),
-            None if quotes_too(&error) => anyhow::Error::msg(no_object),
-            None => error.context(no_object),
-        })
+            Diagnosis::new(no_object)
+        } else {
+            Diagnosis::new(error.context(no_object))
+        };
+        diagnosis.is_permanent |= service.is_some();
+        diagnosis.in_category(Category::UnusableOutput).into()
     }
 
     async fn answer(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Answer> {
         let Some(server) = self.picture_server.as_ref().filter(|_| task.kind == PromptKind::Text) else {
             return self.generate(task, order).await;
         };
-        if self.adapter.takes(PromptKind::Text).is_none() {
+        if self.adapter.takes(PromptKind::Text).is_none() && !server.has_open_task(&task.id) {
             match self.generate(task, order).await {
                 Err(error) if error.is::<OtherKindOnly>() => {}
                 answer => return answer,
@@ -166,7 +255,8 @@ impl External {
         // No picture is paid for that the generator's own limit would leave unused.
         let own_job = self.adapter.job();
         own_job.map(|job| job.reserve(task, PromptKind::Image)).transpose()?;
-        let drawn = self.in_time(&server.service, pictures::draw(server, task, order)).await;
+        let drawn =
+            self.in_time(&server.service, server.is_paid(), order, pictures::draw(server, task, order)).await;
         if let (Err(_), Some(job)) = (&drawn, own_job) {
             job.drop_reservation(task);
         }
@@ -174,15 +264,16 @@ impl External {
     }
 
     async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Answer> {
-        let answer = Box::pin(self.adapter.generate(task, order));
+        let adapter = self.adapter_for(task);
+        let answer = Box::pin(adapter.generate(task, order));
         // The other adapters have their own timeouts.
-        let Some(service) = self.adapter.service() else { return answer.await };
-        let answer = self.in_time(service, answer).await;
-        let is_about_inputs = |Permanent(words): &Permanent| {
-            ["'image", "\"image", "argument 'prompt'"].iter().any(|name| words.contains(name))
-        };
-        let refusal = answer.as_ref().err().and_then(anyhow::Error::downcast_ref);
-        if self.may_refuse_texts && task.kind == PromptKind::Text && refusal.is_some_and(is_about_inputs) {
+        let Some(service) = adapter.service() else { return answer.await };
+        let answer = self.in_time(service, adapter.paid_job().is_some(), order, answer).await;
+        let may_be_refusal = self.may_refuse_texts && task.kind == PromptKind::Text;
+        if may_be_refusal
+            && answer.as_ref().is_err_and(is_about_inputs)
+            && self.paid_tasks(&task.id).is_empty()
+        {
             return answer.context(OtherKindOnly(task.kind));
         }
         answer
@@ -191,14 +282,29 @@ impl External {
     async fn in_time<T>(
         &self,
         service: &Service,
+        is_paid: bool,
+        order: &Order<'_>,
         work: impl Future<Output = anyhow::Result<T>>,
     ) -> anyhow::Result<T> {
-        let late = |_| {
-            service.failure(&format!(
-                "has not finished within {} s; --timeout allows more",
+        // Such a job stops by itself between two requests, so that no paid response and no download is cut off.
+        if is_paid && order.is_on_demand() {
+            return work.await;
+        }
+        tokio::time::timeout(self.timeout, work).await.map_err(|_| {
+            let message = format!(
+                "{} has not finished within {} s; --timeout allows more",
+                service.name,
                 self.timeout.as_secs()
-            ))
-        };
-        tokio::time::timeout(self.timeout, work).await.map_err(late)?
+            );
+            Diagnosis::new(message).in_category(Category::Timeout).permanent()
+        })?
     }
+}
+
+/// Whether a server refuses a text because its model needs an image.
+fn is_about_inputs(error: &anyhow::Error) -> bool {
+    let diagnosis = Diagnosis::of(error);
+    let message = diagnosis.to_string();
+    diagnosis.is_permanent
+        && ["'image", "\"image", "argument 'prompt'"].iter().any(|name| message.contains(name))
 }

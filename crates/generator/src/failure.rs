@@ -1,7 +1,10 @@
-//! The failures that callers tell apart. After any other, asking again may help.
+//! Attaches to an adapter's error what is known about its cause. `sn17_domain::failure` decides what follows.
 
 use std::fmt;
 
+use reqwest::StatusCode;
+use sn17_domain::category::Category;
+use sn17_domain::failure::{Failure, classify_status};
 use sn17_wire::synapse::PromptKind;
 
 /// The generator takes no prompts of this kind.
@@ -19,93 +22,100 @@ impl fmt::Display for OtherKindOnly {
     }
 }
 
-/// Asking again for the same task would fail in the same way, or pay twice.
+/// No connection was made, so the service has not seen the request.
 #[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub struct Permanent(pub String);
+#[error("{0} cannot be reached; start it, or correct its address")]
+pub(crate) struct Unreachable(pub(crate) String);
 
-impl Permanent {
-    pub(crate) fn of(error: impl fmt::Display) -> anyhow::Error {
-        Self(format!("{error:#}")).into()
-    }
+/// A classified error of a generator.
+#[derive(Debug, Default, thiserror::Error)]
+#[error("{message}")]
+pub struct Diagnosis {
+    message: String,
+    pub failure: Failure,
+    pub category: Category,
+    /// Whether an immediate retry would fail in the same way, or pay twice. A miner in a competition then skips the task.
+    pub is_permanent: bool,
 }
 
-/// The generator cannot work at the moment, whatever the task: it is busy or loading, or its limit is reached.
-#[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-pub(crate) struct Unavailable(pub(crate) String);
-
-/// The context of a failure that the next task would meet too.
-#[derive(Debug, thiserror::Error)]
-#[error("the account cannot be used")]
-pub(crate) struct AccountTrouble {
-    /// Not after status 403, with which some services also refuse a single prompt.
-    pub(crate) is_certain: bool,
-}
-
-/// The context of an answer that the preset's route or model no longer exists.
-#[derive(Debug, thiserror::Error)]
-#[error("the preset's route or model is retired")]
-pub(crate) struct Retired;
-
-/// The context of a paid request that may have started a job.
-#[derive(Debug, thiserror::Error)]
-#[error("a paid request has no usable answer")]
-pub(crate) struct LostAnswer;
-
-impl LostAnswer {
-    pub(crate) fn after(error: &anyhow::Error) -> anyhow::Error {
-        Permanent::of(format!("{error:#}; the request may have started a paid job, so it is not sent again"))
-            .context(Self)
-    }
-
-    pub(crate) fn earlier() -> anyhow::Error {
-        Permanent::of("it may have started a paid job for this task, so it is not sent again").context(Self)
-    }
-}
-
-/// The work was given up, since nobody wants its object.
-#[derive(Debug, thiserror::Error)]
-#[error("the task is gone, so nothing more is paid for it")]
-pub(crate) struct Withdrawn;
-
-/// What an error of [`Generator::make_for`](crate::Generator::make_for) says about the task and the generator.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Failure {
-    /// Nobody wants the object.
-    Withdrawn,
-    /// The generator cannot work now. The task has not had its try.
-    Unavailable,
-    /// The generator has failed or crashed. That may be the task's fault or not.
-    Uncertain,
-    /// A paid request may have arrived, and must not be sent again.
-    LostAnswer,
-    /// The generator does not take the task, or asking again would pay again.
-    Final,
-}
-
-impl Failure {
+impl Diagnosis {
+    /// Classifies any error of a generator. An error that no adapter has classified is [`Failure::Uncertain`].
     pub fn of(error: &anyhow::Error) -> Self {
-        let account = error.downcast_ref::<AccountTrouble>();
-        let is_unusable = error.is::<Retired>() || account.is_some_and(|account| account.is_certain);
-        if error.is::<Withdrawn>() {
-            Self::Withdrawn
-        } else if error.is::<LostAnswer>() {
-            Self::LostAnswer
-        } else if error.is::<Unavailable>() || is_unusable {
-            Self::Unavailable
-        } else if account.is_some() || is_out_of_memory(error) {
-            Self::Uncertain
-        } else if error.is::<Permanent>() || error.is::<OtherKindOnly>() {
-            Self::Final
-        } else {
-            Self::Uncertain
+        let message = format!("{error:#}");
+        if error.is::<OtherKindOnly>() {
+            return Self::new(message).with(Failure::InvalidTask).permanent();
         }
+        if let Some(known) = error.downcast_ref::<Self>() {
+            return Self { message, ..*known };
+        }
+        let category = match error.downcast_ref::<reqwest::Error>() {
+            Some(error) if error.is_connect() => Category::Unreachable,
+            Some(error) if error.is_timeout() => Category::Timeout,
+            Some(_) | None => Category::GeneratorError,
+        };
+        Self::new(message).in_category(category)
+    }
+
+    pub(crate) fn new(message: impl fmt::Display) -> Self {
+        Self { message: format!("{message:#}"), ..Self::default() }
+    }
+
+    pub(crate) fn of_status(status: StatusCode, message: String) -> Self {
+        let (failure, category) = classify_status(status.as_u16());
+        Self { message, failure, category, is_permanent: false }
+    }
+
+    pub(crate) fn with(self, failure: Failure) -> Self {
+        Self { failure, ..self }
+    }
+
+    pub(crate) fn in_category(self, category: Category) -> Self {
+        Self { category, ..self }
+    }
+
+    pub(crate) fn permanent(self) -> Self {
+        Self { is_permanent: true, ..self }
     }
 }
 
-/// ComfyUI and Gradio report it like any fault of a workflow, but it passes when another program frees the graphics card.
-fn is_out_of_memory(error: &anyhow::Error) -> bool {
-    let words = format!("{error:#}").to_lowercase();
-    ["out of memory", "outofmemory", "allocation on device"].iter().any(|sign| words.contains(sign))
+pub(crate) fn is_permanent(error: &anyhow::Error) -> bool {
+    Diagnosis::of(error).is_permanent
+}
+
+pub(crate) fn permanent(error: impl fmt::Display) -> anyhow::Error {
+    Diagnosis::new(error).permanent().into()
+}
+
+pub(crate) fn invalid_task(error: impl fmt::Display) -> anyhow::Error {
+    Diagnosis::new(error).with(Failure::InvalidTask).permanent().into()
+}
+
+pub(crate) fn not_started(category: Category, message: String) -> anyhow::Error {
+    Diagnosis::new(message).with(Failure::NotStarted).in_category(category).permanent().into()
+}
+
+pub(crate) fn withdrawn() -> anyhow::Error {
+    Diagnosis::new("the task is gone, so nothing more is paid for it")
+        .with(Failure::Withdrawn)
+        .permanent()
+        .into()
+}
+
+pub(crate) fn lost_response(cause: impl fmt::Display) -> anyhow::Error {
+    let message = format!(
+        "a paid request has no usable answer: {cause:#}; the request may have started a paid job, so it is not sent again"
+    );
+    Diagnosis::new(message).with(Failure::LostResponse).permanent().into()
+}
+
+pub(crate) fn earlier_lost_response() -> anyhow::Error {
+    lost_response("an earlier attempt was interrupted")
+}
+
+pub(crate) fn unusable_file(message: String) -> anyhow::Error {
+    Diagnosis::new(message)
+        .with(Failure::UnusableFile)
+        .in_category(Category::UnusableOutput)
+        .permanent()
+        .into()
 }

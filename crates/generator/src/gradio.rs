@@ -128,8 +128,10 @@ impl Gradio {
         let found = download::find(service, &outputs, pointers.unwrap_or(&[String::new()]))?;
         // Behind a proxy, an app does not know the address at which we reach it.
         match found.split_once("/file=") {
-            Some((_, path)) => download::download(service, &format!("{prefix}/file={path}")).await,
-            None => download::fetch(service, found).await,
+            Some((_, path)) => {
+                download::download(service, &format!("{prefix}/file={path}"), download::RETRY_SECS).await
+            }
+            None => download::fetch(service, found, download::RETRY_SECS).await,
         }
     }
 

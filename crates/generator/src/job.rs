@@ -1,32 +1,41 @@
 //! The adapter for services that take JSON: it sends a preset's requests one after the other.
 
+mod attempt;
 mod calls;
+mod cancellation;
 mod journal;
 mod progress;
 mod run;
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
 use parking_lot::Mutex;
 use sn17_core::on_demand::attendance::Pause;
 use sn17_core::on_demand::paid_job::JobState;
+use sn17_domain::category::Category;
+use sn17_domain::failure::downloads_max;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
-use crate::failure::{AccountTrouble, Retired};
+use crate::args::GeneratorArgs;
+use crate::failure::{Diagnosis, Unreachable, unusable_file};
+use crate::kept;
+use crate::key::Environment;
 use crate::order::Order;
 use crate::placeholders::Values;
 use crate::preset::{Request, Step, Steps};
 use crate::prompt::short_hash;
-use crate::service::{POLL_TIMEOUT, Service, Unreachable, host_of};
+use crate::service::{POLL_TIMEOUT, Service, host_of};
+pub(crate) use attempt::Attempt;
+use attempt::paid_calls;
 use journal::{Entry, Journal};
 use progress::Progress;
-use run::{Run, check_reply, paid_calls};
+use run::{Run, check_reply};
 
-/// After a wrong key or an empty account, checks fail for so long. Otherwise a miner would take one task after the other, and
-/// skip each.
+/// After a wrong key or an empty account, a miner in a competition waits so long. Otherwise it would take one task after the
+/// other, and skip each.
 const ACCOUNT_PAUSE: Duration = Duration::from_secs(60);
 /// The same after an answer that a route or a model is retired, which seldom changes.
 const RETIRED_PAUSE: Duration = Duration::from_secs(900);
@@ -38,8 +47,35 @@ pub(crate) struct Job {
     /// The placeholders that are the same for all tasks.
     constants: Values,
     journal: Option<Journal>,
+    timeout: Duration,
     /// Until when checks fail, and why.
     trouble: Mutex<Option<(Instant, String)>>,
+}
+
+/// The options that all jobs of a generator share.
+pub(crate) struct JobOptions {
+    journals: Option<PathBuf>,
+    calls_per_day: u32,
+    timeout: Duration,
+}
+
+impl JobOptions {
+    pub(crate) fn new(args: &GeneratorArgs, environment: Environment<'_>, timeout: Duration) -> Self {
+        Self { journals: args.journals(environment), calls_per_day: args.calls_per_day, timeout }
+    }
+
+    /// A change of a built-in preset that changes this folder needs an entry in `Spec::superseded_preset`.
+    pub(crate) fn journal_folder(
+        &self,
+        service: &Service,
+        steps: &Steps<Step>,
+        constants: &Values,
+    ) -> Option<PathBuf> {
+        let first_requests = [&steps.text, &steps.picture].map(|steps| Some(&steps.first()?.request));
+        let base = &service.base;
+        let identity = serde_json::json!([base.port(), base.path(), constants, first_requests]);
+        Some(self.journals.as_ref()?.join(format!("{}-{}", host_of(base), short_hash(identity.to_string()))))
+    }
 }
 
 /// The paid calls for a task that services have not refused.
@@ -71,29 +107,26 @@ impl Job {
         service: Service,
         steps: Steps<Step>,
         constants: Values,
-        journals: Option<&Path>,
-        calls_per_day: u32,
+        options: &JobOptions,
     ) -> anyhow::Result<Self> {
         let open_journal = || {
-            let journals = journals.context(
+            let folder = options.journal_folder(&service, &steps, &constants).context(
                 "there is no home folder to keep track of paid jobs in; name one with --paid-jobs",
             )?;
-            let first_requests = [&steps.text, &steps.picture].map(|steps| Some(&steps.first()?.request));
-            let base = &service.base;
-            let identity = serde_json::json!([base.port(), base.path(), constants, first_requests]);
-            Journal::open(
-                journals.join(format!("{}-{}", host_of(base), short_hash(identity.to_string()))),
-                calls_per_day,
-            )
+            Journal::open(folder, options.calls_per_day)
         };
         let needs_journal =
             steps.text.iter().chain(&steps.picture).any(|step| step.paid || step.cancel.is_some());
         let journal = needs_journal.then(open_journal).transpose()?;
-        Ok(Self { service, steps, constants, journal, trouble: Mutex::default() })
+        Ok(Self { service, steps, constants, journal, timeout: options.timeout, trouble: Mutex::default() })
     }
 
     pub(crate) fn paid_calls(&self, kind: PromptKind) -> u32 {
         self.steps.of(kind).map_or(0, paid_calls)
+    }
+
+    pub(crate) fn is_paid(&self) -> bool {
+        self.paid_calls(PromptKind::Text) + self.paid_calls(PromptKind::Image) > 0
     }
 
     /// `None` if it has no limit.
@@ -107,14 +140,31 @@ impl Job {
         self.journal.as_ref()?.shortage(needed)
     }
 
-    /// The id of a task that begins with `prefix`, and that a job was started for.
-    pub(crate) fn open_task(&self, prefix: &str) -> Option<String> {
-        let mut jobs = self.journal.iter().flat_map(Journal::entries).map(|entry| entry.job);
-        jobs.find(|job| job.task.starts_with(prefix) && job.is_open()).map(|job| job.task)
+    /// The tasks whose IDs begin with `prefix` and that a job was started for, each with the job's state.
+    pub(crate) fn open_tasks(&self, prefix: &str) -> Vec<(String, JobState)> {
+        let jobs = self.journal.iter().flat_map(Journal::entries).map(|entry| entry.job);
+        jobs.filter(|job| job.task.starts_with(prefix) && job.is_open())
+            .map(|job| (job.task, job.state))
+            .collect()
     }
 
-    /// Fails if the day's limit does not allow a job of every kind.
+    pub(crate) fn has_open_task(&self, prefix: &str) -> bool {
+        !self.open_tasks(prefix).is_empty()
+    }
+
+    /// The task with the seed of its open job, if there is such a job.
+    pub(crate) fn as_started(&self, task: &ProtocolTask) -> Option<ProtocolTask> {
+        let mut jobs = self.journal.iter().flat_map(Journal::entries).map(|entry| entry.job);
+        let job = jobs.find(|job| job.task == task.id && job.is_open())?;
+        Some(ProtocolTask { seed: job.seed, ..task.clone() })
+    }
+
+    /// Fails if the day's limit does not allow a job of every kind, or the service has just refused the account.
     pub(crate) fn check_limit(&self) -> anyhow::Result<()> {
+        if let Some((_, trouble)) = self.trouble.lock().as_ref().filter(|(until, _)| Instant::now() < *until)
+        {
+            bail!("{trouble}");
+        }
         let Some(journal) = &self.journal else { return Ok(()) };
         let needed = self.paid_calls(PromptKind::Text).max(self.paid_calls(PromptKind::Image));
         journal.check_calls_left(needed.min(journal.calls_per_day.max(1))).context(self.service.name.clone())
@@ -122,10 +172,6 @@ impl Job {
 
     /// Fails if the service cannot be used now.
     pub(crate) async fn check(&self) -> anyhow::Result<()> {
-        if let Some((_, trouble)) = self.trouble.lock().as_ref().filter(|(until, _)| Instant::now() < *until)
-        {
-            bail!("{trouble}");
-        }
         let check = self.steps.check.as_ref();
         let request =
             check.map_or_else(|| Request::get("/"), |check| run::filled(&check.request, &self.constants));
@@ -155,23 +201,75 @@ impl Job {
 
     /// Goes on with the job for this task and seed if there is one, and starts one otherwise.
     pub(crate) async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Vec<u8>> {
+        let attempt = self.begin(task, order)?;
+        let finished = async { Run::new(attempt, &self.constants, task)?.finish().await };
+        finished.await.inspect_err(|error| self.note_failure(task, error))
+    }
+
+    pub(crate) fn begin<'a, 'o>(
+        &'a self,
+        task: &ProtocolTask,
+        order: &'a Order<'o>,
+    ) -> anyhow::Result<Attempt<'a, 'o>> {
         let steps = self.steps.of(task.kind)?;
-        let is_new = !self.is_noted(task);
-        let progress = self.resumed_or_reserved(task, task.kind)?;
-        let finished = async {
-            Run::new(&self.service, self.journal.as_ref(), steps, &self.constants, task, progress, order)?
-                .finish()
-                .await
-        };
-        finished.await.inspect_err(|error| {
-            if error.is::<AccountTrouble>() || error.is::<Retired>() {
-                let pause = if error.is::<Retired>() { RETIRED_PAUSE } else { ACCOUNT_PAUSE };
-                *self.trouble.lock() = Some((Instant::now() + pause, format!("{error:#}")));
-            }
-            if is_new {
-                self.drop_reservation(task);
-            }
+        let mut progress = self.resumed_or_reserved(task, task.kind)?;
+        if progress.state == JobState::Reserved {
+            // Until something is started, beginning anew is better than resuming with an upload that has expired.
+            progress.step = 0;
+            progress.saved = Values::default();
+            progress.warnings.clear();
+        }
+        Ok(Attempt {
+            service: &self.service,
+            journal: self.journal.as_ref(),
+            steps,
+            order,
+            progress,
+            timeout: self.timeout,
         })
+    }
+
+    pub(crate) fn note_failure(&self, task: &ProtocolTask, error: &anyhow::Error) {
+        let category = Diagnosis::of(error).category;
+        if matches!(category, Category::AccessDenied | Category::OutOfCredit | Category::Retired) {
+            let pause = if category == Category::Retired { RETIRED_PAUSE } else { ACCOUNT_PAUSE };
+            *self.trouble.lock() = Some((Instant::now() + pause, format!("{error:#}")));
+        }
+        self.drop_reservation(task);
+    }
+
+    /// Keeps a paid file that cannot be parsed. On demand the file is downloaded again a few times before the task ends.
+    pub(crate) fn reject_file(
+        &self,
+        task: &ProtocolTask,
+        file: &[u8],
+        order: &Order<'_>,
+        error: anyhow::Error,
+    ) -> anyhow::Error {
+        let Some((journal, mut job)) = self.stored(task).filter(|_| self.is_paid()) else { return error };
+        let stored = journal.keep_for_operator(&job, file);
+        let message = format!("{error:#}; {}", kept::location(&stored));
+        job.bad_downloads = job.bad_downloads.saturating_add(1);
+        let last_steps = [self.steps.text.last(), self.steps.picture.last()];
+        let can_download = job.file_url.is_some() || last_steps.into_iter().flatten().all(|step| !step.paid);
+        let retries = can_download && job.bad_downloads < downloads_max(file);
+        // The journal has the only copy of a file that could not be kept, so that job stays open.
+        if !order.is_on_demand() || stored.is_ok() && !retries {
+            return unusable_file(message);
+        }
+        if let Ok(path) = stored {
+            job.bad_files.insert(path);
+            journal.discard_result(&job);
+        }
+        Diagnosis::new(message).in_category(Category::UnusableOutput).into()
+    }
+
+    /// Removes the copies of earlier bad downloads, now that a download could be parsed.
+    pub(crate) fn accept_file(&self, task: &ProtocolTask) {
+        for path in self.stored(task).into_iter().flat_map(|(_, job)| job.bad_files) {
+            // The operator may have removed the copy already.
+            let _ = std::fs::remove_file(path);
+        }
     }
 
     /// Reserves the calls of a job of this kind, for a task that must go to the picture server first.
@@ -179,19 +277,21 @@ impl Job {
         self.resumed_or_reserved(task, kind).map(drop)
     }
 
-    /// Forgets the job of this task if it has started nothing.
+    /// Returns the calls of a job that has not started to the day's limit. The count of the task's failed jobs stays.
     pub(crate) fn drop_reservation(&self, task: &ProtocolTask) {
-        let Some(journal) = &self.journal else { return };
-        if let Ok(Some(mut job)) = journal.load(&Progress::new(task))
+        if let Some((journal, mut job)) = self.stored(task)
             && job.state == JobState::Reserved
         {
-            journal.cancel(&mut job);
-            journal.forget(&job);
+            journal.unreserve(&mut job);
+            if job.sent == 0 {
+                journal.forget(&job);
+            }
         }
     }
 
-    fn is_noted(&self, task: &ProtocolTask) -> bool {
-        self.journal.as_ref().is_some_and(|journal| matches!(journal.load(&Progress::new(task)), Ok(Some(_))))
+    fn stored(&self, task: &ProtocolTask) -> Option<(&Journal, Progress)> {
+        let journal = self.journal.as_ref()?;
+        Some((journal, journal.load(&Progress::new(task)).ok()??))
     }
 
     fn resumed_or_reserved(&self, task: &ProtocolTask, kind: PromptKind) -> anyhow::Result<Progress> {
@@ -208,8 +308,8 @@ impl Job {
                 return Ok(stored);
             }
             Some(stored) if stored.state == JobState::Cancelling => journal.forget(&stored),
-            Some(stored) => return Ok(stored),
-            None => {}
+            Some(stored) if !stored.needs_reservation() => return Ok(stored),
+            Some(_) | None => {}
         }
         if needed > 0 {
             journal.reserve(&mut job, needed).context(self.service.name.clone())?;
@@ -217,20 +317,31 @@ impl Job {
         Ok(job)
     }
 
-    /// Cancels and forgets the jobs of the tasks that are gone. One that cannot be cancelled now is tried again next time.
-    pub(crate) async fn release(&self, is_gone: &(dyn Fn(&str) -> bool + Sync)) {
+    /// Cancels and forgets the jobs that `is_gone` selects by their task's ID, and by whether anything is paid for them.
+    /// A job that cannot be cancelled now is tried again next time.
+    pub(crate) async fn release(&self, is_gone: &(dyn Fn(&str, bool) -> bool + Sync), current: Option<&str>) {
         let Some(journal) = &self.journal else { return };
         for Entry { mut job, is_abandoned } in journal.entries() {
-            if !is_abandoned && !is_gone(&job.task) {
+            let is_first_try = job.state != JobState::Cancelling;
+            // Release 0.5 did not count a job's calls.
+            let is_paid_for = is_first_try && (job.sent > 0 || self.is_paid() && job.is_open());
+            if current == Some(&job.task) || !is_abandoned && !is_gone(&job.task, is_paid_for) {
                 continue;
             }
-            let is_first_try = job.state != JobState::Cancelling;
+            if is_abandoned && let Ok(file) = journal.result(&job) {
+                let stored = journal.keep_for_operator(&job, &file);
+                tracing::warn!("no task has claimed a paid file; {}", kept::location(&stored));
+                if stored.is_err() {
+                    continue;
+                }
+            }
             let request = job.cancel.clone().filter(|_| !is_abandoned && job.state != JobState::Fetched);
             if is_first_try && (request.is_some() || job.reserved.count > 0) {
                 journal.cancel(&mut job);
             }
             if let Some(request) = request
-                && let Err(error) = self.cancel(&request).await
+                && let Err(error) =
+                    cancellation::cancel(&self.service, &self.steps, &self.constants, &job, &request).await
             {
                 if is_first_try {
                     tracing::warn!("a job whose task is gone cannot be cancelled yet: {error:#}");
@@ -239,26 +350,5 @@ impl Job {
             }
             journal.forget(&job);
         }
-    }
-
-    async fn cancel(&self, request: &Request) -> anyhow::Result<()> {
-        // An address of another origin is never asked.
-        let Ok(request) = self.service.request(request) else { return Ok(()) };
-        let reply = self.service.send(request.header("content-length", 0).timeout(POLL_TIMEOUT)).await?;
-        if reply.status.is_success() {
-            tracing::info!("cancelled a job of {}, since its task is gone", self.service.name);
-        }
-        let may_work_later =
-            reply.status.is_server_error() || matches!(reply.status.as_u16(), 401..=403 | 408 | 429);
-        if may_work_later {
-            return self.service.check_status(&reply);
-        }
-        // The job has ended, or is past the point where it could be cancelled.
-        if let Err(refusal) = self.service.check_status(&reply) {
-            tracing::warn!(
-                "a job whose task is gone cannot be cancelled, and may be charged for: {refusal:#}"
-            );
-        }
-        Ok(())
     }
 }

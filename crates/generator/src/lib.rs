@@ -27,6 +27,7 @@ mod folder;
 mod formats;
 mod gradio;
 mod job;
+mod kept;
 mod key;
 mod line;
 mod naming;
@@ -43,6 +44,7 @@ mod service;
 mod workflow;
 mod written;
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -64,7 +66,7 @@ pub use catalogue::{Listed, list_presets, preset_text};
 pub use consent::ConsentArgs;
 pub use external::GENERATED_WITHIN;
 use external::{External, Limits};
-pub use failure::{Failure, OtherKindOnly, Permanent};
+pub use failure::{Diagnosis, OtherKindOnly};
 use job::Job;
 pub use job::SentCalls;
 pub use key::Environment;
@@ -72,6 +74,7 @@ pub use naming::{PublicName, plain_spelling};
 pub use order::{Ask, Order};
 use pool::Pool;
 pub use preset::Checked;
+pub use prompt::random_seed;
 pub use secrets::{without_public_addresses, words_for_clients};
 
 #[derive(Debug)]
@@ -213,8 +216,32 @@ impl Generator {
     /// Cancels and forgets the jobs of all tasks whose ids begin with `prefix`, except for those of the `current` one.
     pub async fn release(&self, prefix: &str, current: Option<&str>) {
         for job in self.jobs() {
-            job.release(&|task| task.starts_with(prefix) && Some(task) != current).await;
+            job.release(&|task, _| task.starts_with(prefix), current).await;
         }
+    }
+
+    /// Like [`Self::release`], but keeps every job for which something is paid. Also retries unconfirmed cancellations.
+    pub async fn release_unpaid(&self, prefix: &str, current: Option<&str>) {
+        for job in self.jobs() {
+            job.release(&|task, is_paid_for| task.starts_with(prefix) && !is_paid_for, current).await;
+        }
+    }
+
+    /// Whether the 3D generator itself costs money, as opposed to only its picture server.
+    pub fn is_hosted(&self) -> bool {
+        self.externals().into_iter().any(External::is_hosted)
+    }
+
+    /// The kind of prompt that tests, free of charge, the stage at which this task has failed.
+    pub fn control_kind(&self, task: &ProtocolTask) -> Option<PromptKind> {
+        let has_image = self.externals().iter().any(|external| external.has_paid_image(&task.id));
+        let kind = if has_image { PromptKind::Image } else { task.kind };
+        (self.paid_calls(kind) == 0).then_some(kind)
+    }
+
+    /// Stores a file that the network does not get. Returns the part of a message that says where the file is.
+    pub fn keep_file(&self, task_id: &str, file: &[u8]) -> String {
+        kept::location(&kept::store(self.state_folder(), task_id, file))
     }
 
     /// Number of objects that it makes at the same time.
@@ -251,7 +278,11 @@ impl Generator {
     /// The same, but passes if a task whose id begins with `prefix` has a job to resume: it may have been the day's last.
     pub async fn check_for(&self, prefix: &str) -> anyhow::Result<()> {
         let checked = self.check().await;
-        if checked.is_err() && self.open_task(prefix).is_some() { Ok(()) } else { checked }
+        if checked.is_err() && self.jobs().iter().any(|job| job.has_open_task(prefix)) {
+            Ok(())
+        } else {
+            checked
+        }
     }
 
     /// Fails if it does not run, whatever the day's limit says. [`Self::shortage`] tells of that.
@@ -279,9 +310,9 @@ impl Generator {
         }
     }
 
-    /// The id of a task that begins with `prefix`, and that a service has been asked to work on.
-    pub fn open_task(&self, prefix: &str) -> Option<String> {
-        self.jobs().into_iter().find_map(|job| job.open_task(prefix))
+    /// The IDs, beginning with `prefix`, of the tasks that have an open paid job.
+    pub fn paid_tasks(&self, prefix: &str) -> BTreeSet<String> {
+        self.externals().into_iter().flat_map(|external| external.paid_tasks(prefix)).collect()
     }
 
     /// Where its miner keeps what must outlast a restart. None for a folder and the built-in generators.
@@ -294,7 +325,7 @@ impl Generator {
         self.make_for(task, &Order::default()).await
     }
 
-    /// The same for a task that may be withdrawn. It then ends by itself, once no paid request is under way. [`Failure::of`] sorts
+    /// The same for a task that may be withdrawn. It then ends by itself, once no paid request is under way. [`Diagnosis::of`] sorts
     /// its errors.
     pub async fn make_for(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Option<Made>> {
         match self {
@@ -302,8 +333,12 @@ impl Generator {
             Self::Several(pool) => pool.make(task, order).await,
             Self::Folder(files, up) => {
                 let (file, started) = (folder::best_match(files, &task.prompt), Instant::now());
-                let made = Answer::read(file.to_owned(), None).await?.convert(*up, started.elapsed()).await;
-                made.map(Some).with_context(|| format!("{} cannot be used as a splat", file.display()))
+                let answer = Answer::read(file.to_owned(), None).await?;
+                let took = started.elapsed();
+                let converted = answer.convert(*up).await;
+                let converted =
+                    converted.with_context(|| format!("{} cannot be used as a splat", file.display()))?;
+                Ok(Some(converted.into_made(took, order, || kept::location(&Ok(file.to_owned())))))
             }
             &Self::Procedural(composer) => composed(task, move |task| composer.make(task)).await,
             &Self::Own(make, number) => {

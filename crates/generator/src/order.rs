@@ -1,10 +1,14 @@
-//! How a generator learns whether its object is still wanted.
+//! The context of one attempt at a task: whether the object is still wanted, and the warnings for its client.
 
 use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
 use sn17_core::on_demand::paid_job::Demand;
+use sn17_domain::category::Category;
+use sn17_wire::v1::Warning;
 use tokio::sync::watch;
+use tokio::time::Instant;
 
-use crate::failure::{Unavailable, Withdrawn};
+use crate::failure::{not_started, withdrawn};
 
 /// Asks the network now. None if that does not answer.
 pub type Ask<'a> = &'a (dyn Fn() -> BoxFuture<'a, Option<Demand>> + Sync);
@@ -17,9 +21,25 @@ pub struct Order<'a> {
     pub latest: Option<watch::Receiver<Demand>>,
     /// Without it, the last word also allows a paid request.
     pub ask: Option<Ask<'a>>,
+    /// Set on demand, where `--timeout` does not end a paid job. From this instant on, the attempt stops waiting for the job,
+    /// and a later attempt resumes it.
+    pub parks_at: Option<Instant>,
+    pub warnings: Mutex<Vec<Warning>>,
 }
 
 impl Order<'_> {
+    pub(crate) const fn is_on_demand(&self) -> bool {
+        self.parks_at.is_some()
+    }
+
+    pub(crate) fn warn(&self, warning: Warning) {
+        let mut warnings = self.warnings.lock();
+        if !warnings.contains(&warning) {
+            tracing::warn!("{}", warning.message);
+            warnings.push(warning);
+        }
+    }
+
     pub(crate) fn latest(&self) -> Demand {
         self.latest.as_ref().map_or(Demand::Wanted, |latest| *latest.borrow())
     }
@@ -27,9 +47,8 @@ impl Order<'_> {
     /// What the network says at this moment, before money is spent.
     pub(crate) async fn confirmed(&self) -> anyhow::Result<Demand> {
         let Some(ask) = self.ask else { return Ok(self.latest()) };
-        let unknown =
-            || Unavailable("the network does not say whether the task is still wanted".to_owned()).into();
-        ask().await.ok_or_else(unknown)
+        let message = "the network does not say whether the task is still wanted";
+        ask().await.ok_or_else(|| not_started(Category::Unreachable, message.to_owned()))
     }
 
     /// Gives up work that can be dropped at any time, as soon as the task is gone.
@@ -41,8 +60,12 @@ impl Order<'_> {
         let gone = async { latest.wait_for(|demand| *demand == Demand::Gone).await.map(drop) };
         tokio::select! {
             biased;
-            Ok(()) = gone => Err(Withdrawn.into()),
+            Ok(()) = gone => Err(withdrawn()),
             done = work => done,
         }
     }
+}
+
+pub(crate) fn seed_ignored() -> Warning {
+    Warning::new("seed_ignored", "the generator rejects the seed, so the object was generated without it")
 }

@@ -6,7 +6,7 @@ use serde_json::json;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::args::GeneratorArgs;
-use crate::job::Job;
+use crate::job::{Job, JobOptions};
 use crate::key::Environment;
 use crate::order::Order;
 use crate::placeholders::Values;
@@ -21,7 +21,12 @@ const KEY_VARIABLE: &str = "SN17_PICTURE_KEY";
 const OPENAI: (&str, &str) = ("api.openai.com", "OPENAI_API_KEY");
 
 /// A server that has a key counts as rented.
-pub(crate) fn server(url: &str, args: &GeneratorArgs, environment: Environment<'_>) -> anyhow::Result<Job> {
+pub(crate) fn server(
+    url: &str,
+    args: &GeneratorArgs,
+    options: &JobOptions,
+    environment: Environment<'_>,
+) -> anyhow::Result<Job> {
     let url = parse_url(url)?;
     anyhow::ensure!(
         host_of(&url) != OPENAI.0 || args.picture_model.is_some(),
@@ -46,10 +51,11 @@ pub(crate) fn server(url: &str, args: &GeneratorArgs, environment: Environment<'
     let file = ["/data/0/b64_json", "/data/0/url"];
     let step =
         json!({ "request": route, "json": body, "optional": ["/seed"], "paid": key.is_some(), "file": file });
-    let preset = Preset { url: Some(url.into()), key, ..Preset::default() };
+    let task_refusals = ["moderation_blocked", "content_policy_violation"].map(String::from).into();
+    let preset = Preset { url: Some(url.into()), key, task_refusals, ..Preset::default() };
     let service = Service::new("the picture server", &preset, environment)?;
     let steps = serde_json::from_value(json!({ "text": [step] }))?;
-    Job::new(service, steps, Values::default(), args.journals(environment).as_deref(), args.calls_per_day)
+    Job::new(service, steps, Values::default(), options)
 }
 
 /// The same task with a picture in place of its text.
@@ -59,11 +65,12 @@ pub(crate) async fn draw(
     order: &Order<'_>,
 ) -> anyhow::Result<ProtocolTask> {
     let picture = server.generate(task, order).await?;
-    if sn17_picture::Picture::new(&picture).and_then(|picture| picture.size()).is_err() {
+    if sn17_picture::Picture::new(&picture).and_then(|picture| picture.decode()).is_err() {
         let start = server.service.quote(&picture);
-        return Err(server
-            .service
-            .failure(&format!("answers with no PNG, JPEG or WebP; it begins with: {start}")));
+        let error =
+            server.service.failure(&format!("answers with no PNG, JPEG or WebP; it begins with: {start}"));
+        return Err(server.reject_file(task, &picture, order, error));
     }
+    server.accept_file(task);
     Ok(ProtocolTask { kind: PromptKind::Image, prompt: BASE64_STANDARD.encode(picture), ..task.clone() })
 }

@@ -5,8 +5,9 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use futures_util::future::join_all;
 use sn17_wire::synapse::ProtocolTask;
 
-use super::{Generator, Made, Order, OtherKindOnly, Permanent};
+use super::{Generator, Made, Order, OtherKindOnly};
 use crate::external::Limits;
+use crate::failure::is_permanent;
 
 #[derive(Debug)]
 pub struct Pool(Vec<Member>);
@@ -83,7 +84,7 @@ impl Pool {
                 Err(error) if error.is::<OtherKindOnly>() => {}
                 Err(error) => {
                     member.failures.fetch_add(1, Ordering::Relaxed);
-                    if !error.is::<Permanent>() || member.generator.has_job(&task.id) {
+                    if !is_permanent(&error) || member.generator.has_job(&task.id) {
                         return Err(error);
                     }
                     tracing::warn!(

@@ -11,7 +11,7 @@ use sn17_splat_file::UpAxes;
 use sn17_wire::synapse::PromptKind;
 
 use crate::failure::OtherKindOnly;
-use crate::placeholders::{Saves, is_pointer, names_in};
+use crate::placeholders::{Saves, Values, is_pointer, names_in};
 
 pub(crate) const TIMEOUT_SECS_MAX: u64 = 86_400;
 
@@ -32,7 +32,7 @@ pub(crate) struct Preset {
     pub(crate) may_refuse_texts: bool,
     /// Pointers to the message in the answer of a failure.
     pub(crate) errors: Vec<String>,
-    /// Words in an answer with status 403 that refuses one task, and is not about the key or the account.
+    /// Error codes with which the service refuses one task, whatever the state of the account.
     pub(crate) task_refusals: Vec<String>,
     pub(crate) job: Option<Steps<Step>>,
     pub(crate) gradio: Option<Steps<Call>>,
@@ -87,6 +87,8 @@ pub(crate) struct Step {
     #[serde(default)]
     pub(crate) paid: bool,
     pub(crate) repeat_while: Option<Condition>,
+    /// How the service reports a failed job, if not with a usual status such as `failed`.
+    pub(crate) failed_when: Option<Condition>,
     #[serde(default)]
     pub(crate) expect: Condition,
     #[serde(default)]
@@ -149,6 +151,11 @@ impl Preset {
         check_pointers(&self.errors)
     }
 
+    /// The placeholders that are the same for all tasks.
+    pub(crate) fn constants(&self) -> Values {
+        Values(self.model_parts().map(|(name, value)| (name.to_owned(), value.into())).collect())
+    }
+
     /// The placeholders that `model` gives, with their values.
     pub(crate) fn model_parts(&self) -> impl Iterator<Item = (&'static str, &str)> {
         ["model", "version"].into_iter().zip(self.model.iter().flat_map(|model| model.splitn(2, ':')))
@@ -195,8 +202,12 @@ impl Step {
         check_names(&json!([self.request.address, self.json, self.save]), known)?;
         known.extend(self.save.keys().map(String::as_str));
         check_names(&json!(self.cancel), known)?;
-        let conditions =
-            self.repeat_while.iter().chain([&self.expect]).flat_map(|condition| condition.0.keys());
+        let conditions = self
+            .repeat_while
+            .iter()
+            .chain(&self.failed_when)
+            .chain([&self.expect])
+            .flat_map(|condition| condition.0.keys());
         let saves = self.save.values().filter_map(|places| places.first());
         check_pointers(conditions.chain(saves).chain(&self.optional).chain(&self.file))
     }
@@ -218,6 +229,11 @@ fn check_pointers<'a>(pointers: impl IntoIterator<Item = &'a String>) -> anyhow:
 }
 
 impl Condition {
+    /// The values that a response has at the condition's pointers, except for `null`.
+    pub(crate) fn values_in<'a>(&'a self, response: &'a Value) -> impl Iterator<Item = &'a Value> {
+        self.0.keys().filter_map(|pointer| response.pointer(pointer)).filter(|value| !value.is_null())
+    }
+
     /// The first pointer that leads to another value, and that value.
     pub(crate) fn unmet<'a>(&'a self, answer: &'a Value) -> Option<(&'a str, &'a Value)> {
         self.0.iter().find_map(|(pointer, allowed)| {

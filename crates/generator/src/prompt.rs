@@ -8,10 +8,12 @@ use base64::prelude::BASE64_STANDARD;
 use sn17_program::host;
 use sn17_wire::synapse::ProtocolTask;
 
+use crate::failure::invalid_task;
+
 /// Some generators keep their seed in a signed number.
 const SEED_MAX: u32 = i32::MAX as u32;
 
-pub(crate) fn random_seed() -> u32 {
+pub fn random_seed() -> u32 {
     u32::try_from(host::random() >> 97).expect("it has 31 bits")
 }
 
@@ -30,7 +32,7 @@ pub(crate) fn extension_of(picture: &[u8]) -> &'static str {
 }
 
 pub(crate) fn decode_picture(task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
-    BASE64_STANDARD.decode(&task.prompt).context("the picture is not valid base64")
+    BASE64_STANDARD.decode(&task.prompt).context("the picture is not valid base64").map_err(invalid_task)
 }
 
 /// The task's picture as PNG or JPEG, since not every service takes WebP.
@@ -40,7 +42,8 @@ pub(crate) fn png_or_jpeg(task: &ProtocolTask) -> anyhow::Result<Vec<u8>> {
         return Ok(picture);
     }
     let mut png = Vec::new();
-    let decoded = sn17_picture::Picture::new(&picture)?.decode().context("the picture cannot be read")?;
+    let decoded = sn17_picture::Picture::new(&picture).map_err(invalid_task)?.decode();
+    let decoded = decoded.context("the picture cannot be read").map_err(invalid_task)?;
     decoded.write_to(Cursor::new(&mut png), image::ImageFormat::Png)?;
     Ok(png)
 }

@@ -28,7 +28,8 @@ pub(crate) fn without_secrets<'a>(text: &str, settings: impl Iterator<Item = (&'
     words.join(" ")
 }
 
-/// A failure in words that other clients may read too: it does not quote the task's prompt.
+/// An error message without bearer tokens and exact copies of the prompt. Parts of the prompt may remain, so the network shows
+/// the message only to the task's team and the operator.
 pub fn words_for_clients(error: &anyhow::Error, task: &ProtocolTask) -> String {
     let words = without_secrets(&format!("{error:#}"), std::iter::empty());
     if task.kind == PromptKind::Image {

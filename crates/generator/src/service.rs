@@ -3,17 +3,19 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, ensure};
 use parking_lot::Mutex;
 use reqwest::header::{COOKIE, HeaderValue};
 use reqwest::multipart::{Form, Part};
 use reqwest::{Client, ClientBuilder, RequestBuilder, Response, StatusCode, Url, redirect};
 use serde_json::Value;
+use sn17_domain::category::Category;
+use sn17_domain::failure::Failure;
 use sn17_outbound::address;
 use sn17_program::proxy::{self, Proxy};
 
 use crate::answer::shown;
-use crate::failure::{Permanent, Retired, Unavailable};
+use crate::failure::{Diagnosis, Unreachable, permanent};
 use crate::formats::ANSWER_BYTES_MAX;
 use crate::key::{ApiKey, Environment};
 use crate::placeholders::plain;
@@ -25,6 +27,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Of a request that starts no work, and of a pause within a download.
 pub(crate) const POLL_TIMEOUT: Duration = Duration::from_secs(20);
 pub(crate) const RETRY_AFTER_MAX: Duration = Duration::from_secs(30);
+/// Enough for a gigabyte at 2.5 Mbit/s. A download that stalls fails much sooner.
+pub(crate) const DOWNLOAD_TIMEOUT: Duration = Duration::from_secs(3600);
 const REDIRECTS_MAX: usize = 5;
 /// Where most services have the message of a failure.
 const USUAL_ERRORS: [&str; 4] = ["/error/message", "/error", "/detail", "/message"];
@@ -37,6 +41,8 @@ pub(crate) struct Service {
     pub(crate) name: String,
     pub(crate) base: Url,
     client: Client,
+    /// Like `client`, but gives up on a response that stalls.
+    file_client: Client,
     key: Option<ApiKey>,
     errors: Vec<String>,
     task_refusals: Vec<String>,
@@ -55,11 +61,6 @@ pub(crate) struct Reply {
     pub(crate) refuses_task: bool,
 }
 
-/// No connection was made, so the service has not seen the request.
-#[derive(Debug, thiserror::Error)]
-#[error("{0} cannot be reached; start it, or correct its address")]
-pub(crate) struct Unreachable(String);
-
 impl Reply {
     /// Whether the same request may succeed later.
     pub(crate) fn is_transient(&self) -> bool {
@@ -67,10 +68,17 @@ impl Reply {
         is_busy && !self.is_about_account()
     }
 
-    /// A wrong key or an empty account, which OpenAI reports as a rate limit.
+    /// A wrong key or an empty account.
     pub(crate) fn is_about_account(&self) -> bool {
-        matches!(self.status.as_u16(), 401..=403) && !self.refuses_task
-            || self.json["error"]["code"] == "insufficient_quota"
+        matches!(self.status.as_u16(), 401..=403) && !self.refuses_task || self.has_billing_code()
+    }
+
+    /// OpenAI reports an empty account with status 429 or 400.
+    fn has_billing_code(&self) -> bool {
+        matches!(
+            self.json["error"]["code"].as_str(),
+            Some("insufficient_quota" | "billing_hard_limit_reached")
+        )
     }
 }
 
@@ -86,19 +94,16 @@ impl Service {
         if key.is_some() {
             sn17_outbound::check_secrecy(base.as_str())?;
         }
-        let origin = base.origin();
-        let within_origin = redirect::Policy::custom(move |attempt| {
-            let is_followed = attempt.url().origin() == origin && attempt.previous().len() <= REDIRECTS_MAX;
-            if is_followed { attempt.follow() } else { attempt.stop() }
-        });
-        // If a reused connection breaks, nobody knows whether a paid request has arrived.
-        let client = builder_for(&base).redirect(within_origin).pool_max_idle_per_host(0).build()?;
+        let client = builder_within_origin(&base).build()?;
+        let file_client =
+            builder_within_origin(&base).read_timeout(POLL_TIMEOUT).timeout(DOWNLOAD_TIMEOUT).build()?;
         let (shown, proxy) = (address::shown(base.as_str()), Proxy::of(base.as_str()));
         let name = format!("{name} at {}{}", shown.trim_end_matches('/'), proxy::note(proxy.as_ref()));
         Ok(Self {
             name,
             base,
             client,
+            file_client,
             key,
             errors: preset.errors.clone(),
             task_refusals: preset.task_refusals.clone(),
@@ -190,8 +195,10 @@ impl Service {
             body.ok_or_else(|| self.failure(&format!("answers with over {ANSWER_BYTES_MAX} bytes")))?;
         let retry_after = sn17_outbound::retry_after(&response).min(RETRY_AFTER_MAX);
         let status = response.status();
-        let has = |words: &String| String::from_utf8_lossy(&body).contains(words.as_str());
-        let refuses_task = status == StatusCode::FORBIDDEN && self.task_refusals.iter().any(has);
+        let start = &body[..body.len().min(MESSAGE_BYTES_MAX)];
+        let has = |words: &String| String::from_utf8_lossy(start).contains(words.as_str());
+        let may_be_refusal = matches!(status.as_u16(), 200 | 400 | 403 | 422);
+        let refuses_task = may_be_refusal && self.task_refusals.iter().any(has);
         Ok(Reply {
             status,
             json: serde_json::from_slice(&body).unwrap_or_default(),
@@ -199,6 +206,12 @@ impl Service {
             retry_after,
             refuses_task,
         })
+    }
+
+    /// Like [`Self::send`], for a download that may take long but must not stall.
+    pub(crate) async fn send_for_file(&self, request: RequestBuilder) -> anyhow::Result<Reply> {
+        let request = request.build().map_err(|error| self.broken(error))?;
+        self.send(RequestBuilder::from_parts(self.file_client.clone(), request)).await
     }
 
     /// The JSON of a successful answer.
@@ -228,10 +241,14 @@ impl Service {
             _ => String::new(),
         };
         let words = format!("answers with status {}: {}{advice}", reply.status, self.message(reply));
-        if reply.is_transient() && is_busy(reply.status) {
-            return Err(Unavailable(format!("{} {words}", self.name)).into());
+        let mut diagnosis = Diagnosis::of_status(reply.status, format!("{} {words}", self.name));
+        diagnosis.is_permanent = !reply.is_transient();
+        if reply.refuses_task {
+            diagnosis = diagnosis.with(Failure::InvalidTask).in_category(Category::GeneratorError);
+        } else if reply.has_billing_code() {
+            diagnosis = diagnosis.with(Failure::Unavailable).in_category(Category::OutOfCredit);
         }
-        Err(if reply.is_transient() { anyhow!("{} {words}", self.name) } else { self.failure(&words) })
+        Err(diagnosis.into())
     }
 
     /// The failure of an answer that says that its route or model is retired. `prompt` is the task's text, if any.
@@ -244,13 +261,15 @@ impl Service {
             "answers with status {}: {message}; update sn17, or copy the preset and change it",
             reply.status
         );
+        let retired =
+            Diagnosis::new(format!("the preset's route or model is retired: {} {words}", self.name));
         is_retirement(reply.status.as_u16(), &reply.json, &message, prompt)
-            .then(|| self.failure(&words).context(Retired))
+            .then(|| retired.with(Failure::Unavailable).in_category(Category::Retired).permanent().into())
     }
 
     /// A permanent failure; `words` follow the service's name.
     pub(crate) fn failure(&self, words: &str) -> anyhow::Error {
-        Permanent(format!("{} {words}", self.name)).into()
+        permanent(format!("{} {words}", self.name))
     }
 
     pub(crate) fn broken(&self, error: reqwest::Error) -> anyhow::Error {
@@ -274,6 +293,14 @@ impl Service {
         Some(self.quote(faults.map_or_else(|| plain(error), |faults| faults.join("; "))))
     }
 
+    /// Whether a response has an error field. Unlike [`Self::stated_error`] this ignores `message`, which successes have too.
+    pub(crate) fn has_error_field(&self, response: &Value) -> bool {
+        let pointers = self.errors.iter().map(String::as_str).chain(["/error", "/detail"]);
+        pointers
+            .filter_map(|at| response.pointer(at))
+            .any(|error| !error.is_null() && *error != "" && *error != false)
+    }
+
     pub(crate) fn message(&self, reply: &Reply) -> String {
         self.stated_error(&reply.json).unwrap_or_else(|| self.quote(&reply.body))
     }
@@ -287,11 +314,6 @@ impl Service {
     pub(crate) fn redact(&self, text: &str) -> String {
         address::shown_in(&self.key.as_ref().map_or_else(|| text.to_owned(), |key| key.redact(text)))
     }
-}
-
-/// Whether a server says that it has no time for the request, or is still loading.
-pub(crate) fn is_busy(status: StatusCode) -> bool {
-    matches!(status, StatusCode::CONFLICT | StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE)
 }
 
 /// `http://` may be left out.
@@ -312,4 +334,14 @@ pub(crate) fn builder_for(url: &Url) -> ClientBuilder {
         .user_agent(concat!("sn17/", env!("CARGO_PKG_VERSION")))
         .referer(false)
         .connect_timeout(CONNECT_TIMEOUT)
+}
+
+fn builder_within_origin(base: &Url) -> ClientBuilder {
+    let origin = base.origin();
+    let within_origin = redirect::Policy::custom(move |attempt| {
+        let is_followed = attempt.url().origin() == origin && attempt.previous().len() <= REDIRECTS_MAX;
+        if is_followed { attempt.follow() } else { attempt.stop() }
+    });
+    // If a reused connection breaks, nobody knows whether a paid request has arrived.
+    builder_for(base).redirect(within_origin).pool_max_idle_per_host(0)
 }

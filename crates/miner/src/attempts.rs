@@ -13,7 +13,7 @@ use super::precheck::{self, Flaw};
 use super::rules::Rules;
 use crate::ending::Ending;
 use crate::events::Event;
-use sn17_generator::{GENERATED_WITHIN, Generator, Made, OtherKindOnly, Permanent};
+use sn17_generator::{Diagnosis, GENERATED_WITHIN, Generator, Made, OtherKindOnly};
 
 /// Number of objects that are made for a task at most, unless `--attempts` says otherwise.
 pub(super) const OBJECTS: NonZeroUsize = NonZeroUsize::new(3).expect("it is not 0");
@@ -129,7 +129,7 @@ impl Attempts {
                     )
                 }
             };
-            let is_final = error.is::<OtherKindOnly>() || error.is::<Permanent>();
+            let is_final = Diagnosis::of(&error).is_permanent;
             if !generator.may_differ() || is_final || Instant::now() + wait >= deadline {
                 return Err(error);
             }

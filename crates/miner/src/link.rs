@@ -21,6 +21,7 @@ use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::{
     self, AnswerError, Axon, DendriteRequest, Feedback, PromptKind, PullTaskReply, Signing, Submission,
 };
+use sn17_wire::v1::Warning;
 
 use super::outbox::Announcement;
 use super::rules::Published;
@@ -101,6 +102,7 @@ pub(crate) struct SubmitNotes {
     /// Why the result is empty.
     pub(crate) error: Option<String>,
     pub(crate) spent: Option<Spent>,
+    pub(crate) warnings: Vec<Warning>,
 }
 
 /// The answer to a submission.
@@ -199,7 +201,7 @@ impl Link {
     ) -> Result<Pulled, LinkError> {
         let kinds = [(PromptKind::Text, "text,"), (PromptKind::Image, "image,")];
         let kinds = kinds.into_iter().filter(|(kind, _)| generator.wants(*kind)).map(|(_, name)| name);
-        let paid = generator.is_paid().then_some("paid,");
+        let paid = generator.is_hosted().then_some("paid,");
         let mut headers = vec![("x-sn17-abilities", kinds.chain(paid).chain(["heartbeat"]).collect())];
         let report = Report { calls: generator.calls_per_task(), ..report.clone() };
         headers.extend(report.to_header().map(|report| (REPORT_HEADER, report)));
@@ -293,7 +295,12 @@ impl Link {
                 request.headers.push((BYTES_HEADER, original.bytes.to_string()));
                 request.headers.push((TICKET_HEADER, original.ticket.clone()));
             }
-            let report = Report { error: notes.error.clone(), spent: notes.spent, ..Report::default() };
+            let report = Report {
+                error: notes.error.clone(),
+                spent: notes.spent,
+                warnings: notes.warnings.clone(),
+                ..Report::default()
+            };
             request.headers.extend(report.to_header().map(|report| (REPORT_HEADER, report)));
             request
         };

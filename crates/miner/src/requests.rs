@@ -13,6 +13,7 @@ use crate::ending::Ending;
 use crate::events::Event;
 use crate::link::{Link, LinkError, MinerFeedback, Pulled, SubmitNotes};
 use crate::precheck;
+use crate::thinning::FullObject;
 use crate::troubles::{Outage, Trouble};
 
 /// Pause after the first failed attempt at a request. It doubles with each further one.
@@ -50,13 +51,17 @@ pub(crate) async fn submit(
     link: &Link,
     task: &ProtocolTask,
     ending: &mut Ending,
-    notes: &SubmitNotes,
+    mut notes: SubmitNotes,
+    full: Option<&FullObject<'_>>,
     rules: &SubmissionRules,
     report: &impl Fn(Event<'_>),
 ) -> Result<MinerFeedback, LinkError> {
     loop {
         let results = if let Ending::Object(spz, _) = &*ending { &spz[..] } else { &[] };
-        let error = match send(link, task, results, notes, report).await {
+        if let Some(full) = full {
+            full.warn_if_thinned(results, &mut notes.warnings);
+        }
+        let error = match send(link, task, results, &notes, report).await {
             Err(error) if !results.is_empty() && (error.is_too_large() || error.is_cut_off()) => error,
             answer => return answer.inspect(|verdict| report(Event::Answered(task, verdict))),
         };
@@ -71,6 +76,7 @@ pub(crate) async fn submit(
             "{reason}; {}",
             if is_smaller { "sending a smaller one" } else { "skipping the task" }
         )));
+        notes.error = (!is_smaller).then(|| reason.clone());
         *ending = if is_smaller { Ending::Object(thinned, None) } else { Ending::Refused(reason) };
     }
 }

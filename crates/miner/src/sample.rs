@@ -40,6 +40,18 @@ pub(super) fn paid_calls(generator: &Generator) -> u32 {
     })
 }
 
+/// A task that every working generator can do.
+pub(super) fn task(id: String, kind: PromptKind) -> anyhow::Result<ProtocolTask> {
+    let prompt = match kind {
+        PromptKind::Text => PROMPT.to_owned(),
+        PromptKind::Image => {
+            let [view, ..] = views(&object(PROMPT, Quality::Intact, 1))?;
+            BASE64_STANDARD.encode(view.to_png()?)
+        }
+    };
+    Ok(ProtocolTask { seed: None, kind, id, prompt })
+}
+
 /// Asks a generator for one object: by a text, or by a picture if it takes nothing else. Saves four views of it in `picture`.
 pub(super) async fn sample(
     generator: &Generator,
@@ -47,11 +59,9 @@ pub(super) async fn sample(
     looks_for_tricks: bool,
 ) -> anyhow::Result<Sample> {
     generator.check_for(TASK).await?;
-    let task = |kind, prompt| ProtocolTask { seed: None, kind, id: TASK.to_owned(), prompt };
-    let (made, of) = match generator.make(&task(PromptKind::Text, PROMPT.to_owned())).await {
+    let (made, of) = match generator.make(&task(TASK.to_owned(), PromptKind::Text)?).await {
         Err(error) if error.is::<OtherKindOnly>() => {
-            let [view, ..] = views(&object(PROMPT, Quality::Intact, 1))?;
-            let made = generator.make(&task(PromptKind::Image, BASE64_STANDARD.encode(view.to_png()?))).await;
+            let made = generator.make(&task(TASK.to_owned(), PromptKind::Image)?).await;
             (made, "a picture; it takes no texts, so without --picture-server the miner skips them")
         }
         made => (made, "a text"),

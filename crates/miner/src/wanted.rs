@@ -44,17 +44,3 @@ pub(super) async fn until_gone(
     }
     Gone::Withdrawn
 }
-
-/// Keeps a miner present during a long upload.
-pub(super) async fn send_heartbeats(
-    link: &Link,
-    generator: &Generator,
-    task_id: &str,
-) -> std::convert::Infallible {
-    while let Some(interval) = link.heartbeat_interval() {
-        tokio::time::sleep(interval).await;
-        // The upload reports what is wrong.
-        let _ = link.heartbeat(generator, task_id).await;
-    }
-    std::future::pending().await
-}

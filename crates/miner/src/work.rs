@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use sn17_core::alerts::{Alert, IN_A_ROW, Watch};
 use sn17_generator::Generator;
-use sn17_wire::report::Report;
 use sn17_wire::ss58;
 use sn17_wire::synapse::{ProtocolTask, PullTaskReply};
 use tokio::sync::{Semaphore, watch};
@@ -211,7 +210,7 @@ async fn round_of_competition(place: &Place, shift: &Shift<'_>, course: &mut Cou
     let pull = async {
         until_generator_runs(link, generator, report).await;
         // The network may turn out to be on demand.
-        let said = Report { keeps: shift.paid_task(), ..Report::default() };
+        let said = shift.report_keeping(shift.paid_tasks().first().copied());
         pull_in_turn(&place.turns, link, generator, false, &said, report).await
     };
     let pulled = tokio::select! {
@@ -245,7 +244,7 @@ async fn round_of_competition(place: &Place, shift: &Shift<'_>, course: &mut Cou
     let notes =
         SubmitNotes { original: original.as_ref().map(Original::announcement), ..SubmitNotes::default() };
     let answer = tokio::select! {
-        answer = submit(link, &task, &mut ending, &notes, &course.rules.submissions, report) => answer,
+        answer = submit(link, &task, &mut ending, notes, None, &course.rules.submissions, report) => answer,
         // It may never answer again.
         () = async { place.left().await; tokio::time::sleep(LAST_ANSWER_WITHIN).await } => {
             generator.release(prefix, None).await;

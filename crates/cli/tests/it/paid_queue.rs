@@ -105,7 +105,8 @@ impl Studio {
     }
 
     fn serve(&self, options: &str) -> Network<'_> {
-        let options = format!("--models synthetic --policy policy.json {} {options}", self.generator);
+        let options =
+            format!("--models synthetic --policy policy.json --paid-jobs jobs {} {options}", self.generator);
         let (server, summary) = serve_with(&self.user, &options);
         let page = summary.lines().find_map(|line| line.strip_prefix("  page")).unwrap();
         let url = page.split_whitespace().next().unwrap().to_owned();
@@ -120,6 +121,15 @@ impl Studio {
     #[track_caller]
     fn wait_for(&self, holds: impl Fn(&Account) -> bool) {
         until(|| holds(&self.service.account.lock()));
+    }
+
+    /// The miner keeps tomorrow's count both today and tomorrow, so midnight cannot reset the limit during a test.
+    fn count_calls_for_tomorrow(&self) {
+        let tomorrow = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() / 86_400 + 1;
+        for journal in fs::read_dir(self.user.path("jobs")).unwrap() {
+            let calls = json!({ "day": tomorrow, "count": 0 });
+            fs::write(journal.unwrap().path().join("calls.json"), calls.to_string()).unwrap();
+        }
     }
 
     fn paid(&self) -> Vec<String> {
@@ -203,14 +213,15 @@ pub(crate) fn until(holds: impl Fn() -> bool) {
 }
 
 #[test]
-#[ignore = "makes meshes on a running network; `cargo xtask ci long` runs it"]
+#[ignore = "makes meshes on a running network; `cargo xtask ci guards` runs it"]
 fn a_queue_outlasts_an_outage_and_stops_at_the_daily_limit_between_two_objects() {
     let studio = Studio::new();
     studio.change(|account| account.ended = usize::MAX);
     let network = studio.serve("--calls-per-day 5");
+    studio.count_calls_for_tomorrow();
     studio.change(|account| account.is_down = true);
     let tasks = ["a chair", "a table", "a lamp"].map(|prompt| network.ask_for(prompt));
-    network.wait_for_reason(&tasks[2], "under maintenance");
+    network.wait_for_reason(&tasks[2], "is paused");
     studio.user.is_told("miners list", 0, &["paused", "under maintenance"]);
 
     studio.change(|account| account.is_down = false);
@@ -227,7 +238,7 @@ fn a_queue_outlasts_an_outage_and_stops_at_the_daily_limit_between_two_objects()
 }
 
 #[test]
-#[ignore = "makes meshes on a running network; `cargo xtask ci long` runs it"]
+#[ignore = "makes meshes on a running network; `cargo xtask ci guards` runs it"]
 fn a_kill_in_any_state_of_a_job_loses_no_mesh_and_pays_no_call_twice() {
     let studio = Studio::new();
     let network = studio.serve("--price 0.25");
@@ -262,7 +273,7 @@ fn a_kill_in_any_state_of_a_job_loses_no_mesh_and_pays_no_call_twice() {
 }
 
 #[test]
-#[ignore = "waits for a running miner; `cargo xtask ci long` runs it"]
+#[ignore = "waits for a running miner; `cargo xtask ci guards` runs it"]
 fn nothing_more_is_paid_for_a_cancelled_task_and_its_job_is_cancelled() {
     let studio = Studio::new();
     let network = studio.serve("--name meshy");
@@ -289,7 +300,7 @@ fn nothing_more_is_paid_for_a_cancelled_task_and_its_job_is_cancelled() {
 }
 
 #[test]
-#[ignore = "makes meshes on a running network; `cargo xtask ci long` runs it"]
+#[ignore = "makes meshes on a running network; `cargo xtask ci guards` runs it"]
 fn one_result_pays_one_of_two_generators() {
     let studio = Studio::new();
     // A miner that is not rented would be late at once, and replaced.

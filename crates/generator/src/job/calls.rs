@@ -5,6 +5,7 @@ use std::time::SystemTime;
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
 use sn17_core::on_demand::attendance::Pause;
+use sn17_domain::category::Category;
 
 pub(super) const DAY_SECS: u64 = 86_400;
 
@@ -30,13 +31,14 @@ impl Calls {
         if left >= needed {
             return None;
         }
+        let category = Category::DailyLimit.code().to_owned();
         if needed > limit {
             let cause = format!("an object takes {needed} paid calls, and --calls-per-day allows {limit}");
-            return Some(Pause { cause, ..Pause::default() });
+            return Some(Pause { cause, category, ..Pause::default() });
         }
         let used = format!("{} of {limit} paid calls used", self.count.min(limit));
         let cause = if left == 0 { used } else { format!("{used}, and the next object takes {needed}") };
         let midnight = UnixMs::from_secs((self.day + 1) * DAY_SECS);
-        Some(Pause { cause, until: Some(midnight), ..Pause::default() })
+        Some(Pause { cause, category, until: Some(midnight), ..Pause::default() })
     }
 }

@@ -13,11 +13,13 @@ use serde::de::DeserializeOwned;
 use sn17_core::on_demand::attendance::Pause;
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_core::policy::OnDemandRules;
+use sn17_domain::category::Category;
 use sn17_program::whole_file::write_secret;
 
 use super::calls::Calls;
 use super::progress::Progress;
-use crate::failure::{LostAnswer, Permanent, Unavailable};
+use crate::failure::{Diagnosis, earlier_lost_response, not_started};
+use crate::kept;
 use crate::prompt::short_hash;
 
 /// No task waits for an older job.
@@ -62,7 +64,11 @@ impl Journal {
     pub(super) fn shortage(&self, needed: u32) -> Option<Pause> {
         match self.calls() {
             Ok(calls) => calls.shortage(needed, self.calls_per_day),
-            Err(error) => Some(Pause { cause: format!("{error:#}"), ..Pause::default() }),
+            Err(error) => Some(Pause {
+                cause: format!("{error:#}"),
+                category: Category::LocalStorage.code().to_owned(),
+                ..Pause::default()
+            }),
         }
     }
 
@@ -74,7 +80,7 @@ impl Journal {
         let detail = format!(
             "{left} of {limit} paid calls are left until midnight UTC, and an object takes {needed}; --calls-per-day raises it"
         );
-        Err(Permanent::of(detail).context(Unavailable("the daily limit is reached".to_owned())))
+        Err(not_started(Category::DailyLimit, format!("the daily limit is reached: {detail}")))
     }
 
     /// Counts all calls of a new job together, so that the limit never stops one half way.
@@ -82,7 +88,9 @@ impl Journal {
         let _lock = self.lock().map_err(unusable)?;
         if let Some(stored) = self.load(job)? {
             *job = stored;
-            return Ok(());
+            if !job.needs_reservation() {
+                return Ok(());
+            }
         }
         self.check_calls_left(needed)?;
         let before = self.calls().map_err(unusable)?;
@@ -97,7 +105,7 @@ impl Journal {
         let _lock = self.lock().map_err(unusable)?;
         let is_overtaken = |stored: Progress| stored.state == JobState::Starting || stored.step > job.step;
         if self.load(job)?.is_some_and(is_overtaken) {
-            return Err(LostAnswer::earlier());
+            return Err(earlier_lost_response());
         }
         // What was reserved yesterday is sent today, and counts today. A job of release 0.5 has reserved nothing.
         let today = self.calls().map_err(unusable)?;
@@ -115,7 +123,7 @@ impl Journal {
 
     /// Finds the job of the same task and seed.
     pub(super) fn load(&self, job: &Progress) -> anyhow::Result<Option<Progress>> {
-        self.load_file(&self.file(job, JOB)).map_err(Permanent::of)
+        self.load_file(&self.file(job, JOB)).map_err(unreadable)
     }
 
     /// Writes a job, or else remembers it for as long as the process runs.
@@ -128,7 +136,7 @@ impl Journal {
 
     pub(super) fn result(&self, job: &Progress) -> anyhow::Result<Vec<u8>> {
         let file = self.file(job, RESULT);
-        fs::read(&file).with_context(|| format!("cannot read {}", file.display())).map_err(Permanent::of)
+        fs::read(&file).with_context(|| format!("cannot read {}", file.display())).map_err(unreadable)
     }
 
     /// A job whose file cannot be written stays as it is, so that the file is fetched again if need be.
@@ -152,10 +160,26 @@ impl Journal {
         files.into_iter().filter_map(entry).collect()
     }
 
-    /// Gives a job's unsent calls back to the day's limit. It is written without them first, so that they come back once.
+    /// Copies a file to where the operator finds it.
+    pub(super) fn keep_for_operator(&self, job: &Progress, file: &[u8]) -> anyhow::Result<PathBuf> {
+        kept::store(self.folder.parent(), &job.task, file)
+    }
+
+    /// Makes the next attempt download the job's file again.
+    pub(super) fn discard_result(&self, job: &Progress) {
+        // In this order, a kill in between leaves a job that counts as fetched and has its file.
+        self.keep(&Progress { state: JobState::Running, ..job.clone() });
+        let _ = fs::remove_file(self.file(job, RESULT));
+    }
+
     pub(super) fn cancel(&self, job: &mut Progress) {
-        let reserved = std::mem::take(&mut job.reserved);
         job.state = JobState::Cancelling;
+        self.unreserve(job);
+    }
+
+    /// Gives a job's unsent calls back to the day's limit. It is written without them first, so that they come back once.
+    pub(super) fn unreserve(&self, job: &mut Progress) {
+        let reserved = std::mem::take(&mut job.reserved);
         self.keep(job);
         if reserved.count > 0
             && let Err(error) = self.give_back(reserved)
@@ -218,7 +242,12 @@ impl Journal {
 
 /// Nothing is paid that cannot be noted first.
 fn unusable(error: impl std::fmt::Display) -> anyhow::Error {
-    Permanent::of(error).context(Unavailable("paid calls cannot be kept track of".to_owned()))
+    not_started(Category::LocalStorage, format!("paid calls cannot be kept track of: {error:#}"))
+}
+
+/// One damaged job must not stop the other tasks, so the miner treats it like a failure on that task.
+fn unreadable(error: anyhow::Error) -> anyhow::Error {
+    Diagnosis::of(&error).in_category(Category::LocalStorage).permanent().into()
 }
 
 /// A damaged file is an error: taking it for a missing one could pay again.

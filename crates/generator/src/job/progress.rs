@@ -1,8 +1,12 @@
 //! How far a job has come, as it is written to disk.
 
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
 use serde::{Deserialize, Serialize};
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_wire::synapse::ProtocolTask;
+use sn17_wire::v1::Warning;
 
 use super::calls::Calls;
 use crate::placeholders::Values;
@@ -26,6 +30,23 @@ pub(super) struct Progress {
     pub(super) sent: u32,
     /// Set while a job runs at the service.
     pub(super) cancel: Option<Request>,
+    /// The URL of the result, if only the response to a paid request names it.
+    #[serde(default)]
+    pub(super) file_url: Option<String>,
+    /// The number of paid jobs for this task that the service has reported as failed.
+    #[serde(default)]
+    pub(super) failed_jobs: u32,
+    /// How often the service has responded with status 422 when asked for the result.
+    #[serde(default)]
+    pub(super) result_rejections: u32,
+    /// The number of downloads that could not be parsed.
+    #[serde(default)]
+    pub(super) bad_downloads: u32,
+    /// Where those downloads are kept.
+    #[serde(default)]
+    pub(super) bad_files: BTreeSet<PathBuf>,
+    #[serde(default)]
+    pub(super) warnings: Vec<Warning>,
     /// Release 0.5 wrote these two in place of a state.
     #[serde(default, skip_serializing)]
     pub(super) is_sent: bool,
@@ -54,6 +75,11 @@ impl Progress {
             self.state
         };
         Self { state, is_sent: false, is_released: false, ..self }
+    }
+
+    /// A task that waits in the queue after a failed job holds none of the day's calls.
+    pub(super) fn needs_reservation(&self) -> bool {
+        self.state == JobState::Reserved && self.reserved.count == 0
     }
 
     /// Whether the service has been asked for anything that its task still waits for.

@@ -5,171 +5,207 @@ use std::time::Duration;
 use anyhow::{Context as _, anyhow};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use reqwest::{Method, RequestBuilder};
+use reqwest::{Method, RequestBuilder, StatusCode};
 use serde_json::Value;
-use sn17_core::on_demand::paid_job::{self, Action, Demand, JobState, Remaining};
+use sn17_core::on_demand::paid_job::{Action, JobState};
+use sn17_domain::failure::{Failure, is_failed_status};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use tokio::time::Instant;
 
-use super::journal::Journal;
-use super::progress::Progress;
+use super::attempt::Attempt;
 use crate::backoff::Backoff;
-use crate::download;
-use crate::failure::{AccountTrouble, LostAnswer, Permanent, Withdrawn};
-use crate::order::Order;
+use crate::failure::{Diagnosis, invalid_task, is_permanent, lost_response, unusable_file};
+use crate::order::seed_ignored;
 use crate::placeholders::{Values, plain};
 use crate::preset::{Request, Step};
 use crate::prompt::{extension_of, png_or_jpeg};
-use crate::service::{POLL_TIMEOUT, Reply, Service, Unreachable};
+use crate::service::{POLL_TIMEOUT, Reply, Service};
+use crate::{download, kept};
 
 /// Polls that have failed for so long are reported as a failure. The job can still be resumed.
 const POLLS_LOST_AFTER: Duration = Duration::from_secs(50);
+/// The same for a job that can be parked, since other tasks are waiting.
+const POLLS_PARKED_AFTER: Duration = Duration::from_secs(5);
 /// How often a request is sent to a service that says that it is busy, as Cog does for a moment after each answer.
 const BUSY_TRIES: u32 = 10;
+/// fal reports a failed job with status 422 for its result. The job counts as failed after this many such responses.
+const RESULT_REJECTIONS_MAX: u32 = 4;
 
 pub(super) struct Run<'a, 'o> {
     service: &'a Service,
-    journal: Option<&'a Journal>,
-    steps: &'a [Step],
-    order: &'a Order<'o>,
+    attempt: Attempt<'a, 'o>,
     values: Values,
     picture: Vec<u8>,
-    progress: Progress,
 }
 
 impl<'a, 'o> Run<'a, 'o> {
-    /// `progress` is that of a job that is reserved or resumed.
     pub(super) fn new(
-        service: &'a Service,
-        journal: Option<&'a Journal>,
-        steps: &'a [Step],
+        attempt: Attempt<'a, 'o>,
         constants: &Values,
         task: &ProtocolTask,
-        mut progress: Progress,
-        order: &'a Order<'o>,
     ) -> anyhow::Result<Self> {
         let (mut values, mut picture) = (Values::of(task), Vec::new());
         if task.kind == PromptKind::Image {
-            picture = png_or_jpeg(task).map_err(Permanent::of)?;
+            picture = png_or_jpeg(task)?;
             let encoded = BASE64_STANDARD.encode(&picture);
             values.set("image", format!("data:image/{};base64,{encoded}", extension_of(&picture)));
             values.set("image_base64", encoded);
         }
-        if progress.state == JobState::Reserved {
-            // Until something is started, beginning anew is better than resuming with an upload that has expired.
-            progress.step = 0;
-            progress.saved = Values::default();
-        }
-        values.0.extend(constants.0.clone().into_iter().chain(progress.saved.0.clone()));
-        Ok(Self { service, journal, steps, order, values, picture, progress })
+        values.0.extend(constants.0.clone().into_iter().chain(attempt.saved().0.clone()));
+        Ok(Self { service: attempt.service, attempt, values, picture })
     }
 
     pub(super) async fn finish(mut self) -> anyhow::Result<Vec<u8>> {
-        if self.next(self.order.latest())? == Action::HandIn
-            && let Some(journal) = self.journal
-        {
-            return journal.result(&self.progress);
+        if let Some(file) = self.attempt.stored_result()? {
+            return Ok(file);
         }
-        if self.progress.step > 0 {
+        if self.attempt.progress.step > 0 {
             tracing::info!("resuming a job of {}", self.service.name);
         }
-        let (last, others) = self.steps.split_last().context("the preset has no steps")?;
-        while let Some(step) = others.get(self.progress.step) {
-            if !self.is_needless(step) {
-                let reply = self.ask(step).await?;
-                self.note(step, &reply)?;
-            }
-            self.progress.step += 1;
-            if self.has_started_a_job() {
-                self.progress.state = JobState::Running;
-                self.journal.inspect(|journal| journal.keep(&self.progress));
-            }
+        let (last, others) = self.attempt.steps.split_last().context("the preset has no steps")?;
+        while let Some(step) = others.get(self.attempt.progress.step) {
+            let saved = if self.is_needless(step) { Values::default() } else { self.run_step(step).await? };
+            self.attempt.advance(saved);
         }
-        let reply = self.ask(last).await?;
-        let file = match (&last.file[..], self.service.stated_error(&reply.json)) {
-            ([], Some(error)) => return Err(self.service.failure(&format!("has failed: {error}"))),
-            ([], None) => reply.body,
-            (pointers, _) => download::file_in(self.service, &reply.json, pointers).await?,
+        let file = match &self.attempt.progress.file_url {
+            Some(url) => self.fetch(url).await?,
+            None => self.run_last_step(last).await?,
         };
-        self.journal.inspect(|journal| journal.keep_result(&self.progress, &file));
+        self.attempt.store_result(&file);
         Ok(file)
-    }
-
-    /// What follows in the job's state. The error is that of a job that cannot go on.
-    fn next(&self, demand: Demand) -> anyhow::Result<Action> {
-        let remaining = match self.steps.get(self.progress.step..).unwrap_or_default() {
-            [first, ..] if first.paid => Remaining::PaidNext,
-            steps if paid_calls(steps) > 0 => Remaining::PaidLater,
-            _ => Remaining::Free,
-        };
-        match paid_job::next(self.progress.state, demand, remaining) {
-            Action::Cancel => Err(Withdrawn.into()),
-            Action::Abandon => Err(LostAnswer::earlier()),
-            action @ (Action::Pay | Action::Continue | Action::HandIn | Action::ConfirmOriginal) => {
-                Ok(action)
-            }
-        }
     }
 
     /// Such as the lookup of a version that the user has named.
     fn is_needless(&self, step: &Step) -> bool {
-        let is_known = |name| self.values.0.contains_key(name) && !self.progress.saved.0.contains_key(name);
+        let is_known = |name| self.values.0.contains_key(name) && !self.attempt.saved().0.contains_key(name);
         step.request.method == Method::GET && !step.save.is_empty() && step.save.keys().all(is_known)
     }
 
-    fn has_started_a_job(&self) -> bool {
-        self.steps[..self.progress.step].iter().any(|step| step.paid || step.cancel.is_some())
+    /// Returns the values that the step saves.
+    async fn run_step(&mut self, step: &Step) -> anyhow::Result<Values> {
+        let reply = self.ask(step).await?;
+        let found = match self.values.found_in(&reply.json, &step.save) {
+            Ok(found) => found,
+            Err(at) => {
+                let words = format!("answers without `{at}`: {}", self.service.message(&reply));
+                return Err(self.classify(step, &reply, self.service.failure(&words)));
+            }
+        };
+        self.values.0.extend(found.0.clone());
+        if step.cancel.is_some() || step.repeat_while.is_some() {
+            self.attempt.progress.cancel = step.cancel.as_ref().map(|cancel| filled(cancel, &self.values));
+        }
+        Ok(found)
     }
 
-    fn note(&mut self, step: &Step, reply: &Reply) -> anyhow::Result<()> {
-        let missing =
-            |at| self.service.failure(&format!("answers without `{at}`: {}", self.service.message(reply)));
-        let found = self.values.found_in(&reply.json, &step.save).map_err(missing)?;
-        self.values.0.extend(found.0.clone());
-        self.progress.saved.0.extend(found.0);
-        if step.cancel.is_some() || step.repeat_while.is_some() {
-            self.progress.cancel = step.cancel.as_ref().map(|cancel| filled(cancel, &self.values));
+    async fn run_last_step(&mut self, step: &Step) -> anyhow::Result<Vec<u8>> {
+        let reply = self.ask(step).await?;
+        if step.file.is_empty() {
+            return match self.service.stated_error(&reply.json) {
+                Some(error) => {
+                    Err(self.classify(step, &reply, self.service.failure(&format!("has failed: {error}"))))
+                }
+                None if step.paid && reply.body.is_empty() => Err(lost_response("the response is empty")),
+                None => Ok(reply.body),
+            };
         }
-        Ok(())
+        let found = match download::find(self.service, &reply.json, &step.file) {
+            Ok(found) => found,
+            Err(error) => {
+                let error = self.classify(step, &reply, error);
+                let may_hold_file =
+                    Diagnosis::of(&error).failure == Failure::LostResponse && !reply.json.is_null();
+                return Err(if may_hold_file { self.keep_response(&reply, &error) } else { error });
+            }
+        };
+        if step.paid && !download::is_link(found) {
+            return self.fetch(found).await.map_err(|error| self.keep_response(&reply, &error));
+        }
+        // The job has finished, so nothing is left to cancel. A paid request cannot be repeated to get the URL again.
+        let job = &mut self.attempt.progress;
+        if job.cancel.take().is_some() || step.paid {
+            job.file_url = step.paid.then(|| found.to_owned());
+            job.state = JobState::Running;
+            self.attempt.save();
+        }
+        self.fetch(found).await
+    }
+
+    async fn fetch(&self, found: &str) -> anyhow::Result<Vec<u8>> {
+        let file = download::fetch(self.service, found, self.attempt.download_retry_secs());
+        self.attempt.order.unless_gone(file).await
+    }
+
+    /// Keeps a paid response in which no file was found, since it cannot be requested again.
+    fn keep_response(&self, reply: &Reply, error: &anyhow::Error) -> anyhow::Error {
+        let journal = self.attempt.journal.context("the job has no journal");
+        let stored =
+            journal.and_then(|journal| journal.keep_for_operator(&self.attempt.progress, &reply.body));
+        unusable_file(format!("{error:#}; {}", kept::location(&stored)))
     }
 
     /// The answer with which a step succeeds.
     async fn ask(&mut self, step: &Step) -> anyhow::Result<Reply> {
         let mut body = step.json.as_ref().map(|body| self.values.fill(body));
-        let is_poll = step.repeat_while.is_some() || step.request.method == Method::GET && !step.paid;
         let (mut backoff, mut tries) = (Backoff::default(), 1);
         loop {
-            let reply = if is_poll {
+            let reply = if is_poll(step) {
                 self.poll(step, body.as_ref()).await?
             } else {
                 self.send(step, body.as_ref()).await?
             };
             let Err(error) = check_reply(self.service, step, &reply) else { return Ok(reply) };
             if reply.is_about_account() {
-                return Err(error.context(AccountTrouble { is_certain: reply.status != 403 }));
+                return Err(error.context("the account cannot be used"));
             }
-            if self.progress.state == JobState::Starting {
-                return Err(if reply.status.is_success() { error } else { LostAnswer::after(&error) });
+            if self.attempt.progress.state == JobState::Starting {
+                return Err(self.classify(step, &reply, error));
             }
             // What is gone for a poll is its job, not the route.
             let prompt = self.values.0.get("prompt").and_then(Value::as_str).unwrap_or_default();
-            if let Some(retired) = self.service.retirement(&reply, prompt).filter(|_| !is_poll) {
+            if let Some(retired) = self.service.retirement(&reply, prompt).filter(|_| !is_poll(step)) {
                 return Err(retired);
             }
-            if reply.is_transient()
-                && (matches!(reply.status.as_u16(), 409 | 429) || !reply.retry_after.is_zero())
-                && tries < BUSY_TRIES
-            {
+            let is_busy = matches!(reply.status.as_u16(), 409 | 429) || !reply.retry_after.is_zero();
+            if reply.is_transient() && is_busy && tries < BUSY_TRIES && !self.attempt.is_out_of_time() {
                 tries += 1;
                 backoff.wait(reply.retry_after).await;
-            } else if body
-                .as_mut()
-                .and_then(|body| remove_named(body, step, &self.service.message(&reply)))
-                .is_none()
-            {
-                return Err(error);
+                continue;
+            }
+            match body.as_mut().and_then(|body| remove_named(body, step, &self.service.message(&reply))) {
+                Some(removed) if self.values.0.get("seed") == Some(&removed) => {
+                    self.attempt.warn(seed_ignored())
+                }
+                Some(_) => {}
+                None => return Err(self.classify(step, &reply, error)),
             }
         }
+    }
+
+    /// Decides what a response that the step cannot use means for the job. By default, the job continues.
+    fn classify(&mut self, step: &Step, reply: &Reply, error: anyhow::Error) -> anyhow::Error {
+        let is_starting = self.attempt.progress.state == JobState::Starting;
+        // An earlier stage is not bought again because the service refuses the next stage.
+        let is_about_job = is_starting || !step.paid;
+        let has_failed = is_about_job && reports_failed_job(self.service, step, reply);
+        // A successful poll may repeat the prompt, and so any word.
+        if reply.refuses_task && (has_failed || !is_poll(step) || !reply.status.is_success()) {
+            return invalid_task(error);
+        }
+        if has_failed || self.keeps_rejecting_result(step, reply) {
+            return self.attempt.job_failed(error);
+        }
+        if is_starting { self.attempt.unexpected_response(reply, error) } else { error }
+    }
+
+    fn keeps_rejecting_result(&mut self, step: &Step, reply: &Reply) -> bool {
+        let is_result_request = is_poll(step) && step.repeat_while.is_none() && self.attempt.can_park();
+        if !is_result_request || reply.status != StatusCode::UNPROCESSABLE_ENTITY {
+            return false;
+        }
+        self.attempt.progress.result_rejections += 1;
+        self.attempt.save();
+        self.attempt.progress.result_rejections >= RESULT_REJECTIONS_MAX
     }
 
     fn request(&self, step: &Step, body: Option<&Value>) -> anyhow::Result<RequestBuilder> {
@@ -184,55 +220,27 @@ impl<'a, 'o> Run<'a, 'o> {
     /// Sends a request once.
     async fn send(&mut self, step: &Step, body: Option<&Value>) -> anyhow::Result<Reply> {
         let request = self.request(step, body)?;
-        let action = self.next(self.order.latest())?;
-        match self.journal {
-            Some(journal) if action == Action::Pay => self.pay(journal, request).await,
-            // Only its answer tells how to cancel the job that it starts.
-            Some(_) if step.cancel.is_some() => self.service.send(request).await,
-            Some(_) | None => self.order.unless_gone(self.service.send(request)).await,
+        let order = self.attempt.order;
+        if self.attempt.next(order.latest())? == Action::Pay {
+            return self.attempt.pay(request).await;
         }
-    }
-
-    /// Sends a paid request, which counts unless it has certainly started nothing.
-    async fn pay(&mut self, journal: &Journal, request: RequestBuilder) -> anyhow::Result<Reply> {
-        self.next(self.order.confirmed().await?)?;
-        let before = self.progress.state;
-        journal.start(&mut self.progress)?;
-        let sent = self.service.send(request).await;
-        let is_refused = match &sent {
-            Ok(reply) => self.has_started_nothing(reply),
-            Err(error) => error.is::<Unreachable>(),
-        };
-        if !is_refused {
-            return sent.map_err(|error| LostAnswer::after(&error));
-        }
-        self.progress.state = before;
-        self.progress.reserved.count += 1;
-        self.progress.sent -= 1;
-        journal.keep(&self.progress);
-        sent
-    }
-
-    fn has_started_nothing(&self, reply: &Reply) -> bool {
-        match reply.status.as_u16() {
-            // A timeout or a conflict may be that of a job that runs.
-            408 | 409 => false,
-            // A proxy may say so after it has passed the request on. The service itself explains it.
-            503 => self.service.stated_error(&reply.json).is_some(),
-            _ => reply.status.is_client_error(),
-        }
+        let sent = self.service.send(request.timeout(self.attempt.timeout + POLL_TIMEOUT));
+        // Only its answer tells how to cancel the job that it starts.
+        if step.cancel.is_some() { sent.await } else { order.unless_gone(sent).await }
     }
 
     /// Repeats a request that starts nothing while the job runs, and when its answer is lost.
     async fn poll(&self, step: &Step, body: Option<&Value>) -> anyhow::Result<Reply> {
+        let attempt = &self.attempt;
         let mut backoff = Backoff::default();
         let mut lost_since: Option<Instant> = None;
-        let is_file = step.file.is_empty() && self.progress.step + 1 >= self.steps.len();
+        let patience = if attempt.can_park() { POLLS_PARKED_AFTER } else { POLLS_LOST_AFTER };
+        let is_file = step.file.is_empty() && attempt.progress.step + 1 >= attempt.steps.len();
+        let timeout = if is_file { attempt.timeout + POLL_TIMEOUT } else { POLL_TIMEOUT };
         loop {
-            self.next(self.order.latest())?;
-            let request = self.request(step, body)?;
-            let request = if is_file { request } else { request.timeout(POLL_TIMEOUT) };
-            let sent = self.order.unless_gone(self.service.send(request)).await;
+            attempt.next(attempt.order.latest())?;
+            let request = self.request(step, body)?.timeout(timeout);
+            let sent = attempt.order.unless_gone(self.service.send(request)).await;
             let asked = sent.as_ref().map_or(Duration::ZERO, |reply| reply.retry_after);
             let error = match sent {
                 Ok(reply) if reply.is_transient() => self.service.check_status(&reply).err(),
@@ -241,17 +249,13 @@ impl<'a, 'o> Run<'a, 'o> {
                     self.service.name,
                     self.service.message(&reply)
                 )),
-                Ok(reply)
-                    if step.repeat_while.as_ref().is_some_and(|runs| runs.unmet(&reply.json).is_none()) =>
-                {
-                    None
-                }
+                Ok(reply) if is_running(step, &reply) => None,
                 Ok(reply) => return Ok(reply),
                 Err(error) => Some(error),
             };
-            let has_lasted = lost_since.is_some_and(|since| since.elapsed() >= POLLS_LOST_AFTER);
+            let has_lasted = lost_since.is_some_and(|since| since.elapsed() >= patience);
             match error {
-                Some(error) if has_lasted || error.is::<Permanent>() || error.is::<Withdrawn>() => {
+                Some(error) if has_lasted || attempt.is_out_of_time() || is_permanent(&error) => {
                     return Err(error);
                 }
                 Some(error) if lost_since.is_none() => {
@@ -261,13 +265,31 @@ impl<'a, 'o> Run<'a, 'o> {
                 Some(_) => {}
                 None => lost_since = None,
             }
+            attempt.check_time()?;
             backoff.wait(asked).await;
         }
     }
 }
 
-pub(super) fn paid_calls(steps: &[Step]) -> u32 {
-    steps.iter().map(|step| u32::from(step.paid)).sum()
+fn is_poll(step: &Step) -> bool {
+    step.repeat_while.is_some() || step.request.method == Method::GET && !step.paid
+}
+
+pub(super) fn is_running(step: &Step, reply: &Reply) -> bool {
+    step.repeat_while.as_ref().is_some_and(|running| running.unmet(&reply.json).is_none())
+}
+
+/// Whether the service itself says that the job has failed. An error without the job's status may come from a proxy.
+fn reports_failed_job(service: &Service, step: &Step, reply: &Reply) -> bool {
+    let json = &reply.json;
+    if let Some(failed) = &step.failed_when {
+        return failed.unmet(json).is_none();
+    }
+    let statuses: Vec<&Value> = step.repeat_while.as_ref().unwrap_or(&step.expect).values_in(json).collect();
+    let has_failed_status = statuses.iter().filter_map(|status| status.as_str()).any(is_failed_status);
+    let has_ended_with_error =
+        step.repeat_while.is_some() && !statuses.is_empty() && service.has_error_field(json);
+    reply.status.is_success() && (has_failed_status || has_ended_with_error)
 }
 
 pub(super) fn filled(request: &Request, values: &Values) -> Request {

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
+mod on_demand;
 mod paid;
 mod secrecy;
 mod self_hosted;

@@ -6,11 +6,12 @@ use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use serde_json::{Value, json};
 use sn17_core::on_demand::paid_job::Demand;
-use sn17_generator::{Failure, Order};
+use sn17_domain::failure::Failure;
+use sn17_generator::{Diagnosis, Order};
 use sn17_test_support::mock_server::answer;
 use sn17_wire::synapse::PromptKind;
 
-use crate::service::{CANCEL, POLL, START, Service, reply, task};
+use crate::service::{CANCEL, POLL, START, Service, reply, running, task};
 
 #[tokio::test]
 async fn a_job_outlasts_lost_polls() {
@@ -44,8 +45,9 @@ async fn the_last_job_of_the_day_is_resumed_after_a_restart_and_no_other_is_star
 async fn a_job_is_cancelled_when_its_own_task_is_gone_until_that_succeeds() {
     let service = Service::start().await;
     service.interrupt("mine/1").await;
-    for refusal in [503, 401, 403, 408] {
-        service.answers(CANCEL, answer(refusal, "", b""));
+    for status in [503, 401, 403, 408, 200] {
+        service.answers(POLL, running());
+        service.answers(CANCEL, answer(status, "", b""));
     }
     for (prefix, current, cancels) in [
         ("others/", None, 0),
@@ -122,9 +124,10 @@ async fn meshy_when(answers: [Option<Demand>; 2]) -> (Failure, usize, Option<u32
     let ask = || -> BoxFuture<'_, Option<Demand>> {
         std::future::ready(answers[asked.fetch_add(1, Ordering::Relaxed)]).boxed()
     };
-    let error = generator.make_for(&task("a"), &Order { latest: None, ask: Some(&ask) }).await.unwrap_err();
+    let error =
+        generator.make_for(&task("a"), &Order { ask: Some(&ask), ..Order::default() }).await.unwrap_err();
     generator.release("a", None).await;
-    (Failure::of(&error), service.count(route), generator.calls_left())
+    (Diagnosis::of(&error).failure, service.count(route), generator.calls_left())
 }
 
 #[tokio::test]
@@ -134,20 +137,23 @@ async fn the_task_is_asked_for_before_each_paid_step() {
     assert_eq!(meshy_when([Some(Gone), None]).await, (Failure::Withdrawn, 0, Some(20)));
     assert_eq!(meshy_when([Some(Wanted), Some(Gone)]).await, (Failure::Withdrawn, 1, Some(19)));
     assert_eq!(meshy_when([Some(Wanted), Some(Late)]).await, (Failure::Withdrawn, 1, Some(19)));
-    assert_eq!(meshy_when([Some(Wanted), None]).await, (Failure::Unavailable, 1, Some(19)));
+    assert_eq!(meshy_when([Some(Wanted), None]).await, (Failure::NotStarted, 1, Some(19)));
 }
 
 #[tokio::test]
 async fn a_paid_request_that_is_under_way_is_finished_and_then_cancelled_or_handed_in() {
     for (demand, is_made, cancels) in [(Demand::Gone, false, 1), (Demand::Late, true, 0)] {
         let service = Service::start().await;
+        service.answers(POLL, running());
         let (latest, receiver) = tokio::sync::watch::channel(Demand::Wanted);
         // The task ends just after the network has allowed the request.
         let ask = || -> BoxFuture<'_, Option<Demand>> {
             std::future::ready(Some(latest.send_replace(demand))).boxed()
         };
         let generator = service.generator();
-        let made = generator.make_for(&task("a"), &Order { latest: Some(receiver), ask: Some(&ask) }).await;
+        let made = generator
+            .make_for(&task("a"), &Order { latest: Some(receiver), ask: Some(&ask), ..Order::default() })
+            .await;
         generator.release("a", None).await;
         let lines: Vec<String> = service.api.asked().into_iter().map(|asked| asked.line).collect();
         let count = |line| lines.iter().filter(|asked| *asked == line).count();
@@ -170,7 +176,10 @@ async fn a_service_that_says_that_it_is_busy_has_not_been_paid() {
     let service = Service::start().await;
     service.answers(START, reply(503, &json!({ "message": "maintenance" })));
     let error = service.generator().make(&task("a")).await.unwrap_err();
-    assert_eq!((Failure::of(&error), service.generator().calls_left()), (Failure::Unavailable, Some(20)));
+    assert_eq!(
+        (Diagnosis::of(&error).failure, service.generator().calls_left()),
+        (Failure::Unavailable, Some(20))
+    );
     assert!(service.generator().make(&task("a")).await.unwrap().is_some());
 }
 
@@ -180,8 +189,8 @@ async fn a_retired_model_pauses_the_generator_and_costs_neither_a_call_nor_a_try
     let generator = service.generator();
     service.answers(START, reply(400, &json!({ "message": "model 2.0 has been retired" })));
     let error = generator.make(&task("a")).await.unwrap_err();
-    assert_eq!((Failure::of(&error), generator.calls_left()), (Failure::Unavailable, Some(20)));
-    assert!(generator.check_running().await.unwrap_err().to_string().contains("2.0 has been retired"));
+    assert_eq!((Diagnosis::of(&error).failure, generator.calls_left()), (Failure::Unavailable, Some(20)));
+    assert!(generator.check().await.unwrap_err().to_string().contains("2.0 has been retired"));
 
     service.answers("GET /openapi/v1/balance", reply(404, &json!({ "code": "route_not_found" })));
     assert!(service.meshy_v1().check_running().await.unwrap_err().to_string().contains("retired"));
@@ -194,6 +203,9 @@ async fn a_prompt_that_moderation_blocks_stops_no_other_task() {
     let blocked = json!({ "code": "moderation_blocked", "message": "not allowed" });
     service.answers("POST /openapi/v2/text-to-3d", reply(403, &blocked));
     let error = generator.make(&task("a")).await.unwrap_err();
-    assert_eq!((Failure::of(&error), format!("{error:#}").contains("key")), (Failure::Final, false));
-    generator.check_running().await.unwrap();
+    assert_eq!(
+        (Diagnosis::of(&error).failure, format!("{error:#}").contains("key")),
+        (Failure::InvalidTask, false)
+    );
+    generator.check().await.unwrap();
 }

@@ -8,11 +8,13 @@ use sn17_test_support::mock_server::{Asked, Mock, answer};
 
 use crate::service::{POLL, Service, reply, task};
 
-const TRIANGLE: &[u8] = b"v 0 0 0\nv 1 0 0\nv 0 1 0\nf 1 2 3\n";
+pub(crate) const TRIANGLE: &[u8] = b"v 0 0 0\nv 1 0 0\nv 0 1 0\nf 1 2 3\n";
 
 async fn made_by(name: &str, key: Option<&str>) -> Result<Made, String> {
     let environment = |variable: &str| key.filter(|_| variable == "SN17_COMFY_KEY").map(str::to_owned);
-    let generator = Generator::named_in(name, &GeneratorArgs::default(), &environment).unwrap();
+    let jobs = tempfile::tempdir().unwrap();
+    let args = GeneratorArgs { paid_jobs: Some(jobs.path().into()), ..GeneratorArgs::default() };
+    let generator = Generator::named_in(name, &args, &environment).unwrap();
     generator.make(&task("a")).await.map(Option::unwrap).map_err(|error| format!("{error:#}"))
 }
 

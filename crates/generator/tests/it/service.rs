@@ -31,6 +31,10 @@ pub(crate) fn reply(status: u16, body: &Value) -> Vec<u8> {
     answer(status, "", body.to_string().as_bytes())
 }
 
+pub(crate) fn running() -> Vec<u8> {
+    reply(200, &json!({ "state": "running" }))
+}
+
 pub(crate) fn task(id: &str) -> ProtocolTask {
     ProtocolTask {
         seed: None,
@@ -96,7 +100,7 @@ impl Service {
 
     /// Starts a job, and gives it up while it runs.
     pub(crate) async fn interrupt(&self, id: &str) {
-        self.answers(POLL, reply(200, &json!({ "state": "running" })));
+        self.answers(POLL, running());
         let (generator, task) = (self.generator(), task(id));
         tokio::select! {
             () = self.polled.notified() => {}
@@ -106,7 +110,7 @@ impl Service {
 
     pub(crate) async fn failure(&self, id: &str) -> String {
         let error = self.generator().make(&task(id)).await.map(drop).unwrap_err();
-        assert!(error.is::<sn17_generator::Permanent>(), "{error:#}");
+        assert!(sn17_generator::Diagnosis::of(&error).is_permanent, "{error:#}");
         format!("{error:#}")
     }
 }

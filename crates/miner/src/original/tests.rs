@@ -47,11 +47,11 @@ async fn validator() -> Mock {
             headers += &format!("{TICKET_HEADER}: 1\r\n");
         }
         let body = match asked.line.as_str() {
-            "POST /PullTask" => json!({ "task": { "type": "text", "id": "1", "prompt": "a sail" } }),
+            "POST /PullTask" => json!({ "task": { "type": "text", "id": "0197c0de-5000-70af-9ce6-0302e76e41a8", "prompt": "a sail" } }),
             "POST /SubmitResults" => json!({ "results": "", "signature": "", "submit_time": 1 }),
-            "POST /originals/1" if is_uploaded.load(Ordering::Relaxed) => json!(Next::Done),
-            "POST /originals/1" => json!(Next::Upload { url: None }),
-            "PUT /originals/1" => {
+            "POST /originals/0197c0de-5000-70af-9ce6-0302e76e41a8" if is_uploaded.load(Ordering::Relaxed) => json!(Next::Done),
+            "POST /originals/0197c0de-5000-70af-9ce6-0302e76e41a8" => json!(Next::Upload { url: None }),
+            "PUT /originals/0197c0de-5000-70af-9ce6-0302e76e41a8" => {
                 is_uploaded.store(true, Ordering::Relaxed);
                 json!({})
             }
@@ -88,7 +88,7 @@ async fn a_mesh_is_announced_and_sent_without_its_workflow() {
     let sent = sent_for(triangle(&as_comfyui_saves_it)).await;
 
     let plain = triangle(&json!({}));
-    assert_eq!(request(&sent, "PUT /originals/1").unwrap().body, plain);
+    assert_eq!(request(&sent, "PUT /originals/0197c0de-5000-70af-9ce6-0302e76e41a8").unwrap().body, plain);
     let announcement = format!("{BYTES_HEADER}: {}\r\n", plain.len());
     assert!(request(&sent, "POST /SubmitResults").unwrap().headers.contains(&announcement));
 }
@@ -102,7 +102,7 @@ async fn of_a_mesh_that_cannot_be_cleaned_only_the_splat_is_sent() {
     let submission = request(&sent, "POST /SubmitResults").unwrap();
     assert!(submission.body.len() > 10_000, "the result is empty");
     assert!(!submission.headers.contains(BYTES_HEADER));
-    assert!(request(&sent, "PUT /originals/1").is_none());
+    assert!(request(&sent, "PUT /originals/0197c0de-5000-70af-9ce6-0302e76e41a8").is_none());
 }
 
 #[tokio::test]

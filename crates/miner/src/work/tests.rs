@@ -83,7 +83,8 @@ async fn a_result_that_is_too_large_is_thinned_or_skipped() {
             &link(&validator),
             &task,
             &mut ending,
-            &SubmitNotes::default(),
+            SubmitNotes::default(),
+            None,
             &SubmissionRules::default(),
             &|_| (),
         )

@@ -1,4 +1,5 @@
 use serde_json::json;
+use sn17_domain::failure::Failure;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use super::*;
@@ -45,7 +46,7 @@ fn a_jobs_calls_are_reserved_together_and_the_unsent_ones_come_back_once() {
     let folder = tempfile::tempdir().unwrap();
     let journal = journal(&folder);
     let mut first = reserved(&journal, 1, 2).unwrap();
-    assert!(reserved(&journal, 2, 2).unwrap_err().is::<Unavailable>());
+    assert_eq!(Diagnosis::of(&reserved(&journal, 2, 2).unwrap_err()).failure, Failure::NotStarted);
     assert_eq!(journal.shortage(2).unwrap().cause, "2 of 3 paid calls used, and the next object takes 2");
     assert_eq!(journal.shortage(1), None);
 
@@ -79,7 +80,7 @@ fn without_room_on_the_disk_nothing_is_paid_and_nothing_forgotten() {
     fs::create_dir(&draft).unwrap();
     (job.state, job.step) = (JobState::Running, 1);
     journal.keep(&job);
-    assert!(journal.start(&mut job).unwrap_err().is::<Unavailable>());
+    assert_eq!(Diagnosis::of(&journal.start(&mut job).unwrap_err()).failure, Failure::NotStarted);
     assert_eq!(journal.load(&job).unwrap().unwrap().state, JobState::Running);
 
     fs::remove_dir(draft).unwrap();

@@ -1,0 +1,162 @@
+//! Paid jobs on demand, where a later attempt resumes what an earlier attempt could not finish.
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use serde_json::{Value, json};
+use sn17_domain::failure::Failure;
+use sn17_generator::{Diagnosis, Generator, GeneratorArgs, Order};
+use sn17_test_support::mock_server::answer;
+use sn17_wire::v1::Warning;
+use tokio::time::Instant;
+
+use crate::self_hosted::TRIANGLE;
+use crate::service::{CANCEL, POLL, START, Service, reply, running, task};
+
+/// One attempt without retries.
+async fn attempt(generator: &Generator) -> Result<Vec<Warning>, Diagnosis> {
+    let order = Order { parks_at: Some(Instant::now()), ..Order::default() };
+    generator.make_for(&task("a"), &order).await.map_err(|error| Diagnosis::of(&error))?.unwrap();
+    Ok(order.warnings.into_inner())
+}
+
+fn finished_with(file: &[u8]) -> Vec<u8> {
+    reply(200, &json!({ "state": "done", "file": BASE64_STANDARD.encode(file) }))
+}
+
+fn kept_file(message: &str) -> std::io::Result<Vec<u8>> {
+    std::fs::read(message.rsplit_once(" machine as ").unwrap().1)
+}
+
+fn with_steps(service: &Service, steps: &Value) -> Generator {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, json!({ "url": service.api.url(), "job": { "text": steps } }).to_string()).unwrap();
+    service.named(&format!("preset:{}", file.path().display())).unwrap()
+}
+
+#[tokio::test]
+async fn no_unknown_response_ends_a_paid_job() {
+    let service = Service::start().await;
+    for response in [
+        running(),
+        answer(404, "", b""),
+        reply(500, &json!({ "state": "failed" })),
+        reply(200, &json!({ "state": "migrating" })),
+        reply(200, &json!({ "error": "failed" })),
+        reply(200, &json!({ "state": "done" })),
+        finished_with(b"<html>"),
+    ] {
+        service.answers(POLL, response);
+        assert_eq!(attempt(&service.generator()).await.unwrap_err().failure, Failure::Uncertain);
+        service.generator().release_unpaid("", None).await;
+    }
+    attempt(&service.generator()).await.unwrap();
+    assert_eq!(service.count(START), 1);
+}
+
+#[tokio::test]
+async fn a_job_that_has_finished_unseen_is_not_deleted() {
+    let service = Service::start().await;
+    service.interrupt("a").await;
+    service.generator().release("a", None).await;
+    assert_eq!(service.count(CANCEL), 0);
+}
+
+#[tokio::test]
+async fn failed_jobs_are_counted_across_restarts() {
+    let service = Service::start().await;
+    for count in [1, 2, 3, 3] {
+        service.answers(POLL, reply(200, &json!({ "state": "failed" })));
+        assert_eq!(attempt(&service.generator()).await.unwrap_err().failure, Failure::JobFailed { count });
+        service.generator().release_unpaid("", None).await;
+    }
+    let generator = service.generator();
+    assert_eq!(
+        (service.count(START), generator.sent_calls("a").all, generator.calls_left()),
+        (3, 3, Some(17))
+    );
+}
+
+#[tokio::test]
+async fn a_preset_can_name_the_status_of_a_failed_job() {
+    let service = Service::start().await;
+    let poll = json!({ "request": POLL, "repeat_while": { "/state": [1] }, "failed_when": { "/state": [3] }, "file": ["/file"] });
+    let generator = with_steps(&service, &json!([{ "request": START, "paid": true }, poll]));
+    for (state, failure) in [(4, Failure::Uncertain), (3, Failure::JobFailed { count: 1 })] {
+        service.answers(POLL, reply(200, &json!({ "state": state })));
+        assert_eq!(attempt(&generator).await.unwrap_err().failure, failure);
+    }
+}
+
+#[tokio::test]
+async fn the_url_in_a_paid_response_outlasts_a_failed_download() {
+    let service = Service::start().await;
+    let steps = json!([{ "request": START, "paid": true, "file": ["/file"] }]);
+    service.answers(START, reply(200, &json!({ "file": "/a.obj" })));
+    service.answers("GET /a.obj", answer(500, "", b""));
+    service.answers("GET /a.obj", answer(200, "", TRIANGLE));
+    attempt(&with_steps(&service, &steps)).await.unwrap_err();
+    let warnings = attempt(&with_steps(&service, &steps)).await.unwrap();
+    assert_eq!(service.count(START), 1);
+    assert_eq!(warnings[0].code, "source_mesh_missing");
+    assert_eq!(kept_file(&warnings[0].message).unwrap(), TRIANGLE);
+}
+
+#[tokio::test]
+async fn an_unusable_file_outlives_its_job() {
+    let service = Service::start().await;
+    let mut message = String::new();
+    for failure in [Failure::Uncertain, Failure::Uncertain, Failure::UnusableFile] {
+        service.answers(POLL, finished_with(b"PK\x03\x04 damaged"));
+        let diagnosis = attempt(&service.generator()).await.unwrap_err();
+        assert_eq!(diagnosis.failure, failure);
+        message = diagnosis.to_string();
+    }
+    service.generator().release("a", None).await;
+    assert_eq!(kept_file(&message).unwrap(), b"PK\x03\x04 damaged");
+    assert_eq!(service.count(CANCEL), 0);
+}
+
+#[tokio::test]
+async fn an_update_finishes_the_jobs_of_the_earlier_preset() {
+    let service = Service::start().await;
+    let file = service.downloads.url();
+    let start = "POST /openapi/v2/text-to-3d";
+    let finished = reply(200, &json!({ "status": "SUCCEEDED", "model_urls": { "glb": file } }));
+    service.answers(start, reply(200, &json!({ "result": "1" })));
+    attempt(&service.meshy_v1()).await.unwrap_err();
+    service.answers("GET /openapi/v2/text-to-3d/1", finished.clone());
+    service.answers(start, reply(200, &json!({ "result": "2" })));
+    service.answers("GET /openapi/v2/text-to-3d/2", finished);
+    attempt(&service.named(&format!("meshy@{}", service.api.url())).unwrap()).await.unwrap();
+    assert_eq!(service.count(start), 2);
+
+    let start = "POST /v3/generation/text-to-model";
+    service.answers(start, reply(200, &json!({ "code": 0, "data": { "task_id": "1" } })));
+    attempt(&service.named(&format!("tripo:v2.5-20250123@{}", service.api.url())).unwrap())
+        .await
+        .unwrap_err();
+    let finished = json!({ "code": 0, "data": { "status": "success", "output": { "model_url": file } } });
+    service.answers("GET /v3/tasks/1", reply(200, &finished));
+    attempt(&service.named(&format!("tripo@{}", service.api.url())).unwrap()).await.unwrap();
+    assert_eq!(service.count(start), 1);
+}
+
+/// If this fails, an update would abandon open jobs: add the old preset to `Spec::superseded_preset`. No request is sent.
+#[test]
+fn the_built_in_presets_keep_their_journal_folders() {
+    let folders = ["meshy", "tripo", "fal:a/b", "replicate:a/b"].map(|name| {
+        let jobs = tempfile::tempdir().unwrap();
+        let args = GeneratorArgs { paid_jobs: Some(jobs.path().into()), ..GeneratorArgs::default() };
+        Generator::named_in(name, &args, &|_| Some("made-up".to_owned())).unwrap();
+        std::fs::read_dir(&jobs).unwrap().next().unwrap().unwrap().file_name()
+    });
+    assert_eq!(
+        folders,
+        [
+            "api.meshy.ai-47ff15239f5ea856371690d4",
+            "openapi.tripo3d.ai-1841c058d6b1a56c723a3f86",
+            "queue.fal.run-4a4232a9c0409a46f14a25f7",
+            "api.replicate.com-b2c0af5cb8832442a78d6e8c"
+        ]
+    );
+}

@@ -1,0 +1,164 @@
+//! One attempt of an on-demand miner at a task, and what follows a failure.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
+use sn17_core::TaskId;
+use sn17_core::alerts::Alert;
+use sn17_core::on_demand::attendance::Pause;
+use sn17_core::on_demand::paid_job::Demand;
+use sn17_core::spending::Spent;
+use sn17_domain::failure::{Failure, Reaction, react};
+use sn17_generator::{Diagnosis, Made, Order, without_public_addresses, words_for_clients};
+use sn17_wire::report::Report;
+use sn17_wire::synapse::ProtocolTask;
+use sn17_wire::v1::Warning;
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+use super::shift::{Memory, Shift, assigned_task};
+use crate::ending::Ending;
+use crate::events::Event;
+use crate::link::SubmitNotes;
+use crate::requests::tell;
+use crate::setbacks::{Control, Setbacks, pause_of};
+
+/// The backoff is this long only after several failures in a row.
+const ALERT_FROM_BACKOFF: Duration = Duration::from_secs(8);
+
+pub(super) enum Outcome {
+    Submit(Ending, SubmitNotes),
+    /// The next pull returns the task to the queue, or parks it.
+    Unfinished,
+    Withdrawn,
+}
+
+impl Shift<'_> {
+    /// One attempt at a task, with heartbeats beside it.
+    pub(super) async fn attempt(
+        &self,
+        id: TaskId,
+        task: &ProtocolTask,
+        demand: Demand,
+        memory: &mut Memory,
+    ) -> Outcome {
+        let task = ProtocolTask { id: self.own_id(id), ..task.clone() };
+        let (latest, receiver) = watch::channel(demand);
+        let is_assigned = AtomicBool::new(true);
+        let ask = || -> BoxFuture<'_, Option<Demand>> {
+            async {
+                let pulled = self.link.pull_for(self.generator, true, &self.report_at_work(id)).await.ok()?;
+                is_assigned.fetch_and(assigned_task(&pulled) == Some(id), Ordering::Relaxed);
+                let demand = self.demand_of(&pulled, id);
+                latest.send_replace(demand);
+                Some(demand)
+            }
+            .boxed()
+        };
+        let heartbeats = async {
+            loop {
+                tokio::time::sleep(self.heartbeat_interval()).await;
+                // A network that does not answer may still want the object.
+                ask().await;
+            }
+        };
+        // A parked job is polled once, since other tasks are waiting.
+        let patience = if memory.parked.contains(id) { Duration::ZERO } else { self.within };
+        let parks_at = Some(Instant::now() + patience);
+        let order = Order { latest: Some(receiver), ask: Some(&ask), parks_at, ..Order::default() };
+        let made = tokio::select! {
+            made = self.generator.make_for(&task, &order) => made,
+            never = heartbeats => never,
+        };
+        let error = match made {
+            Ok(Some(Made { spz, original, .. })) => {
+                memory.setbacks = Setbacks::default();
+                let notes = SubmitNotes { warnings: order.warnings.into_inner(), ..SubmitNotes::default() };
+                return Outcome::Submit(Ending::Object(spz, original), notes);
+            }
+            // A server that catches its own errors answers so, too.
+            Ok(None) => anyhow::anyhow!(self.generator.why_nothing(task.kind)),
+            Err(error) => error,
+        };
+        match self.after_failure(id, &task, &error, memory) {
+            // Losing the assignment, as in a restore from a backup, is not a cancellation. The next pull asks for the task.
+            Outcome::Withdrawn if !is_assigned.load(Ordering::Relaxed) => Outcome::Unfinished,
+            outcome @ (Outcome::Submit(..) | Outcome::Unfinished | Outcome::Withdrawn) => outcome,
+        }
+    }
+
+    /// What a heartbeat says. It leaves out a call that is under way, since the service may still refuse that.
+    fn report_at_work(&self, task: TaskId) -> Report {
+        let calls = self.generator.sent_calls(&self.own_id(task)).answered;
+        Report { spent: (calls > 0).then_some(Spent { task, calls }), ..self.report_keeping(Some(task)) }
+    }
+
+    fn after_failure(
+        &self,
+        id: TaskId,
+        task: &ProtocolTask,
+        error: &anyhow::Error,
+        memory: &mut Memory,
+    ) -> Outcome {
+        let diagnosis = Diagnosis::of(error);
+        // A folder or a built-in generator would fail in the same way again.
+        let failure = if self.generator.may_differ() { diagnosis.failure } else { Failure::InvalidTask };
+        let pause = Pause { task: Some(id), ..pause_of(diagnosis.category, words_for_clients(error, task)) };
+        match react(failure, self.has_paid_job(id)) {
+            Reaction::Drop => return Outcome::Withdrawn,
+            Reaction::GiveUp => return self.give_up(id, failure, pause, &mut memory.setbacks),
+            Reaction::Park => self.park(id, failure, pause, memory),
+            Reaction::Requeue => self.requeue(id, task, failure, pause, memory),
+        }
+        Outcome::Unfinished
+    }
+
+    fn requeue(&self, id: TaskId, task: &ProtocolTask, failure: Failure, pause: Pause, memory: &mut Memory) {
+        let setbacks = &mut memory.setbacks;
+        let backoff = setbacks.note(id, failure, pause.clone());
+        if backoff.suspects_task {
+            setbacks.failed = Some((id, failure));
+        }
+        if backoff.delay >= ALERT_FROM_BACKOFF {
+            tell(Some(Alert::GeneratorAway { reason: pause.cause.clone() }), &self.report);
+        }
+        if backoff.needs_control
+            && let Some(prompt_kind) = self.generator.control_kind(task)
+        {
+            setbacks.control = Some(Control { prompt_kind, task_kind: task.kind, pause });
+        }
+    }
+
+    fn park(&self, id: TaskId, failure: Failure, pause: Pause, memory: &mut Memory) {
+        let cause = without_public_addresses(&pause.cause);
+        let mut delay = Duration::ZERO;
+        if let Failure::JobFailed { .. } = failure {
+            delay = memory.setbacks.note(id, failure, pause).delay;
+        } else if !memory.parked.contains(id) {
+            (self.report)(Event::Failed(format!(
+                "the paid job of task {id} will be retried: {}",
+                pause.cause
+            )));
+            memory.setbacks.note_parked_job(pause);
+        }
+        memory.parked.park(id, cause, delay);
+    }
+
+    fn give_up(&self, id: TaskId, failure: Failure, pause: Pause, setbacks: &mut Setbacks) -> Outcome {
+        (self.report)(Event::Failed(format!("skipping the task with an empty result: {}", pause.cause)));
+        let error = without_public_addresses(&pause.cause);
+        setbacks.note(id, failure, pause);
+        if setbacks.streak.stops_paying() {
+            let reason =
+                "its paid files are unusable, so the miner buys no more until it is restarted".to_owned();
+            tell(Some(Alert::GeneratorAway { reason }), &self.report);
+        }
+        // Unlike the error, a warning also shows if another miner completes the task.
+        let warnings =
+            Vec::from_iter((failure == Failure::UnusableFile).then(|| Warning::new("unusable_file", &error)));
+        let ending = if self.generator.is_built_in() { Ending::Passed } else { Ending::Failed };
+        Outcome::Submit(ending, SubmitNotes { error: Some(error), warnings, ..SubmitNotes::default() })
+    }
+}

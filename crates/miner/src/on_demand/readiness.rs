@@ -1,0 +1,124 @@
+//! What an on-demand miner reports with a pull: whether it can take a new task, and why not.
+
+use sn17_core::alerts::{Alert, IN_A_ROW};
+use sn17_core::on_demand::attendance::Pause;
+use sn17_core::scoring::PromptKind as Kind;
+use sn17_domain::category::Category;
+use sn17_domain::failure::Failure;
+use sn17_generator::{Diagnosis, Order, without_public_addresses};
+use sn17_wire::report::{PARKED_MAX, Report};
+use sn17_wire::synapse::PromptKind;
+use tokio::time::Instant;
+
+use super::shift::{Memory, Shift};
+use crate::events::Event;
+use crate::requests::tell;
+use crate::sample;
+use crate::setbacks::pause_of;
+
+impl Shift<'_> {
+    /// What the miner says with its next pull.
+    pub(crate) async fn prepare(&self, memory: &mut Memory) -> Report {
+        let mut report = memory.parked.report(self.paid_tasks());
+        let failed = memory.setbacks.failed.take();
+        report.failed = failed.map(|(task, _)| task);
+        report.rejected = matches!(failed, Some((_, Failure::Rejected | Failure::JobFailed { .. })));
+        report.spent = memory.unreported.or_else(|| self.spent_on(report.keeps?));
+
+        let pause = self.obstacle(memory, &report).await;
+        if pause.as_ref().is_none_or(|pause| pause.only.is_some()) && report.keeps.is_none() {
+            report.verified = Box::pin(self.run_control(memory)).await;
+        }
+        let cause = pause.as_ref().map(|pause| pause.cause.clone());
+        if cause != memory.logged {
+            match &cause {
+                Some(cause) => (self.report)(Event::Failed(format!("paused: {cause}"))),
+                None => tracing::info!("no longer paused"),
+            }
+            memory.logged = cause;
+        }
+        Report { pause: pause.map(for_network), ..report }
+    }
+
+    /// What keeps the miner from new tasks, or from one kind of task.
+    async fn obstacle(&self, memory: &mut Memory, report: &Report) -> Option<Pause> {
+        let backoff = memory.setbacks.take_pause();
+        let shortage = self.shortage();
+        if shortage.as_ref().is_some_and(|pause| pause.only.is_none()) && report.failed.is_none() {
+            return shortage;
+        }
+        if backoff.is_some() {
+            return backoff;
+        }
+        if report.parked.len() >= PARKED_MAX {
+            let cause =
+                format!("{PARKED_MAX} paid jobs are not delivered yet; wait for them, or delete their tasks");
+            return Some(pause_of(Category::Timeout, cause));
+        }
+        if let Some(cause) = self.outbox.backlog() {
+            return Some(Pause { cause, is_backlog: true, ..Pause::default() });
+        }
+        // A paid job is resumed whatever the check says.
+        let needs_check = report.resumes.is_none() && memory.idle_since.is_none();
+        if needs_check && let Some(pause) = self.check(memory).await {
+            return Some(pause);
+        }
+        shortage
+    }
+
+    fn shortage(&self) -> Option<Pause> {
+        let of = |kind| self.generator.shortage(kind);
+        let wants = |kind| self.generator.wants(kind);
+        let only = |kind, pause| Pause { only: Some(kind), ..pause };
+        match (of(PromptKind::Text), of(PromptKind::Image)) {
+            (Some(pause), None) if wants(PromptKind::Image) => Some(only(Kind::Text, pause)),
+            (None, Some(pause)) if wants(PromptKind::Text) => Some(only(Kind::Image, pause)),
+            (text, picture) => picture.or(text),
+        }
+    }
+
+    pub(super) async fn check(&self, memory: &mut Memory) -> Option<Pause> {
+        let Err(error) = self.generator.check_running().await else {
+            memory.failed_checks = 0;
+            return None;
+        };
+        let cause = format!("{error:#}");
+        memory.failed_checks = memory.failed_checks.saturating_add(1);
+        // A generator that is only restarted is back before.
+        if memory.failed_checks > IN_A_ROW {
+            tell(Some(Alert::GeneratorAway { reason: cause.clone() }), &self.report);
+        }
+        Some(pause_of(Diagnosis::of(&error).category, cause))
+    }
+
+    /// Sends the control request, if one is due. Returns the kind of task that the generator is now known to work for.
+    async fn run_control(&self, memory: &mut Memory) -> Option<Kind> {
+        let control = memory.setbacks.control.take()?;
+        tracing::info!("testing the generator with a control prompt, since it keeps failing on a task");
+        let report = Report { pause: Some(for_network(control.pause)), ..self.report_keeping(None) };
+        let has_passed = self.with_heartbeats(&report, self.passes_control(control.prompt_kind)).await;
+        memory.setbacks.streak.record_control(has_passed);
+        has_passed.then_some(match control.task_kind {
+            PromptKind::Text => Kind::Text,
+            PromptKind::Image => Kind::Image,
+        })
+    }
+
+    async fn passes_control(&self, kind: PromptKind) -> bool {
+        let _turn = self.turns.acquire().await;
+        let id = format!("{}control/", self.prefix);
+        let Ok(Ok(mut task)) = tokio::task::spawn_blocking(move || sample::task(id, kind)).await else {
+            return false;
+        };
+        // The request differs from a real one only in its prompt. A new seed also keeps ComfyUI from using its cache.
+        task.seed = Some(sn17_generator::random_seed());
+        let order = Order { parks_at: Some(Instant::now()), ..Order::default() };
+        let made = self.generator.make_for(&task, &order).await;
+        self.generator.release(&task.id, None).await;
+        matches!(made, Ok(Some(_)))
+    }
+}
+
+fn for_network(pause: Pause) -> Pause {
+    Pause { cause: without_public_addresses(&pause.cause), ..pause }
+}

@@ -1,0 +1,126 @@
+//! What the parts of an on-demand miner's loop share.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use sn17_core::TaskId;
+use sn17_core::alerts::Watch;
+use sn17_core::on_demand::paid_job::Demand;
+use sn17_core::spending::Spent;
+use sn17_generator::Generator;
+use sn17_wire::report::Report;
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+
+use crate::events::Event;
+use crate::link::{Link, Pulled};
+use crate::outbox::Outbox;
+use crate::parked::ParkedJobs;
+use crate::setbacks::Setbacks;
+
+/// For a network that has stopped being on demand during a task.
+const HEARTBEAT_USUAL: Duration = Duration::from_secs(5);
+
+/// One miner's work for one network.
+pub(crate) struct Shift<'a> {
+    pub(crate) link: &'a Link,
+    pub(crate) generator: &'a Generator,
+    pub(crate) outbox: &'a Outbox,
+    pub(crate) turns: &'a Semaphore,
+    /// The longest that one attempt at a task may take.
+    pub(crate) within: Duration,
+    /// Keeps this miner's paid jobs apart from those of others.
+    pub(crate) prefix: &'a str,
+    pub(crate) report: &'a (dyn Fn(Event<'_>) + Sync),
+}
+
+/// What a miner remembers from one round to the next.
+#[derive(Default)]
+pub(crate) struct Memory {
+    /// Since when its pulls have brought no task, though it could work. It calls no generator then.
+    pub(super) idle_since: Option<Instant>,
+    pub(super) setbacks: Setbacks,
+    pub(super) parked: ParkedJobs,
+    pub(super) failed_checks: u32,
+    /// The cause of its pause, as last logged.
+    pub(super) logged: Option<String>,
+    pub(super) watch: Watch,
+    /// The paid calls of the last task, until a pull has reported them.
+    pub(super) unreported: Option<Spent>,
+}
+
+impl Memory {
+    pub(crate) const fn is_waiting(&self) -> bool {
+        self.idle_since.is_some() || self.logged.is_some()
+    }
+}
+
+impl Shift<'_> {
+    /// The tasks that have an open paid job.
+    pub(crate) fn paid_tasks(&self) -> Vec<TaskId> {
+        let own_ids = self.generator.paid_tasks(self.prefix);
+        own_ids
+            .iter()
+            .filter_map(|id| id.strip_prefix(self.prefix)?.trim_end_matches('/').parse().ok())
+            .collect()
+    }
+
+    pub(super) fn has_paid_job(&self, task: TaskId) -> bool {
+        self.paid_tasks().contains(&task)
+    }
+
+    /// What the generator calls a task.
+    pub(super) fn own_id(&self, task: TaskId) -> String {
+        format!("{}{task}/", self.prefix)
+    }
+
+    /// The paid calls for a task while none is under way. One whose answer was lost counts. None if the generator is free.
+    pub(super) fn spent_on(&self, task: TaskId) -> Option<Spent> {
+        self.generator
+            .is_paid()
+            .then(|| Spent { task, calls: self.generator.sent_calls(&self.own_id(task)).all })
+    }
+
+    /// A report with the task that the miner works on, and all others that it has paid for.
+    pub(crate) fn report_keeping(&self, keeps: Option<TaskId>) -> Report {
+        let parked = self.paid_tasks().into_iter().filter(|task| Some(*task) != keeps).collect();
+        Report { keeps, parked, ..Report::default() }
+    }
+
+    /// An object that has cost nothing is not worth finishing after its task's end.
+    pub(super) fn demand_of(&self, pulled: &Pulled, task: TaskId) -> Demand {
+        let is_held = assigned_task(pulled) == Some(task);
+        if is_held && pulled.is_withdrawn != Some(true) {
+            Demand::Wanted
+        } else if is_held && pulled.takes_late_object && self.has_paid_job(task) {
+            Demand::Late
+        } else {
+            Demand::Gone
+        }
+    }
+
+    pub(super) fn heartbeat_interval(&self) -> Duration {
+        self.link.heartbeat_interval().unwrap_or(HEARTBEAT_USUAL)
+    }
+
+    /// Keeps the miner online during `work`.
+    pub(super) async fn with_heartbeats<T>(&self, report: &Report, work: impl Future<Output = T>) -> T {
+        tokio::select! {
+            done = work => done,
+            never = self.send_heartbeats(report) => match never {},
+        }
+    }
+
+    async fn send_heartbeats(&self, report: &Report) -> Infallible {
+        while let Some(interval) = self.link.heartbeat_interval() {
+            tokio::time::sleep(interval).await;
+            // The next pull reports a network that does not respond.
+            let _ = self.link.pull_for(self.generator, true, report).await;
+        }
+        std::future::pending().await
+    }
+}
+
+pub(super) fn assigned_task(pulled: &Pulled) -> Option<TaskId> {
+    pulled.reply.task.as_ref()?.id.parse().ok()
+}
