@@ -117,12 +117,28 @@ async fn a_task_is_found_by_its_new_labels_only() {
 }
 
 #[tokio::test]
+async fn an_unknown_parameter_is_ignored_with_a_warning() {
+    let world = present(1).await;
+    world.create(&json!({ "prompt": PROMPT }), &[]).await;
+    for (query, advice) in [
+        ("t=123", "was ignored"),
+        ("generator=m2", "did you mean `miner`?"),
+        ("q=chair&shininess=3", "are `q`, `tag`"),
+    ] {
+        let page = world.get(&format!("/v1/tasks?{query}")).await.json();
+        assert_eq!(page["tasks"][0]["prompt"], PROMPT, "{query}");
+        assert!(page["warnings"][0]["message"].as_str().unwrap().contains(advice), "{page}");
+    }
+    assert!(world.get("/v1/tasks?_=1&limit=5").await.json()["warnings"].is_null());
+    let page = world.get("/v1/tasks?a=1&b=1&c=1&d=1&e=1&f=1&g=1&h=1&i=1").await.json();
+    assert_eq!(page["warnings"].as_array().unwrap().len(), 8);
+}
+
+#[tokio::test]
 async fn a_wrong_filter_is_refused_with_the_right_one() {
     let world = present(1).await;
     let words = |count: u32| (0..count).fold("q=".to_owned(), |query, number| format!("{query}+{number}"));
     for (query, advice) in [
-        ("generator=m1", "did you mean `miner`?"),
-        ("shininess=3", "there are `q`, `tag`"),
         ("since=31.1.2027", "such as 2027-01-31"),
         ("until=2027-02-30", "such as 2027-01-31"),
         (&words(81), "at most 80"),
@@ -141,5 +157,5 @@ async fn a_competition_takes_no_labels_and_answers_what_it_always_has() {
     let refused = world.create(&json!({ "prompt": PROMPT, "tags": ["hall"] }), &[]).await;
     assert!(refused.status == 422 && refused.text().contains("on demand"), "{}", refused.text());
     assert_eq!(world.get("/v1/tasks?shininess=3").await.status, 200);
-    assert_eq!(world.get("/v1/tasks?shininess=3&q=chair").await.status, 422);
+    assert_eq!(world.get("/v1/tasks?shininess=3&q=chair").await.status, 200);
 }

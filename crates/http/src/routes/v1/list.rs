@@ -13,7 +13,7 @@ use sn17_core::library::{Filter, Progress, fold, labels};
 use sn17_wire::names::{Name, meant};
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskPage;
-use sn17_wire::v1::{Status, TaskReply, WrongField, read_day, read_status};
+use sn17_wire::v1::{Status, TaskReply, Warning, WrongField, read_day, read_status};
 
 use super::{body_of, number, paths};
 use crate::Server;
@@ -26,6 +26,8 @@ const PAGE_TASKS: u64 = 20;
 const PAGE_TASKS_MAX: u64 = 100;
 /// Maximum number of different words in a search. A pasted prompt fits, and the filter of `DynamoDB` stays within its 4 KB.
 const WORDS_MAX: usize = 80;
+/// Maximum number of unknown parameters that a response names.
+const UNKNOWN_MAX: usize = 8;
 const DAY_SECS: u64 = 24 * 3600;
 
 /// The parameters, and what callers take for them.
@@ -46,6 +48,8 @@ const PARAMETERS: [Name; 9] = [
 struct Page {
     tasks: Vec<TaskReply>,
     next_cursor: Option<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    warnings: Vec<Warning>,
 }
 
 /// List and search tasks
@@ -85,13 +89,14 @@ pub(super) async fn list(
     if let Some(name) = parameter(&parts, "miner").filter(|name| !name.is_empty()) {
         filter.miner = Some(server.app.miner_filter(name.trim()).await?);
     }
-    refuse_unknown(&server, &parts, &filter).await?;
+    let warnings = unknown_parameters(&parts);
 
     let tasks_max = usize::try_from(limit).unwrap_or(usize::MAX);
     let found = Box::pin(server.app.find_tasks(&caller, &filter, before, tasks_max)).await?;
     let next_cursor = found.next.map(|position| format!("{}.{}", position.created.0, position.task));
     let link = next_cursor.as_deref().and_then(|cursor| next_link(&parts, limit, cursor));
-    let mut response = json(&Page { tasks: found.tasks.iter().map(body_of).collect(), next_cursor });
+    let mut response =
+        json(&Page { tasks: found.tasks.iter().map(body_of).collect(), next_cursor, warnings });
     if let Some(link) = link {
         response.headers_mut().insert("link", link);
     }
@@ -147,26 +152,20 @@ fn read_progress(text: &str) -> Result<Progress, Refusal> {
     })
 }
 
-/// A filter that is ignored lists everything, and a script may go on to delete that. Earlier releases did ignore it, so a request
-/// that they understood is still answered by a network without a library. Names that begin with `_` only defeat caches.
-async fn refuse_unknown(server: &Server, parts: &Parts, filter: &Filter) -> Result<(), Refusal> {
-    let is_known = |name: &str| name.starts_with('_') || PARAMETERS.iter().any(|(known, _)| *known == name);
-    let Some(unknown) = parameter_names(parts).into_iter().find(|name| !is_known(name)) else {
-        return Ok(());
+/// Released clients rely on unknown parameters being ignored. A misspelled filter lists every task, so the response warns about
+/// them. Names that begin with `_` only defeat caches.
+fn unknown_parameters(parts: &Parts) -> Vec<Warning> {
+    let mut names = parameter_names(parts);
+    names.retain(|name| !name.starts_with('_') && PARAMETERS.iter().all(|(known, _)| known != name));
+    names.iter().take(UNKNOWN_MAX).map(|name| unknown_parameter(name)).collect()
+}
+
+fn unknown_parameter(name: &str) -> Warning {
+    let advice = match meant(name, &PARAMETERS) {
+        Some(right) => format!("did you mean `{right}`?"),
+        None => "the filters are `q`, `tag`, `miner`, `status`, `choice`, `since` and `until`".to_owned(),
     };
-    let has_newer_filter = *filter != Filter { progress: filter.progress, ..Filter::default() };
-    let has_library = server.app.active_library().await?.is_some_and(|library| library.keeps);
-    if !has_newer_filter && !has_library {
-        return Ok(());
-    }
-    let detail = match meant(&unknown, &PARAMETERS) {
-        Some(right) => format!("there is no such filter: did you mean `{right}`?"),
-        None => {
-            "there is no such filter; there are `q`, `tag`, `miner`, `status`, `choice`, `since` and `until`"
-                .to_owned()
-        }
-    };
-    Err(wrong(&unknown, detail))
+    Warning::new("unknown_parameter", format!("the parameter {name:?} was ignored; {advice}"))
 }
 
 fn next_link(parts: &Parts, limit: u64, cursor: &str) -> Option<HeaderValue> {
