@@ -10,11 +10,13 @@ use sn17_core::{Hotkey, TaskId};
 use crate::category::Category;
 
 /// The causes that sn17's miner writes itself. `#` stands for a number.
-const PUBLIC_TEMPLATES: [&str; 4] = [
+const PUBLIC_TEMPLATES: [&str; 6] = [
     "# of # paid calls used",
     "# of # paid calls used, and the next object takes #",
     "an object takes # paid calls, and --calls-per-day allows #",
     "# of its meshes wait for the network to score and check them",
+    "# paid jobs are not delivered yet; wait for them, or delete their tasks",
+    "the last # paid files were unusable, so nothing more is bought; correct the generator, and restart the miner",
 ];
 
 /// The reader of a response.

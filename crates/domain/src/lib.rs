@@ -2,8 +2,8 @@
 
 pub mod audience;
 pub mod category;
+pub mod failure;
 pub mod giving_back;
 pub mod losses;
-pub mod warnings;
-pub mod failure;
 pub mod retry;
+pub mod warnings;

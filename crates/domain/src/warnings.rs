@@ -7,6 +7,7 @@ use sn17_core::state::{Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 pub const SEED_IGNORED: &str = "seed_ignored";
+pub const SEED_UNSUPPORTED: &str = "seed_unsupported";
 pub const SOURCE_MESH_MISSING: &str = "source_mesh_missing";
 const SOURCE_MESH_DELAYED: &str = "source_mesh_delayed";
 const FEWER_RESULTS: &str = "fewer_results";
@@ -25,8 +26,8 @@ pub struct TaskWarning {
 
 /// Adds a miner's warning to the task's entry. An ignored seed is worth a warning only if the client chose the seed.
 pub fn record(entry: &mut Entry, task: &Task, warning: MinerWarning) {
-    let is_about_seed = warning.code == SEED_IGNORED;
-    if is_about_seed && !entry.unseeded.contains(&warning.hotkey) {
+    let is_about_seed = [SEED_IGNORED, SEED_UNSUPPORTED].contains(&warning.code.as_str());
+    if warning.code == SEED_IGNORED && !entry.unseeded.contains(&warning.hotkey) {
         entry.unseeded.push(warning.hotkey);
     }
     let is_relevant = !is_about_seed || task.extras().seed.is_some();

@@ -1,6 +1,7 @@
 //! The ways to reach a generator outside this program.
 
 use anyhow::Context as _;
+use serde_json::{Value, json};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::answer::Answer;
@@ -11,6 +12,7 @@ use crate::gradio::Gradio;
 use crate::job::{Job, JobOptions};
 use crate::key::Environment;
 use crate::order::Order;
+use crate::placeholders::names_in;
 use crate::preset::Preset;
 use crate::service::Service;
 use crate::workflow::Workflow;
@@ -76,6 +78,24 @@ impl Adapter {
         }
     }
 
+    /// Whether a request of this kind has a place for the seed.
+    pub(crate) fn takes_seed(&self, kind: PromptKind) -> bool {
+        match self {
+            Self::Endpoint(_) => true,
+            Self::Command(command) => command.takes_seed(),
+            Self::Job(job) => job
+                .steps
+                .of(kind)
+                .into_iter()
+                .flatten()
+                .any(|step| has_seed(&json!([step.request, step.json]))),
+            Self::Gradio(gradio) => {
+                gradio.steps.of(kind).into_iter().flatten().flat_map(|call| &call.data).any(has_seed)
+            }
+            Self::ComfyUi(comfyui) => comfyui.workflow.takes_seed(),
+        }
+    }
+
     pub(crate) fn job(&self) -> Option<&Job> {
         match self {
             Self::Job(job) => Some(job),
@@ -119,4 +139,8 @@ impl Adapter {
             Self::ComfyUi(comfyui) => comfyui.generate(task, order).await.map(Answer::from),
         }
     }
+}
+
+fn has_seed(template: &Value) -> bool {
+    names_in(template).any(|name| name == "seed")
 }

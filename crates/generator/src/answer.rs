@@ -8,6 +8,7 @@ use anyhow::Context as _;
 use bytes::Bytes;
 use sn17_cleanup::Scratch;
 use sn17_core::originals;
+use sn17_domain::warnings::SOURCE_MESH_MISSING;
 use sn17_input_file::read_within;
 use sn17_splat::{Container, Dialect, Format, Limits};
 use sn17_splat_file::{
@@ -60,7 +61,7 @@ impl Converted {
             if order.is_on_demand() {
                 message = format!("the source mesh is not in the library: {error:#}; {}", keep_file());
             }
-            order.warn(Warning::new("source_mesh_missing", message));
+            order.warn(Warning::new(SOURCE_MESH_MISSING, message));
             None
         });
         for note in self.notes {

@@ -100,6 +100,10 @@ impl Command {
         }
     }
 
+    pub(super) fn takes_seed(&self) -> bool {
+        self.has(SEED)
+    }
+
     /// Fails if the program is not there.
     pub(super) fn check(&self) -> anyhow::Result<()> {
         let own = self.line.variables.iter().rfind(|(name, _)| name == "PATH").map(|(_, path)| path.into());

@@ -8,8 +8,10 @@ use sn17_core::on_demand::attendance::Pause;
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_domain::category::Category;
 use sn17_domain::failure::Failure;
+use sn17_domain::warnings::SEED_UNSUPPORTED;
 use sn17_splat_file::{BadMesh, UpAxes};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
+use sn17_wire::v1::Warning;
 
 use crate::adapter::Adapter;
 use crate::answer::{Answer, Made, shown};
@@ -265,6 +267,11 @@ impl External {
 
     async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Answer> {
         let adapter = self.adapter_for(task);
+        if task.seed.is_some() && !adapter.takes_seed(task.kind) {
+            // Not logged: only the network knows whether the client chose the seed.
+            let message = "the generator takes no seed, so the same request may give another object";
+            order.warnings.lock().push(Warning::new(SEED_UNSUPPORTED, message));
+        }
         let answer = Box::pin(adapter.generate(task, order));
         // The other adapters have their own timeouts.
         let Some(service) = adapter.service() else { return answer.await };

@@ -289,6 +289,13 @@ impl Job {
         }
     }
 
+    pub(crate) fn keep_fetched_file(&self, task_id: &str) {
+        let Some(journal) = &self.journal else { return };
+        for entry in journal.entries().iter().filter(|entry| entry.job.task == task_id) {
+            journal.rescue_result(&entry.job);
+        }
+    }
+
     fn stored(&self, task: &ProtocolTask) -> Option<(&Journal, Progress)> {
         let journal = self.journal.as_ref()?;
         Some((journal, journal.load(&Progress::new(task)).ok()??))
@@ -328,12 +335,8 @@ impl Job {
             if current == Some(&job.task) || !is_abandoned && !is_gone(&job.task, is_paid_for) {
                 continue;
             }
-            if is_abandoned && let Ok(file) = journal.result(&job) {
-                let stored = journal.keep_for_operator(&job, &file);
-                tracing::warn!("no task has claimed a paid file; {}", kept::location(&stored));
-                if stored.is_err() {
-                    continue;
-                }
+            if is_abandoned && !journal.rescue_result(&job) {
+                continue;
             }
             let request = job.cancel.clone().filter(|_| !is_abandoned && job.state != JobState::Fetched);
             if is_first_try && (request.is_some() || job.reserved.count > 0) {

@@ -227,6 +227,13 @@ impl Generator {
         }
     }
 
+    /// Copies the paid files of a task that is about to be released to where the operator finds them.
+    pub fn keep_fetched_files(&self, task_id: &str) {
+        for job in self.jobs() {
+            job.keep_fetched_file(task_id);
+        }
+    }
+
     /// Whether the 3D generator itself costs money, as opposed to only its picture server.
     pub fn is_hosted(&self) -> bool {
         self.externals().into_iter().any(External::is_hosted)

@@ -4,6 +4,7 @@ use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_domain::category::Category;
+use sn17_domain::warnings::SEED_IGNORED;
 use sn17_wire::v1::Warning;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -67,5 +68,5 @@ impl Order<'_> {
 }
 
 pub(crate) fn seed_ignored() -> Warning {
-    Warning::new("seed_ignored", "the generator rejects the seed, so the object was generated without it")
+    Warning::new(SEED_IGNORED, "the generator rejects the seed, so the object was generated without it")
 }

@@ -65,6 +65,8 @@ impl Shift<'_> {
         memory.parked.note_response(report, assigned);
         let Some((id, task)) = assigned.zip(pulled.reply.task.as_ref()) else {
             if let Some(id) = report.resumes.filter(|_| pulled.is_withdrawn == Some(true)) {
+                // The network may have forgotten the task without anybody cancelling it.
+                self.generator.keep_fetched_files(&self.own_id(id));
                 self.withdraw(id, memory).await;
             }
             return Ok(self.without_task(&pulled, report, began, memory).await);

@@ -56,8 +56,7 @@ impl Setbacks {
         }
         self.streak.stops_paying().then(|| {
             let cause = format!(
-                "the last {UNUSABLE_FILES_MAX} paid files were unusable, so nothing more is bought; their tasks say why. \
-                 Correct the generator, and restart the miner"
+                "the last {UNUSABLE_FILES_MAX} paid files were unusable, so nothing more is bought; correct the generator, and restart the miner"
             );
             pause_of(Category::UnusableOutput, cause)
         })

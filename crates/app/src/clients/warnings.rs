@@ -37,7 +37,7 @@ impl App {
         for Warning { code, message, .. } in reported.iter().cloned() {
             warnings::record(&mut entry, &task, MinerWarning { hotkey, code, message });
         }
-        Ok(Some(slot.put(&entry)))
+        Ok((slot.value.as_ref() != Some(&entry)).then(|| slot.put(&entry)))
     }
 
     /// The warnings of a task whose entry has been read. They may quote generators, so only the task's team may see them.

@@ -165,6 +165,14 @@ impl Journal {
         kept::store(self.folder.parent(), &job.task, file)
     }
 
+    /// Keeps the file of a job that no task wants, if there is a file. Returns false if the file could not be copied.
+    pub(super) fn rescue_result(&self, job: &Progress) -> bool {
+        let Ok(file) = self.result(job) else { return true };
+        let stored = self.keep_for_operator(job, &file);
+        tracing::warn!("no task has claimed a paid file; {}", kept::location(&stored));
+        stored.is_ok()
+    }
+
     /// Makes the next attempt download the job's file again.
     pub(super) fn discard_result(&self, job: &Progress) {
         // In this order, a kill in between leaves a job that counts as fetched and has its file.

@@ -160,3 +160,19 @@ fn the_built_in_presets_keep_their_journal_folders() {
         ]
     );
 }
+
+#[tokio::test]
+async fn a_preset_without_a_place_for_the_seed_says_so() {
+    let service = Service::start().await;
+    let mut task = task("a");
+    task.seed = Some(7);
+    for (body, codes) in [(json!({}), &["seed_unsupported"][..]), (json!({ "s": "{seed}" }), &[])] {
+        let generator = with_steps(&service, &json!([{ "request": START, "json": body, "file": ["/file"] }]));
+        let order = Order::default();
+        generator.make_for(&task, &order).await.unwrap();
+        assert_eq!(
+            Vec::from_iter(order.warnings.into_inner().into_iter().map(|warning| warning.code)),
+            codes
+        );
+    }
+}
