@@ -26,3 +26,13 @@ pub(crate) fn paused(cause: &str, until: &str) -> Value {
     let reason = format!("studio is paused: {cause}, until {until} UTC");
     json!({ "waiting": { "reason": reason, "blocked": true, "fails_at": "2026-01-08T08:00:00Z", "miners": [miner] } })
 }
+
+/// The fields of a succeeded task whose generator, `studio`, has made a source mesh.
+pub(crate) fn with_source_mesh(is_ready: bool) -> Value {
+    let mut result = result();
+    for format in ["spz", "spz_v2", "spz_v4", "glb", "sog", "ply", "splat", "unpacked"] {
+        result["splats"][format] = format!("/splat.{format}").into();
+    }
+    let original = json!({ "glb": "/original.glb", "bytes": 4, "ready": is_ready });
+    json!({ "status": "succeeded", "results": [result], "originals": { "5F": original }, "miner_names": { "5F": "studio" } })
+}

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use sn17_program::terminal::printable;
-use sn17_wire::v1::{MinerState, Status, TaskReply, Waiting};
+use sn17_wire::v1::{GeneratorList, MinerState, Status, TaskReply, Waiting};
 use tokio::time::Instant;
 
 use crate::api::{Api, blocked, is_open, progress};
@@ -27,10 +27,10 @@ pub(crate) struct Terms {
 
 #[derive(Debug)]
 pub(crate) struct Followed {
-    /// Still open if it is blocked, but has something to save.
+    /// Still open if it is blocked, and has something to save or may be paid for.
     pub(crate) task: TaskReply,
-    /// Why it was blocked, if it has been cancelled for that.
-    pub(crate) cancelled_for: Option<String>,
+    /// Why it was blocked, if the wait has ended without a result.
+    pub(crate) given_up_for: Option<String>,
 }
 
 /// What is done about a task that has been blocked for too long.
@@ -38,7 +38,7 @@ pub(crate) struct Followed {
 enum Remedy {
     Wait,
     SaveWhatIsThere,
-    Cancel,
+    GiveUp,
 }
 
 impl Terms {
@@ -54,7 +54,7 @@ impl Terms {
         } else if has_refused || !task.results.is_empty() {
             Remedy::SaveWhatIsThere
         } else if self.is_own {
-            Remedy::Cancel
+            Remedy::GiveUp
         } else {
             Remedy::Wait
         }
@@ -66,8 +66,12 @@ pub(crate) async fn follow(api: &Api, mut task: TaskReply, terms: Terms) -> anyh
     let begun = Instant::now();
     let mut blockage = Blockage::default();
     let mut lines = Lines::default();
+    let mut milestones = Milestones::default();
     while is_open(&task) {
         let now = begun.elapsed();
+        if milestones.advance(&task) {
+            blockage.reset();
+        }
         match blocked(&task) {
             Some(_) => blockage.note_blocked(now),
             None => blockage.note_clear(now),
@@ -78,25 +82,68 @@ pub(crate) async fn follow(api: &Api, mut task: TaskReply, terms: Terms) -> anyh
         if blockage.is_too_long(now) {
             match terms.remedy(&task) {
                 Remedy::Wait => tokio::time::sleep(REST).await,
-                Remedy::SaveWhatIsThere => return Ok(Followed { task, cancelled_for: None }),
-                Remedy::Cancel => return cancel(api, &task).await,
+                Remedy::SaveWhatIsThere => return Ok(Followed { task, given_up_for: None }),
+                Remedy::GiveUp => return give_up(api, task).await,
             }
         }
-        // After a stop of the network its miners need a moment to come back.
-        let on_failure = || blockage.note_clear(begun.elapsed());
+        let on_failure = || blockage.note_outage(begun.elapsed());
         task = api.task_despite_outage(&task.id, terms.outage_max(), on_failure).await?;
     }
-    Ok(Followed { task, cancelled_for: None })
+    Ok(Followed { task, given_up_for: None })
 }
 
-async fn cancel(api: &Api, task: &TaskReply) -> anyhow::Result<Followed> {
-    let reason = blocked(task).map(|waiting| printable(&waiting.reason).into_owned()).unwrap_or_default();
+/// Cancels a blocked task if that cannot waste a payment, and otherwise leaves the task open.
+async fn give_up(api: &Api, task: TaskReply) -> anyhow::Result<Followed> {
+    let reason = blocked(&task).map(|waiting| printable(&waiting.reason).into_owned()).unwrap_or_default();
+    let generators = api.generators().await.ok().flatten();
+    if generators.is_none_or(|generators| may_be_paid_for(&task, &generators)) {
+        return Ok(Followed { task, given_up_for: Some(reason) });
+    }
     let ended = api.cancel(&task.id).await;
     let task =
         ended.with_context(|| format!("cannot cancel the task, which no miner can serve ({reason})"))?;
     // It may have ended by itself, or got a result, since it was last seen.
     let is_given_up = task.status == Status::Cancelled && task.results.is_empty();
-    Ok(Followed { task, cancelled_for: is_given_up.then_some(reason) })
+    Ok(Followed { task, given_up_for: is_given_up.then_some(reason) })
+}
+
+/// A paid generator counts even while paused or offline: it could take the task before the cancellation arrives.
+fn may_be_paid_for(task: &TaskReply, list: &GeneratorList) -> bool {
+    if task.cost.is_some() || task.miners_at_work > 0 {
+        return true;
+    }
+    let mut eligible: Vec<_> =
+        list.generators.iter().filter(|generator| task.miners.contains(&generator.name)).collect();
+    // A chosen generator that is not listed may have been renamed.
+    if task.miners.is_empty() || eligible.len() < task.miners.len() {
+        eligible = list.generators.iter().collect();
+    }
+    eligible
+        .iter()
+        .filter_map(
+            |generator| if task.image.is_some() { generator.image_calls } else { generator.text_calls },
+        )
+        .any(|calls| calls > 0)
+}
+
+/// The furthest that a task has come. A task that returns to the queue after each failed attempt makes no progress.
+#[derive(Debug, Default)]
+struct Milestones {
+    objects: usize,
+    position: Option<u64>,
+}
+
+impl Milestones {
+    /// Records the task's state, and returns whether that state shows a generator that works.
+    fn advance(&mut self, task: &TaskReply) -> bool {
+        let objects = task.results.len() + task.refused.len();
+        let has_new_object = objects > self.objects;
+        let has_moved_up = task.position.zip(self.position).is_some_and(|(now, best)| now < best);
+        self.objects = self.objects.max(objects);
+        self.position = self.position.into_iter().chain(task.position).min();
+        // A blocked queue also shrinks when other clients give up.
+        has_new_object || (has_moved_up && blocked(task).is_none())
+    }
 }
 
 /// The lines of progress: one for each change that means something.
@@ -119,7 +166,7 @@ impl Lines {
         let Some(waiting) = waiting.filter(|_| !self.has_told_the_end) else { return Some(line) };
         self.has_told_the_end = true;
         Some(match (terms.remedy(task), &waiting.fails_at) {
-            (Remedy::Cancel, _) => format!("{line} (giving up in two minutes; --wait would wait)"),
+            (Remedy::GiveUp, _) => format!("{line} (giving up in two minutes; --wait would wait)"),
             (Remedy::SaveWhatIsThere, _) => format!("{line} (saving what is there in two minutes)"),
             (Remedy::Wait, Some(time)) => format!("{line} (the task waits until {time})"),
             (Remedy::Wait, None) => line,
@@ -145,12 +192,12 @@ mod tests {
     const PLAIN: Terms = Terms { waits: false, is_own: true, takes_refused: false };
 
     #[test]
-    fn patience_ends_in_a_cancel_only_for_an_own_task_without_results() {
+    fn only_an_own_task_without_results_is_given_up() {
         let empty = task(json!({}));
         let with_result = task(json!({ "results": [result()] }));
         let following = Terms { is_own: false, ..PLAIN };
         let waiting = Terms { waits: true, ..PLAIN };
-        assert_eq!(PLAIN.remedy(&empty), Remedy::Cancel);
+        assert_eq!(PLAIN.remedy(&empty), Remedy::GiveUp);
         assert_eq!(PLAIN.remedy(&with_result), Remedy::SaveWhatIsThere);
         assert_eq!(following.remedy(&empty), Remedy::Wait);
         assert_eq!(following.remedy(&with_result), Remedy::SaveWhatIsThere);
@@ -181,6 +228,56 @@ mod tests {
         assert_eq!(see(37, working()), None);
     }
 
+    #[test]
+    fn only_a_new_object_or_a_new_best_position_is_progress() {
+        let mut milestones = Milestones::default();
+        let positions = [Some(3), Some(2), None, Some(3), Some(2)];
+        let advances = positions.map(|position| milestones.advance(&task(json!({ "position": position }))));
+        assert_eq!(advances, [false, true, false, false, false]);
+        let mut first_but_blocked = task(paused("out of memory", "08:00:05"));
+        first_but_blocked.body.position = Some(1);
+        assert!(!milestones.advance(&first_but_blocked));
+        assert!(milestones.advance(&task(json!({ "results": [result()] }))));
+    }
+
+    /// A network with the free generator `studio`, and `meshy`, which is paid and takes only texts.
+    async fn network(generators_status: u16, after_cancel: Value) -> Mock {
+        let generators = json!({ "results_max": 4, "generators": [
+            { "name": "studio", "hotkey": "5F", "state": "paused", "rating": 1500, "text_calls": 0, "image_calls": 0 },
+            { "name": "meshy", "hotkey": "5G", "state": "away", "rating": 1500, "text_calls": 1 },
+        ] });
+        let ended = serde_json::to_vec(&task(after_cancel)).unwrap();
+        Mock::start(move |asked| match asked.line.as_str() {
+            "GET /v1/generators" => answer(generators_status, "", generators.to_string().as_bytes()),
+            _ => answer(200, "", &ended),
+        })
+        .await
+    }
+
+    #[tokio::test]
+    async fn a_task_that_is_or_may_be_paid_for_is_never_cancelled() {
+        for (fields, generators_status, is_cancelled) in [
+            (json!({ "miners": ["studio"] }), 200, true),
+            (json!({ "image": "/image" }), 200, true),
+            (json!({}), 200, false),
+            (json!({ "miners": ["studio", "meshy"] }), 200, false),
+            (json!({ "miners": ["studio", "renamed"] }), 200, false),
+            (json!({ "miners": ["studio"], "cost": { "calls": 1 } }), 200, false),
+            (json!({ "miners": ["studio"], "miners_at_work": 1 }), 200, false),
+            (json!({ "miners": ["studio"] }), 403, false),
+        ] {
+            let server = network(generators_status, json!({ "status": "cancelled" })).await;
+            let api = Api::new(&server.url(), "key", &Trust::default()).unwrap();
+            let followed = give_up(&api, task(fields.clone())).await.unwrap();
+            assert!(followed.given_up_for.is_some());
+            assert_eq!(
+                server.asked().iter().any(|asked| asked.line.ends_with("/cancel")),
+                is_cancelled,
+                "{fields}"
+            );
+        }
+    }
+
     #[tokio::test]
     async fn a_result_that_beats_the_cancel_is_not_given_up() {
         for (ended, is_given_up) in [
@@ -189,13 +286,14 @@ mod tests {
             (json!({ "status": "succeeded", "results": [result()] }), false),
             (json!({ "status": "failed" }), false),
         ] {
-            let body = serde_json::to_vec(&task(ended)).unwrap();
-            let server = Mock::start(move |_| answer(200, "", &body)).await;
+            let server = network(200, ended).await;
             let api = Api::new(&server.url(), "key", &Trust::default()).unwrap();
-            let followed = cancel(&api, &task(paused("no\u{1b}[2J", "08:00:05"))).await.unwrap();
+            let mut blocked_task = task(paused("no\u{1b}[2J", "08:00:05"));
+            blocked_task.miners = vec!["studio".to_owned()];
+            let followed = give_up(&api, blocked_task).await.unwrap();
             let reason = "studio is paused: no\\u{1b}[2J, until 08:00:05 UTC";
-            assert_eq!(followed.cancelled_for.as_deref(), is_given_up.then_some(reason));
-            assert!(server.asked()[0].line.ends_with("/cancel"));
+            assert_eq!(followed.given_up_for.as_deref(), is_given_up.then_some(reason));
+            assert!(server.asked()[1].line.ends_with("/cancel"));
         }
     }
 }

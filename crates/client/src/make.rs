@@ -102,32 +102,42 @@ async fn deliver(
     again: &str,
 ) -> anyhow::Result<()> {
     let terms = args.terms();
-    let Followed { task, cancelled_for } =
-        follow(api, task, terms).await.with_context(|| again.to_owned())?;
+    let Followed { task, given_up_for } = follow(api, task, terms).await.with_context(|| again.to_owned())?;
     if let Some(cost) = task.cost {
         eprintln!("cost: {}", wording::cost(cost));
     }
     let original_within = (!terms.waits).then_some(ORIGINAL_WITHIN);
     let download = Download { api, task: &task, format, original_within };
     let outcome = printable(&progress(&task)).into_owned();
-    if is_open(&task) {
+    if is_open(&task) && given_up_for.is_none() {
         eprintln!(
             "saving what is there, since no miner can go on; the task stays open, and {again} with --wait"
         );
     }
     if task.results.is_empty() {
-        let failure = cancelled_for.map_or(outcome, |reason| {
-            format!(
-                "no miner could serve the task for two minutes, so it is cancelled: {reason}; ask again with --wait to wait \
-                 for a miner"
-            )
-        });
+        let failure = given_up_for.map_or(outcome, |reason| given_up_message(&task, &reason));
         return save_refused(args, download, failure).await;
     }
     if matches!(task.status, Status::Failed | Status::Cancelled) {
         eprintln!("{outcome}; there is a result all the same");
     }
     finish(args, download).await.with_context(|| again.to_owned())
+}
+
+fn given_up_message(task: &TaskReply, reason: &str) -> String {
+    let id = printable(&task.id);
+    if is_open(task) {
+        format!(
+            "no miner could serve the task for two minutes: {reason}; the task stays open because it is or may be paid \
+             for, so do not order it again: `sn17 make --task {id}` waits for the object, and `sn17 objects delete {id}` \
+             cancels the task"
+        )
+    } else {
+        format!(
+            "no miner could serve the task for two minutes, so it is cancelled: {reason}; ask again with --wait to wait \
+             for a miner"
+        )
+    }
 }
 
 /// The picture of `--image`, or the one that the words name.

@@ -4,12 +4,17 @@ use std::time::Duration;
 
 /// How long a plain `make` waits for a miner that can work, or for a network that does not answer.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
-/// A miner whose generator fails works for a second or two at each try. So only a longer time ends a blockage.
+/// A shorter gap between two blocked periods is a failed retry, and counts as blocked.
 const RECOVERY: Duration = Duration::from_secs(15);
 
-/// The time for which no miner has been able to serve a task.
+/// The time for which no miner has been able to serve a task since its last progress.
+///
+/// A long attempt suspends the count but does not reset it, because a generator may take minutes to fail each time.
 #[derive(Debug, Default)]
 pub(crate) struct Blockage {
+    /// The total of the blocked periods that have ended.
+    earlier: Duration,
+    /// The start of the current blocked period.
     since: Option<Duration>,
     /// Since when the task has not been seen blocked.
     clear_since: Option<Duration>,
@@ -21,12 +26,26 @@ impl Blockage {
         self.clear_since = None;
     }
 
-    /// A miner can serve the task, or the network does not say.
+    /// A miner can serve the task.
     pub(crate) fn note_clear(&mut self, now: Duration) {
         let clear_since = *self.clear_since.get_or_insert(now);
-        if now.saturating_sub(clear_since) >= RECOVERY {
-            self.since = None;
+        if now.saturating_sub(clear_since) >= RECOVERY
+            && let Some(since) = self.since.take()
+        {
+            self.earlier += clear_since.saturating_sub(since);
         }
+    }
+
+    /// The network does not respond. A long outage resets the count, because miners need time to reconnect.
+    pub(crate) fn note_outage(&mut self, now: Duration) {
+        self.note_clear(now);
+        if !self.is_in_doubt() {
+            self.reset();
+        }
+    }
+
+    pub(crate) fn reset(&mut self) {
+        *self = Self::default();
     }
 
     /// Whether the task has been blocked until a moment ago, and may be again in another.
@@ -36,7 +55,7 @@ impl Blockage {
 
     /// Never while a miner is trying, since that try may be the one that succeeds.
     pub(crate) fn is_too_long(&self, now: Duration) -> bool {
-        let is_old = self.since.is_some_and(|since| now.saturating_sub(since) >= PATIENCE);
+        let is_old = self.since.is_some_and(|since| self.earlier + now.saturating_sub(since) >= PATIENCE);
         is_old && !self.is_in_doubt()
     }
 }
@@ -75,8 +94,23 @@ mod tests {
     }
 
     #[test]
-    fn patience_is_renewed_by_fifteen_seconds_of_work() {
+    fn fifteen_seconds_of_work_do_not_count_as_blocked() {
         assert_eq!(given_up_at(|second| !(50..=64).contains(&second)), Some(120));
-        assert_eq!(given_up_at(|second| !(50..=65).contains(&second)), Some(186));
+        assert_eq!(given_up_at(|second| !(50..=65).contains(&second)), Some(136));
+    }
+
+    #[test]
+    fn patience_ends_although_each_attempt_is_longer_than_its_backoff() {
+        assert_eq!(given_up_at(|second| second % 250 >= 200), Some(720));
+    }
+
+    #[test]
+    fn a_long_outage_renews_patience() {
+        let mut blockage = Blockage::default();
+        blockage.note_blocked(Duration::ZERO);
+        blockage.note_outage(Duration::from_secs(119));
+        blockage.note_outage(Duration::from_secs(140));
+        blockage.note_blocked(Duration::from_secs(141));
+        assert!(!blockage.is_too_long(Duration::from_secs(260)));
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use sn17_core::library::labels::{TAG_CHARS_MAX, read_tags};
-use sn17_wire::v1::{GeneratorList, Status, TaskReply, UsageReply};
+use sn17_wire::v1::{GeneratorList, TaskReply, UsageReply};
 
 use super::choices::changed_tasks;
 use super::estimate::{self, Estimate};
@@ -154,8 +154,7 @@ impl<'a> Batch<'a> {
                 }
                 continue;
             };
-            item.job.cost = task.cost.unwrap_or_default();
-            item.is_queued = task.status == Status::Queued;
+            item.observe(&task);
             if is_open(&task) || self.settings.has_object(&task) {
                 item.state = State::Open;
             } else if self.settings.leaves_failures {

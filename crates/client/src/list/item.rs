@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use sn17_wire::v1::{Status, TaskReply};
 use tokio::time::Instant;
 
 use super::folder::Folder;
 use super::journal::{Choice, Job, SavedFile};
 use super::row::{Cells, Locate, Wish};
+use crate::api::{blocked, is_open};
 use crate::file_name::stem_of;
 use crate::wording;
 
@@ -36,6 +38,25 @@ impl State {
     }
 }
 
+/// The state of an open row's task when it was last polled.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Seen {
+    /// The task is being made, or waits for its turn.
+    Moving,
+    /// No miner can work on the task, for this reason.
+    Blocked(String),
+    /// The task has ended, but its source mesh is not ready.
+    AwaitingMesh,
+    Ended,
+}
+
+impl Seen {
+    /// Whether later tasks can overtake this task for an unlimited time.
+    pub(super) const fn is_stalled(&self) -> bool {
+        matches!(self, Self::Blocked(_) | Self::AwaitingMesh)
+    }
+}
+
 #[derive(Debug)]
 pub(super) struct Item {
     pub(super) line: usize,
@@ -51,6 +72,9 @@ pub(super) struct Item {
     pub(super) state: State,
     /// Whether no miner had its task when that was last seen.
     pub(super) is_queued: bool,
+    pub(super) seen: Seen,
+    /// The round in which its task was last polled; 0 if none has polled it.
+    pub(super) polled_in: u64,
     /// Since when only the generator's own mesh is missing.
     pub(super) awaits_original_since: Option<Instant>,
 }
@@ -71,8 +95,21 @@ impl Item {
             wish,
             state,
             is_queued: false,
+            seen: Seen::Moving,
+            polled_in: 0,
             awaits_original_since: None,
         }
+    }
+
+    /// Records the latest state of the row's task.
+    pub(super) fn observe(&mut self, task: &TaskReply) {
+        self.is_queued = task.status == Status::Queued;
+        self.job.cost = task.cost.unwrap_or_default();
+        self.seen = match blocked(task) {
+            _ if !is_open(task) => Seen::Ended,
+            Some(waiting) => Seen::Blocked(waiting.reason.clone()),
+            None => Seen::Moving,
+        };
     }
 
     /// Why it has failed, or what there is to say about its object.

@@ -8,9 +8,9 @@ use sn17_wire::v1::{Status, TaskReply};
 use tokio::time::Instant;
 
 use super::batch::{Batch, MISSING};
-use super::item::State;
+use super::item::{Seen, State};
 use crate::api::error::CallError;
-use crate::api::{Order, blocked, is_open};
+use crate::api::{Order, is_open};
 use crate::objects::Relabelling;
 use crate::patience::{Blockage, PATIENCE};
 use crate::wording::counted;
@@ -18,7 +18,7 @@ use crate::wording::counted;
 /// The pause between two rounds grows from the first to the second while nothing happens.
 const PAUSE_MIN: Duration = Duration::from_secs(1);
 const PAUSE_MAX: Duration = Duration::from_secs(20);
-/// Miners take the oldest task first. So a round looks no further than this many open tasks that wait for the same miners.
+/// Miners take the oldest task first. So a round looks no further than this many moving tasks that wait for the same miners.
 const WATCHED: usize = 2;
 /// Maximum number of open tasks where tasks end by the clock. Only one of them waits for a miner.
 const WINDOW: usize = 4;
@@ -40,6 +40,8 @@ struct Run<'a, 'api> {
     hold: Option<Hold>,
     pause: Duration,
     failures_in_a_row: usize,
+    rounds: u64,
+    blockage: Blockage,
     /// The last line about waiting, which is not repeated.
     told: String,
 }
@@ -53,29 +55,28 @@ pub(crate) fn begin(batch: &mut Batch<'_>) -> anyhow::Result<()> {
 pub(crate) async fn work(batch: &mut Batch<'_>) -> anyhow::Result<()> {
     relabel(batch).await?;
     let waits = batch.settings.waits;
-    let mut run = Run { batch, hold: None, pause: PAUSE_MIN, failures_in_a_row: 0, told: String::new() };
+    let mut run = Run::new(batch);
     let begun = Instant::now();
     let mut answered_at = begun;
-    let mut blockage = Blockage::default();
     loop {
         // Before giving up, it looks at every task.
-        let is_last_round = !waits && blockage.is_too_long(begun.elapsed());
+        let is_last_round = !waits && run.blockage.is_too_long(begun.elapsed());
         let outlasts_outage = waits || answered_at.elapsed() < PATIENCE;
         let round = run.round(is_last_round).await;
         if round.is_ok() {
             answered_at = Instant::now();
         }
         match round {
-            Ok(Some(reason)) if is_last_round => {
+            Ok(Some(reason)) if is_last_round && run.blockage.is_too_long(begun.elapsed()) => {
                 anyhow::bail!("no generator could work for two minutes: {reason}; the tasks stay open");
             }
             Ok(Some(reason)) => {
-                blockage.note_blocked(begun.elapsed());
+                run.blockage.note_blocked(begun.elapsed());
                 run.tell(format!("waiting: {reason}"));
             }
-            Ok(None) => blockage.note_clear(begun.elapsed()),
+            Ok(None) => run.blockage.note_clear(begun.elapsed()),
             Err(error) if CallError::may_pass(&error) && outlasts_outage => {
-                blockage.note_clear(begun.elapsed());
+                run.blockage.note_outage(begun.elapsed());
             }
             Err(error) => return Err(error),
         }
@@ -87,7 +88,10 @@ pub(crate) async fn work(batch: &mut Batch<'_>) -> anyhow::Result<()> {
                 anyhow::bail!(hold.reason);
             }
         }
-        tokio::time::sleep(run.pause).await;
+        // The last round follows at once, before the generator's next retry hides the cause.
+        if waits || !run.blockage.is_too_long(begun.elapsed()) {
+            tokio::time::sleep(run.pause).await;
+        }
         run.pause = run.pause.mul_f64(1.25).min(PAUSE_MAX);
     }
 }
@@ -114,8 +118,20 @@ async fn relabel(batch: &mut Batch<'_>) -> anyhow::Result<()> {
     Ok(())
 }
 
-impl Run<'_, '_> {
-    /// Returns the cause if no miner can work on any task that was looked at.
+impl<'a, 'api> Run<'a, 'api> {
+    fn new(batch: &'a mut Batch<'api>) -> Self {
+        Self {
+            batch,
+            hold: None,
+            pause: PAUSE_MIN,
+            failures_in_a_row: 0,
+            rounds: 0,
+            blockage: Blockage::default(),
+            told: String::new(),
+        }
+    }
+
+    /// Returns the cause if no miner can work on any open task.
     async fn round(&mut self, looks_at_all: bool) -> anyhow::Result<Option<String>> {
         // What was accepted is fetched even while the network takes nothing new.
         let asked = self.ask_for_more().await;
@@ -181,6 +197,7 @@ impl Run<'_, '_> {
             Ok(task) => {
                 item.is_queued = task.status == Status::Queued;
                 item.state = State::Open;
+                item.seen = Seen::Moving;
                 item.job.task = Some(task.body.id);
                 item.job.unanswered = None;
                 self.pause = PAUSE_MIN;
@@ -212,36 +229,78 @@ impl Run<'_, '_> {
     }
 
     async fn look(&mut self, looks_at_all: bool) -> anyhow::Result<Option<String>> {
-        let watched = if looks_at_all || !self.batch.has_library() { usize::MAX } else { WATCHED };
-        let mut seen_open = BTreeMap::new();
-        let mut cause = None;
-        let mut can_go_on = false;
+        self.rounds += 1;
         let mut places = self.batch.places(&State::Open);
         // An id begins with its task's time.
         places.sort_by_key(|place| self.batch.items[*place].job.task.as_ref());
+        let mut queues: BTreeMap<_, Vec<usize>> = BTreeMap::new();
         for place in places {
             let item = &self.batch.items[place];
-            let same_miners = (item.wish.generators.clone(), item.wish.image.is_some());
-            let ahead = seen_open.entry(same_miners).or_insert(0);
-            let Some(id) = item.job.task.as_ref().filter(|_| *ahead < watched) else { continue };
-            let Some(task) = self.batch.api.task_if_any(id).await? else {
-                self.settle(place, State::Failed(MISSING.to_owned()));
-                continue;
-            };
-            self.update(place, &task).await?;
-            *ahead += usize::from(self.batch.items[place].state == State::Open);
-            match blocked(&task) {
-                Some(waiting) => cause = Some(waiting.reason.clone()),
-                None => can_go_on = true,
+            if looks_at_all || !self.batch.has_library() || item.seen == Seen::Ended {
+                self.poll(place).await?;
+            } else {
+                let same_miners = (item.wish.generators.clone(), item.wish.image.is_some());
+                queues.entry(same_miners).or_default().push(place);
             }
         }
-        Ok(cause.filter(|_| !can_go_on))
+        for queue in queues.values() {
+            self.poll_queue(queue).await?;
+        }
+        Ok(self.blocking_cause())
+    }
+
+    /// Polls the oldest moving tasks among those that wait for the same miners.
+    ///
+    /// Thousands of tasks may be stalled for days. They are skipped until a sample shows that one has resumed.
+    async fn poll_queue(&mut self, queue: &[usize]) -> anyhow::Result<()> {
+        let items = &self.batch.items;
+        let oldest_stalled = queue.iter().find(|place| items[**place].seen.is_stalled());
+        let least_recent = queue.iter().min_by_key(|place| items[**place].polled_in);
+        let mut has_resumed = false;
+        for &place in oldest_stalled.into_iter().chain(least_recent) {
+            let was_stalled = self.batch.items[place].seen.is_stalled();
+            self.poll(place).await?;
+            has_resumed |= was_stalled && !self.batch.items[place].seen.is_stalled();
+        }
+        let mut moving = 0;
+        for &place in queue {
+            if has_resumed || !self.batch.items[place].seen.is_stalled() {
+                self.poll(place).await?;
+            }
+            moving += usize::from(self.batch.items[place].seen == Seen::Moving);
+            if moving == WATCHED {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Reads a row's task, at most once in a round.
+    async fn poll(&mut self, place: usize) -> anyhow::Result<()> {
+        let item = &mut self.batch.items[place];
+        let Some(id) = item.job.task.as_ref().filter(|_| item.polled_in < self.rounds) else { return Ok(()) };
+        item.polled_in = self.rounds;
+        let Some(task) = self.batch.api.task_if_any(id).await? else {
+            item.seen = Seen::Ended;
+            self.settle(place, State::Failed(MISSING.to_owned()));
+            return Ok(());
+        };
+        self.update(place, &task).await
+    }
+
+    /// Why the oldest open task is blocked, if all open tasks are.
+    fn blocking_cause(&self) -> Option<String> {
+        let mut reasons = Vec::new();
+        for item in self.batch.items.iter().filter(|item| item.state == State::Open) {
+            let Seen::Blocked(reason) = &item.seen else { return None };
+            reasons.push((&item.job.task, reason));
+        }
+        reasons.into_iter().min().map(|(_, reason)| reason.clone())
     }
 
     async fn update(&mut self, place: usize, task: &TaskReply) -> anyhow::Result<()> {
         let item = &mut self.batch.items[place];
-        item.is_queued = task.status == Status::Queued;
-        item.job.cost = task.cost.unwrap_or_default();
+        item.observe(task);
         if is_open(task) {
             return Ok(());
         }
@@ -277,6 +336,7 @@ impl Run<'_, '_> {
         items[place].state = state;
         let ended = items.iter().filter(|item| item.state.has_ended()).count();
         eprintln!("[{ended}/{}] {}", items.len(), printable(&outcome));
+        self.blockage.reset();
         self.pause = (self.pause / 4).max(PAUSE_MIN);
     }
 
@@ -303,3 +363,6 @@ fn hold_for(refusal: &CallError) -> Option<Hold> {
     };
     Some(Hold { reason, until: Instant::now() + Duration::from_secs(secs) })
 }
+
+#[cfg(test)]
+mod tests;

@@ -9,7 +9,7 @@ use sn17_wire::v1::{Original, Pictures, TaskReply};
 use tokio::time::Instant;
 
 use super::batch::Batch;
-use super::item::State;
+use super::item::{Seen, State};
 use super::journal::{Choice, Object, SavedFile};
 use super::sheet::THUMBNAIL_PX;
 use crate::api::error::CallError;
@@ -71,6 +71,7 @@ impl Batch<'_> {
         if pick.original.is_some_and(|original| !original.ready) {
             let patience = if self.settings.waits { Duration::MAX } else { ORIGINAL_WITHIN };
             if item.awaits_original_since.get_or_insert_with(Instant::now).elapsed() < patience {
+                item.seen = Seen::AwaitingMesh;
                 return Ok(State::Open);
             }
         }

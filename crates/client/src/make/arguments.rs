@@ -67,7 +67,7 @@ pub struct MakeArgs {
     /// Have the network post a signed message to this address when the task has ended.
     #[arg(long, value_name = "URL", conflicts_with = "task")]
     pub(super) webhook: Option<String>,
-    /// Wait while every miner is paused or away, or the network is off, for as long as it keeps the task: on demand a week. A list also waits for its quota and for room in the library [default: give up after two minutes, and cancel a task that no miner can serve].
+    /// Wait while every miner is paused or away, or the network is off, for as long as it keeps the task: on demand a week. A list also waits for its quota and for room in the library [default: give up after two minutes, and cancel a task that no miner can serve unless it may be paid for].
     #[arg(long)]
     pub(super) wait: bool,
     /// The same, but the task fails if it has waited this long for a miner: 90s, 30m, 8h, up to 30d. Only on demand.

@@ -1,0 +1,117 @@
+//! Rounds of a list against a mock network whose tasks the test changes.
+
+use std::ops::Range;
+use std::path::Path;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
+
+use serde_json::{Value, json};
+use sn17_program::trust::Trust;
+use sn17_splat::MeshFormat;
+use sn17_test_support::mock_server::{Mock, answer};
+
+use super::*;
+use crate::api::Api;
+use crate::examples::{paused, task, with_source_mesh};
+use crate::list::batch::Settings;
+use crate::list::row::Cells;
+use crate::list::source::List;
+use crate::mesh::MeshArgs;
+use crate::saved::Saved;
+
+const ID_PREFIX: &str = "0197c0de-5000-70af-9ce6-";
+
+struct Network {
+    /// The fields of each row's task.
+    tasks: Arc<Mutex<Vec<Value>>>,
+    server: Mock,
+    api: Api,
+    folder: tempfile::TempDir,
+}
+
+impl Network {
+    /// All tasks are blocked at first.
+    async fn start(rows: usize) -> Self {
+        let tasks = Arc::new(Mutex::new(vec![paused("out of credit", "08:00:05"); rows]));
+        let served = Arc::clone(&tasks);
+        let created = AtomicUsize::new(0);
+        let server = Mock::start(move |asked| {
+            let row = match (asked.line.as_str(), asked.line.split_once(ID_PREFIX)) {
+                (_, Some((_, row))) => row.parse().unwrap(),
+                ("POST /v1/tasks", _) => created.fetch_add(1, Ordering::SeqCst),
+                ("GET /v1/usage", _) => return answer(200, "", usage().to_string().as_bytes()),
+                ("GET /original.glb?direct=1", _) => return answer(200, "", b"glTF"),
+                (line, _) if line.starts_with("GET /v1/tasks?") => {
+                    return answer(200, "", br#"{"tasks": []}"#);
+                }
+                _ => return answer(404, "", b""),
+            };
+            let mut reply = task(served.lock().unwrap()[row].clone());
+            reply.body.id = format!("{ID_PREFIX}{row:012}");
+            answer(200, "", &serde_json::to_vec(&reply).unwrap())
+        })
+        .await;
+        let api = Api::new(&server.url(), "key", &Trust::default()).unwrap();
+        Self { tasks, server, api, folder: tempfile::tempdir().unwrap() }
+    }
+
+    fn set(&self, rows: Range<usize>, fields: Value) {
+        self.tasks.lock().unwrap()[rows].fill(fields);
+    }
+
+    async fn batch(&self) -> Batch<'_> {
+        let count = self.tasks.lock().unwrap().len();
+        let rows = (1..=count).map(|line| Cells { line, prompt: format!("pot {line}"), ..Cells::default() });
+        let list = List { name: "props".to_owned(), rows: rows.collect(), ..List::default() };
+        let format = Saved::Mesh(MeshFormat::Glb, MeshArgs::default());
+        let settings = Settings { waits: true, ..Settings::default() };
+        let anywhere = |file: &Path| anyhow::Ok(file.to_owned());
+        let mut batch =
+            Batch::plan(&self.api, list, &anywhere, self.folder.path(), format, settings).await.unwrap();
+        begin(&mut batch).unwrap();
+        batch
+    }
+}
+
+fn usage() -> Value {
+    json!({ "key": { "owner": "ann", "prefix": "", "created_at": "" }, "limits": [], "webhook_secret": "", "library": { "keeps": true, "used_bytes": 0, "room_bytes": 1 } })
+}
+
+#[tokio::test]
+async fn rows_behind_stalled_rows_are_saved_in_the_first_round() {
+    let network = Network::start(7).await;
+    network.set(2..4, with_source_mesh(false));
+    network.set(4..7, with_source_mesh(true));
+    let mut batch = network.batch().await;
+    Run::new(&mut batch).round(false).await.unwrap();
+    assert_eq!(batch.places(&State::Saved), [4, 5, 6]);
+}
+
+#[tokio::test]
+async fn a_blocked_list_costs_two_requests_a_round_and_notices_rows_that_resume() {
+    let network = Network::start(12).await;
+    let mut batch = network.batch().await;
+    let mut run = Run::new(&mut batch);
+    run.round(false).await.unwrap();
+    network.server.asked();
+    for _round in 0..5 {
+        assert!(run.round(false).await.unwrap().unwrap().contains("out of credit"));
+        assert!(network.server.asked().len() <= 2);
+    }
+    network.set(2..4, with_source_mesh(true));
+    network.set(4..12, json!({}));
+    assert_eq!(run.round(false).await.unwrap(), None);
+    assert_eq!(batch.places(&State::Saved), [2, 3]);
+}
+
+/// Each call of `make_objects` is a resumed run with few rounds.
+#[tokio::test]
+async fn a_resumed_run_saves_rows_behind_slow_rows_at_once() {
+    let network = Network::start(6).await;
+    network.set(0..6, json!({ "status": "running" }));
+    Run::new(&mut network.batch().await).round(false).await.unwrap();
+    network.set(4..6, with_source_mesh(true));
+    let mut batch = network.batch().await;
+    Run::new(&mut batch).round(false).await.unwrap();
+    assert_eq!(batch.places(&State::Saved), [4, 5]);
+}
