@@ -16,7 +16,9 @@ use sn17_program::host;
 use sn17_program::proxy::{self, Proxy};
 use sn17_program::terminal::printable;
 use sn17_program::trust::{self, Trust};
-use sn17_wire::v1::{Problem, ShareBody, Status, TaskBody, TaskReply, TaskResult, UsageReply, Waiting};
+use sn17_wire::v1::{
+    Problem, ShareBody, Status, TaskBody, TaskReply, TaskResult, UsageReply, Waiting, Warning,
+};
 use tokio::time::Instant;
 
 use super::picture::Source;
@@ -60,6 +62,18 @@ pub(super) struct Order<'a> {
     pub(super) generators: &'a [String],
 }
 
+/// A task, and what this client has changed in its request.
+pub(super) struct Ordered {
+    pub(super) task: TaskReply,
+    pub(super) warnings: Vec<Warning>,
+}
+
+impl From<TaskReply> for Ordered {
+    fn from(task: TaskReply) -> Self {
+        Self { task, warnings: Vec::new() }
+    }
+}
+
 struct Failure {
     error: anyhow::Error,
     /// After how many seconds it may succeed: 0 if the server does not say, none if never.
@@ -86,11 +100,7 @@ impl Api {
     }
 
     /// Adds a task, without its labels if the network takes none.
-    pub(super) async fn create(
-        &self,
-        mut order: Order<'_>,
-        account: &UsageReply,
-    ) -> anyhow::Result<TaskReply> {
+    pub(super) async fn create(&self, mut order: Order<'_>, account: &UsageReply) -> anyhow::Result<Ordered> {
         if account.library.is_none() {
             anyhow::ensure!(order.generators.is_empty(), NO_CHOICE);
             order.labels = None;
@@ -103,10 +113,10 @@ impl Api {
         &self,
         order: Order<'_>,
         idempotency_key: &str,
-    ) -> anyhow::Result<TaskReply> {
+    ) -> anyhow::Result<Ordered> {
         let Order { prompt, image, results, seed, webhook, queue_secs, labels, generators } = order;
         let is_fetched = matches!(image, Some(Source::Web(_)));
-        let image = image.map(Source::field).transpose()?;
+        let (image, scaled) = image.map(Source::field).transpose()?.unzip();
         let mut body =
             json!({ "prompt": prompt, "image": image, "results": results, "seed": seed, "webhook": webhook });
         // Older networks refuse these members even if they are null.
@@ -121,7 +131,7 @@ impl Api {
             body["miners"] = json!(generators);
         }
         let request = self.request(Method::POST, "/v1/tasks")?.header("idempotency-key", idempotency_key);
-        self.call(request.json(&body)).await.map_err(|error| {
+        let task = self.call(request.json(&body)).await.map_err(|error| {
             let words = error.to_string();
             if words.starts_with("`#/queue_secs`: ") {
                 return anyhow::anyhow!(OWN_CLOCK);
@@ -132,7 +142,8 @@ impl Api {
                 ),
                 _ => error,
             }
-        })
+        })?;
+        Ok(Ordered { task, warnings: Vec::from_iter(scaled.flatten()) })
     }
 
     /// A task once it has ended, or as it is after a moment.

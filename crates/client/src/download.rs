@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use sn17_program::terminal::printable;
-use sn17_wire::v1::{Original, RefusedResult, TaskReply, TaskResult};
+use sn17_wire::v1::{Original, RefusedResult, TaskReply, TaskResult, Warning};
 use tokio::time::Instant;
 
 use crate::api::Api;
 use crate::mesh::Files;
 use crate::saved::Saved;
+use crate::warnings::{MESH_REBUILT, lacks_source_mesh};
 
 /// How long a generator's own mesh is waited for without `--wait`. Its check may stand behind a long scoring queue, but a miner
 /// that has gone never sends it.
@@ -44,7 +45,9 @@ impl Download<'_> {
     async fn object(self, hotkey: &str, spz: &str, path: Option<&Path>) -> anyhow::Result<Files> {
         let wants_original = self.format.prefers_original() && original_of(self.task, hotkey).is_some();
         if !wants_original {
-            return self.converted(spz, path).await;
+            let mut files = self.converted(spz, path).await?;
+            files.warnings.extend(rebuild_warning(self.task, hotkey, self.format));
+            return Ok(files);
         }
         let missing = match self.original(hotkey).await {
             Ok(main) => {
@@ -54,8 +57,7 @@ impl Download<'_> {
             Err(error) => format!("making a mesh of the splats: {}", printable(&error.to_string())),
         };
         let mut files = self.converted(spz, path).await.with_context(|| missing.clone())?;
-        let notes: Vec<String> = [missing].into_iter().chain(files.note).collect();
-        files.note = Some(notes.join("\n"));
+        files.warnings.push(mesh_rebuilt(hotkey, missing));
         Ok(files)
     }
 
@@ -121,6 +123,26 @@ pub(crate) fn best_refused(task: &TaskReply) -> Option<&RefusedResult> {
     task.refused.iter().max_by(|a, b| score(a).total_cmp(&score(b)))
 }
 
+/// The warning for a mesh that is rebuilt from splats. None if the generator made no source mesh, or if splats are saved.
+pub(crate) fn rebuild_warning(task: &TaskReply, hotkey: &str, format: Saved) -> Option<Warning> {
+    let reason = match original_of(task, hotkey) {
+        _ if matches!(format, Saved::Splats(_)) => return None,
+        None if lacks_source_mesh(task, hotkey) => "the network does not have the source mesh",
+        None => return None,
+        Some(_) if format.prefers_original() => {
+            "the source mesh had not arrived; delete the file and fetch it again later"
+        }
+        Some(_) => "the source mesh is available only as GLB, without the options triangles, size and origin",
+    };
+    Some(mesh_rebuilt(hotkey, format!("the saved mesh is rebuilt from splats because {reason}")))
+}
+
+fn mesh_rebuilt(hotkey: &str, message: String) -> Warning {
+    let mut warning = Warning::new(MESH_REBUILT, message);
+    warning.hotkey = Some(hotkey.to_owned());
+    warning
+}
+
 fn original_of<'a>(task: &'a TaskReply, hotkey: &str) -> Option<&'a Original> {
     let refused = task.refused.iter().find(|refused| refused.hotkey == hotkey);
     task.originals.get(hotkey).or_else(|| refused?.original.as_ref())
@@ -134,7 +156,7 @@ mod tests {
     use sn17_test_support::mock_server::{Mock, answer};
 
     use super::*;
-    use crate::examples::task;
+    use crate::examples::{task, with_source_mesh};
     use crate::mesh::MeshArgs;
 
     fn with_refused(original: Value) -> TaskReply {
@@ -175,5 +197,23 @@ mod tests {
         assert!(withdrawn.starts_with("making a mesh of the splats") && withdrawn.contains("was refused"));
         let late = mesh(original(false), Some(Duration::ZERO)).await.unwrap_err();
         assert!(late.ends_with("--mesh` asks again, with --refused"), "{late}");
+    }
+
+    #[test]
+    fn a_rebuilt_mesh_has_a_warning_only_if_it_replaces_a_source_mesh() {
+        let [glb, stl] =
+            [MeshFormat::Glb, MeshFormat::Stl].map(|format| Saved::Mesh(format, MeshArgs::default()));
+        let missing =
+            json!({ "warnings": [{ "code": "source_mesh_missing", "message": "", "hotkey": "5F" }] });
+        for (fields, format, reason) in [
+            (with_source_mesh(true), stl, "only as GLB"),
+            (with_source_mesh(false), glb, "had not arrived"),
+            (missing, glb, "does not have"),
+        ] {
+            let task = task(fields);
+            assert!(rebuild_warning(&task, "5F", format).unwrap().message.contains(reason));
+            assert_eq!(rebuild_warning(&task, "5G", format), None);
+            assert_eq!(rebuild_warning(&task, "5F", Saved::Splats(sn17_splat::Export::Ply)), None);
+        }
     }
 }

@@ -28,4 +28,5 @@ pub mod ratings;
 mod saved;
 mod spreadsheet;
 pub mod spz;
+mod warnings;
 mod wording;

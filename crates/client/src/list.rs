@@ -16,3 +16,4 @@ pub(crate) mod run;
 mod save;
 mod sheet;
 pub(crate) mod source;
+mod warnings;

@@ -11,14 +11,15 @@ use sn17_core::library::{Labels, labels};
 use sn17_program::output::{Output, check_file, check_folder};
 use sn17_program::terminal::{print_json, printable};
 use sn17_program::{runtime, stop_signal};
-use sn17_wire::v1::{Status, TaskReply, TaskResult};
+use sn17_wire::v1::{Status, TaskReply, TaskResult, Warning};
 
-use super::api::{Api, Order, describe, is_open, progress, remark};
+use super::api::{Api, Order, Ordered, describe, is_open, progress, remark};
 use super::picture::Source;
-use super::{file_name, picture, wording};
+use super::{file_name, picture, warnings, wording};
 use crate::choices::remarks::about_best;
 use crate::download::{Download, ORIGINAL_WITHIN, best_refused};
 use crate::follow::{Followed, follow};
+use crate::mesh::Files;
 use crate::saved::Saved;
 pub use arguments::MakeArgs;
 
@@ -36,20 +37,22 @@ pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
         let api = args.access.api()?;
         // What can be wrong with the files is found before a task is paid for.
         check_output(args, image.as_ref().and_then(Source::file))?;
-        let task = match &args.task {
-            Some(id) => api.task(id).await?,
+        let ordered = match &args.task {
+            Some(id) => api.task(id).await?.into(),
             None => create(args, &api, image.as_ref()).await?,
         };
-        let format = format_for(args, name_for_file(args, &task))?;
+        let task = &ordered.task;
+        warnings::print(task, &ordered.warnings);
+        let format = format_for(args, name_for_file(args, task))?;
         let again = format!("`sn17 make --task {}` goes on", printable(&task.id));
         tokio::select! {
-            delivered = deliver(args, &api, task, format, &again) => delivered,
+            delivered = deliver(args, &api, ordered, format, &again) => delivered,
             _ = stop_signal() => anyhow::bail!("stopped; {again}"),
         }
     })
 }
 
-async fn create(args: &MakeArgs, api: &Api, image: Option<&Source>) -> anyhow::Result<TaskReply> {
+async fn create(args: &MakeArgs, api: &Api, image: Option<&Source>) -> anyhow::Result<Ordered> {
     let name = labels::read_name(args.name.as_deref().unwrap_or_default());
     let tags = labels::read_tags(args.tags.iter().map(String::as_str));
     let labels = Labels { name: name.context("--name")?, tags: tags.context("--tag")? };
@@ -65,14 +68,14 @@ async fn create(args: &MakeArgs, api: &Api, image: Option<&Source>) -> anyhow::R
         labels: Some(&labels),
         generators: &args.generators,
     };
-    let task = match &args.again {
-        Some(id) => api.again(id, args.same_seed).await?,
+    let ordered = match &args.again {
+        Some(id) => api.again(id, args.same_seed).await?.into(),
         None => api.create(order, &account).await?,
     };
     if let Some(remark) = remark(&account, &labels) {
         eprintln!("{remark}");
     }
-    Ok(task)
+    Ok(ordered)
 }
 
 /// A plain `--task` has none, since scripts rely on the name of its file.
@@ -97,15 +100,17 @@ fn format_for(args: &MakeArgs, name: Option<&str>) -> anyhow::Result<Saved> {
 async fn deliver(
     args: &MakeArgs,
     api: &Api,
-    task: TaskReply,
+    ordered: Ordered,
     format: Saved,
     again: &str,
 ) -> anyhow::Result<()> {
     let terms = args.terms();
-    let Followed { task, given_up_for } = follow(api, task, terms).await.with_context(|| again.to_owned())?;
+    let Followed { task, given_up_for } =
+        follow(api, ordered.task, terms).await.with_context(|| again.to_owned())?;
     if let Some(cost) = task.cost {
         eprintln!("cost: {}", wording::cost(cost));
     }
+    warnings::print(&task, &task.warnings);
     let original_within = (!terms.waits).then_some(ORIGINAL_WITHIN);
     let download = Download { api, task: &task, format, original_within };
     let outcome = printable(&progress(&task)).into_owned();
@@ -121,7 +126,7 @@ async fn deliver(
     if matches!(task.status, Status::Failed | Status::Cancelled) {
         eprintln!("{outcome}; there is a result all the same");
     }
-    finish(args, download).await.with_context(|| again.to_owned())
+    finish(args, download, ordered.warnings).await.with_context(|| again.to_owned())
 }
 
 fn given_up_message(task: &TaskReply, reason: &str) -> String {
@@ -207,10 +212,22 @@ async fn save_refused(args: &MakeArgs, download: Download<'_>, failure: String) 
     );
     let file = first_output(args, task, format)?;
     download.refused(best, file.file()).await?.write(&file)?;
+    refresh_warnings(download).await;
     file.say(&printable(&format!("{file}  REFUSED: {}", best.reason)))
 }
 
-async fn finish(args: &MakeArgs, download: Download<'_>) -> anyhow::Result<()> {
+/// Returns the task's current warnings, and prints those that were added during the download.
+async fn refresh_warnings(Download { api, task, .. }: Download<'_>) -> Vec<Warning> {
+    let latest = warnings::latest(api, task).await;
+    warnings::print(task, latest.iter().filter(|warning| !task.warnings.contains(warning)));
+    latest
+}
+
+async fn finish(
+    args: &MakeArgs,
+    download: Download<'_>,
+    mut own_warnings: Vec<Warning>,
+) -> anyhow::Result<()> {
     let api = download.api;
     let mut task = download.task.clone();
     let first = first_output(args, &task, download.format)?;
@@ -218,9 +235,12 @@ async fn finish(args: &MakeArgs, download: Download<'_>) -> anyhow::Result<()> {
     let mut files = Vec::new();
     for (rank, result) in (1..=args.results.unwrap_or(1)).zip(&task.results) {
         let file = numbered(&first, rank);
-        files.push(save(download, result, &file).await?);
+        let fetched = download.result(result, file.file()).await?;
+        files.push(save(download, result, &fetched, &file).await?);
+        own_warnings.extend(fetched.warnings);
         say(format!("{file}  {}", describe(&task, result)))?;
     }
+    let network_warnings = refresh_warnings(download).await;
     let how_to_choose = format!("choose with `sn17 choices blind {}`", task.id);
     if let Some(remark) = about_best(&task, &how_to_choose) {
         eprintln!("{}", printable(&remark));
@@ -242,15 +262,21 @@ async fn finish(args: &MakeArgs, download: Download<'_>) -> anyhow::Result<()> {
     if let Some(shared) = &shared {
         say(format!("shared at {}", shared.url))?;
     }
+    task.warnings = [network_warnings, own_warnings].concat();
     let mut all = serde_json::to_value(task)?;
     (all["files"], all["shared"]) = (files.into(), serde_json::to_value(shared)?);
     if args.json { print_json(&all) } else { Ok(()) }
 }
 
 /// Writes a result, and a picture of it.
-async fn save(download: Download<'_>, result: &TaskResult, file: &Output) -> anyhow::Result<Value> {
+async fn save(
+    download: Download<'_>,
+    result: &TaskResult,
+    fetched: &Files,
+    file: &Output,
+) -> anyhow::Result<Value> {
     let Download { api, format, .. } = download;
-    download.result(result, file.file()).await?.write(file)?;
+    fetched.write(file)?;
     let mut written = None;
     if let Some(picture) = picture_of(file).map(Output::File) {
         match api.file(&result.pictures.front).await {

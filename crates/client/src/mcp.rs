@@ -28,7 +28,7 @@ use sn17_program::runtime;
 use sn17_program::terminal::printable;
 use sn17_wire::v1::{TaskReply, TaskResult};
 
-use super::api::{Api, Order, blocked, describe, is_open, progress, remark, warning};
+use super::api::{Api, Order, Ordered, blocked, describe, is_open, progress, remark, warning};
 use super::login::AccessArgs;
 use super::picture::{self, DECODED_BYTES_MAX, Source};
 use crate::choices::decision::Decision;
@@ -38,7 +38,7 @@ use crate::list::naming::looks_like_file;
 use crate::mesh::{Files, MeshArgs};
 use crate::objects::{self, Relabelling, Search};
 use crate::saved::Saved;
-use crate::{generators, wording};
+use crate::{generators, warnings, wording};
 use folder::Folder;
 use several::Several;
 
@@ -214,14 +214,14 @@ impl Tools {
                     ..Order::default()
                 };
                 let account = api.account().await?;
-                let task = api.create(order, &account).await?;
-                look_at_new(&api, task, remark(&account, &labels), context).await?
+                let ordered = api.create(order, &account).await?;
+                look_at_new(&api, ordered, remark(&account, &labels), context).await?
             }
             Call::Again { task, same_seed } => {
                 Folder::open(self.folder.as_deref())?.check_writable()?;
                 let account = api.account().await?;
                 let task = api.again(&task, same_seed == Some(true)).await?;
-                look_at_new(&api, task, warning(&account), context).await?
+                look_at_new(&api, task.into(), warning(&account), context).await?
             }
             Call::MakeSeveral(several) => {
                 let folder = Folder::open(self.folder.as_deref())?;
@@ -231,7 +231,8 @@ impl Tools {
                 let found = search.run(&api, &words.unwrap_or_default()).await?;
                 let more =
                     if found.has_more { "There are more than these: narrow the search.\n" } else { "" };
-                vec![text(&format!("{more}{}", objects::described(&found.tasks)))]
+                let warnings = objects::warning_lines(&found.tasks).join("\n");
+                vec![text(&format!("{more}{}{warnings}", objects::described(&found.tasks)))]
             }
             Call::Label { task, name, tags, remove_tags } => {
                 let change = Relabelling { name: name.as_deref(), added: &tags, removed: &remove_tags };
@@ -305,7 +306,8 @@ impl Tools {
         file.parent().map(std::fs::create_dir_all).transpose().with_context(taken)?;
         check_file(&file).context("`file`")?;
         let download = Download { api, task: &task, format, original_within: Some(ORIGINAL_WITHIN) };
-        let Files { main, beside, note } = download.result(result, Some(&file)).await?;
+        let Files { main, beside, note, warnings: own_warnings } =
+            download.result(result, Some(&file)).await?;
         anyhow::ensure!(
             beside.iter().all(|(path, _)| !path.exists()),
             "{}: its material or texture exists",
@@ -321,6 +323,8 @@ impl Tools {
             lines.push(format!("saved {}, {} bytes", file.display(), bytes.len()));
         }
         lines.extend(note);
+        let network_warnings = warnings::latest(api, &task).await;
+        lines.extend(warnings::lines(&task, network_warnings.iter().chain(&own_warnings)));
         lines.extend(about_best(&task, HOW_TO_CHOOSE));
         Ok(lines.join("\n"))
     }
@@ -329,13 +333,14 @@ impl Tools {
 /// The same as [`look`], but an error still tells the task's id.
 async fn look_at_new(
     api: &Api,
-    task: TaskReply,
+    Ordered { task, warnings: own_warnings }: Ordered,
     remark: Option<String>,
     context: &RequestContext<RoleServer>,
 ) -> anyhow::Result<Vec<ContentBlock>> {
     let id = task.id.clone();
+    let warning_lines = warnings::lines(&task, &own_warnings);
     let mut said = look(api, task, None, context).await.with_context(|| format!("task {id}"))?;
-    said.extend(remark.as_deref().map(text));
+    said.extend(remark.iter().chain(&warning_lines).map(|line| text(line)));
     Ok(said)
 }
 
@@ -355,10 +360,11 @@ async fn look(
         task = api.task(&task.id).await?;
     }
     let mut lines = vec![summary(&task)];
+    lines.extend(warnings::lines(&task, &task.warnings));
     // What is there is shown if nothing more comes for now.
     let has_something_to_show = blocked(&task).is_some() && !task.results.is_empty();
     if is_open(&task) && !has_something_to_show {
-        return Ok(vec![text(&lines.concat())]);
+        return Ok(vec![text(&lines.join("\n"))]);
     }
     lines.extend(
         (1..).zip(&task.results).map(|(rank, result)| format!("rank {rank}: {}", describe(&task, result))),
@@ -400,9 +406,11 @@ fn picture(png: &[u8]) -> anyhow::Result<ContentBlock> {
 
 fn ranked(task: &TaskReply, rank: Option<usize>) -> anyhow::Result<&TaskResult> {
     let rank = rank.unwrap_or(1);
-    task.results
-        .get(rank.wrapping_sub(1))
-        .with_context(|| format!("there is no result of `rank` {rank}; {}", printable(&progress(task))))
+    task.results.get(rank.wrapping_sub(1)).with_context(|| {
+        let mut lines = vec![format!("there is no result of `rank` {rank}; {}", printable(&progress(task)))];
+        lines.extend(warnings::lines(task, &task.warnings));
+        lines.join("\n")
+    })
 }
 
 #[cfg(test)]
@@ -440,5 +448,12 @@ mod tests {
         assert!(
             image::load_from_memory_with_format(&shown, image::ImageFormat::Jpeg).unwrap().width() >= 400
         );
+    }
+
+    #[test]
+    fn the_error_for_a_failed_task_has_its_warnings() {
+        let warning = json!({ "code": "unusable_file", "message": "the file is kept" });
+        let task = crate::examples::task(json!({ "status": "failed", "warnings": [warning] }));
+        assert!(ranked(&task, None).unwrap_err().to_string().ends_with("\nwarning: the file is kept"));
     }
 }

@@ -6,6 +6,9 @@ use anyhow::Context as _;
 use sn17_mesh::{Mesh, Options, TRIANGLES_DEFAULT, TRIANGLES_MIN};
 use sn17_program::output::Output;
 use sn17_splat::{MeshFormat, Splats};
+use sn17_wire::v1::Warning;
+
+use crate::warnings::{self, MESH_INCOMPLETE};
 
 /// What a mesh is to be like.
 #[derive(Clone, Copy, Debug, Default, PartialEq, clap::Args, serde::Deserialize)]
@@ -36,6 +39,8 @@ pub(crate) struct Files {
     pub(crate) beside: Vec<(PathBuf, Vec<u8>)>,
     /// What the user should know.
     pub(crate) note: Option<String>,
+    /// What this client has substituted or dropped.
+    pub(crate) warnings: Vec<Warning>,
 }
 
 impl Files {
@@ -45,6 +50,9 @@ impl Files {
         }
         if let Some(note) = &self.note {
             eprintln!("{note}");
+        }
+        for warning in &self.warnings {
+            eprintln!("{}", warnings::line(&warning.message));
         }
         output.write(&self.main)
     }
@@ -108,8 +116,8 @@ pub(crate) fn encode(
         }
         None => (mesh.encode(format)?, Vec::new()),
     };
-    let note = mesh.warning().map(|warning| format!("warning: {warning}"));
-    Ok((Files { main, beside, note }, mesh.triangle_count()))
+    let warnings = Vec::from_iter(mesh.warning().map(|message| Warning::new(MESH_INCOMPLETE, message)));
+    Ok((Files { main, beside, note: None, warnings }, mesh.triangle_count()))
 }
 
 #[cfg(test)]

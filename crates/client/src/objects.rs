@@ -1,5 +1,7 @@
 //! `sn17 objects`: finds, names, tags and deletes the objects of a key or its team.
 
+use std::collections::BTreeSet;
+
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde::Deserialize;
@@ -13,6 +15,7 @@ use crate::api::library::Found;
 use crate::api::{Api, task_id, tell_warning};
 use crate::choices::remarks;
 use crate::login::AccessArgs;
+use crate::warnings;
 use crate::wording::{self, shortened, table};
 
 /// Number of objects in a list unless the user asks for another.
@@ -124,6 +127,9 @@ async fn list(api: &Api, words: &[String], search: &Search, as_json: bool) -> an
         return print_json(&json!({ "tasks": tasks, "has_more": has_more }));
     }
     print(&described(&tasks))?;
+    for line in warning_lines(&tasks) {
+        eprintln!("{line}");
+    }
     if has_more {
         eprintln!("there are more: narrow the search, or raise --limit");
     }
@@ -201,6 +207,7 @@ pub(crate) fn described(tasks: &[TaskReply]) -> String {
     let row = |task: &TaskReply| {
         let best = task.results.first();
         let cost = task.cost.map(|cost| cost.usd.map_or_else(|| wording::cost(cost), wording::dollars));
+        let codes: BTreeSet<&str> = task.warnings.iter().map(|warning| warning.code.as_str()).collect();
         [
             task.id.clone(),
             shortened(task.name.as_deref().or(task.prompt.as_deref()).unwrap_or("(a picture)")),
@@ -212,8 +219,35 @@ pub(crate) fn described(tasks: &[TaskReply]) -> String {
             cost.unwrap_or_default(),
             task.tags.join(", "),
             remarks::label(task),
+            Vec::from_iter(codes).join(", "),
         ]
     };
     let rows: Vec<_> = tasks.iter().map(row).collect();
-    table(["id", "name", "status", "day", "asked by", "generator", "score", "cost", "tags", "choice"], &rows)
+    table(
+        [
+            "id",
+            "name",
+            "status",
+            "day",
+            "asked by",
+            "generator",
+            "score",
+            "cost",
+            "tags",
+            "choice",
+            "warnings",
+        ],
+        &rows,
+    )
+}
+
+/// The messages for the codes in the table's last column.
+pub(crate) fn warning_lines(tasks: &[TaskReply]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for task in tasks {
+        for warning in &task.warnings {
+            lines.push(warnings::line(&format!("task {}: {}", task.id, warnings::attributed(task, warning))));
+        }
+    }
+    lines
 }

@@ -13,7 +13,9 @@ use sn17_core::typed::bare;
 use sn17_environment::{from_home, trimmed};
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_picture::{Frame, Picture, PictureError};
-use sn17_wire::v1::{CreateTask, FieldError, ImageSource};
+use sn17_wire::v1::{CreateTask, FieldError, ImageSource, Warning};
+
+use crate::warnings::IMAGE_SCALED;
 
 /// Endings of the pictures that the network takes.
 const TAKEN: [&str; 4] = ["png", "jpg", "jpeg", "webp"];
@@ -51,10 +53,10 @@ impl Source {
         if let Self::File(file) = self { Some(file) } else { None }
     }
 
-    /// The field `image` of a request.
-    pub(super) fn field(&self) -> anyhow::Result<String> {
+    /// The field `image` of a request, and a warning if the image was scaled down.
+    pub(super) fn field(&self) -> anyhow::Result<(String, Option<Warning>)> {
         match self {
-            Self::Web(url) => Ok(url.clone()),
+            Self::Web(url) => Ok((url.clone(), None)),
             Self::File(file) => {
                 read_within(file, PICTURE_BYTES_MAX).and_then(|bytes| encoded(&bytes)).with_context(|| {
                     format!("{} cannot be a prompt; give a PNG, JPEG or WebP file", file.display())
@@ -136,10 +138,22 @@ fn decoded(address: &str) -> anyhow::Result<Vec<u8>> {
 }
 
 /// A picture in base64. A photo is scaled down here, since not every host does that.
-fn encoded(bytes: &[u8]) -> anyhow::Result<String> {
+fn encoded(bytes: &[u8]) -> anyhow::Result<(String, Option<Warning>)> {
     let rules = TaskRules::default();
     let frame = Frame { side_max: rules.image_pixels_max, bytes_max: rules.image_bytes_max };
-    Ok(BASE64_STANDARD.encode(Picture::new(bytes)?.fitted(frame, DECODED_BYTES_MAX)?))
+    let picture = Picture::new(bytes)?;
+    let fitted = picture.fitted(frame, DECODED_BYTES_MAX)?;
+    let given = longest_side(&picture)?;
+    let sent = longest_side(&Picture::new(&fitted)?)?;
+    let message = format!(
+        "the image was scaled down from {given} to {sent} pixels on its longest side to fit the upload limit"
+    );
+    Ok((BASE64_STANDARD.encode(fitted), (sent < given).then(|| Warning::new(IMAGE_SCALED, message))))
+}
+
+fn longest_side(picture: &Picture<'_>) -> anyhow::Result<u32> {
+    let (width, height) = picture.size()?;
+    Ok(width.max(height))
 }
 
 #[cfg(test)]
@@ -193,6 +207,16 @@ mod tests {
         assert_eq!(source(" HTTPS://a.example/b?c"), Ok(Source::Web("https://a.example/b?c".to_owned())));
         for text in ["file://elsewhere.example/mug.jpg", "ftp://a.example/mug.jpg"] {
             assert!(source(text).unwrap_err().contains("path"), "{text}");
+        }
+    }
+
+    #[test]
+    fn only_an_image_that_is_scaled_down_has_a_warning() {
+        let limit = TaskRules::default().image_pixels_max;
+        for (width, is_scaled) in [(limit, false), (limit + 1, true)] {
+            let mut png = std::io::Cursor::new(Vec::new());
+            image::RgbImage::new(width, 64).write_to(&mut png, image::ImageFormat::Png).unwrap();
+            assert_eq!(encoded(png.get_ref()).unwrap().1.is_some(), is_scaled);
         }
     }
 }

@@ -237,3 +237,51 @@ fn a_colleague_logs_in_by_link_and_makes_repeats_labels_and_deletes_an_object() 
     assert_eq!(left.len(), 1);
     assert_eq!(left[0]["seed"], 7);
 }
+
+#[test]
+fn make_lists_and_objects_show_the_warnings_of_the_network_and_the_client() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    let mut task = printed_json(user, "make 'a pot' --to network --json");
+    let hotkey = task["results"][0]["hotkey"].as_str().unwrap().to_owned();
+    let mut pending = task.clone();
+    pending["originals"][&hotkey] = json!({ "glb": "/original.glb", "bytes": 4, "ready": false });
+    task["warnings"] = json!([{ "code": "source_mesh_missing", "message": "too large", "hotkey": hotkey }]);
+
+    // The source mesh is refused after the client has seen the task end.
+    let url = studio.url.clone();
+    let relay = studio.runtime.block_on(Mock::start(move |asked| {
+        let body = match asked.line.as_str() {
+            "POST /v1/tasks" => &pending,
+            line if line.starts_with("GET /v1/tasks?") => &json!({ "tasks": [task] }),
+            line if line.starts_with("GET /v1/tasks/") && !line.contains("/results/") => &task,
+            _ => return forwarded(asked, &url),
+        };
+        answer(200, "", body.to_string().as_bytes())
+    }));
+    let access = format!("--url {} --key {}", relay.url(), saved_key(user));
+    let output = user.run(&format!("make 'a pot' --mesh --json {access}"));
+    let stderr = String::from_utf8(output.stderr).unwrap();
+    assert!(
+        stderr.contains("warning: studio: too large") && stderr.contains("warning: making a mesh"),
+        "{stderr}"
+    );
+    let printed: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(printed["warnings"][0]["code"], "source_mesh_missing");
+    assert_eq!(printed["warnings"].as_array().unwrap().last().unwrap()["code"], "mesh_rebuilt");
+    user.is_told(&format!("objects list {access}"), 0, &["source_mesh_missing", "studio: too large"]);
+
+    user.write("props.csv", "name,prompt\npot,a pot\nforgotten,\n");
+    for _run in 0..2 {
+        user.is_told(
+            &format!("make props.csv --format stl {access}"),
+            0,
+            &["1 row with warnings", "warning: left out"],
+        );
+        let csv = studio.text_of("props-3d/results.csv");
+        assert!(
+            csv.contains("source_mesh_missing: studio: too large | ") && csv.contains("mesh_rebuilt: "),
+            "{csv}"
+        );
+    }
+}

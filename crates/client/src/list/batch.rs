@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use sn17_core::library::labels::{TAG_CHARS_MAX, read_tags};
-use sn17_wire::v1::{GeneratorList, TaskReply, UsageReply};
+use sn17_wire::v1::{GeneratorList, TaskReply, UsageReply, Warning};
 
 use super::choices::changed_tasks;
 use super::estimate::{self, Estimate};
@@ -16,6 +16,7 @@ use super::source::List;
 use crate::api::{Api, NO_CHOICE, OWN_CLOCK, is_open, progress, warning};
 use crate::file_name::TakenNames;
 use crate::saved::Saved;
+use crate::warnings::INPUT_IGNORED;
 use crate::wording::counted;
 
 pub(super) const MISSING: &str = "its task has expired, was deleted, or is on another network or key: check the login, \
@@ -52,6 +53,8 @@ pub(crate) struct Batch<'a> {
     pub(super) estimate: Option<Estimate>,
     /// Why no miner could work at the last look.
     pub(crate) blocked_by: Option<String>,
+    /// The rows, columns and files of the list that were skipped.
+    pub(super) warnings: Vec<Warning>,
     notes: Vec<String>,
 }
 
@@ -105,6 +108,7 @@ impl<'a> Batch<'a> {
             account,
             estimate: None,
             blocked_by: None,
+            warnings: list.notes.iter().map(|note| Warning::new(INPUT_IGNORED, note)).collect(),
             notes: list.notes,
         };
         batch.review_jobs().await?;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sn17_wire::v1::{Status, TaskReply};
+use sn17_wire::v1::{Status, TaskReply, Warning};
 use tokio::time::Instant;
 
 use super::folder::Folder;
@@ -10,6 +10,7 @@ use super::journal::{Choice, Job, SavedFile};
 use super::row::{Cells, Locate, Wish};
 use crate::api::{blocked, is_open};
 use crate::file_name::stem_of;
+use crate::warnings::{INPUT_IGNORED, may_grow};
 use crate::wording;
 
 #[derive(Debug, PartialEq, Eq)]
@@ -77,6 +78,10 @@ pub(super) struct Item {
     pub(super) polled_in: u64,
     /// Since when only the generator's own mesh is missing.
     pub(super) awaits_original_since: Option<Instant>,
+    /// Whether this run has read its task with no source mesh pending.
+    pub(super) has_current_warnings: bool,
+    /// Set if the row has both a prompt and an image.
+    ignored_prompt: Option<Warning>,
 }
 
 impl Item {
@@ -85,6 +90,7 @@ impl Item {
         let state = wish.as_ref().map_or_else(|error| State::Failed(format!("{error:#}")), |_| State::ToMake);
         let wish = wish.unwrap_or_default();
         let title = cells.title();
+        let has_both = !cells.prompt.is_empty() && !cells.image.as_os_str().is_empty();
         Self {
             line: cells.line,
             stem: stem_of(&title),
@@ -98,6 +104,9 @@ impl Item {
             seen: Seen::Moving,
             polled_in: 0,
             awaits_original_since: None,
+            has_current_warnings: false,
+            ignored_prompt: has_both
+                .then(|| Warning::new(INPUT_IGNORED, "the prompt is ignored because the row has an image")),
         }
     }
 
@@ -105,6 +114,8 @@ impl Item {
     pub(super) fn observe(&mut self, task: &TaskReply) {
         self.is_queued = task.status == Status::Queued;
         self.job.cost = task.cost.unwrap_or_default();
+        self.job.warnings.update(task);
+        self.has_current_warnings = !may_grow(task);
         self.seen = match blocked(task) {
             _ if !is_open(task) => Seen::Ended,
             Some(waiting) => Seen::Blocked(waiting.reason.clone()),
@@ -118,6 +129,19 @@ impl Item {
             return reason;
         }
         self.job.object.as_ref().map_or("", |object| &object.note)
+    }
+
+    /// The warnings about the row, its task and its saved file.
+    pub(super) fn warnings(&self) -> Vec<&Warning> {
+        let mut all = Vec::from_iter(&self.ignored_prompt);
+        all.extend(&self.job.warnings.request);
+        all.extend(&self.job.warnings.network);
+        if self.state == State::Saved
+            && let Some(file) = self.job.files.iter().find(|file| file.name == self.file)
+        {
+            all.extend(&file.warnings);
+        }
+        all
     }
 
     /// Whose choice its object is, or that it is too close to call.

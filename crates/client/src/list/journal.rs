@@ -8,11 +8,12 @@ use serde::{Deserialize, Serialize};
 use sn17_core::library::Labels;
 use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_program::host;
-use sn17_wire::v1::{Cost, TaskReply};
+use sn17_wire::v1::{Cost, TaskReply, Warning};
 
 use super::folder::Folder;
 use crate::choices::remarks;
 use crate::file_name::stem_of;
+use crate::warnings::attributed;
 
 /// One object, through all the tasks that it takes.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -40,6 +41,29 @@ pub(super) struct Job {
     pub(super) object: Option<Object>,
     /// Each is noted before it is written.
     pub(super) files: Vec<SavedFile>,
+    #[serde(default)]
+    pub(super) warnings: TaskWarnings,
+}
+
+/// The warnings of a job's current task.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(super) struct TaskWarnings {
+    /// What this client has changed in the request.
+    pub(super) request: Vec<Warning>,
+    /// The network's warnings. A message begins with the name of the generator that it concerns.
+    pub(super) network: Vec<Warning>,
+    /// Whether the task was read again after its file was saved, with no source mesh pending.
+    pub(super) are_final: bool,
+}
+
+impl TaskWarnings {
+    pub(super) fn update(&mut self, task: &TaskReply) {
+        self.network.clone_from(&task.warnings);
+        for warning in &mut self.network {
+            warning.message = attributed(task, warning);
+        }
+        self.are_final = false;
+    }
 }
 
 /// What must be the same when a request is repeated, even if the command's options are not.
@@ -97,6 +121,9 @@ pub(super) struct SavedFile {
     /// That of its object, for when a choice returns to it.
     #[serde(default)]
     pub(super) note: String,
+    /// What this client has substituted or dropped in the file.
+    #[serde(default)]
+    pub(super) warnings: Vec<Warning>,
 }
 
 impl Job {
@@ -120,6 +147,7 @@ impl Job {
         self.cost = Cost::default();
         self.object = None;
         self.files.clear();
+        self.warnings = TaskWarnings::default();
     }
 
     pub(super) const fn is_retry(&self) -> bool {

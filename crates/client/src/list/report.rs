@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 use serde_json::{Value, json};
-use sn17_wire::v1::Cost;
+use sn17_wire::v1::{Cost, Warning};
 
 use super::batch::Batch;
 use super::item::{Item, State};
@@ -13,7 +13,7 @@ use super::sheet;
 use crate::spreadsheet::csv_of;
 use crate::wording::{self, shortened};
 
-const CSV_COLUMNS: [&str; 15] = [
+const CSV_COLUMNS: [&str; 16] = [
     "row",
     "name",
     "status",
@@ -29,6 +29,7 @@ const CSV_COLUMNS: [&str; 15] = [
     "task",
     "note",
     "choice",
+    "warnings",
 ];
 
 #[derive(Debug, Default, Serialize)]
@@ -49,6 +50,7 @@ struct Outcome<'a> {
     task: Option<&'a str>,
     note: &'a str,
     choice: &'a str,
+    warnings: Vec<&'a Warning>,
 }
 
 impl<'a> Outcome<'a> {
@@ -72,7 +74,17 @@ impl<'a> Outcome<'a> {
             task: item.job.task.as_deref(),
             note: item.note(),
             choice: item.choice(),
+            warnings: item.warnings(),
         }
+    }
+
+    /// The same fields as in JSON, with the warnings as one text.
+    fn csv_row(&self) -> Value {
+        let warnings: Vec<String> =
+            self.warnings.iter().map(|warning| format!("{}: {}", warning.code, warning.message)).collect();
+        let mut row = json!(self);
+        row["warnings"] = warnings.join(" | ").into();
+        row
     }
 }
 
@@ -107,6 +119,10 @@ impl Batch<'_> {
         }
         if self.items.iter().filter_map(|item| item.job.object.as_ref()).any(|object| object.is_synthetic) {
             parts.push("SYNTHETIC scores mean nothing".to_owned());
+        }
+        let warned = self.items.iter().filter(|item| !item.warnings().is_empty()).count();
+        if warned > 0 {
+            parts.push(format!("{} with warnings", wording::counted(warned, "row")));
         }
         parts.join("; ")
     }
@@ -155,13 +171,14 @@ impl Batch<'_> {
             "sheet": reports.map(|reports| reports.sheet.to_string_lossy()),
             "at_most": self.estimate.as_ref().map(|estimate| estimate.at_most),
             "cost": self.cost(),
+            "warnings": self.warnings,
             "rows": self.items.iter().map(Outcome::of).collect::<Vec<_>>(),
         })
     }
 
     pub(crate) fn write_reports(&self) -> anyhow::Result<Reports> {
-        let csv = csv_of(&CSV_COLUMNS, self.items.iter().map(Outcome::of))?;
-        let page = sheet::page(&self.name, &self.summary(), &self.items, &self.folder);
+        let csv = csv_of(&CSV_COLUMNS, self.items.iter().map(|item| Outcome::of(item).csv_row()))?;
+        let page = sheet::page(&self.name, &self.summary(), &self.warnings, &self.items, &self.folder);
         Ok(Reports {
             table: self.folder.write_report("results", "csv", &csv)?,
             sheet: self.folder.write_report("contact-sheet", "html", page.as_bytes())?,

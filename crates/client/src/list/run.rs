@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use super::batch::{Batch, MISSING};
 use super::item::{Seen, State};
 use crate::api::error::CallError;
-use crate::api::{Order, is_open};
+use crate::api::{Order, Ordered, is_open};
 use crate::objects::Relabelling;
 use crate::patience::{Blockage, PATIENCE};
 use crate::wording::counted;
@@ -54,6 +54,16 @@ pub(crate) fn begin(batch: &mut Batch<'_>) -> anyhow::Result<()> {
 /// Works until every row is saved or has failed. The error says why some are left.
 pub(crate) async fn work(batch: &mut Batch<'_>) -> anyhow::Result<()> {
     relabel(batch).await?;
+    let outcome = make_rows(batch).await;
+    if !outcome.as_ref().is_err_and(CallError::may_pass)
+        && let Err(error) = batch.refresh_warnings().await
+    {
+        eprintln!("the warnings of saved rows may be out of date: {}", printable(&error.to_string()));
+    }
+    outcome
+}
+
+async fn make_rows(batch: &mut Batch<'_>) -> anyhow::Result<()> {
     let waits = batch.settings.waits;
     let mut run = Run::new(batch);
     let begun = Instant::now();
@@ -194,7 +204,8 @@ impl<'a, 'api> Run<'a, 'api> {
             webhook: None,
         };
         let error = match api.create_once(order, &item.job.idempotency_key()).await {
-            Ok(task) => {
+            Ok(Ordered { task, warnings }) => {
+                item.job.warnings.request = warnings;
                 item.is_queued = task.status == Status::Queued;
                 item.state = State::Open;
                 item.seen = Seen::Moving;

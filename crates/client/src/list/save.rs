@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use sn17_picture::Picture;
-use sn17_wire::v1::{Original, Pictures, TaskReply};
+use sn17_wire::v1::{Original, Pictures, TaskReply, Warning};
 use tokio::time::Instant;
 
 use super::batch::Batch;
@@ -13,12 +13,14 @@ use super::item::{Seen, State};
 use super::journal::{Choice, Object, SavedFile};
 use super::sheet::THUMBNAIL_PX;
 use crate::api::error::CallError;
-use crate::download::{ORIGINAL_WITHIN, best_refused};
+use crate::download::{ORIGINAL_WITHIN, best_refused, rebuild_warning};
 use crate::mesh::Files;
+use crate::warnings::{self, MESH_INCOMPLETE};
 use crate::wording;
 
 /// The result that is saved, accepted or refused.
 struct Pick<'a> {
+    hotkey: &'a str,
     spz: &'a str,
     original: Option<&'a Original>,
     pictures: Option<&'a Pictures>,
@@ -37,6 +39,7 @@ impl<'a> Pick<'a> {
         };
         if let Some(best) = task.results.first() {
             return Some(Self {
+                hotkey: &best.hotkey,
                 spz: &best.splats.as_ref()?.spz,
                 original: task.originals.get(&best.hotkey),
                 pictures: Some(&best.pictures),
@@ -45,6 +48,7 @@ impl<'a> Pick<'a> {
         }
         let best = best_refused(task)?;
         Some(Self {
+            hotkey: &best.hotkey,
             spz: &best.file,
             original: best.original.as_ref(),
             pictures: best.pictures.as_ref(),
@@ -83,7 +87,7 @@ impl Batch<'_> {
         let name = item.file.clone();
         // A file that the network has lost gives 500, and must not hold up the other rows.
         let is_lost = |error: &anyhow::Error| CallError::of(error).is_some_and(|call| call.is("internal"));
-        let files = match self.fetch(&pick, &name).await {
+        let files = match self.fetch(task, &pick, &name).await {
             Ok(files) => files,
             Err(error) if CallError::may_pass(&error) && !is_lost(&error) => return Err(error),
             Err(error) => return Ok(State::Failed(format!("it is made, but cannot be saved: {error:#}"))),
@@ -91,7 +95,7 @@ impl Batch<'_> {
         if pick.object.note.is_empty() {
             pick.object.note = files.note.unwrap_or_default();
         }
-        self.note_file(place, pick.object)?;
+        self.note_file(place, pick.object, files.warnings)?;
         if let Some(jpeg) = self.thumbnail(pick.pictures).await {
             self.folder.write_own(&self.items[place].job.thumbnail(), &jpeg)?;
         }
@@ -103,11 +107,15 @@ impl Batch<'_> {
         Ok(State::Saved)
     }
 
-    async fn fetch(&self, pick: &Pick<'_>, name: &str) -> anyhow::Result<Files> {
+    async fn fetch(&self, task: &TaskReply, pick: &Pick<'_>, name: &str) -> anyhow::Result<Files> {
         if let Some(original) = pick.original.filter(|original| original.ready) {
             return Ok(Files { main: self.api.file(&original.glb).await?, ..Files::default() });
         }
         let mut files = self.format.encode(self.api.file(pick.spz).await?, Some(Path::new(name)))?;
+        files.warnings.extend(rebuild_warning(task, pick.hotkey, self.format));
+        // Scripts for 0.6.0 read these two cases from the `note` column.
+        let incomplete = files.warnings.iter().find(|warning| warning.code == MESH_INCOMPLETE);
+        files.note = incomplete.map(|warning| warnings::line(&warning.message));
         if pick.original.is_some() {
             files.note =
                 Some("made of the splats, since the generator's own mesh has not arrived".to_owned());
@@ -121,7 +129,7 @@ impl Batch<'_> {
         Picture::new(&png).ok()?.on_white(THUMBNAIL_PX, THUMBNAIL_PX).ok()
     }
 
-    fn note_file(&mut self, place: usize, object: Object) -> anyhow::Result<()> {
+    fn note_file(&mut self, place: usize, object: Object, warnings: Vec<Warning>) -> anyhow::Result<()> {
         let name = self.items[place].file.clone();
         // A job whose file of this name was deleted must not take the new one for its own.
         for job in self.items.iter_mut().map(|item| &mut item.job).chain(&mut self.rowless) {
@@ -137,6 +145,7 @@ impl Batch<'_> {
             format: self.format.description(),
             overruling: object.choice.overruling.clone(),
             note: object.note.clone(),
+            warnings,
         });
         item.job.object = Some(object);
         item.job.has_failed = false;

@@ -5,6 +5,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_page::shared::escaped;
+use sn17_wire::v1::Warning;
 
 use super::folder::Folder;
 use super::item::{Item, State};
@@ -13,9 +14,16 @@ use super::item::{Item, State};
 pub(super) const THUMBNAIL_PX: u32 = 320;
 const STYLE: &str = include_str!("sheet.css");
 
-pub(super) fn page(name: &str, summary: &str, items: &[Item], folder: &Folder) -> String {
+pub(super) fn page(
+    name: &str,
+    summary: &str,
+    warnings: &[Warning],
+    items: &[Item],
+    folder: &Folder,
+) -> String {
     let name = escaped(name);
     let summary = escaped(summary);
+    let warnings: String = warnings.iter().map(paragraph).collect();
     let cards: String = items.iter().map(|item| card(item, folder)).collect();
     format!(
         r#"<!doctype html>
@@ -25,7 +33,7 @@ pub(super) fn page(name: &str, summary: &str, items: &[Item], folder: &Folder) -
 <meta http-equiv="content-security-policy" content="default-src 'none'; img-src data:; style-src 'unsafe-inline'">
 <title>{name}</title>
 <style>{STYLE}</style>
-<header><h1>{name}</h1><p>{summary}</p></header>
+<header><h1>{name}</h1><p>{summary}</p>{warnings}</header>
 <main>
 {cards}</main>
 </html>
@@ -55,8 +63,16 @@ fn card(item: &Item, folder: &Folder) -> String {
     if !item.choice().is_empty() {
         caption += &format!("<p>{}</p>", escaped(item.choice()));
     }
-    if !item.note().is_empty() {
+    let warnings = item.warnings();
+    let repeats_warning =
+        warnings.iter().any(|warning| item.note() == crate::warnings::line(&warning.message));
+    if !item.note().is_empty() && !repeats_warning {
         caption += &format!(r#"<p class="note">{}</p>"#, escaped(item.note()));
     }
+    caption.extend(warnings.into_iter().map(paragraph));
     format!("<figure>{picture}<figcaption>{caption}</figcaption></figure>\n")
+}
+
+fn paragraph(warning: &Warning) -> String {
+    format!(r#"<p class="warning">Warning: {}</p>"#, escaped(&warning.message))
 }

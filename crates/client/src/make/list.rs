@@ -113,6 +113,9 @@ fn confirm() -> anyhow::Result<()> {
 
 fn report(batch: &Batch<'_>, as_json: bool) -> anyhow::Result<()> {
     let reports = batch.write_reports()?;
+    for line in batch.warning_lines() {
+        eprintln!("{line}");
+    }
     if as_json {
         return print_json(&batch.to_json(Some(&reports)));
     }

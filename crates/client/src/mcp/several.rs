@@ -93,9 +93,11 @@ impl Several {
             }
         };
         let sheet = batch.write_reports()?.sheet;
+        let mut summary = vec![batch.summary()];
+        summary.extend(batch.warning_lines());
         Ok(format!(
             "{next}\n{}\ncontact sheet: {}\n{}\nbefore this call:\n{announcement}",
-            batch.summary(),
+            summary.join("\n"),
             sheet.display(),
             batch.table_of_results()
         ))

@@ -115,3 +115,30 @@ async fn a_resumed_run_saves_rows_behind_slow_rows_at_once() {
     Run::new(&mut batch).round(false).await.unwrap();
     assert_eq!(batch.places(&State::Saved), [4, 5]);
 }
+
+#[tokio::test]
+async fn a_late_warning_reaches_the_reports_of_every_later_run() {
+    let network = Network::start(2).await;
+    let mut fields = with_source_mesh(true);
+    network.set(0..2, fields.clone());
+    work(&mut network.batch().await).await.unwrap();
+    fields["warnings"] = json!([{ "code": "conversion", "message": "<b>;=1\u{1b}", "hotkey": "5F" }]);
+    network.set(0..2, fields);
+    for task_reads in [2, 0] {
+        network.server.asked();
+        let mut batch = network.batch().await;
+        work(&mut batch).await.unwrap();
+        assert_eq!(
+            network.server.asked().iter().filter(|asked| asked.line.contains(ID_PREFIX)).count(),
+            task_reads
+        );
+        assert_eq!(batch.summary(), "2 rows, 2 saved; 2 rows with warnings");
+        assert_eq!(batch.warning_lines(), [r"warning: row 1 and 1 more: studio: <b>;=1\u{1b}"]);
+        assert_eq!(batch.to_json(None)["rows"][1]["warnings"][0]["code"], "conversion");
+        let reports = batch.write_reports().unwrap();
+        let csv = std::fs::read_to_string(reports.table).unwrap();
+        assert!(csv.contains("\"choice\",\"warnings\"\n"), "{csv}");
+        assert!(csv.trim_end().ends_with(r#""conversion: studio: <b>;'=1\u{1b}""#), "{csv}");
+        assert!(std::fs::read_to_string(reports.sheet).unwrap().contains("Warning: studio: &lt;b&gt;"));
+    }
+}

@@ -1,0 +1,62 @@
+//! What was substituted, thinned or dropped, by the network or by this client.
+
+use sn17_program::terminal::printable;
+use sn17_wire::v1::{Original, TaskReply, Warning};
+
+use crate::api::Api;
+use crate::wording::maker;
+
+/// The network's code for a source mesh that it cannot deliver.
+const SOURCE_MESH_MISSING: &str = "source_mesh_missing";
+
+pub(crate) const MESH_REBUILT: &str = "mesh_rebuilt";
+pub(crate) const MESH_INCOMPLETE: &str = "mesh_incomplete";
+pub(crate) const IMAGE_SCALED: &str = "image_scaled";
+pub(crate) const INPUT_IGNORED: &str = "input_ignored";
+
+/// The message, after the name of the generator that it concerns.
+pub(crate) fn attributed(task: &TaskReply, warning: &Warning) -> String {
+    match &warning.hotkey {
+        Some(hotkey) => format!("{}: {}", maker(task, hotkey), warning.message),
+        None => warning.message.clone(),
+    }
+}
+
+/// A warning as one line without terminal escapes.
+pub(crate) fn line(message: &str) -> String {
+    format!("warning: {}", printable(message))
+}
+
+pub(crate) fn lines<'a>(task: &TaskReply, warnings: impl IntoIterator<Item = &'a Warning>) -> Vec<String> {
+    warnings.into_iter().map(|warning| line(&attributed(task, warning))).collect()
+}
+
+pub(crate) fn print<'a>(task: &TaskReply, warnings: impl IntoIterator<Item = &'a Warning>) {
+    for line in lines(task, warnings) {
+        eprintln!("{line}");
+    }
+}
+
+/// Whether a source mesh is still being uploaded or checked. Its refusal would add a warning to a task that has ended.
+pub(crate) fn may_grow(task: &TaskReply) -> bool {
+    let of_refused = task.refused.iter().filter_map(|refused| refused.original.as_ref());
+    task.originals.values().chain(of_refused).any(|Original { ready, .. }| !ready)
+}
+
+/// The task's current warnings. Falls back to the known warnings, because a failed request must not fail a finished download.
+pub(crate) async fn latest(api: &Api, task: &TaskReply) -> Vec<Warning> {
+    if may_grow(task)
+        && let Ok(current) = api.task_now(&task.id).await
+    {
+        return current.warnings;
+    }
+    task.warnings.clone()
+}
+
+/// Whether this miner's generator made a source mesh that the network does not have.
+pub(crate) fn lacks_source_mesh(task: &TaskReply, hotkey: &str) -> bool {
+    task.warnings.iter().any(|warning| {
+        warning.code == SOURCE_MESH_MISSING
+            && warning.hotkey.as_ref().is_none_or(|affected| affected == hotkey)
+    })
+}
