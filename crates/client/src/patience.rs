@@ -6,6 +6,8 @@ use std::time::Duration;
 pub(crate) const PATIENCE: Duration = Duration::from_secs(120);
 /// A shorter gap between two blocked periods is a failed retry, and counts as blocked.
 const RECOVERY: Duration = Duration::from_secs(15);
+/// A blocked period counts at least this long, so the seventh failure ends the wait however short the backoffs are.
+const PERIOD_MIN: Duration = Duration::from_secs(20);
 
 /// The time for which no miner has been able to serve a task since its last progress.
 ///
@@ -32,7 +34,7 @@ impl Blockage {
         if now.saturating_sub(clear_since) >= RECOVERY
             && let Some(since) = self.since.take()
         {
-            self.earlier += clear_since.saturating_sub(since);
+            self.earlier += clear_since.saturating_sub(since).max(PERIOD_MIN);
         }
     }
 
@@ -102,6 +104,7 @@ mod tests {
     #[test]
     fn patience_ends_although_each_attempt_is_longer_than_its_backoff() {
         assert_eq!(given_up_at(|second| second % 250 >= 200), Some(720));
+        assert_eq!(given_up_at(|second| second % 30 == 29), Some(209));
     }
 
     #[test]

@@ -74,7 +74,7 @@ impl Network {
 }
 
 fn usage() -> Value {
-    json!({ "key": { "owner": "ann", "prefix": "", "created_at": "" }, "limits": [], "webhook_secret": "", "library": { "keeps": true, "used_bytes": 0, "room_bytes": 1 } })
+    json!({ "key": { "owner": "ann", "prefix": "" }, "limits": [], "webhook_secret": "", "library": { "keeps": true, "used_bytes": 0, "room_bytes": 1 } })
 }
 
 #[tokio::test]
