@@ -6,7 +6,7 @@
 pub(crate) mod batch;
 mod choices;
 mod estimate;
-mod folder;
+pub(crate) mod folder;
 mod item;
 mod journal;
 pub(crate) mod naming;

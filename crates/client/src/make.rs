@@ -23,6 +23,9 @@ use crate::mesh::Files;
 use crate::saved::Saved;
 pub use arguments::MakeArgs;
 
+/// Scripts parse a time after `kept until`, although nothing expires in a library.
+const NO_EXPIRY: &str = "9999-12-31T00:00:00Z";
+
 pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
     if let Some(list) = list::named(args)? {
         return list::run(args, list);
@@ -256,6 +259,7 @@ async fn finish(
         task = api.keep(&task.id).await?;
         say(format!("kept until {}", task.expires_at.as_deref().unwrap_or_default()))?;
     } else if args.keep {
+        say(format!("kept until {NO_EXPIRY}"))?;
         say("kept in the library until it is deleted".to_owned())?;
     }
     let shared = if args.share { Some(api.share(&task.id).await?) } else { None };

@@ -34,7 +34,7 @@ use super::picture::{self, DECODED_BYTES_MAX, Source};
 use crate::choices::decision::Decision;
 use crate::choices::remarks::{about_best, receipt};
 use crate::download::Download;
-use crate::list::naming::looks_like_file;
+use crate::list::naming::{is_sentence, looks_like_file};
 use crate::mesh::{Files, MeshArgs};
 use crate::objects::{self, Relabelling, Search};
 use crate::saved::Saved;
@@ -274,7 +274,7 @@ impl Tools {
             (None, None) => anyhow::bail!("give `prompt` or `image`"),
             (Some(_), Some(_)) => anyhow::bail!("give `prompt` or `image`, not both"),
             (None, Some(image)) => ("`image`", image),
-            (Some(words), None) if looks_like_file(words) => {
+            (Some(words), None) if looks_like_file(words) && !is_sentence(words) => {
                 anyhow::bail!("`prompt` names a file: describe one object, or give a list to make_objects")
             }
             (Some(words), None) => match picture::named_by(words) {

@@ -223,7 +223,7 @@ fn a_colleague_logs_in_by_link_and_makes_repeats_labels_and_deletes_an_object() 
 
     let make =
         "make 'a chair' --name 'Green Chair' --tag old --generator studio --seed 7 --keep --to network";
-    ann.is_told(make, 0, &["green-chair.spz", "until it is deleted"]);
+    ann.is_told(make, 0, &["green-chair.spz", "\nkept until 9999-", "until it is deleted"]);
     let id = found(&ann, "green")[0]["id"].as_str().unwrap().to_owned();
     ann.is_told(&format!("make --again {id} --same-seed --to network"), 0, &["green-chair-2.spz"]);
     ann.is_told(&format!("objects name {id} Стул"), 0, &["Стул", "Ann"]);
@@ -284,4 +284,31 @@ fn make_lists_and_objects_show_the_warnings_of_the_network_and_the_client() {
             "{csv}"
         );
     }
+}
+
+#[test]
+fn words_that_resemble_a_file_name_are_a_prompt_unless_a_list_is_meant() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    user.write("chair", "a pot\na cup\n");
+    user.write("table/notes.txt", "");
+    for prompt in ["a floppy disk labelled secrets.txt", "chair", "table"] {
+        assert_eq!(printed_json(user, &format!("make '{prompt}' --to network --json"))["prompt"], prompt);
+    }
+    for missing in ["'my props.csv'", "'the tavern props.csv' --yes"] {
+        user.is_told(&format!("make {missing}"), 1, &["there is no file"]);
+    }
+    user.is_told("make chair --dry-run", 0, &["2 to make"]);
+    assert_eq!(found(user, "").len(), 3);
+    // The second command resumes the list that the first has begun.
+    for list in ["./chair", "chair"] {
+        user.is_told(&format!("make {list} --to network"), 0, &["2 rows, 2 saved"]);
+    }
+}
+
+#[test]
+fn miners_list_has_the_state_words_of_every_release() {
+    let studio = Studio::new();
+    until(|| printed_json(&studio.user, "generators --json")["generators"][0]["state"] == "ready");
+    studio.user.is_told("miners list", 0, &["\npresent  1500 ± 350 ", "\nready    1500 ± "]);
 }

@@ -12,6 +12,11 @@ use crate::file_name::numbered;
 /// The folder within it for the journal, the lock and the contact sheet's pictures.
 const OWN: &str = ".sn17";
 
+/// Whether a list has been made into this folder.
+pub(crate) fn has_journal(path: &Path) -> bool {
+    path.join(OWN).is_dir()
+}
+
 #[derive(Debug)]
 pub(super) struct Folder {
     pub(super) path: PathBuf,

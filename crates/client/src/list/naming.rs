@@ -11,6 +11,8 @@ const DOCUMENTS: [&str; 15] = [
     "yml", "zip",
 ];
 const OBJECTS: [&str; 11] = ["3mf", "fbx", "glb", "gltf", "obj", "ply", "sog", "splat", "spz", "stl", "usdz"];
+/// Text with this many words is a prompt even if it ends with a file name.
+const SENTENCE_WORDS_MIN: usize = 4;
 
 pub(super) fn has_extension(file: &Path, among: &[&str]) -> bool {
     file.extension().is_some_and(|extension| among.iter().any(|known| extension.eq_ignore_ascii_case(known)))
@@ -30,6 +32,15 @@ pub(crate) fn looks_like_file(words: &str) -> bool {
     let is_document = has_stem && (has_extension(file, &LISTS) || has_extension(file, &DOCUMENTS));
     let is_other = is_one_word && (has_extension(file, &OBJECTS) || words.ends_with('/'));
     (is_document || is_other) && !words.contains("://")
+}
+
+/// Tells "a floppy disk labelled secrets.txt" from a mistyped "Copy of props (1).csv", which must not be paid for.
+pub(crate) fn is_sentence(text: &str) -> bool {
+    let words: Vec<&str> = picture::meant(text).split_whitespace().collect();
+    let Some(first) = words.first().filter(|first| !first.contains(['/', '\\'])) else { return false };
+    let has_article = ["a", "an", "the"].iter().any(|article| first.eq_ignore_ascii_case(article));
+    has_article
+        || words.iter().filter(|word| word.starts_with(char::is_alphabetic)).count() >= SENTENCE_WORDS_MIN
 }
 
 /// The list that the words name. None if they are a prompt, or name a picture.
@@ -89,5 +100,16 @@ mod tests {
             ["a.csv", "props", "a.png", "a.py"].map(is_list),
             [Some(true), Some(true), Some(false), None]
         );
+    }
+
+    #[test]
+    fn a_sentence_may_end_with_a_file_name() {
+        for text in ["a floppy disk labelled secrets.txt", "An open report.pdf", "floppy disk labelled a.zip"]
+        {
+            assert!(is_sentence(text), "{text}");
+        }
+        for text in ["a.csv", "Copy of props (1).csv", "Props - Sheet1.csv", "./all of our new props.csv"] {
+            assert!(!is_sentence(text), "{text}");
+        }
     }
 }

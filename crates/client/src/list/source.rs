@@ -65,6 +65,11 @@ impl List {
         Ok(list)
     }
 
+    pub(crate) fn is_folder_without_images(path: &Path) -> bool {
+        let mut list = Self::default();
+        list.add_pictures(path).is_ok() && list.rows.is_empty()
+    }
+
     fn add_pictures(&mut self, folder: &Path) -> anyhow::Result<()> {
         let mut names = Vec::new();
         let mut others = Vec::new();

@@ -10,17 +10,24 @@ use sn17_program::{runtime, stop_signal};
 use super::arguments::MakeArgs;
 use crate::file_name::stem_of;
 use crate::list::batch::{Batch, Settings};
-use crate::list::naming::{is_object_file, list_named_by};
+use crate::list::folder::has_journal;
+use crate::list::naming::{is_object_file, is_sentence, list_named_by, looks_like_file};
 use crate::list::run;
 use crate::list::source::List;
+use crate::picture;
 use crate::wording::counted;
 
 /// The list that the command names, if it names one.
 pub(super) fn named(args: &MakeArgs) -> anyhow::Result<Option<List>> {
     let Some(words) = &args.prompt else { return Ok(None) };
     // In `sn17 make chair -o chair/a.glb` the folder is not meant.
-    let wants_one_file = args.out.as_ref().is_some_and(|out| out.file().is_none_or(is_object_file));
-    if wants_one_file && !words.contains(['.', '/']) {
+    if wants_one_object(args) && is_bare_name(words) {
+        return Ok(None);
+    }
+    if !wants_list(args)
+        && let Some(note) = prompt_despite_file_name(args, picture::meant(words))
+    {
+        eprintln!("{}", printable(&note));
         return Ok(None);
     }
     let with_advice =
@@ -30,14 +37,51 @@ pub(super) fn named(args: &MakeArgs) -> anyhow::Result<Option<List>> {
     if path.extension().is_none() { list.map_err(with_advice) } else { list }
 }
 
-pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
-    let for_one_object = [
+fn is_bare_name(words: &str) -> bool {
+    !words.contains(['.', '/'])
+}
+
+fn wants_one_object(args: &MakeArgs) -> bool {
+    let wants_one_file = args.out.as_ref().is_some_and(|out| out.file().is_none_or(is_object_file));
+    wants_one_file || (option_for_one_object(args).is_some() && !wants_list(args))
+}
+
+/// Whether an option makes sense only for a list. With `--to`, a single file needs no extension.
+fn wants_list(args: &MakeArgs) -> bool {
+    let out = args.out.as_ref().and_then(Output::file);
+    let names_folder = out.is_some_and(|out| out.is_dir() || (!is_object_file(out) && args.to.is_none()));
+    args.yes || args.dry_run || args.remake_missing || names_folder
+}
+
+/// Returns a note for the user if the words could name a list, but are more likely a prompt.
+fn prompt_despite_file_name(args: &MakeArgs, words: &str) -> Option<String> {
+    let path = Path::new(words);
+    if !path.exists() {
+        let is_phrase = words.contains(char::is_whitespace);
+        let is_prompt = is_sentence(words) || (is_phrase && wants_one_object(args));
+        return (is_prompt && looks_like_file(words))
+            .then(|| format!("no file is called `{words}`, so that is the prompt"));
+    }
+    if !is_bare_name(words) || has_journal(&default_folder(words)) {
+        return None;
+    }
+    let is_prompt =
+        if path.is_dir() { List::is_folder_without_images(path) } else { !picture::is_picture(path) };
+    is_prompt.then(|| format!("`{words}` is the prompt; to read it as a list, write ./{words}"))
+}
+
+fn option_for_one_object(args: &MakeArgs) -> Option<&'static str> {
+    let options = [
         ("--name", args.name.is_some()),
         ("--webhook", args.webhook.is_some()),
         ("--keep", args.keep),
         ("--share", args.share),
     ];
-    if let Some((option, _)) = for_one_object.iter().find(|(_, is_given)| *is_given) {
+    options.into_iter().find_map(|(option, is_given)| is_given.then_some(option))
+}
+
+pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
+    if let Some(option) = option_for_one_object(args) {
         anyhow::bail!("{option} is for one object, not for a list: leave it out");
     }
     let out = folder_for(args, &list)?;
@@ -97,9 +141,13 @@ fn folder_for(args: &MakeArgs, list: &List) -> anyhow::Result<PathBuf> {
         Some(_) => {
             anyhow::bail!("a list gives many files: name a folder with --out, and their format with --format")
         }
-        // Not the list's own name, which a folder of pictures has already.
-        None => Ok(format!("{}-3d", stem_of(&list.name)).into()),
+        None => Ok(default_folder(&list.name)),
     }
+}
+
+/// Not the list's own name, which a folder of pictures has already.
+fn default_folder(list_name: &str) -> PathBuf {
+    format!("{}-3d", stem_of(list_name)).into()
 }
 
 /// Ctrl-C is not caught yet, and ends the program.
