@@ -199,12 +199,11 @@ pub fn run(args: MinersArgs) -> anyhow::Result<()> {
 /// A table, and below it what keeps miners from working. A cause is too long for a column.
 fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<String> {
     let ratings = ratings_of(ranking);
-    let has_people = ratings.rows.iter().any(|row| row.people.is_some());
-    let line = |[state, rating, people, compared, accepted, median, name]: [&str; 7]| {
-        let people = if has_people { format!(" {people:>11}") } else { String::new() };
-        format!("{state:<8} {rating:>10}{people} {compared:>9} {accepted:>12} {median:>8}  {name}")
+    // Scripts read these columns by position, so later additions go into tables of their own.
+    let line = |[state, rating, compared, accepted, median, name]: [&str; 6]| {
+        format!("{state:<8} {rating:>10} {compared:>9} {accepted:>12} {median:>8}  {name}")
     };
-    let mut lines = vec![line(["STATE", "RATING", "BY PEOPLE", "COMPARED", "ACCEPTED", "MEDIAN", "NAME"])];
+    let mut lines = vec![line(["STATE", "RATING", "COMPARED", "ACCEPTED", "MEDIAN", "NAME"])];
     let mut causes = Vec::new();
     for RankedMiner { row, name, work } in &ranking.rows {
         let work = work.as_ref();
@@ -213,13 +212,9 @@ fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<
         let median = work.and_then(|work| Some(format!("{:.1} s", work.median_secs?)));
         let state = states.get(&row.hotkey);
         causes.extend(state.filter(|state| state.detail().is_some()).map(MinerState::words));
-        // An older network says only whether a miner is there.
-        let presence = work.map_or("-", |work| if work.present { "present" } else { "absent" });
-        let margin = ratings.of(&row.hotkey).and_then(|rated| rated.margin).unwrap_or(row.deviation);
         lines.push(line([
-            state.map_or(presence, |state| &state.state),
-            &with_margin(row.rating, Some(margin)),
-            ratings.by_people(&row.hotkey).as_deref().unwrap_or("-"),
+            work.map_or("-", |work| if work.present { "present" } else { "absent" }),
+            &with_margin(row.rating, Some(row.deviation)),
             &row.duels.to_string(),
             accepted.as_deref().unwrap_or("-"),
             median.as_deref().unwrap_or("-"),
@@ -227,7 +222,11 @@ fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<
         ]));
     }
     for name in invited.keys() {
-        lines.push(line(["invited", "-", "-", "-", "-", "-", name]));
+        lines.push(line(["invited", "-", "-", "-", "-", name]));
+    }
+    if !states.is_empty() {
+        lines.push(String::new());
+        lines.extend(activity_lines(&ranking.rows, states, &ratings));
     }
     lines.extend(ratings.explanation());
     if !costs.is_empty() {
@@ -242,6 +241,27 @@ fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<
         lines.push("SYNTHETIC models have scored, so the ratings mean nothing.".to_owned());
     }
     lines.iter().map(|line| printable(line).into_owned()).collect()
+}
+
+/// A table of what each miner is doing, and of its ratings with their margins of error.
+fn activity_lines(
+    miners: &[RankedMiner],
+    states: &BTreeMap<String, MinerState>,
+    ratings: &Ratings,
+) -> Vec<String> {
+    let line =
+        |[state, judge, people, name]: [&str; 4]| format!("{state:<8} {judge:>10} {people:>11}  {name}");
+    let mut lines = vec![line(["NOW", "BY JUDGE", "BY PEOPLE", "NAME"])];
+    for RankedMiner { row, name, .. } in miners {
+        lines.push(line([
+            states.get(&row.hotkey).map_or("-", |state| &state.state),
+            &with_margin(row.rating, ratings.of(&row.hotkey).and_then(|rated| rated.margin)),
+            ratings.by_people(&row.hotkey).as_deref().unwrap_or("-"),
+            name.as_ref().unwrap_or(&row.hotkey),
+        ]));
+    }
+    lines.push("± is one deviation in the first table, and the margin of error in the second.".to_owned());
+    lines
 }
 
 fn ratings_of(ranking: &Ranking) -> Ratings {

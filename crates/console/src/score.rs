@@ -118,11 +118,13 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
         println!("{result}");
         return Ok(());
     }
+    if scorer.manifest().set() == ModelSet::Open {
+        // Not on standard output, where scripts expect a metric's line to end with its number.
+        eprintln!("with the open models, lpips is computed by SSIM of small pictures");
+    }
     println!("alignment  {alignment:.4}");
     println!("iqa        {iqa:.4}");
-    let method =
-        if scorer.manifest().set() == ModelSet::Open { "  computed by SSIM of small pictures" } else { "" };
-    println!("lpips      {lpips:.4}{method}");
+    println!("lpips      {lpips:.4}");
     println!("ssim       {ssim:.4}");
     let set = scorer.manifest().set().name();
     let label = if synthetic { ", which says nothing about quality" } else { "" };

@@ -34,8 +34,7 @@ pub(super) async fn run(args: StatusArgs, data: &Path) -> anyhow::Result<()> {
         println!("{:<24} {}", "mode", mode.name());
     }
     if let Some(weights) = &status.weights {
-        println!("{:<24} {}", "weights committed", age(weights, now));
-        println!("{:<24} {}", "weights applied", applied(weights, now));
+        print!("{}", weights_text(weights, now));
     }
     print!("{}", miner_text(&status.miner_states, status.figures.open_tasks > 0));
     print!("{}", status.library.as_ref().map(library_text).unwrap_or_default());
@@ -150,6 +149,16 @@ fn text(status: &Status, now: u64) -> String {
     text
 }
 
+/// The age has two labels, because scripts for 0.5.0 read the first and scripts for 0.6.0 the second.
+fn weights_text(weights: &ChainWeights, now: u64) -> String {
+    let lines = [
+        ("weights on the chain", age(weights, now)),
+        ("weights committed", age(weights, now)),
+        ("weights applied", applied(weights, now)),
+    ];
+    lines.map(|(label, value)| format!("{label:<24} {value}\n")).concat()
+}
+
 fn applied(weights: &ChainWeights, now: u64) -> String {
     let when = match weights.applied_at {
         Some(at) => format!("{} ago", span(now.saturating_sub(at))),
@@ -218,6 +227,9 @@ mod tests {
         let dropped = ChainWeights { applied_at: Some(40), problem: Some("dropped".to_owned()), ..*weights };
         assert_eq!(applied(&dropped, 3700), "1h 1m ago; dropped");
         assert_eq!(age(weights, 3700), "1h 0m old, expire in 15h 40m");
+        for label in ["weights on the chain", "weights committed"] {
+            assert!(weights_text(weights, 3700).contains(&format!("{label:<24} 1h 0m old")));
+        }
         assert!(age(weights, 60_101).starts_with("16h 40m old and EXPIRED"));
     }
 
