@@ -59,7 +59,8 @@ pub fn run(account: &Account, network: &Stack, progress: Progress) -> anyhow::Re
         )?;
     }
     println!(
-        "remains  the bucket {bucket}: results expire, but own/, library/ and models/ stay until you empty it"
+        "remains  the bucket {bucket}: the teams' objects in objects/ never expire, nor do own/, library/ and \
+         models/; they are billed until you empty the bucket"
     );
     println!("remains  the secret {secret}, without which API keys cannot be restored");
     println!("remains  for 35 days, DynamoDB's backup {table}$DeletedTableBackup");
