@@ -169,6 +169,14 @@ describe("choices", { skip }, () => {
 
     test("a blind run by keyboard hides names, shuffles, loads ahead and can be undone", async () => {
         const page = await open("/");
+        await page.route(
+            `**${tasks[0].url}`,
+            async (route) => {
+                const warnings = [{ code: "conversion", message: "clay has dropped a texture" }];
+                await route.fulfill({ json: { ...(await (await route.fetch()).json()), warnings } });
+            },
+            { times: 1 },
+        );
         // Falling lots turn the judge's order around.
         await page.evaluate("{ let lot = 1; Math.random = () => (lot /= 2); } 0");
         const ahead = page.waitForRequest(`**${tasks[1].url}/results/*/original.glb*`);

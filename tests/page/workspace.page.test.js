@@ -134,6 +134,48 @@ describe("the workspace", { skip }, () => {
         assert.equal(await page.getByRole("dialog").count(), 0);
     });
 
+    test("warnings are text on the task, counted on its tile, and listed with a ZIP", async () => {
+        const page = await open(ann, "/api");
+        const { hotkey } = made.results[0];
+        const warnings = [{ code: "conversion", message: MARKUP, hotkey }];
+        const task = { ...made, warnings, originals: { [hotkey]: { glb: "/none", ready: false } } };
+        await page.route("**/v1/tasks?*", (route) => route.fulfill({ json: { tasks: [task] } }));
+        await page.route(`**${made.url}/events`, (route) => route.abort());
+        await page.route(`**${made.url}`, (route) => route.fulfill({ json: task }));
+        await page.route("**/mesh.glb*", (route) => route.fulfill({ body: "glTF" }));
+        await page.goto(`${address}/#/`);
+        await page.getByText("1 warning").waitFor();
+        await button(page, "Download ZIP").click();
+        await saved(page, () => button(page, "Download").click());
+        await page.getByRole("cell", { name: "the source mesh has not arrived yet" }).waitFor();
+        await page.getByRole("cell", { name: `clay: ${MARKUP}` }).waitFor();
+        await page.keyboard.press("Escape");
+
+        await page.getByText("1 warning").click();
+        const box = page.getByRole("note", { name: "Warnings" });
+        await box.getByText(`clay: ${MARKUP}`).waitFor();
+        warnings.push({ code: "source_mesh_missing", message: "the source mesh is too large", hotkey });
+        await box.getByText("The source mesh is too large.").waitFor();
+        await expectSoundView(page, "a task with warnings");
+    });
+
+    test("the API reference shows every operation", async () => {
+        const { paths } = await studio.call(ann, "/openapi.json");
+        const described = Object.entries(paths).flatMap(([path, item]) =>
+            Object.keys(item)
+                .filter((key) => item[key].responses)
+                .map((method) => method.toUpperCase() + path),
+        );
+        const page = await open(ann, "/api");
+        await page.getByText("Ask for an object").waitFor();
+        const shown = await page
+            .locator(".operation .method")
+            .evaluateAll((methods) =>
+                methods.map((method) => `${method.textContent}${method.nextSibling?.textContent}`),
+            );
+        assert.deepEqual(shown.sort(), described.sort());
+    });
+
     test("a list says its cost, keeps what the quota refuses, and makes nothing twice", async () => {
         const key = newKey("--daily", "3");
         const page = await open(key);

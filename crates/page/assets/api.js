@@ -33,7 +33,8 @@ import { reworded } from "./network.js";
  *     originals?: Record<string, Original>, refused?: Refused[], ended_at: string | null, seed: number | null,
  *     name?: string, tags?: string[], asked_by?: string, miners?: string[], seeds?: Record<string, number>, cost?: Cost,
  *     waiting?: { reason: string, blocked: boolean, fails_at: string | null },
- *     choices?: Choice[], preferred?: string, judges_best?: string, too_close?: boolean
+ *     choices?: Choice[], preferred?: string, judges_best?: string, too_close?: boolean,
+ *     warnings?: { code: string, message: string, hotkey?: string }[]
  * }} Task
  */
 /**

@@ -9,6 +9,7 @@ import { count, counted, size } from "./format.js";
 import { titleOf } from "./labels.js";
 import { Listing } from "./listing.js";
 import { attempts, table, wordsOf } from "./parts.js";
+import { warningsOf } from "./warnings.js";
 import { ZIP_BYTES_MAX, ZIP_FILES_MAX, Zip } from "./zip.js";
 
 /** @typedef {import("./api.js").Task} Task */
@@ -35,12 +36,18 @@ export function offerArchive(filter) {
     const download = attempt(async () => {
         fill(omissions);
         const tasks = await findAll(filter, signal);
-        const { zip, missing } = await pack(tasks, format.value, signal, (words) => fill(status, words));
+        const { zip, missing, warnings } = await pack(tasks, format.value, signal, (words) =>
+            fill(status, words),
+        );
         if (zip.files > 0) {
             save(zip.finish(), `${fileName(filter.get("tag") ?? filter.get("q") ?? "library")}.zip`);
         }
         fill(status, `Saved ${count(zip.files)} of ${counted(tasks.length, "object")}, ${size(zip.bytes)}.`);
-        fill(omissions, missing.length > 0 && table("Left out", ["Left out", "Why"], missing, 5));
+        fill(
+            omissions,
+            missing.length > 0 && table("Left out", ["Left out", "Why"], missing, 5),
+            warnings.length > 0 && table("Warnings", ["Object", "Warning"], warnings, 5),
+        );
     });
     const which = filter.size > 0 ? "that matches" : "in the library";
     const about = aside(
@@ -83,9 +90,16 @@ async function pack(tasks, format, signal, report) {
     const distinct = distinctNames();
     /** @type {string[][]} */
     const missing = [];
-    for (const [index, task] of tasks.entries()) {
+    /** @type {string[][]} */
+    const warnings = [];
+    for (const [index, listed] of tasks.entries()) {
+        let task = listed;
         report(`Fetching ${count(index + 1)} of ${count(tasks.length)}…`);
         try {
+            if (format !== "spz" && task.results.length > 0) {
+                // Lists leave out the source meshes.
+                task = await withPatience(() => json(listed.url, { signal }));
+            }
             const answer = await fetchBest(task, format, signal);
             const content = zip.fits(Number(answer.headers.get("content-length"))) && (await answer.blob());
             if (!content || !zip.fits(content.size)) {
@@ -94,6 +108,11 @@ async function pack(tasks, format, signal, report) {
                 break;
             }
             await zip.add(`${distinct(stemOf(task))}.${format}`, content, new Date(task.created_at));
+            const original = originalOf(task);
+            if (original && format !== "spz" && !(format === "glb" && original.ready)) {
+                const why = original.ready ? "is available only as GLB" : "has not arrived yet";
+                warnings.push([titleOf(task), `The mesh is rebuilt from splats: the source mesh ${why}.`]);
+            }
         } catch (error) {
             signal.throwIfAborted();
             missing.push([
@@ -101,10 +120,14 @@ async function pack(tasks, format, signal, report) {
                 error instanceof Problem ? wordsOf(error) : "Its download broke off.",
             ]);
         }
+        warnings.push(...warningsOf(task).map((message) => [titleOf(task), message]));
     }
     signal.throwIfAborted();
-    return { zip, missing };
+    return { zip, missing, warnings };
 }
+
+/** The source mesh of the best result. @param {Task} task */
+const originalOf = (task) => task.originals?.[task.results[0]?.hotkey ?? ""];
 
 /** @type {(task: Task, format: string, signal: AbortSignal) => Promise<Response>} */
 async function fetchBest(task, format, signal) {
@@ -114,9 +137,7 @@ async function fetchBest(task, format, signal) {
     }
     let path = format === "spz" ? best.splats.spz_v2 : best.meshes.stl;
     if (format === "glb") {
-        /** @type {Task} Lists leave out the generators' own meshes. */
-        const { originals } = await withPatience(() => json(task.url, { signal }));
-        const original = originals?.[best.hotkey];
+        const original = originalOf(task);
         path = original?.ready ? original.glb : best.meshes.glb;
     }
     return fetchFile(task, path, {}, signal);

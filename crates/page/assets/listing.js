@@ -1,6 +1,7 @@
 // The tasks that a filter finds, as far as they have been read.
 
 import { hasEnded, json } from "./api.js";
+import { IS_ON_DEMAND } from "./network.js";
 
 /** @typedef {import("./api.js").Task} Task */
 
@@ -8,12 +9,15 @@ const PAGE_TASKS = 24;
 const PAGE_TASKS_MAX = 100;
 /** A filter's pages may be short or empty. One step reads at most so many. */
 const REQUESTS_MAX = 5;
+/** How far back a refresh searches. By default a task waits a week at most. */
+const RECENT_MS = 7 * 24 * 3_600_000;
 
 export class Listing {
     /** @type {Task[]} The latest first. */
     tasks = [];
     /** @type {string | null} Empty at the start, and null at the end. */
     cursor = "";
+    #refreshedAt = Date.now();
 
     /**
      * @param {URLSearchParams} filter
@@ -34,20 +38,53 @@ export class Listing {
 
     /** Reads the first page again, and on to the oldest task that was open. */
     async refresh() {
+        const since = this.#firstDayToRefresh();
+        const fresh = new Listing(new URLSearchParams(this.filter), this.signal);
+        if (since > (this.filter.get("until") ?? since)) {
+            return;
+        }
+        if (since > (this.filter.get("since") ?? "")) {
+            fresh.filter.set("since", since);
+        }
+        const recent = this.tasks.filter((task) => task.created_at >= since);
+        // A search ends once its page is full. With these two filters, however, an older task can begin to match.
+        const isStable = since !== "" && !this.filter.has("status") && !this.filter.has("miner");
+        const shown = isStable ? Math.min(recent.length, PAGE_TASKS) : 0;
         const depth = Math.max(
-            this.tasks.findLastIndex((task) => !hasEnded(task)),
+            recent.findLastIndex((task) => !hasEnded(task)),
+            shown - 1,
             0,
         );
-        const fresh = new Listing(this.filter, this.signal);
         for (let requests = 0; requests < REQUESTS_MAX; requests++) {
-            await fresh.#readPage(Math.max(depth + 1, PAGE_TASKS));
-            if (!fresh.#endsBefore(this.tasks[depth])) {
+            await fresh.#readPage(shown > 0 && requests === 0 ? depth + 1 : Math.max(depth + 1, PAGE_TASKS));
+            if (!fresh.#endsBefore(recent[depth])) {
                 break;
             }
         }
+        this.#refreshedAt = fresh.#refreshedAt;
+        this.#merge(fresh, since);
+    }
+
+    /** A search with few matches would examine the whole library, and AWS bills what is examined. Empty for no bound. */
+    #firstDayToRefresh() {
+        if (!IS_ON_DEMAND || this.filter.size === 0 || this.cursor === "") {
+            return "";
+        }
+        const oldestOpen = this.tasks.findLast((task) => !hasEnded(task));
+        const openSince = oldestOpen ? Date.parse(oldestOpen.created_at) : Infinity;
+        return new Date(Math.min(openSince, this.#refreshedAt - RECENT_MS)).toISOString().slice(0, 10);
+    }
+
+    /**
+     * @param {Listing} fresh
+     * @param {string} since the first day that `fresh` covers
+     */
+    #merge(fresh, since) {
         const isFirstFind = this.tasks.length === 0 && fresh.tasks.length > 0;
         const leavesGap = fresh.tasks.length > 0 && fresh.#endsBefore(this.tasks[0]);
-        if (fresh.cursor === null || isFirstFind || leavesGap) {
+        if (since && fresh.cursor === null) {
+            this.tasks = [...fresh.tasks, ...this.tasks.filter((task) => task.created_at < since)];
+        } else if (fresh.cursor === null || isFirstFind || leavesGap) {
             this.tasks = fresh.tasks;
             this.cursor = fresh.cursor;
         } else {

@@ -7,7 +7,7 @@ import { loading, quoted } from "./parts.js";
 /** @typedef {any} Schema a part of the description */
 /** @typedef {{ method: string, path: string, details: Schema }} Operation */
 
-const METHODS = ["get", "post", "put", "delete"];
+const METHODS = ["get", "post", "put", "patch", "delete", "head", "options", "trace"];
 /** Members of members are shown down to here, since a description may refer to itself. */
 const DEPTH_MAX = 5;
 

@@ -27,6 +27,7 @@ import { refusedResults } from "./refused.js";
 import { Candidates, nameOf } from "./results.js";
 import { sharing } from "./sharing.js";
 import { isBlocked, whyItWaits } from "./waiting.js";
+import { warningBox, warningsOf } from "./warnings.js";
 
 /** @typedef {import("./api.js").Task} Task */
 /** @typedef {import("./api.js").Result} Result */
@@ -78,6 +79,7 @@ class TaskView {
     #tags = new Slot(block("tags"));
     #side = {
         progress: new Slot(),
+        warnings: new Slot(),
         selected: new Slot(block("stack selected")),
         download: new Slot(),
         facts: new Slot(),
@@ -154,6 +156,8 @@ class TaskView {
         const original = result && task.originals?.[result.hotkey];
         const rank = result && task.results.indexOf(result);
         side.progress.show(task, () => [whyItWaits(task), isOpen && steps(task)]);
+        const warnings = warningsOf(task);
+        side.warnings.show(warnings, () => warningBox(warnings));
         const whose = result && task.results.length > 1 && `Files of ${makerName(result.hotkey, result.uid)}`;
         side.selected.show(whose, () => whose && element("h2", {}, whose));
         side.download.show([result?.splats, original, rank, task.name], () =>

@@ -47,15 +47,17 @@ export class Tile {
     #plate(task) {
         const state = stateOf(task);
         const label = state && span(`label ${isBlocked(task) ? "paused" : task.status}`, state);
+        const warnings = task.warnings?.length ?? 0;
+        const marker = warnings > 0 && span("label warned", counted(warnings, "warning"));
         const isIdle = hasEnded(task) || isBlocked(task);
         if (isIdle && task.results.length === 0) {
-            return span("plate empty", label, causeOnCard(task));
+            return span("plate empty", label, causeOnCard(task), marker);
         }
         const path = task.results[0]?.pictures.front ?? task.image;
         if (path) {
             void this.#pictures.show(this.#image, path);
         }
-        return span(path ? "plate" : "plate working", this.#image, label);
+        return span(path ? "plate" : "plate working", this.#image, label, marker);
     }
 }
 

@@ -115,6 +115,7 @@ const ASSETS: &[Asset] = assets![
     "viewer-sorter.js",
     "viewer.js",
     "waiting.js",
+    "warnings.js",
     "zip.js",
 ];
 
