@@ -68,6 +68,11 @@ impl App {
         for (visited, entry) in (1..).zip(entries) {
             if let Some(id) = task_of_entry(entry).filter(has_ended) {
                 filings += 1;
+                if let Some((_, task)) = view.task(id)
+                    && let Err(error) = self.renew_late_results(id, task).await
+                {
+                    tracing::error!(task.id = %id, %error, "a late result cannot be renewed, and may expire before it is scored");
+                }
                 // One damaged file must not keep the other tasks out.
                 if let Err(error) = self.file_task(id).await {
                     tracing::error!(task.id = %id, %error, "a task cannot be copied into the library; its files expire two days after its end");

@@ -1,13 +1,13 @@
 //! What a sweep does for tasks without a clock: it makes up for stops, keeps their files, and ends those whose time has come.
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use sn17_core::ledger::LoadSpec;
+use sn17_core::ledger::{LoadSpec, Step, View};
 use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::on_demand::clockless;
 use sn17_core::on_demand::uptime::{RENEWED_FROM_SECS, Round, Uptime};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::SEARCH_MAX;
-use sn17_core::state::{Key, Prompt, Task, TaskState};
+use sn17_core::state::{Key, Prompt, SubmissionState, Task, TaskState};
 use sn17_core::task::times::calendar_horizon;
 use sn17_core::{TaskId, UnixMs};
 
@@ -132,6 +132,29 @@ impl App {
             blobs.extend(task.holders.iter().map(|holder| bundle_key(id, holder.hotkey)));
             blobs.extend(self.renew_originals(id, as_of).await?);
         }
+        self.renew_blobs(blobs).await
+    }
+
+    /// Renews the late results of an ended task that still await their scores. The library takes a result only with its score.
+    pub(crate) async fn renew_late_results(&self, id: TaskId, task: &Task) -> PortResult<()> {
+        let (now, policy) = (self.now(), self.policy);
+        let Some(ended) = task.state.ended().filter(|ended| now >= ended.plus_secs(RENEWED_FROM_SECS)) else {
+            return Ok(());
+        };
+        for hotkey in task.holders.iter().filter(|holder| !holder.finished).map(|holder| holder.hotkey) {
+            let decide = move |view: &View| match view.submission(id, &hotkey) {
+                Some((_, late)) if matches!(late.state, SubmissionState::Submitted { .. }) => {
+                    clockless::renew_submissions(view, now, &policy)
+                }
+                Some(_) | None => Step::Reply(Vec::new()),
+            };
+            let splats = self.transact(ended, LoadSpec::keys([Key::Submission(id, hotkey)]), decide).await?;
+            self.renew_blobs(splats.into_iter().map(BlobKey).collect()).await?;
+        }
+        Ok(())
+    }
+
+    async fn renew_blobs(&self, blobs: Vec<BlobKey>) -> PortResult<()> {
         // A store deletes files by their age, and one that is copied onto itself is new.
         for key in blobs {
             if let Some(blob) = self.blob_if_any(&key).await? {

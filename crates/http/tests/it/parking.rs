@@ -191,3 +191,21 @@ async fn a_miner_parks_at_most_16_tasks() {
         assert_eq!(response.json()["task"]["id"], ids[count.min(PARKED_MAX)]);
     }
 }
+
+#[tokio::test]
+async fn od_6_an_unscored_late_result_outlasts_a_long_stop() {
+    let world = present(1).await;
+    world.set_library(&json!({ "keeps": true })).await;
+    let id = ask(&world, 1).await;
+    take_and_park(&world, &id).await;
+    world.run_for(3660, 60).await;
+    world.fire_timers().await;
+    assert_eq!(resume(&world, &id).await.header(LATE_HEADER), "1");
+    submit(&world, 1, &id).await;
+
+    world.advance(5 * 24 * 3600);
+    world.app.resume().await.unwrap();
+    world.store.sweep(world.app.now()).await.unwrap();
+    world.settle_next(measured(0.9, false).0).await;
+    assert_eq!(task(&world, &id).await["results"].as_array().unwrap().len(), 1);
+}
