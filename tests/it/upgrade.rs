@@ -1,9 +1,10 @@
 //! Data folders of released versions: upgraded while clients keep asking, killed in the middle, and upgraded again.
-//! The folder and the backup of today's format are served as they are.
+//! Their backups are restored and served.
 //!
 //! If `SN17_RELEASED` names a folder with the released programs, called as their commits are, these serve before the upgrade
 //! and from the copy that it keeps.
 
+mod library;
 mod on_demand;
 
 use std::collections::BTreeMap;

@@ -2,7 +2,7 @@
 //!
 //! A row's key begins with a byte that names its table. Numbers in keys are big-endian, so that rows sort by them. A
 //! value is a byte for the format, followed by postcard. Postcard does not store field names, so a value of another
-//! shape needs a new format.
+//! shape needs a new format. So does a value that an earlier release would misread.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -13,7 +13,7 @@ use sn17_core::state::{DuelNonce, Key, KeyHash, RequestName, ShareName};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 /// The format that this program reads and writes.
-pub(crate) const FORMAT: u8 = 6;
+pub const FORMAT: u8 = 7;
 
 /// A group of rows, by the first byte of their keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

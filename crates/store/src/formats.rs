@@ -24,9 +24,9 @@ use crate::rows::{Change, Rows, damage, try_scan};
 /// Converts one row's value from one format to the next. Takes the row's key, and the value without its format byte.
 pub(crate) type Step = fn(row: &[u8], value: &[u8]) -> PortResult<Vec<u8>>;
 
-/// The upgrade steps, one per format, beginning with the step from [`FIRST`]. Every change to the shape of a stored
-/// value needs a new step at the end.
-pub(crate) const STEPS: &[Step] = &[with_loans, with_webhook, scores::with_models, with_extras];
+/// The upgrade steps, one per format, beginning with the step from [`FIRST`]. Every change to the shape or meaning
+/// of a stored value needs a new step at the end.
+pub(crate) const STEPS: &[Step] = &[with_loans, with_webhook, scores::with_models, with_extras, unchanged];
 const _: () = assert!(after(FIRST, STEPS) == FORMAT, "a new step makes a new format");
 
 /// The first released format. That release did not yet write a format file.
@@ -57,6 +57,12 @@ fn with_webhook(row: &[u8], value: &[u8]) -> PortResult<Vec<u8>> {
 /// Format 6: a task ends with its extras, of which it has none.
 fn with_extras(row: &[u8], value: &[u8]) -> PortResult<Vec<u8>> {
     with_loans(row, value)
+}
+
+/// Format 7 has the shapes of format 6. It locks out earlier releases, which misread fields: 0.5.0 lets a queued task
+/// of a library expire.
+fn unchanged(_row: &[u8], value: &[u8]) -> PortResult<Vec<u8>> {
+    Ok(value.to_vec())
 }
 
 type Failure = Box<dyn Error + Send + Sync>;

@@ -40,6 +40,7 @@ pub use blobs::folder::{FolderBlobs, FolderOptions};
 pub use blobs::memory::MemoryBlobs;
 pub use blobs::reading::{carry_checksum, is_intact};
 pub use clock::Clock;
+pub use codec::FORMAT;
 pub use dump::{load_dump, read_dump};
 pub use embedded::Embedded;
 #[cfg(unix)]

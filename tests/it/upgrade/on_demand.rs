@@ -64,7 +64,7 @@ async fn tk_1_the_backup_of_d47f061b_is_restored_whole() {
 #[tokio::test]
 async fn a_key_of_d47f061b_sees_no_more_than_it_did() {
     let server = stopped_over(&RELEASE).await;
-    let url = serve_when_stopped(&server.data()).await;
+    let url = serve_at(&server.data(), STOPPED).await;
     let admin_key = read(&server.data().join("admin-key"));
     let send = async |request: reqwest::RequestBuilder, key: &str| {
         let request = request.header("x-api-key", key).header("x-admin-key", &admin_key);
@@ -105,11 +105,11 @@ async fn assert_is_served_today(mut server: Server) {
 
     // The client's key still orders, and the guest needs no new invitation.
     let task = server.add_task("a robot that moves house").await;
-    assert_eq!(guest(&data).task(&server).await.id, task);
+    assert_eq!(guest(&data, GUESTS_HOTKEY).task(&server).await.id, task);
 }
 
 async fn assert_is_whole_when_stopped(data: &Path) {
-    let url = serve_when_stopped(data).await;
+    let url = serve_at(data, STOPPED).await;
     let admin_key = read(&data.join("admin-key"));
     let get = async |path: &str| {
         let request = server::client().get(format!("{url}{path}"));
@@ -153,15 +153,15 @@ fn assert_has_the_released_miners(miners: &Value, data: &Path, fields: &[&str]) 
     }
 }
 
-/// Serves the folder until the test ends, with a clock that stands at [`STOPPED`]; its URL.
-async fn serve_when_stopped(data: &Path) -> String {
-    let store = Embedded::open(&data.join("ledger"), Clock::new(|| STOPPED), Options::default()).unwrap();
+/// Serves the folder until the test ends, with a clock that stands at `now`; its URL.
+pub(super) async fn serve_at(data: &Path, now: UnixMs) -> String {
+    let store = Embedded::open(&data.join("ledger"), Clock::new(move || now), Options::default()).unwrap();
     store.verify().await.unwrap();
     let blobs = FolderBlobs::open(&data.join("blobs"), FolderOptions::default()).unwrap();
     let ports = Ports { ledger: Arc::new(store.clone()), blobs: Arc::new(blobs), queue: Arc::new(store) };
     let drawn = AtomicU64::new(17);
     let random = Arc::new(move || u128::from(drawn.fetch_add(1, Ordering::Relaxed)));
-    let host = Host { now: Arc::new(|| STOPPED), random };
+    let host = Host { now: Arc::new(move || now), random };
 
     let policy = sn17_wire::policy::full_from_json(&read(&data.with_file_name("policy.json"))).unwrap();
     let secret = hex::decode(read(&data.join("api-key-secret"))).unwrap();
@@ -177,22 +177,22 @@ async fn serve_when_stopped(data: &Path) -> String {
     url
 }
 
-fn guest(data: &Path) -> Miner {
-    let wallet = read_json(&data.parent().unwrap().join(GUESTS_HOTKEY));
+pub(super) fn guest(data: &Path, hotkey_file: &str) -> Miner {
+    let wallet = read_json(&data.parent().unwrap().join(hotkey_file));
     let seed = hex::decode(wallet["secretSeed"].as_str().unwrap().trim_start_matches("0x")).unwrap();
     let mut guest = Miner::new(2);
     guest.keypair = Arc::new(Keypair::from_mini_secret(&seed.try_into().unwrap()));
     guest
 }
 
-fn validator(data: &Path) -> Hotkey {
+pub(super) fn validator(data: &Path) -> Hotkey {
     ss58::decode(&read(&data.join("validator-hotkey"))).unwrap()
 }
 
-fn read(file: &Path) -> String {
+pub(super) fn read(file: &Path) -> String {
     fs::read_to_string(file).unwrap().trim().to_owned()
 }
 
-fn read_json(file: &Path) -> Value {
+pub(super) fn read_json(file: &Path) -> Value {
     serde_json::from_str(&read(file)).unwrap()
 }

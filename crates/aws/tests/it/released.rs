@@ -17,6 +17,7 @@ use sn17_core::UnixMs;
 use sn17_http::{AdminKey, HttpOptions};
 use sn17_store::conformance::ManualClock;
 use sn17_store::{Embedded, Options};
+use sn17_test_support::fixtures::assert_contains;
 use sn17_wire::policy::full_from_json;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
@@ -110,6 +111,57 @@ async fn the_table_of_d47f061b_opens_whole() {
 
     for guest in ["cy", "bob"] {
         assert_eq!(stack.pull(&stack.wallet(guest)).await["task"]["id"], QUEUED, "{guest}");
+    }
+}
+
+/// A team's library with votes and prices, restored from a backup and then used on AWS.
+#[tokio::test]
+async fn the_table_of_608384e0_opens_whole() {
+    const RESTORED: &str = "01a2cfbb-c29f-7911-a254-40e5162b2929";
+    const MADE_ON_AWS: &str = "01a2cfd0-ec92-71bc-80a6-585d74aefe52";
+    const QUEUED: &str = "01a2cfd2-9b2e-786b-8a72-3c564ad5fea9";
+    const SOURCE_MESH_SHA256: &str = "421b55699757f0d1f2c271b6f79d633e887f560861fe17f4ca7c375798eaf161";
+    const COLLEAGUES_KEY: &str = "96b195c1-158c-4625-8296-a220a1a06e80";
+    const OUTSIDERS_KEY: &str = "8b6314de-679b-4c7d-a0a4-22700064ec4f";
+    const PROMPT: &str = "a green chair with metal legs";
+    let mut stack = Stack::load(Release {
+        folder: "608384e0-aws",
+        api_key: "fdf318d3-6979-484d-9180-c361d7a6cd6c",
+        validator: "5Dvx7DSKMHQZgF7KhPZ4ToVpfLkjyPSMMEZhKxsjC52CoZVN",
+        now: UnixMs(1_798_783_023_817),
+    })
+    .await;
+
+    for (task, file) in [(RESTORED, "chosen-task"), (MADE_ON_AWS, "new-chosen-task"), (QUEUED, "open-task")] {
+        stack.assert_answers_as_released(&format!("/v1/tasks/{task}"), file, "").await;
+    }
+    for (path, file, pointer) in [
+        ("/v1/tasks", "tasks", ""),
+        ("/v1/generators", "generators", ""),
+        ("/v1/usage", "usage", "/cost"),
+        ("/admin/library", "library", ""),
+        ("/admin/teams", "teams", "/teams"),
+        ("/admin/teams", "teams", "/links/0/owner"),
+        ("/admin/miners", "miners", "/people"),
+        ("/admin/miners", "miners", "/costs"),
+        ("/admin/standings?synthetic=true", "standings", "/miners"),
+    ] {
+        stack.assert_answers_as_released(path, file, pointer).await;
+    }
+    for task in [RESTORED, MADE_ON_AWS] {
+        let source_mesh = stack.sha256_of(&format!("/v1/tasks/{task}/results/2/original.glb")).await;
+        assert_eq!(source_mesh, SOURCE_MESH_SHA256, "{task}");
+    }
+    assert!(stack.text_of("/s/k5x8qpvexjc4zkd3").await.contains(PROMPT));
+
+    let order =
+        json!({ "prompt": PROMPT, "name": "Cloud chair", "tags": ["cloud"], "seed": 7, "results": 2 });
+    assert_eq!(stack.order_again("released-aws-5", &order).await["id"], MADE_ON_AWS);
+    assert_eq!(stack.pull(&stack.wallet("bob")).await["task"]["id"], QUEUED);
+
+    for (api_key, tasks) in [(COLLEAGUES_KEY, json!([{ "id": MADE_ON_AWS }])), (OUTSIDERS_KEY, json!([]))] {
+        stack.release.api_key = api_key;
+        assert_contains(&parsed(&stack.get("/v1/tasks?tag=cloud").await)["tasks"], &tasks, api_key);
     }
 }
 
@@ -230,24 +282,6 @@ fn attribute(value: &Value) -> AttributeValue {
         (kind, Value::String(text)) if kind == "S" => AttributeValue::S(text.clone()),
         (kind, Value::String(number)) if kind == "N" => AttributeValue::N(number.clone()),
         other => panic!("{other:?}"),
-    }
-}
-
-/// Later versions may add members.
-fn assert_contains(found: &Value, expected: &Value, at: &str) {
-    match expected {
-        Value::Object(members) => {
-            members
-                .iter()
-                .for_each(|(name, value)| assert_contains(&found[name], value, &format!("{at}/{name}")));
-        }
-        Value::Array(items) => {
-            assert_eq!(found.as_array().map(Vec::len), Some(items.len()), "{at}");
-            items.iter().enumerate().for_each(|(index, item)| assert_contains(&found[index], item, at));
-        }
-        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => {
-            assert_eq!(found, expected, "{at}");
-        }
     }
 }
 
