@@ -19,6 +19,7 @@ use sn17_core::UnixMs;
 use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::on_demand::uptime::Uptime;
 use sn17_core::state::{Item, Key, Task};
+use sn17_deploy::table_format;
 use sn17_store::transfer::Entry;
 
 use crate::cloud::Cloud;
@@ -32,6 +33,8 @@ const BATCHES_AT_ONCE: usize = 8;
 const ROUNDS_MAX: u64 = 30;
 /// Records that describe a stack, and do not move with its network.
 const STACK_RECORDS: [&str; 3] = [Switches::KIND, "restore", "scored-by"];
+
+const _: () = assert!(table_format::FORMAT == sn17_store::FORMAT, "raise both formats together");
 
 type Row = HashMap<String, AttributeValue>;
 
@@ -160,7 +163,7 @@ impl<'a> Table<'a> {
         })
     }
 
-    /// Leaves out expired rows and the stack's own records.
+    /// Leaves out expired rows, the stack's own records and the format row. Fails if that row names a later format.
     fn scan(
         &self,
         index: Option<&str>,
@@ -173,6 +176,9 @@ impl<'a> Table<'a> {
                 .with_context(|| format!("cannot read the table {}", self.name))?
                 .items
                 .unwrap_or_default();
+            for row in rows.extract_if(.., |row| field(row, PARTITION_KEY) == Some(table_format::PARTITION)) {
+                table_format::ensure_supported(&self.name, field(&row, VALUE).unwrap_or_default())?;
+            }
             let now = now();
             rows.retain(|row| {
                 expires(row).is_none_or(|at| now < at)

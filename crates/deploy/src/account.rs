@@ -12,7 +12,7 @@ use crate::progress::Progress;
 use crate::sdk::{self, Refusal, Sdk};
 
 /// The SAM CLI, and with it AWS's SDK for Python. `sam.rs` relies on how this version reads parameters.
-const SAM: Environment =
+pub const SAM: Environment =
     Environment { name: "sam", recipe: &[&["install", "aws-sam-cli==1.170.0"]], module: "samcli" };
 
 /// Variables that tools get besides the caller's; one without a value is taken away.

@@ -29,4 +29,5 @@ pub mod sdk;
 pub mod sn17;
 pub mod source;
 pub mod stack;
+pub mod table_format;
 pub mod target;

@@ -17,7 +17,7 @@ use crate::sam::Change;
 use crate::sn17::Sn17;
 use crate::source::{Code, Source};
 use crate::stack::Stack;
-use crate::{budget, edition, hotkey, models, quotas, revision, sam};
+use crate::{budget, edition, hotkey, models, quotas, revision, sam, table_format};
 
 /// The parameter that every network's stack has.
 pub const HOTKEY: &str = "ValidatorHotkey";
@@ -63,6 +63,9 @@ impl<'a> Plan<'a> {
             named.insert(budget::IN_STACK.to_owned(), "false".to_owned());
         }
         let present = Stack::settle(account, stack, Some(HOTKEY), progress)?;
+        if let Some(present) = &present {
+            table_format::check(account, present)?;
+        }
         progress.say(
             "stack",
             &format!("{stack} will be {}", if present.is_some() { "updated" } else { "created" }),
@@ -144,6 +147,7 @@ impl<'a> Plan<'a> {
         }
         sam::deploy(account, Change { stack, template, parameters: &parameters, bucket }, progress)?;
         let stack = Stack::get(account, stack)?;
+        table_format::write(account, &stack, table_format::FORMAT)?;
         if is_prod(&self.parameters) || self.parameters.before().as_ref().is_some_and(is_prod) {
             stack.protect(account, is_prod(&self.parameters))?;
         }

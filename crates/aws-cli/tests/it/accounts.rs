@@ -26,7 +26,7 @@ fn deploy_resources(operator: &Operator, stack: &str, resources: &Value) -> anyh
 }
 
 #[test]
-#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
+#[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
 fn a_region_that_a_project_may_not_use_is_explained() {
     let operator = Operator::of("denied", "sa-east-1");
     for command in ["sn17-aws deploy", "sn17-aws env"] {
@@ -35,7 +35,7 @@ fn a_region_that_a_project_may_not_use_is_explained() {
 }
 
 #[test]
-#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
+#[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
 fn a_name_that_another_distribution_holds_is_explained() {
     let operator = Operator::of("names", "eu-west-1");
     let config = json!({ "Enabled": true, "Aliases": ["held.example.org"] });
@@ -49,7 +49,7 @@ fn a_name_that_another_distribution_holds_is_explained() {
 }
 
 #[test]
-#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
+#[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
 fn edges_keep_their_keys_when_a_policy_replaces_their_group() {
     let operator = Operator::of("grouped", "eu-west-1");
     let member = json!({ "Type": "AWS::IAM::User", "Properties": { "Groups": [{ "Ref": "Edges" }] } });

@@ -1,4 +1,4 @@
-//! `sn17-aws` from a folder like the unpacked archive, against the emulator. `cargo xtask ci aws` provides both.
+//! `sn17-aws` from a folder like the unpacked archive, against the emulator. `cargo xtask ci aws-operations` provides both.
 
 #![expect(clippy::unwrap_used, reason = "a test fails where it cannot go on")]
 

@@ -61,7 +61,7 @@ impl Client {
 }
 
 #[test]
-#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
+#[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
 fn a_released_folder_moves_to_a_stack_and_back_though_each_step_is_killed() {
     let operator = Operator::of("moved", "us-west-2").with_released("803c31f");
     let before = OF_FOLDER.visit(&operator.serve("data"));
@@ -105,7 +105,7 @@ fn a_released_folder_moves_to_a_stack_and_back_though_each_step_is_killed() {
 }
 
 #[test]
-#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
+#[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
 fn the_released_table_is_backed_up_for_serve_and_a_deleted_file_comes_back() {
     let operator = Operator::of("released", "eu-central-1").with_released("803c31f-aws");
     operator.succeeds("sn17-aws deploy Worker=none --policy policy.json", "nobody gets alarms");

@@ -1,6 +1,7 @@
 //! A network on demand stays so on AWS, since a competition would make work that rented generators charge for.
 
 use serde_json::{Value, json};
+use sn17_deploy::table_format;
 
 use crate::operator::Operator;
 
@@ -9,7 +10,7 @@ fn policy(operator: &Operator) -> Value {
 }
 
 #[test]
-#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
+#[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
 fn a_released_network_stays_on_demand_until_a_competition_is_named() {
     let operator = Operator::of("on-demand", "us-east-2").with_released("d47f061b");
     std::fs::write(operator.path("limit.json"), r#"{"tasks": {"kept_days": 9}}"#).unwrap();
@@ -37,4 +38,9 @@ fn a_released_network_stays_on_demand_until_a_competition_is_named() {
 
     operator.succeeds("sn17-aws deploy --no-smoke --competition --policy limit.json", "a competition");
     assert_eq!(policy(&operator).get("on_demand"), None);
+
+    // A backup would label a later release's rows with this release's format.
+    let later = table_format::FORMAT + 1;
+    table_format::write(&operator.account, &operator.stack(), later).unwrap();
+    operator.fails("sn17-aws backup later", &format!("has format {later}"));
 }

@@ -16,7 +16,7 @@ use crate::operator::Operator;
 const CERTIFICATE: &str = "000000000000:certificate/0a1b2c3d-0000-4000-8000-000000000017";
 
 #[test]
-#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
+#[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
 fn it_has_names_and_a_front_pays_its_miners_and_is_deleted_on_purpose_only() {
     let operator = Operator::of("production", "eu-north-1");
     let (account, runtime) = (&operator.account, sn17_program::runtime().unwrap());
