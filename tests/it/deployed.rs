@@ -158,14 +158,12 @@ fn task_id(text: &str) -> TaskId {
 async fn tk_1_a_task_that_nobody_takes_is_ended_by_its_timer(host: Host) {
     let server = host.without_miners(json!({})).await;
     let app = server.deployment().outputs.worker.app().await;
-    let id = task_id(&server.add_task("something nobody makes").await);
-    let deadline = Instant::now() + Duration::from_secs(server.policy.tasks.deadline_secs);
+    let id = task_id(&server.add_expiring_task("something nobody makes").await);
     until("the task is never ended", async || {
         let Some(Item::Task(task)) = stored(&app, Key::Task(id)).await else { panic!("the task is lost") };
         !matches!(task.state, TaskState::Open)
     })
     .await;
-    println!("ended {:.1} s after its deadline", (Instant::now() - deadline).as_secs_f64());
 }
 
 /// Waits until a submission is in the table.

@@ -13,28 +13,25 @@ use sn17_app::App;
 use sn17_app::ports::PortErrorKind;
 use sn17_core::index::OpenQueue;
 use sn17_core::ledger::{LoadSpec, OpenPage, View};
-use sn17_core::state::{Key, TaskState};
 use sn17_core::{Hotkey, TaskId};
+use sn17_http::{HttpOptions, RateLimits};
 use sn17_wire::ss58;
+use tokio::net::TcpListener;
 use tokio::sync::{OnceCell, watch};
 
 use crate::miner::Miner;
 use crate::scripted::{Script, ScriptedVerdict};
 use crate::server::{Answer, client};
 use crate::turns::{Actors, Admitted, Turns};
-use crate::worker::{self, OUTPUTS, Outputs};
+use crate::worker::{self, OPEN_TASKS_MAX, OUTPUTS, Outputs};
 
 /// Miners that are registered for all tests together; the rest of a subnet's 256 places is for those that tests admit.
 const MINERS: u16 = 160;
 
 /// The table's hints name a new task within this.
-const HINTED_WITHIN: Duration = Duration::from_secs(30);
-/// A task that nobody works on has ended within this.
-const ENDED_WITHIN: Duration = Duration::from_secs(150);
+const HINTED_WITHIN: Duration = Duration::from_secs(150);
 /// How often the table is looked at.
 const POLL_EVERY: Duration = Duration::from_millis(50);
-/// More tasks than ever are open at once in these tests.
-const OPEN_TASKS_MAX: usize = 500;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -80,10 +77,6 @@ pub(crate) struct Deployment {
     script: Arc<Script>,
     worker: Mutex<Option<Worker>>,
     turns: Turns,
-    /// Tasks of clients whose tests have ended before them.
-    leftovers: Mutex<Vec<TaskId>>,
-    /// Looks at the table as any other process would.
-    bystander: OnceCell<App>,
 }
 
 /// The worker whose verdicts are scripted.
@@ -109,8 +102,9 @@ pub(crate) struct Turn {
     pub(crate) deployment: &'static Deployment,
     /// The number before the first of its miners.
     before: u16,
-    /// Tasks of its clients that are not known to have ended.
-    open_tasks: Mutex<Vec<TaskId>>,
+    /// Reads the table as any other process would. Tests cannot share it: each pooled connection runs on the runtime of
+    /// the test that opened it, and stalls while that test blocks.
+    bystander: Arc<App>,
     admitted: Mutex<Option<Admitted>>,
 }
 
@@ -141,8 +135,6 @@ impl Deployment {
             worker: Mutex::new(None),
             outputs,
             turns: Turns::default(),
-            leftovers: Mutex::default(),
-            bystander: OnceCell::new(),
         };
         deployment.register(&deployment.neurons.lock().await).await;
         deployment.start_worker();
@@ -152,32 +144,28 @@ impl Deployment {
     /// Waits for a test's turn and gives it its miners.
     pub(crate) async fn turn(&'static self, miners: u16, actors: Actors) -> Turn {
         let admitted = self.turns.enter(actors).await;
+        let bystander = Arc::new(self.outputs.worker.app().await);
+        // No other test that has tasks is admitted now, so every open task is a leftover.
         if actors != Actors::Clients {
-            self.end_leftovers().await;
+            worker::cancel_open_tasks(&bystander).await;
         }
         let before = self.unused.fetch_add(miners, Ordering::SeqCst);
         assert!(before + miners <= MINERS, "the tests need more miners than {MINERS}");
-        Turn { deployment: self, before, open_tasks: Mutex::default(), admitted: Mutex::new(Some(admitted)) }
+        Turn { deployment: self, before, bystander, admitted: Mutex::new(Some(admitted)) }
     }
 
-    /// Waits until no task of an earlier test is open: it would be given to the miners of the next one, or keep them
-    /// from finding theirs.
-    async fn end_leftovers(&self) {
-        let leftovers = self.leftovers.lock().unwrap().clone();
-        let ended = async {
-            for task in leftovers {
-                while is_open(self.bystander().await, task).await {
-                    tokio::time::sleep(POLL_EVERY).await;
-                }
-                self.leftovers.lock().unwrap().retain(|left| *left != task);
-            }
-        };
-        tokio::time::timeout(ENDED_WITHIN, ended).await.expect("every task ends");
-    }
-
-    /// A process of the deployment that only looks.
-    async fn bystander(&self) -> &App {
-        self.bystander.get_or_init(|| self.outputs.worker.app()).await
+    /// Serves the deployment's table from this process, with a policy whose tasks expire after two seconds. Returns the URL.
+    /// A task stores its deadline, so the deployed functions end the tasks that are added here.
+    pub(crate) async fn gateway_with_short_deadlines(&self) -> String {
+        let mut outputs = self.outputs.worker.clone();
+        outputs.policy.tasks.assignable_secs = 1;
+        outputs.policy.tasks.deadline_secs = 2;
+        let options = HttpOptions { limits: RateLimits::NONE, ..HttpOptions::default() };
+        let router = sn17_http::router(Arc::new(outputs.app().await), options);
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        tokio::spawn(axum::serve(listener, router).into_future());
+        url
     }
 
     /// A miner that is not registered.
@@ -238,19 +226,16 @@ impl Turn {
 
     /// Lets others in: what this test still does with its miners disturbs nobody.
     pub(crate) fn end(&self) {
-        self.deployment.leftovers.lock().unwrap().append(&mut self.open_tasks.lock().unwrap());
         self.admitted.lock().unwrap().take();
     }
 
-    /// Notes that a client has added tasks, and waits until every process of the deployment gives them away: each
+    /// Waits until every process of the deployment gives these new tasks away: each
     /// remembers for a moment where tasks wait, and takes that from hints in the table.
     pub(crate) async fn tasks_added(&self, tasks: &[&str]) {
         let tasks: Vec<TaskId> = tasks.iter().map(|task| task.parse().unwrap()).collect();
-        self.open_tasks.lock().unwrap().extend(&tasks);
-        let bystander = self.deployment.bystander().await;
         let hinted = async {
             for task in tasks {
-                while !is_hinted(bystander, task).await {
+                while !is_hinted(&self.bystander, task).await {
                     tokio::time::sleep(POLL_EVERY).await;
                 }
             }
@@ -260,18 +245,6 @@ impl Turn {
         #[cfg(feature = "hosts")]
         tokio::time::sleep(Duration::from_millis(sn17_aws::ledger::LedgerOptions::new("").hints_ms)).await;
     }
-
-    /// Notes that one has ended.
-    pub(crate) fn task_ended(&self, task: &str) {
-        let task = task.parse().unwrap();
-        self.open_tasks.lock().unwrap().retain(|open| *open != task);
-    }
-}
-
-/// Whether the task may still be given away, or stands in the way of others.
-async fn is_open(bystander: &App, task: TaskId) -> bool {
-    let view = read_table(bystander, LoadSpec::keys([Key::Task(task)])).await;
-    view.task(task).is_some_and(|(_, task)| matches!(task.state, TaskState::Open))
 }
 
 /// Whether a process that is told by the hints alone finds the task.
@@ -289,11 +262,5 @@ async fn read_table(bystander: &App, load: LoadSpec) -> View {
             Err(error) if error.kind == PortErrorKind::Unavailable => tokio::time::sleep(POLL_EVERY).await,
             answer => return answer.unwrap(),
         }
-    }
-}
-
-impl Drop for Turn {
-    fn drop(&mut self) {
-        self.end();
     }
 }

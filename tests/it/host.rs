@@ -109,7 +109,7 @@ impl Host {
     }
 
     /// A network with scripted verdicts whose clients have tasks. `policy` is what differs from the default one, where
-    /// a test may choose: a deployment has its own, with short times and two copies of a task.
+    /// a test may choose: a deployment has its own, with short cooldowns, long deadlines and two copies of a task.
     ///
     /// There a task ends a second after its first result, so no test of every host can count on a second one.
     pub(crate) async fn with_clients(self, miners: u16, policy: Value) -> Server {

@@ -331,7 +331,7 @@ async fn tk_2_bl_1_a_clients_task_goes_through_miners_and_back(host: Host) {
 async fn tk_1_a_task_that_nobody_takes_ends_too(host: Host) {
     let policy = json!({ "tasks": { "assignable_secs": 1, "deadline_secs": 2 } });
     let server = host.without_miners(policy).await;
-    let id = server.add_task("something nobody makes").await;
+    let id = server.add_expiring_task("something nobody makes").await;
     let status = server.ended(&id).await;
     assert_eq!(status["status"], "Failure");
     assert_ne!(status["reason"], "", "a failure has its reason");

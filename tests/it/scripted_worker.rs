@@ -1,7 +1,8 @@
 //! The worker of a deployment, with verdicts from standard input: a line of JSON `{"hotkey": "5…", "score": 0.5}` for
-//! each. Ends with its input.
+//! each. Ends with its input. Prints a line once it has cancelled the tasks that earlier tests have left open.
 
 #![expect(clippy::unwrap_used, reason = "a test's helper that cannot go on fails there")]
+#![expect(clippy::print_stdout, reason = "the caller waits for a line")]
 
 mod scripted;
 #[expect(dead_code, reason = "the tests use the rest")]
@@ -22,6 +23,8 @@ use worker::{OUTPUTS, Outputs};
 async fn main() {
     let file = std::env::var_os(OUTPUTS).expect("SN17_AWS_OUTPUTS names the deployment");
     let outputs: Outputs = serde_json::from_slice(&std::fs::read(file).unwrap()).unwrap();
+    worker::cancel_open_tasks(&outputs.app().await).await;
+    println!("ready");
     let script = Arc::new(Script::default());
     let (stop, stopped) = watch::channel(false);
     let lines = Arc::clone(&script);

@@ -6,7 +6,7 @@ use aws_smithy_http_client::Builder;
 use sn17_app::App;
 use sn17_aws::clients::Clients;
 use sn17_aws::native;
-use sn17_aws::settings::{Role, Settings};
+use sn17_aws::settings::{Role, Settings, key_secret};
 
 use crate::worker::{AccessKey, Outputs};
 
@@ -37,6 +37,7 @@ impl Outputs {
             environment.iter().find(|(variable, _)| *variable == name).map(|(_, value)| value.clone())
         };
         let settings = Settings::from_lookup(Role::Scorer, lookup).unwrap();
-        native::app(&settings, &self.clients_of(access_key).await, &native::host(), None).unwrap()
+        let secret = Some(key_secret(&self.api_key_secret));
+        native::app(&settings, &self.clients_of(access_key).await, &native::host(), secret).unwrap()
     }
 }

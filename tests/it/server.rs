@@ -408,6 +408,17 @@ impl Server {
         id
     }
 
+    /// Adds a task that expires within seconds, and returns its id. An embedded network needs a policy with such deadlines.
+    pub(crate) async fn add_expiring_task(&self, prompt: &str) -> String {
+        let Backing::Deployment(turn) = &self.backing else { return self.add_task(prompt).await };
+        let url = turn.deployment.gateway_with_short_deadlines().await;
+        let request = self.http.post(format!("{url}/add_task")).header("x-api-key", &self.api_key);
+        let response = request.json(&json!({ "prompt": prompt })).send().await.unwrap();
+        let answer = Answer::read(response).await.unwrap();
+        assert_eq!(answer.status, 200, "{}", answer.text());
+        answer.json()["id"].as_str().unwrap().to_owned()
+    }
+
     /// Waits until new tasks are given away.
     pub(crate) async fn miners_know_of(&self, tasks: &[&str]) {
         match &self.backing {
@@ -434,9 +445,6 @@ impl Server {
         loop {
             let status = self.status(task).await;
             if status["status"] != "NoResult" {
-                if let Backing::Deployment(turn) = &self.backing {
-                    turn.task_ended(task);
-                }
                 return status;
             }
             assert!(started.elapsed() < ENDS_WITHIN, "task {task} does not end");

@@ -5,7 +5,11 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use serde::Deserialize;
 use sn17_app::App;
+use sn17_app::ports::Decide;
+use sn17_core::ledger::{DecisionId, LoadSpec};
 use sn17_core::policy::Policy;
+use sn17_core::state::Key;
+use sn17_core::task;
 use sn17_jobs::{Remote, Work, work_off_remotely};
 use tokio::sync::watch;
 
@@ -15,6 +19,8 @@ use crate::scripted::Script;
 pub(crate) const OUTPUTS: &str = "SN17_AWS_OUTPUTS";
 /// Submissions in hand at once: a verdict that comes late keeps no other waiting.
 const LOOPS: usize = 12;
+/// More tasks than are ever open at once in these tests.
+pub(crate) const OPEN_TASKS_MAX: usize = 500;
 
 /// What a worker is told about a deployment by the file that `cargo xtask aws up` writes.
 #[derive(Clone, Debug, Deserialize)]
@@ -30,6 +36,7 @@ pub(crate) struct Outputs {
     pub(crate) bucket: String,
     pub(crate) scoring_queue_url: String,
     judging_queue_url: String,
+    pub(crate) api_key_secret: String,
 }
 
 /// The access keys of the programs that run outside Lambda, each of which may do what its template says.
@@ -95,4 +102,18 @@ pub(crate) async fn work(outputs: &Outputs, script: Arc<Script>, stop: watch::Re
         work_off_remotely(Arc::clone(&app), Work::Scoring(script.clone()), stop.clone(), remote)
     });
     join_all(working).await;
+}
+
+/// Cancels the tasks that earlier tests have left open. The next test's miners would get those instead of their own.
+pub(crate) async fn cancel_open_tasks(app: &App) {
+    let ledger = &app.ports().ledger;
+    let policy = *app.policy();
+    let now = app.now();
+    // Every open task is due by its deadline. Unlike the queues' hints, this index does not lag.
+    for due in ledger.due(now.plus_secs(policy.tasks.deadline_secs), OPEN_TASKS_MAX).await.unwrap() {
+        let Key::Task(id) = due.key else { continue };
+        let cancel: Decide = Box::new(move |view| task::cancel(view, id, now, &policy).map(|()| Vec::new()));
+        // A task is cancelled once, so its id can identify the decision.
+        ledger.transact(DecisionId(id.0), now, LoadSpec::keys([due.key]), cancel).await.unwrap();
+    }
 }

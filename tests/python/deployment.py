@@ -43,12 +43,14 @@ class Deployment(Client):
             self.worker = subprocess.Popen(
                 [self.worker_program],
                 stdin=subprocess.PIPE,
-                stdout=log,
-                stderr=subprocess.STDOUT,
+                stdout=subprocess.PIPE,
+                stderr=log,
                 env=environment,
             )
         with contextlib.ExitStack() as ending:
             ending.callback(self._end_worker)
+            if not self.worker.stdout.readline():
+                raise ServerDown(f"the worker ended before it was ready\n{self.log()}")
             if self.redirector:
                 ending.enter_context(self.redirector)
             self.ending = ending.pop_all()

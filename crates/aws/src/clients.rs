@@ -13,6 +13,9 @@
 //! | Secrets Manager | 1 s | 3 s | 10 s | read once, at the start of a native host |
 //!
 //! The HTTP client of an edge has no separate limit for connecting. There the attempt's limit covers both.
+//!
+//! An emulator on this machine competes with its clients for the CPU, so all of its services get the limits of S3, and
+//! 15 s to connect.
 
 use std::time::Duration;
 
@@ -29,6 +32,8 @@ const BACKOFF: Duration = Duration::from_millis(50);
 const BACKOFF_MAX: Duration = Duration::from_millis(500);
 /// Time limit for opening a connection. After that the request is attempted again.
 const CONNECT: Duration = Duration::from_secs(1);
+const EMULATOR_ATTEMPT: Duration = Duration::from_secs(15);
+const EMULATOR_OPERATION: Duration = Duration::from_secs(40);
 
 /// The clients of the services, made from one configuration and, on a native host, one pool of connections.
 #[derive(Clone, Debug)]
@@ -48,17 +53,31 @@ impl Clients {
 
     pub fn dynamodb(&self) -> aws_sdk_dynamodb::Client {
         let config = aws_sdk_dynamodb::config::Builder::from(&self.config);
-        aws_sdk_dynamodb::Client::from_conf(config.timeout_config(limits(2, 5)).build())
+        aws_sdk_dynamodb::Client::from_conf(config.timeout_config(self.limits(2, 5)).build())
     }
 
     pub fn s3(&self) -> aws_sdk_s3::Client {
         let config = aws_sdk_s3::config::Builder::from(&self.config).force_path_style(self.path_style);
-        aws_sdk_s3::Client::from_conf(config.timeout_config(limits(15, 40)).build())
+        aws_sdk_s3::Client::from_conf(config.timeout_config(self.limits(15, 40)).build())
     }
 
     pub fn sqs(&self) -> aws_sdk_sqs::Client {
         let config = aws_sdk_sqs::config::Builder::from(&self.config);
-        aws_sdk_sqs::Client::from_conf(config.timeout_config(limits(3, 7)).build())
+        aws_sdk_sqs::Client::from_conf(config.timeout_config(self.limits(3, 7)).build())
+    }
+
+    /// Time limits in seconds: of one attempt, and of an operation with its attempts and pauses.
+    pub(crate) fn limits(&self, attempt_secs: u64, operation_secs: u64) -> TimeoutConfig {
+        let (connect, attempt, operation) = if self.config.endpoint_url().is_some_and(is_loopback) {
+            (EMULATOR_ATTEMPT, EMULATOR_ATTEMPT, EMULATOR_OPERATION)
+        } else {
+            (CONNECT, Duration::from_secs(attempt_secs), Duration::from_secs(operation_secs))
+        };
+        TimeoutConfig::builder()
+            .connect_timeout(connect)
+            .operation_attempt_timeout(attempt)
+            .operation_timeout(operation)
+            .build()
     }
 
     /// The sleep implementation for the adapters.
@@ -75,11 +94,28 @@ pub(crate) fn retries() -> RetryConfig {
         .with_max_backoff(BACKOFF_MAX)
 }
 
-/// Time limits in seconds: of one attempt, and of an operation with its attempts and pauses.
-pub(crate) fn limits(attempt_secs: u64, operation_secs: u64) -> TimeoutConfig {
-    TimeoutConfig::builder()
-        .connect_timeout(CONNECT)
-        .operation_attempt_timeout(Duration::from_secs(attempt_secs))
-        .operation_timeout(Duration::from_secs(operation_secs))
-        .build()
+fn is_loopback(endpoint: &str) -> bool {
+    ["http://127.0.0.1:", "http://localhost:", "http://[::1]:"]
+        .iter()
+        .any(|start| endpoint.starts_with(start))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_an_emulator_on_this_machine_gets_longer_timeouts() {
+        for (endpoint, secs) in [
+            (None, 5),
+            (Some("https://dynamodb.example"), 5),
+            (Some("http://localhost.example:4566"), 5),
+            (Some("http://127.0.0.1:4566"), 40),
+        ] {
+            let mut config = SdkConfig::builder();
+            config.set_endpoint_url(endpoint.map(str::to_owned));
+            let limits = Clients::new(config.build(), true).limits(2, 5);
+            assert_eq!(limits.operation_timeout(), Some(Duration::from_secs(secs)), "{endpoint:?}");
+        }
+    }
 }

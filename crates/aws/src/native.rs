@@ -12,7 +12,7 @@ use sn17_app::{App, Host, KeySecret, Ports};
 use sn17_core::UnixMs;
 
 use crate::blobs::{BlobOptions, S3Blobs};
-use crate::clients::{Clients, limits, retries};
+use crate::clients::{Clients, retries};
 use crate::error::port_error;
 use crate::ledger::{DynamoLedger, LedgerOptions};
 use crate::queue::SqsQueue;
@@ -48,7 +48,7 @@ impl Clients {
     /// Fetches a secret of any length, such as the key of somebody else's API.
     pub async fn any_secret(&self, id: &str) -> PortResult<String> {
         let config = aws_sdk_secretsmanager::config::Builder::from(&self.config);
-        let config = config.timeout_config(limits(3, 10)).build();
+        let config = config.timeout_config(self.limits(3, 10)).build();
         let request = aws_sdk_secretsmanager::Client::from_conf(config).get_secret_value();
         let outcome = request.secret_id(id).send().await;
         let output = outcome.map_err(|error| port_error(&format!("fetch secret `{id}`"), &error))?;
