@@ -6,6 +6,8 @@ use sn17_test_support::mock_server::{Mock, answer, nowhere};
 use super::*;
 use crate::network::tests as chain;
 
+const ATTEMPTS_MAX: usize = 20;
+
 fn link(address: std::net::SocketAddr) -> Link {
     let hotkey = Keypair::from_mini_secret(&[1; 32]).hotkey();
     let axon = Axon { ip: address.ip().to_string(), port: address.port(), hotkey };
@@ -24,7 +26,7 @@ async fn said(ahead: u64, status: u16, message: &'static str) -> String {
     })
     .await;
     let link = link(validator.address);
-    loop {
+    for _ in 0..ATTEMPTS_MAX {
         let started = Instant::now();
         let checked = check(&link).await;
         // A stall between the two readings of the clock looks like a difference of the clocks, so it is asked again.
@@ -32,6 +34,7 @@ async fn said(ahead: u64, status: u16, message: &'static str) -> String {
             return checked.err().map(|error| format!("{error:#}")).unwrap_or_default();
         }
     }
+    panic!("the check stalled in each of {ATTEMPTS_MAX} attempts");
 }
 
 #[tokio::test]
