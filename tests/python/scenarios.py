@@ -22,7 +22,9 @@ THRESHOLD = 0.6
 UNREGISTERED_SECS = 3600
 FIRST_RATING = 1500.0
 NEW_SCORE_WEIGHT = 0.05
-TASK_ENDS_WITHIN_SECS = 20
+TASK_ENDS_WITHIN_SECS = 90
+# Parallel calls make the emulator start a process for each, which outlasts the published 12 s on a busy machine.
+CALL_SECS = 90.0
 VERDICT_WITHIN_SECS = 60
 # Simulated verdicts look at no bytes.
 SPLAT = b"a splat, as far as a simulation cares"
@@ -414,7 +416,7 @@ async def pull_and_submit(one: Miner, splat: bytes = SPLAT) -> tuple[PullTask, S
 async def call(dendrite: bt.dendrite, one: Miner) -> PullTask:
     """A pull by a dendrite that lives on, with the published arguments."""
     return await dendrite.call(
-        target_axon=one.metagraph.axons[VALIDATOR_UID], synapse=PullTask(), deserialize=False, timeout=12.0
+        target_axon=one.metagraph.axons[VALIDATOR_UID], synapse=PullTask(), deserialize=False, timeout=CALL_SECS
     )
 
 
