@@ -18,7 +18,9 @@ jobs:
         job:
           - product
           - lint
+          - guards
           - aws
+          - aws-operations
           - edges-compile
           - edges
           - images

@@ -7,7 +7,7 @@ use fs_err as fs;
 
 use crate::report::Report;
 use crate::test::build::{self, Packages, Programs};
-use crate::test::{self, deployed, edges, images, product};
+use crate::test::{self, deployed, edges, guards, images, product};
 use crate::workspace::Workspace;
 use crate::{edge, lint, process};
 
@@ -19,8 +19,12 @@ pub(crate) enum Job {
     Product,
     /// As `cargo xtask lint`.
     Lint,
-    /// The functions, their adapters and `sn17-aws`, on the emulator.
+    /// Paid jobs, some seeds of the fault simulation, the released surface, and the web UI's types and smoke test.
+    Guards,
+    /// The functions and their adapters, on the emulator.
     Aws,
+    /// Deploying, updating and operating a stack, contention and the AWS demo, on the emulator.
+    AwsOperations,
     /// Whether the edges compile for WASM, without a warning of clippy.
     EdgesCompile,
     /// The edges as they are shipped, in their runtimes.
@@ -40,11 +44,21 @@ pub(crate) enum Job {
 }
 
 /// What every change must pass.
-pub(crate) const FOR_EVERY_CHANGE: [Job; 4] = [Job::Product, Job::Lint, Job::Aws, Job::EdgesCompile];
+pub(crate) const FOR_EVERY_CHANGE: [Job; 5] =
+    [Job::Product, Job::Lint, Job::Guards, Job::Aws, Job::EdgesCompile];
 
 /// What `cargo xtask test --hosts` runs.
-pub(crate) const TESTS: [Job; 7] =
-    [Job::Product, Job::Aws, Job::Edges, Job::Images, Job::Long, Job::Clients, Job::Tools];
+pub(crate) const TESTS: [Job; 9] = [
+    Job::Product,
+    Job::Guards,
+    Job::Aws,
+    Job::AwsOperations,
+    Job::Edges,
+    Job::Images,
+    Job::Long,
+    Job::Clients,
+    Job::Tools,
+];
 
 /// Runs the jobs, and fails for a skipped test unless its reason is allowed; whether nothing failed.
 pub(crate) fn run(workspace: &Workspace, jobs: &[Job]) -> anyhow::Result<bool> {
@@ -62,11 +76,23 @@ pub(crate) fn run_jobs(workspace: &Workspace, jobs: &[Job], report: &Report) {
         if is_needed { Programs::build(workspace, packages, report) } else { Programs::default() }
     };
 
-    // Cargo builds one thing at a time in a folder, so all that the tests need is built before they start.
+    // Cargo builds one thing at a time in a folder. Downloads, and checks that need no build, run beside the first build.
     thread::scope(|scope| {
         if has(Job::Lint) {
-            process::beside(scope, || lint::without_compiler(workspace, report));
+            scope.spawn(|| lint::without_compiler(workspace, report));
         }
+        // It has a folder of its own, and uses the processors while `cargo test` waits.
+        if has(Job::EdgesCompile) {
+            process::beside(scope, || lint::edges(workspace, report));
+        }
+        scope.spawn(|| {
+            if has(Job::Guards) {
+                guards::without_compiler(workspace, report);
+            }
+            if has(Job::Aws) {
+                deployed::without_compiler(workspace, report);
+            }
+        });
         if has(Job::Product) {
             product::run(workspace, report);
         }
@@ -74,27 +100,42 @@ pub(crate) fn run_jobs(workspace: &Workspace, jobs: &[Job], report: &Report) {
     if has(Job::Clients) || has(Job::Manual) {
         report.check("build of sn17", || build::build_sn17(workspace));
     }
-    let product = build_if(has(Job::Long), Packages::Product);
+    let product = build_if(has(Job::Long) || has(Job::Guards), Packages::Product);
+    let aws = thread::scope(|scope| {
+        // These tests mostly wait. They end before the emulators start, which are slow when they share the processors.
+        if has(Job::Guards) {
+            scope.spawn(|| guards::end_to_end(workspace, &product, report));
+        }
+        let is_needed = [Job::Aws, Job::AwsOperations, Job::Edges, Job::Images].into_iter().any(has);
+        let build = process::beside(scope, move || build_if(is_needed, Packages::Aws));
+        build.join().expect("a build reports its errors")
+    });
     let tools = build_if(has(Job::Tools), Packages::Tools);
-    let aws = build_if(has(Job::Aws) || has(Job::Edges) || has(Job::Images), Packages::Aws);
 
     thread::scope(|scope| {
         // These only compute. They take what the tests leave of the processors, which mostly wait for other programs.
         process::beside(scope, || {
+            // The job `tools` runs the same tests, with more seeds.
+            if has(Job::Guards) && !has(Job::Tools) {
+                guards::with_compiler(workspace, report);
+            }
             if has(Job::Lint) {
                 lint::with_compiler(workspace, report);
             }
-            if has(Job::EdgesCompile) {
-                lint::edges(workspace, report);
-            }
         });
-        // One deployment's tests at a time: more would keep each other waiting for longer than a miner does.
+        // One emulator at a time: more would keep each other waiting for longer than a miner does.
         scope.spawn(|| {
             if has(Job::Aws) {
                 deployed::run(workspace, &aws, report);
             }
+            if has(Job::AwsOperations) {
+                deployed::run_operations(workspace, &aws, report);
+            }
             if has(Job::Edges) {
                 edges::run(workspace, edge::build_all(workspace, &[]), &aws, report);
+            }
+            if has(Job::Images) {
+                images::run(workspace, &aws, report);
             }
         });
         if has(Job::Clients) {
@@ -108,9 +149,6 @@ pub(crate) fn run_jobs(workspace: &Workspace, jobs: &[Job], report: &Report) {
         }
         if has(Job::Tools) {
             test::test_tools(workspace, &tools, report);
-        }
-        if has(Job::Images) {
-            images::run(workspace, &aws, report);
         }
     });
 }

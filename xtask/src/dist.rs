@@ -137,7 +137,7 @@ pub(crate) fn strip(program: &Path, stripped: &Path) -> anyhow::Result<()> {
 /// Builds the programs as they are released; the folder that then holds them.
 fn built(workspace: &Workspace) -> anyhow::Result<PathBuf> {
     let mut build = workspace.cargo(&["build", "--release", "--locked"]);
-    // Without `as-tested`, which only spares a newcomer a second build.
+    // Leaves out `as-tested` and with it the workspace hack, which only spare developers a second build.
     build.arg("--no-default-features");
     build.args(PROGRAMS.iter().flat_map(|(package, program)| ["--package", package, "--bin", program]));
     let status = build.status().context("cannot run cargo")?;

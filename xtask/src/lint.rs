@@ -3,6 +3,7 @@
 
 mod circles;
 mod dependencies;
+mod features;
 mod links;
 mod templates;
 mod workflows;
@@ -79,6 +80,8 @@ pub(crate) fn edges(workspace: &Workspace, report: &Report) {
             rustup::add_target(edge.target())?;
             let mut clippy = workspace.cargo(&["clippy", "--quiet", "--no-deps"]);
             clippy.args(["--package", edge.package(), "--target", edge.target()]);
+            // Little could be shared with the native builds, whose folder is locked while they run.
+            clippy.arg("--target-dir").arg(workspace.target.join("edges-clippy"));
             process::succeed(clippy.args(DENY_WARNINGS), BESIDE_LIMIT)
         });
     }
@@ -101,9 +104,10 @@ fn clippy(workspace: &Workspace) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// The dependency rule, that no files import each other, and that no manifest names a dependency that its package does not use.
+/// The dependency rule, that the builds share their features, that no files import each other, and that no dependency is unused.
 pub(crate) fn check_dependencies(workspace: &Workspace, report: &Report) {
     report.check("check-deps", || faults(&dependencies::check(workspace)?));
+    report.check("features", || faults(&features::check(workspace)?));
     report.check("cycles", || faults(&circles::check(workspace)?));
     report.check("unused dependencies", || {
         let mut shear = Command::new(SHEAR.programs()?.join("cargo-shear"));

@@ -57,7 +57,7 @@ enum Command {
     Lint,
     /// Runs jobs of CI, as `.ci/run` does.
     Ci {
-        /// Without one, those that every change must pass: product, lint, aws and edges-compile.
+        /// Without one, those that every change must pass: product, lint, guards, aws and edges-compile.
         jobs: Vec<Job>,
     },
     /// Measures in a release build; prints a table and writes target/report/bench.json.

@@ -169,6 +169,7 @@ impl Report {
         for test in tests.iter().filter(|test| test.result == TestResult::Failed) {
             println!("{}", failure_summary(test));
         }
+        println!("{:.1} minutes in total", self.started.elapsed().as_secs_f64() / 60.0);
         let (passed, failed, skipped) = count(&tests);
         println!("{passed} passed, {failed} failed, {skipped} skipped");
         Ok(failed == 0)

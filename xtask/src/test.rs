@@ -7,6 +7,7 @@ pub(crate) mod deploy;
 pub(crate) mod deployed;
 pub(crate) mod edges;
 mod generators;
+pub(crate) mod guards;
 pub(crate) mod images;
 mod language_model;
 mod libtest;
@@ -31,7 +32,7 @@ use crate::tools::{Variables, vulkan};
 use crate::workspace::Workspace;
 use build::{BUILD_LIMIT, Packages, Programs};
 use program::IGNORED_TESTS;
-use suites::BLACK_BOX;
+use suites::{BLACK_BOX, COMMAND_LINE, PAID_JOB_FILTERS};
 
 /// Tests of other packages that say the most about a crate, by its folder; they are run with it.
 const CLOSEST: [(&str, &[&str]); 1] = [("core", &["model"])];
@@ -71,7 +72,12 @@ pub(crate) fn test_product(workspace: &Workspace) -> anyhow::Result<bool> {
 pub(crate) fn test_long(workspace: &Workspace, product: &Programs, report: &Report) {
     let variables = report.check("vulkan", || vulkan::variables(workspace)).unwrap_or_default();
     for program in product.each() {
-        program.run_selected(IGNORED_TESTS, workspace, &variables, report);
+        let mut selection = vec![IGNORED_TESTS];
+        // The job `guards` runs these.
+        if program.suite == COMMAND_LINE {
+            selection.extend(PAID_JOB_FILTERS.into_iter().flat_map(|filter| ["--skip", filter]));
+        }
+        program.run_selected(&selection, workspace, &variables, report);
     }
     if let Some(program) = product.suite(BLACK_BOX) {
         black_box::run_over_http3(workspace, program, report);
@@ -163,7 +169,9 @@ impl Stage {
 /// Tests the network on Lambda, at the edges and in containers.
 pub(crate) fn test_hosts(workspace: &Workspace, report: &Report) {
     let programs = Programs::build(workspace, Packages::Aws, report);
+    deployed::without_compiler(workspace, report);
     deployed::run(workspace, &programs, report);
+    deployed::run_operations(workspace, &programs, report);
     edges::run(workspace, edge::build_all(workspace, &[]), &programs, report);
     images::run(workspace, &programs, report);
 }

@@ -24,7 +24,7 @@ use crate::workspace::Workspace;
 
 #[derive(Args, Debug)]
 pub(crate) struct UpArgs {
-    /// Deploy what the black-box tests need: nothing that scores, and rules with short times.
+    /// Deploy what the black-box tests need: nothing that scores, and rules with short cooldowns.
     #[arg(long)]
     for_tests: bool,
     /// The policy: `default`, `small` (for two to ten miners), `on-demand` or a JSON file.

@@ -43,6 +43,10 @@ pub(crate) enum Packages<'a> {
     Product,
     /// [`AWS_PACKAGES`], and the black-box suite with its tests of deployments.
     Aws,
+    /// The fault simulation, on the product's libraries as they are: a few seeds do not repay optimising the rules.
+    Faults,
+    /// The tests of the released surface. Only the libraries that the feature `openapi` changes are compiled again.
+    Surface,
     /// All others but the edges, so that a new package is tested without an entry in a list.
     Tools,
     Named(&'a [&'a str]),
@@ -105,10 +109,12 @@ fn run_examples(workspace: &Workspace, packages: Packages<'_>, report: &Report) 
 }
 
 impl Packages<'_> {
-    fn name(self) -> String {
+    pub(crate) fn name(self) -> String {
         match self {
             Self::Product => "sn17".into(),
             Self::Aws => "the AWS packages".into(),
+            Self::Faults => "the fault simulation".into(),
+            Self::Surface => "the released surface".into(),
             Self::Tools => "the tools".into(),
             Self::Named(names) => names.join(", "),
         }
@@ -121,33 +127,43 @@ impl Packages<'_> {
         match self {
             Self::Product => &[SN17],
             Self::Aws => &[SN17, SCORER, DUELIST],
-            Self::Tools | Self::Named(_) => &[],
+            Self::Faults | Self::Surface | Self::Tools | Self::Named(_) => &[],
         }
     }
 
     fn cargo_test(self, workspace: &Workspace) -> Command {
         let mut command = workspace.cargo(&["test", "--no-fail-fast"]);
+        self.select(workspace, &mut command);
+        let arguments: &[&str] = match self {
+            Self::Faults => &["--test", "faults"],
+            Self::Surface => &["--test", "surface"],
+            Self::Tools => &OPTIMISED_RULES,
+            Self::Named(names) if names.iter().any(|name| SIMULATIONS.contains(name)) => &OPTIMISED_RULES,
+            Self::Product | Self::Aws | Self::Named(_) => &[],
+        };
+        command.args(arguments);
+        command
+    }
+
+    /// Adds the arguments that select the packages and their features to a cargo command.
+    pub(crate) fn select(self, workspace: &Workspace, command: &mut Command) {
         let names = match self {
             Self::Product => Vec::new(),
             Self::Aws => {
                 command.args(["--package", "sn17-tests", HOSTS_FEATURE]);
                 AWS_PACKAGES.to_vec()
             }
+            // `sn17-cli` only contributes its features.
+            Self::Faults => vec!["sn17-cli", "sn17-faults"],
+            Self::Surface => vec!["sn17-cli", "sn17-surface"],
             Self::Tools => {
-                command.args(OPTIMISED_RULES);
                 let is_tool = |name: &&str| !AWS_PACKAGES.contains(name) && edge::target_of(name).is_none();
                 let others = workspace.packages.iter().filter(|package| !workspace.is_default(package));
                 others.map(|package| package.name.as_str()).filter(is_tool).collect()
             }
-            Self::Named(names) => {
-                if names.iter().any(|name| SIMULATIONS.contains(name)) {
-                    command.args(OPTIMISED_RULES);
-                }
-                names.to_vec()
-            }
+            Self::Named(names) => names.to_vec(),
         };
         command.args(names.iter().flat_map(|name| ["--package", name]));
-        command
     }
 }
 

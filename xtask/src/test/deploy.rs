@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use sn17_aws_emulator::engine;
 use sn17_deploy::account::{self, Account, Variables};
 use sn17_deploy::stack::Stack;
+use sn17_deploy::table_format;
 use sn17_deploy::target::STACK;
 
 use crate::aws::deployment::{ARTIFACTS, Outputs};
@@ -34,7 +35,7 @@ struct Operator<'a> {
     home: tempfile::TempDir,
 }
 
-/// All of them, with a deployment of their own.
+/// Tests an update and a new account, each on its own emulator.
 pub(crate) fn run_alone(workspace: &Workspace, report: &Report) {
     let local = Local::named(workspace, "aws-update");
     if let Some(outputs) = report.check("aws", || local.up(workspace)) {
@@ -44,8 +45,7 @@ pub(crate) fn run_alone(workspace: &Workspace, report: &Report) {
     new_account(workspace, report);
 }
 
-/// Updates a deployment whose other tests are over.
-pub(super) fn update(workspace: &Workspace, outputs: &Outputs, report: &Report) {
+fn update(workspace: &Workspace, outputs: &Outputs, report: &Report) {
     report.check("aws deploy, update", || {
         let operator = Operator::new(workspace, &outputs.endpoint)?;
         let account = operator.account()?;
@@ -77,8 +77,26 @@ pub(super) fn update(workspace: &Workspace, outputs: &Outputs, report: &Report) 
     });
 }
 
+/// Checks that the deployment has recorded its format, and that a table with a later format is not deployed to.
+pub(super) fn refuse_downgrade(workspace: &Workspace, outputs: &Outputs, report: &Report) {
+    report.check("aws deploy, a later format", || {
+        let operator = Operator::new(workspace, &outputs.endpoint)?;
+        let account = operator.account()?;
+        let stack = Stack::get(&account, STACK)?;
+        let key = json!({ "pk": { "S": table_format::PARTITION }, "sk": { "S": "X" } });
+        let request = json!({ "TableName": stack.output("TableName")?, "Key": key });
+        let row = account.sdk.call("dynamodb", "get_item", request)?;
+        let expected = table_format::FORMAT.to_string();
+        ensure!(row["Item"]["v"]["S"] == expected, "the format row is {row}");
+
+        let later = table_format::FORMAT + 1;
+        table_format::write(&account, &stack, later)?;
+        refused(&mut operator.deploy(&["--s3-bucket", ARTIFACTS])?, &format!("has format {later}"))
+    });
+}
+
 /// Tests what needs no network, on an engine of its own that is like a new account.
-pub(super) fn new_account(workspace: &Workspace, report: &Report) {
+fn new_account(workspace: &Workspace, report: &Report) {
     let local = Local::named(workspace, "aws-account");
     let start =
         || Operator::new(workspace, &local.start(workspace, &NEW_ACCOUNT, |engine| Ok(engine.endpoint()))?);

@@ -6,6 +6,7 @@ use std::time::Duration;
 use fs_err as fs;
 use sn17_aws_emulator::engine;
 use sn17_aws_emulator::engine::MINISTACK;
+use sn17_deploy::account::SAM;
 use sn17_deploy::progress::Progress;
 
 use super::{deploy, on_demand};
@@ -16,8 +17,8 @@ use crate::aws::local::Local;
 use crate::aws_demo;
 use crate::report::{NATIVE, Report, Test, TestResult};
 use crate::test::build::Programs;
-use crate::test::suites::{ADAPTERS, BLACK_BOX, Host, OPERATING, TEMPLATE_FILTERS};
-use crate::test::{black_box, libtest};
+use crate::test::suites::{ADAPTERS, BLACK_BOX, CONTENTION, Host, OPERATING, TEMPLATE_FILTERS};
+use crate::test::{black_box, libtest, python};
 use crate::tools::environment;
 use crate::workspace::Workspace;
 
@@ -28,30 +29,40 @@ const HOST: &str = "ministack";
 const ADAPTERS_THREADS: &str = "16";
 const RUN_LIMIT: Duration = Duration::from_secs(1800);
 
-/// Tests all that is deployed. The parts mostly wait for their emulators, so they go on side by side, each with its own.
+/// Installs the tools of [`run`], and tests the templates' transform.
+pub(crate) fn without_compiler(workspace: &Workspace, report: &Report) {
+    report.check("aws tools", || SAM.programs().and_then(|_| python::install_deployed()));
+    test_in_python(workspace, "transform of the templates", "transform.py", report);
+}
+
+/// Tests the functions and their adapters. One emulator runs at a time: a second one makes requests time out.
 pub(crate) fn run(workspace: &Workspace, programs: &Programs, report: &Report) {
+    // The adapters' tests wait for minutes until queue messages become visible again.
     thread::scope(|scope| {
-        scope.spawn(|| {
-            test_packages(workspace, programs, report);
-            test_adapters(workspace, programs, report);
-            test_in_python(workspace, "transform of the templates", "transform.py", report);
-            // The other tests rely on the engine holding functions to these.
-            test_in_python(workspace, "limits of lambda", "limits.py", report);
-            deploy::new_account(workspace, report);
-            test_operating(workspace, programs, report);
-        });
-        test_functions(workspace, programs, report);
-        aws_demo::test(workspace, None, report);
-        on_demand::test_functions(workspace, report);
-        aws_demo::test_shipped(workspace, report);
+        scope.spawn(|| test_packages(workspace, programs, report));
+        test_adapters(workspace, programs, report);
     });
+    test_functions(workspace, programs, report);
+    on_demand::test_functions(workspace, report);
+}
+
+/// Tests the commands that deploy and operate a stack, the demo, contention, and that the emulator enforces Lambda's limits.
+pub(crate) fn run_operations(workspace: &Workspace, programs: &Programs, report: &Report) {
+    if let Some(program) = programs.suite(CONTENTION) {
+        program.run(workspace, &[], report);
+    }
+    test_in_python(workspace, "limits of lambda", "limits.py", report);
+    deploy::run_alone(workspace, report);
+    test_operating(workspace, programs, report);
+    aws_demo::test(workspace, None, report);
+    aws_demo::test_shipped(workspace, report);
 }
 
 /// The tests that need no emulator.
 fn test_packages(workspace: &Workspace, programs: &Programs, report: &Report) {
     for program in programs.each() {
         match program.suite.as_str() {
-            ADAPTERS | OPERATING => {}
+            ADAPTERS | CONTENTION | OPERATING => {}
             BLACK_BOX => {
                 let mut command = program.command(workspace);
                 command.args(TEMPLATE_FILTERS);
@@ -67,7 +78,7 @@ fn test_functions(workspace: &Workspace, programs: &Programs, report: &Report) {
     let Some(outputs) = report.check("aws", || local.up(workspace)) else { return };
     report.suite("aws deployment", || Ok(parts(&outputs)));
     black_box::run_deployed(workspace, Host::Lambda, &local.outputs_file(), programs, report);
-    deploy::update(workspace, &outputs, report);
+    deploy::refuse_downgrade(workspace, &outputs, report);
     report.check("aws down", || local.down());
 }
 

@@ -30,12 +30,29 @@ pub(super) const RUN_LIMIT: Duration = Duration::from_secs(1800);
 
 /// Checks the page's modules and runs their tests against the program `sn17`.
 pub(crate) fn run(workspace: &Workspace, report: &Report) {
-    let folder = workspace.root.join(FOLDER);
-    if report.check("page packages", || install(&folder)).is_none() {
-        return;
+    if check(workspace, report) {
+        let folder = workspace.root.join(FOLDER);
+        libtest::run(report, "page", "chromium", RUN_LIMIT, || node_tests(workspace, &folder));
     }
-    check_scripts("page", &folder, report);
-    libtest::run(report, "page", "chromium", RUN_LIMIT, || node_tests(workspace, &folder));
+}
+
+/// Installs the packages, and checks the types and the style of the modules. Returns whether the packages are installed.
+pub(super) fn check(workspace: &Workspace, report: &Report) -> bool {
+    let folder = workspace.root.join(FOLDER);
+    let is_installed = report.check("page packages", || install(&folder)).is_some();
+    if is_installed {
+        check_scripts("page", &folder, report);
+    }
+    is_installed
+}
+
+/// Needs the packages that [`check`] installs.
+pub(super) fn run_smoke_test(workspace: &Workspace, report: &Report) {
+    libtest::run(report, "page smoke test", "chromium", RUN_LIMIT, || {
+        let mut command = node_tests(workspace, &workspace.root.join(FOLDER))?;
+        command.arg("smoke.page.test.js");
+        Ok(command)
+    });
 }
 
 /// Checks the types and the style of the scripts of a folder beside the page's tests, or of that one.

@@ -37,7 +37,7 @@ pub(crate) fn run(workspace: &Workspace, report: &Report) {
         let mut tests = libtest::read(&typed(&TEST), NATIVE, &finished);
         // They count in the job that runs them, so that the jobs' counts add up.
         let left = tests.extract_if(.., |test| is_left_to_a_job(test)).count();
-        println!("{left} ignored tests are left to the job `long`");
+        println!("{left} ignored tests are left to the jobs `guards` and `long`");
         Ok(tests)
     });
 
@@ -84,9 +84,8 @@ fn linked_at(workspace: &Workspace) -> anyhow::Result<SystemTime> {
 fn check_reuse(workspace: &Workspace, first_build: SystemTime) -> anyhow::Result<()> {
     ensure!(
         linked_at(workspace)? == first_build,
-        "sn17 was built a second time, because a library has other features now. Compare `cargo tree -p sn17-cli -e \
-         normal -f '{{p}} {{f}}'` with `cargo tree -f '{{p}} {{f}}'`, and add what is missing to `as-tested` in \
-         crates/cli/Cargo.toml"
+        "sn17 was built a second time, because a library has other features now. `cargo xtask check-deps` names the features to add to \
+         crates/workspace-hack/Cargo.toml"
     );
     Ok(())
 }

@@ -40,19 +40,19 @@ pub(super) struct Driven {
 impl Program {
     /// Runs all of its tests, with `variables` in their environment.
     pub(super) fn run(&self, workspace: &Workspace, variables: &[(&str, PathBuf)], report: &Report) {
-        self.run_selected(ALL_TESTS, workspace, variables, report);
+        self.run_selected(&[ALL_TESTS], workspace, variables, report);
     }
 
     /// The same for the tests that `selection` stands for.
     pub(super) fn run_selected(
         &self,
-        selection: &str,
+        selection: &[&str],
         workspace: &Workspace,
         variables: &[(&str, PathBuf)],
         report: &Report,
     ) {
         let mut command = Command::new(&self.executable);
-        self.prepare(workspace, command.arg(selection));
+        self.prepare(workspace, command.args(selection));
         // These have a run of their own, beside a server.
         if self.suite == LANGUAGE_MODEL {
             command.args(["--skip", LANGUAGE_MODEL_FILTER]);
@@ -73,7 +73,7 @@ impl Program {
         self.prepare(workspace, command.arg(&self.executable).arg(ALL_TESTS));
     }
 
-    fn prepare(&self, workspace: &Workspace, command: &mut Command) {
+    pub(super) fn prepare(&self, workspace: &Workspace, command: &mut Command) {
         command.current_dir(&self.folder).env("CARGO_MANIFEST_DIR", &self.folder);
         // As under cargo: a failed test may name its package in the command that mends it.
         let package = self.folder.file_name().and_then(|folder| workspace.in_folder(folder.to_str()?));

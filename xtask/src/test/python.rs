@@ -85,6 +85,12 @@ pub(crate) fn run(workspace: &Workspace, report: &Report) {
     }
 }
 
+/// Installs the SDK that [`run_deployed`] uses.
+pub(super) fn install_deployed() -> anyhow::Result<()> {
+    let [.., miners] = &MINERS;
+    miners.environment.programs().map(drop)
+}
+
 /// Runs the miners of the SDK's last version against the deployment that `outputs` describes: against an edge from behind
 /// the redirector.
 pub(crate) fn run_deployed(workspace: &Workspace, host: Host, outputs: &Path, report: &Report) {

@@ -117,7 +117,7 @@ mod tests {
         }
     }
 
-    /// The job `aws` runs `aws demo`. The page's other commands need an account, so they are only parsed.
+    /// The job `aws-operations` runs `aws demo`. The page's other commands need an account, so they are only parsed.
     #[test]
     fn the_first_deployment_begins_with_the_demo_and_its_commands_parse() {
         let page = include_str!("../../../docs/first-deployment.md");

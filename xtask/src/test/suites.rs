@@ -11,8 +11,15 @@ pub(crate) const HOSTS_FEATURE: &str = "--features=sn17-tests/hosts";
 /// The names of those among them that need no deployment: the tests of templates and manifests.
 pub(super) const TEMPLATE_FILTERS: [&str; 3] = ["template::", "spin_manifest::", "wrangler_manifest::"];
 
+/// The tests of `sn17`'s commands.
+pub(super) const COMMAND_LINE: &str = "cli/it";
+/// The modules of that suite that test paid jobs end to end.
+pub(super) const PAID_JOB_FILTERS: [&str; 2] = ["paid_queue::", "failure_matrix::"];
+
 /// The tests of AWS's adapters.
 pub(crate) const ADAPTERS: &str = "aws/it";
+/// Many miners that compete for the tasks of one table, which takes minutes of CPU time.
+pub(super) const CONTENTION: &str = "aws/contention";
 /// The tests of `sn17-aws`.
 pub(crate) const OPERATING: &str = "aws-cli/it";
 

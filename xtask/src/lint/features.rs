@@ -1,0 +1,105 @@
+//! Checks that the test builds can reuse the demo's libraries, and that nothing shipped contains the workspace hack.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::process::Command;
+use std::time::Duration;
+
+use crate::process;
+use crate::test::build::Packages;
+use crate::workspace::Workspace;
+
+const HACK: &str = "sn17-workspace-hack";
+/// The packages of the release archive, the zips, the images and the edges.
+const SHIPPED: [&str; 8] = [
+    "sn17-aws-cli",
+    "sn17-cli",
+    "sn17-edge-spin",
+    "sn17-edge-worker",
+    "sn17-functions",
+    "sn17-gpu-workers",
+    "sn17-redirector",
+    "sn17-weights",
+];
+/// The surface tests compile `wire`, `app` and `http` again, since `openapi` would lengthen every first build.
+/// Their `serde_json` has `unbounded_depth`, which adds little to that.
+const SURFACE_FEATURES: [&str; 2] = ["openapi", "unbounded_depth"];
+/// `cargo tree` may have to download crates.
+const TREE_LIMIT: Duration = Duration::from_secs(1800);
+
+type Features = BTreeSet<String>;
+/// The features of each package, by name and version. A package that macros use too can have two sets.
+type Tree = BTreeMap<String, BTreeSet<Features>>;
+
+/// Returns one line for each problem.
+pub(super) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
+    let demo = read_tree(&mut workspace.cargo(&["tree", "--edges", "no-dev", "--package", "sn17-cli"]))?;
+    let mut problems = Vec::new();
+    for packages in [Packages::Product, Packages::Aws, Packages::Faults, Packages::Surface] {
+        let mut command = workspace.cargo(&["tree"]);
+        packages.select(workspace, &mut command);
+        let allowed: &[&str] = if matches!(packages, Packages::Surface) { &SURFACE_FEATURES } else { &[] };
+        for difference in differences(&demo, &read_tree(&mut command)?, allowed) {
+            problems.push(format!(
+                "{difference} between the demo and the tests of {}, so it is compiled twice: enable these features in \
+                 crates/workspace-hack/Cargo.toml, or for our own crates in `as-tested` in crates/cli/Cargo.toml",
+                packages.name()
+            ));
+        }
+    }
+
+    let mut shipped = workspace.cargo(&["tree", "--edges", "no-dev", "--no-default-features"]);
+    shipped.args(SHIPPED.into_iter().flat_map(|name| ["--package", name]));
+    if read_tree(&mut shipped)?.keys().any(|package| package.starts_with(HACK)) {
+        problems.push(format!(
+            "a shipped program depends on {HACK}: `cargo tree --workspace -i {HACK}` shows which"
+        ));
+    }
+    Ok(problems)
+}
+
+fn read_tree(command: &mut Command) -> anyhow::Result<Tree> {
+    command.args(["--prefix", "none", "--format", "{p}|{f}|"]);
+    Ok(parse(&process::succeed(command, TREE_LIMIT)?))
+}
+
+fn parse(output: &str) -> Tree {
+    let mut tree = Tree::new();
+    for line in output.lines() {
+        let mut columns = line.split('|');
+        let Some((package, features)) = columns.next().zip(columns.next()) else { continue };
+        let features = features.split_terminator(',');
+        tree.entry(package.to_owned()).or_default().insert(features.map(str::to_owned).collect());
+    }
+    tree
+}
+
+/// Describes the packages whose features in the demo are replaced by others in the tests.
+/// A mere additional set belongs to a package that only the tests use both in macros and in programs.
+fn differences(demo: &Tree, tests: &Tree, allowed: &[&str]) -> Vec<String> {
+    let mut differences = Vec::new();
+    for (package, in_demo) in demo {
+        let Some(in_tests) = tests.get(package) else { continue };
+        for (unused, added) in in_demo.difference(in_tests).zip(in_tests.difference(in_demo)) {
+            let features: Vec<&str> = unused.symmetric_difference(added).map(String::as_str).collect();
+            if features.iter().any(|feature| !allowed.contains(feature)) {
+                differences.push(format!("{package} differs in `{}`", features.join(", ")));
+            }
+        }
+    }
+    differences
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_features_that_cause_a_second_compilation_are_reported() {
+        let demo = parse("hex v1|alloc|\nlog v1||\nsyn v2|full|\nzip v1|aes,std|\n");
+        let same = parse("hex v1|alloc| (*)\n\nsyn v2|full|\nsyn v2|visit|\ntar v1|std|\n");
+        assert!(differences(&demo, &same, &[]).is_empty());
+        let other = parse("hex v1|alloc|\nlog v1|std|\nzip v1|std|\n");
+        assert_eq!(differences(&demo, &other, &[]), ["log v1 differs in `std`", "zip v1 differs in `aes`"]);
+        assert_eq!(differences(&demo, &other, &["aes"]), ["log v1 differs in `std`"]);
+    }
+}
