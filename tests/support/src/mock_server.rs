@@ -47,7 +47,7 @@ impl Mock {
         let asked = Arc::clone(&mock.asked);
         tokio::spawn(async move {
             while let Ok((mut stream, _)) = listener.accept().await {
-                let Some(request) = read(&mut stream).await else { continue };
+                let Some(request) = read_request(&mut stream).await else { continue };
                 let answer = answer(&request);
                 asked.lock().unwrap().push(request);
                 // The client may hang up before it has read everything.
@@ -116,7 +116,8 @@ pub fn busy_for_a_moment(then: Vec<u8>) -> impl Fn(&Asked) -> Vec<u8> + Send + S
     }
 }
 
-async fn read(stream: &mut TcpStream) -> Option<Asked> {
+/// Reads one request. `None` if the client disconnects first.
+pub async fn read_request(stream: &mut TcpStream) -> Option<Asked> {
     let mut stream = BufReader::new(stream);
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {

@@ -6,6 +6,8 @@ mod bench;
 #[cfg(unix)]
 mod choices;
 #[cfg(unix)]
+mod failure_matrix;
+#[cfg(unix)]
 mod lists;
 #[cfg(unix)]
 mod models;

@@ -1,0 +1,62 @@
+//! Decides which requests a fault hits. The miner's requests end an outage, never the clock.
+
+use super::fault::Fault;
+use super::route::{Role, Route};
+
+/// More requests than the miner's immediate retries of any step.
+const HITS_MAX: u32 = 16;
+
+pub(super) struct Outage {
+    pub(super) hits: u32,
+    fault: Fault,
+    /// The index of the failing route.
+    step: usize,
+    hits_max: u32,
+    /// The outage ends once the miner has given up this many more attempts.
+    attempts_left: u32,
+    has_hit_attempt: bool,
+    requests: u32,
+}
+
+impl Outage {
+    pub(super) fn new(routes: &[Route], step: usize, fault: Fault) -> Self {
+        let role = routes[step].role;
+        let attempts_left = if matches!(role, Role::Poll | Role::Result | Role::Download) { 1 } else { 2 };
+        // A first step has no earlier step that could end its outage.
+        let hits_max = if step == 0 { hits_max(role, fault).min(2) } else { hits_max(role, fault) };
+        Self { hits: 0, fault, step, hits_max, attempts_left, has_hit_attempt: false, requests: 0 }
+    }
+
+    /// Notes a request for a step, and returns the fault if the request is hit.
+    pub(super) fn intercept(&mut self, step: usize, role: Role) -> Option<Fault> {
+        // A return to an earlier step shows that the miner has given the task back, or has parked its job.
+        let starts_over = step < self.step && matches!(role, Role::Check | Role::Free | Role::Paid);
+        if starts_over && std::mem::take(&mut self.has_hit_attempt) {
+            self.attempts_left -= 1;
+        }
+        if step != self.step || self.attempts_left == 0 || self.hits == self.hits_max {
+            return None;
+        }
+        self.requests += 1;
+        // The second check passes, so that the next fault hits a miner that has begun to work.
+        if role == Role::Check && self.requests == 2 {
+            return None;
+        }
+        self.hits += 1;
+        self.has_hit_attempt = true;
+        Some(self.fault)
+    }
+}
+
+fn hits_max(role: Role, fault: Fault) -> u32 {
+    match (role, fault) {
+        (_, Fault::Hang | Fault::Kill) => 1,
+        // A second lost response or failed job would pause a paid generator for a minute.
+        (Role::Paid, _) if fault.loses_response() => 1,
+        (Role::Paid, Fault::ErrorText) | (Role::Poll | Role::Result, Fault::JobFailed) => 1,
+        // A lasting 422 is how fal reports a failed job, and the third damaged download is final.
+        (Role::Result, Fault::Status(422)) | (Role::Download, Fault::Truncated) => 2,
+        (Role::Check, _) => 2,
+        _ => HITS_MAX,
+    }
+}

@@ -1,0 +1,216 @@
+//! One case's network, miner and mock service, and the assertions about them.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, Result, ensure};
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use parking_lot::{Mutex, MutexGuard};
+use serde_json::{Value, json};
+use tokio::runtime::Runtime;
+
+use super::network::Network;
+use super::route::{Adapter, KEY, paid_calls};
+use super::service::{self, Service};
+use super::subject::Subject;
+use crate::own_network::Running;
+use crate::user::User;
+
+/// Only guards against a case that hangs.
+const PATIENCE: Duration = Duration::from_secs(300);
+/// Many cases run at once, and none needs huge pages or a thread for each core.
+const SMALL_PROCESSES: [(&str, &str); 3] =
+    [("MIMALLOC_ALLOW_THP", "0"), ("TOKIO_WORKER_THREADS", "2"), ("RAYON_NUM_THREADS", "2")];
+const MINER_LOG: &str = "miner.log";
+const REPORT_LINES: usize = 40;
+
+/// Fields are dropped in this order, so the processes end before their folder is removed.
+pub(super) struct Rig {
+    /// The miner's `--timeout`. By default no case reaches it.
+    pub(super) timeout: Duration,
+    miner: Option<Running>,
+    network: Network,
+    adapter: &'static Adapter,
+    service: Arc<Mutex<Service>>,
+    service_url: String,
+    /// The URL path of each task.
+    tasks: BTreeMap<Subject, String>,
+    _runtime: Runtime,
+    pub(super) user: User,
+}
+
+impl Rig {
+    /// Starts the network and the service, and registers a miner that does not run yet.
+    pub(super) fn new(adapter: &'static Adapter) -> Self {
+        let mut user = User::new();
+        user.variables.extend(SMALL_PROCESSES.map(|(name, value)| (name, value.to_owned())));
+        user.variables.extend(adapter.key_variable.map(|name| (name, KEY.to_owned())));
+        if let Some((name, content)) = adapter.file {
+            user.write(name, content);
+        }
+        let runtime =
+            tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
+        let network = Network::start(&user, runtime.handle().clone());
+        // Otherwise each HTTP client of the miner parses all of the system's certificates.
+        user.variables.push(("SSL_CERT_FILE", "data/tls/certificate.pem".to_owned()));
+        let service = Arc::new(Mutex::new(Service::new(adapter.routes)));
+        Self {
+            timeout: 2 * PATIENCE,
+            miner: None,
+            network,
+            adapter,
+            service_url: runtime.block_on(service::listen(Arc::clone(&service))),
+            service,
+            tasks: BTreeMap::new(),
+            _runtime: runtime,
+            user,
+        }
+    }
+
+    pub(super) fn service(&self) -> MutexGuard<'_, Service> {
+        self.service.lock()
+    }
+
+    pub(super) fn start_miner(&mut self) -> Result<()> {
+        let options = self.adapter.options.replace("{url}", &self.service_url);
+        let (identity, timeout) = (&self.network.miner_options, self.timeout.as_secs());
+        let line = format!("miner {identity} {options} --timeout {timeout} --no-score");
+        let log = File::options().create(true).append(true).open(self.user.path(MINER_LOG))?;
+        self.miner = Some(Running(self.user.command(&line).stdout(log.try_clone()?).stderr(log).spawn()?));
+        Ok(())
+    }
+
+    pub(super) fn kill_and_restart_miner(&mut self) -> Result<()> {
+        self.miner = None;
+        self.start_miner()
+    }
+
+    pub(super) fn add_task(&mut self) -> Result<Subject> {
+        let subject = Subject(u8::try_from(self.tasks.len() + 1)?);
+        let body = if self.adapter.takes_images {
+            json!({ "image": BASE64_STANDARD.encode(subject.image()), "results": 1 })
+        } else {
+            json!({ "prompt": subject.text(), "results": 1 })
+        };
+        let task = self.network.post("/v1/tasks", &body)?;
+        self.tasks
+            .insert(subject, format!("/v1/tasks/{}", task["id"].as_str().context("the task has no id")?));
+        Ok(subject)
+    }
+
+    pub(super) fn task(&self, subject: Subject) -> Result<Value> {
+        self.network.get(&self.tasks[&subject])
+    }
+
+    pub(super) fn cancel(&self, subject: Subject) -> Result<()> {
+        self.network.post(&format!("{}/cancel", self.tasks[&subject]), &json!({})).map(drop)
+    }
+
+    pub(super) fn wait_until(
+        &mut self,
+        event: &str,
+        has_happened: impl Fn(&Self) -> Result<bool>,
+    ) -> Result<()> {
+        let start = Instant::now();
+        while !has_happened(self)? {
+            let exit = self.miner.as_mut().context("the miner was not started")?.0.try_wait()?;
+            ensure!(exit.is_none(), "the miner has exited: {exit:?}");
+            ensure!(start.elapsed() < PATIENCE, "timed out waiting until {event}");
+            std::thread::sleep(Duration::from_millis(200));
+        }
+        Ok(())
+    }
+
+    /// Waits until the task has succeeded with its own object, and checks that the object was paid for once.
+    pub(super) fn expect_delivery(&mut self, subject: Subject) -> Result<()> {
+        let task = self.expect_end(subject, "succeeded")?;
+        let path = task["results"][0]["splats"]["spz"].as_str().context("the task has no splat")?;
+        let delivered = Subject::of_object(&self.network.download(path)?)?;
+        ensure!(delivered == subject, "{subject:?} got the object of {delivered:?}");
+        self.expect_paid_once(subject)
+    }
+
+    pub(super) fn expect_paid_once(&mut self, subject: Subject) -> Result<()> {
+        self.expect_bill(subject, paid_calls(self.adapter.routes))
+    }
+
+    /// Waits until the task has failed, and checks that its message contains `words`.
+    pub(super) fn expect_failure(&mut self, subject: Subject, words: &str) -> Result<()> {
+        let failure = self.expect_end(subject, "failed")?["failure"].to_string();
+        ensure!(failure.contains(words), "the failure of {subject:?} lacks {words:?}");
+        Ok(())
+    }
+
+    pub(super) fn expect_end(&mut self, subject: Subject, status: &str) -> Result<Value> {
+        let path = format!("{}?wait=10", self.tasks[&subject]);
+        self.wait_until(&format!("{subject:?} ends"), |rig| Ok(!is_open(&rig.network.get(&path)?)))?;
+        let task = self.task(subject)?;
+        ensure!(task["status"] == status, "{subject:?} has the status {}, expected {status}", task["status"]);
+        Ok(task)
+    }
+
+    /// Checks the service's bill for a task, and that the task reports no fewer calls.
+    pub(super) fn expect_bill(&mut self, subject: Subject, calls: usize) -> Result<()> {
+        let billed = self.service().backend.bill(subject);
+        ensure!(billed == calls, "{billed} calls are billed for {subject:?}, expected {calls}");
+        self.wait_until(&format!("{subject:?} reports {calls} paid calls"), |rig| {
+            Ok(rig.task(subject)?["cost"]["calls"].as_u64().unwrap_or(0) >= calls as u64)
+        })
+    }
+
+    /// Checks what must hold at the end of every case.
+    pub(super) fn check_invariants(&self) -> Result<()> {
+        let Service { backend, violations, .. } = &*self.service();
+        ensure!(violations.is_empty(), "the miner sent invalid requests: {violations:?}");
+        ensure!(backend.bill(Subject::CONTROL) == 0, "the miner paid for a prompt that belongs to no task");
+        for job in backend.jobs.iter().filter(|job| job.is_billed()) {
+            ensure!(!job.is_deleted, "the miner deleted the paid job {}", job.id);
+            ensure!(
+                backend.bill(job.subject) <= paid_calls(self.adapter.routes),
+                "{:?} was paid twice",
+                job.subject
+            );
+        }
+        Ok(())
+    }
+
+    /// The tasks, the jobs and the logs, for a case that has failed.
+    pub(super) fn report(&self) -> String {
+        let tasks = self.tasks.keys().map(|subject| self.describe_task(*subject)).collect();
+        let miner_log = fs::read_to_string(self.user.path(MINER_LOG)).unwrap_or_default();
+        let service = self.service();
+        [
+            section("tasks", tasks),
+            section("jobs", service.backend.jobs.iter().map(|job| format!("{job:?}")).collect()),
+            section("requests", service.log.clone()),
+            section("miner log", miner_log.lines().map(str::to_owned).collect()),
+        ]
+        .concat()
+    }
+
+    fn describe_task(&self, subject: Subject) -> String {
+        match self.task(subject) {
+            Ok(task) => format!(
+                "{subject:?}: {}, failure {}, waiting {}, cost {}",
+                task["status"], task["failure"], task["waiting"]["reason"], task["cost"]
+            ),
+            Err(error) => format!("{subject:?}: {error:#}"),
+        }
+    }
+}
+
+fn is_open(task: &Value) -> bool {
+    task["status"] == "queued" || task["status"] == "running"
+}
+
+/// Shows the first and the last lines of a long section.
+fn section(title: &str, mut lines: Vec<String>) -> String {
+    if lines.len() > REPORT_LINES {
+        let omitted = REPORT_LINES / 2..lines.len() - REPORT_LINES / 2;
+        lines.splice(omitted.clone(), [format!("({} lines omitted)", omitted.len())]);
+    }
+    format!("  {title}:\n    {}\n", lines.join("\n    "))
+}

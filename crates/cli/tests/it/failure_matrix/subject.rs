@@ -1,0 +1,83 @@
+//! Numbered prompts and objects, so that a task that gets another task's object is noticed.
+
+use std::io::Cursor;
+
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use image::{ImageFormat, Rgb, RgbImage};
+use serde_json::Value;
+use sn17_splat::{Splats, SpzDialect, encode_spz};
+
+const TEXT_PREFIX: &str = "prop-";
+/// An image's width and an object's splat count are the subject's number plus this.
+const SIZE_OFFSET: u8 = 64;
+
+/// What a task asks for. Tasks are numbered from 1 to 9.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Subject(pub(super) u8);
+
+impl Subject {
+    /// Any prompt that belongs to no task, such as the miner's control prompt.
+    pub(super) const CONTROL: Self = Self(0);
+
+    pub(super) fn text(self) -> String {
+        format!("{TEXT_PREFIX}{}", self.0)
+    }
+
+    pub(super) fn image(self) -> Vec<u8> {
+        let image = RgbImage::from_pixel(self.size().into(), SIZE_OFFSET.into(), Rgb([200, 40, 40]));
+        let mut png = Vec::new();
+        image.write_to(&mut Cursor::new(&mut png), ImageFormat::Png).unwrap();
+        png
+    }
+
+    pub(super) fn object(self) -> Vec<u8> {
+        let count = usize::from(self.size());
+        let angles = (0..self.size()).map(f32::from);
+        let splats = Splats {
+            positions: angles.map(|angle| [angle.sin() / 2.0, angle / 200.0, angle.cos() / 2.0]).collect(),
+            scales: vec![[-4.0; 3]; count],
+            rotations: vec![[1.0, 0.0, 0.0, 0.0]; count],
+            opacities: vec![2.0; count],
+            colors: vec![[0.5; 3]; count],
+            ..Splats::default()
+        };
+        encode_spz(&splats, SpzDialect::Network, 1).unwrap()
+    }
+
+    /// A binary file in no known format.
+    pub(super) fn unusable_file(self) -> Vec<u8> {
+        [0, 0xfe, 0xff, self.0].repeat(25)
+    }
+
+    pub(super) fn of_text(text: &str) -> Self {
+        let number = text.split_once(TEXT_PREFIX).and_then(|(_, rest)| rest.get(..1)?.parse().ok());
+        number.map_or(Self::CONTROL, Self)
+    }
+
+    /// Reads the PNG in `bytes`, which may be a multipart form. `None` if the PNG is damaged.
+    pub(super) fn of_image(bytes: &[u8]) -> Option<Self> {
+        let Some(start) = bytes.windows(4).position(|window| window == b"\x89PNG") else {
+            return Some(Self::CONTROL);
+        };
+        Some(Self::of_size(image::load_from_memory(&bytes[start..]).ok()?.width().into()))
+    }
+
+    /// Reads an image in base64 or in a data URL.
+    pub(super) fn of_encoded_image(field: &Value) -> Option<Self> {
+        Self::of_image(&BASE64_STANDARD.decode(field.as_str()?.rsplit(',').next()?).ok()?)
+    }
+
+    pub(super) fn of_object(spz: &[u8]) -> anyhow::Result<Self> {
+        let splats = sn17_splat::decode(spz, &sn17_splat::Limits::default())?;
+        Ok(Self::of_size(splats.len() as u64))
+    }
+
+    fn size(self) -> u8 {
+        SIZE_OFFSET + self.0
+    }
+
+    fn of_size(size: u64) -> Self {
+        (1..=9).map(Self).find(|subject| u64::from(subject.size()) == size).unwrap_or(Self::CONTROL)
+    }
+}

@@ -1,0 +1,87 @@
+//! The table of adapters, steps and faults, and what each row must show.
+
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use sn17_core::random::SplitMix;
+
+use super::adapters;
+use super::fault::Fault;
+use super::outage::Outage;
+use super::rig::Rig;
+use super::route::{Adapter, Role, paid_calls};
+use super::runner::Case;
+
+/// The `--timeout` for a hang that no other limit ends.
+const HANG_TIMEOUT: Duration = Duration::from_secs(10);
+
+#[derive(Clone, Copy)]
+pub(super) struct Row {
+    adapter: &'static Adapter,
+    /// The index of the failing route.
+    step: usize,
+    fault: Fault,
+}
+
+pub(super) fn rows() -> Vec<Row> {
+    let mut rows = Vec::new();
+    for adapter in adapters::ALL {
+        for (step, route) in
+            adapter.routes.iter().enumerate().filter(|(_, route)| route.role != Role::Auxiliary)
+        {
+            let faults = Fault::all().filter(|fault| *fault != Fault::JobFailed || route.reports_failure);
+            rows.extend(faults.map(|fault| Row { adapter, step, fault }));
+        }
+    }
+    rows
+}
+
+/// Random rows that cover every step of every adapter, and every fault.
+pub(super) fn sample(seed: u64) -> Vec<Row> {
+    let (mut shuffled, mut random) = (rows(), SplitMix(seed));
+    shuffled.sort_by_cached_key(|_| random.bits());
+    let mut sample: Vec<Row> = Vec::new();
+    for row in shuffled {
+        let has_step =
+            sample.iter().any(|other| other.adapter.name == row.adapter.name && other.step == row.step);
+        let has_fault = sample.iter().any(|other| other.fault == row.fault);
+        if !has_step || !has_fault {
+            sample.push(row);
+        }
+    }
+    sample
+}
+
+impl Row {
+    pub(super) fn into_case(self) -> Case {
+        let Self { adapter, step, fault } = self;
+        let name = format!("{}/{}/{fault}", adapter.name, adapter.routes[step].name);
+        Case { name, adapter, script: Box::new(move |rig| self.run(rig)) }
+    }
+
+    fn run(self, rig: &mut Rig) -> Result<()> {
+        let Self { adapter: Adapter { routes, .. }, step, fault } = self;
+        let role = routes[step].role;
+        rig.service().outage = Some(Outage::new(routes, step, fault));
+        if fault == Fault::Hang && matches!(role, Role::Free | Role::Paid) {
+            rig.timeout = HANG_TIMEOUT;
+        }
+        let (first, second) = (rig.add_task()?, rig.add_task()?);
+        rig.start_miner()?;
+        if fault == Fault::Kill {
+            rig.wait_until("the miner sends the request", |rig| Ok(rig.service().has_injected_fault()))?;
+            rig.kill_and_restart_miner()?;
+        }
+
+        if role == Role::Paid && fault.loses_response() {
+            rig.expect_failure(first, "may have started a paid job")?;
+            rig.expect_delivery(second)?;
+            rig.expect_bill(first, paid_calls(&routes[..=step]))?;
+        } else {
+            rig.expect_delivery(first)?;
+            rig.expect_delivery(second)?;
+        }
+        ensure!(rig.service().has_injected_fault(), "the miner never sent the request that should fail");
+        Ok(())
+    }
+}
