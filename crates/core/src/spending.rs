@@ -84,6 +84,11 @@ pub struct Charge {
     spending: Spending,
 }
 
+/// Whether this miner has made a paid call for a task with these charges.
+pub fn has_paid(charges: &[Charge], hotkey: Hotkey) -> bool {
+    charges.iter().any(|charge| charge.hotkey == hotkey)
+}
+
 /// What a task with these charges has cost.
 pub fn total(charges: &[Charge]) -> Spending {
     charges.iter().fold(Spending::default(), |sum, charge| sum.plus(charge.spending))

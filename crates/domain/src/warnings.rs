@@ -1,11 +1,15 @@
 //! Decides which warnings a task has. `docs/api.md` lists the codes.
 
+use sn17_core::library::filing::LATE_SECS_MAX;
 use sn17_core::library::{Entry, MeshGap, MinerWarning};
 use sn17_core::on_demand::GeneratorErrors;
+use sn17_core::on_demand::parking::takes_late_object;
 use sn17_core::policy::Policy;
+use sn17_core::spending::has_paid;
 use sn17_core::state::{Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
+pub const RESULT_PENDING: &str = "result_pending";
 pub const SEED_IGNORED: &str = "seed_ignored";
 pub const SEED_UNSUPPORTED: &str = "seed_unsupported";
 pub const SOURCE_MESH_MISSING: &str = "source_mesh_missing";
@@ -65,7 +69,21 @@ pub fn of_task(
         warnings.push(TaskWarning { code, message, hotkey: Some(hotkey) });
     }
     warnings.extend(entry.mesh_gaps.iter().filter_map(|(hotkey, gap)| mesh_warning(task, *hotkey, gap, now)));
+    warnings.extend(pending_results(task, entry, now));
     warnings
+}
+
+/// The paid jobs that may still add a result to an ended task. Ordering the task again would pay twice.
+fn pending_results(task: &Task, entry: &Entry, now: UnixMs) -> impl Iterator<Item = TaskWarning> {
+    let is_recent = task.state.ended().is_some_and(|ended| now < ended.plus_secs(LATE_SECS_MAX));
+    let may_grow = is_recent && takes_late_object(task);
+    let unfinished = task.holders.iter().filter(move |holder| may_grow && !holder.finished);
+    unfinished.filter(|holder| has_paid(&entry.charges, holder.hotkey)).map(|holder| TaskWarning {
+        code: RESULT_PENDING.to_owned(),
+        message: "a paid job has not delivered yet; its result is added to this task if it arrives"
+            .to_owned(),
+        hotkey: Some(holder.hotkey),
+    })
 }
 
 fn mesh_warning(task: &Task, hotkey: Hotkey, gap: &MeshGap, now: UnixMs) -> Option<TaskWarning> {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use sn17_core::library::labels::{TAG_CHARS_MAX, read_tags};
+use sn17_domain::warnings::RESULT_PENDING;
 use sn17_wire::v1::{GeneratorList, TaskReply, UsageReply, Warning};
 
 use super::choices::changed_tasks;
@@ -161,6 +162,13 @@ impl<'a> Batch<'a> {
             item.observe(&task);
             if is_open(&task) || self.settings.has_object(&task) {
                 item.state = State::Open;
+            } else if task.warnings.iter().any(|warning| warning.code == RESULT_PENDING) {
+                item.job.has_failed = true;
+                item.job.write(&self.folder)?;
+                item.state = State::Failed(format!(
+                    "its paid job may still deliver, so run this again later; to pay for a new job instead, first run: sn17 objects delete {}",
+                    task.id
+                ));
             } else if self.settings.leaves_failures {
                 item.state = State::Failed(progress(&task));
             }

@@ -39,8 +39,11 @@ pub(crate) fn is_sentence(text: &str) -> bool {
     let words: Vec<&str> = picture::meant(text).split_whitespace().collect();
     let Some(first) = words.first().filter(|first| !first.contains(['/', '\\'])) else { return false };
     let has_article = ["a", "an", "the"].iter().any(|article| first.eq_ignore_ascii_case(article));
+    let is_spreadsheet =
+        has_extension(Path::new(picture::meant(text)), &["csv", "tsv", "xls", "xlsx", "ods"]);
     has_article
-        || words.iter().filter(|word| word.starts_with(char::is_alphabetic)).count() >= SENTENCE_WORDS_MIN
+        || !is_spreadsheet
+            && words.iter().filter(|word| word.starts_with(char::is_alphabetic)).count() >= SENTENCE_WORDS_MIN
 }
 
 /// The list that the words name. None if they are a prompt, or name a picture.
@@ -108,7 +111,13 @@ mod tests {
         {
             assert!(is_sentence(text), "{text}");
         }
-        for text in ["a.csv", "Copy of props (1).csv", "Props - Sheet1.csv", "./all of our new props.csv"] {
+        for text in [
+            "a.csv",
+            "props for level two.csv",
+            "Copy of props (1).csv",
+            "Props - Sheet1.csv",
+            "./all of our new props.csv",
+        ] {
             assert!(!is_sentence(text), "{text}");
         }
     }

@@ -15,7 +15,7 @@ pub const FOLDER: &str = "objects/";
 /// Number of objects in one commit, which also has their task.
 const OBJECTS_MAX: usize = WRITES_MAX - 1;
 /// For so long after a task's end, a miner that has vanished with it is still expected: 30 days.
-const LATE_SECS_MAX: u64 = 30 * 24 * 3600;
+pub const LATE_SECS_MAX: u64 = 30 * 24 * 3600;
 /// Time between two rounds over the unfiled tasks. Their files last two days.
 const ROUND_EVERY_SECS: u64 = 6 * 3600;
 

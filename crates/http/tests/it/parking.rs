@@ -209,3 +209,17 @@ async fn od_6_an_unscored_late_result_outlasts_a_long_stop() {
     world.settle_next(measured(0.9, false).0).await;
     assert_eq!(task(&world, &id).await["results"].as_array().unwrap().len(), 1);
 }
+
+#[tokio::test]
+async fn a_failed_task_warns_that_its_paid_job_may_still_deliver() {
+    let world = present(1).await;
+    let id = ask(&world, 1).await;
+    take_and_park(&world, &id).await;
+    world.report(1, &json!({ "parked": [id], "spent": { "task": id, "calls": 1 } })).await;
+    assert!(world.warnings(&id).await.is_null());
+    world.run_for(3660, 60).await;
+    assert_eq!(world.warnings(&id).await[0]["code"], "result_pending");
+    resume(&world, &id).await;
+    deliver(&world, 1, &id, 0.9).await;
+    assert!(world.warnings(&id).await.is_null());
+}

@@ -142,3 +142,13 @@ async fn a_late_warning_reaches_the_reports_of_every_later_run() {
         assert!(std::fs::read_to_string(reports.sheet).unwrap().contains("Warning: studio: &lt;b&gt;"));
     }
 }
+
+#[tokio::test]
+async fn a_failed_row_is_not_ordered_again_while_its_paid_job_may_deliver() {
+    let network = Network::start(2).await;
+    network
+        .set(0..1, json!({ "status": "failed", "warnings": [{ "code": "result_pending", "message": "" }] }));
+    network.set(1..2, json!({ "status": "failed" }));
+    Run::new(&mut network.batch().await).round(false).await.unwrap();
+    assert_eq!(network.batch().await.places(&State::ToMake), [1]);
+}
