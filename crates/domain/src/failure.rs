@@ -18,6 +18,8 @@ pub enum Failure {
     Uncertain,
     /// The generator has rejected the request. Some services also report an empty account this way.
     Rejected,
+    /// A free generator has done its work, but the file cannot be used.
+    BadOutput,
     /// The task is known to be the cause: its kind is unsupported, or the preset lists the refusal.
     InvalidTask,
     /// A paid request may have started a job, but its response is lost.
@@ -44,9 +46,6 @@ pub enum Reaction {
     GiveUp,
 }
 
-/// Not every service refunds a failed job, so this limits what one task can cost.
-pub const FAILED_JOBS_MAX: u32 = 3;
-
 /// Classifies an unsuccessful HTTP status.
 pub const fn classify_status(status: u16) -> (Failure, Category) {
     match status {
@@ -67,11 +66,11 @@ pub const fn react(failure: Failure, has_paid_job: bool) -> Reaction {
     match failure {
         Failure::Withdrawn => Reaction::Drop,
         Failure::InvalidTask | Failure::LostResponse | Failure::UnusableFile => Reaction::GiveUp,
-        Failure::JobFailed { count } if count >= FAILED_JOBS_MAX => Reaction::GiveUp,
         Failure::NotStarted
         | Failure::Unavailable
         | Failure::Uncertain
         | Failure::Rejected
+        | Failure::BadOutput
         | Failure::JobFailed { .. } => {
             if has_paid_job {
                 Reaction::Park
@@ -87,19 +86,33 @@ pub fn is_failed_status(status: &str) -> bool {
     const PREFIXES: [&str; 9] =
         ["fail", "error", "cancel", "abort", "expired", "banned", "rejected", "timeout", "timed_out"];
     let status = status.to_ascii_lowercase();
-    PREFIXES.iter().any(|prefix| status.starts_with(prefix))
+    status.ends_with("failed") || PREFIXES.iter().any(|prefix| status.starts_with(prefix))
 }
 
 /// How often a paid file that cannot be parsed is downloaded before it counts as unusable.
 pub fn downloads_max(file: &[u8]) -> u32 {
-    const ERROR_PAGE_BYTES_MAX: usize = 64 << 10;
-    if file.is_empty() {
+    // A file host may send an error page with status 200 for hours.
+    if is_error_page(file) {
         return u32::MAX;
     }
-    // A short text is probably an error page that was sent with status 200.
-    let is_short_text = file.len() <= ERROR_PAGE_BYTES_MAX
-        && str::from_utf8(file).is_ok_and(|text| text.chars().all(|c| !c.is_control() || c.is_whitespace()));
-    if is_short_text { 30 } else { 3 }
+    if is_complete_container(file) { 3 } else { 30 }
+}
+
+/// Whether a download is empty or an HTML page, and so certainly not the generator's file.
+pub fn is_error_page(file: &[u8]) -> bool {
+    let text = file.strip_prefix(b"\xef\xbb\xbf").unwrap_or(file).trim_ascii_start();
+    let starts_with = |tag: &[u8]| text.get(..tag.len()).is_some_and(|start| start.eq_ignore_ascii_case(tag));
+    text.is_empty() || starts_with(b"<!doctype html") || starts_with(b"<html")
+}
+
+/// Whether a GLB or a ZIP archive shows by its own framing that it was not truncated.
+fn is_complete_container(file: &[u8]) -> bool {
+    const ZIP_END_RECORD_BYTES: usize = 22;
+    if file.starts_with(b"glTF") {
+        return u32::try_from(file.len())
+            .is_ok_and(|length| file.get(8..12) == Some(&length.to_le_bytes()[..]));
+    }
+    file[file.len().saturating_sub(ZIP_END_RECORD_BYTES)..].starts_with(b"PK\x05\x06")
 }
 
 #[cfg(test)]
@@ -115,19 +128,16 @@ mod tests {
     }
 
     #[test]
-    fn a_task_costs_at_most_three_failed_jobs() {
-        assert_eq!(react(Failure::JobFailed { count: 2 }, false), Reaction::Requeue);
-        assert_eq!(react(Failure::JobFailed { count: 3 }, true), Reaction::GiveUp);
-    }
-
-    #[test]
     fn an_unknown_status_is_not_a_failure() {
-        assert!(["FAILED", "canceled", "Cancelled", "banned"].into_iter().all(is_failed_status));
+        assert!(
+            ["FAILED", "JOB_FAILED", "canceled", "Cancelled", "banned"].into_iter().all(is_failed_status)
+        );
         assert!(!["unknown", "RETRYING", ""].into_iter().any(is_failed_status));
     }
 
     #[test]
     fn an_error_page_is_downloaded_more_often_than_a_damaged_file() {
-        assert_eq!([&b"glTF\x02"[..], b"<html>\n", b""].map(downloads_max), [3, 30, u32::MAX]);
+        let glb = b"glTF\x02\0\0\0\x0d\0\0\0?";
+        assert_eq!([glb, &glb[..12], b"\n<HTML>\xff", b""].map(downloads_max), [3, 30, u32::MAX, u32::MAX]);
     }
 }

@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use sn17_core::TaskId;
 
-use crate::failure::{FAILED_JOBS_MAX, Failure};
+use crate::failure::Failure;
 
 /// The miner stops paying after this many unusable files in a row.
 pub const UNUSABLE_FILES_MAX: u32 = 3;
+/// After this many failed jobs a task is parked, and [`failed_job_delay`] limits what it can cost.
+pub const FAILED_JOBS_MAX: u32 = 3;
 /// New tasks wait once this many paid jobs in a row are parked.
 const PARKED_IN_A_ROW_MAX: u32 = 3;
 /// A server may respond with 503 to one prompt only. After this many attempts, the miner moves on to the next task.
@@ -54,19 +56,24 @@ impl FailureStreak {
                 let suspects_task = self.unavailable.is_multiple_of(UNAVAILABLE_ATTEMPTS_MAX);
                 Backoff { delay: self.next_free_delay(age), suspects_task, needs_control: false }
             }
-            Failure::Uncertain | Failure::Rejected => {
+            Failure::Uncertain | Failure::Rejected | Failure::BadOutput => {
                 let control_after =
-                    if failure == Failure::Rejected || self.has_passed_control { 2 } else { 4 };
+                    if failure != Failure::Uncertain || self.has_passed_control { 2 } else { 4 };
                 let failures = self.by_task.entry(task).or_default();
                 *failures += 1;
                 let needs_control = *failures >= control_after;
-                Backoff { delay: self.next_free_delay(age), suspects_task: true, needs_control }
+                let mut delay = self.next_free_delay(age);
+                if failure == Failure::BadOutput && !self.has_passed_control {
+                    // Each attempt is a whole generation, and a URL or a command may wrap a service that charges for it.
+                    delay = delay.max(age.min(PAID_BACKOFF_MAX));
+                }
+                Backoff { delay, suspects_task: true, needs_control }
             }
             Failure::LostResponse => {
                 self.lost_responses += 1;
                 Backoff { delay: paid_delay(self.lost_responses, 2), ..Backoff::default() }
             }
-            // All failed jobs belong to one task, which now ends. The next task need not wait.
+            // All failed jobs belong to one task, which is now parked. The next task need not wait.
             Failure::JobFailed { count } if count >= FAILED_JOBS_MAX && self.failed_jobs < count => {
                 self.failed_jobs += 1;
                 Backoff::default()
@@ -114,6 +121,12 @@ pub fn parked_delay(age: Duration) -> Duration {
     (age / 10).clamp(2 * SECOND, FREE_BACKOFF_MAX)
 }
 
+/// The time after a task's last failed job until another job is bought for the task, unless the service delivers for another
+/// task first. Not every service refunds a failed job, so this allows only nine jobs in a week.
+pub fn failed_job_delay(failed_jobs: u32) -> Duration {
+    failed_jobs.checked_sub(FAILED_JOBS_MAX).map_or(Duration::ZERO, |beyond| doubled(2 * MINUTE, 2 * beyond))
+}
+
 /// No delay below `threshold` failures; then one minute, which doubles with each further failure.
 fn paid_delay(failures: u32, threshold: u32) -> Duration {
     match failures.checked_sub(threshold) {
@@ -153,6 +166,17 @@ mod tests {
             delays([1, 1, 2, 2, 3].map(|count| Failure::JobFailed { count }), 0),
             [5, 60, 120, 240, 480]
         );
+    }
+
+    #[test]
+    fn a_task_costs_at_most_nine_failed_jobs_in_a_week() {
+        let days_until_job = |job| (1..job).map(failed_job_delay).sum::<Duration>().as_secs() / 86_400;
+        assert_eq!([9, 10].map(days_until_job), [1, 7]);
+    }
+
+    #[test]
+    fn a_generator_whose_files_are_all_unusable_is_retried_once_an_hour() {
+        assert_eq!(delays([Failure::BadOutput], 86_400), [3600]);
     }
 
     #[test]

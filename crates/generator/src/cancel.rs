@@ -9,6 +9,14 @@ use crate::service::POLL_TIMEOUT;
 pub(crate) struct CancelOnDrop(pub(crate) Vec<RequestBuilder>);
 
 impl CancelOnDrop {
+    pub(crate) async fn send_now(mut self) -> anyhow::Result<()> {
+        for request in std::mem::take(&mut self.0) {
+            let response = request.timeout(POLL_TIMEOUT).send().await;
+            response.and_then(reqwest::Response::error_for_status).map_err(reqwest::Error::without_url)?;
+        }
+        Ok(())
+    }
+
     pub(crate) fn disarm(mut self) {
         self.0.clear();
     }

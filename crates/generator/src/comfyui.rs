@@ -8,7 +8,6 @@ use anyhow::{Context as _, anyhow, ensure};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use reqwest::RequestBuilder;
 use serde_json::{Value, json};
-use sn17_domain::failure::Failure;
 use sn17_program::host;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use sn17_wire::v1::Warning;
@@ -16,7 +15,7 @@ use sn17_wire::v1::Warning;
 use crate::backoff::Backoff;
 use crate::cancel::CancelOnDrop;
 use crate::download::{RETRY_SECS, download};
-use crate::failure::{Diagnosis, OtherKindOnly, is_permanent, lost_response, unusable_file};
+use crate::failure::{OtherKindOnly, is_permanent, lost_response, unusable_file};
 use crate::job::{Attempt, Job, JobOptions};
 use crate::key::{ApiKey, Environment};
 use crate::order::Order;
@@ -114,13 +113,7 @@ impl ComfyUi {
             Some(id) => plain(id),
             None => self.start_paid(&mut attempt, task).await?,
         };
-        // On demand, the job outlives a timeout and a shutdown of the miner.
-        let cancel = if attempt.can_park() { CancelOnDrop(Vec::new()) } else { self.cancel_on_drop(&id)? };
         let ended = order.unless_gone(self.wait_for(&id, Some(&attempt))).await;
-        cancel.disarm();
-        if ended.as_ref().is_err_and(|error| Diagnosis::of(error).failure == Failure::Withdrawn) {
-            drop(self.cancel_on_drop(&id)?);
-        }
         // The partner may have billed a job that ComfyUI has lost in a restart.
         let ended = ended?.ok_or_else(|| lost_response(self.lost_job()))?;
         self.check_ended(&ended).map_err(|error| attempt.job_failed(error))?;
@@ -149,6 +142,19 @@ impl ComfyUi {
         cancel.disarm();
         attempt.advance(Values([("id".to_owned(), id.as_str().into())].into()));
         Ok(id)
+    }
+
+    /// Takes the paid jobs of tasks that are gone off the server. Unlike a free job, a paid job outlives its attempt.
+    pub(crate) async fn cancel_paid_jobs(&self, prefix: &str, current: Option<&str>) {
+        let Some(job) = &self.paid_job else { return };
+        for id in job.running_ids(prefix, current) {
+            if let Err(error) = async { self.cancel_on_drop(&id)?.send_now().await }.await {
+                tracing::warn!(
+                    "job {id} of {} cannot be cancelled, and may be charged for: {error:#}",
+                    self.service.name
+                );
+            }
+        }
     }
 
     fn cancel_on_drop(&self, id: &str) -> anyhow::Result<CancelOnDrop> {

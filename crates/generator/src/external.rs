@@ -135,9 +135,19 @@ impl External {
         objects.chain(images.filter(|(_, state)| *state != JobState::Fetched)).map(|(task, _)| task).collect()
     }
 
-    pub(crate) fn has_paid_image(&self, task_id: &str) -> bool {
-        let mut images = self.picture_server.iter().flat_map(|server| server.open_tasks(task_id));
-        images.any(|(_, state)| state == JobState::Fetched)
+    pub(crate) fn tasks_with_paid_image(&self, prefix: &str) -> Vec<String> {
+        let images = self.picture_server.iter().flat_map(|server| server.open_tasks(prefix));
+        images.filter(|(_, state)| *state == JobState::Fetched).map(|(task, _)| task).collect()
+    }
+
+    pub(crate) async fn release(&self, prefix: &str, current: Option<&str>) {
+        if let Adapter::ComfyUi(comfyui) = &self.adapter {
+            comfyui.cancel_paid_jobs(prefix, current).await;
+        }
+        let jobs: Vec<&Job> = self.jobs().collect();
+        for job in jobs {
+            job.release(&|task, _| task.starts_with(prefix), current).await;
+        }
     }
 
     /// Whether it is not known to refuse prompts of this kind.
@@ -233,7 +243,7 @@ impl External {
         let start = service.map_or_else(|| shown(file), |service| service.quote(file));
         let no_object = format!("the generator's answer is no splat or mesh; it begins with: {start}");
         let mut diagnosis = if error.is::<BadMesh>() {
-            Diagnosis::new(error.context("the generator's answer")).with(Failure::Rejected).permanent()
+            Diagnosis::new(error.context("the generator's answer")).with(Failure::BadOutput).permanent()
         } else if matches!(error.downcast_ref(), Some(sn17_splat::ImportError::Text { .. })) {
             // The reader's own quotation of a text could end within a key, where it would not be recognised.
             Diagnosis::new(no_object)

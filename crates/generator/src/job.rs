@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use sn17_core::on_demand::attendance::Pause;
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_domain::category::Category;
-use sn17_domain::failure::downloads_max;
+use sn17_domain::failure::{downloads_max, is_error_page};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::args::GeneratorArgs;
@@ -24,7 +24,7 @@ use crate::failure::{Diagnosis, Unreachable, unusable_file};
 use crate::kept;
 use crate::key::Environment;
 use crate::order::Order;
-use crate::placeholders::Values;
+use crate::placeholders::{Values, plain};
 use crate::preset::{Request, Step, Steps};
 use crate::prompt::short_hash;
 use crate::service::{POLL_TIMEOUT, Service, host_of};
@@ -48,6 +48,8 @@ pub(crate) struct Job {
     constants: Values,
     journal: Option<Journal>,
     timeout: Duration,
+    /// Whether its files are only the input of another generator, and so worthless without their tasks.
+    pub(crate) is_intermediate: bool,
     /// Until when checks fail, and why.
     trouble: Mutex<Option<(Instant, String)>>,
 }
@@ -118,7 +120,15 @@ impl Job {
         let needs_journal =
             steps.text.iter().chain(&steps.picture).any(|step| step.paid || step.cancel.is_some());
         let journal = needs_journal.then(open_journal).transpose()?;
-        Ok(Self { service, steps, constants, journal, timeout: options.timeout, trouble: Mutex::default() })
+        Ok(Self {
+            service,
+            steps,
+            constants,
+            journal,
+            timeout: options.timeout,
+            is_intermediate: false,
+            trouble: Mutex::default(),
+        })
     }
 
     pub(crate) fn paid_calls(&self, kind: PromptKind) -> u32 {
@@ -150,6 +160,14 @@ impl Job {
 
     pub(crate) fn has_open_task(&self, prefix: &str) -> bool {
         !self.open_tasks(prefix).is_empty()
+    }
+
+    /// The service's IDs of the running jobs that [`Generator::release`](crate::Generator::release) is about to forget.
+    pub(crate) fn running_ids(&self, prefix: &str, current: Option<&str>) -> Vec<String> {
+        let jobs = self.journal.iter().flat_map(Journal::entries).map(|entry| entry.job);
+        let released = jobs.filter(|job| job.task.starts_with(prefix) && current != Some(&job.task));
+        let running = released.filter(|job| job.state == JobState::Running && job.step > 0);
+        running.filter_map(|job| job.saved.0.get("id").map(plain)).collect()
     }
 
     /// The task with the seed of its open job, if there is such a job.
@@ -213,7 +231,12 @@ impl Job {
     ) -> anyhow::Result<Attempt<'a, 'o>> {
         let steps = self.steps.of(task.kind)?;
         let mut progress = self.resumed_or_reserved(task, task.kind)?;
-        if progress.state == JobState::Reserved {
+        let has_paid_stage = steps.iter().take(progress.step).any(|step| step.paid);
+        let restarts = progress.state == JobState::Running
+            && progress.failed_jobs > 0
+            && !has_paid_stage
+            && progress.file_url.is_none();
+        if progress.state == JobState::Reserved || restarts {
             // Until something is started, beginning anew is better than resuming with an upload that has expired.
             progress.step = 0;
             progress.saved = Values::default();
@@ -224,6 +247,7 @@ impl Job {
             journal: self.journal.as_ref(),
             steps,
             order,
+            kind: task.kind,
             progress,
             timeout: self.timeout,
         })
@@ -247,12 +271,17 @@ impl Job {
         error: anyhow::Error,
     ) -> anyhow::Error {
         let Some((journal, mut job)) = self.stored(task).filter(|_| self.is_paid()) else { return error };
-        let stored = journal.keep_for_operator(&job, file);
-        let message = format!("{error:#}; {}", kept::location(&stored));
         job.bad_downloads = job.bad_downloads.saturating_add(1);
         let last_steps = [self.steps.text.last(), self.steps.picture.last()];
         let can_download = job.file_url.is_some() || last_steps.into_iter().flatten().all(|step| !step.paid);
         let retries = can_download && job.bad_downloads < downloads_max(file);
+        if order.is_on_demand() && retries && is_error_page(file) {
+            journal.discard_result(&job);
+            return error;
+        }
+        let stored = journal.keep_for_operator(&job, file);
+        let id = job.saved.0.get("id").map(|id| format!(" (job {})", self.service.quote(plain(id))));
+        let message = format!("{error:#}{}; {}", id.unwrap_or_default(), kept::location(&stored));
         // The journal has the only copy of a file that could not be kept, so that job stays open.
         if !order.is_on_demand() || stored.is_ok() && !retries {
             return unusable_file(message);
@@ -291,7 +320,9 @@ impl Job {
 
     pub(crate) fn keep_fetched_file(&self, task_id: &str) {
         let Some(journal) = &self.journal else { return };
-        for entry in journal.entries().iter().filter(|entry| entry.job.task == task_id) {
+        for entry in
+            journal.entries().iter().filter(|entry| entry.job.task == task_id && !self.is_intermediate)
+        {
             journal.rescue_result(&entry.job);
         }
     }
@@ -335,7 +366,7 @@ impl Job {
             if current == Some(&job.task) || !is_abandoned && !is_gone(&job.task, is_paid_for) {
                 continue;
             }
-            if is_abandoned && !journal.rescue_result(&job) {
+            if is_abandoned && !self.is_intermediate && !journal.rescue_result(&job) {
                 continue;
             }
             let request = job.cancel.clone().filter(|_| !is_abandoned && job.state != JobState::Fetched);

@@ -215,8 +215,8 @@ impl Generator {
 
     /// Cancels and forgets the jobs of all tasks whose ids begin with `prefix`, except for those of the `current` one.
     pub async fn release(&self, prefix: &str, current: Option<&str>) {
-        for job in self.jobs() {
-            job.release(&|task, _| task.starts_with(prefix), current).await;
+        for external in self.externals() {
+            external.release(prefix, current).await;
         }
     }
 
@@ -241,7 +241,7 @@ impl Generator {
 
     /// The kind of prompt that tests, free of charge, the stage at which this task has failed.
     pub fn control_kind(&self, task: &ProtocolTask) -> Option<PromptKind> {
-        let has_image = self.externals().iter().any(|external| external.has_paid_image(&task.id));
+        let has_image = !self.tasks_with_paid_image(&task.id).is_empty();
         let kind = if has_image { PromptKind::Image } else { task.kind };
         (self.paid_calls(kind) == 0).then_some(kind)
     }
@@ -320,6 +320,11 @@ impl Generator {
     /// The IDs, beginning with `prefix`, of the tasks that have an open paid job.
     pub fn paid_tasks(&self, prefix: &str) -> BTreeSet<String> {
         self.externals().into_iter().flat_map(|external| external.paid_tasks(prefix)).collect()
+    }
+
+    /// The IDs, beginning with `prefix`, of the text tasks whose image from the picture server is paid for and on disk.
+    pub fn tasks_with_paid_image(&self, prefix: &str) -> BTreeSet<String> {
+        self.externals().into_iter().flat_map(|external| external.tasks_with_paid_image(prefix)).collect()
     }
 
     /// Where its miner keeps what must outlast a restart. None for a folder and the built-in generators.

@@ -55,7 +55,9 @@ pub(crate) fn server(
     let preset = Preset { url: Some(url.into()), key, task_refusals, ..Preset::default() };
     let service = Service::new("the picture server", &preset, environment)?;
     let steps = serde_json::from_value(json!({ "text": [step] }))?;
-    Job::new(service, steps, Values::default(), options)
+    let mut job = Job::new(service, steps, Values::default(), options)?;
+    job.is_intermediate = true;
+    Ok(job)
 }
 
 /// The same task with a picture in place of its text.

@@ -3,11 +3,12 @@
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use futures_util::future::join_all;
+use sn17_domain::failure::Failure;
 use sn17_wire::synapse::ProtocolTask;
 
 use super::{Generator, Made, Order, OtherKindOnly};
 use crate::external::Limits;
-use crate::failure::is_permanent;
+use crate::failure::Diagnosis;
 
 #[derive(Debug)]
 pub struct Pool(Vec<Member>);
@@ -84,7 +85,14 @@ impl Pool {
                 Err(error) if error.is::<OtherKindOnly>() => {}
                 Err(error) => {
                     member.failures.fetch_add(1, Ordering::Relaxed);
-                    if !is_permanent(&error) || member.generator.has_job(&task.id) {
+                    let Diagnosis { failure, is_permanent, .. } = Diagnosis::of(&error);
+                    // The miner must see each failure that has cost money, to limit its spending.
+                    let was_paid = matches!(
+                        failure,
+                        Failure::JobFailed { .. } | Failure::LostResponse | Failure::UnusableFile
+                    );
+                    if !is_permanent || was_paid && order.is_on_demand() || member.generator.has_job(&task.id)
+                    {
                         return Err(error);
                     }
                     tracing::warn!(

@@ -229,6 +229,10 @@ fn check_pointers<'a>(pointers: impl IntoIterator<Item = &'a String>) -> anyhow:
 }
 
 impl Condition {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
     /// The values that a response has at the condition's pointers, except for `null`.
     pub(crate) fn values_in<'a>(&'a self, response: &'a Value) -> impl Iterator<Item = &'a Value> {
         self.0.keys().filter_map(|pointer| response.pointer(pointer)).filter(|value| !value.is_null())

@@ -293,12 +293,10 @@ impl Service {
         Some(self.quote(faults.map_or_else(|| plain(error), |faults| faults.join("; "))))
     }
 
-    /// Whether a response has an error field. Unlike [`Self::stated_error`] this ignores `message`, which successes have too.
+    /// Whether a response has an error message in a field that only failures use.
     pub(crate) fn has_error_field(&self, response: &Value) -> bool {
-        let pointers = self.errors.iter().map(String::as_str).chain(["/error", "/detail"]);
-        pointers
-            .filter_map(|at| response.pointer(at))
-            .any(|error| !error.is_null() && *error != "" && *error != false)
+        let pointers = self.errors.iter().map(String::as_str).chain(["/error", "/error/message"]);
+        pointers.filter_map(|at| response.pointer(at)?.as_str()).any(|message| !message.is_empty())
     }
 
     pub(crate) fn message(&self, reply: &Reply) -> String {

@@ -1,18 +1,22 @@
 //! One attempt at a job: the changes of its state in the journal, whatever protocol the service speaks.
 
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use reqwest::RequestBuilder;
 use sn17_core::on_demand::paid_job::{self, Action, Demand, JobState, Remaining};
 use sn17_domain::category::Category;
-use sn17_domain::failure::{FAILED_JOBS_MAX, Failure};
+use sn17_domain::failure::Failure;
+use sn17_domain::retry::{FAILED_JOBS_MAX, failed_job_delay};
+use sn17_wire::synapse::PromptKind;
 use sn17_wire::v1::Warning;
 use tokio::time::Instant;
 
 use super::journal::Journal;
 use super::progress::Progress;
 use crate::download::RETRY_SECS;
-use crate::failure::{Diagnosis, Unreachable, earlier_lost_response, lost_response, withdrawn};
+use crate::failure::{
+    Diagnosis, Unreachable, earlier_lost_response, invalid_task, lost_response, not_started, withdrawn,
+};
 use crate::order::Order;
 use crate::placeholders::Values;
 use crate::preset::Step;
@@ -23,6 +27,7 @@ pub(crate) struct Attempt<'a, 'o> {
     pub(super) journal: Option<&'a Journal>,
     pub(super) steps: &'a [Step],
     pub(super) order: &'a Order<'o>,
+    pub(super) kind: PromptKind,
     pub(super) progress: Progress,
     /// The value of `--timeout`.
     pub(crate) timeout: Duration,
@@ -32,8 +37,8 @@ impl Attempt<'_, '_> {
     /// The file that an earlier attempt has fetched. Fails if the job cannot continue.
     pub(crate) fn stored_result(&self) -> anyhow::Result<Option<Vec<u8>>> {
         let action = self.next(self.order.latest())?;
-        if self.progress.failed_jobs >= FAILED_JOBS_MAX {
-            return Err(self.failed_job_error(&self.service.failure("reports a failure")));
+        if action != Action::HandIn && self.remaining() != Remaining::Free {
+            self.check_retry_is_due()?;
         }
         for warning in &self.progress.warnings {
             self.order.warn(warning.clone());
@@ -44,15 +49,46 @@ impl Attempt<'_, '_> {
             .transpose()
     }
 
-    /// What follows in the job's state. The error is that of a job that cannot go on.
-    pub(super) fn next(&self, demand: Demand) -> anyhow::Result<Action> {
-        let remaining = match self.steps.get(self.progress.step..).unwrap_or_default() {
+    /// Fails if it is too early to buy another job for a task whose jobs have failed.
+    fn check_retry_is_due(&self) -> anyhow::Result<()> {
+        let Some(((failed_at, cause), journal)) = self.progress.last_failure.as_ref().zip(self.journal)
+        else {
+            return Ok(());
+        };
+        // An earlier stage that is paid for continues.
+        if self.progress.step > 0 && !self.steps[self.progress.step].paid {
+            return Ok(());
+        }
+        let count = self.progress.failed_jobs;
+        let wait = failed_job_delay(count).saturating_sub(failed_at.elapsed().unwrap_or_default());
+        if !wait.is_zero() && !self.has_delivered_since_failure() {
+            let minutes = wait.as_secs().div_ceil(60);
+            let message = format!(
+                "{count} paid jobs have failed; the next starts in {minutes} min, or once another task succeeds: {cause}"
+            );
+            return Err(not_started(Category::GeneratorError, message));
+        }
+        journal.check_calls_left(u32::from(self.progress.reserved.count == 0))
+    }
+
+    /// Whether the service has delivered a file for another task since this task's last job failed.
+    fn has_delivered_since_failure(&self) -> bool {
+        let delivered_at = self.journal.and_then(|journal| journal.last_delivery(self.kind));
+        self.progress.last_failure.as_ref().is_some_and(|(failed_at, _)| delivered_at > Some(*failed_at))
+    }
+
+    fn remaining(&self) -> Remaining {
+        match self.steps.get(self.progress.step..).unwrap_or_default() {
             _ if self.progress.file_url.is_some() => Remaining::Free,
             [first, ..] if first.paid => Remaining::PaidNext,
             steps if paid_calls(steps) > 0 => Remaining::PaidLater,
             _ => Remaining::Free,
-        };
-        match paid_job::next(self.progress.state, demand, remaining) {
+        }
+    }
+
+    /// What follows in the job's state. The error is that of a job that cannot go on.
+    pub(super) fn next(&self, demand: Demand) -> anyhow::Result<Action> {
+        match paid_job::next(self.progress.state, demand, self.remaining()) {
             Action::Cancel => Err(withdrawn()),
             Action::Abandon => Err(earlier_lost_response()),
             action @ (Action::Pay | Action::Continue | Action::HandIn | Action::ConfirmOriginal) => {
@@ -90,7 +126,10 @@ impl Attempt<'_, '_> {
 
     /// Stores the file before anything parses it.
     pub(crate) fn store_result(&self, file: &[u8]) {
-        self.journal.inspect(|journal| journal.keep_result(&self.progress, file));
+        if let Some(journal) = self.journal {
+            journal.keep_result(&self.progress, file);
+            journal.note_delivery(self.kind);
+        }
     }
 
     /// Whether the job is paid for, and a later attempt resumes it after any failure.
@@ -104,7 +143,10 @@ impl Attempt<'_, '_> {
     }
 
     pub(super) fn is_out_of_time(&self) -> bool {
-        self.order.parks_at.is_some_and(|parks_at| Instant::now() >= parks_at) && paid_calls(self.steps) > 0
+        let Some(parks_at) = self.order.parks_at.filter(|_| paid_calls(self.steps) > 0) else { return false };
+        // A restart of the miner does not give a slow job its whole time again.
+        let age = self.progress.paid_at.and_then(|paid_at| paid_at.elapsed().ok());
+        Instant::now() >= parks_at || age >= Some(self.timeout)
     }
 
     /// Fails if the attempt should stop waiting for a job that is still running.
@@ -166,21 +208,24 @@ impl Attempt<'_, '_> {
         let last_paid = self.steps.iter().take(self.progress.step + 1).rposition(|step| step.paid);
         let Some(last_paid) = last_paid.filter(|_| self.can_park()) else { return error };
         let has_earlier_stage = paid_calls(&self.steps[..last_paid]) > 0;
+        let has_evidence = self.has_delivered_since_failure();
         let job = &mut self.progress;
-        (job.state, job.step) =
-            if has_earlier_stage { (JobState::Running, last_paid) } else { (JobState::Reserved, 0) };
         job.failed_jobs += 1;
+        let count = job.failed_jobs;
+        // A task with a running job is parked. In the queue, it would be assigned and paid for again and again.
+        let is_parked = has_earlier_stage || count >= FAILED_JOBS_MAX;
+        job.state = if is_parked { JobState::Running } else { JobState::Reserved };
+        job.step = if has_earlier_stage { last_paid } else { 0 };
+        job.last_failure = Some((SystemTime::now(), format!("{error:#}")));
         job.result_rejections = 0;
         job.cancel = None;
         self.save();
-        self.failed_job_error(&error)
-    }
-
-    fn failed_job_error(&self, error: &anyhow::Error) -> anyhow::Error {
-        let count = self.progress.failed_jobs;
-        let message =
-            format!("{error:#} (failed paid job {count} of at most {FAILED_JOBS_MAX} for this task)");
-        Diagnosis::new(message).with(Failure::JobFailed { count }).permanent().into()
+        if has_evidence {
+            return invalid_task(format!(
+                "{error:#} ({count} jobs have failed, although other tasks succeed)"
+            ));
+        }
+        Diagnosis::new(error).with(Failure::JobFailed { count }).permanent().into()
     }
 }
 

@@ -5,7 +5,7 @@ use std::fs::{self, File};
 use std::io::ErrorKind;
 use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
 use parking_lot::Mutex;
@@ -15,6 +15,7 @@ use sn17_core::on_demand::paid_job::JobState;
 use sn17_core::policy::OnDemandRules;
 use sn17_domain::category::Category;
 use sn17_program::whole_file::write_secret;
+use sn17_wire::synapse::PromptKind;
 
 use super::calls::Calls;
 use super::progress::Progress;
@@ -115,7 +116,13 @@ impl Journal {
             job.reserved = Calls { day: today.day, count };
         }
         let reserved = Calls { count: job.reserved.count - 1, ..job.reserved };
-        let started = Progress { state: JobState::Starting, reserved, sent: job.sent + 1, ..job.clone() };
+        let started = Progress {
+            state: JobState::Starting,
+            reserved,
+            sent: job.sent + 1,
+            paid_at: Some(SystemTime::now()),
+            ..job.clone()
+        };
         self.save(&started).map_err(unusable)?;
         *job = started;
         Ok(())
@@ -158,6 +165,22 @@ impl Journal {
             Some(Entry { job: self.load_file(&file).ok()??, is_abandoned: age > Some(ABANDONED_AFTER) })
         };
         files.into_iter().filter_map(entry).collect()
+    }
+
+    /// Records that the service works for prompts of this kind.
+    pub(super) fn note_delivery(&self, kind: PromptKind) {
+        // Without this record, a task whose jobs have failed only waits longer.
+        if let Ok(now) = serde_json::to_vec(&SystemTime::now()) {
+            let _ = fs::write(self.delivery_file(kind), now);
+        }
+    }
+
+    pub(super) fn last_delivery(&self, kind: PromptKind) -> Option<SystemTime> {
+        read(&self.delivery_file(kind)).ok()?
+    }
+
+    fn delivery_file(&self, kind: PromptKind) -> PathBuf {
+        self.folder.join(if kind == PromptKind::Text { "last-text.json" } else { "last-image.json" })
     }
 
     /// Copies a file to where the operator finds it.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::on_demand::paid_job::JobState;
@@ -36,6 +37,12 @@ pub(super) struct Progress {
     /// The number of paid jobs for this task that the service has reported as failed.
     #[serde(default)]
     pub(super) failed_jobs: u32,
+    /// When the last of those jobs failed, and the service's message.
+    #[serde(default)]
+    pub(super) last_failure: Option<(SystemTime, String)>,
+    /// When the last paid request was sent.
+    #[serde(default)]
+    pub(super) paid_at: Option<SystemTime>,
     /// How often the service has responded with status 422 when asked for the result.
     #[serde(default)]
     pub(super) result_rejections: u32,

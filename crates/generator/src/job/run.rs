@@ -102,22 +102,17 @@ impl<'a, 'o> Run<'a, 'o> {
         let reply = self.ask(step).await?;
         if step.file.is_empty() {
             return match self.service.stated_error(&reply.json) {
-                Some(error) => {
-                    Err(self.classify(step, &reply, self.service.failure(&format!("has failed: {error}"))))
-                }
+                Some(error) => Err(self.without_file(
+                    step,
+                    &reply,
+                    self.service.failure(&format!("has failed: {error}")),
+                )),
                 None if step.paid && reply.body.is_empty() => Err(lost_response("the response is empty")),
                 None => Ok(reply.body),
             };
         }
-        let found = match download::find(self.service, &reply.json, &step.file) {
-            Ok(found) => found,
-            Err(error) => {
-                let error = self.classify(step, &reply, error);
-                let may_hold_file =
-                    Diagnosis::of(&error).failure == Failure::LostResponse && !reply.json.is_null();
-                return Err(if may_hold_file { self.keep_response(&reply, &error) } else { error });
-            }
-        };
+        let found = download::find(self.service, &reply.json, &step.file)
+            .map_err(|error| self.without_file(step, &reply, error))?;
         if step.paid && !download::is_link(found) {
             return self.fetch(found).await.map_err(|error| self.keep_response(&reply, &error));
         }
@@ -129,6 +124,12 @@ impl<'a, 'o> Run<'a, 'o> {
             self.attempt.save();
         }
         self.fetch(found).await
+    }
+
+    fn without_file(&mut self, step: &Step, reply: &Reply, error: anyhow::Error) -> anyhow::Error {
+        let error = self.classify(step, reply, error);
+        let may_hold_file = Diagnosis::of(&error).failure == Failure::LostResponse && !reply.json.is_null();
+        if may_hold_file { self.keep_response(reply, &error) } else { error }
     }
 
     async fn fetch(&self, found: &str) -> anyhow::Result<Vec<u8>> {
@@ -195,7 +196,16 @@ impl<'a, 'o> Run<'a, 'o> {
         if has_failed || self.keeps_rejecting_result(step, reply) {
             return self.attempt.job_failed(error);
         }
-        if is_starting { self.attempt.unexpected_response(reply, error) } else { error }
+        if is_starting {
+            return self.attempt.unexpected_response(reply, error);
+        }
+        if self.attempt.can_park() && has_job_status(step, reply) && step.expect.unmet(&reply.json).is_some()
+        {
+            return anyhow!(
+                "{error:#}; if this means that the job has failed, add `failed_when` to the preset"
+            );
+        }
+        error
     }
 
     fn keeps_rejecting_result(&mut self, step: &Step, reply: &Reply) -> bool {
@@ -285,11 +295,19 @@ fn reports_failed_job(service: &Service, step: &Step, reply: &Reply) -> bool {
     if let Some(failed) = &step.failed_when {
         return failed.unmet(json).is_none();
     }
-    let statuses: Vec<&Value> = step.repeat_while.as_ref().unwrap_or(&step.expect).values_in(json).collect();
-    let has_failed_status = statuses.iter().filter_map(|status| status.as_str()).any(is_failed_status);
-    let has_ended_with_error =
-        step.repeat_while.is_some() && !statuses.is_empty() && service.has_error_field(json);
-    reply.status.is_success() && (has_failed_status || has_ended_with_error)
+    let is_as_expected = !step.expect.is_empty() && step.expect.unmet(json).is_none();
+    if is_as_expected || !has_job_status(step, reply) {
+        return false;
+    }
+    let statuses =
+        step.repeat_while.iter().chain([&step.expect]).flat_map(|condition| condition.values_in(json));
+    statuses.filter_map(Value::as_str).any(is_failed_status)
+        || step.repeat_while.is_some() && service.has_error_field(json)
+}
+
+fn has_job_status(step: &Step, reply: &Reply) -> bool {
+    let condition = step.repeat_while.as_ref().unwrap_or(&step.expect);
+    reply.status.is_success() && condition.values_in(&reply.json).next().is_some()
 }
 
 pub(super) fn filled(request: &Request, values: &Values) -> Request {

@@ -12,6 +12,8 @@ use tokio::time::Instant;
 use crate::self_hosted::TRIANGLE;
 use crate::service::{CANCEL, POLL, START, Service, reply, running, task};
 
+const EMPTY_GLB: &[u8] = b"glTF\x02\0\0\0\x0c\0\0\0";
+
 /// One attempt without retries.
 async fn attempt(generator: &Generator) -> Result<Vec<Warning>, Diagnosis> {
     let order = Order { parks_at: Some(Instant::now()), ..Order::default() };
@@ -43,6 +45,8 @@ async fn no_unknown_response_ends_a_paid_job() {
         reply(200, &json!({ "state": "migrating" })),
         reply(200, &json!({ "error": "failed" })),
         reply(200, &json!({ "state": "done" })),
+        reply(200, &json!({ "state": "done", "error": "none" })),
+        reply(200, &json!({ "state": "paused", "detail": "ok", "error": { "message": "" } })),
         finished_with(b"<html>"),
     ] {
         service.answers(POLL, response);
@@ -62,18 +66,50 @@ async fn a_job_that_has_finished_unseen_is_not_deleted() {
 }
 
 #[tokio::test]
-async fn failed_jobs_are_counted_across_restarts() {
+async fn failed_jobs_end_a_task_only_after_another_task_has_succeeded() {
     let service = Service::start().await;
-    for count in [1, 2, 3, 3] {
-        service.answers(POLL, reply(200, &json!({ "state": "failed" })));
+    let failed = reply(200, &json!({ "state": "failed" }));
+    for count in 1..=3 {
+        service.answers(POLL, failed.clone());
         assert_eq!(attempt(&service.generator()).await.unwrap_err().failure, Failure::JobFailed { count });
         service.generator().release_unpaid("", None).await;
     }
     let generator = service.generator();
+    assert_eq!(attempt(&generator).await.unwrap_err().failure, Failure::NotStarted);
+    assert!(generator.paid_tasks("").contains("a"), "the task is parked");
     assert_eq!(
         (service.count(START), generator.sent_calls("a").all, generator.calls_left()),
         (3, 3, Some(17))
     );
+
+    generator.make(&task("b")).await.unwrap();
+    service.answers(POLL, failed);
+    assert_eq!(attempt(&generator).await.unwrap_err().failure, Failure::InvalidTask);
+}
+
+#[tokio::test]
+async fn a_paid_response_without_a_recognised_file_is_kept() {
+    let service = Service::start().await;
+    let response = json!({ "detail": "ok", "mesh": "AAAA" });
+    service.answers(START, reply(200, &response));
+    let generator = with_steps(&service, &json!([{ "request": START, "paid": true, "file": ["/file"] }]));
+    let message = attempt(&generator).await.unwrap_err().to_string();
+    assert_eq!(kept_file(&message).unwrap(), response.to_string().as_bytes());
+}
+
+#[tokio::test]
+async fn a_parked_comfyui_job_is_cancelled_with_its_task_and_not_before() {
+    let service = Service::start().await;
+    let workflow = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&workflow, r#"{"1": {"class_type": "Text", "inputs": {"text": "{prompt}"}}}"#).unwrap();
+    let generator =
+        service.named(&format!("comfyui:{}@{}", workflow.path().display(), service.api.url())).unwrap();
+    service.answers("POST /prompt", reply(200, &json!({ "prompt_id": "1" })));
+    attempt(&generator).await.unwrap_err();
+    generator.release_unpaid("a", None).await;
+    assert_eq!(service.count("POST /queue"), 0);
+    generator.release("a", None).await;
+    assert_eq!(service.count("POST /queue"), 1);
 }
 
 #[tokio::test]
@@ -106,13 +142,13 @@ async fn an_unusable_file_outlives_its_job() {
     let service = Service::start().await;
     let mut message = String::new();
     for failure in [Failure::Uncertain, Failure::Uncertain, Failure::UnusableFile] {
-        service.answers(POLL, finished_with(b"PK\x03\x04 damaged"));
+        service.answers(POLL, finished_with(EMPTY_GLB));
         let diagnosis = attempt(&service.generator()).await.unwrap_err();
         assert_eq!(diagnosis.failure, failure);
         message = diagnosis.to_string();
     }
     service.generator().release("a", None).await;
-    assert_eq!(kept_file(&message).unwrap(), b"PK\x03\x04 damaged");
+    assert_eq!(kept_file(&message).unwrap(), EMPTY_GLB);
     assert_eq!(service.count(CANCEL), 0);
 }
 

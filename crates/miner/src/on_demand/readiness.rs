@@ -1,5 +1,6 @@
 //! What an on-demand miner reports with a pull: whether it can take a new task, and why not.
 
+use sn17_core::TaskId;
 use sn17_core::alerts::{Alert, IN_A_ROW};
 use sn17_core::on_demand::attendance::Pause;
 use sn17_core::scoring::PromptKind as Kind;
@@ -22,12 +23,17 @@ impl Shift<'_> {
         let mut report = memory.parked.report(self.paid_tasks());
         let failed = memory.setbacks.failed.take();
         report.failed = failed.map(|(task, _)| task);
-        report.rejected = matches!(failed, Some((_, Failure::Rejected | Failure::JobFailed { .. })));
+        report.rejected =
+            matches!(failed, Some((_, Failure::Rejected | Failure::BadOutput | Failure::JobFailed { .. })));
         report.spent = memory.unreported.or_else(|| self.spent_on(report.keeps?));
 
         let pause = self.obstacle(memory, &report).await;
         if pause.as_ref().is_none_or(|pause| pause.only.is_some()) && report.keeps.is_none() {
             report.verified = Box::pin(self.run_control(memory)).await;
+            if pause.as_ref().is_some_and(|pause| pause.only == Some(Kind::Text)) {
+                report.resumes = self.next_task_with_paid_image(memory);
+                report.keeps = report.resumes;
+            }
         }
         let cause = pause.as_ref().map(|pause| pause.cause.clone());
         if cause != memory.logged {
@@ -64,6 +70,18 @@ impl Shift<'_> {
             return Some(pause);
         }
         shortage
+    }
+
+    /// The network assigns no text while the picture server is at its daily limit, but these tasks need no further call.
+    fn next_task_with_paid_image(&self, memory: &mut Memory) -> Option<TaskId> {
+        // Another miner may have the task by now, and a paid generator would then buy a second object.
+        if self.generator.is_hosted() {
+            return None;
+        }
+        let tasks = self.task_ids(&self.generator.tasks_with_paid_image(self.prefix));
+        // After the last of them comes an ordinary pull, so that image tasks get their turn.
+        memory.last_image_task = tasks.into_iter().find(|task| Some(*task) > memory.last_image_task);
+        memory.last_image_task
     }
 
     fn shortage(&self) -> Option<Pause> {

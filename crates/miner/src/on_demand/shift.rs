@@ -1,5 +1,6 @@
 //! What the parts of an on-demand miner's loop share.
 
+use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::time::Duration;
 
@@ -41,6 +42,8 @@ pub(crate) struct Memory {
     pub(super) idle_since: Option<Instant>,
     pub(super) setbacks: Setbacks,
     pub(super) parked: ParkedJobs,
+    /// The last task that the miner asked for because its image is paid for.
+    pub(super) last_image_task: Option<TaskId>,
     pub(super) failed_checks: u32,
     /// The cause of its pause, as last logged.
     pub(super) logged: Option<String>,
@@ -58,7 +61,10 @@ impl Memory {
 impl Shift<'_> {
     /// The tasks that have an open paid job.
     pub(crate) fn paid_tasks(&self) -> Vec<TaskId> {
-        let own_ids = self.generator.paid_tasks(self.prefix);
+        self.task_ids(&self.generator.paid_tasks(self.prefix))
+    }
+
+    pub(super) fn task_ids(&self, own_ids: &BTreeSet<String>) -> Vec<TaskId> {
         own_ids
             .iter()
             .filter_map(|id| id.strip_prefix(self.prefix)?.trim_end_matches('/').parse().ok())

@@ -45,9 +45,9 @@ impl Subject {
         encode_spz(&splats, SpzDialect::Network, 1).unwrap()
     }
 
-    /// A binary file in no known format.
+    /// A GLB that is complete, but has no valid content.
     pub(super) fn unusable_file(self) -> Vec<u8> {
-        [0, 0xfe, 0xff, self.0].repeat(25)
+        [&b"glTF\x02\0\0\0\x70\0\0\0"[..], &[0, 0xfe, 0xff, self.0].repeat(25)].concat()
     }
 
     pub(super) fn of_text(text: &str) -> Self {
