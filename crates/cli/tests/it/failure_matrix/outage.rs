@@ -1,16 +1,14 @@
 //! Decides which requests a fault hits. The miner's requests end an outage, never the clock.
 
 use super::fault::Fault;
-use super::route::{Role, Route};
-
-/// More requests than the miner's immediate retries of any step.
-const HITS_MAX: u32 = 16;
+use super::route::{HITS_MAX, Role, Route};
 
 pub(super) struct Outage {
     pub(super) hits: u32,
     fault: Fault,
     /// The index of the failing route.
     step: usize,
+    role: Role,
     hits_max: u32,
     /// The outage ends once the miner has given up this many more attempts.
     attempts_left: u32,
@@ -22,15 +20,16 @@ impl Outage {
     pub(super) fn new(routes: &[Route], step: usize, fault: Fault) -> Self {
         let role = routes[step].role;
         let attempts_left = if matches!(role, Role::Poll | Role::Result | Role::Download) { 1 } else { 2 };
-        // A first step has no earlier step that could end its outage.
-        let hits_max = if step == 0 { hits_max(role, fault).min(2) } else { hits_max(role, fault) };
-        Self { hits: 0, fault, step, hits_max, attempts_left, has_hit_attempt: false, requests: 0 }
+        let hits_max = hits_max(role, fault).min(routes[step].hits_max);
+        Self { hits: 0, fault, step, role, hits_max, attempts_left, has_hit_attempt: false, requests: 0 }
     }
 
     /// Notes a request for a step, and returns the fault if the request is hit.
     pub(super) fn intercept(&mut self, step: usize, role: Role) -> Option<Fault> {
         // A return to an earlier step shows that the miner has given the task back, or has parked its job.
-        let starts_over = step < self.step && matches!(role, Role::Check | Role::Free | Role::Paid);
+        // Before another download, ComfyUI's adapter polls the URL of its check.
+        let is_check = role == Role::Check && self.role != Role::Download;
+        let starts_over = step < self.step && (is_check || matches!(role, Role::Free | Role::Paid));
         if starts_over && std::mem::take(&mut self.has_hit_attempt) {
             self.attempts_left -= 1;
         }

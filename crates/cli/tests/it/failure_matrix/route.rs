@@ -5,6 +5,8 @@ use super::http::{Request, Response};
 
 /// The key of every paid service.
 pub(super) const KEY: &str = "made-up-for-loopback";
+/// More requests than the miner's immediate retries of any step.
+pub(super) const HITS_MAX: u32 = 16;
 
 /// Returns `None` if the request is malformed or names something that does not exist.
 type Handler = fn(&mut Backend, &Request) -> Option<Response>;
@@ -63,6 +65,8 @@ pub(super) struct Route {
     pub(super) scheme: Option<&'static str>,
     /// Whether the response can say that the job has failed.
     pub(super) reports_failure: bool,
+    /// The most requests that a fault hits.
+    pub(super) hits_max: u32,
     /// The method and the path, with at most one `*`.
     pattern: &'static str,
     guard: Option<Guard>,
@@ -70,7 +74,16 @@ pub(super) struct Route {
 
 impl Route {
     pub(super) const fn new(name: &'static str, role: Role, pattern: &'static str, handle: Handler) -> Self {
-        Self { name, role, handle, scheme: None, reports_failure: false, pattern, guard: None }
+        Self {
+            name,
+            role,
+            handle,
+            scheme: None,
+            reports_failure: false,
+            hits_max: HITS_MAX,
+            pattern,
+            guard: None,
+        }
     }
 
     pub(super) const fn auth(self, scheme: &'static str) -> Self {
@@ -79,6 +92,11 @@ impl Route {
 
     pub(super) const fn reporting_failure(self) -> Self {
         Self { reports_failure: true, ..self }
+    }
+
+    /// Shortens the outage of a step at which the mock cannot see that the miner has started over.
+    pub(super) const fn failing_at_most(self, hits_max: u32) -> Self {
+        Self { hits_max, ..self }
     }
 
     /// Tells this step apart from an earlier step with the same URL.

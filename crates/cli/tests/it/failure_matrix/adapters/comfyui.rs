@@ -5,7 +5,7 @@ use serde_json::json;
 use super::common::{acknowledge, download, error_of};
 use crate::failure_matrix::backend::{Backend, Job, Status};
 use crate::failure_matrix::http::{Request, Response};
-use crate::failure_matrix::route::{Adapter, KEY, Role, Route};
+use crate::failure_matrix::route::{Adapter, HITS_MAX, KEY, Role, Route};
 use crate::failure_matrix::subject::Subject;
 
 pub(super) const FREE: Adapter = adapter("comfyui", &routes(Role::Free));
@@ -24,12 +24,14 @@ const fn adapter(name: &'static str, routes: &'static [Route]) -> Adapter {
 }
 
 const fn routes(start_role: Role) -> [Route; 9] {
+    // A parked job stays queued, so the miner's checks look like polls and cannot end the outage.
+    let queue_hits = if matches!(start_role, Role::Paid) { 7 } else { HITS_MAX };
     [
         Route::new("check", Role::Check, "GET /queue", queue),
         Route::new("node-info", Role::Free, "GET /object_info/*", node_info),
         Route::new("upload", Role::Free, "POST /upload/image", upload),
         Route::new("start", start_role, "POST /prompt", start),
-        Route::new("queue", Role::Poll, "GET /queue", queue).when(has_queued_job),
+        Route::new("queue", Role::Poll, "GET /queue", queue).when(has_queued_job).failing_at_most(queue_hits),
         Route::new("history", Role::Poll, "GET /history/*", history).reporting_failure(),
         Route::new("download", Role::Download, "GET /view?*", download),
         Route::new("dequeue", Role::Auxiliary, "POST /queue", cancel),

@@ -28,7 +28,8 @@ const ENDPOINT_ROUTES: &[Route] = &[
     Route::new("check", Role::Check, "GET /generate/", acknowledge),
     Route::new("generate", Role::Free, "POST /generate*", generate_from_form),
 ];
-const COMMAND_ROUTES: &[Route] = &[Route::new("run", Role::Free, "POST /run", generate_from_form)];
+const COMMAND_ROUTES: &[Route] =
+    &[Route::new("run", Role::Free, "POST /run", generate_from_form).failing_at_most(2)];
 const COG_ROUTES: &[Route] = &[
     Route::new("check", Role::Check, "GET /health-check", cog_health),
     Route::new("generate", Role::Free, "POST /predictions", cog_predict).reporting_failure(),
