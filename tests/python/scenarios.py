@@ -414,7 +414,7 @@ async def pull_and_submit(one: Miner, splat: bytes = SPLAT) -> tuple[PullTask, S
 
 
 async def call(dendrite: bt.dendrite, one: Miner) -> PullTask:
-    """A pull by a dendrite that lives on, with the published arguments."""
+    """A pull by a dendrite that lives on, with the published arguments except for the timeout."""
     return await dendrite.call(
         target_axon=one.metagraph.axons[VALIDATOR_UID], synapse=PullTask(), deserialize=False, timeout=CALL_SECS
     )
