@@ -27,6 +27,7 @@ pub struct FailureStreak {
     /// The failures of each task since the last control request.
     by_task: BTreeMap<TaskId, u32>,
     unavailable: u32,
+    bad_outputs: u32,
     lost_responses: u32,
     failed_jobs: u32,
     parked_jobs: u32,
@@ -63,9 +64,10 @@ impl FailureStreak {
                 *failures += 1;
                 let needs_control = *failures >= control_after;
                 let mut delay = self.next_free_delay(age);
-                if failure == Failure::BadOutput && !self.has_passed_control {
+                if failure == Failure::BadOutput {
                     // Each attempt is a whole generation, and a URL or a command may wrap a service that charges for it.
-                    delay = delay.max(age.min(PAID_BACKOFF_MAX));
+                    delay = delay.max(doubled(SECOND, self.bad_outputs).min(PAID_BACKOFF_MAX));
+                    self.bad_outputs += 1;
                 }
                 Backoff { delay, suspects_task: true, needs_control }
             }
@@ -101,6 +103,7 @@ impl FailureStreak {
         self.has_passed_control = has_passed;
         if has_passed {
             self.free_failures = 0;
+            self.bad_outputs = 0;
         }
     }
 
@@ -176,7 +179,7 @@ mod tests {
 
     #[test]
     fn a_generator_whose_files_are_all_unusable_is_retried_once_an_hour() {
-        assert_eq!(delays([Failure::BadOutput], 86_400), [3600]);
+        assert_eq!(delays([Failure::BadOutput; 14], 0)[11..], [2048, 3600, 3600]);
     }
 
     #[test]

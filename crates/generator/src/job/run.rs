@@ -175,7 +175,7 @@ impl<'a, 'o> Run<'a, 'o> {
             }
             match body.as_mut().and_then(|body| remove_named(body, step, &self.service.message(&reply))) {
                 Some(removed) if self.values.0.get("seed") == Some(&removed) => {
-                    self.attempt.warn(seed_ignored())
+                    self.attempt.warn(seed_ignored());
                 }
                 Some(_) => {}
                 None => return Err(self.classify(step, &reply, error)),

@@ -20,6 +20,7 @@ pub(super) fn all() -> Vec<Case> {
         scenario("poison-prompt-alone", &ENDPOINT, a_poison_prompt_fails_without_other_tasks),
         scenario("poison-paid-image", &PAID_IMAGE, a_poison_prompt_fails_while_others_succeed),
         scenario("poison-paid-image-alone", &PAID_IMAGE, a_poison_prompt_fails_without_other_tasks),
+        scenario("image-limit", &PAID_IMAGE, a_paid_image_is_used_after_the_daily_limit),
         scenario("parked-job", &MESHY, a_parked_job_blocks_no_task_and_is_delivered_later),
         scenario("kill-while-parked", &MESHY, a_parked_job_survives_a_kill),
         scenario("slow-job", &MESHY, a_job_slower_than_the_timeout_is_delivered),
@@ -51,6 +52,16 @@ fn a_poison_prompt_fails_without_other_tasks(rig: &mut Rig) -> Result<()> {
     rig.expect_failure(poison, UNKNOWN_ERROR)?;
     deliver_another_task(rig)?;
     rig.expect_paid_once(poison)
+}
+
+fn a_paid_image_is_used_after_the_daily_limit(rig: &mut Rig) -> Result<()> {
+    let subject = rig.add_task()?;
+    rig.service().backend.quirks.poison = Some(subject);
+    rig.user.variables.push(("SN17_CALLS_PER_DAY", "1".to_owned()));
+    rig.start_miner()?;
+    rig.wait_until("the generator fails", |rig| Ok(rig.task(subject)?.to_string().contains(UNKNOWN_ERROR)))?;
+    rig.service().backend.quirks.poison = None;
+    rig.expect_delivery(subject)
 }
 
 fn a_parked_job_blocks_no_task_and_is_delivered_later(rig: &mut Rig) -> Result<()> {
