@@ -13,6 +13,7 @@ mod language_model;
 mod libtest;
 mod on_demand;
 pub(crate) mod page;
+mod paid_job;
 pub(crate) mod product;
 mod program;
 mod python;

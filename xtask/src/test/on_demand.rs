@@ -10,6 +10,7 @@ use anyhow::{Context as _, ensure};
 use fs_err as fs;
 use serde_json::Value;
 
+use super::paid_job;
 use crate::aws::deployment::{Outputs, Setup};
 use crate::aws::local::Local;
 use crate::edge::Build;
@@ -90,7 +91,8 @@ fn visit(workspace: &Workspace, network: &Outputs) -> anyhow::Result<()> {
         "a removed guest has joined"
     );
     use_library(url, home.path(), &succeed)?;
-    choose(url, key.trim(), home.path(), &succeed)
+    choose(url, key.trim(), home.path(), &succeed)?;
+    paid_job::run(url, key.trim(), home.path(), &succeed)
 }
 
 /// Two guests make a teapot, and a third hands in the robot that [`visit`] has saved in `home`.
