@@ -54,9 +54,9 @@ pub fn network_url(copied: &str) -> String {
 
 fn is_route(path: &[&str]) -> bool {
     match path {
-        ["v1", "miners" | "rules" | "tasks" | "usage", ..]
+        ["v1", "generators" | "login" | "miners" | "rules" | "tasks" | "usage", ..]
         | ["admin", "dead-letters" | "dump" | "keys" | "metagraph" | "standings" | "status", ..]
-        | ["admin", "invitations" | "miners" | "tasks", ..]
+        | ["admin", "invitations" | "library" | "miners" | "tasks" | "teams", ..]
         | ["duels" | "leaderboard" | "originals" | "problems", _, ..]
         | ["text-prompts", "get"] => true,
         ["s", name, ..] => name.len() == SHARE_CHARS,

@@ -10,7 +10,7 @@ use sn17_core::state::{Key, Prompt};
 use sn17_wire::report::{LATE_HEADER, PARKED_MAX, REPORT_HEADER};
 
 use crate::blame::ask_with_image;
-use crate::on_demand::{ask, deliver, present, pull, submit, task};
+use crate::on_demand::{PROMPT, ask, deliver, present, pull, submit, task};
 use crate::teams::text;
 use crate::world::{Answer, World, measured, miner, world_on_demand};
 
@@ -196,7 +196,7 @@ async fn a_miner_parks_at_most_16_tasks() {
 async fn od_6_an_unscored_late_result_outlasts_a_long_stop() {
     let world = present(1).await;
     world.set_library(&json!({ "keeps": true })).await;
-    let id = ask(&world, 1).await;
+    let id = ask_for_an_hour(&world).await;
     take_and_park(&world, &id).await;
     world.run_for(3660, 60).await;
     world.fire_timers().await;
@@ -213,7 +213,7 @@ async fn od_6_an_unscored_late_result_outlasts_a_long_stop() {
 #[tokio::test]
 async fn a_failed_task_warns_that_its_paid_job_may_still_deliver() {
     let world = present(1).await;
-    let id = ask(&world, 1).await;
+    let id = ask_for_an_hour(&world).await;
     take_and_park(&world, &id).await;
     world.report(1, &json!({ "parked": [id], "spent": { "task": id, "calls": 1 } })).await;
     assert!(world.warnings(&id).await.is_null());
@@ -222,4 +222,8 @@ async fn a_failed_task_warns_that_its_paid_job_may_still_deliver() {
     resume(&world, &id).await;
     deliver(&world, 1, &id, 0.9).await;
     assert!(world.warnings(&id).await.is_null());
+}
+
+async fn ask_for_an_hour(world: &World) -> String {
+    text(&world.ask_for(&json!({ "prompt": PROMPT, "results": 1, "queue_secs": 3600 })).await["id"])
 }
