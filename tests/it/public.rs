@@ -6,7 +6,7 @@ use bytes::Bytes;
 use reqwest::Method;
 use serde_json::{Value, json};
 use sn17_app::ports::BlobKey;
-use sn17_core::ledger::Write;
+use sn17_core::ledger::{LoadSpec, Write};
 use sn17_core::state::{Duel, DuelNonce, Entry, Item, Key, ModelSet};
 use sn17_store::conformance::samples;
 use sn17_wire::ss58;
@@ -131,7 +131,7 @@ async fn anybody_may_read_standings_and_duels_and_nobody_may_change_them(host: H
 
 async fn du_1_a_duel_is_shown_as_it_was_judged(host: Host) {
     let server = host.mining(0).await;
-    let (nonce, duel) = judged(server.deployment(), server.now_secs()).await;
+    let (nonce, duel) = judged(server.deployment()).await;
     let path = format!("/duels/{nonce}");
     let record = is_kept(&server, &path, "public, max-age=86400, immutable").await;
     assert_eq!((&record["timestamp_nonce"], &record["winner"]), (&json!(nonce), &json!(1)));
@@ -158,9 +158,18 @@ async fn du_1_a_duel_is_shown_as_it_was_judged(host: Host) {
 }
 
 /// A duel that the left side has won, with its picture, as a duelist leaves it.
-async fn judged(deployment: &Deployment, nonce: u64) -> (u64, Duel) {
+async fn judged(deployment: &Deployment) -> (u64, Duel) {
     let app = deployment.outputs.worker.app().await;
     let (ports, now) = (app.ports(), app.now());
+    // Other duels take the current second as their nonce, so this duel takes an unused second of the past.
+    let mut nonce = now.secs() - 120;
+    loop {
+        let key = Key::Duel(DuelNonce(nonce));
+        if ports.ledger.read(now, LoadSpec::keys([key])).await.unwrap().get(&key).is_none() {
+            break;
+        }
+        nonce -= 1;
+    }
     let mut duel = samples::duel(now);
     duel.left.entry =
         Entry::Delivered { score: 0.9, sha256: [1; 32], synthetic: true, models: ModelSet::Synthetic };
