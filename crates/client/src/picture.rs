@@ -15,7 +15,7 @@ use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_picture::{Frame, Picture, PictureError};
 use sn17_wire::v1::{CreateTask, FieldError, ImageSource, Warning};
 
-use crate::warnings::IMAGE_SCALED;
+const IMAGE_SCALED: &str = "image_scaled";
 
 /// Endings of the pictures that the network takes.
 const TAKEN: [&str; 4] = ["png", "jpg", "jpeg", "webp"];

@@ -1,17 +1,14 @@
 //! What was substituted, thinned or dropped, by the network or by this client.
 
+use sn17_domain::warnings::SOURCE_MESH_MISSING;
 use sn17_program::terminal::printable;
 use sn17_wire::v1::{Original, TaskReply, Warning};
 
 use crate::api::Api;
 use crate::wording::maker;
 
-/// The network's code for a source mesh that it cannot deliver.
-const SOURCE_MESH_MISSING: &str = "source_mesh_missing";
-
 pub(crate) const MESH_REBUILT: &str = "mesh_rebuilt";
 pub(crate) const MESH_INCOMPLETE: &str = "mesh_incomplete";
-pub(crate) const IMAGE_SCALED: &str = "image_scaled";
 pub(crate) const INPUT_IGNORED: &str = "input_ignored";
 
 /// The message, after the name of the generator that it concerns.

@@ -102,7 +102,8 @@ impl App {
         let now = self.now();
         let miners = self.attendances().await?;
         let pause_causes = audience::pause_causes(&miners);
-        let crowd = Crowd::of_network(&miners, now, *rules, &self.policy).with_pause_causes(pause_causes);
+        let presences = miners.iter().map(Attendance::presence_and_parked);
+        let crowd = Crowd::of_network(presences, now, *rules, &self.policy).with_pause_causes(pause_causes);
         if !crowd.misses_a_holder() {
             return Ok(crowd);
         }
@@ -150,7 +151,8 @@ impl App {
             open.retain(|(_, task)| task.queue_times().is_some());
             return Ok(open.into_iter().map(|(id, _)| (id, Waiting::for_competition())).collect());
         };
-        let crowd = Crowd::of_network(&lineup.miners, lineup.now, *rules, &self.policy).with_chosen(chosen);
+        let presences = lineup.miners.iter().map(Attendance::presence_and_parked);
+        let crowd = Crowd::of_network(presences, lineup.now, *rules, &self.policy).with_chosen(chosen);
         let crowd = self.with_peoples_say(crowd, &open).await?;
         let owned: Vec<TaskId> = tasks.iter().map(|(id, ..)| *id).collect();
         let errors = try_join_all(open.iter().map(|(id, _)| self.errors_if_any(*id, &lineup))).await?;

@@ -262,7 +262,8 @@ impl App {
         let task = view.task(id).map(|(_, task)| task);
         let is_wanted = on_demand::is_wanted(&view, id, now);
         let takes_late_object = task.is_some_and(parking::takes_late_object);
-        let alone = Crowd::of_network(std::slice::from_ref(&miner.attendance), now, *rules, &policy);
+        let alone =
+            Crowd::of_network(std::iter::once(miner.attendance.presence_and_parked()), now, *rules, &policy);
         let is_overdue = task.is_some_and(|task| alone.is_overdue(id, task, hotkey));
         let goes_on = if is_kept { is_wanted || takes_late_object } else { is_wanted && !is_overdue };
         let is_lost = lost == Some(id);

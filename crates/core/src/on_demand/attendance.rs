@@ -162,6 +162,11 @@ impl Attendance {
         Some(Self { pause: Some(pause), ..self.clone() })
     }
 
+    /// What the rules of the queue need to know of the miner.
+    pub fn presence_and_parked(&self) -> (Presence, &[TaskId]) {
+        (self.presence, &self.parked)
+    }
+
     /// Whether it is worth a write.
     pub fn replaces(&self, old: &Self, rules: &OnDemandRules) -> bool {
         let is_clock_set_back = self.presence.until.plus_secs(rules.absent_secs) < old.presence.until;

@@ -4,7 +4,6 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::attendance::Attendance;
 use super::chosen::ChosenMiners;
 use super::precedence::{Contender, Precedence};
 use super::presence::{Activity, Presence};
@@ -74,15 +73,21 @@ impl Crowd {
         }
     }
 
-    /// All miners of a network. A task waits also for those that are away.
+    /// All miners of a network, each with its parked tasks. A task waits also for those that are away.
     #[doc(hidden)]
-    pub fn of_network(registered: &[Attendance], now: UnixMs, rules: OnDemandRules, policy: &Policy) -> Self {
+    pub fn of_network<'a>(
+        registered: impl Iterator<Item = (Presence, &'a [TaskId])>,
+        now: UnixMs,
+        rules: OnDemandRules,
+        policy: &Policy,
+    ) -> Self {
         let mut parked = BTreeSet::new();
-        for miner in registered {
-            parked.extend(miner.parked.iter().map(|task| (miner.presence.hotkey, *task)));
+        let mut presences = Vec::new();
+        for (presence, tasks) in registered {
+            parked.extend(tasks.iter().map(|task| (presence.hotkey, *task)));
+            presences.push(presence);
         }
-        let (miners, away) =
-            registered.iter().map(|miner| miner.presence).partition(|miner| now < miner.until);
+        let (miners, away) = presences.into_iter().partition(|miner| now < miner.until);
         let work_secs = policy.tasks.deadline_secs;
         Self {
             miners,
