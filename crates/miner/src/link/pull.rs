@@ -1,0 +1,61 @@
+//! Pulls tasks and sends heartbeats.
+
+use std::sync::atomic::Ordering;
+
+use reqwest::header::HeaderValue;
+use sn17_generator::Generator;
+use sn17_wire::report::{LATE_HEADER, REPORT_HEADER, Report};
+use sn17_wire::synapse::{self, PromptKind, PullTaskReply, Signing};
+
+use super::connection::{Link, PULLED_WITHIN, absent_secs_in};
+use super::error::LinkError;
+
+pub(crate) struct Pulled {
+    pub(crate) reply: PullTaskReply,
+    /// Whether nobody waits for the task any more; `None` if the validator does not tell.
+    pub(crate) is_withdrawn: Option<bool>,
+    /// Whether it is withdrawn, but an object would still be added to it.
+    pub(crate) takes_late_object: bool,
+}
+
+impl Link {
+    pub async fn pull(&self) -> Result<PullTaskReply, LinkError> {
+        Ok(self.pull_with(&[]).await?.reply)
+    }
+
+    /// Pulls, and says which tasks the generator takes. On demand a heartbeat gets no new task.
+    pub(crate) async fn pull_for(
+        &self,
+        generator: &Generator,
+        is_heartbeat: bool,
+        report: &Report,
+    ) -> Result<Pulled, LinkError> {
+        let kinds = [(PromptKind::Text, "text,"), (PromptKind::Image, "image,")];
+        let kinds = kinds.into_iter().filter(|(kind, _)| generator.wants(*kind)).map(|(_, name)| name);
+        let paid = generator.is_hosted().then_some("paid,");
+        let mut headers = vec![("x-sn17-abilities", kinds.chain(paid).chain(["heartbeat"]).collect())];
+        let report = Report { calls: generator.calls_per_task(), ..report.clone() };
+        headers.extend(report.to_header().map(|report| (REPORT_HEADER, report)));
+        headers.extend(is_heartbeat.then(|| ("x-sn17-heartbeat", "1".to_owned())));
+        self.pull_with(&headers).await
+    }
+
+    /// Says that the miner still works on this task.
+    pub(crate) async fn heartbeat(&self, generator: &Generator, task_id: &str) -> Result<Pulled, LinkError> {
+        self.pull_for(generator, true, &Report { keeps: task_id.parse().ok(), ..Report::default() }).await
+    }
+
+    async fn pull_with(&self, headers: &[(&'static str, String)]) -> Result<Pulled, LinkError> {
+        let build = |signing: &Signing<'_>| {
+            let mut request = synapse::pull_task(&self.axon, signing);
+            request.headers.extend_from_slice(headers);
+            request
+        };
+        let (status, headers, body) = self.ask(build, PULLED_WITHIN).await?;
+        let lookup = |name: &str| headers.get(name).map(HeaderValue::as_bytes);
+        let is_withdrawn = lookup("x-sn17-task").map(|state| state == b"withdrawn");
+        let reply = synapse::parse_pull_task(status, lookup, &body)?.0;
+        self.absent_secs.store(absent_secs_in(&headers).unwrap_or(0), Ordering::Relaxed);
+        Ok(Pulled { reply, is_withdrawn, takes_late_object: headers.contains_key(LATE_HEADER) })
+    }
+}
