@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use sn17_program::asked_pause::AskedPause;
 use sn17_program::proxy::{self, Proxy};
 
-use super::link::{now_secs, words_of};
+use super::link::{excerpt, now_secs};
 
 const ANSWERED_WITHIN: Duration = Duration::from_secs(10);
 /// Longest pause that a busy chat gets.
@@ -81,7 +81,7 @@ impl Webhook {
         }
         let body = String::from_utf8_lossy(&body);
         let body = body.trim_start_matches('\u{feff}').trim();
-        let said = || words_of(self.without_secrets(&reason(body)).as_bytes());
+        let said = || excerpt(self.without_secrets(&reason(body)).as_bytes());
         anyhow::ensure!(status.is_success(), "the URL of --notify answers with {status} and {}", said());
         anyhow::ensure!(!is_refusal(body), "the chat of --notify has not taken the message: {}", said());
         anyhow::ensure!(

@@ -11,10 +11,10 @@ mod tests;
 
 use sn17_program::host::SystemClock;
 
-pub(crate) use connection::ANSWER_WITHIN;
 pub use connection::Link;
+pub(crate) use connection::RESPONSE_TIMEOUT;
 pub use error::LinkError;
-pub(crate) use error::words_of;
+pub(crate) use error::excerpt;
 pub(crate) use pull::Pulled;
 pub use submit::MinerFeedback;
 pub(crate) use submit::SubmitNotes;

@@ -153,7 +153,7 @@ impl Shift<'_> {
         rules: &Rules,
     ) -> Result<Round, LinkError> {
         let original = ending.take_original().map(|glb| self.outbox.store(&task.id, glb));
-        notes.original = original.as_ref().map(|original| original.announcement());
+        notes.source_mesh = original.as_ref().map(|original| original.announcement());
         notes.spent = self.spent_on(id);
         // The next pull says it again, since the network takes a submission even if it cannot count its calls.
         memory.unreported = notes.spent;

@@ -11,7 +11,7 @@ use sn17_wire::originals::{Next, TICKET_HEADER};
 use tokio::time::Instant;
 
 use crate::events::Event;
-use crate::link::{Link, words_of};
+use crate::link::{Link, excerpt};
 use crate::outbox::{Original, Outbox};
 
 const PAUSE_FIRST: Duration = Duration::from_millis(300);
@@ -123,7 +123,7 @@ fn upload_to(link: &Link, presigned: &str) -> anyhow::Result<RequestBuilder> {
     if presigned.host_str() == Some(&link.axon.ip) {
         return Ok(link.client.put(presigned));
     }
-    let builder = Client::builder().timeout(crate::link::ANSWER_WITHIN);
+    let builder = Client::builder().timeout(crate::link::RESPONSE_TIMEOUT);
     Ok(sn17_outbound::client_of_public(&presigned, builder)?.put(presigned))
 }
 
@@ -139,7 +139,7 @@ async fn send(request: RequestBuilder) -> anyhow::Result<Vec<u8>> {
     let answer: serde_json::Value = serde_json::from_slice(&body).unwrap_or_default();
     let message = answer["message"]
         .as_str()
-        .map_or_else(|| format!("status {status} with {}", words_of(&body)), str::to_owned);
+        .map_or_else(|| format!("status {status} with {}", excerpt(&body)), str::to_owned);
     let is_refused = status.is_client_error() && !matches!(status.as_u16(), 408 | 429);
     let is_from_network = answer["message"].is_string();
     Err(if is_refused {

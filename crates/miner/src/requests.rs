@@ -138,6 +138,8 @@ pub(crate) fn may_pass(error: &LinkError) -> bool {
         LinkError::Answer(AnswerError::Refused { status, .. }) | LinkError::Foreign { status, .. } => {
             *status == 429 || *status >= 500
         }
-        LinkError::Answer(AnswerError::Malformed(_)) | LinkError::Redirected(_) | LinkError::Endless => false,
+        LinkError::Answer(AnswerError::Malformed(_))
+        | LinkError::Redirected(_)
+        | LinkError::ResponseTooLarge => false,
     }
 }

@@ -242,7 +242,7 @@ async fn round_of_competition(place: &Place, shift: &Shift<'_>, course: &mut Cou
 
     let original = ending.take_original().map(|glb| Original::in_memory(&task.id, glb));
     let notes =
-        SubmitNotes { original: original.as_ref().map(Original::announcement), ..SubmitNotes::default() };
+        SubmitNotes { source_mesh: original.as_ref().map(Original::announcement), ..SubmitNotes::default() };
     let answer = tokio::select! {
         answer = submit(link, &task, &mut ending, notes, None, &course.rules.submissions, report) => answer,
         // It may never answer again.

@@ -14,17 +14,17 @@ use sn17_wire::report::ABSENT_AFTER_HEADER;
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::Axon;
 
-use super::error::{ANSWER_BYTES_MAX, LinkError, words_of};
+use super::error::{LinkError, RESPONSE_BYTES_MAX, excerpt};
 
-/// Timeout of a pull, for a picture over a slow connection.
-pub(super) const PULLED_WITHIN: Duration = Duration::from_secs(60);
-/// Timeout of any other request. No validator takes longer to answer.
-pub(crate) const ANSWER_WITHIN: Duration = Duration::from_secs(310);
-const CONNECT_WITHIN: Duration = Duration::from_secs(10);
-/// Longest pause that a busy validator gets.
-pub(super) const ASKED_PAUSE_MAX: Duration = Duration::from_secs(60);
-/// The same for a network on demand, whose clients wait as soon as it is resumed.
-const ON_DEMAND_PAUSE_MAX: Duration = Duration::from_secs(4);
+/// Timeout of a pull, long enough for an image over a slow connection.
+pub(super) const PULL_TIMEOUT: Duration = Duration::from_secs(60);
+/// Default timeout of a request. No validator takes longer to respond.
+pub(crate) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(310);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
+/// Upper limit on the `Retry-After` delay of a busy validator.
+pub(super) const RETRY_AFTER_MAX: Duration = Duration::from_secs(60);
+/// Maximum backoff on an on-demand network. It is short because clients are waiting as soon as the network resumes.
+const ON_DEMAND_BACKOFF_MAX: Duration = Duration::from_secs(4);
 
 /// A miner's connection to one validator. Like a dendrite of bittensor's SDK, it keeps the same uuid and sends
 /// increasing nonces.
@@ -35,27 +35,27 @@ pub struct Link {
     /// The validator's URL, without a path.
     pub(crate) base: String,
     pub(crate) is_invited: bool,
-    /// After so many seconds without a request a network on demand takes the miner for absent; 0 for other networks.
-    pub(super) absent_secs: AtomicU64,
+    /// Seconds without a request after which an on-demand network marks the miner offline; 0 for other networks.
+    pub(super) offline_after_secs: AtomicU64,
     pub(crate) client: Client,
     pub(super) uuid: String,
     pub(super) nonce: AtomicU64,
     /// The proxy that requests to the validator go through.
     proxy: Option<Proxy>,
-    /// Whether the validator gets the signature only if the URL has it too.
+    /// Whether the signature must be repeated in the URL to reach the validator.
     pub(super) is_signed_in_url: AtomicBool,
-    pub(super) asked_pause: AskedPause,
+    pub(super) retry_after: AskedPause,
 }
 
-/// An answer that may be a validator's: status, headers and body.
-pub(super) type Answer = (u16, HeaderMap, Vec<u8>);
+/// The status, headers and complete body of a response.
+pub(super) type BufferedResponse = (u16, HeaderMap, Vec<u8>);
 
 impl Link {
     pub fn new(axon: Axon, keypair: Arc<Keypair>) -> anyhow::Result<Self> {
         Self::at(format!("http://{}:{}", axon.ip, axon.port), None, axon, keypair)
     }
 
-    /// A connection to the network of an invitation, which trusts the certificate that is pinned in it.
+    /// Creates a connection from an invitation, and trusts the certificate that the invitation pins.
     pub(crate) fn invited(link: &JoinLink, keypair: Arc<Keypair>) -> anyhow::Result<Self> {
         sn17_outbound::check_secrecy(&link.url)?;
         let url = reqwest::Url::parse(&link.url)?;
@@ -70,36 +70,38 @@ impl Link {
         let client = pin
             .into_iter()
             .try_fold(proxy::client_for(&axon.ip, proxy.as_ref()), sn17_program::trust::pin)?;
-        let client = client.timeout(ANSWER_WITHIN).connect_timeout(CONNECT_WITHIN);
+        let client = client.timeout(RESPONSE_TIMEOUT).connect_timeout(CONNECT_TIMEOUT);
         let client = sn17_outbound::client_of(&axon.ip, client)?;
         let uuid = sn17_core::TaskId(host::random()).to_string();
         let is_signed_in_url = AtomicBool::new(false);
-        let (nonce, asked_pause) = (AtomicU64::new(0), AskedPause::at_most(ASKED_PAUSE_MAX));
-        let absent_secs = AtomicU64::new(0);
+        let nonce = AtomicU64::new(0);
+        let retry_after = AskedPause::at_most(RETRY_AFTER_MAX);
+        let offline_after_secs = AtomicU64::new(0);
         Ok(Self {
             axon,
             keypair,
             base,
             is_invited: false,
-            absent_secs,
+            offline_after_secs,
             client,
             uuid,
             nonce,
             proxy,
             is_signed_in_url,
-            asked_pause,
+            retry_after,
         })
     }
 
-    /// The longest pause between two tries of a request, if the network needs a short one. A guest's is mostly on demand.
+    /// The maximum backoff between attempts, or `None` for the default. An invited miner gets the on-demand limit
+    /// from the start, because most networks that invite miners are on-demand networks.
     pub(crate) fn pause_max(&self) -> Option<Duration> {
-        let of_guest = self.is_invited.then_some(ON_DEMAND_PAUSE_MAX);
-        self.heartbeat_interval().map(|interval| interval.min(ON_DEMAND_PAUSE_MAX)).or(of_guest)
+        let guest_limit = self.is_invited.then_some(ON_DEMAND_BACKOFF_MAX);
+        self.heartbeat_interval().map(|interval| interval.min(ON_DEMAND_BACKOFF_MAX)).or(guest_limit)
     }
 
-    /// The time between two heartbeats. None unless the last pull or the rules have shown a network on demand.
+    /// The time between two heartbeats. `None` unless the last pull or the rules identified an on-demand network.
     pub(crate) fn heartbeat_interval(&self) -> Option<Duration> {
-        Some(Duration::from_secs(self.absent_secs.load(Ordering::Relaxed)) / 6)
+        Some(Duration::from_secs(self.offline_after_secs.load(Ordering::Relaxed)) / 6)
             .filter(|interval| !interval.is_zero())
     }
 
@@ -107,16 +109,16 @@ impl Link {
         self.heartbeat_interval().is_some()
     }
 
-    pub(super) async fn received(&self, response: &mut Response) -> Result<Answer, LinkError> {
-        self.asked_pause.note(response);
+    pub(super) async fn read_response(&self, response: &mut Response) -> Result<BufferedResponse, LinkError> {
+        self.retry_after.note(response);
         let (status, headers) = (response.status().as_u16(), response.headers().clone());
-        let body = sn17_outbound::read_within(response, ANSWER_BYTES_MAX).await;
-        let body = body.map_err(|error| self.failure(error))?;
-        Ok((status, headers, body.ok_or(LinkError::Endless)?))
+        let body = sn17_outbound::read_within(response, RESPONSE_BYTES_MAX).await;
+        let body = body.map_err(|error| self.transport_error(error))?;
+        Ok((status, headers, body.ok_or(LinkError::ResponseTooLarge)?))
     }
 
-    pub(super) fn failure(&self, mut error: reqwest::Error) -> LinkError {
-        // The signature in it is for the validator alone.
+    pub(super) fn transport_error(&self, mut error: reqwest::Error) -> LinkError {
+        // The query may contain the signature, which must not appear in logs.
         if let Some(url) = error.url_mut() {
             url.set_query(None);
         }
@@ -126,11 +128,11 @@ impl Link {
         }
     }
 
-    pub(super) fn foreign(&self, status: u16, body: &[u8]) -> LinkError {
-        LinkError::Foreign { status, words: words_of(body), proxy: self.proxy.clone() }
+    pub(super) fn foreign_response_error(&self, status: u16, body: &[u8]) -> LinkError {
+        LinkError::Foreign { status, words: excerpt(body), proxy: self.proxy.clone() }
     }
 }
 
-pub(super) fn absent_secs_in(headers: &HeaderMap) -> Option<u64> {
+pub(super) fn parse_offline_after(headers: &HeaderMap) -> Option<u64> {
     headers.get(ABSENT_AFTER_HEADER)?.to_str().ok()?.parse().ok()
 }

@@ -6,33 +6,33 @@ use sn17_outbound::OutboundError;
 use sn17_program::proxy::{self, Proxy};
 use sn17_wire::synapse::AnswerError;
 
-/// Maximum size of an answer. The largest one is a task with a picture in base64, and the largest picture of any
-/// network known here has 5 MB.
-pub(super) const ANSWER_BYTES_MAX: usize = 32 << 20;
-/// Number of characters that an error shows of an answer that is no validator's.
-pub(super) const SHOWN_MAX: usize = 120;
+/// Maximum size of a response. The largest response is a task with a base64 image, and no known network allows
+/// images above 5 MB.
+pub(super) const RESPONSE_BYTES_MAX: usize = 32 << 20;
+/// Maximum number of characters that an error quotes from an unexpected response.
+pub(super) const EXCERPT_CHARS_MAX: usize = 120;
 
 #[derive(Debug, thiserror::Error)]
 pub enum LinkError {
-    /// The validator did not answer.
+    /// The validator did not respond.
     #[error("the validator cannot be reached: {}{}", causes(.0), proxy::note(.1.as_ref()))]
     Unreachable(reqwest::Error, Option<Proxy>),
     /// The validator redirects to a URL that is not allowed, such as one in a private network.
     #[error("the validator redirects: {0}")]
     Redirected(OutboundError),
-    /// The validator's answer is too large.
-    #[error("the validator's answer has more than {ANSWER_BYTES_MAX} bytes")]
-    Endless,
-    /// A web server or a proxy answered in the validator's place.
+    /// The validator's response is too large.
+    #[error("the validator's answer has more than {RESPONSE_BYTES_MAX} bytes")]
+    ResponseTooLarge,
+    /// A web server or a proxy responded instead of the validator.
     #[error("no validator answers, but status {status} with {words}{}", proxy::note(.proxy.as_ref()))]
     Foreign {
         status: u16,
-        /// The first words of the answer.
+        /// An excerpt of the response body.
         words: String,
-        /// The proxy on this side, which may have answered itself.
+        /// The miner's outbound proxy, which may have sent the response.
         proxy: Option<Proxy>,
     },
-    /// The validator refused the request, or its answer cannot be read.
+    /// The validator rejected the request, or the response cannot be parsed.
     #[error(transparent)]
     Answer(#[from] AnswerError),
 }
@@ -51,23 +51,23 @@ impl LinkError {
     }
 }
 
-/// The first words of an answer that is no validator's, without the tags of a web page.
-pub(crate) fn words_of(body: &[u8]) -> String {
-    let text = String::from_utf8_lossy(&body[..body.len().min(8 * SHOWN_MAX)]);
+/// Quotes the start of an unexpected response body, without HTML tags.
+pub(crate) fn excerpt(body: &[u8]) -> String {
+    let text = String::from_utf8_lossy(&body[..body.len().min(8 * EXCERPT_CHARS_MAX)]);
     let mut outside_tags = String::new();
     for part in text.split_inclusive('>') {
         outside_tags.push_str(part.split('<').next().unwrap_or_default());
         outside_tags.push(' ');
     }
     let words = outside_tags.split_whitespace().collect::<Vec<_>>().join(" ");
-    match words.char_indices().nth(SHOWN_MAX) {
+    match words.char_indices().nth(EXCERPT_CHARS_MAX) {
         Some((end, _)) => format!("\"{}…\"", &words[..end]),
         None if words.is_empty() => "no words".to_owned(),
         None => format!("\"{words}\""),
     }
 }
 
-/// An error with all its causes. The outermost one says only that a request failed.
+/// Formats an error with all its causes, because the outermost error says only that a request failed.
 fn causes(error: &reqwest::Error) -> String {
     let causes = std::iter::successors(Some(error as &dyn Error), |cause| Error::source(*cause));
     causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")

@@ -7,14 +7,14 @@ use sn17_generator::Generator;
 use sn17_wire::report::{LATE_HEADER, REPORT_HEADER, Report};
 use sn17_wire::synapse::{self, PromptKind, PullTaskReply, Signing};
 
-use super::connection::{Link, PULLED_WITHIN, absent_secs_in};
+use super::connection::{Link, PULL_TIMEOUT, parse_offline_after};
 use super::error::LinkError;
 
 pub(crate) struct Pulled {
     pub(crate) reply: PullTaskReply,
-    /// Whether nobody waits for the task any more; `None` if the validator does not tell.
+    /// Whether the task was withdrawn; `None` if the validator does not report withdrawals.
     pub(crate) is_withdrawn: Option<bool>,
-    /// Whether it is withdrawn, but an object would still be added to it.
+    /// Whether the withdrawn task still accepts a late result.
     pub(crate) takes_late_object: bool,
 }
 
@@ -23,7 +23,7 @@ impl Link {
         Ok(self.pull_with(&[]).await?.reply)
     }
 
-    /// Pulls, and says which tasks the generator takes. On demand a heartbeat gets no new task.
+    /// Pulls a task and reports the generator's capabilities. An on-demand network assigns no new task to a heartbeat.
     pub(crate) async fn pull_for(
         &self,
         generator: &Generator,
@@ -40,7 +40,7 @@ impl Link {
         self.pull_with(&headers).await
     }
 
-    /// Says that the miner still works on this task.
+    /// Reports that the miner is still working on this task.
     pub(crate) async fn heartbeat(&self, generator: &Generator, task_id: &str) -> Result<Pulled, LinkError> {
         self.pull_for(generator, true, &Report { keeps: task_id.parse().ok(), ..Report::default() }).await
     }
@@ -51,11 +51,11 @@ impl Link {
             request.headers.extend_from_slice(headers);
             request
         };
-        let (status, headers, body) = self.ask(build, PULLED_WITHIN).await?;
+        let (status, headers, body) = self.send_signed(build, PULL_TIMEOUT).await?;
         let lookup = |name: &str| headers.get(name).map(HeaderValue::as_bytes);
         let is_withdrawn = lookup("x-sn17-task").map(|state| state == b"withdrawn");
         let reply = synapse::parse_pull_task(status, lookup, &body)?.0;
-        self.absent_secs.store(absent_secs_in(&headers).unwrap_or(0), Ordering::Relaxed);
+        self.offline_after_secs.store(parse_offline_after(&headers).unwrap_or(0), Ordering::Relaxed);
         Ok(Pulled { reply, is_withdrawn, takes_late_object: headers.contains_key(LATE_HEADER) })
     }
 }

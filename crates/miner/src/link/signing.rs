@@ -8,7 +8,7 @@ use sn17_program::host;
 use sn17_wire::dendrite::proof_to_query;
 use sn17_wire::synapse::{DendriteRequest, Signing};
 
-use super::connection::{ASKED_PAUSE_MAX, Answer, Link};
+use super::connection::{BufferedResponse, Link, RETRY_AFTER_MAX};
 use super::error::LinkError;
 
 impl Link {
@@ -25,27 +25,27 @@ impl Link {
 
     /// The current time in nanoseconds, or the last nonce plus one if that is greater.
     fn next_nonce(&self) -> u64 {
-        let now = nanoseconds();
+        let now = now_nanos();
         let last = self.nonce.fetch_max(now, Ordering::Relaxed);
         if last < now { now } else { self.nonce.fetch_add(1, Ordering::Relaxed) + 1 }
     }
 
-    /// Sends a signed request. Proxies such as nginx drop the headers with the signature, since these have underscores in
-    /// their names. So if the validator does not accept it, the URL gets them too, as from `sn17 redirector`.
-    pub(super) async fn ask(
+    /// Sends a signed request. Proxies such as nginx drop the signature headers, whose names contain underscores.
+    /// After a 401 response, the request is therefore retried with the signature in the URL, as `sn17 redirector` sends it.
+    pub(super) async fn send_signed(
         &self,
         build: impl Fn(&Signing<'_>) -> DendriteRequest,
-        within: Duration,
-    ) -> Result<Answer, LinkError> {
-        self.asked_pause.wait_at_most(self.pause_max().unwrap_or(ASKED_PAUSE_MAX)).await;
+        timeout: Duration,
+    ) -> Result<BufferedResponse, LinkError> {
+        self.retry_after.wait_at_most(self.pause_max().unwrap_or(RETRY_AFTER_MAX)).await;
         let is_in_url = self.is_signed_in_url();
-        let answer = self.send(self.signed(&build), is_in_url, within).await?;
-        if is_in_url || answer.0 != 401 {
-            return Ok(answer);
+        let first = self.send(self.signed(&build), is_in_url, timeout).await?;
+        if is_in_url || first.0 != 401 {
+            return Ok(first);
         }
-        let second = self.send(self.signed(&build), true, within).await?;
+        let second = self.send(self.signed(&build), true, timeout).await?;
         if second.0 == 401 {
-            return Ok(answer);
+            return Ok(first);
         }
         self.is_signed_in_url.store(true, Ordering::Relaxed);
         Ok(second)
@@ -55,28 +55,28 @@ impl Link {
         &self,
         request: DendriteRequest,
         is_signed_in_url: bool,
-        within: Duration,
-    ) -> Result<Answer, LinkError> {
+        timeout: Duration,
+    ) -> Result<BufferedResponse, LinkError> {
         let mut url = format!("{}{}", self.base, request.path);
         let header = |name: &str| request.headers.iter().find(|(known, _)| *known == name);
         if is_signed_in_url && let Some(proof) = proof_to_query(|name| Some(header(name)?.1.as_bytes())) {
             url = format!("{url}?{proof}");
         }
-        let mut builder = self.client.post(url).timeout(within).body(request.body);
+        let mut builder = self.client.post(url).timeout(timeout).body(request.body);
         for (name, value) in request.headers {
             builder = builder.header(name, value);
         }
-        let mut response = builder.send().await.map_err(|error| self.failure(error))?;
-        let (status, headers, body) = self.received(&mut response).await?;
+        let mut response = builder.send().await.map_err(|error| self.transport_error(error))?;
+        let (status, headers, body) = self.read_response(&mut response).await?;
         let media_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
         if !media_type.contains("json") {
-            return Err(self.foreign(status, &body));
+            return Err(self.foreign_response_error(status, &body));
         }
         Ok((status, headers, body))
     }
 }
 
-pub(super) fn nanoseconds() -> u64 {
+pub(super) fn now_nanos() -> u64 {
     let since_epoch = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since_epoch.as_nanos()).unwrap_or(u64::MAX)
 }

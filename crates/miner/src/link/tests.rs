@@ -6,7 +6,7 @@ use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::Axon;
 
 use super::Link;
-use super::error::{SHOWN_MAX, words_of};
+use super::error::{EXCERPT_CHARS_MAX, excerpt};
 
 const JSON: &str = "content-type: application/json\r\n";
 
@@ -18,7 +18,7 @@ async fn link(answer: impl Fn(&Asked) -> Vec<u8> + Send + Sync + 'static) -> (Mo
 }
 
 #[tokio::test]
-async fn a_busy_validator_is_left_alone_until_the_date_that_it_names() {
+async fn a_pull_waits_until_the_retry_after_date() {
     let (_server, link) = link(sn17_test_support::mock_server::busy_for_a_moment(answer(
         200,
         &format!("{JSON}bt_header_axon_status_code: 200\r\n"),
@@ -46,7 +46,7 @@ async fn a_signature_that_does_not_arrive_goes_into_the_url() {
 }
 
 #[tokio::test]
-async fn a_signature_that_is_refused_in_any_case_stays_out_of_the_url() {
+async fn a_signature_that_is_always_rejected_stays_out_of_the_url() {
     let (server, link) = link(|_| answer(401, JSON, br#"{"message": "wrong signature"}"#)).await;
     for _ in 0..2 {
         assert!(link.pull().await.unwrap_err().to_string().contains("401: wrong signature"));
@@ -55,17 +55,20 @@ async fn a_signature_that_is_refused_in_any_case_stays_out_of_the_url() {
 }
 
 #[tokio::test]
-async fn an_answer_that_is_no_validators_is_shown_by_its_words() {
+async fn an_error_quotes_an_excerpt_of_a_foreign_response() {
     let page = b"<html>\r\n<head><title>413 Too Large</title></head>\r\n<body>\r\n<hr>nginx</body></html>";
     let (_server, link) = link(|_| answer(413, "content-type: text/html\r\n", page)).await;
     let words = link.pull().await.unwrap_err().to_string();
     assert_eq!(words, "no validator answers, but status 413 with \"413 Too Large nginx\"");
     for (body, words) in [("", "no words"), ("upstream <b", "\"upstream\""), ("a < b", "\"a\"")] {
-        assert_eq!(words_of(body.as_bytes()), words);
+        assert_eq!(excerpt(body.as_bytes()), words);
     }
-    assert_eq!(words_of("ü".repeat(SHOWN_MAX).as_bytes()), format!("\"{}\"", "ü".repeat(SHOWN_MAX)));
-    let longer = format!("\"{}…\"", "ü".repeat(SHOWN_MAX));
-    assert_eq!(words_of("ü".repeat(SHOWN_MAX + 1).as_bytes()), longer);
+    assert_eq!(
+        excerpt("ü".repeat(EXCERPT_CHARS_MAX).as_bytes()),
+        format!("\"{}\"", "ü".repeat(EXCERPT_CHARS_MAX))
+    );
+    let longer = format!("\"{}…\"", "ü".repeat(EXCERPT_CHARS_MAX));
+    assert_eq!(excerpt("ü".repeat(EXCERPT_CHARS_MAX + 1).as_bytes()), longer);
 }
 
 #[tokio::test]
