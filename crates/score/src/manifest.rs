@@ -3,8 +3,8 @@
 //! The inputs and outputs of each role follow a contract ([`Role::contract`]). A manifest repeats them with the names and
 //! lengths that its graphs use, and the graph itself must match the manifest when a session is created from it.
 //!
-//! What differs between sets of models is in the manifest too: the tokenizer, the languages that the text model reads, which
-//! views each model looks at, and how its cosines become an alignment. The score formula is the same for all sets.
+//! The manifest also holds what differs between model sets: the tokenizer, the languages that the text model reads, which
+//! views each model receives, and how its cosines become an alignment. The score formula is the same for all sets.
 
 mod advice;
 mod contract;
@@ -39,7 +39,7 @@ pub struct Manifest {
     pub version: String,
     /// Whether the weights are synthetic, so that scores say nothing about real objects.
     pub synthetic: bool,
-    /// Which set it is. Without it the original's, or a synthetic one.
+    /// The model set. If omitted, the set is upstream's, unless `synthetic` is true.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub set: Option<ModelSet>,
     pub tokenizer: Vocabulary,
@@ -49,13 +49,13 @@ pub struct Manifest {
     /// How cosines become an alignment with the prompt.
     #[serde(default)]
     pub calibration: Calibrations,
-    /// The rules against tricks, if the set has any. With them the networks look at an object's own views.
+    /// The rules that detect cheating submissions, if any. With these rules, the views are chosen for each object.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tricks: Option<Rules>,
-    /// How a set with such rules finds the subjects of prompts, if it does.
+    /// How the subject of a prompt is detected. Only used together with `tricks`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subjects: Option<Subjects>,
-    /// What the built-in judge marks down beyond the quality, in a set that finds subjects.
+    /// The flaws that the built-in judge penalises in addition to low quality. Only used together with `subjects`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub judged_flaws: Vec<Flaw>,
     /// The models, one per role.
@@ -68,7 +68,7 @@ impl Manifest {
         if self.synthetic { ModelSet::Synthetic } else { self.set.unwrap_or_default() }
     }
 
-    /// Every file that the manifest names, each one once.
+    /// Every file that the manifest lists, without duplicates.
     pub fn files(&self) -> Vec<&File> {
         let models = Role::ALL.into_iter().map(|role| self.models.get(role));
         let files = models.flat_map(|model| model.weights.iter().chain([&model.file]));
@@ -79,8 +79,8 @@ impl Manifest {
     }
 }
 
-/// The calibration of a set of models for each kind of prompt. Without one the cosines are used as the original's
-/// validation service does.
+/// The calibration of a set of models for each kind of prompt. Without a calibration, cosines are used as in
+/// upstream's validation service.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Calibrations {
@@ -103,11 +103,11 @@ impl Calibrations {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Models {
-    /// Embeds views, for comparison with a text.
+    /// Embeds views, for comparison with a text prompt.
     pub clip_image: Model,
-    /// Embeds a text, for comparison with views.
+    /// Embeds a text prompt, for comparison with views.
     pub clip_text: Model,
-    /// Embeds views and prompt pictures, for comparison with each other.
+    /// Embeds views and prompt images, for comparison with each other.
     pub image_image: Model,
     /// Rates the quality of views.
     pub iqa: Model,
@@ -164,14 +164,14 @@ pub struct File {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Model {
-    /// The ONNX graph. Two models may share one, and then also a session.
+    /// The ONNX graph. Two models that share a graph also share a session.
     pub file: File,
-    /// The files in the same folder that hold the graph's weights, if it does not hold them itself.
+    /// The files in the same folder that hold the graph's weights, unless the weights are embedded.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub weights: Vec<File>,
     pub inputs: Vec<Tensor>,
     pub outputs: Vec<Tensor>,
-    /// The views that the model looks at, by number; all of them if the list is empty.
+    /// The indices of the views that the model receives. An empty list means all views.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub views: Vec<usize>,
     /// The preprocessing of pixels inside the graph; `None` for models that take no pixels.
@@ -181,7 +181,7 @@ pub struct Model {
 
 impl Model {
     /// The shape of the output for `count` frames or texts.
-    pub(crate) fn answer_shape(&self, count: i64) -> Vec<i64> {
+    pub(crate) fn output_shape(&self, count: i64) -> Vec<i64> {
         let dimensions = self.outputs.iter().flat_map(|tensor| &tensor.shape);
         let length = |dimension: &Dimension| match dimension {
             Dimension::Fixed(length) => *length,
@@ -190,9 +190,9 @@ impl Model {
         dimensions.map(length).collect()
     }
 
-    /// The number of figures that the model gives for one frame or text.
-    fn answer_length(&self) -> i64 {
-        self.answer_shape(1).iter().product()
+    /// The number of values that the model outputs for one frame or text.
+    fn output_length(&self) -> i64 {
+        self.output_shape(1).iter().product()
     }
 
     /// The number of tokens that the model takes.

@@ -273,7 +273,7 @@ fn extract(
         return Err(ScoreError::Run { role, message: "the output is missing".to_owned() });
     };
     let (shape, values) = output.try_extract_tensor::<f32>().map_err(|error| run_error(role, &error))?;
-    let expected = model.answer_shape(count);
+    let expected = model.output_shape(count);
     if shape[..] != expected {
         return Err(ScoreError::Shape { role, found: shape.to_vec(), expected });
     }

@@ -8,8 +8,8 @@ use crate::views::VIEW_SIZE_PX;
 impl Role {
     /// The inputs and outputs that a model of this role must have, with the names that our own graphs use.
     ///
-    /// The numbers of tokens and the lengths of embeddings are those of the original's networks: 77 and 768 for `OpenCLIP`
-    /// `convnext_large_d`, 1280 for LLM2CLIP. Another set may have others. It may also take frames of any size.
+    /// The numbers of tokens and the lengths of embeddings match upstream's models: 77 and 768 for `OpenCLIP`
+    /// `convnext_large_d`, 1280 for LLM2CLIP. Another set may use other lengths, and may accept frames of any size.
     pub fn contract(self) -> (Vec<Tensor>, Vec<Tensor>) {
         let frames = || vec![tensor("frames", Dtype::U8, "n", &[518, 518, 3])];
         let floats = |name: &str, batch: &str, rest: &[i64]| tensor(name, Dtype::F32, batch, rest);
@@ -36,7 +36,7 @@ fn tensor(name: &str, dtype: Dtype, batch: &str, rest: &[i64]) -> Tensor {
     Tensor { name: name.to_owned(), dtype, shape }
 }
 
-/// Whether a manifest's tensor fits that of its role's contract. Its name is free.
+/// Whether a manifest's tensor satisfies the role's contract. The tensor may have any name.
 pub(super) fn fits_contract(found: &Tensor, expected: &Tensor) -> bool {
     // The length of a vector or a text, which each set of models chooses for itself.
     let has_own_length = ["embeddings", "tokens"].contains(&expected.name.as_str());
@@ -46,7 +46,7 @@ pub(super) fn fits_contract(found: &Tensor, expected: &Tensor) -> bool {
                 found == expected || (has_own_length && *found > 0)
             }
             (Dimension::Free(_), Dimension::Free(_)) => true,
-            // A graph for frames of any size takes ours, too.
+            // A graph for frames of any size also accepts the rendered views.
             (Dimension::Free(_), Dimension::Fixed(expected)) => {
                 usize::try_from(*expected).is_ok_and(|expected| expected == VIEW_SIZE_PX)
             }
@@ -55,7 +55,7 @@ pub(super) fn fits_contract(found: &Tensor, expected: &Tensor) -> bool {
     found.dtype == expected.dtype && is_shape_right
 }
 
-/// Whether a graph's tensor is that of its manifest. Names of free lengths do not count.
+/// Whether a graph's tensor matches the manifest. The names of dynamic dimensions are ignored.
 pub(crate) fn is_same_tensor(found: &Tensor, expected: &Tensor) -> bool {
     let is_same = |(found, expected): (&Dimension, &Dimension)| match (found, expected) {
         (Dimension::Fixed(found), Dimension::Fixed(expected)) => found == expected,
@@ -87,20 +87,24 @@ pub(crate) fn check_tensors(
 
 /// Formats tensors as text, such as `frames u8 [n, 518, 518, 3]`, separated by commas.
 fn describe(tensors: &[Tensor]) -> String {
-    let one = |tensor: &Tensor| {
-        let dtype = match tensor.dtype {
-            Dtype::U8 => "u8",
-            Dtype::I64 => "i64",
-            Dtype::F32 => "f32",
-        };
-        let dimension = |dimension: &Dimension| match dimension {
-            Dimension::Fixed(length) => length.to_string(),
-            Dimension::Free(name) if name.is_empty() => "?".to_owned(),
-            Dimension::Free(name) => name.clone(),
-        };
-        let shape: Vec<String> = tensor.shape.iter().map(dimension).collect();
-        format!("`{}` {dtype} [{}]", tensor.name, shape.join(", "))
-    };
-    let all: Vec<String> = tensors.iter().map(one).collect();
+    let all: Vec<String> = tensors.iter().map(describe_tensor).collect();
     if all.is_empty() { "none".to_owned() } else { all.join(", ") }
+}
+
+fn describe_tensor(tensor: &Tensor) -> String {
+    let dtype = match tensor.dtype {
+        Dtype::U8 => "u8",
+        Dtype::I64 => "i64",
+        Dtype::F32 => "f32",
+    };
+    let shape: Vec<String> = tensor.shape.iter().map(describe_dimension).collect();
+    format!("`{}` {dtype} [{}]", tensor.name, shape.join(", "))
+}
+
+fn describe_dimension(dimension: &Dimension) -> String {
+    match dimension {
+        Dimension::Fixed(length) => length.to_string(),
+        Dimension::Free(name) if name.is_empty() => "?".to_owned(),
+        Dimension::Free(name) => name.clone(),
+    }
 }

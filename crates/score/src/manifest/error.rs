@@ -14,7 +14,7 @@ pub enum ManifestError {
     /// There is no such folder, or it has no manifest.
     #[error("there are no models in `{}`: {}", .0.display(), advice::for_no_models(.0))]
     NoModels(PathBuf),
-    /// A file that the manifest names is not there.
+    /// A file that the manifest lists is missing.
     #[error("`{}` is missing; {advice}", path.display())]
     Missing { path: PathBuf, advice: String },
     /// A file of the folder cannot be read.
@@ -57,14 +57,14 @@ pub enum ManifestError {
         /// The length of the texts' vectors.
         text: i64,
     },
-    /// The views that a model looks at are not views of a splat.
+    /// A model's list of views is invalid for its role.
     #[error("`{role}` looks at the views {views:?}; it must be different ones of 0 to {last}, and all of them for `lpips`, or two neighbours", last = VIEW_COUNT - 1)]
     Views {
         role: Role,
         /// The views in the manifest.
         views: Vec<usize>,
     },
-    /// A calibration makes no alignment of a cosine.
+    /// A calibration's offset or scale is out of range.
     #[error(
         "the calibration for {prompts} has offset {offset} and scale {scale}; the offset must be a cosine, from -1 to 1, and \
          the scale above 0 and at most 2"

@@ -15,7 +15,7 @@ use crate::tokenizer::{ClipTokenizer, Tokenizer, UnigramTokenizer};
 
 impl Manifest {
     /// Returns the path of a role's graph, after verifying the checksums of the graph and of its weights. Files in
-    /// `checked` are not read again, and the others are added to it: several graphs may refer to the same weights.
+    /// `checked` are not read again, because graphs may share weights. Newly verified files are added to `checked`.
     ///
     /// # Errors
     /// If a file cannot be read, or its checksum differs from the manifest.
@@ -66,9 +66,10 @@ impl Manifest {
         if !is_plain {
             return Err(ManifestError::FileName(file.name.clone()));
         }
-        let (path, advice) = (folder.join(&file.name), || for_damage(self, folder));
+        let path = folder.join(&file.name);
         if path.try_exists().is_ok_and(|exists| !exists) {
-            let advice = BrokenLink::above(&path).map_or_else(advice, |link| link.to_string());
+            let advice =
+                BrokenLink::above(&path).map_or_else(|| for_damage(self, folder), |link| link.to_string());
             return Err(ManifestError::Missing { path, advice });
         }
         let found = sha256_file(&path)?;
@@ -77,7 +78,7 @@ impl Manifest {
                 path,
                 expected: file.sha256.clone(),
                 found,
-                advice: advice(),
+                advice: for_damage(self, folder),
             });
         }
         Ok(path)
@@ -89,18 +90,18 @@ pub fn sha256_hex(bytes: &[u8]) -> String {
     hex::encode(digest::digest(&SHA256, bytes))
 }
 
-/// The lower-case hex SHA-256 of a file, which is read in pieces, since real weights have more than a gigabyte.
+/// The lower-case hex SHA-256 of a file, which is read in chunks, since real weights have more than a gigabyte.
 pub fn sha256_file(path: &Path) -> Result<String, ManifestError> {
     let read_error = |source| ManifestError::Read { path: path.to_owned(), source };
     let mut hasher = digest::Context::new(&SHA256);
     let mut reader = fs::File::open(path).map_err(read_error)?;
-    let mut piece = vec![0; 1 << 20];
+    let mut chunk = vec![0; 1 << 20];
     loop {
-        let length = reader.read(&mut piece).map_err(read_error)?;
+        let length = reader.read(&mut chunk).map_err(read_error)?;
         if length == 0 {
             break;
         }
-        hasher.update(&piece[..length]);
+        hasher.update(&chunk[..length]);
     }
     Ok(hex::encode(hasher.finish()))
 }

@@ -41,7 +41,7 @@ impl Manifest {
         }
         manifest.check_vectors()?;
         if let Languages::Listed(listed) = &manifest.languages {
-            listed.check(manifest.models.clip_text.answer_length()).map_err(ManifestError::Languages)?;
+            listed.check(manifest.models.clip_text.output_length()).map_err(ManifestError::Languages)?;
         }
         check_calibration("texts", manifest.calibration.text)?;
         check_calibration("pictures", manifest.calibration.image)?;
@@ -50,20 +50,20 @@ impl Manifest {
 
     fn check_vectors(&self) -> Result<(), ManifestError> {
         let [image, text] =
-            [Role::ClipImage, Role::ClipText].map(|role| self.models.get(role).answer_length());
+            [Role::ClipImage, Role::ClipText].map(|role| self.models.get(role).output_length());
         if image == text { Ok(()) } else { Err(ManifestError::VectorLengths { image, text }) }
     }
 }
 
-/// The distance compares each view with the next one, so it needs all of them, or two neighbours.
+/// LPIPS compares each view with the next view, so that role needs either all views or two neighbours.
 fn check_views(role: Role, views: &[usize]) -> Result<(), ManifestError> {
     let is_new = |(index, view): (usize, &usize)| *view < VIEW_COUNT && !views[..index].contains(view);
-    let takes_some = match role {
+    let allows_subset = match role {
         Role::ClipImage | Role::ImageImage | Role::Iqa => true,
         Role::Lpips => matches!(views, [one, other] if one.abs_diff(*other) == 1),
         Role::ClipText => false,
     };
-    if views.is_empty() || (takes_some && views.iter().enumerate().all(is_new)) {
+    if views.is_empty() || (allows_subset && views.iter().enumerate().all(is_new)) {
         return Ok(());
     }
     Err(ManifestError::Views { role, views: views.to_vec() })

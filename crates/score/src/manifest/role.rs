@@ -5,15 +5,15 @@ use std::fmt;
 /// The purpose of a model.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Role {
-    /// Maps views to unit vectors that can be compared with those of texts (originally `OpenCLIP` `convnext_large_d`).
+    /// Maps views to unit vectors that can be compared with text vectors (upstream: `OpenCLIP` `convnext_large_d`).
     ClipImage,
-    /// Maps texts to unit vectors that can be compared with those of views (originally `OpenCLIP` `convnext_large_d`).
+    /// Maps texts to unit vectors that can be compared with view vectors (upstream: `OpenCLIP` `convnext_large_d`).
     ClipText,
-    /// Maps views and prompt pictures to unit vectors (originally LLM2CLIP-Openai-L-14-336).
+    /// Maps views and prompt images to unit vectors (upstream: LLM2CLIP-Openai-L-14-336).
     ImageImage,
-    /// Maps views to a quality in 0..=1 (originally DINOv2-small with a linear head and a sigmoid).
+    /// Maps views to a quality in 0..=1 (upstream: DINOv2-small with a linear head and a sigmoid).
     Iqa,
-    /// Computes the perceptual distance of each view to the next one, and of the last to the first (originally LPIPS on
+    /// Computes the perceptual distance of each view to the next one, and of the last to the first (upstream: LPIPS on
     /// `AlexNet`).
     Lpips,
 }
