@@ -9,7 +9,7 @@ mod filter;
 pub mod labels;
 mod room;
 
-pub use entry::{Asker, Entry, Maker, MeshGap, MinerWarning, Progress, Shelving};
+pub use entry::{Asker, Entry, Maker, Progress, Shelving};
 pub use filter::{Filter, MinerFilter, fold};
 pub use labels::{LabelError, Labels};
 pub use room::{Fullness, Library};

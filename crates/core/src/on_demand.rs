@@ -41,7 +41,7 @@ pub use assigning::{Choice, candidates, is_wanted, release};
 pub use assigning::{give_back, has_impossible_cooldown, lift_cooldown};
 pub use crowd::Crowd;
 #[doc(hidden)]
-pub use generator_errors::GeneratorErrors;
+pub use generator_errors::{GeneratorErrors, Strikes};
 pub use performance::Performance;
 pub use presence::{Abilities, Presence};
 pub use rating::rated;

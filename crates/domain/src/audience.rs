@@ -2,12 +2,10 @@
 //!
 //! A generator can quote a prompt in any form, so no filter can clean its message. The message is shown whole or not at all.
 
-use std::collections::BTreeMap;
-
-use sn17_core::on_demand::attendance::{Attendance, Pause, Redact};
-use sn17_core::{Hotkey, TaskId};
+use sn17_core::TaskId;
 
 use crate::category::Category;
+use crate::miner::pause::Pause;
 
 /// The causes that sn17's miner writes itself. `#` stands for a number.
 const PUBLIC_TEMPLATES: [&str; 6] = [
@@ -28,8 +26,9 @@ pub enum Audience<'a> {
     Anyone,
 }
 
-impl Redact for Audience<'_> {
-    fn cause(&self, pause: &Pause) -> String {
+impl Audience<'_> {
+    /// The cause of a pause, or only its category if this reader may not see the cause.
+    pub(crate) fn cause(self, pause: &Pause) -> String {
         let may_read = match self {
             Self::Operator => true,
             Self::OwnerOf(tasks) => pause.task.is_some_and(|task| tasks.contains(&task)),
@@ -56,28 +55,4 @@ fn matches_template(text: &str, template: &str) -> bool {
         rest = tail;
     }
     rest.is_empty()
-}
-
-/// Fills in the task of a reported pause from the report's `failed` and `keeps`.
-///
-/// Release 0.6.0 sends neither a category nor a task, and sends `failed` only with the first pull of a pause.
-pub fn attribute(pause: &Pause, failed: Option<TaskId>, keeps: Option<TaskId>, miner: &Attendance) -> Pause {
-    let mut task = pause.task.or(failed);
-    if task.is_none() && pause.category.is_empty() {
-        let ongoing = miner.pause(&Audience::Operator).filter(|earlier| earlier.cause == pause.cause);
-        task = ongoing.map_or(keeps, |earlier| earlier.task);
-    }
-    Pause { task, category: Category::from_code(&pause.category).code().to_owned(), ..pause.clone() }
-}
-
-/// The causes that tasks' failure reasons may quote: a public cause for each paused miner, and the message for the pause's own task.
-pub fn pause_causes(miners: &[Attendance]) -> BTreeMap<(Hotkey, Option<TaskId>), String> {
-    let mut causes = BTreeMap::new();
-    for miner in miners {
-        let Some(pause) = miner.pause(&Audience::Operator) else { continue };
-        for task in [None, pause.task] {
-            causes.insert((miner.presence.hotkey, task), Audience::OwnerOf(task.as_slice()).cause(&pause));
-        }
-    }
-    causes
 }

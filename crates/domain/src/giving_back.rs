@@ -2,17 +2,19 @@
 
 use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{Step, View};
-use sn17_core::on_demand::attendance::{Attendance, kind_of};
-use sn17_core::on_demand::suspects::{Blame, Failure};
+use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::on_demand::{self, GeneratorErrors, Performance};
 use sn17_core::policy::{OnDemandRules, Policy};
 use sn17_core::state::TaskState;
 use sn17_core::{TaskId, UnixMs};
 
+use crate::miner::failures::{Blame, Failure};
+use crate::miner::status::MinerStatus;
+
 /// The records that are written in the same commit as the task.
 #[derive(Clone, Debug)]
 pub struct Records {
-    pub miner: Attendance,
+    pub miner: MinerStatus,
     pub performance: Performance,
     pub errors: GeneratorErrors,
 }
@@ -52,7 +54,7 @@ pub fn decide(
     let mut blame = Blame::Generator;
     if let Some(error) = error {
         let failure = Failure { position, kind: kind_of(&task.prompt), is_rejection: error.is_rejection };
-        blame = miner.suspects.note_failure(failure, &mut strikes, rules);
+        blame = miner.failures.note_failure(failure, &mut strikes, rules);
         *errors = errors.clone().with(hotkey, error.message.clone(), now);
     }
     if errors.strikes(hotkey) != Some(strikes) {

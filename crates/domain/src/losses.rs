@@ -5,12 +5,13 @@
 
 use sn17_core::glicko::Outcome;
 use sn17_core::ledger::{LoadSpec, Step, View};
-use sn17_core::on_demand::attendance::Attendance;
 use sn17_core::on_demand::parking::{is_unfinished_holder, takes_late_object};
 use sn17_core::on_demand::rated;
 use sn17_core::policy::Policy;
 use sn17_core::state::{Key, TaskState};
 use sn17_core::{Hotkey, UnixMs};
+
+use crate::miner::status::MinerStatus;
 
 /// How often an ended task is checked for a late result.
 const LATE_CHECK_SECS: u64 = 600;
@@ -18,16 +19,21 @@ const LATE_CHECK_SECS: u64 = 600;
 const LATE_SECS_MAX: u64 = 30 * 24 * 3600;
 
 /// The tasks that are due for a check. No keys if there is nothing to do.
-pub fn load(miner: &Attendance, now: UnixMs) -> LoadSpec {
-    let due = miner.suspects.pending_losses.iter().filter(|loss| loss.check_at <= now);
+pub fn load(miner: &MinerStatus, now: UnixMs) -> LoadSpec {
+    let due = miner.failures.pending_losses.iter().filter(|loss| loss.check_at <= now);
     LoadSpec::keys(due.map(|loss| Key::Task(loss.task)))
 }
 
 /// Rates at most one loss. The reply is the attendance to store in the same commit, or none if nothing has changed.
-pub fn rate_next(view: &View, miner: &Attendance, now: UnixMs, policy: &Policy) -> Step<Option<Attendance>> {
+pub fn rate_next(
+    view: &View,
+    miner: &MinerStatus,
+    now: UnixMs,
+    policy: &Policy,
+) -> Step<Option<MinerStatus>> {
     let mut updated = miner.clone();
     let winner = take_next_winner(view, &mut updated, now);
-    if updated.suspects == miner.suspects {
+    if updated.failures == miner.failures {
         return Step::Reply(None);
     }
     let mut step = Step::Commit { writes: Vec::new(), reply: () };
@@ -38,10 +44,10 @@ pub fn rate_next(view: &View, miner: &Attendance, now: UnixMs, policy: &Policy) 
 }
 
 /// Also drops the tasks that can bring no further loss.
-fn take_next_winner(view: &View, miner: &mut Attendance, now: UnixMs) -> Option<Hotkey> {
+fn take_next_winner(view: &View, miner: &mut MinerStatus, now: UnixMs) -> Option<Hotkey> {
     let loser = miner.presence.hotkey;
     let mut winner = None;
-    miner.suspects.pending_losses.retain_mut(|loss| {
+    miner.failures.pending_losses.retain_mut(|loss| {
         if winner.is_some() || now < loss.check_at {
             return true;
         }

@@ -1,13 +1,14 @@
 //! Decides which warnings a task has. `docs/api.md` lists the codes.
 
 use sn17_core::library::filing::LATE_SECS_MAX;
-use sn17_core::library::{Entry, MeshGap, MinerWarning};
 use sn17_core::on_demand::GeneratorErrors;
 use sn17_core::on_demand::parking::takes_late_object;
 use sn17_core::policy::Policy;
 use sn17_core::spending::has_paid;
 use sn17_core::state::{Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+
+use crate::task::metadata::{MeshGap, MinerWarning, TaskMetadata};
 
 pub const RESULT_PENDING: &str = "result_pending";
 pub const SEED_IGNORED: &str = "seed_ignored";
@@ -29,7 +30,7 @@ pub struct TaskWarning {
 }
 
 /// Adds a miner's warning to the task's entry. An ignored seed is worth a warning only if the client chose the seed.
-pub fn record(entry: &mut Entry, task: &Task, warning: MinerWarning) {
+pub fn record(entry: &mut TaskMetadata, task: &Task, warning: MinerWarning) {
     let is_about_seed = [SEED_IGNORED, SEED_UNSUPPORTED].contains(&warning.code.as_str());
     if warning.code == SEED_IGNORED && !entry.unseeded.contains(&warning.hotkey) {
         entry.unseeded.push(warning.hotkey);
@@ -41,7 +42,7 @@ pub fn record(entry: &mut Entry, task: &Task, warning: MinerWarning) {
 }
 
 /// The seed that a miner was given, unless its generator ignored the seed.
-pub fn used_seed(id: TaskId, task: &Task, entry: &Entry, hotkey: &Hotkey) -> Option<u32> {
+pub fn used_seed(id: TaskId, task: &Task, entry: &TaskMetadata, hotkey: &Hotkey) -> Option<u32> {
     task.seed_for(id, hotkey).filter(|_| !entry.unseeded.contains(hotkey))
 }
 
@@ -52,14 +53,14 @@ pub fn is_mesh_late(task: &Task, pending_since: UnixMs, secs: u64, now: UnixMs) 
 }
 
 /// Whether [`of_task`] needs the generators' errors. Ordinary tasks save that read.
-pub fn needs_generator_errors(task: &Task, entry: &Entry) -> bool {
+pub fn needs_generator_errors(task: &Task, entry: &TaskMetadata) -> bool {
     unmet_request(task, entry).is_some() && failed_miners(task).next().is_some()
 }
 
 /// All warnings of a task.
 pub fn of_task(
     task: &Task,
-    entry: &Entry,
+    entry: &TaskMetadata,
     errors: &GeneratorErrors,
     now: UnixMs,
     policy: &Policy,
@@ -74,7 +75,7 @@ pub fn of_task(
 }
 
 /// The paid jobs that may still add a result to an ended task. Ordering the task again would pay twice.
-fn pending_results(task: &Task, entry: &Entry, now: UnixMs) -> impl Iterator<Item = TaskWarning> {
+fn pending_results(task: &Task, entry: &TaskMetadata, now: UnixMs) -> impl Iterator<Item = TaskWarning> {
     let is_recent = task.state.ended().is_some_and(|ended| now < ended.plus_secs(LATE_SECS_MAX));
     let may_grow = is_recent && takes_late_object(task);
     let unfinished = task.holders.iter().filter(move |holder| may_grow && !holder.finished);
@@ -103,14 +104,14 @@ fn mesh_warning(task: &Task, hotkey: Hotkey, gap: &MeshGap, now: UnixMs) -> Opti
 
 fn shortfall_warnings(
     task: &Task,
-    entry: &Entry,
+    entry: &TaskMetadata,
     errors: &GeneratorErrors,
     policy: &Policy,
 ) -> Vec<TaskWarning> {
     let Some(requested) = unmet_request(task, entry) else { return Vec::new() };
     let failures = failed_miners(task).count();
     // Clients send the maximum to mean "every generator", however few the network has.
-    let is_open_ended = entry.chosen_miners.is_empty() && requested >= usize::from(policy.tasks.copies);
+    let is_open_ended = entry.allowed_miners.is_empty() && requested >= usize::from(policy.tasks.copies);
     let cause = match failures {
         0 if is_open_ended => return Vec::new(),
         0 => "no other generator delivered before the task ended".to_owned(),
@@ -129,8 +130,8 @@ fn shortfall_warnings(
 }
 
 /// The number of results that the client asked for, by number or by naming miners, if the task has succeeded with fewer.
-fn unmet_request(task: &Task, entry: &Entry) -> Option<usize> {
-    let requested = match entry.chosen_miners.len() {
+fn unmet_request(task: &Task, entry: &TaskMetadata) -> Option<usize> {
+    let requested = match entry.allowed_miners.len() {
         0 => usize::from(entry.requested_results?),
         named => named,
     };

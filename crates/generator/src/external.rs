@@ -4,10 +4,10 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow};
-use sn17_core::on_demand::attendance::Pause;
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_domain::category::Category;
 use sn17_domain::failure::Failure;
+use sn17_domain::miner::pause::Pause;
 use sn17_domain::warnings::SEED_UNSUPPORTED;
 use sn17_splat_file::{BadMesh, UpAxes};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};

@@ -13,10 +13,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
 use parking_lot::Mutex;
-use sn17_core::on_demand::attendance::Pause;
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_domain::category::Category;
 use sn17_domain::failure::{downloads_max, is_error_page};
+use sn17_domain::miner::pause::Pause;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use crate::args::GeneratorArgs;
@@ -28,11 +28,12 @@ use crate::placeholders::{Values, plain};
 use crate::preset::{Request, Step, Steps};
 use crate::prompt::short_hash;
 use crate::service::{POLL_TIMEOUT, Service, host_of};
-pub(crate) use attempt::Attempt;
 use attempt::paid_calls;
 use journal::{Entry, Journal};
 use progress::Progress;
 use run::{Run, check_reply};
+
+pub(crate) use attempt::Attempt;
 
 /// After a wrong key or an empty account, a miner in a competition waits so long. Otherwise it would take one task after the
 /// other, and skip each.

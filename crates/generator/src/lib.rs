@@ -50,29 +50,30 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use sn17_core::Hotkey;
-use sn17_core::on_demand::attendance::Pause;
 use sn17_core::spending::CallsPerTask;
+use sn17_domain::miner::pause::Pause;
 use sn17_splat::procedural::Quality;
 use sn17_splat::{Damage, Splats};
 use sn17_splat_file::{Turn, UpAxes, encode_for_network};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
 use answer::Answer;
+use built_in::{BUILT_IN, Composer};
+use external::{External, Limits};
+use job::Job;
+use pool::Pool;
+
 pub use answer::{Made, network_splat};
 pub use archive::{is_to_unpack, unpack};
 pub use args::GeneratorArgs;
-use built_in::{BUILT_IN, Composer};
 pub use catalogue::{Listed, list_presets, preset_text};
 pub use consent::ConsentArgs;
 pub use external::GENERATED_WITHIN;
-use external::{External, Limits};
 pub use failure::{Diagnosis, OtherKindOnly};
-use job::Job;
 pub use job::SentCalls;
 pub use key::Environment;
 pub use naming::{PublicName, plain_spelling};
 pub use order::{Ask, Order};
-use pool::Pool;
 pub use preset::Checked;
 pub use prompt::random_seed;
 pub use secrets::{without_public_addresses, words_for_clients};

@@ -9,7 +9,7 @@ use std::time::Duration;
 use sn17_core::TaskId;
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_domain::failure::Failure;
-use sn17_wire::report::Report;
+use sn17_domain::report::Report;
 use sn17_wire::synapse::ProtocolTask;
 use tokio::time::Instant;
 
@@ -22,6 +22,7 @@ use crate::thinning::FullObject;
 use crate::{precheck, troubles};
 use attempt::Outcome;
 use shift::assigned_task;
+
 pub(crate) use shift::{Memory, Shift};
 
 /// Minimum time between the starts of two pulls that bring no task.

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use sn17_core::TaskId;
+use sn17_domain::report::Report;
 use sn17_domain::retry::parked_delay;
-use sn17_wire::report::Report;
 use tokio::time::Instant;
 
 #[derive(Debug, Default)]

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use sn17_core::TaskId;
-use sn17_core::on_demand::attendance::Pause;
 use sn17_domain::category::Category;
 use sn17_domain::failure::Failure;
+use sn17_domain::miner::pause::Pause;
 use sn17_domain::retry::{Backoff, FailureStreak, UNUSABLE_FILES_MAX};
 use sn17_wire::synapse::PromptKind;
 use tokio::time::Instant;

@@ -10,11 +10,11 @@ use bytes::Bytes;
 use futures_util::stream;
 use parking_lot::Mutex;
 use sn17_app::{Announcement, AssignedTask, OriginalError, PullAnswer, PullOptions, SubmitNotes};
-use sn17_core::on_demand::attendance::Pause;
 use sn17_core::on_demand::paid_job::{Action, Demand, JobState, Remaining, next};
 use sn17_core::{TaskId, UnixMs};
+use sn17_domain::miner::pause::Pause;
+use sn17_domain::report::Report;
 use sn17_wire::originals::Next;
-use sn17_wire::report::Report;
 use tokio::sync::Notify;
 
 use crate::miners;

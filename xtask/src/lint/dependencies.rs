@@ -15,6 +15,7 @@ use crate::workspace::{Package, Workspace};
 enum Layer {
     Rules,
     Formats,
+    Domain,
     UseCases,
     /// Every other library of the product.
     Adapters,
@@ -61,7 +62,7 @@ const SERVERS: &[&str] = &["axum", "aws-*", "openssl"];
 /// What a package must not pull in, not even indirectly; a trailing `*` stands for any ending.
 const BANS: &[(&str, &[&str])] = &[
     ("sn17-core", IMPURE),
-    ("sn17-domain", IMPURE),
+    ("sn17-domain", RUNTIMES),
     ("sn17-splat", IMPURE),
     ("sn17-picture", IMPURE),
     ("sn17-page", IMPURE),
@@ -136,8 +137,9 @@ fn layer_of(workspace: &Workspace, package: &Package) -> Layer {
     let manifest = workspace.relative(&package.manifest_path);
     let is_in = |folders: &[&str]| folders.iter().any(|folder| manifest.starts_with(folder));
     match package.name.as_str() {
-        "sn17-core" | "sn17-domain" => Layer::Rules,
+        "sn17-core" => Layer::Rules,
         "sn17-splat" | "sn17-wire" => Layer::Formats,
+        "sn17-domain" => Layer::Domain,
         "sn17-app" => Layer::UseCases,
         "sn17-aws-cli" | "sn17-cli" => Layer::EntryPoints,
         _ if is_in(&["crates"]) => Layer::Adapters,

@@ -2,9 +2,10 @@
 
 use sn17_core::choices::{self, Choice, Choices, NotChosen, Opinion, Tally};
 use sn17_core::ledger::{LoadSpec, Step, View, Write};
-use sn17_core::library::{Entry, Maker};
+use sn17_core::library::Maker;
 use sn17_core::state::{Item, Key, Task};
 use sn17_core::{Hotkey, TaskId};
+use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::ss58;
 
 use crate::on_demand::find_miner;
@@ -17,12 +18,12 @@ use crate::{App, Caller, TaskDetails};
 struct Found {
     id: TaskId,
     task: Task,
-    entry: Slot<Entry>,
+    entry: Slot<TaskMetadata>,
 }
 
 impl Found {
     fn choices(&self) -> Option<&Choices> {
-        self.entry.value.as_ref()?.choices.as_ref()
+        self.entry.value.as_ref()?.votes.as_ref()
     }
 }
 
@@ -94,7 +95,7 @@ impl App {
         tally.replace(&found.task, found.choices(), &after);
 
         let mut entry = found.entry.value.clone().unwrap_or_else(|| self.late_entry());
-        entry.choices = Some(after).filter(|after| !after.made.is_empty());
+        entry.votes = Some(after).filter(|after| !after.made.is_empty());
         let mut records = vec![found.entry.put(&entry)];
         if tally != tally_before {
             records.push(tally_slot.put(&tally));

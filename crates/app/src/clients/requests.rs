@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use futures_util::future;
 use sn17_core::ledger::LoadSpec;
-use sn17_core::library::{Asker, Entry, Fullness, Shelving};
+use sn17_core::library::{Asker, Fullness, Shelving};
 use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::on_demand::clockless;
 use sn17_core::policy::TaskRules;
 use sn17_core::state::{Extras, Kept, Key, ModelSet, Origin, Prompt, RequestName, Task, TaskState, Webhook};
 use sn17_core::task::{self, NewTask};
 use sn17_core::{Hotkey, TaskId, UnixMs, request};
+use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::v1::{LibraryState, TaskOptions};
 
 use crate::clients::mesh_mode;
@@ -226,7 +227,7 @@ impl App {
         if let Some(retry_after_secs) = self.quota_wait(caller, now) {
             return Err(AddTaskError::QuotaExceeded { retry_after_secs });
         }
-        let chosen_miners = Box::pin(self.resolve_choice(&options.miners, kind_of(&new.prompt))).await?;
+        let allowed_miners = Box::pin(self.resolve_choice(&options.miners, kind_of(&new.prompt))).await?;
         let library = self.library_for_new_task(caller).await?;
         if let Some(full) = library.filter(|library| library.fullness() == Fullness::Full) {
             return Err(AddTaskError::LibraryFull(LibraryState::new(&full).warning.unwrap_or_default()));
@@ -255,17 +256,17 @@ impl App {
         let mut records = Vec::from_iter(has_mesh_mode.then(|| mesh_mode::record_of(id, mode_until)));
         if self.regime.has_entries() {
             let latest_expiry = now.plus_secs(rules.deadline_secs).plus_secs(rules.lifetime_secs);
-            let mut entry = Entry {
+            let mut entry = TaskMetadata {
                 labels: options.labels,
-                asker: Some(Asker { owner: caller.key.owner.clone(), account: Some(caller.account) }),
-                chosen_miners,
+                requester: Some(Asker { owner: caller.key.owner.clone(), account: Some(caller.account) }),
+                allowed_miners,
                 requested_results: results.filter(|results| *results > 1),
-                shelving: if library.is_some() {
+                archival: if library.is_some() {
                     Shelving::Unfiled
                 } else {
                     Shelving::Expiring(latest_expiry)
                 },
-                ..Entry::default()
+                ..TaskMetadata::default()
             };
             entry.index(&new.prompt);
             records.push(Slot::vacant(entry_id(new.owner, id)).put(&entry));

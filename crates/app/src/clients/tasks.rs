@@ -6,9 +6,10 @@ use std::collections::BTreeMap;
 use futures_util::future;
 use sn17_core::choices::is_too_close;
 use sn17_core::ledger::{LoadSpec, Step, Stored, View};
-use sn17_core::library::{Entry, filing};
+use sn17_core::library::filing;
 use sn17_core::state::{Item, Key, KeyHash, Prompt, Task, TaskResult, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs, index, task};
+use sn17_domain::task::metadata::TaskMetadata;
 use sn17_domain::warnings::used_seed;
 use sn17_wire::v1::{Waiting, Warning};
 
@@ -49,7 +50,7 @@ pub struct TaskDetails {
     /// What it waits for, while it is open on demand.
     pub waiting: Option<Waiting>,
     /// In a competition it has nothing but choices.
-    pub entry: Entry,
+    pub entry: TaskMetadata,
     /// The account of the key that looks at it.
     pub viewer: KeyHash,
     /// Whether the judge cannot tell its best result from another.
@@ -70,7 +71,10 @@ impl App {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
         match view.get(&Key::Task(id)) {
             Some(stored) => {
-                self.with_verdicts(self.details_of(caller, id, stored.clone(), Entry::default()).await?).await
+                self.with_verdicts(
+                    self.details_of(caller, id, stored.clone(), TaskMetadata::default()).await?,
+                )
+                .await
             }
             None => Ok(None),
         }
@@ -88,7 +92,7 @@ impl App {
         let key = Key::Task(id);
         match self.leaving.unless(self.ports.ledger.watch(&key, rev, until)).await.transpose()?.flatten() {
             Some(stored) => {
-                self.with_verdicts(self.details_of(caller, id, stored, Entry::default()).await?).await
+                self.with_verdicts(self.details_of(caller, id, stored, TaskMetadata::default()).await?).await
             }
             None => Ok(None),
         }
@@ -99,7 +103,7 @@ impl App {
         caller: &Caller,
         id: TaskId,
         stored: Stored,
-        entry: Entry,
+        entry: TaskMetadata,
     ) -> PortResult<Option<TaskDetails>> {
         let Stored { rev, expires, item: Item::Task(mut task), .. } = stored else { return Ok(None) };
         if !caller.sees(&task) {
@@ -139,8 +143,8 @@ impl App {
         }))
     }
 
-    fn is_too_close(&self, task: &Task, entry: &Entry) -> bool {
-        is_too_close(task, entry.choices.as_ref(), self.regime.close_scores())
+    fn is_too_close(&self, task: &Task, entry: &TaskMetadata) -> bool {
+        is_too_close(task, entry.votes.as_ref(), self.regime.close_scores())
     }
 
     async fn with_verdicts(&self, details: Option<TaskDetails>) -> PortResult<Option<TaskDetails>> {

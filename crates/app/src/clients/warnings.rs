@@ -1,9 +1,9 @@
 //! Stores and reads a task's warnings. They are part of the task's entry, so they move and are deleted with the task.
 
-use sn17_core::library::{Entry, MinerWarning};
 use sn17_core::on_demand::GeneratorErrors;
 use sn17_core::state::Task;
 use sn17_core::{Hotkey, TaskId};
+use sn17_domain::task::metadata::{MinerWarning, TaskMetadata};
 use sn17_domain::warnings::{self, TaskWarning};
 use sn17_wire::ss58;
 use sn17_wire::v1::Warning;
@@ -45,7 +45,7 @@ impl App {
         &self,
         id: TaskId,
         task: &Task,
-        entry: &Entry,
+        entry: &TaskMetadata,
     ) -> PortResult<Vec<Warning>> {
         let errors: Option<GeneratorErrors> = if warnings::needs_generator_errors(task, entry) {
             self.record(&id.to_string()).await?

@@ -6,9 +6,9 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use sn17_core::leaderboard::Leaderboard;
 use sn17_core::on_demand::Performance;
-use sn17_core::on_demand::attendance::Attendance;
 use sn17_core::on_demand::precedence::Precedence;
 use sn17_domain::audience::Audience;
+use sn17_domain::miner::status::MinerStatus;
 use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow};
 use sn17_wire::v1::{MinerState, PeoplesChoices, PeoplesRating};
 
@@ -115,7 +115,7 @@ impl App {
         let (mut present, mut performances) = (BTreeMap::new(), BTreeMap::new());
         if on_demand {
             leaderboard.rows.sort_by(|a, b| b.rating.total_cmp(&a.rating));
-            present = records::list::<Attendance>(store, now).await?;
+            present = records::list::<MinerStatus>(store, now).await?;
             performances = records::list::<Performance>(store, now).await?;
         }
         let mut names = self.miner_names().await?;

@@ -6,16 +6,17 @@ mod record;
 
 use std::collections::BTreeMap;
 
-use sn17_core::library::{Entry, MeshGap};
 use sn17_core::state::{Key, Task, TaskResult};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::task::metadata::{MeshGap, TaskMetadata};
 use sn17_domain::warnings::is_mesh_late;
 
 use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::{App, records};
+use record::{Original, Stage, checked_key, update_gaps, upload_key};
+
 pub use receiving::{Announcement, OriginalError};
 pub(crate) use record::kept_original_key;
-use record::{Original, Stage, checked_key, update_gaps, upload_key};
 
 /// How long a request waits for an original that is on its way. With the making of our own mesh after that, it still ends
 /// within the 30 s of a CDN.
@@ -33,7 +34,7 @@ pub struct OriginalOffer {
 impl App {
     /// The originals of a task's results, refused ones included, that are ready or on their way, by miner.
     pub async fn originals(&self, id: TaskId, task: &Task) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
-        self.originals_updating(id, task, &mut Entry::default()).await
+        self.originals_updating(id, task, &mut TaskMetadata::default()).await
     }
 
     /// Like [`Self::originals`]. The same read brings the mesh gaps in `entry` up to date.
@@ -41,7 +42,7 @@ impl App {
         &self,
         id: TaskId,
         task: &Task,
-        entry: &mut Entry,
+        entry: &mut TaskMetadata,
     ) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
         let has_any = task.holders.iter().any(|holder| self.delivers_object_of(task, holder.hotkey));
         if !has_any || self.withholds_files(task) {

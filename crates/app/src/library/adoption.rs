@@ -4,8 +4,9 @@ use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
 use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{LoadSpec, Step, View};
-use sn17_core::library::{Entry, Shelving, filing};
+use sn17_core::library::{Shelving, filing};
 use sn17_core::state::{Item, Key, KeyHash};
+use sn17_domain::task::metadata::TaskMetadata;
 
 use super::entries::entry_id;
 use crate::App;
@@ -57,8 +58,9 @@ impl App {
 
     async fn adopt_task(&self, id: TaskId) -> PortResult<()> {
         let Some(task) = self.latest_task(id).await? else { return Ok(()) };
-        let slot = self.slot::<Entry>(entry_id(task.owner, id)).await?;
-        let mut entry = Entry { shelving: Shelving::Unfiled, ..slot.value.clone().unwrap_or_default() };
+        let slot = self.slot::<TaskMetadata>(entry_id(task.owner, id)).await?;
+        let mut entry =
+            TaskMetadata { archival: Shelving::Unfiled, ..slot.value.clone().unwrap_or_default() };
         entry.index(&task.prompt);
         let records = vec![slot.put(&entry)];
         let now = self.now();

@@ -1,8 +1,8 @@
 //! The request that repeats a task with its settings.
 
 use sn17_core::TaskId;
-use sn17_core::library::Entry;
 use sn17_core::state::{Extras, Prompt, Task};
+use sn17_domain::task::metadata::TaskMetadata;
 use sn17_domain::warnings;
 use sn17_wire::ss58;
 
@@ -64,13 +64,13 @@ impl App {
         if self.regime.has_entries() {
             request.options.labels = entry.labels;
             request.options.miners =
-                entry.chosen_miners.iter().map(|miner| ss58::encode(&miner.hotkey)).collect();
+                entry.allowed_miners.iter().map(|miner| ss58::encode(&miner.hotkey)).collect();
         }
         Ok(request)
     }
 }
 
-fn used_seed(id: TaskId, task: &Task, entry: &Entry) -> Result<Option<u32>, AgainError> {
+fn used_seed(id: TaskId, task: &Task, entry: &TaskMetadata) -> Result<Option<u32>, AgainError> {
     match task.best() {
         Some(best) => warnings::used_seed(id, task, entry, &best.hotkey).map(Some).ok_or(AgainError::NoSeed),
         // Without a result there is nothing to reproduce, so any seed will do.

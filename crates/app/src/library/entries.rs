@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use futures_util::future::try_join_all;
 use sn17_core::choices::can_be_chosen;
 use sn17_core::ledger::{LoadSpec, Step, View, Write};
-use sn17_core::library::{Entry, Shelving};
+use sn17_core::library::Shelving;
 use sn17_core::state::{Key, KeyHash, Task};
 use sn17_core::{TaskId, UnixMs, keeping};
+use sn17_domain::task::metadata::TaskMetadata;
 
 use crate::ports::{Joined, PortResult};
 use crate::records::{self, Record, RecordRange, Slot, retrying};
@@ -18,7 +19,7 @@ use crate::{App, Caller};
 const STRANGERS_MAX: usize = 16;
 
 /// By [`entry_id`].
-impl Record for Entry {
+impl Record for TaskMetadata {
     const KIND: &'static str = "entry";
 
     fn expires(&self) -> Option<UnixMs> {
@@ -62,18 +63,18 @@ impl App {
     }
 
     /// The first entry of a task of a competition or of an earlier release. It lasts long enough for a task that was kept today.
-    pub(crate) fn late_entry(&self) -> Entry {
+    pub(crate) fn late_entry(&self) -> TaskMetadata {
         let until = keeping::until(self.now(), &self.policy.tasks);
-        Entry { shelving: Shelving::Expiring(until), ..Entry::default() }
+        TaskMetadata { archival: Shelving::Expiring(until), ..TaskMetadata::default() }
     }
 
-    pub(crate) async fn entry_slot(&self, id: TaskId, task: &Task) -> PortResult<Slot<Entry>> {
+    pub(crate) async fn entry_slot(&self, id: TaskId, task: &Task) -> PortResult<Slot<TaskMetadata>> {
         let name = entry_id(task.owner, id);
         if self.may_have_entry(task) { self.slot(name).await } else { Ok(Slot::vacant(name)) }
     }
 
     /// An empty one if the task has none.
-    pub(crate) async fn entry_of(&self, id: TaskId, task: &Task) -> PortResult<Entry> {
+    pub(crate) async fn entry_of(&self, id: TaskId, task: &Task) -> PortResult<TaskMetadata> {
         Ok(self.entry_slot(id, task).await?.value.unwrap_or_default())
     }
 
@@ -82,11 +83,11 @@ impl App {
         &self,
         library: KeyHash,
         tasks: &[TaskId],
-    ) -> PortResult<BTreeMap<TaskId, Entry>> {
+    ) -> PortResult<BTreeMap<TaskId, TaskMetadata>> {
         let mut entries = BTreeMap::new();
         let Some((latest, oldest)) = tasks.iter().max().zip(tasks.iter().min()) else { return Ok(entries) };
         let range = RecordRange {
-            kind: Entry::KIND,
+            kind: TaskMetadata::KIND,
             after: entry_id(library, TaskId(latest.0.saturating_add(1))),
             last: entry_id(library, *oldest),
             containing: Vec::new(),
@@ -103,7 +104,8 @@ impl App {
             }
         }
         let slots =
-            try_join_all(unread.iter().map(|task| self.slot::<Entry>(entry_id(library, *task)))).await?;
+            try_join_all(unread.iter().map(|task| self.slot::<TaskMetadata>(entry_id(library, *task))))
+                .await?;
         entries.extend(unread.into_iter().zip(slots).filter_map(|(task, slot)| Some((task, slot.value?))));
         Ok(entries)
     }
@@ -141,9 +143,10 @@ impl App {
         if !self.may_have_entry(task) {
             return Ok(());
         }
-        let prolong = |entry: Option<Entry>| {
+        let prolong = |entry: Option<TaskMetadata>| {
             let entry = entry?;
-            (entry.expires()? < until).then_some(Entry { shelving: Shelving::Expiring(until), ..entry })
+            (entry.expires()? < until)
+                .then_some(TaskMetadata { archival: Shelving::Expiring(until), ..entry })
         };
         self.update_record(&entry_id(task.owner, id), prolong).await.map(drop)
     }

@@ -2,9 +2,10 @@
 
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::library::filing::{self, Filed, LooseObject, Plan};
-use sn17_core::library::{Entry, Maker, Progress, Shelving};
+use sn17_core::library::{Maker, Progress, Shelving};
 use sn17_core::state::{Key, Task};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::ss58;
 use sn17_wire::v1::LibraryState;
 
@@ -117,9 +118,9 @@ impl App {
             .filing_originals(plan.id, &copies.originals, &copies.lost_originals, &mut entry, as_of)
             .await?;
         let expects_more = plan.has_more || originals.has_pending || plan.expects_late_object(self.now());
-        entry.uploads.extend_from_slice(&plan.uploads);
-        entry.shelving = if expects_more { Shelving::Unfiled } else { Shelving::Filed };
-        entry.ending = Some(Progress::of(&plan.task));
+
+        entry.archival = if expects_more { Shelving::Unfiled } else { Shelving::Filed };
+        entry.final_status = Some(Progress::of(&plan.task));
         entry.index(&plan.task.prompt);
         self.note_makers(&mut entry, &plan.task).await?;
 
@@ -128,19 +129,23 @@ impl App {
         if !has_new_files && originals.write.is_none() && slot.value.as_ref() == Some(&entry) {
             return Ok(Filed::Done);
         }
-        let mut records = vec![slot.put(&entry)];
-        records.extend(originals.write);
+        let mut records = Vec::from_iter(originals.write);
         records.extend(self.resizing(copies.bytes, 0).await?);
         let load = plan.load();
         let plan = plan.clone();
         let bytes = copies.bytes;
         let decide = move |view: &View| {
-            filing::file(view, &plan, bytes).map(|reply| Joined { reply, records: records.clone() })
+            let mut entry = entry.clone();
+            let submissions =
+                plan.objects.iter().filter_map(|object| view.submission(plan.id, &object.hotkey));
+            entry.uploads.extend(submissions.filter_map(|(_, submission)| submission.blob.clone()));
+            let records = [vec![slot.put(&entry)], records.clone()].concat();
+            filing::file(view, &plan, bytes).map(|reply| Joined { reply, records })
         };
         self.transact_joined(Work::Other, as_of, load, decide).await
     }
 
-    async fn note_makers(&self, entry: &mut Entry, task: &Task) -> PortResult<()> {
+    async fn note_makers(&self, entry: &mut TaskMetadata, task: &Task) -> PortResult<()> {
         // An ended task gets no further holder.
         if !entry.makers.is_empty() || task.holders.is_empty() {
             return Ok(());

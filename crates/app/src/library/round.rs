@@ -2,9 +2,10 @@
 
 use sn17_core::TaskId;
 use sn17_core::ledger::LoadSpec;
+use sn17_core::library::Shelving;
 use sn17_core::library::filing::Round;
-use sn17_core::library::{Entry, Shelving};
 use sn17_core::state::{Key, TaskState};
+use sn17_domain::task::metadata::TaskMetadata;
 
 use super::entries::{as_stored, task_of_entry};
 use crate::App;
@@ -50,7 +51,7 @@ impl App {
     /// Returns the last entry that it has visited, or none after the last of all.
     async fn file_some(&self, after: String) -> PortResult<Option<String>> {
         let range = RecordRange {
-            kind: Entry::KIND,
+            kind: TaskMetadata::KIND,
             after,
             last: BEHIND_ALL.to_owned(),
             containing: vec![vec![as_stored(&Shelving::Unfiled)]],

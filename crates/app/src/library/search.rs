@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use futures_util::future::try_join_all;
 use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{LoadSpec, Stored};
-use sn17_core::library::{Entry, Filter, MinerFilter, Shelving, fold};
+use sn17_core::library::{Filter, MinerFilter, Shelving, fold};
 use sn17_core::state::{Item, Key, KeyHash};
 use sn17_core::{TaskId, UnixMs};
+use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::ss58;
 
 use super::entries::{as_stored, entry_id, task_of_entry};
@@ -36,7 +37,7 @@ pub struct FoundTasks {
 struct Hit {
     id: TaskId,
     stored: Stored,
-    entry: Entry,
+    entry: TaskMetadata,
 }
 
 #[derive(Default)]
@@ -144,7 +145,7 @@ impl App {
     fn if_found(&self, filter: &Filter, mut hit: Hit) -> Option<Hit> {
         let Item::Task(task) = &mut hit.stored.item else { return None };
         task.state = task.state_at(self.now());
-        filter.finds(task, &hit.entry).then_some(hit)
+        filter.finds(task, &hit.entry.search_entry()).then_some(hit)
     }
 }
 
@@ -173,7 +174,7 @@ impl Query<'_> {
             containing.push(signs);
         }
         RecordRange {
-            kind: Entry::KIND,
+            kind: TaskMetadata::KIND,
             after: entry_id(self.library, below),
             last: entry_id(self.library, filter.since.map_or(TaskId(0), first_id_at)),
             containing,
@@ -187,13 +188,13 @@ fn take_candidates<'a>(
     unparsed: &mut impl Iterator<Item = (&'a String, &'a String)>,
     filter: &Filter,
     wanted: usize,
-) -> PortResult<BTreeMap<TaskId, Entry>> {
+) -> PortResult<BTreeMap<TaskId, TaskMetadata>> {
     let mut candidates = BTreeMap::new();
     while candidates.len() < wanted
         && let Some((name, json)) = unparsed.next()
     {
-        let entry: Entry = records::parse(name, json)?;
-        if let Some(id) = task_of_entry(name).filter(|_| filter.may_find(&entry)) {
+        let entry: TaskMetadata = records::parse(name, json)?;
+        if let Some(id) = task_of_entry(name).filter(|_| filter.may_find(&entry.search_entry())) {
             candidates.insert(id, entry);
         }
     }

@@ -3,14 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::{try_join, try_join_all};
-use sn17_core::library::{Entry, Maker};
-use sn17_core::on_demand::attendance::Attendance;
+use sn17_core::library::Maker;
 use sn17_core::on_demand::chosen::{ChosenMiners, names_of};
 use sn17_core::scoring::PromptKind;
 use sn17_core::spending::{MicroUsd, MinerBill};
 use sn17_core::state::{KeyHash, Task};
 use sn17_core::{Hotkey, TaskId};
 use sn17_domain::audience::Audience;
+use sn17_domain::miner::status::MinerStatus;
+use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::members::read_name;
 use sn17_wire::ss58;
 use sn17_wire::v1::{Generator, GeneratorList};
@@ -70,8 +71,8 @@ impl App {
             generator.cause = state.cause;
             generator.rating = ranked.map_or(self.policy.glicko.initial.rating, |ranked| ranked.row.rating);
             generator.median_secs = ranked.and_then(|ranked| ranked.work.as_ref()?.median_secs);
-            generator.text_calls = miner.calls_for(PromptKind::Text, &bill);
-            generator.image_calls = miner.calls_for(PromptKind::Image, &bill);
+            generator.text_calls = miner.attendance(Audience::Anyone).calls_for(PromptKind::Text, &bill);
+            generator.image_calls = miner.attendance(Audience::Anyone).calls_for(PromptKind::Image, &bill);
             generator.usd_per_call = bill.price.map(MicroUsd::usd);
             generator.hotkey = address;
             by_priority
@@ -99,8 +100,11 @@ impl App {
         }
         let (miners, attendances) = try_join(self.named_miners(), self.attendances()).await?;
         let takes_kind = |miner: &&Maker| {
-            let is_same = |other: &&Attendance| other.presence.hotkey == miner.hotkey;
-            attendances.iter().find(is_same).is_some_and(|attendance| attendance.takes(kind))
+            let is_same = |other: &&MinerStatus| other.presence.hotkey == miner.hotkey;
+            attendances
+                .iter()
+                .find(is_same)
+                .is_some_and(|attendance| attendance.attendance(Audience::Anyone).takes(kind))
         };
         let takers: Vec<Maker> = miners.iter().filter(takes_kind).cloned().collect();
         let prompts = if kind == PromptKind::Text { "texts" } else { "pictures" };
@@ -122,7 +126,7 @@ impl App {
 
     /// Whether a repeated request names the miners of its task, by their names of then or of today.
     pub(crate) async fn is_same_choice(&self, names: &[String], id: TaskId, task: &Task) -> PortResult<bool> {
-        let first = self.entry_of(id, task).await?.chosen_miners;
+        let first = self.entry_of(id, task).await?.allowed_miners;
         if names.is_empty() {
             return Ok(first.is_empty());
         }
@@ -148,7 +152,7 @@ impl App {
         }
         let reads = libraries.into_iter().map(|(library, ids)| self.entries_with_choices(library, ids));
         for (id, entry) in try_join_all(reads).await?.into_iter().flatten() {
-            chosen.insert(id, entry.chosen_miners);
+            chosen.insert(id, entry.allowed_miners);
         }
         Ok(())
     }
@@ -157,10 +161,10 @@ impl App {
         &self,
         library: KeyHash,
         ids: Vec<TaskId>,
-    ) -> PortResult<BTreeMap<TaskId, Entry>> {
+    ) -> PortResult<BTreeMap<TaskId, TaskMetadata>> {
         // A scorer on AWS reviews one task at a time, and may not read a range of entries.
         let [id] = ids[..] else { return self.entries_of(library, &ids).await };
-        let entry = self.record::<Entry>(&entry_id(library, id)).await?;
+        let entry = self.record::<TaskMetadata>(&entry_id(library, id)).await?;
         Ok(BTreeMap::from_iter(entry.map(|entry| (id, entry))))
     }
 

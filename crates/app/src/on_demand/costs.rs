@@ -137,7 +137,7 @@ impl App {
         if entry_slot.value.is_some() {
             records.push(entry_slot.put(&entry));
         }
-        if let Some(account) = entry.asker.and_then(|asker| asker.account) {
+        if let Some(account) = entry.requester.and_then(|asker| asker.account) {
             let key_slot: Slot<Spending> = self.slot(account_id(account)).await?;
             records.push(key_slot.put(&key_slot.value.unwrap_or_default().plus(new)));
         }

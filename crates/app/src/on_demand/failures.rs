@@ -2,16 +2,16 @@
 
 use futures_util::future::try_join;
 use sn17_core::ledger::{LoadSpec, View};
-use sn17_core::on_demand::attendance::{Attendance, kind_of};
-use sn17_core::on_demand::suspects::Suspects;
+use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::on_demand::{GeneratorErrors, Performance};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::scoring::PromptKind;
 use sn17_core::state::{Key, Task};
 use sn17_core::submit::Submit;
 use sn17_core::{Hotkey, TaskId};
-use sn17_domain::audience::Audience;
 use sn17_domain::giving_back::{self, Records, TaskError};
+use sn17_domain::miner::failures::FailureHistory;
+use sn17_domain::miner::status::MinerStatus;
 use sn17_wire::ss58;
 
 use crate::App;
@@ -29,10 +29,10 @@ impl App {
         rules: &OnDemandRules,
     ) -> PortResult<()> {
         let (attendance, performance) =
-            try_join(self.miner_slot::<Attendance>(hotkey), self.miner_slot::<Performance>(hotkey)).await?;
+            try_join(self.miner_slot::<MinerStatus>(hotkey), self.miner_slot::<Performance>(hotkey)).await?;
         let errors: Slot<GeneratorErrors> = self.slot(id.to_string()).await?;
         let old = Records {
-            miner: attendance.value.clone().unwrap_or_else(|| Attendance::unseen(hotkey)),
+            miner: attendance.value.clone().unwrap_or_else(|| MinerStatus::unseen(hotkey)),
             performance: performance.value.clone().unwrap_or_default(),
             errors: errors.value.clone().unwrap_or_default(),
         };
@@ -51,16 +51,20 @@ impl App {
 
     /// Notes that a generator has made an object from a control prompt.
     pub(super) async fn note_verified(&self, hotkey: Hotkey, kind: PromptKind) -> PortResult<()> {
-        let verify = |miner: Option<Attendance>| {
+        let verify = |miner: Option<MinerStatus>| {
             let mut miner = miner?;
-            miner.suspects.note_working(kind);
+            miner.failures.note_working(kind);
             Some(miner)
         };
         self.update_record(&ss58::encode(&hotkey), verify).await.map(drop)
     }
 
     /// Updates a miner's `suspects` for the commit of a submission.
-    pub(super) async fn note_submission(&self, suspects: &mut Suspects, request: &Submit) -> PortResult<()> {
+    pub(super) async fn note_submission(
+        &self,
+        suspects: &mut FailureHistory,
+        request: &Submit,
+    ) -> PortResult<()> {
         suspects.note_finished(request.task);
         if request.payload.is_none() || !suspects.is_failing() {
             return Ok(());
@@ -87,7 +91,7 @@ impl App {
             return Ok(());
         }
         // An offline miner's last pause is never overwritten.
-        let redact = |miner: Option<Attendance>| miner?.without_message_of(id, &Audience::Anyone);
+        let redact = |miner: Option<MinerStatus>| miner?.without_message_of(id);
         for miner in self.attendances().await? {
             let address = ss58::encode(&miner.presence.hotkey);
             if redact(Some(miner)).is_some() {

@@ -3,8 +3,8 @@
 use sn17_core::Hotkey;
 use sn17_core::ledger::View;
 use sn17_core::on_demand::Performance;
-use sn17_core::on_demand::attendance::Attendance;
 use sn17_domain::losses;
+use sn17_domain::miner::status::MinerStatus;
 
 use crate::App;
 use crate::ports::{Joined, PortResult};
@@ -31,7 +31,7 @@ impl App {
 
     /// Returns whether anything has changed.
     async fn rate_next_loss(&self, hotkey: Hotkey) -> PortResult<bool> {
-        let slot = self.miner_slot::<Attendance>(hotkey).await?;
+        let slot = self.miner_slot::<MinerStatus>(hotkey).await?;
         let Some(miner) = slot.value.clone() else { return Ok(false) };
         let (now, policy) = (self.now(), self.policy);
         let load = losses::load(&miner, now);

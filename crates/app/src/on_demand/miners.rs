@@ -5,17 +5,17 @@ use std::collections::BTreeMap;
 use futures_util::future::{try_join, try_join_all};
 use sn17_core::choices::Ratings;
 use sn17_core::ledger::{LoadSpec, Step, View};
-use sn17_core::library::Entry;
-use sn17_core::on_demand::attendance::Attendance;
 use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::on_demand::uptime::Uptime;
-use sn17_core::on_demand::waiting::Wait;
 use sn17_core::on_demand::{Crowd, GeneratorErrors, Performance, Presence};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::spending::MinerBill;
 use sn17_core::state::{Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::audience::{self, Audience};
+use sn17_domain::audience::Audience;
+use sn17_domain::miner::status::{MinerStatus, crowd_of};
+use sn17_domain::task::metadata::TaskMetadata;
+use sn17_domain::waiting::Explainer;
 use sn17_wire::ss58;
 use sn17_wire::v1::{MinerState, Waiting};
 
@@ -25,7 +25,7 @@ use crate::records::{self, ONLY, Record, Slot, retrying};
 use crate::transact::Work;
 
 /// By miner.
-impl Record for Attendance {
+impl Record for MinerStatus {
     const KIND: &'static str = "presence";
 }
 
@@ -53,33 +53,22 @@ impl Record for Uptime {
 
 /// All miners at an instant, to tell clients and operators of.
 pub(crate) struct Lineup {
-    pub(super) miners: Vec<Attendance>,
+    pub(super) miners: Vec<MinerStatus>,
     names: BTreeMap<Hotkey, String>,
     now: UnixMs,
 }
 
 impl Lineup {
-    fn waiting(
-        &self,
-        id: TaskId,
-        task: &Task,
-        errors: &GeneratorErrors,
-        crowd: &Crowd,
-        team: Audience<'_>,
-    ) -> Waiting {
-        let fails_at = task.queue_times().map_or(task.deadline, |times| times.waits_until);
-        let wait = Wait::of(id, task, errors, &self.miners, crowd, &team);
-        Waiting::new(&wait, task.results.is_empty().then_some(fails_at), |hotkey| self.name_of(hotkey))
-    }
-
     /// By address.
     pub(crate) fn states(&self, reader: Audience<'_>) -> BTreeMap<String, MinerState> {
-        let state_of = |miner: &Attendance| {
+        let state_of = |miner: &MinerStatus| {
             let Presence { hotkey, until, .. } = miner.presence;
-            let mut state =
-                MinerState::new(self.name_of(&hotkey), &miner.availability(None, self.now, &reader));
+            let mut state = MinerState::new(
+                self.name_of(&hotkey),
+                &miner.attendance(reader).availability(None, self.now),
+            );
             // It is ready or working, but cannot take every task.
-            if let Some(pause) = miner.pause(&reader).filter(|_| self.now < until) {
+            if let Some(pause) = miner.pause(reader).filter(|_| self.now < until) {
                 state.cause = Some(pause.cause);
                 state.until = pause.until.map(sn17_wire::v1::timestamp);
             }
@@ -101,9 +90,7 @@ impl App {
     pub(super) async fn crowd(&self, rules: &OnDemandRules) -> PortResult<Crowd> {
         let now = self.now();
         let miners = self.attendances().await?;
-        let pause_causes = audience::pause_causes(&miners);
-        let presences = miners.iter().map(Attendance::presence_and_parked);
-        let crowd = Crowd::of_network(presences, now, *rules, &self.policy).with_pause_causes(pause_causes);
+        let crowd = crowd_of(&miners, now, rules, &self.policy);
         if !crowd.misses_a_holder() {
             return Ok(crowd);
         }
@@ -136,14 +123,14 @@ impl App {
     /// What these tasks wait for, for those of them that have something to say. The reader must own all the tasks.
     pub(crate) async fn waiting_of(
         &self,
-        tasks: &[(TaskId, &Task, &Entry)],
+        tasks: &[(TaskId, &Task, &TaskMetadata)],
     ) -> PortResult<BTreeMap<TaskId, Waiting>> {
         let mut open = Vec::new();
         let mut chosen = ChosenMiners::default();
         for &(id, task, entry) in tasks {
             if task.state == TaskState::Open {
                 open.push((id, task));
-                chosen.insert(id, entry.chosen_miners.clone());
+                chosen.insert(id, entry.allowed_miners.clone());
             }
         }
         let lineup = if open.is_empty() { None } else { self.lineup().await? };
@@ -151,21 +138,26 @@ impl App {
             open.retain(|(_, task)| task.queue_times().is_some());
             return Ok(open.into_iter().map(|(id, _)| (id, Waiting::for_competition())).collect());
         };
-        let presences = lineup.miners.iter().map(Attendance::presence_and_parked);
-        let crowd = Crowd::of_network(presences, lineup.now, *rules, &self.policy).with_chosen(chosen);
+        let crowd = crowd_of(&lineup.miners, lineup.now, rules, &self.policy).with_chosen(chosen);
         let crowd = self.with_peoples_say(crowd, &open).await?;
         let owned: Vec<TaskId> = tasks.iter().map(|(id, ..)| *id).collect();
         let errors = try_join_all(open.iter().map(|(id, _)| self.errors_if_any(*id, &lineup))).await?;
+        let explainer = Explainer {
+            miners: &lineup.miners,
+            crowd: &crowd,
+            names: &lineup.names,
+            reader: Audience::OwnerOf(&owned),
+        };
         let mut waiting = BTreeMap::new();
         for ((id, task), errors) in open.into_iter().zip(errors) {
-            waiting.insert(id, lineup.waiting(id, task, &errors, &crowd, Audience::OwnerOf(&owned)));
+            waiting.insert(id, explainer.explain(id, task, &errors));
         }
         Ok(waiting)
     }
 
     /// Reads nothing unless a miner may have failed on the task, or has parked the task.
     async fn errors_if_any(&self, id: TaskId, lineup: &Lineup) -> PortResult<GeneratorErrors> {
-        if lineup.miners.iter().any(|miner| miner.suspects.may_include(id) || miner.parked.contains(&id)) {
+        if lineup.miners.iter().any(|miner| miner.failures.may_include(id) || miner.parked.contains(&id)) {
             return self.generator_errors(id).await;
         }
         Ok(GeneratorErrors::default())
@@ -183,7 +175,7 @@ impl App {
         }
         let attempt = || async {
             let slots =
-                try_join(self.miner_slot::<Attendance>(hotkey), self.miner_slot::<Performance>(hotkey));
+                try_join(self.miner_slot::<MinerStatus>(hotkey), self.miner_slot::<Performance>(hotkey));
             let (attendance, performance) = slots.await?;
             let bill = self.miner_slot::<MinerBill>(hotkey).await?;
             let records: Vec<_> =
@@ -200,14 +192,14 @@ impl App {
     }
 
     /// All registered miners. One that the chain has registered counts only once it has pulled, since most never will.
-    pub(super) async fn attendances(&self) -> PortResult<Vec<Attendance>> {
-        let stored = records::list::<Attendance>(&*self.ports.ledger, self.now());
+    pub(super) async fn attendances(&self) -> PortResult<Vec<MinerStatus>> {
+        let stored = records::list::<MinerStatus>(&*self.ports.ledger, self.now());
         let (roster, stored) = try_join(self.noted_roster(), stored).await?;
-        let mut stored: BTreeMap<Hotkey, Attendance> =
+        let mut stored: BTreeMap<Hotkey, MinerStatus> =
             stored.into_values().map(|miner| (miner.presence.hotkey, miner)).collect();
         let is_own = roster.block.is_none();
         let attendance =
-            |hotkey| stored.remove(&hotkey).or_else(|| is_own.then(|| Attendance::unseen(hotkey)));
+            |hotkey| stored.remove(&hotkey).or_else(|| is_own.then(|| MinerStatus::unseen(hotkey)));
         Ok(roster.neurons.iter().map(|neuron| neuron.hotkey).filter_map(attendance).collect())
     }
 }

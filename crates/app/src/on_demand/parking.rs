@@ -1,12 +1,12 @@
 //! Commits the decisions on parked paid jobs, each together with the miner's list of parked tasks.
 
 use sn17_core::ledger::View;
-use sn17_core::on_demand::attendance::Attendance;
 use sn17_core::on_demand::cursor::Cursors;
 use sn17_core::on_demand::parking::{self, Resumption};
 use sn17_core::on_demand::{GeneratorErrors, Performance, is_wanted};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::{Hotkey, TaskId};
+use sn17_domain::miner::status::MinerStatus;
 
 use crate::App;
 use crate::ports::{Joined, PortResult};
@@ -22,7 +22,7 @@ impl App {
         rules: &OnDemandRules,
     ) -> PortResult<()> {
         let now = self.now();
-        let with_parked = |miner: &Attendance| {
+        let with_parked = |miner: &MinerStatus| {
             let mut miner = miner.done_with(id, now, rules);
             miner.parked.push(id);
             miner
@@ -58,7 +58,7 @@ impl App {
 
     pub(super) async fn abandon_parked(&self, hotkey: Hotkey, id: TaskId) -> PortResult<()> {
         // The miner's cursors may have passed the task while the task was parked.
-        let without_task = |miner: &Attendance| {
+        let without_task = |miner: &MinerStatus| {
             let mut miner = miner.without_parked(id);
             miner.cursors = Cursors::default();
             miner
@@ -75,9 +75,9 @@ impl App {
     async fn attendance_write(
         &self,
         hotkey: Hotkey,
-        change: impl FnOnce(&Attendance) -> Attendance,
+        change: impl FnOnce(&MinerStatus) -> MinerStatus,
     ) -> PortResult<RecordWrite> {
-        let slot = self.miner_slot::<Attendance>(hotkey).await?;
-        Ok(slot.put(&change(slot.value.as_ref().unwrap_or(&Attendance::unseen(hotkey)))))
+        let slot = self.miner_slot::<MinerStatus>(hotkey).await?;
+        Ok(slot.put(&change(slot.value.as_ref().unwrap_or(&MinerStatus::unseen(hotkey)))))
     }
 }

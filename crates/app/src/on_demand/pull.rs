@@ -2,17 +2,18 @@
 
 use futures_util::future::{select, try_join};
 use sn17_core::ledger::{LoadSpec, Step, View};
-use sn17_core::on_demand::attendance::{Attendance, kind_of};
+use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::on_demand::parking::{self, Resumption};
-use sn17_core::on_demand::{self, Abilities, Choice, Crowd, Performance, Presence};
+use sn17_core::on_demand::{self, Abilities, Choice, Performance, Presence};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::PullReply;
 use sn17_core::state::{Assignment, Key, Session};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::audience::{self, Audience};
+use sn17_domain::audience::Audience;
 use sn17_domain::giving_back::TaskError;
 use sn17_domain::losses;
-use sn17_wire::report::{PARKED_MAX, Report};
+use sn17_domain::miner::status::{MinerStatus, crowd_of};
+use sn17_domain::report::{PARKED_MAX, Report};
 
 use super::arrivals::{Arrival, Arrivals};
 use crate::App;
@@ -76,7 +77,7 @@ impl Pulled {
 
 /// A registered miner, after its pull has been noted.
 struct CheckedIn {
-    attendance: Attendance,
+    attendance: MinerStatus,
     performance: Performance,
     session: Session,
 }
@@ -173,7 +174,7 @@ impl App {
         rules: &OnDemandRules,
     ) -> PortResult<Option<CheckedIn>> {
         // The record is read first. A submission after that changes it, so that the write below cannot bring back an old state.
-        let slot = self.miner_slot::<Attendance>(hotkey).await?;
+        let slot = self.miner_slot::<MinerStatus>(hotkey).await?;
         let now = self.now();
         let items = self.ports.ledger.read(now, LoadSpec::keys([Key::Session(hotkey), Key::Record(hotkey)]));
         let (view, performance) = try_join(items, self.miner_slot::<Performance>(hotkey)).await?;
@@ -181,12 +182,8 @@ impl App {
         let presence = Presence::of(&view, hotkey, options.abilities, &performance, now, rules);
         let Some((presence, (_, session))) = presence.zip(view.session(&hotkey)) else { return Ok(None) };
 
-        let old = slot.value.clone().unwrap_or_else(|| Attendance::unseen(hotkey));
-        let report = &options.report;
-        let pause =
-            report.pause.as_ref().map(|pause| audience::attribute(pause, report.failed, report.keeps, &old));
-        let mut attendance = old.after_pull(presence, pause, now);
-        attendance.calls = report.calls;
+        let old = slot.value.clone().unwrap_or_else(|| MinerStatus::unseen(hotkey));
+        let mut attendance = old.after_pull(presence, &options.report, now);
         // Tasks leave the list only in the commit that resumes or abandons them.
         for id in options.parked() {
             let is_held = session.assignment.as_ref().is_some_and(|held| held.task == id);
@@ -209,7 +206,7 @@ impl App {
     ) -> PortResult<bool> {
         let Some(held) = &miner.session.assignment else { return Ok(false) };
         let (id, hotkey, report) = (held.task, miner.attendance.presence.hotkey, &options.report);
-        let pause = miner.attendance.pause(&Audience::OwnerOf(&[id]));
+        let pause = miner.attendance.pause(Audience::OwnerOf(&[id]));
         if options.parks(id) && !options.is_heartbeat {
             // After a lost response, the reason may be about another team's task.
             let reason = report.parked_because.as_ref().filter(|_| report.keeps == Some(id));
@@ -230,7 +227,7 @@ impl App {
     /// Handles what an ordinary pull means for the miner's earlier tasks. Returns whether a parked task was dropped.
     ///
     /// A failure in the same report has been noted before: `verified` must not blame a task that was not retried since.
-    async fn follow_up(&self, miner: &Attendance, options: &PullOptions) -> PortResult<bool> {
+    async fn follow_up(&self, miner: &MinerStatus, options: &PullOptions) -> PortResult<bool> {
         let hotkey = miner.presence.hotkey;
         if let Some(kind) = options.report.verified {
             self.note_verified(hotkey, kind).await?;
@@ -262,8 +259,7 @@ impl App {
         let task = view.task(id).map(|(_, task)| task);
         let is_wanted = on_demand::is_wanted(&view, id, now);
         let takes_late_object = task.is_some_and(parking::takes_late_object);
-        let alone =
-            Crowd::of_network(std::iter::once(miner.attendance.presence_and_parked()), now, *rules, &policy);
+        let alone = crowd_of(std::slice::from_ref(&miner.attendance), now, rules, &policy);
         let is_overdue = task.is_some_and(|task| alone.is_overdue(id, task, hotkey));
         let goes_on = if is_kept { is_wanted || takes_late_object } else { is_wanted && !is_overdue };
         let is_lost = lost == Some(id);
@@ -287,7 +283,7 @@ impl App {
 
     /// Tries to assign the chosen task. Whether that has succeeded stands in the miner's session.
     async fn assign_next(&self, miner: &CheckedIn, rules: &OnDemandRules) -> PortResult<Choice> {
-        if !miner.attendance.can_begin() {
+        if !miner.attendance.attendance(Audience::Anyone).can_begin() {
             return Ok(Choice::default());
         }
         let search = self.search(&miner.attendance, rules).await?;
@@ -296,7 +292,7 @@ impl App {
         let library = search.library();
         let (Some(id), Some(crowd)) = (search.choice.task, search.crowd) else {
             if let Some(cursors) = search.cursors {
-                let moved = |stored: Option<Attendance>| {
+                let moved = |stored: Option<MinerStatus>| {
                     let mut stored = stored?;
                     stored.cursors.clone_from(&cursors);
                     Some(stored)
@@ -307,7 +303,7 @@ impl App {
         };
         let cursors = search.cursors.as_ref().unwrap_or(&miner.attendance.cursors);
         let assign = || async {
-            let slot = self.miner_slot::<Attendance>(hotkey).await?;
+            let slot = self.miner_slot::<MinerStatus>(hotkey).await?;
             let mut stored = slot.value.as_ref().unwrap_or(&miner.attendance).clone();
             stored.cursors.clone_from(cursors);
             let record = slot.put(&stored.working_on(id, &miner.performance, crowd.now, rules));

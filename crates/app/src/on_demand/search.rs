@@ -1,13 +1,13 @@
 //! The search for a free miner's next task.
 
 use sn17_core::index::OpenPosition;
-use sn17_core::on_demand::attendance::Attendance;
 use sn17_core::on_demand::backlog::Backlog;
 use sn17_core::on_demand::cursor::{Cursors, Line};
 use sn17_core::on_demand::{Choice, Crowd};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::{PAGE, SEARCH_MAX};
 use sn17_core::state::KeyHash;
+use sn17_domain::miner::status::MinerStatus;
 
 use crate::App;
 use crate::ports::PortResult;
@@ -34,7 +34,7 @@ impl Search {
 }
 
 impl App {
-    pub(super) async fn search(&self, miner: &Attendance, rules: &OnDemandRules) -> PortResult<Search> {
+    pub(super) async fn search(&self, miner: &MinerStatus, rules: &OnDemandRules) -> PortResult<Search> {
         if !self.policy.tasks.organic_route.has_miners() {
             return Ok(Search::default());
         }
@@ -48,7 +48,7 @@ impl App {
         let backlog = cursors.start().map(|cursor| cursor.backlog.clone()).unwrap_or_default();
 
         // While its generator fails, the miner tries one task after the other. That shows whether the tasks are to blame.
-        let last_failure = miner.suspects.last_failure();
+        let last_failure = miner.failures.last_failure();
         if last_failure > start {
             let behind = self.search_after(last_failure, &backlog, miner, rules).await?;
             if behind.choice.task.is_some() {
@@ -70,11 +70,11 @@ impl App {
         &self,
         mut after: Option<OpenPosition>,
         backlog: &Backlog,
-        attendance: &Attendance,
+        attendance: &MinerStatus,
         rules: &OnDemandRules,
     ) -> PortResult<Search> {
         let miner = &attendance.presence;
-        let is_rotating = attendance.suspects.last_failure().is_some();
+        let is_rotating = attendance.failures.last_failure().is_some();
         let mut search = Search::default();
         let line = &mut search.line;
         for limit in PAGES {

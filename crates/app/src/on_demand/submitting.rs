@@ -2,12 +2,12 @@
 
 use futures_util::future::try_join;
 use sn17_core::ledger::{LoadSpec, Step, View};
-use sn17_core::on_demand::attendance::Attendance;
 use sn17_core::on_demand::{GeneratorErrors, Performance};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::spending::Spent;
 use sn17_core::submit::{Submit, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::miner::status::MinerStatus;
 use sn17_wire::v1::Warning;
 
 use crate::App;
@@ -99,10 +99,10 @@ impl App {
     ) -> PortResult<Vec<RecordWrite>> {
         let (hotkey, task) = (request.hotkey, request.task);
         let mut records = Vec::new();
-        let attendance = self.miner_slot::<Attendance>(hotkey).await?;
+        let attendance = self.miner_slot::<MinerStatus>(hotkey).await?;
         if let Some(old) = &attendance.value {
             let mut new = old.done_with(task, now, rules);
-            self.note_submission(&mut new.suspects, request).await?;
+            self.note_submission(&mut new.failures, request).await?;
             records.push(attendance.put(&new));
         }
         if let Some(original) = notes.original.as_ref().filter(|_| request.needs_scoring()) {

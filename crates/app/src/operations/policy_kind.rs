@@ -6,9 +6,9 @@
 use serde::Deserialize;
 use sn17_core::UnixMs;
 use sn17_core::on_demand::Performance;
-use sn17_core::on_demand::attendance::Attendance;
 use sn17_core::policy::FullPolicy;
 use sn17_core::state::{Item, TaskKind};
+use sn17_domain::miner::status::MinerStatus;
 
 use crate::records::Record as _;
 
@@ -56,7 +56,7 @@ struct RecordTime {
 
 impl PolicyTraces {
     /// The kinds of records that only a network on demand writes.
-    pub const RECORD_KINDS: [&str; 2] = [Attendance::KIND, Performance::KIND];
+    pub const RECORD_KINDS: [&str; 2] = [MinerStatus::KIND, Performance::KIND];
 
     pub fn add_record(&mut self, kind: &str, json: &str) {
         if Self::RECORD_KINDS.contains(&kind) {
@@ -110,7 +110,7 @@ mod tests {
     fn with_miner_present_at(time: UnixMs) -> PolicyTraces {
         let presence = Presence::expected(None, Hotkey([1; 32]), time, &OnDemandRules::default());
         let mut traces = PolicyTraces::default();
-        traces.add_record(Attendance::KIND, &serde_json::to_string(&presence).unwrap());
+        traces.add_record(MinerStatus::KIND, &serde_json::to_string(&presence).unwrap());
         traces
     }
 

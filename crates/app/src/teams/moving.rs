@@ -7,9 +7,10 @@ use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
 use sn17_core::index::OpenPosition;
 use sn17_core::ledger::{LoadSpec, View};
-use sn17_core::library::{Asker, Entry};
+use sn17_core::library::Asker;
 use sn17_core::state::Key;
 use sn17_core::teams::{self, Membership};
+use sn17_domain::task::metadata::TaskMetadata;
 
 use super::error::KeyError;
 use super::finding::FoundKey;
@@ -141,11 +142,13 @@ impl App {
         let Some((stored, task)) = view.task(id).filter(|(_, task)| task.owner == account) else {
             return Ok(false);
         };
-        let slot = self.slot::<Entry>(entry_id(account, id)).await?;
+        let slot = self.slot::<TaskMetadata>(entry_id(account, id)).await?;
         let mut records = Vec::from_iter(slot.delete());
         if let Some(mut entry) = slot.value {
             // Of a task that is older than its entry, only its owner has told so far who asked.
-            entry.asker.get_or_insert_with(|| Asker { owner: key.key.owner.clone(), account: Some(account) });
+            entry
+                .requester
+                .get_or_insert_with(|| Asker { owner: key.key.owner.clone(), account: Some(account) });
             entry.index(&task.prompt);
             records.push(Slot::vacant(entry_id(library, id)).put(&entry));
         }

@@ -32,21 +32,6 @@ pub struct Entry {
     /// What people think of its results. None while nobody has chosen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub choices: Option<Choices>,
-    /// The number of results in the request, if the client asked for more than one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub requested_results: Option<u8>,
-    /// The warnings that miners sent with their submissions.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<MinerWarning>,
-    /// The miners whose generators did not use the seed.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub unseeded: Vec<Hotkey>,
-    /// The source meshes that were announced and are not available. Lists read this copy instead of one more record per task.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub mesh_gaps: Vec<(Hotkey, MeshGap)>,
-    /// The blobs to which the filed splats were uploaded. They remain until they expire, so deleting the task must find them.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub uploads: Vec<String>,
     /// Its prompt, name, tags and asker, [folded](super::fold). Empty outside of the library, where an entry may outlive its task.
     #[serde(default)]
     pub words: String,
@@ -55,26 +40,6 @@ pub struct Entry {
     pub ending: Option<Progress>,
     /// How long it stays.
     pub shelving: Shelving,
-}
-
-/// A warning that a miner sent with a submission.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MinerWarning {
-    /// The miner that signed the submission.
-    pub hotkey: Hotkey,
-    /// A stable identifier for programs.
-    pub code: String,
-    /// Plain text, which may quote the generator.
-    pub message: String,
-}
-
-/// Why an announced source mesh is not available.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum MeshGap {
-    /// The network has been waiting for the upload or the check since this time.
-    Pending(UnixMs),
-    /// The network refused the mesh for this reason.
-    Refused(String),
 }
 
 /// The API key that has asked for a task.

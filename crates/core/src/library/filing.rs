@@ -84,8 +84,6 @@ pub struct Plan {
     pub objects: Vec<LooseObject>,
     /// Whether there are more than these.
     pub has_more: bool,
-    /// The blobs to which these objects were uploaded. After the filing, no item refers to them.
-    pub uploads: Vec<String>,
 }
 
 impl Plan {
@@ -108,21 +106,11 @@ impl Plan {
         }
         let has_more = objects.len() > OBJECTS_MAX;
         objects.truncate(OBJECTS_MAX);
-        let uploads =
-            objects.iter().filter_map(|object| view.submission(id, &object.hotkey)?.1.blob.clone()).collect();
         let picture = match &task.prompt {
             Prompt::Image { blob, .. } if !blob.starts_with(FOLDER) => Some(blob.clone()),
             Prompt::Image { .. } | Prompt::Text(_) => None,
         };
-        Step::Reply(Some(Self {
-            id,
-            task: task.clone(),
-            rev: stored.rev,
-            picture,
-            objects,
-            has_more,
-            uploads,
-        }))
+        Step::Reply(Some(Self { id, task: task.clone(), rev: stored.rev, picture, objects, has_more }))
     }
 
     /// What [`file`] needs.

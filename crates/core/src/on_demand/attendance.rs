@@ -1,7 +1,6 @@
 //! All that a network on demand remembers of a miner's pulls, also while the miner is away.
 
 use alloc::string::String;
-use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
@@ -21,12 +20,6 @@ use crate::{Hotkey, TaskId, UnixMs};
 pub struct Pause {
     /// Such as "20 of 20 paid calls used".
     pub cause: String,
-    /// The code of the cause's category, such as `out_of_credit`. Empty if the miner has sent none.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub category: String,
-    /// The task during which the generator reported the cause. Only that task's team and the operator may read the cause.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub task: Option<TaskId>,
     /// None if it ends when its cause does.
     pub until: Option<UnixMs>,
     /// The kind of task that it cannot take, if it can take the other one.
@@ -40,12 +33,6 @@ impl Pause {
     pub fn covers(&self, kind: PromptKind) -> bool {
         self.only.is_none_or(|only| only == kind)
     }
-}
-
-/// Decides how much of a pause's cause a reader may see.
-pub trait Redact {
-    /// The text to show in place of the cause.
-    fn cause(&self, pause: &Pause) -> String;
 }
 
 /// The kind of a task with this prompt.
@@ -65,15 +52,12 @@ pub struct Attendance {
     /// About when that was.
     #[serde(default)]
     pub seen: Option<UnixMs>,
-    /// Private because the cause may quote any team's prompt: [`Self::pause`] requires a reader.
+    /// What it said then.
     #[serde(default)]
-    pause: Option<Pause>,
-    /// The tasks that its generator has failed on. Release 0.6.0 stored another shape as `suspects`, which is ignored.
-    #[serde(default, rename = "failures", skip_serializing_if = "Suspects::is_empty")]
+    pub pause: Option<Pause>,
+    /// The tasks that its generator has failed on.
+    #[serde(default)]
     pub suspects: Suspects,
-    /// The tasks whose paid jobs the miner has [set aside](super::parking).
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub parked: Vec<TaskId>,
     /// What it has said of its paid calls, if anything.
     #[serde(default)]
     pub calls: Option<CallsPerTask>,
@@ -106,15 +90,9 @@ impl Attendance {
             seen: None,
             pause: None,
             suspects: Suspects::default(),
-            parked: Vec::new(),
             calls: None,
             cursors: Cursors::default(),
         }
-    }
-
-    /// The pause of the last pull, redacted for `reader`.
-    pub fn pause(&self, reader: &impl Redact) -> Option<Pause> {
-        self.pause.as_ref().map(|pause| Pause { cause: reader.cause(pause), ..pause.clone() })
     }
 
     /// After a pull, for which `presence` was made.
@@ -135,42 +113,20 @@ impl Attendance {
         now: UnixMs,
         rules: &OnDemandRules,
     ) -> Self {
-        Self {
-            presence: self.presence.working_on(task, performance, now, rules),
-            ..self.without_parked(task)
-        }
+        Self { presence: self.presence.working_on(task, performance, now, rules), ..self.clone() }
     }
 
     /// After it has handed in or given back this task.
     #[must_use]
     pub fn done_with(&self, task: TaskId, now: UnixMs, rules: &OnDemandRules) -> Self {
         let presence = self.presence.after_submitting(task, now, rules).unwrap_or(self.presence);
-        Self { presence, seen: Some(now), ..self.without_parked(task) }
-    }
-
-    /// After this task has stopped being parked.
-    #[must_use]
-    pub fn without_parked(&self, task: TaskId) -> Self {
-        let mut attendance = self.clone();
-        attendance.parked.retain(|parked| *parked != task);
-        attendance
-    }
-
-    /// With the pause redacted for good. None unless the pause belongs to this task.
-    pub fn without_message_of(&self, task: TaskId, reader: &impl Redact) -> Option<Self> {
-        let pause = self.pause(reader).filter(|pause| pause.task == Some(task))?;
-        Some(Self { pause: Some(pause), ..self.clone() })
-    }
-
-    /// What the rules of the queue need to know of the miner.
-    pub fn presence_and_parked(&self) -> (Presence, &[TaskId]) {
-        (self.presence, &self.parked)
+        Self { presence, seen: Some(now), ..self.clone() }
     }
 
     /// Whether it is worth a write.
     pub fn replaces(&self, old: &Self, rules: &OnDemandRules) -> bool {
         let is_clock_set_back = self.presence.until.plus_secs(rules.absent_secs) < old.presence.until;
-        let has_news = self.pause != old.pause || self.calls != old.calls || self.parked != old.parked;
+        let has_news = self.pause != old.pause || self.calls != old.calls;
         is_clock_set_back || has_news || self.presence.replaces(&old.presence, rules)
     }
 
@@ -200,14 +156,14 @@ impl Attendance {
     }
 
     /// For a task of this kind, or for any.
-    pub fn availability(&self, kind: Option<PromptKind>, now: UnixMs, reader: &impl Redact) -> Availability {
+    pub fn availability(&self, kind: Option<PromptKind>, now: UnixMs) -> Availability {
         if now >= self.presence.until || !self.presence.has_pulled() {
             return Availability::Away { since: self.seen };
         }
-        let stops = |pause: &Pause| kind.map_or(!self.can_begin(), |kind| pause.covers(kind));
-        match (self.pause(reader).filter(stops), self.presence.activity) {
+        let stops = |pause: &&Pause| kind.map_or(!self.can_begin(), |kind| pause.covers(kind));
+        match (self.pause.as_ref().filter(stops), self.presence.activity) {
             (Some(pause), _) if pause.is_backlog => Availability::Working,
-            (Some(pause), _) => Availability::Paused(pause),
+            (Some(pause), _) => Availability::Paused(pause.clone()),
             (None, Activity::Working { .. }) => Availability::Working,
             (None, Activity::BackingOff { until_secs }) if now.secs() < until_secs => {
                 Availability::Paused(Pause {

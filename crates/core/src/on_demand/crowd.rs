@@ -73,21 +73,15 @@ impl Crowd {
         }
     }
 
-    /// All miners of a network, each with its parked tasks. A task waits also for those that are away.
+    /// All miners of a network. A task waits also for those that are away.
     #[doc(hidden)]
-    pub fn of_network<'a>(
-        registered: impl Iterator<Item = (Presence, &'a [TaskId])>,
+    pub fn of_network(
+        registered: impl Iterator<Item = Presence>,
         now: UnixMs,
         rules: OnDemandRules,
         policy: &Policy,
     ) -> Self {
-        let mut parked = BTreeSet::new();
-        let mut presences = Vec::new();
-        for (presence, tasks) in registered {
-            parked.extend(tasks.iter().map(|task| (presence.hotkey, *task)));
-            presences.push(presence);
-        }
-        let (miners, away) = presences.into_iter().partition(|miner| now < miner.until);
+        let (miners, away) = registered.partition(|miner| now < miner.until);
         let work_secs = policy.tasks.deadline_secs;
         Self {
             miners,
@@ -97,17 +91,30 @@ impl Crowd {
             work_secs,
             is_starting: false,
             pause_causes: BTreeMap::new(),
-            parked,
+            parked: BTreeSet::new(),
             chosen: ChosenMiners::default(),
             precedence: Precedence::default(),
         }
     }
 
-    /// The same with the causes that paused miners have given. A cause with a task is quoted only in that task; the others are public.
+    /// The same with the causes that paused miners have given. Any task's failure reason may quote these causes.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_pause_causes(self, pause_causes: BTreeMap<(Hotkey, Option<TaskId>), String>) -> Self {
+    pub fn with_pause_causes(self, pause_causes: BTreeMap<Hotkey, String>) -> Self {
+        let pause_causes = pause_causes.into_iter().map(|(hotkey, cause)| ((hotkey, None), cause)).collect();
         Self { pause_causes, ..self }
+    }
+
+    /// Adds the cause of a miner's pause. If `task` is given, only that task's failure reason may quote the cause.
+    #[doc(hidden)]
+    pub fn add_pause_cause(&mut self, hotkey: Hotkey, task: Option<TaskId>, cause: String) {
+        self.pause_causes.insert((hotkey, task), cause);
+    }
+
+    /// Adds the tasks whose paid jobs a miner has parked.
+    #[doc(hidden)]
+    pub fn add_parked(&mut self, hotkey: Hotkey, tasks: &[TaskId]) {
+        self.parked.extend(tasks.iter().map(|task| (hotkey, *task)));
     }
 
     /// The same with the choices of the tasks that it will be asked about.

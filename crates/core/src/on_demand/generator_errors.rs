@@ -5,7 +5,6 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 
-use super::suspects::Strikes;
 use crate::{Hotkey, UnixMs};
 
 /// Number of miners whose messages are kept, so that the record stays within its size limit.
@@ -28,6 +27,16 @@ pub struct GeneratorErrors {
     parked_because: Vec<(Hotkey, String)>,
     /// When the record expires.
     pub until: UnixMs,
+}
+
+/// The failures of one generator that count against one task.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Strikes {
+    /// The number of failures.
+    pub count: u32,
+    /// The run of the last failure.
+    pub run: u64,
 }
 
 impl GeneratorErrors {
@@ -74,7 +83,8 @@ impl GeneratorErrors {
         get(&self.errors, hotkey).map(String::as_str)
     }
 
-    pub(super) fn parking_reason(&self, hotkey: Hotkey) -> Option<&str> {
+    /// Why this miner has parked its paid job.
+    pub fn parking_reason(&self, hotkey: Hotkey) -> Option<&str> {
         get(&self.parked_because, hotkey).map(String::as_str)
     }
 

@@ -1,7 +1,7 @@
 //! A miner sets aside a paid job that is slow or unreachable, and works on other tasks.
 //!
 //! The miner's session is free meanwhile, but the miner stays an unfinished holder of the task. Its
-//! [attendance](super::attendance::Attendance::parked) lists the task, which tells a parked job from a submitted one.
+//! status record lists the task, which tells a parked job from a submitted one.
 
 use alloc::vec;
 use alloc::vec::Vec;

@@ -1,10 +1,10 @@
 //! Whether a generator is broken, or only fails on some tasks.
 //!
-//! A broken generator must cost no task, and a task that breaks a working generator must end. So a task uses up a miner's attempt
-//! only if the task fails again after the generator has made another object of the same kind.
+//! A broken generator must cost no task, and a task that breaks generators must end. So after a failure the miner gets the next
+//! task in line. A failure counts against its task only if the generator has made another object since the task's last
+//! failure, or has failed on nothing else.
 //!
-//! A *run* is the failures of one kind of task between two such objects. The miner's record numbers the runs, and each task's record
-//! has that task's [`Strikes`]. So any number of tasks can be suspected at once.
+//! This is the rule of release 0.6.0, kept for programs that call it. The network uses `sn17_domain::miner::failures`.
 
 use alloc::vec::Vec;
 
@@ -12,79 +12,35 @@ use serde::{Deserialize, Serialize};
 
 use crate::index::OpenPosition;
 use crate::policy::OnDemandRules;
-use crate::scoring::PromptKind;
 use crate::{TaskId, UnixMs};
 
-/// A run with so many different tasks is an outage, which costs no rating.
-const OUTAGE_TASKS: usize = 3;
-/// A rejected request needs only one retry to rule out an outage.
-const REJECTED_TRIES_MAX: u32 = 2;
-/// Maximum number of pending losses of a miner. The oldest is dropped.
-pub const PENDING_LOSSES_MAX: usize = 64;
+/// Number of tasks whose failures are counted at a time. Others get their turn when these have ended.
+const SUSPECTS_MAX: usize = 32;
 
-/// The failures of one miner's generator.
+/// The tasks that one miner's generator has failed on.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
 pub struct Suspects {
-    texts: Run,
-    images: Run,
-    rotation: Option<Rotation>,
-    /// The highest id of a failed task. Ids begin with the time, so newer tasks need no lookup of their errors.
-    newest_failed: Option<TaskId>,
-    /// The tasks that the generator failed on while it worked for others.
-    pub pending_losses: Vec<PendingLoss>,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-struct Run {
-    number: u64,
-    /// The first [`OUTAGE_TASKS`] different tasks.
     tasks: Vec<Suspect>,
+    row: Option<Row>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Suspect {
     task: TaskId,
-    /// False once the loss is pending, or the miner has finished the task.
-    awaits_evidence: bool,
+    /// The failures that count against it.
+    strikes: u32,
+    /// Whether it has failed in the current row.
+    is_in_row: bool,
 }
 
-/// How far a failing miner has come on its way through the queue.
+/// The failures since the generator's last object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Rotation {
-    after: OpenPosition,
-    /// The miner takes tasks from the head of the queue until the next failure, and then continues behind `after`.
-    is_suspended: bool,
-}
-
-/// A task whose accepted results beat the miner, unless the miner still delivers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PendingLoss {
-    /// The task.
-    pub task: TaskId,
-    /// Number of the task's results that are rated. Results are only ever appended.
-    pub rated_results: usize,
-    /// The task is not read again before this time.
-    pub check_at: UnixMs,
-}
-
-/// The failures of one generator that count against one task.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Strikes {
-    count: u32,
-    /// The run of the last failure.
-    run: u64,
-}
-
-/// A failure as a miner reports it.
-#[derive(Clone, Copy, Debug)]
-pub struct Failure {
-    /// The task's place in the queue.
-    pub position: OpenPosition,
-    /// The task's kind.
-    pub kind: PromptKind,
-    /// Whether the generator rejected the request, as opposed to crashing or hanging.
-    pub is_rejection: bool,
+struct Row {
+    since: UnixMs,
+    last: OpenPosition,
+    has_several_tasks: bool,
+    /// Number of tasks that were given up because the row lasts so long.
+    given_up: u32,
 }
 
 /// What becomes of a task that a generator has failed on.
@@ -94,105 +50,62 @@ pub enum Blame {
     Generator,
     /// This miner has had its try.
     Task,
+    /// The same, but only because its generator has long failed on everything. That costs no rating.
+    Outage,
 }
 
 impl Suspects {
-    /// Notes a failure, and updates the task's `strikes`.
-    pub fn note_failure(&mut self, failure: Failure, strikes: &mut Strikes, rules: &OnDemandRules) -> Blame {
-        let task = failure.position.task;
-        self.newest_failed = self.newest_failed.max(Some(task));
-        let suspended = self.rotation.filter(|rotation| rotation.is_suspended);
-        let after = suspended.map_or(failure.position, |rotation| rotation.after.max(failure.position));
-        self.rotation = Some(Rotation { after, is_suspended: false });
+    /// Notes a failure on the task at this place in line.
+    pub fn note_failure(&mut self, position: OpenPosition, now: UnixMs, rules: &OnDemandRules) -> Blame {
+        let first = Row { since: now, last: position, has_several_tasks: false, given_up: 0 };
+        let mut row = self.row.unwrap_or(first);
+        row.has_several_tasks |= row.last.task != position.task;
+        row.last = position;
 
-        let run = self.run_mut(failure.kind);
-        let has_evidence = strikes.count > 0 && strikes.run < run.number;
-        if run.tasks.len() < OUTAGE_TASKS && run.tasks.iter().all(|suspect| suspect.task != task) {
-            run.tasks.push(Suspect { task, awaits_evidence: !has_evidence });
-        }
-        let counts_alone = run.tasks.len() == 1 && strikes.count + 1 < rules.tries_max;
-        strikes.count += u32::from(strikes.count == 0 || has_evidence || counts_alone);
-        strikes.run = run.number;
-        if !has_evidence {
+        let strikes = self.strike(position.task, row.has_several_tasks);
+        // Tasks that all break the generator look like a broken generator. They end one by one, ever more slowly.
+        let patience_secs = rules.failing_secs.saturating_mul(2_u64.saturating_pow(row.given_up));
+        let has_lasted = now >= row.since.plus_secs(patience_secs);
+        row.given_up += u32::from(has_lasted);
+        self.row = Some(row);
+
+        if strikes < rules.tries_max && !has_lasted {
             return Blame::Generator;
         }
+        self.tasks.retain(|suspect| suspect.task != position.task);
+        if strikes < rules.tries_max && row.has_several_tasks { Blame::Outage } else { Blame::Task }
+    }
 
-        let tries_max =
-            if failure.is_rejection { rules.tries_max.min(REJECTED_TRIES_MAX) } else { rules.tries_max };
-        if strikes.count < tries_max {
-            self.add_pending_loss(task);
-            return Blame::Generator;
+    /// Notes that the generator has made an object for this task.
+    pub fn note_object(&mut self, task: TaskId) {
+        self.row = None;
+        self.tasks.retain(|suspect| suspect.task != task);
+        for suspect in &mut self.tasks {
+            suspect.is_in_row = false;
         }
-        self.note_finished(task);
-        Blame::Task
-    }
-
-    /// Notes that the miner has finished a task. Any loss is then rated as a [forfeit](super::forfeit).
-    pub fn note_finished(&mut self, task: TaskId) {
-        self.pending_losses.retain(|loss| loss.task != task);
-        for suspect in self.texts.tasks.iter_mut().chain(&mut self.images.tasks) {
-            suspect.awaits_evidence &= suspect.task != task;
-        }
-    }
-
-    /// Notes that the generator has made an object for a task. The miner goes back to the head of the queue, to retry the suspects.
-    pub fn note_object(&mut self, kind: PromptKind) {
-        let has_suspects = !self.run_mut(kind).tasks.is_empty();
-        self.note_working(kind);
-        if has_suspects || !self.has_open_run() {
-            self.rotation = None;
-        } else if let Some(rotation) = &mut self.rotation {
-            // Only the other kind fails. Retrying all of those tasks after each object would starve this kind.
-            rotation.is_suspended = true;
-        }
-    }
-
-    /// Ends the run of this kind, because the generator has been seen to work.
-    pub fn note_working(&mut self, kind: PromptKind) {
-        let run = self.run_mut(kind);
-        let suspects = core::mem::take(&mut run.tasks);
-        run.number += u64::from(!suspects.is_empty());
-        if suspects.len() < OUTAGE_TASKS {
-            for suspect in suspects.iter().filter(|suspect| suspect.awaits_evidence) {
-                self.add_pending_loss(suspect.task);
-            }
-        }
-    }
-
-    /// Whether [`Self::note_object`] can change anything.
-    pub const fn is_failing(&self) -> bool {
-        self.rotation.is_some() || self.has_open_run()
-    }
-
-    /// False if the generator has certainly never failed on this task.
-    pub fn may_include(&self, task: TaskId) -> bool {
-        Some(task) <= self.newest_failed
     }
 
     /// While the generator fails, its miner first looks for a task behind this place in line.
     pub fn last_failure(&self) -> Option<OpenPosition> {
-        self.rotation.filter(|rotation| !rotation.is_suspended).map(|rotation| rotation.after)
+        self.row.map(|row| row.last)
     }
 
-    pub(super) fn is_empty(&self) -> bool {
-        *self == Self::default()
-    }
-
-    const fn has_open_run(&self) -> bool {
-        !self.texts.tasks.is_empty() || !self.images.tasks.is_empty()
-    }
-
-    const fn run_mut(&mut self, kind: PromptKind) -> &mut Run {
-        match kind {
-            PromptKind::Text => &mut self.texts,
-            PromptKind::Image => &mut self.images,
+    /// Returns the task's strikes.
+    fn strike(&mut self, task: TaskId, may_be_broken: bool) -> u32 {
+        if let Some(known) = self.tasks.iter_mut().find(|suspect| suspect.task == task) {
+            known.strikes += u32::from(!known.is_in_row || !may_be_broken);
+            known.is_in_row = true;
+            return known.strikes;
         }
-    }
-
-    fn add_pending_loss(&mut self, task: TaskId) {
-        if self.pending_losses.iter().all(|loss| loss.task != task) {
-            self.pending_losses.push(PendingLoss { task, rated_results: 0, check_at: UnixMs(0) });
-            self.pending_losses.drain(..self.pending_losses.len().saturating_sub(PENDING_LOSSES_MAX));
+        // One that has not failed again has mostly been made by another miner.
+        if self.tasks.len() == SUSPECTS_MAX
+            && let Some(stale) = self.tasks.iter().position(|suspect| !suspect.is_in_row)
+        {
+            self.tasks.remove(stale);
         }
+        if self.tasks.len() < SUSPECTS_MAX {
+            self.tasks.push(Suspect { task, strikes: 1, is_in_row: true });
+        }
+        1
     }
 }

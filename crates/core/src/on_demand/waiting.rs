@@ -1,12 +1,9 @@
 //! What an open task waits for, as its client is told.
 
-use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::attendance::{Attendance, Availability, Redact, kind_of};
+use super::attendance::{Attendance, Availability, kind_of};
 use super::crowd::Crowd;
-use super::generator_errors::GeneratorErrors;
-use super::parking::is_unfinished_holder;
 use super::presence::Activity;
 use crate::state::Task;
 use crate::{Hotkey, TaskId};
@@ -18,10 +15,6 @@ pub struct Wait {
     pub is_being_scored: bool,
     /// The miners that have the task.
     pub holders: Vec<(Hotkey, Availability)>,
-    /// The miners that have parked a paid job for the task, with their reasons.
-    pub parked: Vec<(Hotkey, Availability, Option<String>)>,
-    /// The last error for this task of each generator that has not delivered since.
-    pub errors: Vec<(Hotkey, String)>,
     /// The others that could take it. Empty if it needs no further miner.
     pub candidates: Vec<(Hotkey, Availability)>,
     /// Whether its client has named the miners that may answer it.
@@ -32,37 +25,21 @@ pub struct Wait {
 
 impl Wait {
     /// `miners` are all that are registered, and `crowd` is made of them.
-    pub fn of(
-        id: TaskId,
-        task: &Task,
-        errors: &GeneratorErrors,
-        miners: &[Attendance],
-        crowd: &Crowd,
-        reader: &impl Redact,
-    ) -> Self {
+    pub fn of(id: TaskId, task: &Task, miners: &[Attendance], crowd: &Crowd) -> Self {
         let has_choice = !crowd.chosen.of(id).is_empty();
         let mut wait = Self { is_being_scored: task.judging, has_choice, ..Self::default() };
         for miner in miners {
             let hotkey = miner.presence.hotkey;
-            let availability = miner.availability(Some(kind_of(&task.prompt)), crowd.now, reader);
-            let is_unfinished = is_unfinished_holder(task, hotkey);
+            let availability = miner.availability(Some(kind_of(&task.prompt)), crowd.now);
+            let is_unfinished = task.holders.iter().any(|holder| holder.hotkey == hotkey && !holder.finished);
             let has_moved_on = match miner.presence.activity {
                 Activity::Working { task, .. } => task != id,
                 Activity::Free | Activity::BackingOff { .. } => true,
                 Activity::Expected { .. } => false,
             };
-            if is_unfinished && miner.parked.contains(&id) {
-                wait.parked.push((hotkey, availability, errors.parking_reason(hotkey).map(String::from)));
-                continue;
-            }
             if is_unfinished && has_moved_on {
                 wait.is_being_scored = true;
-                continue;
-            }
-            if task.results.iter().all(|result| result.hotkey != hotkey) {
-                wait.errors.extend(errors.of(hotkey).map(|error| (hotkey, error.into())));
-            }
-            if is_unfinished {
+            } else if is_unfinished {
                 wait.holders.push((hotkey, availability));
             } else if miner.presence.could_ever_take(task) && crowd.chosen.allows(id, hotkey) {
                 wait.candidates.push((hotkey, availability));
@@ -72,8 +49,7 @@ impl Wait {
         let is_present =
             |(_, availability): &(Hotkey, Availability)| !matches!(availability, Availability::Away { .. });
         let is_in_hand = wait.is_being_scored || wait.holders.iter().any(is_present);
-        let is_reserved = !wait.parked.is_empty() && crowd.places(id, task) == 0;
-        if is_in_hand || is_reserved {
+        if is_in_hand {
             wait.candidates.clear();
         } else {
             wait.awaited = crowd.awaited_miner(id, task);
@@ -81,7 +57,7 @@ impl Wait {
         wait
     }
 
-    /// Whether nothing happens until a miner comes back, its pause ends, or a parked job recovers.
+    /// Whether nothing happens until a miner comes back or its pause ends.
     pub fn is_blocked(&self) -> bool {
         let mut miners = self.holders.iter().chain(&self.candidates);
         let can_work = |(_, availability): &(Hotkey, Availability)| {

@@ -4,8 +4,8 @@ use std::time::SystemTime;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
-use sn17_core::on_demand::attendance::Pause;
 use sn17_domain::category::Category;
+use sn17_domain::miner::pause::Pause;
 
 pub(super) const DAY_SECS: u64 = 86_400;
 

@@ -10,10 +10,10 @@ use std::time::{Duration, SystemTime};
 use anyhow::Context as _;
 use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
-use sn17_core::on_demand::attendance::Pause;
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_core::policy::OnDemandRules;
 use sn17_domain::category::Category;
+use sn17_domain::miner::pause::Pause;
 use sn17_program::whole_file::write_secret;
 use sn17_wire::synapse::PromptKind;
 

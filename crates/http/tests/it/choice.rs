@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use sn17_app::KeyLimits;
-use sn17_core::on_demand::attendance::Attendance;
+use sn17_domain::miner::status::MinerStatus;
 use sn17_wire::report::REPORT_HEADER;
 use sn17_wire::ss58;
 
@@ -55,7 +55,7 @@ async fn batch_of(world: &World, count: usize, miners: &[&str]) -> Vec<String> {
 
 /// The task behind which a miner's next search begins.
 async fn cursor_of(world: &World, number: u8) -> Option<String> {
-    let miner: Attendance = world.app.record(&address(number)).await.unwrap()?;
+    let miner: MinerStatus = world.app.record(&address(number)).await.unwrap()?;
     miner.cursors.start().map(|cursor| cursor.after.task.to_string())
 }
 

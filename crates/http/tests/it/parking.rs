@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 use sn17_app::ports::BlobKey;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{Key, Prompt};
-use sn17_wire::report::{LATE_HEADER, PARKED_MAX, REPORT_HEADER};
+use sn17_domain::report::PARKED_MAX;
+use sn17_wire::report::{LATE_HEADER, REPORT_HEADER};
 
 use crate::blame::ask_with_image;
 use crate::on_demand::{PROMPT, ask, deliver, present, pull, submit, task};

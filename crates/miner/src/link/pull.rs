@@ -3,8 +3,9 @@
 use std::sync::atomic::Ordering;
 
 use reqwest::header::HeaderValue;
+use sn17_domain::report::Report;
 use sn17_generator::Generator;
-use sn17_wire::report::{LATE_HEADER, REPORT_HEADER, Report};
+use sn17_wire::report::{LATE_HEADER, REPORT_HEADER};
 use sn17_wire::synapse::{self, PromptKind, PullTaskReply, Signing};
 
 use super::connection::{Link, PULL_TIMEOUT, parse_offline_after};

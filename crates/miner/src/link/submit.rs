@@ -2,9 +2,10 @@
 
 use reqwest::header::HeaderValue;
 use sn17_core::spending::Spent;
+use sn17_domain::report::Report;
 use sn17_program::host;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
-use sn17_wire::report::{REPORT_HEADER, Report};
+use sn17_wire::report::REPORT_HEADER;
 use sn17_wire::synapse::{self, Feedback, Signing, Submission};
 use sn17_wire::v1::Warning;
 

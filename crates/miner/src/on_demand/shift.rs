@@ -8,8 +8,8 @@ use sn17_core::TaskId;
 use sn17_core::alerts::Watch;
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_core::spending::Spent;
+use sn17_domain::report::Report;
 use sn17_generator::Generator;
-use sn17_wire::report::Report;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 

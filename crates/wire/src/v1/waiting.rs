@@ -86,13 +86,11 @@ impl Waiting {
     #[doc(hidden)]
     pub fn new(wait: &Wait, fails_at: Option<UnixMs>, name_of: impl Fn(&Hotkey) -> String) -> Self {
         let listed = wait.holders.iter().chain(&wait.candidates).take(MINERS_MAX);
-        let mut miners: Vec<MinerState> =
+        let miners: Vec<MinerState> =
             listed.map(|(hotkey, availability)| MinerState::new(name_of(hotkey), availability)).collect();
         let blocked = wait.is_blocked();
         let reason = if wait.is_being_scored && wait.holders.is_empty() {
             "its objects are being scored and compared".to_owned()
-        } else if miners.is_empty() && !wait.parked.is_empty() {
-            String::new()
         } else if miners.is_empty() && wait.has_choice {
             "no miner that it names is left to take it: cancel it, and ask again with another".to_owned()
         } else if miners.is_empty() {
@@ -104,21 +102,7 @@ impl Waiting {
         } else {
             "it waits for its turn".to_owned()
         };
-        let mut parts = Vec::new();
-        for (hotkey, availability, why) in wait.parked.iter().take(MINERS_MAX) {
-            let miner = MinerState::new(name_of(hotkey), availability);
-            parts.push(describe_parked_job(&miner, why.as_deref()));
-            miners.insert(0, miner);
-        }
-        miners.truncate(MINERS_MAX);
-        parts.extend((!reason.is_empty()).then_some(reason));
-        for (hotkey, error) in wait.errors.iter().take(MINERS_MAX) {
-            // The miner may still be paused with the same message.
-            if !parts.iter().any(|part| part.contains(error)) {
-                parts.push(format!("{} failed on this task: {error}", name_of(hotkey)));
-            }
-        }
-        Self { reason: parts.join("; "), blocked, fails_at: fails_at.map(timestamp), miners }
+        Self { reason, blocked, fails_at: fails_at.map(timestamp), miners }
     }
 
     /// That of a task which was accepted on demand, by a network that is a competition now.
@@ -129,13 +113,6 @@ impl Waiting {
             "the network has become a competition, whose miners get the earlier tasks one by one".to_owned();
         Self { reason, blocked: false, fails_at: None, miners: Vec::new() }
     }
-}
-
-fn describe_parked_job(miner: &MinerState, why: Option<&str>) -> String {
-    let detail = why.map(|why| format!(": {why}")).unwrap_or_default();
-    let job = format!("{} is retrying a paid job{detail}", miner.name);
-    let has_other_obstacle = miner.detail().is_some_and(|obstacle| Some(obstacle.as_str()) != why);
-    if has_other_obstacle { format!("{job}; {}", miner.words()) } else { job }
 }
 
 /// `08:15:00` as `08:15`, of a time of RFC 3339.

@@ -1,8 +1,8 @@
 //! The originals' part in bringing a task into the library, and in deleting it there.
 
-use sn17_core::library::Entry;
 use sn17_core::library::filing::{LooseObject, Plan};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::task::metadata::TaskMetadata;
 
 use super::record::{FOR_EVER, Original, Stage, checked_key, kept_original_key, update_gaps};
 use crate::App;
@@ -43,7 +43,7 @@ impl App {
         id: TaskId,
         copied: &[Hotkey],
         lost: &[Hotkey],
-        entry: &mut Entry,
+        entry: &mut TaskMetadata,
         as_of: UnixMs,
     ) -> PortResult<FiledOriginals> {
         let slot = self.originals_slot(id, as_of).await?;

@@ -1,8 +1,8 @@
 //! The record and the blobs of a task's originals.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::library::{Entry, MeshGap};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::task::metadata::{MeshGap, TaskMetadata};
 use sn17_wire::ss58;
 
 use crate::App;
@@ -45,7 +45,7 @@ impl Original {
 }
 
 /// Copies the state of these source meshes to the entry. Gaps of other miners stay, since their records may have expired.
-pub(super) fn update_gaps(entry: &mut Entry, originals: &[Original]) {
+pub(super) fn update_gaps(entry: &mut TaskMetadata, originals: &[Original]) {
     for original in originals {
         entry.mesh_gaps.retain(|(hotkey, _)| *hotkey != original.hotkey);
         entry.mesh_gaps.extend(original.gap().map(|gap| (original.hotkey, gap)));

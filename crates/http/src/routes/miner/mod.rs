@@ -12,8 +12,9 @@ use axum::response::Response;
 use sn17_app::{Admission, PullAnswer, PullOptions};
 use sn17_core::Hotkey;
 use sn17_core::policy::Policy;
+use sn17_domain::report::Report;
 use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
-use sn17_wire::report::{ABSENT_AFTER_HEADER, LATE_HEADER, REPORT_HEADER, Report};
+use sn17_wire::report::{ABSENT_AFTER_HEADER, LATE_HEADER, REPORT_HEADER};
 use sn17_wire::synapse::{
     GetVersionReply, ORIGINAL_VERSION, PromptKind, ProtocolTask, PullTaskReply, SUCCESS, SynapseResponse,
     check_body,

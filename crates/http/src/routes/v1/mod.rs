@@ -179,11 +179,11 @@ fn body_of(details: &TaskDetails) -> TaskReply {
     let entry = &details.entry;
     reply.name.clone_from(&entry.labels.name);
     reply.tags.clone_from(&entry.labels.tags);
-    reply.asked_by = entry.asker.as_ref().map(|asker| asker.owner.clone());
+    reply.asked_by = entry.requester.as_ref().map(|asker| asker.owner.clone());
     reply.cost = sn17_app::cost_of_task(&entry.charges);
-    reply.miners = entry.chosen_miners.iter().map(|miner| miner.name.clone()).collect();
+    reply.miners = entry.allowed_miners.iter().map(|miner| miner.name.clone()).collect();
     reply.too_close = details.is_too_close;
-    if let Some(choices) = &entry.choices {
+    if let Some(choices) = &entry.votes {
         reply.choices = choices
             .made
             .iter()

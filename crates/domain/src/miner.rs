@@ -1,0 +1,5 @@
+//! The model of a miner.
+
+pub mod failures;
+pub mod pause;
+pub mod status;

@@ -1,0 +1,3 @@
+//! The model of a task.
+
+pub mod metadata;

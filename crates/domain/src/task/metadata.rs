@@ -1,0 +1,107 @@
+//! The fields of a task for which the frozen `Task` has no place.
+
+use serde::{Deserialize, Serialize};
+use sn17_core::choices::Choices;
+use sn17_core::library::{Asker, Entry, Labels, Maker, Progress, Shelving};
+use sn17_core::spending::Charge;
+use sn17_core::state::Prompt;
+use sn17_core::{Hotkey, UnixMs};
+
+/// Stored as one JSON record beside the task. A new field needs `#[serde(default)]`, so that older records stay readable.
+///
+/// Every task of an on-demand network has this record. In a competition, a task gets the record with its first vote.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TaskMetadata {
+    /// The name and the tags.
+    #[serde(default)]
+    pub labels: Labels,
+    /// The API key that requested the task. `None` if the task is older than its metadata.
+    #[serde(default, rename = "asker", skip_serializing_if = "Option::is_none")]
+    pub requester: Option<Asker>,
+    /// The miners that may work on the task. Empty if any miner may.
+    #[serde(default, rename = "chosen_miners", skip_serializing_if = "Vec::is_empty")]
+    pub allowed_miners: Vec<Maker>,
+    /// The miners that had the task, with their names at the time of archiving. The names outlast a miner's removal.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub makers: Vec<Maker>,
+    /// The paid calls for the task, at the prices that applied to each call.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub charges: Vec<Charge>,
+    /// `None` while nobody has voted.
+    #[serde(default, rename = "choices", skip_serializing_if = "Option::is_none")]
+    pub votes: Option<Choices>,
+    /// The number of results in the request, if the client asked for more than one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub requested_results: Option<u8>,
+    /// The warnings that miners sent with their submissions.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<MinerWarning>,
+    /// The miners whose generators did not use the seed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unseeded: Vec<Hotkey>,
+    /// The source meshes that were announced and are not available. Lists read this copy instead of one more record per task.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub mesh_gaps: Vec<(Hotkey, MeshGap)>,
+    /// The blobs to which the archived splats were uploaded. The blobs remain until they expire, so a deletion must find them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub uploads: Vec<String>,
+    /// The normalised prompt, name, tags and requester. Empty outside the library, where the metadata may outlive its task.
+    #[serde(default, rename = "words")]
+    pub search_text: String,
+    /// The final status, for searches. `None` until the task is first archived.
+    #[serde(default, rename = "ending", skip_serializing_if = "Option::is_none")]
+    pub final_status: Option<Progress>,
+    /// Whether the task's files are archived, or else when the metadata expires.
+    #[serde(rename = "shelving")]
+    pub archival: Shelving,
+}
+
+/// A warning that a miner sent with a submission.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MinerWarning {
+    /// The miner that signed the submission.
+    pub hotkey: Hotkey,
+    /// A stable identifier for programs.
+    pub code: String,
+    /// Plain text, which may quote the generator.
+    pub message: String,
+}
+
+/// Why an announced source mesh is not available.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum MeshGap {
+    /// The network has been waiting for the upload or the check since this time.
+    Pending(UnixMs),
+    /// The network refused the mesh for this reason.
+    Refused(String),
+}
+
+impl TaskMetadata {
+    /// When the metadata expires. `None` in the library.
+    pub const fn expires(&self) -> Option<UnixMs> {
+        match self.archival {
+            Shelving::Expiring(at) => Some(at),
+            Shelving::Unfiled | Shelving::Filed => None,
+        }
+    }
+
+    /// Rebuilds the search text after the name, tags, requester or retention change.
+    pub fn index(&mut self, prompt: &Prompt) {
+        let mut entry = self.search_entry();
+        entry.index(prompt);
+        self.search_text = entry.words;
+    }
+
+    /// The fields that the released search filter reads.
+    pub fn search_entry(&self) -> Entry {
+        Entry {
+            labels: self.labels.clone(),
+            asker: self.requester.clone(),
+            makers: self.makers.clone(),
+            choices: self.votes.clone(),
+            words: self.search_text.clone(),
+            shelving: self.archival,
+            ..Entry::default()
+        }
+    }
+}
