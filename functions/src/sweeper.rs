@@ -52,14 +52,12 @@ impl Sweeper {
 
     /// The stack's mode. Also corrects the switch that tells of moderation.
     async fn mode(&self) -> PortResult<Mode> {
-        let (mut mode, moderated) = (Mode::Running, self.is_moderated);
-        let correct = |old: Option<Switches>| {
+        let moderated = self.is_moderated;
+        let correct = move |old: Option<Switches>| {
             let old = old.unwrap_or_default();
-            mode = old.mode;
             (old.moderated != moderated).then_some(Switches { moderated, ..old })
         };
-        self.app.update_record(ONLY, correct).await?;
-        Ok(mode)
+        Ok(self.app.update_record(ONLY, correct).await?.unwrap_or_default().mode)
     }
 
     /// Handles messages of the timers' queue, or the schedule's event. Returns which messages must be delivered again.

@@ -15,7 +15,7 @@ use sn17_models::sets::editions::FIRST_ACCEPTS;
 pub const NOTE: &str = "models/scored-by";
 
 /// The name of the edition that has scored so far.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 struct ScoredBy(String);
 
 impl Record for ScoredBy {
@@ -73,21 +73,17 @@ async fn noted_or_new(app: &App) -> PortResult<String> {
     if let Some(ScoredBy(name)) = app.record(ONLY).await? {
         return Ok(name);
     }
-    let mut name = match former_name(app).await? {
+    let name = match former_name(app).await? {
         Some(name) => name,
         None if app.has_real_scores().await? => Edition::One.name().to_owned(),
         None => Edition::NEWEST.name().to_owned(),
     };
     // Another scorer may have begun and paid in the meantime.
-    app.update_record(ONLY, |noted| match noted {
-        Some(ScoredBy(noted)) => {
-            name = noted;
-            None
-        }
-        None => Some(ScoredBy(name.clone())),
-    })
-    .await?;
-    Ok(name)
+    let first = ScoredBy(name.clone());
+    let noted = app
+        .update_record(ONLY, move |noted: Option<ScoredBy>| noted.is_none().then(|| first.clone()))
+        .await?;
+    Ok(noted.map_or(name, |noted| noted.0))
 }
 
 async fn former_name(app: &App) -> PortResult<Option<String>> {
@@ -97,7 +93,7 @@ async fn former_name(app: &App) -> PortResult<Option<String>> {
 
 async fn note(app: &App, edition: Edition) -> PortResult<()> {
     let name = edition.name();
-    let change = |noted: Option<ScoredBy>| {
+    let change = move |noted: Option<ScoredBy>| {
         noted.is_none_or(|noted| noted.0 != name).then(|| ScoredBy(name.to_owned()))
     };
     app.update_record(ONLY, change).await.map(drop)

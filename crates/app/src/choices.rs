@@ -7,11 +7,7 @@ use sn17_core::choices::Tally;
 
 use crate::App;
 use crate::ports::PortResult;
-use crate::records::{ONLY, Record};
-
-impl Record for Tally {
-    const KIND: &'static str = "choices";
-}
+use crate::records::ONLY;
 
 impl App {
     pub(crate) async fn tally(&self) -> PortResult<Tally> {

@@ -2,7 +2,7 @@
 
 pub(crate) mod keeping;
 pub(crate) mod keys;
-pub(crate) mod mesh_mode;
+
 pub(crate) mod requests;
 pub(crate) mod sharing;
 pub(crate) mod takedown;

@@ -14,22 +14,22 @@ mod port_error;
 pub mod ports;
 mod prompts;
 pub mod records;
+mod retry;
 mod scoring;
 mod teams;
-mod transact;
+mod transaction;
 
 use std::num::NonZero;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use sn17_core::ledger::DecisionId;
 use sn17_core::policy::Policy;
 use sn17_core::regime::Regime;
 use sn17_core::{Hotkey, UnixMs};
 
-pub use clients::keys::{
-    AddKeyError, Caller, CheckedCaller, KeyLimits, KeyRow, KeySecret, NewKey, OPERATOR_OWNER, OWNER_CHARS_MAX,
-};
+use ports::{Blobs, Ledger, Queue};
+
+pub use clients::keys::{AddKeyError, CheckedCaller, KeyRow, KeySecret, NewKey, OWNER_CHARS_MAX};
 pub use clients::requests::{AddTask, AddTaskError, ResultFile, ResultLink, TaskStatus};
 pub use clients::sharing::SharedResult;
 pub use clients::takedown::{NO_SUCH_TASK, TakenDown, TaskOrPage};
@@ -48,12 +48,12 @@ pub use files::pictures::{Picture, Previews};
 pub use gateways::borrowing::{BorrowError, BorrowedEnd, BorrowedResult};
 pub use gateways::cluster::GatewayName;
 pub use gateways::lending::{ReceivedSplat, ReturnError};
-pub use library::{Adopted, AdoptionCursor, AgainError, AgainSeed, FoundTasks, LabelChange, LibraryChange};
+pub use library::{Adopted, AdoptionCursor, AgainError, AgainSeed, FoundTasks};
 pub use miners::members::{Invitation, MemberError};
 pub use miners::pull::{Admission, AssignedTask, PullAnswer};
 pub use miners::roster::{RefreshError, Refreshed};
 pub use miners::submissions::{SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission};
-pub use on_demand::{MinerCost, PullOptions, Refused, SubmitNotes, cost_of_task};
+pub use on_demand::{MinerCost, SubmitNotes, cost_of_task};
 pub use operations::network_info::NetworkInfo;
 pub use operations::policy_kind::{PolicyKind, PolicyTraces};
 pub use operations::public_url::PublicUrl;
@@ -72,13 +72,17 @@ pub use scoring::judging::{
     Reply, Weighed, advice,
 };
 pub use scoring::settling::{Conclusion, Examined, Scored, Scorer, ScoringJob};
+pub use sn17_domain::access::{Caller, KeyLimits, OPERATOR_OWNER};
+pub use sn17_domain::library::labels::LabelChange;
+pub use sn17_domain::library::quota::LibraryChange;
+pub use sn17_domain::members::MemberRejection;
+pub use sn17_domain::pull::PullOptions;
+pub use sn17_domain::teams::LoginError;
 pub use teams::{
-    KeyError, KeyMove, LINK_ID_START, LINK_SECS_MAX, LinkRequest, ListedKey, ListedTeam, LoggedIn,
-    LoginError, MovedKey, MovedTasks, NewLink, OpenLink, Replacement, Revoked, TaskMove, TeamList,
-    Unreachable, link_id, read_team_name,
+    KeyError, KeyMove, LINK_ID_START, LINK_SECS_MAX, LinkRequest, ListedKey, ListedTeam, LoggedIn, MovedKey,
+    MovedTasks, NewLink, OpenLink, Replacement, Revoked, TaskMove, TeamList, Unreachable, link_id,
+    read_team_name,
 };
-
-use ports::{Blobs, Ledger, Queue};
 
 /// The host's clock and random source. They are functions because not every target has its own.
 #[derive(Clone)]
@@ -247,28 +251,5 @@ impl App {
     /// A record's value, if there is one.
     pub async fn record<T: records::Record>(&self, id: &str) -> ports::PortResult<Option<T>> {
         Ok(records::read(&*self.ports.ledger, self.now(), id).await?.map(|found| found.value))
-    }
-
-    /// [`records::update`] in this network's ledger.
-    pub async fn update_record<T: records::Record>(
-        &self,
-        id: &str,
-        change: impl FnMut(Option<T>) -> Option<T> + Send,
-    ) -> ports::PortResult<bool> {
-        records::update(&*self.ports.ledger, self.now(), id, change).await
-    }
-
-    async fn slot<T: records::Record>(&self, id: String) -> ports::PortResult<records::Slot<T>> {
-        records::Slot::read(&*self.ports.ledger, self.now(), id).await
-    }
-
-    /// The error is `Conflict` if the record has changed since it was read.
-    async fn write_record(&self, write: records::RecordWrite) -> ports::PortResult<()> {
-        let conflict = write.conflict();
-        if self.ports.ledger.write_record(self.now(), write).await? { Ok(()) } else { Err(conflict) }
-    }
-
-    fn decision_id(&self) -> DecisionId {
-        DecisionId(self.random())
     }
 }

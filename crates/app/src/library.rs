@@ -10,7 +10,5 @@ mod search;
 
 pub use adoption::{Adopted, AdoptionCursor};
 pub use again::{AgainError, AgainSeed};
-pub use entries::LabelChange;
 pub(crate) use filing::filed_blobs;
-pub use room::LibraryChange;
 pub use search::FoundTasks;

@@ -4,11 +4,9 @@ mod arrivals;
 mod choice;
 mod competition;
 mod costs;
-mod failures;
-mod forfeits;
+pub(crate) mod follow_up;
 mod miners;
 mod open_tasks;
-mod parking;
 mod pull;
 mod refused;
 mod review;
@@ -22,11 +20,7 @@ use sn17_core::regime::Regime;
 use crate::App;
 
 pub(crate) use arrivals::Arrivals;
-pub(crate) use choice::find_miner;
 pub use costs::{MinerCost, cost_of_task};
-pub use pull::PullOptions;
-pub(crate) use pull::Pulled;
-pub use refused::Refused;
 pub use submitting::SubmitNotes;
 
 impl App {

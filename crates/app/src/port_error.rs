@@ -1,5 +1,7 @@
 //! The error that every port returns.
 
+use sn17_domain::record::CorruptRecord;
+
 /// An error from a port.
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{kind}: {message}")]
@@ -38,3 +40,9 @@ impl PortError {
 
 /// The result of a port call.
 pub type PortResult<T> = Result<T, PortError>;
+
+impl From<CorruptRecord> for PortError {
+    fn from(error: CorruptRecord) -> Self {
+        Self::new(PortErrorKind::Corrupt, error.to_string())
+    }
+}

@@ -2,36 +2,20 @@
 //!
 //! Every MUST here is tested by the conformance suites of `sn17-store`, which every adapter passes.
 
-use std::sync::Arc;
-
 use async_trait::async_trait;
 use bytes::Bytes;
-use parking_lot::Mutex;
 use sn17_core::index::{OpenPosition, OpenQueue};
 use sn17_core::ledger::{DecisionId, Effect, LoadSpec, QueueName, Step, Stored, View};
 use sn17_core::state::{DuelNonce, Key, KeyHash};
 use sn17_core::{Hotkey, UnixMs};
 
-pub use crate::port_error::{PortError, PortErrorKind, PortResult};
 use crate::records::{RecordWrite, Records};
 
-/// A decision as ledgers run it (see [`with_reply`]). It may run more than once. The reply of a [`Step::Commit`] holds the writes of
+pub use crate::port_error::{PortError, PortErrorKind, PortResult};
+
+/// A decision as ledgers run it. It may run more than once. The reply of a [`Step::Commit`] holds the writes of
 /// records that join the commit.
 pub type Decide = Box<dyn FnMut(&View) -> Step<Vec<RecordWrite>> + Send>;
-
-/// A decision's reply, and the writes of records that join its commit.
-#[derive(Debug)]
-pub struct Joined<R> {
-    pub reply: R,
-    pub records: Vec<RecordWrite>,
-}
-
-impl<R> Joined<R> {
-    /// A reply that changes no record.
-    pub const fn alone(reply: R) -> Self {
-        Self { reply, records: Vec::new() }
-    }
-}
 
 /// Identifies a signed request, so that it counts only once (AU-2).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -82,8 +66,8 @@ pub trait Ledger: Records {
     /// are queued in the same commit.
     ///
     /// The records of a commit MUST be written with its items or not at all, and MUST pass [`check_joined`](crate::records::check_joined).
-    /// A decision does not load records. So if the condition of one does not hold, the error is `Conflict` at once, and the
-    /// caller reads it again.
+    /// A ledger does not load records. If the condition of a record fails, the error is `Conflict` at once, and the caller reloads
+    /// the record.
     async fn transact(&self, id: DecisionId, now: UnixMs, load: LoadSpec, decide: Decide) -> PortResult<()>;
 
     /// Reads items without changing anything. The result may be slightly behind a concurrent commit.
@@ -144,39 +128,6 @@ pub trait Ledger: Records {
         before: Option<DuelNonce>,
         limit: usize,
     ) -> PortResult<Vec<(DuelNonce, Stored)>>;
-}
-
-/// The reply of a decision's last run.
-#[derive(Debug)]
-pub struct Reply<R>(Arc<Mutex<Option<R>>>);
-
-impl<R> Reply<R> {
-    /// Takes it, once [`Ledger::transact`] has returned.
-    ///
-    /// # Errors
-    /// If the ledger has not run the decision to its end.
-    pub fn take(self) -> PortResult<R> {
-        let reply = self.0.lock().take();
-        reply.ok_or_else(|| PortError::new(PortErrorKind::Corrupt, "the ledger answered without a decision"))
-    }
-}
-
-/// A decision as a ledger takes it, and where its reply will be.
-pub fn with_reply<R: Send + 'static>(
-    mut decide: impl FnMut(&View) -> Step<Joined<R>> + Send + 'static,
-) -> (Decide, Reply<R>) {
-    let slot = Arc::new(Mutex::new(None));
-    let answer = Arc::clone(&slot);
-    let decide: Decide = Box::new(move |view| {
-        let mut last_reply = None;
-        let step = decide(view).map(|Joined { reply, records }| {
-            last_reply = Some(reply);
-            records
-        });
-        *answer.lock() = last_reply;
-        step
-    });
-    (decide, Reply(slot))
 }
 
 /// The name of a blob: a path of letters, digits, `-`, `_`, `.` and `/`.

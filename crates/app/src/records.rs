@@ -1,16 +1,19 @@
 //! The port for small typed records, which hold the state that the frozen items have no place for.
 //!
-//! Adapters implement [`Records`] on JSON texts. Use cases call [`read`], [`list`], [`write()`] and [`update`] with a [`Record`].
-//! A record that must change together with items is [opened](Slot), and its write [joins](crate::ports::Joined) their commit.
+//! Adapters implement [`Records`] on JSON texts. Use cases read records with [`read`] and [`list`], and change records in a
+//! transaction. [`write()`] stores a checkpoint without a retry, and [`update`] serves programs that have a store but no `App`.
 
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use sn17_core::UnixMs;
+use sn17_domain::record::parse;
 
 use crate::port_error::{PortError, PortErrorKind, PortResult};
+use crate::retry::{self, ATTEMPTS_MAX, Attempt};
+
+pub use sn17_domain::record::{ONLY, Record, RecordWrite, Versioned};
 
 /// Maximum size of a record's JSON. An item of `DynamoDB` has at most 400 KB.
 pub const VALUE_BYTES_MAX: usize = 300 << 10;
@@ -18,65 +21,23 @@ pub const VALUE_BYTES_MAX: usize = 300 << 10;
 pub const ID_BYTES_MAX: usize = 256;
 /// Maximum number of records in one commit.
 pub const JOINED_MAX: usize = 4;
-/// The id of a record that is the only one of its kind.
-pub const ONLY: &str = "only";
-/// Each round has a winner, so this many writers at once all succeed.
-const UPDATE_TRIES: usize = 32;
-/// A record that joins commits has few writers: its miner, and the scorers of that miner's objects.
-const COMMIT_TRIES: usize = 12;
 
-/// A type that is stored as a record. Its JSON must stay readable by later releases.
-pub trait Record: Serialize + DeserializeOwned + Send + Sync {
-    /// Lower-case letters and hyphens. The templates' permissions name it too.
-    const KIND: &'static str;
-
-    /// From when on it counts as absent.
-    fn expires(&self) -> Option<UnixMs> {
-        None
+pub fn check_limits(write: &RecordWrite) -> PortResult<()> {
+    let (id, value) = (write.id.len(), write.json.as_ref().map_or(0, String::len));
+    if (1..=ID_BYTES_MAX).contains(&id) && value <= VALUE_BYTES_MAX {
+        return Ok(());
     }
+    let message = format!(
+        "a record `{}` has an id of {id} bytes and a value of {value}; 1 to {ID_BYTES_MAX} and {VALUE_BYTES_MAX} are allowed",
+        write.kind
+    );
+    Err(PortError::new(PortErrorKind::Corrupt, message))
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Versioned<T> {
-    /// 1 for a new record, incremented by each write.
-    pub rev: u64,
-    pub value: T,
-}
-
-/// A conditional change of one record.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RecordWrite {
-    pub kind: &'static str,
-    pub id: String,
-    /// The revision that it must have; none if it must be absent.
-    pub expect: Option<u64>,
-    /// None deletes it.
-    pub json: Option<String>,
-    pub expires: Option<UnixMs>,
-}
-
-impl RecordWrite {
-    pub fn check_limits(&self) -> PortResult<()> {
-        let (id, value) = (self.id.len(), self.json.as_ref().map_or(0, String::len));
-        if (1..=ID_BYTES_MAX).contains(&id) && value <= VALUE_BYTES_MAX {
-            return Ok(());
-        }
-        let message = format!(
-            "a record `{}` has an id of {id} bytes and a value of {value}; 1 to {ID_BYTES_MAX} and {VALUE_BYTES_MAX} are allowed",
-            self.kind
-        );
-        Err(PortError::new(PortErrorKind::Corrupt, message))
-    }
-
-    /// The error of a commit in which its condition does not hold.
-    pub fn conflict(&self) -> PortError {
-        let message = format!("the record {}/{} is not as the decision saw it", self.kind, self.id);
-        PortError::new(PortErrorKind::Conflict, message)
-    }
-
-    pub fn next_rev(&self) -> u64 {
-        self.expect.unwrap_or(0) + 1
-    }
+/// The error of a commit in which the condition of this write does not hold.
+pub fn conflict(write: &RecordWrite) -> PortError {
+    let message = format!("write conflict: record {}/{} changed after it was read", write.kind, write.id);
+    PortError::new(PortErrorKind::Conflict, message)
 }
 
 /// Checks that these records can be written in one commit.
@@ -86,47 +47,13 @@ pub fn check_joined(writes: &[RecordWrite]) -> PortResult<()> {
         return refused(format!("a decision wrote {} records, {JOINED_MAX} are allowed", writes.len()));
     }
     for (position, write) in writes.iter().enumerate() {
-        write.check_limits()?;
+        check_limits(write)?;
         let is_same_record = |other: &RecordWrite| other.kind == write.kind && other.id == write.id;
         if writes[..position].iter().any(is_same_record) {
             return refused(format!("a decision wrote the record {}/{} twice", write.kind, write.id));
         }
     }
     Ok(())
-}
-
-/// A record as it was read. It makes the writes that take effect only if nobody has changed it since.
-#[derive(Clone, Debug)]
-pub struct Slot<T> {
-    id: String,
-    rev: Option<u64>,
-    pub value: Option<T>,
-}
-
-impl<T: Record> Slot<T> {
-    pub async fn read(store: &dyn Records, now: UnixMs, id: String) -> PortResult<Self> {
-        let (rev, value) = read(store, now, &id).await?.map(|found| (found.rev, found.value)).unzip();
-        Ok(Self { id, rev, value })
-    }
-
-    /// The slot of a record that cannot exist yet, since its id is new.
-    pub const fn vacant(id: String) -> Self {
-        Self { id, rev: None, value: None }
-    }
-
-    pub fn put(&self, value: &T) -> RecordWrite {
-        let json = serde_json::to_string(value).expect("a record has no map whose keys are not texts");
-        RecordWrite { json: Some(json), expires: value.expires(), ..self.deletion() }
-    }
-
-    /// None if there is nothing to delete.
-    pub fn delete(&self) -> Option<RecordWrite> {
-        self.rev.map(|_| self.deletion())
-    }
-
-    fn deletion(&self) -> RecordWrite {
-        RecordWrite { kind: T::KIND, id: self.id.clone(), expect: self.rev, json: None, expires: None }
-    }
 }
 
 /// A request for some of the records of a kind, in the order of their ids.
@@ -164,7 +91,7 @@ pub trait Records: Send + Sync {
     async fn page_of_records(&self, now: UnixMs, range: &RecordRange) -> PortResult<RecordPage>;
 
     /// Returns false, and changes nothing, if the condition does not hold. MUST be durable before it returns true, and MUST
-    /// [check the limits](RecordWrite::check_limits).
+    /// [check the limits](check_limits).
     async fn write_record(&self, now: UnixMs, write: RecordWrite) -> PortResult<bool>;
 }
 
@@ -175,7 +102,7 @@ pub async fn read<T: Record>(store: &dyn Records, now: UnixMs, id: &str) -> Port
 
 pub async fn list<T: Record>(store: &dyn Records, now: UnixMs) -> PortResult<BTreeMap<String, T>> {
     let all = store.list_records(now, T::KIND).await?;
-    all.into_iter().map(|(id, json)| parse(&id, &json).map(|value| (id, value))).collect()
+    all.into_iter().map(|(id, json)| Ok(parse(&id, &json).map(|value| (id, value))?)).collect()
 }
 
 /// Stores a value, or deletes the record, if that has the revision `expect`. Returns whether it had.
@@ -186,9 +113,7 @@ pub async fn write<T: Record>(
     expect: Option<u64>,
     value: Option<&T>,
 ) -> PortResult<bool> {
-    let json = value.map(serde_json::to_string).transpose().map_err(|error| corrupt::<T>(id, &error))?;
-    let expires = value.and_then(T::expires);
-    store.write_record(now, RecordWrite { kind: T::KIND, id: id.to_owned(), expect, json, expires }).await
+    store.write_record(now, RecordWrite::new(id, expect, value)).await
 }
 
 /// Reads a record and stores what `change` makes of it, again after a lost race. Returns false if `change` returns none, which
@@ -197,27 +122,18 @@ pub async fn update<T: Record>(
     store: &dyn Records,
     now: UnixMs,
     id: &str,
-    mut change: impl FnMut(Option<T>) -> Option<T> + Send,
+    change: impl Fn(Option<T>) -> Option<T> + Send + Sync,
 ) -> PortResult<bool> {
-    for _ in 0..UPDATE_TRIES {
+    retry::until_done(&format!("record {}/{id}", T::KIND), ATTEMPTS_MAX, || async {
         let (rev, old) = read(store, now, id).await?.map(|old| (old.rev, old.value)).unzip();
-        let Some(new) = change(old) else { return Ok(false) };
-        if write(store, now, id, rev, Some(&new)).await? {
-            return Ok(true);
-        }
-    }
-    Err(PortError::new(PortErrorKind::Conflict, format!("others kept changing the record {}/{id}", T::KIND)))
-}
-
-/// Runs `attempt` again after a conflict. It must read anew the records whose writes it commits.
-pub(crate) async fn retrying<T, F: Future<Output = PortResult<T>>>(attempt: impl Fn() -> F) -> PortResult<T> {
-    for _ in 1..COMMIT_TRIES {
-        match Box::pin(attempt()).await {
-            Err(PortError { kind: PortErrorKind::Conflict, .. }) => {}
-            outcome => return outcome,
-        }
-    }
-    Box::pin(attempt()).await
+        let Some(new) = change(old) else { return Ok(Attempt::Done(false)) };
+        Ok(if write(store, now, id, rev, Some(&new)).await? {
+            Attempt::Done(true)
+        } else {
+            Attempt::Outdated
+        })
+    })
+    .await
 }
 
 /// A count that all processes share.
@@ -248,12 +164,4 @@ pub async fn count_up(
         (count < limit).then(|| Counter { count: count + 1, until })
     };
     update(store, now, id, add).await
-}
-
-pub(crate) fn parse<T: Record>(id: &str, json: &str) -> PortResult<T> {
-    serde_json::from_str(json).map_err(|error| corrupt::<T>(id, &error))
-}
-
-fn corrupt<T: Record>(id: &str, error: &serde_json::Error) -> PortError {
-    PortError::new(PortErrorKind::Corrupt, format!("the record {}/{id}: {error}", T::KIND))
 }

@@ -10,9 +10,7 @@ mod names;
 mod revoking;
 
 pub use error::KeyError;
-pub use links::{
-    LINK_ID_START, LINK_SECS_MAX, LinkRequest, LoggedIn, LoginError, NewLink, OpenLink, link_id,
-};
+pub use links::{LINK_ID_START, LINK_SECS_MAX, LinkRequest, LoggedIn, NewLink, OpenLink, link_id};
 pub use listing::{ListedKey, ListedTeam, TeamList};
 pub use moving::{KeyMove, MovedKey, MovedTasks, TaskMove};
 pub use names::read_team_name;

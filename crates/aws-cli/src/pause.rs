@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+use ::sn17_domain;
 use clap::Args;
 use serde_json::json;
 use sn17_app::Mode;
@@ -10,6 +11,7 @@ use sn17_core::Hotkey;
 use sn17_core::state::{Key, Task};
 use sn17_deploy::stack::Stack;
 use sn17_deploy::target::Target;
+use sn17_domain::task::Schedule;
 
 use crate::cloud::Cloud;
 use crate::table::Table;
@@ -110,7 +112,7 @@ impl Queue {
     fn read(table: &Table<'_>, unfinished: &[Key]) -> anyhow::Result<Self> {
         let mut queue = Self { tasks: BTreeSet::new(), in_work: BTreeMap::new() };
         for (key, task) in table.tasks(unfinished)? {
-            if task.queue_times().is_none() {
+            if !Schedule::of(&task).is_queued() {
                 continue;
             }
             queue.tasks.insert(key);

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
+use ::{fs_err as fs, sn17_domain};
 use anyhow::Context;
 use clap::Args;
-use fs_err as fs;
 use serde::{Deserialize, Serialize};
 use sn17_app::records::Record;
 use sn17_app::{KeySecret, Mode, PolicyKind, PolicyTraces};
@@ -23,6 +23,7 @@ use sn17_deploy::sn17::{FIRST_OWNER, SMOKE_OWNER};
 use sn17_deploy::source::Source;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::{models, plan, policy};
+use sn17_domain::task::Retention;
 use sn17_store::transfer::{self, Entry};
 
 use crate::bucket::Bucket;
@@ -140,7 +141,7 @@ fn ensure_empty(table: &Table<'_>) -> anyhow::Result<()> {
                     (_, Item::ApiKey(api_key)) if api_key.owner != SMOKE_OWNER => Some("API keys"),
                     (_, Item::Task(task)) => {
                         used_keys.insert(task.owner);
-                        task.extras().kept.map(|_| "kept tasks")
+                        (Retention::of(&task) != Retention::Expires).then_some("kept tasks")
                     }
                     (_, Item::Roster(roster)) if roster.block.is_none() && !roster.neurons.is_empty() => {
                         Some("miners")

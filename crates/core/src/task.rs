@@ -42,16 +42,14 @@ pub struct NewTask {
 
 /// Creates a task (TK-1: from here on it ends in success or failure by its deadline).
 pub fn add(view: &View, new: &NewTask, now: UnixMs, rules: &TaskRules) -> Step<()> {
-    // Nobody gets it at its deadline, and only a surplus task says that it is assignable then.
-    let before_deadline = UnixMs(now.plus_secs(rules.deadline_secs).0.saturating_sub(1));
-    create(view, new, now, now.plus_secs(rules.assignable_secs).min(before_deadline), rules)
+    create(view, new.id, Task::new(new, false, now, rules))
 }
 
 /// Creates a task for an API key that has exceeded the number of tasks served first (`turn_tasks`). Miners get it only
 /// when no other task is available. It is assignable until its deadline, since the alternative for a miner is a
 /// synthetic task.
 pub fn add_surplus(view: &View, new: &NewTask, now: UnixMs, rules: &TaskRules) -> Step<()> {
-    create(view, new, now, now.plus_secs(rules.deadline_secs), rules)
+    create(view, new.id, Task::new(new, true, now, rules))
 }
 
 /// Gives extras to the task that a step creates.
@@ -68,29 +66,12 @@ pub fn with_extras<R>(mut step: Step<R>, extras: &Extras) -> Step<R> {
     step
 }
 
-fn create(view: &View, new: &NewTask, now: UnixMs, assignable_until: UnixMs, rules: &TaskRules) -> Step<()> {
-    let key = Key::Task(new.id);
+fn create(view: &View, id: TaskId, task: Task) -> Step<()> {
+    let key = Key::Task(id);
     if view.get(&key).is_some() {
         return Step::Reply(());
     }
-    let task = Task {
-        prompt: new.prompt.clone(),
-        owner: new.owner,
-        origin: new.origin,
-        created: now,
-        assignable_until,
-        deadline: now.plus_secs(rules.deadline_secs),
-        copies: rules.copies,
-        holders: Vec::new(),
-        results: Vec::new(),
-        first_result_due: None,
-        judging: false,
-        state: TaskState::Open,
-        loans: Vec::new(),
-        webhook: new.webhook.clone(),
-        extras: None,
-    };
-    let timer = Effect::Timer { task: new.id, at: task.closes() };
+    let timer = Effect::Timer { task: id, at: task.closes() };
     let write = Write::create(key, Item::Task(task), None).causing(timer);
     Step::Commit { writes: alloc::vec![write], reply: () }
 }
@@ -107,6 +88,33 @@ impl View {
 }
 
 impl Task {
+    /// The task that [`add`] or [`add_surplus`] stores.
+    #[doc(hidden)]
+    pub fn new(new: &NewTask, is_surplus: bool, now: UnixMs, rules: &TaskRules) -> Self {
+        let deadline = now.plus_secs(rules.deadline_secs);
+        // Nobody gets a task at its deadline, and only a surplus task says that it is assignable then.
+        let before_deadline = UnixMs(deadline.0.saturating_sub(1));
+        let assignable_until =
+            if is_surplus { deadline } else { now.plus_secs(rules.assignable_secs).min(before_deadline) };
+        Self {
+            prompt: new.prompt.clone(),
+            owner: new.owner,
+            origin: new.origin,
+            created: now,
+            assignable_until,
+            deadline,
+            copies: rules.copies,
+            holders: Vec::new(),
+            results: Vec::new(),
+            first_result_due: None,
+            judging: false,
+            state: TaskState::Open,
+            loans: Vec::new(),
+            webhook: new.webhook.clone(),
+            extras: None,
+        }
+    }
+
     /// Whether the task can be assigned to this miner now (AS-2). It must be open and recent enough, never assigned to
     /// this hotkey, and have a place left: one of the copies or, if no strong miner has it, the extra place for a
     /// strong one.
@@ -174,7 +182,8 @@ impl Task {
     }
 
     /// The first instant at which nobody can take the task any more.
-    fn closes(&self) -> UnixMs {
+    #[doc(hidden)]
+    pub fn closes(&self) -> UnixMs {
         self.assignable_until.plus_ms(1).min(self.deadline)
     }
 

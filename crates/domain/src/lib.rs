@@ -1,13 +1,31 @@
-//! Pure rules that are not part of the released API of `sn17-core`, and are therefore free to change.
+//! The model of tasks and miners, and the decisions that change them. This crate is pure and internal: it does no I/O, and
+//! unlike `sn17-core` it is free to change.
+//!
+//! Start with [`task`] for the model, [`stored`] for the storage format and [`transaction`] for how a decision runs.
 
+pub mod access;
 pub mod audience;
+pub mod billing;
 pub mod category;
+pub mod competition;
+pub mod event;
 pub mod failure;
-pub mod giving_back;
-pub mod losses;
+pub mod library;
+pub mod lifecycle;
+pub mod members;
 pub mod miner;
+pub mod pull;
+pub mod queue;
+pub mod ratings;
+pub mod record;
 pub mod report;
+pub mod results;
 pub mod retry;
+pub mod source_meshes;
+pub mod stored;
+pub mod submissions;
 pub mod task;
-pub mod waiting;
+pub mod teams;
+pub mod transaction;
+pub mod votes;
 pub mod warnings;

@@ -8,6 +8,7 @@ use sn17_core::spending::has_paid;
 use sn17_core::state::{Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
+use crate::task::TaskModel;
 use crate::task::metadata::{MeshGap, MinerWarning, TaskMetadata};
 
 pub const RESULT_PENDING: &str = "result_pending";
@@ -29,15 +30,16 @@ pub struct TaskWarning {
     pub hotkey: Option<Hotkey>,
 }
 
-/// Adds a miner's warning to the task's entry. An ignored seed is worth a warning only if the client chose the seed.
-pub fn record(entry: &mut TaskMetadata, task: &Task, warning: MinerWarning) {
+/// Adds a miner's warning to a task. An ignored seed is worth a warning only if the client chose the seed.
+pub(crate) fn record(task: &mut TaskModel, warning: MinerWarning) {
+    let metadata = &mut task.metadata;
     let is_about_seed = [SEED_IGNORED, SEED_UNSUPPORTED].contains(&warning.code.as_str());
-    if warning.code == SEED_IGNORED && !entry.unseeded.contains(&warning.hotkey) {
-        entry.unseeded.push(warning.hotkey);
+    if warning.code == SEED_IGNORED && !metadata.unseeded.contains(&warning.hotkey) {
+        metadata.unseeded.push(warning.hotkey);
     }
-    let is_relevant = !is_about_seed || task.extras().seed.is_some();
-    if is_relevant && !entry.warnings.contains(&warning) {
-        entry.warnings.push(warning);
+    let is_relevant = !is_about_seed || task.seed.is_some();
+    if is_relevant && !metadata.warnings.contains(&warning) {
+        metadata.warnings.push(warning);
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use memchr::memmem::Finder;
 use serde::{Deserialize, Serialize};
 use sn17_app::ports::PortResult;
-use sn17_app::records::{RecordPage, RecordRange, RecordWrite, Versioned};
+use sn17_app::records::{RecordPage, RecordRange, RecordWrite, Versioned, check_limits};
 use sn17_core::UnixMs;
 
 use crate::codec::{decode, encode, expiry_row, record_row};
@@ -79,7 +79,7 @@ pub(crate) fn page(rows: &dyn Rows, now: UnixMs, range: &RecordRange) -> PortRes
 }
 
 pub(crate) fn write(batch: &mut Batch<'_>, now: UnixMs, write: &RecordWrite) -> PortResult<bool> {
-    write.check_limits()?;
+    check_limits(write)?;
     let Some(change) = RecordChange::new(batch, now, write)? else { return Ok(false) };
     change.stage(batch);
     Ok(true)

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use fjall::UserValue;
 use sn17_app::ports::{Decide, PortError, PortErrorKind, PortResult};
-use sn17_app::records::{RecordWrite, check_joined};
+use sn17_app::records::{RecordWrite, check_joined, conflict};
 use sn17_core::UnixMs;
 use sn17_core::index::owned_entry;
 use sn17_core::ledger::{
@@ -161,7 +161,7 @@ fn commit(
     }
     let mut record_changes = Vec::with_capacity(records.len());
     for record in records {
-        record_changes.push(RecordChange::new(batch, now, record)?.ok_or_else(|| record.conflict())?);
+        record_changes.push(RecordChange::new(batch, now, record)?.ok_or_else(|| conflict(record))?);
     }
     let mut staged = Vec::with_capacity(writes.len());
     for (write, old) in writes.into_iter().zip(olds) {

@@ -1,16 +1,19 @@
 //! Keeps a task and its files beyond the usual time.
 
 use sn17_core::keeping::{self, NotKept};
-use sn17_core::ledger::{LoadSpec, Step, View};
+use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{Key, KeyHash, Prompt, Task};
 use sn17_core::{Hotkey, TaskId};
+use sn17_domain::library::retention::{self, KeepOutcome, KeptCopies};
+use sn17_domain::task::Retention;
 use sn17_wire::v1::Storage;
 
 use crate::files::blobs::copy;
 use crate::files::originals::kept_original_key;
 use crate::files::pictures::{Picture, kept_key};
-use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
-use crate::records::retrying;
+use crate::ports::{BlobKey, BlobRead, PortResult};
+use crate::retry::{self, ATTEMPTS_MAX, Attempt};
+use crate::transaction::transact_at;
 use crate::{App, Caller};
 
 /// The pictures that a client can fetch.
@@ -42,10 +45,11 @@ impl App {
     /// Files a task of the library. To a kept one it adds the results that have come since its files were copied, if the storage
     /// has room.
     pub(crate) async fn keep_late_results(&self, id: TaskId, task: &Task) -> PortResult<()> {
-        if task.is_in_library() {
+        if Retention::of(task).is_library() {
             return self.file_task(id).await;
         }
-        let may_have_late_results = self.regime.presence_rules().is_some() && task.extras().kept.is_some();
+        let may_have_late_results =
+            self.regime.presence_rules().is_some() && Retention::of(task) != Retention::Expires;
         if may_have_late_results && let Err(reason) = self.keep_files(task.owner, id).await? {
             tracing::warn!(task.id = %id, %reason, "a late result is not kept with its task");
         }
@@ -54,15 +58,19 @@ impl App {
 
     /// Starts anew if a late result arrives while the others are copied.
     async fn keep_files(&self, owner: KeyHash, id: TaskId) -> PortResult<Result<(), NotKept>> {
-        retrying(|| self.try_to_keep_files(owner, id)).await
+        retry::until_done("a task", ATTEMPTS_MAX, || self.try_to_keep_files(owner, id)).await
     }
 
-    async fn try_to_keep_files(&self, owner: KeyHash, id: TaskId) -> PortResult<Result<(), NotKept>> {
+    async fn try_to_keep_files(
+        &self,
+        owner: KeyHash,
+        id: TaskId,
+    ) -> PortResult<Attempt<Result<(), NotKept>>> {
         let (now, rules) = (self.now(), self.policy.tasks);
         let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id), Key::Storage(owner)])).await?;
-        let Some((stored, task)) = view.task(id) else { return Ok(Err(NotKept::NoResult)) };
-        if task.is_in_library() {
-            return self.file_task(id).await.map(Ok);
+        let Some((stored, task)) = view.task(id) else { return Ok(Attempt::Done(Err(NotKept::NoResult))) };
+        if Retention::of(task).is_library() {
+            return self.file_task(id).await.map(|()| Attempt::Done(Ok(())));
         }
         self.store_mesh_gaps(id, task).await?;
         let mut originals = self.originals(id, task).await?;
@@ -79,33 +87,23 @@ impl App {
             && originals.values().all(|original| original.is_kept);
         let is_kept_already = stored.expires >= Some(until) && has_all_files;
         if checked.is_err() || is_kept_already {
-            return Ok(checked);
+            return Ok(Attempt::Done(checked));
         }
         // What is kept already is copied onto itself, which makes it new for the store.
         let renamed = keeping::renamed(id, task);
         let originals = Vec::from_iter(originals.into_keys());
-        let (copies, bytes) = (blobs_of(&renamed), self.copy_files(id, task, &renamed, &originals).await?);
-        let copied_results = task.results.len();
-        let decide = move |view: &View| {
-            if view.task(id).is_some_and(|(_, task)| task.results.len() != copied_results) {
-                return Step::Reply(None);
+        let bytes = self.copy_files(id, task, &renamed, &originals).await?;
+        let copies = KeptCopies { task: task.clone(), bytes, source_meshes: originals };
+        match transact_at(self, now, move |tx| retention::keep(tx, id, &copies)).await? {
+            KeepOutcome::Kept => Ok(Attempt::Done(Ok(()))),
+            KeepOutcome::Outdated => Ok(Attempt::Outdated),
+            KeepOutcome::Rejected { reason, was_kept } => {
+                if !was_kept {
+                    self.delete_blobs(&blobs_of(&renamed)).await?;
+                }
+                Ok(Attempt::Done(Err(reason)))
             }
-            let was_kept = view.task(id).is_some_and(|(_, task)| task.extras().kept.is_some());
-            keeping::keep(view, id, bytes, now, &rules).map(|kept| Some((kept, was_kept)))
-        };
-        let overtaken =
-            || PortError::new(PortErrorKind::Conflict, "a result has arrived while its task was being kept");
-        let (kept, was_kept) = self.change_task(id, decide).await?.ok_or_else(overtaken)?;
-        if kept.is_err() && !was_kept {
-            self.delete_blobs(&copies).await?;
         }
-        if kept.is_ok() {
-            self.prolong_entry(id, task, until).await?;
-        }
-        for hotkey in originals.into_iter().filter(|_| kept.is_ok()) {
-            self.note_original_kept(id, hotkey, until).await?;
-        }
-        Ok(kept)
     }
 
     /// Copies what a client can fetch of a task to the blobs that `kept` names. Returns the number of bytes.

@@ -1,22 +1,23 @@
 //! API keys: who may ask for tasks, and how many.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use parking_lot::Mutex;
-use sn17_core::ledger::{LoadSpec, View};
-use sn17_core::state::{ApiKey, Item, Key, KeyHash, RequestName, Task};
-use sn17_core::teams::{KeyChange, Membership, Team};
+use sn17_core::ledger::LoadSpec;
+use sn17_core::state::{ApiKey, Item, Key, KeyHash, RequestName};
+use sn17_core::teams::{Membership, Team};
 use sn17_core::typed::is_control;
 use sn17_core::{TaskId, UnixMs};
+use sn17_domain::access::{Caller, KeyLimits};
+use sn17_domain::stored::keys;
+use sn17_domain::teams::{self, KeyIdentity};
 use sn17_wire::v1::{Limit, Usage, UsedKey};
 
 use crate::App;
-use crate::ports::{Joined, PortError, PortErrorKind, PortResult, QuotaWindow};
-use crate::records::{Record, RecordWrite, Slot};
-use crate::transact::Work;
+use crate::ports::{PortError, PortErrorKind, PortResult, QuotaWindow};
+use crate::transaction::transact;
 
 /// How long a valid key is cached, in milliseconds. Other processes may accept a revoked key, or a moved one
 /// in its former team, for that long.
@@ -27,19 +28,6 @@ const CACHE_MAX: usize = 10_000;
 pub(crate) const PREFIX_CHARS: usize = 8;
 /// Maximum length of the name of a key's owner, in characters.
 pub const OWNER_CHARS_MAX: usize = 128;
-/// The owner of the key that `sn17 serve` logs its user in with.
-pub const OPERATOR_OWNER: &str = "operator";
-/// The owner of the key that `sn17 admin smoke` makes and revokes. Nobody could ever delete its tasks.
-pub(crate) const SMOKE_OWNER: &str = "smoke";
-
-/// By [`membership_id`].
-impl Record for Membership {
-    const KIND: &'static str = "membership";
-}
-
-pub(crate) fn membership_id(key: KeyHash) -> String {
-    blake3::Hash::from_bytes(key.0).to_string()
-}
 
 pub(crate) fn key_of_membership(id: &str) -> Option<KeyHash> {
     Some(KeyHash(blake3::Hash::from_hex(id).ok()?.into()))
@@ -55,51 +43,11 @@ impl std::fmt::Debug for KeySecret {
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Caller {
-    /// The key's hash, which is the caller's identity.
-    pub hash: KeyHash,
-    /// The key's stored record: its owner and limits.
-    pub key: Arc<ApiKey>,
-    /// The owner of the tasks that it lists and asks for: its team, or else its account.
-    pub library: KeyHash,
-    /// The hash of the first key in a chain of replacements.
-    pub account: KeyHash,
-    /// The name of its team.
-    pub team: Option<Arc<str>>,
-}
-
-impl Caller {
-    pub fn new(hash: KeyHash, key: ApiKey, membership: Membership) -> Self {
-        Self {
-            hash,
-            key: Arc::new(key),
-            library: membership.library(),
-            account: membership.account,
-            team: membership.team.map(|team| team.name.into()),
-        }
-    }
-
-    /// Whether the task is of its library, or a private one that is still to follow the key into its team.
-    pub fn sees(&self, task: &Task) -> bool {
-        task.owner == self.library || task.owner == self.account
-    }
-}
-
 /// A caller, and until when that holds without another look.
 #[derive(Clone, Debug)]
 pub struct CheckedCaller {
     pub caller: Caller,
     pub until: UnixMs,
-}
-
-/// Task quotas of a new key: 0 means unlimited, none means the policy's default.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct KeyLimits {
-    /// In each clock hour.
-    pub hourly: Option<u32>,
-    /// In each UTC day.
-    pub daily: Option<u32>,
 }
 
 /// A newly created key. Its text exists only here: the store gets its hash and first characters.
@@ -111,6 +59,10 @@ pub struct NewKey {
 }
 
 impl NewKey {
+    pub(crate) fn identity(&self) -> KeyIdentity {
+        KeyIdentity { hash: self.hash, prefix: self.prefix() }
+    }
+
     pub(crate) fn prefix(&self) -> String {
         self.text.chars().take(PREFIX_CHARS).collect()
     }
@@ -251,7 +203,7 @@ impl App {
             return Ok(Some(known));
         }
         let Some(key) = self.stored_key(hash, now).await? else { return Ok(None) };
-        let membership = self.record(&membership_id(hash)).await?.unwrap_or(Membership::alone(hash));
+        let membership = self.record(&keys::membership(hash).id).await?.unwrap_or(Membership::alone(hash));
         // It may have been revoked between the two reads.
         if membership.revoked.is_some() {
             return Ok(None);
@@ -277,14 +229,14 @@ impl App {
     /// See [`AddKeyError`]. Keys of earlier releases may have names that are refused now; they stay valid.
     pub async fn add_key(&self, owner: &str, limits: KeyLimits) -> Result<NewKey, AddKeyError> {
         check_owner(owner)?;
-        Ok(self.store_key(self.random_key(), owner, limits, Vec::new()).await?)
+        Ok(self.store_key(self.random_key(), owner, limits, None).await?)
     }
 
     /// Creates a key that [`App::recover_key`] can tell again, wherever the store and its secret are. Its beginning is random, so
     /// no later call brings a revoked key back.
     pub async fn add_recoverable_key(&self, owner: &str, limits: KeyLimits) -> Result<NewKey, AddKeyError> {
         check_owner(owner)?;
-        Ok(self.store_key(self.recoverable_key(), owner, limits, Vec::new()).await?)
+        Ok(self.store_key(self.recoverable_key(), owner, limits, None).await?)
     }
 
     pub(crate) fn random_key(&self) -> NewKey {
@@ -304,52 +256,17 @@ impl App {
         (self.keys.hash(&text) == row.hash).then_some(text)
     }
 
-    /// `link` is the write that uses up a login link.
-    pub(crate) async fn store_team_key(
-        &self,
-        owner: &str,
-        limits: KeyLimits,
-        team: Team,
-        link: Option<RecordWrite>,
-    ) -> PortResult<NewKey> {
-        let new = self.random_key();
-        let membership = Membership { team: Some(team), ..Membership::alone(new.hash) };
-        let mut records = vec![Slot::vacant(membership_id(new.hash)).put(&membership)];
-        records.extend(link);
-        self.store_key(new, owner, limits, records).await
-    }
-
-    async fn store_key(
+    pub(crate) async fn store_key(
         &self,
         new: NewKey,
         owner: &str,
         limits: KeyLimits,
-        records: Vec<RecordWrite>,
+        team: Option<Team>,
     ) -> PortResult<NewKey> {
-        let now = self.now();
-        let rules = self.policy.tasks;
-        let limit = |given: Option<u32>, default| Some(given.unwrap_or(default)).filter(|limit| *limit > 0);
-        let key = ApiKey {
-            owner: owner.to_owned(),
-            prefix: new.prefix(),
-            created: now,
-            hourly: limit(limits.hourly, rules.new_key_hourly),
-            daily: limit(limits.daily, rules.new_key_daily),
-        };
-        self.change_keys(KeyChange { revoked: None, created: Some((new.hash, key)) }, records).await?;
+        let identity = new.identity();
+        let owner = owner.to_owned();
+        transact(self, move |tx| teams::create_key(tx, &identity, &owner, limits, team.as_ref())).await?;
         Ok(new)
-    }
-
-    pub(crate) async fn change_keys(&self, change: KeyChange, records: Vec<RecordWrite>) -> PortResult<()> {
-        let revoked = change.revoked;
-        let load = change.load();
-        let decide =
-            move |view: &View| change.decide(view).map(|reply| Joined { reply, records: records.clone() });
-        self.transact_joined(Work::Other, self.now(), load, decide).await?;
-        if let Some(hash) = revoked {
-            self.keys.forget(&hash);
-        }
-        Ok(())
     }
 
     /// All valid keys.

@@ -4,28 +4,23 @@ use std::sync::Arc;
 
 use futures_util::future;
 use sn17_core::ledger::LoadSpec;
-use sn17_core::library::{Asker, Fullness, Shelving};
+use sn17_core::library::{Asker, Fullness};
 use sn17_core::on_demand::attendance::kind_of;
-use sn17_core::on_demand::clockless;
-use sn17_core::policy::TaskRules;
-use sn17_core::state::{Extras, Kept, Key, ModelSet, Origin, Prompt, RequestName, Task, TaskState, Webhook};
+use sn17_core::state::{Extras, Key, ModelSet, Origin, Prompt, RequestName, Task, TaskState, Webhook};
 use sn17_core::task::{self, NewTask};
 use sn17_core::{Hotkey, TaskId, UnixMs, request};
-use sn17_domain::task::metadata::TaskMetadata;
+use sn17_domain::lifecycle::creation::{self, AcceptedRequest};
+use sn17_domain::stored::keys;
+use sn17_domain::task::Priority;
+use sn17_domain::task::metadata::{MeshMode, TaskMetadata};
 use sn17_wire::v1::{LibraryState, TaskOptions};
 
-use crate::clients::mesh_mode;
 use crate::files::blobs::{later, put};
 use crate::files::pictures::Picture;
-use crate::library::entries::entry_id;
-use crate::ports::{BlobKey, BlobRead, Joined, PortError, PortResult};
+use crate::ports::{BlobKey, BlobRead, PortError, PortResult};
 use crate::prompts::synthetic::sha256;
-use crate::records::Slot;
-use crate::transact::Work;
+use crate::transaction::{apply_rule, latest_task, transact_at};
 use crate::{App, Caller, LoadedPrompt, PromptRefusal};
-
-/// The time that stops of the network may add to a task's wait before its request can no longer be repeated: 60 days.
-const STOPS_SECS: u64 = 60 * 24 * 3600;
 
 /// A client's request for a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -167,9 +162,7 @@ impl App {
             return Err(AddTaskError::OnlyOnDemand(field));
         }
         let now = self.now();
-        let rules = self.policy.tasks;
-        let copies = request.results.map_or(rules.copies, |results| results.clamp(1, rules.copies));
-        let rules = TaskRules { copies, ..rules };
+        let results = request.results;
         let secret = || self.keys.webhook_secret(&caller.hash);
         let webhook = request.webhook.clone().map(|url| Webhook { url, secret: secret() });
         let id = TaskId::new(now, self.random());
@@ -184,21 +177,18 @@ impl App {
         let miners = request.options.miners.clone();
         let made = match earlier {
             Some(earlier) => earlier,
-            None => self.take_task(caller, new.clone(), request, name, rules, now).await?,
+            None => self.take_task(caller, new.clone(), request, name, now).await?,
         };
         if made == id {
             self.review_new_task(id).await;
             return Ok(id);
         }
         // The task is that of the first request, which may have asked for something else.
-        let Some(first) = self.latest_task(made).await? else { return Ok(made) };
+        let Some(first) = latest_task(self, made).await? else { return Ok(made) };
         if !caller.sees(&first) {
             return Err(AddTaskError::InFormerTeam);
         }
-        let is_same = is_same_wish(&first.prompt, &new.prompt)
-            && first.copies == copies
-            && webhook_url(first.webhook.as_ref()) == webhook_url(new.webhook.as_ref())
-            && first.extras().is_same_request(&extras)
+        let is_same = creation::is_same_request(&first, &new, results, &extras, &self.policy)
             && Box::pin(self.is_same_choice(&miners, made, &first)).await?;
         if is_same { Ok(made) } else { Err(AddTaskError::OtherRequest) }
     }
@@ -206,7 +196,7 @@ impl App {
     /// The task that an earlier request of this name has made, if it still exists.
     async fn task_of_request(&self, name: RequestName, now: UnixMs) -> PortResult<Option<TaskId>> {
         let decide = move |view: &_| request::find(view, name);
-        self.transact(now, request::load(name), decide).await
+        apply_rule(self, now, request::load(name), decide).await
     }
 
     /// Stores a task with its picture, if the queue, the quotas and the operator's rules allow it. If an equal request of
@@ -215,11 +205,12 @@ impl App {
         &self,
         caller: &Caller,
         new: NewTask,
-        AddTask { prompt, mut extras, has_mesh_mode, options, results, .. }: AddTask,
+        AddTask { prompt, extras, has_mesh_mode, options, results, .. }: AddTask,
         name: Option<RequestName>,
-        rules: TaskRules,
+
         now: UnixMs,
     ) -> Result<TaskId, AddTaskError> {
+        let rules = &self.policy.tasks;
         if self.ports.ledger.open_tasks().await? >= rules.open_max {
             return Err(AddTaskError::QueueFull { retry_after_secs: rules.retry_after_secs });
         }
@@ -232,7 +223,7 @@ impl App {
         if let Some(full) = library.filter(|library| library.fullness() == Fullness::Full) {
             return Err(AddTaskError::LibraryFull(LibraryState::new(&full).warning.unwrap_or_default()));
         }
-        extras.kept = library.map(|_| Kept::NEW_IN_LIBRARY);
+
         self.prompt_check.check(&prompt).await?;
         self.check_not_moved(caller).await?;
         if let (Prompt::Image { blob, .. }, LoadedPrompt::Image(bytes)) = (&new.prompt, prompt) {
@@ -244,45 +235,27 @@ impl App {
             self.discard(&new.prompt).await;
             return Err(AddTaskError::QuotaExceeded { retry_after_secs });
         }
-        let (id, picture) = (new.id, new.prompt.clone());
-        let load = name.map_or_else(|| LoadSpec::keys([Key::Task(id)]), request::load);
-        let add = if in_turn? { task::add } else { task::add_surplus };
-        let queue_secs = options.queue_secs.or(self.regime.queue_secs(&self.policy));
-        // The request's name and the mesh mode must last as long as the task may be open.
-        let deadline_secs = queue_secs.map_or(rules.deadline_secs, |secs| secs + STOPS_SECS);
-        let rules = TaskRules { deadline_secs, ..rules };
-        let mode_until =
-            now.plus_secs(rules.deadline_secs).plus_secs(2 * self.policy.submissions.lifetime_secs);
-        let mut records = Vec::from_iter(has_mesh_mode.then(|| mesh_mode::record_of(id, mode_until)));
-        if self.regime.has_entries() {
-            let latest_expiry = now.plus_secs(rules.deadline_secs).plus_secs(rules.lifetime_secs);
-            let mut entry = TaskMetadata {
-                labels: options.labels,
-                requester: Some(Asker { owner: caller.key.owner.clone(), account: Some(caller.account) }),
-                allowed_miners,
-                requested_results: results.filter(|results| *results > 1),
-                archival: if library.is_some() {
-                    Shelving::Unfiled
-                } else {
-                    Shelving::Expiring(latest_expiry)
-                },
-                ..TaskMetadata::default()
-            };
-            entry.index(&new.prompt);
-            records.push(Slot::vacant(entry_id(new.owner, id)).put(&entry));
-        }
-        let decide = move |view: &_| {
-            let step = match name {
-                Some(name) => request::add_once(view, name, &new, now, &rules, add),
-                None => add(view, &new, now, &rules).map(|()| id),
-            };
-            let step = match queue_secs {
-                Some(secs) => clockless::waiting_for(step, secs),
-                None => step,
-            };
-            task::with_extras(step, &extras).map(|reply| Joined { reply, records: records.clone() })
+        let id = new.id;
+        let picture = new.prompt.clone();
+        let metadata = TaskMetadata {
+            labels: options.labels,
+            requester: Some(Asker { owner: caller.key.owner.clone(), account: Some(caller.account) }),
+            allowed_miners,
+            ..TaskMetadata::default()
         };
-        let made = self.transact_joined(Work::Other, now, load, decide).await?;
+        let accepted = AcceptedRequest {
+            task: new,
+            idempotency_key: name,
+            results,
+            queue_secs: options.queue_secs,
+            priority: if in_turn? { Priority::Normal } else { Priority::Low },
+            is_for_library: library.is_some(),
+            seed: extras.seed,
+            deliveries: extras.deliveries,
+            has_mesh_mode,
+            metadata,
+        };
+        let made = transact_at(self, now, move |tx| creation::create(tx, &accepted)).await?;
         if made != id {
             self.discard(&picture).await;
         }
@@ -378,6 +351,10 @@ impl App {
         let url = self.ports.blobs.presign(&blob, valid_secs, filename).await?;
         Ok(url.map(|url| ResultLink { url, synthetic: best.synthetic }))
     }
+
+    pub async fn has_mesh_mode(&self, task: TaskId) -> PortResult<bool> {
+        Ok(self.record::<MeshMode>(&keys::mesh_mode(task).id).await?.is_some())
+    }
 }
 
 /// A prompt as it is stored, its picture in the blob of this name.
@@ -386,19 +363,6 @@ fn described(prompt: &LoadedPrompt, blob: impl FnOnce() -> String) -> Prompt {
         LoadedPrompt::Text(text) => Prompt::Text(text.clone()),
         LoadedPrompt::Image(bytes) => Prompt::Image { blob: blob(), sha256: sha256(bytes) },
     }
-}
-
-/// Whether two prompts are the same text, or the same picture, though it may be in two blobs.
-fn is_same_wish(one: &Prompt, other: &Prompt) -> bool {
-    match (one, other) {
-        (Prompt::Image { sha256: one, .. }, Prompt::Image { sha256: other, .. }) => one == other,
-        (_, _) => one == other,
-    }
-}
-
-/// What makes two webhooks the same. Their secrets differ if the API key has been replaced.
-fn webhook_url(webhook: Option<&Webhook>) -> Option<&str> {
-    Some(&webhook?.url)
 }
 
 /// The blob key of the picture that a task was asked for with.

@@ -3,9 +3,11 @@
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{Key, ShareName, Task, TaskResult};
 use sn17_core::{TaskId, UnixMs, sharing};
+use sn17_domain::task::Retention;
 
 use crate::App;
 use crate::ports::PortResult;
+use crate::transaction::change_task;
 
 /// A public result, with its task.
 #[derive(Clone, Debug)]
@@ -22,12 +24,12 @@ impl App {
     /// has checked who [owns](App::owns) the task.
     pub async fn share(&self, id: TaskId, result: Option<u8>) -> PortResult<bool> {
         let name = ShareName::new(self.random());
-        self.change_task(id, move |view| sharing::share(view, id, result, name)).await
+        change_task(self, id, move |view| sharing::share(view, id, result, name)).await
     }
 
     /// Takes that back.
     pub async fn unshare(&self, id: TaskId) -> PortResult<()> {
-        self.change_task(id, move |view| sharing::unshare(view, id)).await
+        change_task(self, id, move |view| sharing::unshare(view, id)).await
     }
 
     /// The public result of this name.
@@ -38,7 +40,7 @@ impl App {
             let shared = task.extras().shared.filter(|shared| shared.name == name)?;
             let result = task.results.get(usize::from(shared.result))?.clone();
             let expires = stored.expires.unwrap_or_else(|| task.expires_after(self.now(), &self.policy));
-            let expires = (!task.is_in_library()).then_some(expires);
+            let expires = (!Retention::of(task).is_library()).then_some(expires);
             Some(SharedResult { id, task: task.clone(), result, expires })
         }))
     }

@@ -5,10 +5,13 @@ use std::collections::BTreeMap;
 
 use futures_util::future;
 use sn17_core::choices::is_too_close;
-use sn17_core::ledger::{LoadSpec, Step, Stored, View};
+use sn17_core::ledger::{LoadSpec, Stored};
 use sn17_core::library::filing;
 use sn17_core::state::{Item, Key, KeyHash, Prompt, Task, TaskResult, TaskState, Verdict};
 use sn17_core::{Hotkey, TaskId, UnixMs, index, task};
+use sn17_domain::lifecycle::deletion;
+use sn17_domain::results::{self, RejectedResult};
+use sn17_domain::task::Retention;
 use sn17_domain::task::metadata::TaskMetadata;
 use sn17_domain::warnings::used_seed;
 use sn17_wire::v1::{Waiting, Warning};
@@ -18,10 +21,8 @@ use crate::clients::requests::prompt_key;
 use crate::files::originals::OriginalOffer;
 use crate::files::pictures::preview_keys;
 use crate::library::filed_blobs;
-use crate::on_demand::Refused;
-use crate::ports::{BlobKey, BlobRead, Joined, PortError, PortErrorKind, PortResult};
-use crate::records::retrying;
-use crate::transact::Work;
+use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
+use crate::transaction::{apply_rule, transact};
 use crate::{App, Caller};
 
 /// A task as its client sees it.
@@ -42,7 +43,7 @@ pub struct TaskDetails {
     /// Whether the splats of its results cannot be fetched yet.
     pub withholds_files: bool,
     /// Only on demand, and empty in lists.
-    pub refused: Vec<Refused>,
+    pub refused: Vec<RejectedResult>,
     /// Only on demand.
     pub miner_names: BTreeMap<Hotkey, String>,
     /// Empty in lists.
@@ -118,7 +119,7 @@ impl App {
         };
         task.state = task.state_at(now);
         // A task that has ended by the clock alone says already what is about to be written.
-        let is_expiring = task.state != TaskState::Open && !task.is_in_library();
+        let is_expiring = task.state != TaskState::Open && !Retention::of(&task).is_library();
         let expires = expires.or_else(|| is_expiring.then(|| task.expires_after(now, &self.policy)));
         let (withholds_files, (verdicts, refused, miner_names, originals)) =
             (self.withholds_files(&task), Default::default());
@@ -207,7 +208,7 @@ impl App {
     async fn cancel_any_task(&self, id: TaskId) -> PortResult<()> {
         let (now, policy) = (self.now(), self.policy);
         let decide = move |view: &_| task::cancel(view, id, now, &policy);
-        self.transact(now, LoadSpec::keys([Key::Task(id)]), decide).await.map(drop)
+        apply_rule(self, now, LoadSpec::keys([Key::Task(id)]), decide).await.map(drop)
     }
 
     /// Deletes a task of this caller with its prompt, its pictures, splats and meshes; an open one is cancelled first. The proof
@@ -232,9 +233,11 @@ impl App {
         blobs.extend(self.mesh_blobs(id, &meshed).await?);
         blobs.extend(self.original_blobs(id).await?);
         for hotkey in makers {
-            blobs.extend(self.forget_submission(id, hotkey).await?.map(BlobKey));
+            blobs.extend(
+                transact(self, move |tx| deletion::forget_submission(tx, id, hotkey)).await?.map(BlobKey),
+            );
         }
-        if task.is_in_library() {
+        if Retention::of(&task).is_library() {
             // Read after the submissions, because a concurrent filing moves these names from the submissions to the entry.
             blobs.extend(self.entry_of(id, &task).await?.uploads.into_iter().map(BlobKey));
         }
@@ -244,53 +247,17 @@ impl App {
         blobs.sort_by(|one, other| one.0.cmp(&other.0));
         blobs.dedup();
         self.delete_blobs(&blobs).await?;
-        retrying(|| self.forget_generator_errors(id, &task)).await?;
-        let deleted = retrying(|| self.delete_with_records(id)).await?;
+        self.forget_messages(id, &task).await?;
+        let deleted = transact(self, move |tx| deletion::delete(tx, id)).await?;
         // It may have been kept or filed meanwhile.
-        if let Some(kept) = deleted.filter(|deleted| deleted.extras().kept != task.extras().kept) {
+        if let Some(kept) = deleted.filter(|deleted| Retention::of(deleted) != Retention::of(&task)) {
             self.delete_blobs(&[blobs_of(&kept), filed_blobs(id, &kept)].concat()).await?;
         }
         Ok(true)
     }
 
-    /// Deletes an ended task with its entry, and frees its room in the library.
-    async fn delete_with_records(&self, id: TaskId) -> PortResult<Option<Task>> {
-        let Some(seen) = self.latest_task(id).await? else { return Ok(None) };
-        let mut records = Vec::from_iter(self.entry_slot(id, &seen).await?.delete());
-        if seen.is_in_library() {
-            records.extend(self.resizing(0, seen.library_bytes()).await?);
-        }
-        if seen.is_in_library() || self.regime.waits_for_originals() {
-            records.extend(self.releasing_originals(id).await?);
-        }
-        let now = self.now();
-        let decide = move |view: &View| {
-            if view.task(id).is_some_and(|(_, task)| *task != seen) {
-                let changed =
-                    PortError::new(PortErrorKind::Conflict, "a task kept changing while it was deleted");
-                return Step::Reply(Joined::alone(Err(changed)));
-            }
-            task::delete(view, id, now).map(|deleted| Joined { reply: Ok(deleted), records: records.clone() })
-        };
-        self.transact_joined(Work::Other, now, LoadSpec::keys([Key::Task(id)]), decide).await?
-    }
-
-    /// A task as its last commit has left it. A plain read may lag behind.
-    pub(crate) async fn latest_task(&self, id: TaskId) -> PortResult<Option<Task>> {
-        self.change_task(id, move |view| Step::Reply(view.task(id).map(|(_, task)| task.clone()))).await
-    }
-
     pub(crate) async fn delete_blobs(&self, blobs: &[BlobKey]) -> PortResult<()> {
         future::try_join_all(blobs.iter().map(|blob| self.ports.blobs.delete(blob))).await.map(drop)
-    }
-
-    /// Runs a decision on a task that has ended.
-    pub(crate) async fn change_task<R: Send + 'static>(
-        &self,
-        id: TaskId,
-        decide: impl FnMut(&View) -> Step<R> + Send + 'static,
-    ) -> PortResult<R> {
-        self.transact(self.now(), LoadSpec::keys([Key::Task(id)]), decide).await
     }
 
     /// Whether the caller has this task. If it has ended by the clock alone, that is written now, so that it can be changed.
@@ -302,17 +269,9 @@ impl App {
         Ok(true)
     }
 
-    /// Removes the prompt from the record of a submission. Returns its blob.
-    async fn forget_submission(&self, id: TaskId, hotkey: Hotkey) -> PortResult<Option<String>> {
-        let load = LoadSpec::keys([Key::Submission(id, hotkey)]);
-        let expires = self.now().plus_secs(self.policy.submissions.lifetime_secs);
-        let decide = move |view: &_| filing::released(task::forget_submission(view, id, hotkey), expires);
-        self.transact(self.now(), load, decide).await
-    }
-
     /// While a task is open, so that nobody submits a copy of a result.
     pub(crate) fn withholds_files(&self, task: &Task) -> bool {
-        self.regime.withholds_open_results() && task.state_at(self.now()) == TaskState::Open
+        results::are_withheld(task, self.now(), &self.regime)
     }
 
     /// The splat of one of the task's results, as the miner sent it. None while it is withheld.
@@ -337,5 +296,14 @@ impl App {
             Err(PortError { kind: PortErrorKind::NotFound, .. }) => Ok(None),
             Err(error) => Err(error),
         }
+    }
+
+    async fn forget_messages(&self, id: TaskId, task: &Task) -> PortResult<()> {
+        let mut has_more = true;
+        while has_more {
+            let task = task.clone();
+            has_more = transact(self, move |tx| deletion::forget_messages(tx, id, &task)).await?;
+        }
+        Ok(())
     }
 }

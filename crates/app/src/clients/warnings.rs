@@ -1,45 +1,17 @@
-//! Stores and reads a task's warnings. They are part of the task's entry, so they move and are deleted with the task.
+//! Reads a task's warnings. They are part of the task's entry, so they move and are deleted with the task.
 
+use sn17_core::TaskId;
 use sn17_core::on_demand::GeneratorErrors;
 use sn17_core::state::Task;
-use sn17_core::{Hotkey, TaskId};
-use sn17_domain::task::metadata::{MinerWarning, TaskMetadata};
+use sn17_domain::task::metadata::TaskMetadata;
 use sn17_domain::warnings::{self, TaskWarning};
 use sn17_wire::ss58;
 use sn17_wire::v1::Warning;
 
 use crate::App;
-use crate::ports::{PortError, PortErrorKind, PortResult};
-use crate::records::RecordWrite;
+use crate::ports::PortResult;
 
 impl App {
-    /// The write that stores a miner's warnings in the commit of its submission.
-    pub(crate) async fn warnings_write(
-        &self,
-        id: TaskId,
-        hotkey: Hotkey,
-        reported: &[Warning],
-    ) -> PortResult<Option<RecordWrite>> {
-        if reported.is_empty() {
-            return Ok(None);
-        }
-        let Some(task) = self.latest_task(id).await? else { return Ok(None) };
-        if !task.holders.iter().any(|holder| holder.hotkey == hotkey && !holder.finished) {
-            return Ok(None);
-        }
-        let slot = self.entry_slot(id, &task).await?;
-        if slot.value.is_none() && self.latest_task(id).await?.is_none_or(|latest| latest.owner != task.owner)
-        {
-            return Err(PortError::new(PortErrorKind::Conflict, "the task was moved or deleted meanwhile"));
-        }
-        let mut entry = slot.value.clone().unwrap_or_else(|| self.late_entry());
-        entry.warnings.retain(|earlier| earlier.hotkey != hotkey);
-        for Warning { code, message, .. } in reported.iter().cloned() {
-            warnings::record(&mut entry, &task, MinerWarning { hotkey, code, message });
-        }
-        Ok((slot.value.as_ref() != Some(&entry)).then(|| slot.put(&entry)))
-    }
-
     /// The warnings of a task whose entry has been read. They may quote generators, so only the task's team may see them.
     pub(crate) async fn warnings_of(
         &self,

@@ -8,15 +8,17 @@ use std::sync::atomic::AtomicU64;
 
 use async_trait::async_trait;
 use parking_lot::Mutex;
+use sn17_core::TaskId;
 use sn17_core::fairness::may_take;
 use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::state::{Key, KeyHash, Task, TaskState, Try, Webhook};
-use sn17_core::webhook::{NotResent, Sent};
-use sn17_core::{TaskId, webhook};
+use sn17_core::webhook::{self, NotResent, Sent};
+use sn17_domain::lifecycle::notification;
 use sn17_wire::v1::{TaskBody, TaskReply, Warning, WebhookBody};
 
 use crate::App;
 use crate::ports::PortResult;
+use crate::transaction::{change_task, transact};
 
 /// Maximum number of webhooks sent at the same time by one process.
 const SENT_AT_ONCE: usize = 64;
@@ -160,14 +162,14 @@ impl App {
             tracing::info!(task.id = %id, attempt, delivery, ?answer, "a webhook or file is not taken");
         }
         let sent = Sent { delivery, attempt, tried: Try { at: self.now(), answer }, retry_after_secs };
-        self.change_task(id, move |view| webhook::note(view, id, &sent)).await
+        transact(self, move |tx| notification::record_attempt(tx, id, &sent)).await
     }
 
     /// Has the webhook and the files that have not arrived sent once more. The caller has checked who [owns](App::owns) the
     /// task.
     pub async fn notify_again(&self, id: TaskId) -> PortResult<Result<(), NotResent>> {
         let now = self.now();
-        self.change_task(id, move |view| webhook::resend(view, id, now)).await
+        change_task(self, id, move |view| webhook::resend(view, id, now)).await
     }
 }
 

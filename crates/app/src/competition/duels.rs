@@ -1,18 +1,19 @@
 //! Makes and publishes duels, and computes the standings.
 
 use bytes::Bytes;
-use sn17_core::duel;
 use sn17_core::leaderboard::{self, Leaderboard};
 use sn17_core::ledger::{LoadSpec, QueueName, Stored, View};
-use sn17_core::matchmaking::{self, Draw, Pace};
+use sn17_core::matchmaking::{Draw, Pace};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, History, Item, Key, Neuron};
-use sn17_core::{Hotkey, TaskId};
+use sn17_core::{Hotkey, TaskId, duel};
+use sn17_domain::competition;
 use sn17_wire::duels::DuelRecord;
 
 use crate::App;
 use crate::files::blobs::put;
 use crate::files::pictures::Picture;
 use crate::ports::{BlobKey, BlobRead, PortResult};
+use crate::transaction::{apply_rule, transact_at};
 
 /// Maximum number of duels made by one call, in case many are due because the clock stood still.
 const DUELS_AT_ONCE: usize = 64;
@@ -71,15 +72,14 @@ impl App {
         let prompts =
             (0..pace.draws).map(|_| self.prompts.draw_any(self.random(), text_share, &self.prompt_check));
         let draw = Draw { task: TaskId::new(now, self.random()), prompts: prompts.collect(), backlog };
-        let decide = move |view: &_| matchmaking::decide_at(view, &draw, &pace, now, &policy);
-        self.transact(now, matchmaking::load(), decide).await
+        transact_at(self, now, move |tx| competition::make_duel(tx, &draw, &pace)).await
     }
 
     pub(crate) async fn look_after_duel(&self, nonce: DuelNonce) -> PortResult<()> {
         let (now, policy) = (self.now(), self.policy);
         let decide = move |view: &_| duel::look_after(view, nonce, now, &policy);
         let load = LoadSpec::keys([Key::Duel(nonce)]);
-        self.transact(now, load, decide).await
+        apply_rule(self, now, load, decide).await
     }
 
     /// A duel in any state. None if it was never made or has expired.
@@ -170,7 +170,7 @@ impl App {
         let noted = leaderboard.clone();
         let decide = move |view: &_| leaderboard::note(view, noted.clone());
         let load = LoadSpec::keys([Key::Leaderboard]);
-        self.transact(self.now(), load, decide).await?;
+        apply_rule(self, self.now(), load, decide).await?;
         Ok(leaderboard)
     }
 

@@ -56,7 +56,10 @@ struct Place {
     until: UnixMs,
 }
 
-impl Record for Vec<Place> {
+#[derive(Serialize, Deserialize)]
+struct Places(Vec<Place>);
+
+impl Record for Places {
     const KIND: &'static str = "gallery";
 }
 
@@ -105,7 +108,7 @@ impl App {
         if !new.is_empty() {
             let until = now.plus_secs(PLACE_SECS);
             places.extend(new.iter().map(|winner| Place { duel: winner.nonce, until }));
-            match records::write(&*self.ports.ledger, now, ONLY, rev, Some(&places)).await {
+            match records::write(&*self.ports.ledger, now, ONLY, rev, Some(&Places(places))).await {
                 Ok(true) => winners.extend(new),
                 // Another request was faster, and has chosen among the same duels.
                 Ok(false) => {
@@ -147,13 +150,14 @@ impl App {
     /// The revision of their record, and the places whose files can be fetched.
     async fn places(&self) -> PortResult<(Option<u64>, Vec<Place>)> {
         let now = self.now();
-        let (rev, mut places): (_, Vec<Place>) = match records::read(&*self.ports.ledger, now, ONLY).await? {
-            Some(found) => (Some(found.rev), found.value),
-            None => {
-                let json = former_blob(&*self.ports.blobs, FORMER_PLACES).await?.unwrap_or_default();
-                (None, serde_json::from_slice(&json).unwrap_or_default())
-            }
-        };
+        let (rev, mut places): (_, Vec<Place>) =
+            match records::read::<Places>(&*self.ports.ledger, now, ONLY).await? {
+                Some(found) => (Some(found.rev), found.value.0),
+                None => {
+                    let json = former_blob(&*self.ports.blobs, FORMER_PLACES).await?.unwrap_or_default();
+                    (None, serde_json::from_slice(&json).unwrap_or_default())
+                }
+            };
         places.retain(|place| now < place.until.plus_secs(GRACE_SECS));
         Ok((rev, places))
     }

@@ -8,12 +8,12 @@ use sn17_core::leaderboard::Leaderboard;
 use sn17_core::on_demand::Performance;
 use sn17_core::on_demand::precedence::Precedence;
 use sn17_domain::audience::Audience;
+use sn17_domain::miner::member::Member;
 use sn17_domain::miner::status::MinerStatus;
 use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow};
 use sn17_wire::v1::{MinerState, PeoplesChoices, PeoplesRating};
 
 use crate::App;
-use crate::miners::members::Member;
 use crate::on_demand::MinerCost;
 use crate::ports::PortResult;
 use crate::records::{self, Record};

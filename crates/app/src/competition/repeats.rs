@@ -8,11 +8,13 @@ use sn17_core::repeats::{Entry, Recent};
 use sn17_core::settle::Finding;
 use sn17_core::state::{Prompt, Submission};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::record::RecordKey;
 use sn17_wire::ss58;
 
 use crate::files::blobs::former_blob;
 use crate::ports::PortResult;
 use crate::records::{Record, VALUE_BYTES_MAX};
+use crate::transaction::transact;
 use crate::{App, Scored};
 
 /// What the search for repeats needs of a submission.
@@ -81,22 +83,35 @@ impl App {
     }
 
     async fn add_profile(&self, address: &str, entry: &Entry) -> PortResult<Vec<u64>> {
-        // A result may be scored long after its receipt.
-        let until =
-            self.now().plus_secs(self.policy.rewards.window_secs + self.policy.submissions.lifetime_secs);
-        let mut repeated = Vec::new();
-        let mut add = |bytes: &[u8]| {
-            let mut recent = Recent::from_bytes(bytes).unwrap_or_default();
-            repeated = recent.add(entry.clone(), &self.policy.rewards);
-            Profiles { base64: BASE64_STANDARD.encode(recent.to_bytes()), until }
-        };
-        let bytes = |old: Profiles| BASE64_STANDARD.decode(old.base64).unwrap_or_default();
-        if !self.update_record(address, |old| Some(add(&bytes(old?)))).await? {
-            let former =
-                former_blob(&*self.ports.blobs, &format!("previews/{address}/recent.profiles")).await?;
-            let former = former.unwrap_or_default();
-            self.update_record(address, |old| Some(add(&old.map_or_else(|| former.to_vec(), bytes)))).await?;
+        if let Some(repeated) = self.store_profile(address, entry.clone(), None).await? {
+            return Ok(repeated);
         }
-        Ok(repeated)
+        let former = former_blob(&*self.ports.blobs, &format!("previews/{address}/recent.profiles")).await?;
+        Ok(self
+            .store_profile(address, entry.clone(), Some(former.unwrap_or_default().into()))
+            .await?
+            .unwrap_or_default())
+    }
+
+    /// Returns `None` if the miner has no record yet and no `initial` profiles are given.
+    async fn store_profile(
+        &self,
+        address: &str,
+        entry: Entry,
+        initial: Option<Vec<u8>>,
+    ) -> PortResult<Option<Vec<u64>>> {
+        let key = RecordKey::<Profiles>::new(address);
+        transact(self, move |tx| {
+            let stored =
+                tx.get(&key)?.map(|profiles| BASE64_STANDARD.decode(profiles.base64).unwrap_or_default());
+            let Some(bytes) = stored.as_ref().or(initial.as_ref()) else { return Ok(None) };
+            let mut recent = Recent::from_bytes(bytes).unwrap_or_default();
+            let repeated = recent.add(entry.clone(), &tx.policy.rewards);
+            // A result may be scored long after its receipt.
+            let until = tx.now.plus_secs(tx.policy.rewards.window_secs + tx.policy.submissions.lifetime_secs);
+            tx.put(&key, &Profiles { base64: BASE64_STANDARD.encode(recent.to_bytes()), until })?;
+            Ok(Some(repeated))
+        })
+        .await
     }
 }

@@ -7,6 +7,7 @@ use sn17_core::state::Record;
 
 use crate::App;
 use crate::ports::PortResult;
+use crate::transaction::apply_rule;
 
 /// Maximum number of miners per exported page. With the largest possible records they make 3 MiB of JSON, and a
 /// function on AWS answers with at most 6.
@@ -105,7 +106,7 @@ impl App {
             }
             RestoreMode::Apply => {
                 let decide = move |view: &_| standings::restore(view, &miner, now, &policy);
-                self.transact(now, load, decide).await
+                apply_rule(self, now, load, decide).await
             }
         }
     }

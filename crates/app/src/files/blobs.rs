@@ -12,7 +12,7 @@ use crate::ports::{BlobKey, BlobRead, Blobs, PortError, PortErrorKind, PortResul
 /// A blob that is opened only when its first bytes are read. A platform may allow few open responses per request, and
 /// cut off those that nobody reads (Cloudflare Workers: six).
 pub(crate) fn later(blobs: Arc<dyn Blobs>, key: BlobKey, bytes: u64) -> BlobRead {
-    let opened = async move { Ok(blobs.get(&key).await?.stream) };
+    let opened = async move { PortResult::Ok(blobs.get(&key).await?.stream) };
     BlobRead { bytes, stream: stream::once(opened).try_flatten().boxed() }
 }
 

@@ -7,6 +7,7 @@ use sn17_core::{TaskId, task};
 use crate::App;
 use crate::files::blobs::whole;
 use crate::ports::{BlobKey, PortErrorKind, PortResult};
+use crate::transaction::change_task;
 
 const IMAGE_LOST: &str = "the network has lost the task's input image; send the image again in a new task";
 
@@ -34,6 +35,6 @@ impl App {
             return Ok(());
         }
         let (now, policy) = (self.now(), self.policy);
-        self.change_task(id, move |view| task::fail(view, id, IMAGE_LOST, now, &policy)).await
+        change_task(self, id, move |view| task::fail(view, id, IMAGE_LOST, now, &policy)).await
     }
 }

@@ -8,12 +8,14 @@ use std::collections::BTreeMap;
 
 use sn17_core::state::{Key, Task, TaskResult};
 use sn17_core::{Hotkey, TaskId, UnixMs};
-use sn17_domain::task::metadata::{MeshGap, TaskMetadata};
-use sn17_domain::warnings::is_mesh_late;
+use sn17_domain::task::metadata::TaskMetadata;
+use sn17_domain::task::source_mesh::MeshStage;
+use sn17_domain::{results, source_meshes, stored};
 
+use crate::App;
 use crate::ports::{BlobKey, BlobRead, PortResult};
-use crate::{App, records};
-use record::{Original, Stage, checked_key, update_gaps, upload_key};
+use crate::transaction::{transact, transact_at};
+use record::{checked_key, upload_key};
 
 pub use receiving::{Announcement, OriginalError};
 pub(crate) use record::kept_original_key;
@@ -44,59 +46,40 @@ impl App {
         task: &Task,
         entry: &mut TaskMetadata,
     ) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
-        let has_any = task.holders.iter().any(|holder| self.delivers_object_of(task, holder.hotkey));
+        let has_any =
+            task.holders.iter().any(|holder| results::is_delivered(task, holder.hotkey, &self.regime));
         if !has_any || self.withholds_files(task) {
             return Ok(BTreeMap::new());
         }
         let mut all = self.stored_originals(id).await?;
-        if self.takes_labels(task) {
-            update_gaps(entry, &all);
+        if stored::has_labels(task, &self.regime) {
+            entry.update_mesh_gaps(&all);
         }
-        all.retain(|one| self.is_offered(task, one) && self.delivers_object_of(task, one.hotkey));
+        all.retain(|one| {
+            source_meshes::is_offered(one, task, self.now(), &self.policy)
+                && results::is_delivered(task, one.hotkey, &self.regime)
+        });
         let offers = all.iter().map(|one| {
-            let is_kept = one.stage == Stage::Kept;
+            let is_kept = one.stage == MeshStage::Kept;
             (
                 one.hotkey,
-                OriginalOffer { bytes: one.bytes, is_ready: is_kept || one.stage == Stage::Checked, is_kept },
+                OriginalOffer {
+                    bytes: one.bytes,
+                    is_ready: is_kept || one.stage == MeshStage::Checked,
+                    is_kept,
+                },
             )
         });
         Ok(offers.collect())
     }
 
-    /// The library accepts a source mesh at any time, but clients and deliveries must not wait for the mesh forever.
-    fn is_offered(&self, task: &Task, original: &Original) -> bool {
-        match original.gap() {
-            None => true,
-            Some(MeshGap::Pending(since)) => {
-                !is_mesh_late(task, since, self.policy.submissions.lifetime_secs, self.now())
-            }
-            Some(MeshGap::Refused(_)) => false,
-        }
-    }
-
     /// Stores the mesh gaps in the task's entry, which lists read and which lives as long as the task.
     pub(crate) async fn store_mesh_gaps(&self, id: TaskId, task: &Task) -> PortResult<()> {
-        if self.takes_labels(task) {
-            records::retrying(|| self.try_to_store_mesh_gaps(id, task)).await
-        } else {
-            Ok(())
+        if !stored::has_labels(task, &self.regime) {
+            return Ok(());
         }
-    }
-
-    async fn try_to_store_mesh_gaps(&self, id: TaskId, task: &Task) -> PortResult<()> {
-        let slot = self.entry_slot(id, task).await?;
-        let Some(mut entry) = slot.value.clone() else { return Ok(()) };
-        update_gaps(&mut entry, &self.stored_originals(id).await?);
-        if slot.value.as_ref() == Some(&entry) { Ok(()) } else { self.write_record(slot.put(&entry)).await }
-    }
-
-    /// Whether the task's client can fetch what this miner has handed in.
-    fn delivers_object_of(&self, task: &Task, hotkey: Hotkey) -> bool {
-        let is_accepted = task.results.iter().any(|result| result.hotkey == hotkey);
-        let is_settled = task.holders.iter().any(|holder| holder.hotkey == hotkey && holder.finished);
-        let delivers_refused = self.regime.delivers_refused_results() || task.is_in_library();
-        let is_delivered_anyway = is_settled && delivers_refused;
-        is_accepted || is_delivered_anyway
+        let owner = task.owner;
+        transact(self, move |tx| source_meshes::store_gaps(tx, id, owner)).await
     }
 
     /// A result's original, after a short wait if it is on its way.
@@ -123,24 +106,10 @@ impl App {
         Ok(None)
     }
 
-    /// Notes that a miner's original was copied beside its kept splat.
-    pub(crate) async fn note_original_kept(
-        &self,
-        id: TaskId,
-        hotkey: Hotkey,
-        until: UnixMs,
-    ) -> PortResult<()> {
-        self.advance_original(id, hotkey, &[Stage::Checked, Stage::Kept], Stage::Kept, until).await
-    }
-
     /// Starts the lifetime of a task's originals anew, and returns the blobs that they may have. `as_of` is when they still counted.
     pub(crate) async fn renew_originals(&self, id: TaskId, as_of: UnixMs) -> PortResult<Vec<BlobKey>> {
-        let until = self.now().plus_secs(self.policy.submissions.lifetime_secs);
-        let renew = |all: Option<Vec<Original>>| {
-            let renewed = |original: Original| Original { until: original.until.max(until), ..original };
-            Some(all?.into_iter().map(renewed).collect())
-        };
-        records::update(&*self.ports.ledger, as_of, &id.to_string(), renew).await?;
+        let now = self.now();
+        transact_at(self, as_of, move |tx| source_meshes::renew(tx, id, now)).await?;
         self.original_blobs(id).await
     }
 

@@ -3,15 +3,16 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use sn17_core::borrowing;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{BorrowedTask, Key, Prompt, TaskState};
-use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_core::{Hotkey, TaskId, UnixMs, borrowing};
+use sn17_domain::competition;
 use sn17_wire::validators::LentTask;
 
 use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, PortError, PortResult};
 use crate::prompts::synthetic::sha256;
+use crate::transaction::{apply_rule, transact_at};
 use crate::{App, LoadedPrompt, PromptRefusal};
 
 /// Why a task of another gateway cannot be worked on.
@@ -94,9 +95,7 @@ impl App {
         let until = now.plus_secs(rules.deadline_secs + rules.return_secs);
         let new = BorrowedTask { task, gateway: gateway.to_owned(), id: lent.id, until };
         let borrowed = new.clone();
-        let decide = move |view: &_| borrowing::add(view, &new, &prompt, now, &policy);
-        let load = borrowing::load(task);
-        if !self.transact(now, load, decide).await? {
+        if !transact_at(self, now, move |tx| competition::borrow(tx, &new, &prompt)).await? {
             return Err(BorrowError::Repeated);
         }
         self.review_new_task(task).await;
@@ -152,6 +151,6 @@ impl App {
         });
         let decide = move |view: &_| borrowing::forget(view, task);
         let load = LoadSpec::keys([Key::Borrowed]);
-        self.transact(self.now(), load, decide).await
+        apply_rule(self, self.now(), load, decide).await
     }
 }

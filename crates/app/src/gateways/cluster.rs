@@ -14,6 +14,7 @@ use sn17_core::gateways::Gateway;
 use crate::App;
 use crate::ports::PortResult;
 use crate::prompts::synthetic::sha256;
+use crate::transaction::apply_rule;
 
 /// The cluster as this process knows it.
 #[derive(Debug, Default)]
@@ -131,7 +132,7 @@ impl App {
         self.cluster.entered_secs.store(self.now().secs(), Ordering::Relaxed);
         let (own, now, rules) = (own.clone(), self.now(), self.policy.gateways);
         let decide = move |view: &_| cluster::enter(view, &own, now, &rules);
-        if let Err(error) = self.transact(now, cluster::load(), decide).await {
+        if let Err(error) = apply_rule(self, now, cluster::load(), decide).await {
             // The next minute brings another chance, and other gateways are found without it.
             tracing::warn!(%error, "this gateway is not entered in the cluster's list");
         }

@@ -6,13 +6,16 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
 use parking_lot::Mutex;
 use sn17_core::index::{OpenPosition, OpenQueue};
-use sn17_core::ledger::LoadSpec;
+use sn17_core::ledger::{LoadSpec, OpenPage};
 use sn17_core::lending::{self, ReturnReply, Returned};
 use sn17_core::state::{Key, Prompt};
 use sn17_core::{Hotkey, TaskId};
+use sn17_domain::competition;
 
 use crate::miners::submissions::SplatUpload;
+use crate::on_demand::follow_up::transact_and_follow_up;
 use crate::ports::{PortError, PortErrorKind, PortResult};
+use crate::transaction::transact;
 use crate::{App, AssignedTask};
 
 /// Maximum number of pages that one request reads. With [`lending::SEARCH_PAGE`] these are some ten thousand tasks.
@@ -111,11 +114,9 @@ impl App {
             let (mut after, mut limit) = (self.lending.get(validator, queue), lending::LEND_MAX);
             while pages < PAGES_MAX {
                 pages += 1;
-                let load = lending::load_page(queue, after, limit);
                 let request = answer.request(validator);
-                let (now, policy) = (self.now(), self.policy);
-                let decide = move |view: &_| lending::lend_page(view, &request, now, &policy);
-                let page = self.transact(now, load, decide).await?;
+                let page = OpenPage { queue, after, limit };
+                let page = transact(self, move |tx| competition::lend_page(tx, page, &request)).await?;
                 if let Some(behind) = page.behind {
                     self.lending.set(validator, queue, behind);
                 }
@@ -189,9 +190,7 @@ impl App {
     /// Lends these tasks, of one page, and returns those that were still available.
     async fn lend(&self, validator: Hotkey, mut tasks: Vec<AssignedTask>) -> PortResult<Vec<AssignedTask>> {
         let ids: Vec<TaskId> = tasks.iter().map(|task| task.id).collect();
-        let (now, policy, load) = (self.now(), self.policy, lending::load(&ids));
-        let decide = move |view: &_| lending::lend(view, &ids, validator, now, &policy);
-        let given = self.transact(now, load, decide).await?;
+        let given = transact(self, move |tx| competition::lend(tx, &ids, validator)).await?;
         tasks.retain(|task| given.contains(&task.id));
         Ok(tasks)
     }
@@ -235,10 +234,7 @@ impl App {
         let ReceivedSplat(upload) = splat;
         upload.finish().await?;
         let returned = Returned { task, validator, miner, payload: upload.payload() };
-        let (now, policy) = (self.now(), self.policy);
-        let decide = move |view: &_| lending::take_back(view, &returned, now, &policy);
-        let load = lending::load_return(task, validator);
-        let reply = self.transact(now, load, decide).await?;
+        let reply = transact(self, move |tx| competition::accept_return(tx, &returned)).await?;
         if reply == ReturnReply::Accepted {
             upload.keep();
         } else {
@@ -249,10 +245,11 @@ impl App {
 
     /// Notes that a validator has no result for a task.
     pub async fn return_nothing(&self, task: TaskId, validator: Hotkey) -> Result<(), ReturnError> {
-        let (now, policy) = (self.now(), self.policy);
-        let decide = move |view: &_| lending::give_up(view, task, validator, now, &policy);
-        let load = lending::load_return(task, validator);
-        accepted(self.transact(now, load, decide).await?)
+        let reply = transact_and_follow_up(self, move |tx| {
+            let view = tx.load(lending::load_return(task, validator))?;
+            tx.apply(lending::give_up(view, task, validator, tx.now, tx.policy))
+        });
+        accepted(reply.await?)
     }
 }
 

@@ -1,28 +1,17 @@
 //! The library's settings and its size.
 
-use serde::{Deserialize, Serialize};
 use sn17_core::library::Library;
 use sn17_core::on_demand::Performance;
+use sn17_domain::access::SMOKE_OWNER;
+use sn17_domain::library::quota::{self, LibraryChange};
 
-use crate::clients::keys::SMOKE_OWNER;
 use crate::ports::PortResult;
-use crate::records::{ONLY, Record, RecordWrite};
+use crate::records::{ONLY, Record};
+use crate::transaction::transact;
 use crate::{App, Caller};
 
 /// A network with more API keys than this has been in use, whether they have tasks or not.
 const NEW_NETWORK_KEYS_MAX: usize = 32;
-
-impl Record for Library {
-    const KIND: &'static str = "library";
-}
-
-/// The body of `PUT /admin/library`. What it leaves out stays as it is.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct LibraryChange {
-    pub keeps: Option<bool>,
-    pub room_bytes: Option<u64>,
-}
 
 impl App {
     /// The library as it is, or as the first task will find it.
@@ -39,15 +28,8 @@ impl App {
     }
 
     pub async fn change_library(&self, change: LibraryChange) -> PortResult<Library> {
-        let mut library = self.object_library().await?;
-        let apply = |stored: Option<Library>| {
-            library = stored.unwrap_or(library);
-            library.keeps = change.keeps.unwrap_or(library.keeps);
-            library.room_bytes = change.room_bytes.unwrap_or(library.room_bytes);
-            (stored != Some(library)).then_some(library)
-        };
-        self.update_record(ONLY, apply).await?;
-        Ok(library)
+        let initial = self.object_library().await?;
+        transact(self, move |tx| quota::configure(tx, change, initial)).await
     }
 
     /// The library that takes the caller's next task. None if that task expires.
@@ -61,21 +43,6 @@ impl App {
             None => Box::pin(self.change_library(LibraryChange::default())).await?,
         };
         Ok(library.keeps.then_some(library))
-    }
-
-    /// The write that changes the library's size. None if that stays the same, so that only tasks with files contend for it.
-    pub(crate) async fn resizing(
-        &self,
-        added_bytes: u64,
-        freed_bytes: u64,
-    ) -> PortResult<Option<RecordWrite>> {
-        if added_bytes == freed_bytes {
-            return Ok(None);
-        }
-        let slot = self.slot::<Library>(ONLY.to_owned()).await?;
-        let mut library = slot.value.unwrap_or(Library::new(true));
-        library.used_bytes = (library.used_bytes + added_bytes).saturating_sub(freed_bytes);
-        Ok(Some(slot.put(&library)))
     }
 
     /// A network that an earlier release has run keeps its lifetimes: its clients may count on their prompts being deleted.

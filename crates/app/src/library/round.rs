@@ -5,12 +5,13 @@ use sn17_core::ledger::LoadSpec;
 use sn17_core::library::Shelving;
 use sn17_core::library::filing::Round;
 use sn17_core::state::{Key, TaskState};
+use sn17_domain::stored::keys;
 use sn17_domain::task::metadata::TaskMetadata;
 
-use super::entries::{as_stored, task_of_entry};
+use super::entries::as_stored;
 use crate::App;
 use crate::ports::PortResult;
-use crate::records::{ONLY, Record, RecordRange};
+use crate::records::{self, ONLY, Record, RecordRange};
 
 /// The ids of all entries lie between these two.
 const BEFORE_ALL: &str = "!";
@@ -20,10 +21,6 @@ const ENTRIES_MAX: usize = 2000;
 const TASKS_MAX: usize = 100;
 /// Number of tasks that one sweep files, since an edge may make only so many calls.
 const FILINGS_MAX: usize = 4;
-
-impl Record for Round {
-    const KIND: &'static str = "filing-round";
-}
 
 impl App {
     /// For the start of a network's only process, before it deletes old files.
@@ -37,15 +34,16 @@ impl App {
 
     /// Goes on with the round that is under way, or begins one if that is due.
     pub(crate) async fn advance_filing_round(&self) -> PortResult<()> {
-        let slot = self.slot::<Round>(ONLY.to_owned()).await?;
-        let mut round = slot.value.clone().unwrap_or_default();
+        let stored = records::read::<Round>(&*self.ports.ledger, self.now(), ONLY).await?;
+        let revision = stored.as_ref().map(|stored| stored.rev);
+        let mut round = stored.map(|stored| stored.value).unwrap_or_default();
         if round.is_due(self.now()) {
             round = Round { began: self.now(), after: Some(BEFORE_ALL.to_owned()) };
         }
         let Some(after) = round.after else { return Ok(()) };
         round.after = self.file_some(after).await?;
         // If another sweep has written it meanwhile, that one has done the same work.
-        self.ports.ledger.write_record(self.now(), slot.put(&round)).await.map(drop)
+        records::write(&*self.ports.ledger, self.now(), ONLY, revision, Some(&round)).await.map(drop)
     }
 
     /// Returns the last entry that it has visited, or none after the last of all.
@@ -62,12 +60,12 @@ impl App {
         if entries.is_empty() {
             return Ok(page.resume);
         }
-        let keys = entries.iter().filter_map(|entry| task_of_entry(entry)).map(Key::Task);
+        let keys = entries.iter().filter_map(|entry| keys::task_of_metadata(entry)).map(Key::Task);
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys(keys)).await?;
         let has_ended = |id: &TaskId| view.task(*id).is_some_and(|(_, task)| task.state != TaskState::Open);
         let mut filings = 0;
         for (visited, entry) in (1..).zip(entries) {
-            if let Some(id) = task_of_entry(entry).filter(has_ended) {
+            if let Some(id) = keys::task_of_metadata(entry).filter(has_ended) {
                 filings += 1;
                 if let Some((_, task)) = view.task(id)
                     && let Err(error) = self.renew_late_results(id, task).await

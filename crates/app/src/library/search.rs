@@ -8,12 +8,14 @@ use sn17_core::ledger::{LoadSpec, Stored};
 use sn17_core::library::{Filter, MinerFilter, Shelving, fold};
 use sn17_core::state::{Item, Key, KeyHash};
 use sn17_core::{TaskId, UnixMs};
+use sn17_domain::record;
+use sn17_domain::stored::{keys, may_have_metadata};
 use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::ss58;
 
-use super::entries::{as_stored, entry_id, task_of_entry};
+use super::entries::as_stored;
 use crate::ports::PortResult;
-use crate::records::{self, Record as _, RecordRange};
+use crate::records::{Record as _, RecordRange};
 use crate::{App, Caller, TaskDetails};
 
 /// Number of entries that each call of one search examines. A common word fills its page from the first, and a rare one needs few
@@ -95,8 +97,7 @@ impl App {
     async fn walk_tasks(&self, query: Query<'_>) -> PortResult<Hits> {
         let page = self.ports.ledger.tasks_of(self.now(), &query.library, query.before, query.limit).await?;
         let next = page.last().filter(|_| page.len() == query.limit).map(|(position, _)| *position);
-        let has_entry =
-            |stored: &Stored| matches!(&stored.item, Item::Task(task) if self.may_have_entry(task));
+        let has_entry = |stored: &Stored| matches!(&stored.item, Item::Task(task) if may_have_metadata(task, &self.regime));
         let labelled: Vec<TaskId> =
             page.iter().filter(|(_, stored)| has_entry(stored)).map(|(position, _)| position.task).collect();
         let mut entries = self.entries_of(query.library, &labelled).await?;
@@ -139,7 +140,7 @@ impl App {
             let Some(resume) = page.resume else { return Ok(Hits { hits, next: None }) };
             range.after = resume;
         }
-        Ok(Hits { hits, next: task_of_entry(&range.after).map(position_of) })
+        Ok(Hits { hits, next: keys::task_of_metadata(&range.after).map(position_of) })
     }
 
     fn if_found(&self, filter: &Filter, mut hit: Hit) -> Option<Hit> {
@@ -175,8 +176,8 @@ impl Query<'_> {
         }
         RecordRange {
             kind: TaskMetadata::KIND,
-            after: entry_id(self.library, below),
-            last: entry_id(self.library, filter.since.map_or(TaskId(0), first_id_at)),
+            after: keys::metadata(self.library, below).id,
+            last: keys::metadata(self.library, filter.since.map_or(TaskId(0), first_id_at)).id,
             containing,
             examined_max: 1,
         }
@@ -193,8 +194,8 @@ fn take_candidates<'a>(
     while candidates.len() < wanted
         && let Some((name, json)) = unparsed.next()
     {
-        let entry: TaskMetadata = records::parse(name, json)?;
-        if let Some(id) = task_of_entry(name).filter(|_| filter.may_find(&entry.search_entry())) {
+        let entry: TaskMetadata = record::parse(name, json)?;
+        if let Some(id) = keys::task_of_metadata(name).filter(|_| filter.may_find(&entry.search_entry())) {
             candidates.insert(id, entry);
         }
     }

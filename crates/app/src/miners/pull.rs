@@ -2,14 +2,16 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use sn17_core::pull::{self, Pull, PullReply};
+use sn17_core::pull::{Pull, PullReply};
 use sn17_core::state::Prompt;
 use sn17_core::{Hotkey, TaskId};
+use sn17_domain::competition::{self, PullMode};
+use sn17_domain::pull::{PullOptions, Pulled};
 use sn17_wire::dendrite::VerifiedDendrite;
 
 use crate::App;
-use crate::on_demand::{PullOptions, Pulled};
 use crate::ports::{Nonce, PortErrorKind, PortResult};
+use crate::transaction::transact_at;
 
 /// A task as a miner sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -154,7 +156,7 @@ impl App {
     ) -> PortResult<Pulled> {
         self.turn_page().await;
         let now = self.now();
-        let policy = self.policy;
+        let policy = &self.policy;
         let request = Pull {
             hotkey,
             synthetic_id: TaskId::new(now, self.random()),
@@ -162,18 +164,8 @@ impl App {
             lost,
         };
         let synthetic_id = request.synthetic_id;
-        let decide = if self.prompts.has_reserved(&hotkey) { pull::decide_scripted } else { pull::decide };
-        let decide = move |view: &_| {
-            let overdue = pull::overdue(view, &hotkey, now, &policy).filter(|_| replaces_overdue);
-            let replacing = overdue.map(|task| Pull { lost: Some(task), ..request.clone() });
-            let request = replacing.as_ref().unwrap_or(&request);
-            pull::with_seed(view, &hotkey, decide(view, request, now, &policy)).map(|(reply, seed)| {
-                let is_withdrawn =
-                    matches!(reply, PullReply::Task { id, .. } if pull::is_withdrawn(view, id));
-                Pulled { reply, seed, is_withdrawn, takes_late_object: false }
-            })
-        };
-        let pulled = self.transact(now, pull::load(hotkey), decide).await?;
+        let mode = PullMode { is_scripted: self.prompts.has_reserved(&hotkey), replaces_overdue };
+        let pulled = transact_at(self, now, move |tx| competition::pull(tx, &request, mode)).await?;
         if let PullReply::Task { id, prompt } = &pulled.reply
             && *id == synthetic_id
         {

@@ -4,10 +4,13 @@ use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use sn17_core::ledger::{LoadSpec, Step, View};
 use sn17_core::state::{Block, Key, Neuron, Roster, Session};
 use sn17_core::{Hotkey, UnixMs, members, miner};
+use sn17_wire::metagraph::NEURONS_MAX;
 
 use crate::App;
-use crate::miners::members::{ROSTER_TRIES, roster_conflict};
+use crate::on_demand::follow_up::transact_and_follow_up;
 use crate::ports::{PortError, PortResult};
+use crate::retry::{self, Attempt};
+use crate::transaction::apply_rule;
 
 /// Number of neurons processed concurrently. With a table some milliseconds away, all 256 take seconds.
 const PARALLEL: usize = 8;
@@ -112,19 +115,14 @@ impl App {
     /// saved, new miners get both. So nobody is ever registered without being in the saved roster, and after a crash
     /// in between a later roster still finds everybody to remove. A roster older than the saved one changes nothing.
     async fn apply(&self, new: Roster) -> PortResult<Refreshed> {
-        for _ in 0..ROSTER_TRIES {
-            if let Some(refreshed) = self.try_to_apply(new.clone()).await? {
-                return Ok(refreshed);
-            }
-        }
-        Err(roster_conflict())
+        // Each round has a winner, so this outlasts a whole network of miners that join at once.
+        retry::until_done("the roster", NEURONS_MAX, || self.try_to_apply(new.clone())).await
     }
 
-    /// None if somebody else has changed the roster meanwhile.
-    async fn try_to_apply(&self, mut new: Roster) -> PortResult<Option<Refreshed>> {
+    async fn try_to_apply(&self, mut new: Roster) -> PortResult<Attempt<Refreshed>> {
         let (fence, old) = self.fenced_roster().await?;
         if new.is_older_than(&old) {
-            return Ok(Some(Refreshed { miners: old.neurons.len(), block: old.block }));
+            return Ok(Attempt::Done(Refreshed { miners: old.neurons.len(), block: old.block }));
         }
         let mut named = Vec::new();
         if new.block.is_none() {
@@ -142,8 +140,8 @@ impl App {
         let noted = new.clone();
         let load = LoadSpec::keys([Key::Roster]);
         let decide = move |view: &_| members::replace(view, noted.clone(), fence);
-        if !self.transact(self.now(), load, decide).await? {
-            return Ok(None);
+        if !apply_rule(self, self.now(), load, decide).await? {
+            return Ok(Attempt::Outdated);
         }
         let strong = miner::strong_uids(&new.neurons, self.policy.miners.strong_miners);
         let registered = stream::iter(new.neurons).map(Ok);
@@ -154,7 +152,7 @@ impl App {
                 self.register(neuron, is_strong, is_member)
             })
             .await?;
-        Ok(Some(refreshed))
+        Ok(Attempt::Done(refreshed))
     }
 
     async fn register(&self, neuron: Neuron, is_strong: bool, is_member: bool) -> PortResult<()> {
@@ -165,14 +163,10 @@ impl App {
             None if is_member => Step::Reply(()),
             Some(_) | None => miner::register(view, &neuron, is_strong, &policy),
         };
-        self.transact(self.now(), load, decide).await
+        apply_rule(self, self.now(), load, decide).await
     }
 
     async fn deregister(&self, hotkey: Hotkey) -> PortResult<()> {
-        let now = self.now();
-        let policy = self.policy;
-        let load = LoadSpec::keys([Key::Session(hotkey), Key::Record(hotkey)]);
-        let decide = move |view: &_| miner::deregister(view, hotkey, now, &policy);
-        self.transact_leaving(hotkey, load, decide).await
+        transact_and_follow_up(self, move |tx| sn17_domain::members::deregister(tx, hotkey)).await
     }
 }

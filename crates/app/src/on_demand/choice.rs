@@ -1,52 +1,23 @@
 //! A client's choice of miners: what there is to choose from, what its names mean, and which choices waiting tasks have.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use futures_util::future::{try_join, try_join_all};
+use sn17_core::TaskId;
 use sn17_core::library::Maker;
-use sn17_core::on_demand::chosen::{ChosenMiners, names_of};
+use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::scoring::PromptKind;
 use sn17_core::spending::{MicroUsd, MinerBill};
 use sn17_core::state::{KeyHash, Task};
-use sn17_core::{Hotkey, TaskId};
 use sn17_domain::audience::Audience;
-use sn17_domain::miner::status::MinerStatus;
+use sn17_domain::queue::allowed_miners;
+use sn17_domain::stored::keys;
 use sn17_domain::task::metadata::TaskMetadata;
-use sn17_wire::members::read_name;
 use sn17_wire::ss58;
 use sn17_wire::v1::{Generator, GeneratorList};
 
-use crate::library::entries::entry_id;
 use crate::ports::PortResult;
 use crate::{AddTaskError, App, records};
-
-/// Number of miners that a refusal names.
-const LISTED_MAX: usize = 20;
-
-/// The miner with this name or address. Case matters only if it tells two names apart.
-pub(crate) fn find_miner<'a>(miners: &'a [Maker], wanted: &str) -> Option<&'a Maker> {
-    if let Ok(hotkey) = ss58::decode(wanted) {
-        return miners.iter().find(|miner| miner.hotkey == hotkey);
-    }
-    let name = read_name(wanted).ok()?;
-    let lower_case = name.to_lowercase();
-    let alike: Vec<&Maker> = miners.iter().filter(|miner| miner.name.to_lowercase() == lower_case).collect();
-    match alike[..] {
-        [only] => Some(only),
-        _ => alike.into_iter().find(|miner| miner.name == name),
-    }
-}
-
-fn advice(takers: &[Maker], prompts: &str) -> String {
-    match takers.len() {
-        0 => format!("no miner of this network takes {prompts}"),
-        1..=LISTED_MAX => format!("for {prompts}, choose from {}", names_of(takers)),
-        _ => format!(
-            "for {prompts}, choose from {} and the others of `GET /v1/generators`",
-            names_of(&takers[..LISTED_MAX])
-        ),
-    }
-}
 
 impl App {
     /// The miners that a task can name, in the order in which they get tasks.
@@ -89,9 +60,8 @@ impl App {
         names: &[String],
         kind: PromptKind,
     ) -> Result<Vec<Maker>, AddTaskError> {
-        let mut chosen = Vec::new();
         if names.is_empty() {
-            return Ok(chosen);
+            return Ok(Vec::new());
         }
         if self.policy.tasks.organic_route.has_validators() {
             let lends =
@@ -99,29 +69,7 @@ impl App {
             return Err(AddTaskError::WrongMiners(lends.to_owned()));
         }
         let (miners, attendances) = try_join(self.named_miners(), self.attendances()).await?;
-        let takes_kind = |miner: &&Maker| {
-            let is_same = |other: &&MinerStatus| other.presence.hotkey == miner.hotkey;
-            attendances
-                .iter()
-                .find(is_same)
-                .is_some_and(|attendance| attendance.attendance(Audience::Anyone).takes(kind))
-        };
-        let takers: Vec<Maker> = miners.iter().filter(takes_kind).cloned().collect();
-        let prompts = if kind == PromptKind::Text { "texts" } else { "pictures" };
-        let wrong =
-            |fault: String| AddTaskError::WrongMiners(format!("{fault}; {}", advice(&takers, prompts)));
-
-        for name in names {
-            let miner =
-                find_miner(&miners, name).ok_or_else(|| wrong(format!("no miner is called {name:?}")))?;
-            if !chosen.contains(miner) {
-                chosen.push(miner.clone());
-            }
-        }
-        if !chosen.iter().any(|miner| takers.contains(miner)) {
-            return Err(wrong(format!("{} cannot take {prompts}", names_of(&chosen))));
-        }
-        Ok(chosen)
+        allowed_miners::resolve(names, kind, &miners, &attendances).map_err(AddTaskError::WrongMiners)
     }
 
     /// Whether a repeated request names the miners of its task, by their names of then or of today.
@@ -130,11 +78,7 @@ impl App {
         if names.is_empty() {
             return Ok(first.is_empty());
         }
-        let today = self.named_miners().await?;
-        let hotkey_of =
-            |name: &String| Some(find_miner(&first, name).or_else(|| find_miner(&today, name))?.hotkey);
-        let named: Option<BTreeSet<Hotkey>> = names.iter().map(hotkey_of).collect();
-        Ok(named == Some(first.iter().map(|miner| miner.hotkey).collect()))
+        Ok(allowed_miners::are_same(names, &first, &self.named_miners().await?))
     }
 
     /// Adds the choices of these tasks, which are given with their owners.
@@ -164,7 +108,7 @@ impl App {
     ) -> PortResult<BTreeMap<TaskId, TaskMetadata>> {
         // A scorer on AWS reviews one task at a time, and may not read a range of entries.
         let [id] = ids[..] else { return self.entries_of(library, &ids).await };
-        let entry = self.record::<TaskMetadata>(&entry_id(library, id)).await?;
+        let entry = self.record::<TaskMetadata>(&keys::metadata(library, id).id).await?;
         Ok(BTreeMap::from_iter(entry.map(|entry| (id, entry))))
     }
 

@@ -4,52 +4,24 @@ use std::collections::BTreeMap;
 
 use futures_util::future::{try_join, try_join_all};
 use sn17_core::choices::Ratings;
-use sn17_core::ledger::{LoadSpec, Step, View};
 use sn17_core::on_demand::chosen::ChosenMiners;
 use sn17_core::on_demand::uptime::Uptime;
-use sn17_core::on_demand::{Crowd, GeneratorErrors, Performance, Presence};
+use sn17_core::on_demand::{Crowd, GeneratorErrors, Presence};
 use sn17_core::policy::OnDemandRules;
-use sn17_core::spending::MinerBill;
 use sn17_core::state::{Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::audience::Audience;
 use sn17_domain::miner::status::{MinerStatus, crowd_of};
+use sn17_domain::queue::waiting::Explainer;
+use sn17_domain::stored::keys;
+use sn17_domain::task::Schedule;
 use sn17_domain::task::metadata::TaskMetadata;
-use sn17_domain::waiting::Explainer;
 use sn17_wire::ss58;
 use sn17_wire::v1::{MinerState, Waiting};
 
 use crate::App;
-use crate::ports::{Joined, PortResult};
-use crate::records::{self, ONLY, Record, Slot, retrying};
-use crate::transact::Work;
-
-/// By miner.
-impl Record for MinerStatus {
-    const KIND: &'static str = "presence";
-}
-
-/// By miner.
-impl Record for Performance {
-    const KIND: &'static str = "performance";
-}
-
-/// By task.
-impl Record for GeneratorErrors {
-    const KIND: &'static str = "generator-errors";
-
-    fn expires(&self) -> Option<UnixMs> {
-        Some(self.until)
-    }
-}
-
-impl Record for Uptime {
-    const KIND: &'static str = "uptime";
-
-    fn expires(&self) -> Option<UnixMs> {
-        self.ended
-    }
-}
+use crate::ports::PortResult;
+use crate::records::{self, ONLY};
 
 /// All miners at an instant, to tell clients and operators of.
 pub(crate) struct Lineup {
@@ -83,10 +55,6 @@ impl Lineup {
 }
 
 impl App {
-    pub(crate) async fn miner_slot<T: Record>(&self, hotkey: Hotkey) -> PortResult<Slot<T>> {
-        self.slot(ss58::encode(&hotkey)).await
-    }
-
     pub(super) async fn crowd(&self, rules: &OnDemandRules) -> PortResult<Crowd> {
         let now = self.now();
         let miners = self.attendances().await?;
@@ -135,7 +103,7 @@ impl App {
         }
         let lineup = if open.is_empty() { None } else { self.lineup().await? };
         let Some((lineup, rules)) = lineup.zip(self.regime.presence_rules()) else {
-            open.retain(|(_, task)| task.queue_times().is_some());
+            open.retain(|(_, task)| Schedule::of(task).is_queued());
             return Ok(open.into_iter().map(|(id, _)| (id, Waiting::for_competition())).collect());
         };
         let crowd = crowd_of(&lineup.miners, lineup.now, rules, &self.policy).with_chosen(chosen);
@@ -158,37 +126,9 @@ impl App {
     /// Reads nothing unless a miner may have failed on the task, or has parked the task.
     async fn errors_if_any(&self, id: TaskId, lineup: &Lineup) -> PortResult<GeneratorErrors> {
         if lineup.miners.iter().any(|miner| miner.failures.may_include(id) || miner.parked.contains(&id)) {
-            return self.generator_errors(id).await;
+            return Ok(self.record(&keys::generator_errors(id).id).await?.unwrap_or_default());
         }
         Ok(GeneratorErrors::default())
-    }
-
-    /// Runs the decision by which a miner leaves the network. Its records go in the same commit.
-    pub(crate) async fn transact_leaving(
-        &self,
-        hotkey: Hotkey,
-        load: LoadSpec,
-        decide: impl Fn(&View) -> Step<()> + Clone + Send + Sync + 'static,
-    ) -> PortResult<()> {
-        if self.regime.presence_rules().is_none() {
-            return self.transact(self.now(), load, decide).await;
-        }
-        let attempt = || async {
-            let slots =
-                try_join(self.miner_slot::<MinerStatus>(hotkey), self.miner_slot::<Performance>(hotkey));
-            let (attendance, performance) = slots.await?;
-            let bill = self.miner_slot::<MinerBill>(hotkey).await?;
-            let records: Vec<_> =
-                [attendance.delete(), performance.delete(), bill.delete()].into_iter().flatten().collect();
-            let decide = decide.clone();
-            let joined =
-                move |view: &View| decide(view).map(|reply| Joined { reply, records: records.clone() });
-            self.transact_joined(Work::Other, self.now(), load.clone(), joined).await
-        };
-        retrying(attempt).await?;
-        // Its task has a place again. If that task must end instead, the next sweep sees to it.
-        self.announce_place();
-        Ok(())
     }
 
     /// All registered miners. One that the chain has registered counts only once it has pulled, since most never will.

@@ -4,13 +4,14 @@ use futures_util::future::try_join;
 use sn17_core::TaskId;
 use sn17_core::ledger::{LoadSpec, View};
 use sn17_core::on_demand::chosen::ChosenMiners;
-use sn17_core::on_demand::{Crowd, GeneratorErrors, clockless};
 use sn17_core::policy::OnDemandRules;
-use sn17_core::state::{Key, Task, TaskState};
+use sn17_core::state::{Key, TaskState};
+use sn17_domain::queue::review;
 
 use super::arrivals::Arrivals;
 use crate::App;
 use crate::ports::PortResult;
+use crate::transaction::{apply_rule, transact_at};
 
 impl App {
     /// For use cases that have just changed a task. Their work is done whatever happens here: the sweep looks at the task too.
@@ -26,22 +27,6 @@ impl App {
     /// Wakes the pulls that are held open.
     pub(super) fn announce_place(&self) {
         self.arrivals.iter().for_each(Arrivals::announce);
-    }
-
-    pub(super) async fn review(&self, crowd: &Crowd, id: TaskId, task: &Task) -> PortResult<()> {
-        let load = LoadSpec::keys([Key::Task(id)]);
-        if crowd.is_done_with(id, task, &self.policy) {
-            let may_fail = task.results.is_empty();
-            let errors = if may_fail { self.record::<GeneratorErrors>(&id.to_string()).await? } else { None };
-            let (crowd, now, errors, policy) =
-                (crowd.clone(), crowd.now, errors.unwrap_or_default(), self.policy);
-            return self.transact(now, load, move |view| crowd.end_with(view, id, &errors, &policy)).await;
-        }
-        let has_progress = task.queue_times().is_some_and(|times| times.progress.is_some());
-        if has_progress && clockless::needs_a_miner(task) {
-            self.transact(crowd.now, load, move |view| Crowd::shelve(view, id)).await?;
-        }
-        Ok(())
     }
 
     async fn try_to_review(&self, id: TaskId, is_new: bool) {
@@ -63,11 +48,12 @@ impl App {
         let crowd = crowd.with_chosen(chosen);
         if is_new && crowd.is_hopeless(id, task) {
             let (now, policy) = (crowd.now, self.policy);
-            return self.transact(now, load, move |view: &View| crowd.refuse(view, id, &policy)).await;
+            return apply_rule(self, now, load, move |view: &View| crowd.refuse(view, id, &policy)).await;
         }
         if crowd.places(id, task) > 0 {
             self.announce_place();
         }
-        self.review(&crowd, id, task).await
+        let task = task.clone();
+        transact_at(self, crowd.now, move |tx| review::review(tx, &crowd, id, &task)).await
     }
 }

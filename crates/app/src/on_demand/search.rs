@@ -1,5 +1,6 @@
 //! The search for a free miner's next task.
 
+use sn17_core::TaskId;
 use sn17_core::index::OpenPosition;
 use sn17_core::on_demand::backlog::Backlog;
 use sn17_core::on_demand::cursor::{Cursors, Line};
@@ -17,7 +18,7 @@ const PAGES: [usize; 5] = [PAGE, SEARCH_MAX, SEARCH_MAX, SEARCH_MAX, SEARCH_MAX]
 
 #[derive(Default)]
 pub(super) struct Search {
-    pub(super) choice: Choice,
+    pub(super) found: Choice,
     /// The crowd that has made the choice, if there was anything to choose from.
     pub(super) crowd: Option<Crowd>,
     /// The miner's cursors, if they have changed.
@@ -26,10 +27,9 @@ pub(super) struct Search {
 }
 
 impl Search {
-    /// The library in which the entry of the chosen task was looked for.
-    pub(super) fn library(&self) -> Option<KeyHash> {
-        let found = self.line.tasks.iter().find(|(position, _)| Some(position.task) == self.choice.task);
-        found.map(|(_, task)| task.owner)
+    /// The task that was found, and the owner under which its allowed miners were looked up.
+    pub(super) fn found_task(&self) -> Option<(TaskId, KeyHash)> {
+        self.line.with_ids().find(|(id, _)| Some(*id) == self.found.task).map(|(id, task)| (id, task.owner))
     }
 }
 
@@ -51,14 +51,14 @@ impl App {
         let last_failure = miner.failures.last_failure();
         if last_failure > start {
             let behind = self.search_after(last_failure, &backlog, miner, rules).await?;
-            if behind.choice.task.is_some() {
+            if behind.found.task.is_some() {
                 return Ok(behind);
             }
         }
 
         let mut search = self.search_after(start, &backlog, miner, rules).await?;
         cursors.pass_unsuited(&search.line, presence, self.now());
-        let has_found_nothing = search.choice.task.is_none() && !search.choice.is_deferred;
+        let has_found_nothing = search.found.task.is_none() && !search.found.is_deferred;
         if has_found_nothing && let Some(crowd) = &search.crowd {
             cursors.pass_all(&search.line, presence, crowd);
         }
@@ -95,10 +95,10 @@ impl App {
                 let crowd = self.with_peoples_say(crowd, &suiting).await?;
                 // If surplus tasks came last here too, one failing task would keep the miner from all older surplus tasks.
                 let tasks = if is_rotating { line.with_ids().collect() } else { line.in_turn() };
-                search.choice = crowd.choose_behind(backlog, &tasks, miner);
+                search.found = crowd.choose_behind(backlog, &tasks, miner);
                 search.crowd = Some(crowd);
             }
-            if search.choice.task.is_some() || after.is_none() {
+            if search.found.task.is_some() || after.is_none() {
                 break;
             }
         }

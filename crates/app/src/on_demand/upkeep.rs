@@ -1,5 +1,7 @@
 //! What a sweep does for tasks without a clock: it makes up for stops, keeps their files, and ends those whose time has come.
 
+use std::sync::Arc;
+
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use sn17_core::ledger::{LoadSpec, Step, View};
 use sn17_core::on_demand::chosen::ChosenMiners;
@@ -8,14 +10,17 @@ use sn17_core::on_demand::uptime::{RENEWED_FROM_SECS, Round, Uptime};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::pull::SEARCH_MAX;
 use sn17_core::state::{Key, Prompt, SubmissionState, Task, TaskState};
-use sn17_core::task::times::calendar_horizon;
 use sn17_core::{TaskId, UnixMs};
+use sn17_domain::queue::review;
+use sn17_domain::stored;
+use sn17_domain::task::Schedule;
 
 use crate::App;
 use crate::files::blobs::copy;
 use crate::files::pictures::bundle_key;
 use crate::ports::{BlobKey, PortResult};
-use crate::records::{ONLY, Slot};
+use crate::records::ONLY;
+use crate::transaction::{apply_rule, transact_at};
 
 /// Number of tasks that are worked on at the same time.
 const PARALLEL: usize = 8;
@@ -29,7 +34,7 @@ impl App {
     pub async fn resume(&self) -> PortResult<()> {
         let is_on_demand = self.regime.presence_rules().is_some();
         let now = self.now();
-        let started = |old: Uptime| old.swept(now, is_on_demand).restarted(now);
+        let started = move |old: Uptime| old.swept(now, is_on_demand).restarted(now);
         let mut uptime = self.advance_uptime(started).await?;
         while uptime.is_some_and(|uptime| uptime.round.is_some()) {
             uptime = self.advance_uptime(|same| same).await?;
@@ -40,7 +45,7 @@ impl App {
     /// For a paused network, whose files go on ageing.
     pub async fn preserve_open_tasks(&self) -> PortResult<()> {
         let now = self.now();
-        if self.advance_uptime(|old| old.renewing_if_due(now)).await?.is_some() {
+        if self.advance_uptime(move |old| old.renewing_if_due(now)).await?.is_some() {
             Box::pin(self.advance_filing_round()).await?;
         }
         Ok(())
@@ -50,7 +55,8 @@ impl App {
     pub(crate) async fn sweep_queue(&self, items_max: usize) -> PortResult<()> {
         let now = self.now();
         let rules = self.regime.presence_rules();
-        let Some(uptime) = self.advance_uptime(|old| old.swept(now, rules.is_some())).await? else {
+        let is_on_demand = rules.is_some();
+        let Some(uptime) = self.advance_uptime(move |old| old.swept(now, is_on_demand)).await? else {
             return Ok(());
         };
         if let Err(error) = Box::pin(self.advance_filing_round()).await {
@@ -64,7 +70,7 @@ impl App {
         }
         if !self.hand_over_to_competition().await? && !uptime.was_on_demand_lately(now) {
             // It expires instead of being deleted, which a sweeper on AWS may not do.
-            let end = |old: Option<Uptime>| old.map(|old| old.ending(now));
+            let end = move |old: Option<Uptime>| old.map(|old| old.ending(now));
             self.update_record(ONLY, end).await?;
         }
         Ok(())
@@ -72,17 +78,19 @@ impl App {
 
     /// Stores what `change` makes of the record, and goes on with the round that is under way. None for a competition that has no
     /// tasks without a clock.
-    async fn advance_uptime(&self, change: impl Fn(Uptime) -> Uptime + Sync) -> PortResult<Option<Uptime>> {
-        let slot: Slot<Uptime> = self.slot(ONLY.to_owned()).await?;
-        let first = || self.regime.presence_rules().map(|_| Uptime::new(self.now()));
-        let Some(mut uptime) = slot.value.or_else(first).map(&change) else { return Ok(None) };
-        if slot.value != Some(uptime) {
-            self.write_record(slot.put(&uptime)).await?;
-        }
+    async fn advance_uptime(
+        &self,
+        change: impl Fn(Uptime) -> Uptime + Send + Sync + 'static,
+    ) -> PortResult<Option<Uptime>> {
+        let first = self.regime.presence_rules().map(|_| Uptime::new(self.now()));
+        let updated = self.update_record(ONLY, move |stored: Option<Uptime>| {
+            stored.or(first).map(&change).filter(|new| Some(*new) != stored)
+        });
+        let Some(mut uptime) = updated.await? else { return Ok(None) };
         for _ in 0..PAGES_MAX {
             let Some(round) = uptime.round else { break };
             uptime.round = self.visit_page(round).await?;
-            let advance = |old: Option<Uptime>| {
+            let advance = move |old: Option<Uptime>| {
                 let mut stored = old.filter(|old| old.round == Some(round))?;
                 stored.round = uptime.round;
                 Some(stored)
@@ -97,7 +105,7 @@ impl App {
         let page = self.open_tasks_after(round.after, SEARCH_MAX).await?;
         let mut tasks = page.tasks;
         tasks.retain(|position, task| {
-            page.seen_to.is_none_or(|end| *position <= end) && task.queue_times().is_some()
+            page.seen_to.is_none_or(|end| *position <= end) && Schedule::of(task).is_queued()
         });
         let visit =
             |(position, task): (sn17_core::index::OpenPosition, Task)| self.visit(position.task, task, round);
@@ -112,7 +120,7 @@ impl App {
             self.renew(id, &task, round.downtime.map_or(now, |downtime| downtime.since)).await?;
         }
         let Some(downtime) = round.downtime else { return Ok(()) };
-        self.transact(now, LoadSpec::keys([Key::Task(id)]), move |view| {
+        apply_rule(self, now, LoadSpec::keys([Key::Task(id)]), move |view| {
             clockless::make_up_for(view, id, downtime)
         })
         .await
@@ -127,7 +135,7 @@ impl App {
         if !task.holders.is_empty() {
             let (now, policy) = (self.now(), self.policy);
             let decide = move |view: &_| clockless::renew_submissions(view, now, &policy);
-            let splats = self.transact(as_of, clockless::load_submissions(id, task), decide).await?;
+            let splats = apply_rule(self, as_of, clockless::load_submissions(id, task), decide).await?;
             blobs.extend(splats.into_iter().map(BlobKey));
             blobs.extend(task.holders.iter().map(|holder| bundle_key(id, holder.hotkey)));
             blobs.extend(self.renew_originals(id, as_of).await?);
@@ -148,7 +156,8 @@ impl App {
                 }
                 Some(_) | None => Step::Reply(Vec::new()),
             };
-            let splats = self.transact(ended, LoadSpec::keys([Key::Submission(id, hotkey)]), decide).await?;
+            let splats =
+                apply_rule(self, ended, LoadSpec::keys([Key::Submission(id, hotkey)]), decide).await?;
             self.renew_blobs(splats.into_iter().map(BlobKey).collect()).await?;
         }
         Ok(())
@@ -166,7 +175,7 @@ impl App {
 
     /// Reviews the tasks that miners have worked on, those whose wait is over, and those that have a clock.
     async fn review_due_tasks(&self, items_max: usize, rules: &OnDemandRules) -> PortResult<()> {
-        let due = self.ports.ledger.due(calendar_horizon(self.now()), items_max).await?;
+        let due = self.ports.ledger.due(stored::queued_due_time(self.now()), items_max).await?;
         let task_of = |key: Key| if let Key::Task(id) = key { Some(id) } else { None };
         let ids: Vec<TaskId> = due.into_iter().filter_map(|due| task_of(due.key)).collect();
         for some in ids.chunks(TASKS_AT_ONCE) {
@@ -180,19 +189,15 @@ impl App {
             let mut chosen = ChosenMiners::default();
             self.load_choices(owners, &mut chosen).await?;
             // After the tasks, so that it knows the miners that have got them.
-            let crowd = self.crowd(rules).await?.with_chosen(chosen);
+            let crowd = Arc::new(self.crowd(rules).await?.with_chosen(chosen));
             for id in some.iter().copied() {
                 let Some((_, task)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {
                     continue;
                 };
-                let now = crowd.now;
-                match self.regime.queue_secs(&self.policy).filter(|_| clockless::is_adoptable(task, now)) {
-                    Some(secs) => {
-                        let adopt = move |view: &_| clockless::adopt(view, id, secs, now);
-                        self.transact(now, LoadSpec::keys([Key::Task(id)]), adopt).await?;
-                    }
-                    None => self.review(&crowd, id, task).await?,
-                }
+                let crowd = Arc::clone(&crowd);
+                let task = task.clone();
+                transact_at(self, crowd.now, move |tx| review::adopt_or_review(tx, &crowd, id, &task))
+                    .await?;
             }
         }
         Ok(())

@@ -3,11 +3,14 @@
 use std::ops::Add;
 
 use futures_util::{StreamExt as _, stream};
-use sn17_core::ledger::{Effect, LoadSpec, View};
+use sn17_core::ledger::Effect;
 use sn17_core::state::{Key, Task};
-use sn17_core::{Hotkey, TaskId, settle, task, verdicts};
+use sn17_core::{Hotkey, TaskId, task};
+use sn17_domain::submissions;
+use sn17_domain::task::Retention;
 
 use crate::App;
+use crate::on_demand::follow_up::transact_and_follow_up;
 use crate::ports::{Due, PortResult};
 
 /// Maximum number of overdue items per sweep, on a host without limits of its own.
@@ -127,37 +130,16 @@ impl App {
 
     /// Returns the task as it was before, if it is kept or in the library.
     pub(crate) async fn finalise(&self, id: TaskId) -> PortResult<Option<Task>> {
-        let now = self.now();
-        let policy = self.policy;
-        let decide = move |view: &View| {
-            let kept = view.task(id).map(|(_, task)| task).filter(|task| task.extras().kept.is_some());
-            task::finalise(view, id, now, &policy).map(|()| kept.cloned())
-        };
-        let load = LoadSpec::keys([Key::Task(id)]);
-        self.transact(now, load, decide).await
-    }
-
-    /// Ends a task that has a result, unless a miner could still improve it. The future is boxed since one commit leads here,
-    /// and this leads to another.
-    pub(crate) async fn end_if_nobody_comes(&self, id: TaskId, idle: &Task) -> PortResult<()> {
-        let (now, policy) = (self.now(), self.policy);
-        let coming =
-            self.find_sessions(1, &|hotkey, session| idle.could_go_to(hotkey, session, now, &policy)).await?;
-        if !coming.is_empty() {
-            return Ok(());
-        }
-        let decide = move |view: &_| task::end_early(view, id, now, &policy);
-        self.transact(now, LoadSpec::keys([Key::Task(id)]), decide).await
+        transact_and_follow_up(self, move |tx| {
+            let retained = tx.task_item(id)?.filter(|task| Retention::of(task) != Retention::Expires);
+            tx.apply(task::finalise(tx.load_keys([Key::Task(id)])?, id, tx.now, tx.policy))?;
+            Ok(retained.cloned())
+        })
+        .await
     }
 
     async fn resend(&self, task: TaskId, hotkey: Hotkey) -> PortResult<bool> {
-        let (now, mut policy, note) = (self.now(), self.policy, self.note(None));
-        if !self.regime.limits_wait_for_scores() {
-            policy.submissions.resends_max = u8::MAX;
-        }
-        let decide = move |view: &_| {
-            verdicts::keeping(view, settle::resend(view, task, hotkey, now, &policy), &note, now, &policy)
-        };
-        self.transact(now, verdicts::load(settle::load(task, hotkey), hotkey), decide).await
+        let note = self.note(None);
+        transact_and_follow_up(self, move |tx| submissions::resend(tx, task, hotkey, &note)).await
     }
 }

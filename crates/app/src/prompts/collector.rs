@@ -18,12 +18,11 @@ use sn17_wire::prompts::{PromptReader, PromptsReply};
 
 use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, BlobRead, Nonce, PortError, PortErrorKind, PortResult};
-use crate::{Admission, App, Caller};
+use crate::transaction::apply_rule;
+use crate::{Admission, App};
 
 /// Stands for the session id in the nonces of requests for prompts. No dendrite can have this id.
 const NONCE_SESSION: &str = "prompts.get";
-/// The owner of keys that may submit prompts: exactly this name, or this name, a colon and more.
-const GENERATOR: &str = "prompts";
 
 /// Prompts on a page. Only one page is held in memory to draw from, however large the batch is.
 pub(crate) const PAGE_PROMPTS: usize = 1_000;
@@ -62,14 +61,6 @@ pub enum PromptsForValidator {
     Written(Vec<String>),
 }
 
-impl Caller {
-    /// Whether the caller may submit prompts: its key's owner is `prompts`, or begins with `prompts:`.
-    pub fn is_generator(&self) -> bool {
-        let rest = self.key.owner.strip_prefix(GENERATOR);
-        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(':'))
-    }
-}
-
 impl App {
     /// Accepts the prompts of a generator. They are durable when this returns, and part of the next batch.
     pub async fn submit_prompts(&self, prompts: &[String]) -> Result<Receipt, SubmitPromptsError> {
@@ -82,7 +73,7 @@ impl App {
         put(&*self.ports.blobs, &blob, json(&kept)).await?;
         let name = blob.0.clone();
         let decide = move |view: &_| shelf::submit(view, &name);
-        if self.transact(now, shelf::load(), decide).await? {
+        if apply_rule(self, now, shelf::load(), decide).await? {
             return Ok(receipt);
         }
         self.remove(vec![blob]).await;
@@ -110,7 +101,7 @@ impl App {
         let (basis, made) = (shelf.clone(), batch.clone());
         let decide = move |view: &_| shelf::refresh(view, &basis, &made);
         let load = shelf::load();
-        match self.transact(now, load, decide).await? {
+        match apply_rule(self, now, load, decide).await? {
             Refreshed::Now { retired } => {
                 let submitted = shelf.submitted.into_iter().map(BlobKey);
                 let retired = retired.iter().flat_map(blobs_of);

@@ -5,26 +5,27 @@ mod port;
 mod trouble;
 
 use bytes::Bytes;
-use sn17_core::duel::{self, Ruled, Ruling};
+use sn17_core::duel::{Ruled, Ruling};
 use sn17_core::glicko::Outcome;
 use sn17_core::judging::{Answer, agreed, by_metrics, confirmed, unless_card};
 use sn17_core::ledger::{Contest, Effect, LoadSpec};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Key, Prompt, TaskState, Verdict};
-use sn17_core::task::{self, Comparison};
-use sn17_core::{Hotkey, TaskId, UnixMs, on_demand};
+use sn17_core::task::Comparison;
+use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::event::Judging;
+use sn17_domain::{competition, ratings};
 
-use crate::App;
-use crate::LoadedPrompt;
 use crate::files::pictures::Picture;
+use crate::on_demand::follow_up::transact_and_follow_up;
 use crate::ports::{Delivery, Disposition, PortError, PortErrorKind, PortResult};
-use crate::transact::Work;
+use crate::transaction::transact;
+use crate::{App, LoadedPrompt};
+use figures::Counted;
 
 pub(crate) use figures::Tally;
 pub use figures::{DURATION_MS_MAX, Ground, JudgeFigures, Reply};
 pub use port::{Judge, JudgeError, JudgeKind, Question};
 pub use trouble::advice;
-
-use figures::Counted;
 
 /// Seconds until a judge that is away is asked again.
 pub const AWAY_SECS: u64 = 15;
@@ -106,29 +107,22 @@ impl App {
     /// # Errors
     /// Those of the ports. The call must be repeated then.
     pub async fn pronounce(&self, judgement: &Judgement) -> PortResult<()> {
-        let Judgement { case, began, ground, outcome } = judgement;
-        let work = Work::Judging { began: *began, ground: *ground, outcome: *outcome };
+        let Judgement { case, began, ground, outcome } = judgement.clone();
+        let judging =
+            Judging { began, reason: ground.label(), outcome: (ground != Ground::Failed).then_some(outcome) };
         match case {
             Case::Duel { nonce, ruling } => {
-                if self.rule(work, *nonce, ruling.clone()).await? == Ruled::Now {
-                    self.judging.note_verdict(*ground, *outcome);
+                if transact(self, move |tx| competition::rule_duel(tx, nonce, &ruling, judging)).await?
+                    == Ruled::Now
+                {
+                    self.judging.note_verdict(ground, outcome);
                 }
-                self.publish_duel(*nonce).await
+                self.publish_duel(nonce).await
             }
             Case::Task { task, pair, comparison } => {
-                let (id, pair, comparison) = (*task, *pair, *comparison);
-                let (now, policy) = (self.now(), self.policy);
-                // A copy, or a judge that failed, says nothing about the miners.
-                let (outcome, is_telling) = (*outcome, !matches!(ground, Ground::Same | Ground::Failed));
-                let is_rated = self.regime.rates_by_clients_tasks() && is_telling;
-                let decide = move |view: &_| {
-                    let step = task::compared(view, id, pair, comparison, now, &policy);
-                    if is_rated { on_demand::rated(view, step, pair, outcome, now, &policy) } else { step }
-                };
-                let load = LoadSpec::keys([Key::Task(id)]);
-                self.transact_after(work, now, load, decide).await?;
-                self.review_after_commit(id).await;
-                self.judging.note_verdict(*ground, outcome);
+                transact_and_follow_up(self, move |tx| ratings::compare(tx, task, pair, comparison, judging))
+                    .await?;
+                self.judging.note_verdict(ground, outcome);
                 Ok(())
             }
         }
@@ -178,13 +172,6 @@ impl App {
         };
         let Decision { outcome, ground, explanation } = decision;
         Ok(found(Ruling::Decided { outcome, explanation }, ground, outcome))
-    }
-
-    async fn rule(&self, work: Work, nonce: DuelNonce, ruling: Ruling) -> PortResult<Ruled> {
-        let (now, policy) = (self.now(), self.policy);
-        let decide = move |view: &_| duel::rule(view, nonce, &ruling, now, &policy);
-        let load = LoadSpec::keys([Key::Duel(nonce)]);
-        self.transact_after(work, now, load, decide).await
     }
 
     async fn compare_sides(

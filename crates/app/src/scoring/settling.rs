@@ -6,15 +6,16 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use sn17_core::ledger::{Effect, LoadSpec};
 use sn17_core::scoring::MetricRules;
-use sn17_core::settle::{self, Finding, Remarks};
+use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{Key, Prompt, SubmissionState, TaskKind};
-use sn17_core::{Hotkey, TaskId, UnixMs, verdicts};
+use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::submissions::{self, Settlement};
 
 use crate::competition::repeats::Received;
 use crate::files::blobs::fetch;
 use crate::files::pictures::Previews;
+use crate::on_demand::follow_up::transact_and_follow_up;
 use crate::ports::{BlobKey, Delivery, Disposition, PortErrorKind, PortResult};
-use crate::transact::Work;
 use crate::{App, LoadedPrompt};
 
 /// The assumed time to score a submission before this process has scored any, in milliseconds: what a CPU needs
@@ -150,8 +151,16 @@ impl App {
         if let Some(received) = received.as_ref().filter(|_| self.regime.searches_for_repeats()) {
             remarks.repeated_secs = self.note_profile(*task, *hotkey, received, scored).await;
         }
-        let work = Work::Scoring { began: *began };
-        self.settle_after(work, *task, *hotkey, finding.clone(), remarks, thumbnail.as_deref()).await?;
+        let note = self.note(thumbnail.as_deref());
+        let settlement = Settlement {
+            task: *task,
+            hotkey: *hotkey,
+            began: *began,
+            finding: finding.clone(),
+            remarks,
+            note,
+        };
+        transact_and_follow_up(self, move |tx| submissions::settle(tx, &settlement)).await?;
         Ok(*disposition)
     }
 
@@ -168,28 +177,15 @@ impl App {
         finding: Finding,
         thumbnail: Option<&[u8]>,
     ) -> PortResult<bool> {
-        self.settle_after(Work::Other, task, hotkey, finding, Remarks::default(), thumbnail).await
-    }
-
-    async fn settle_after(
-        &self,
-        work: Work,
-        task: TaskId,
-        hotkey: Hotkey,
-        finding: Finding,
-        remarks: Remarks,
-        thumbnail: Option<&[u8]>,
-    ) -> PortResult<bool> {
-        let (now, policy, note) = (self.now(), self.policy, self.note(thumbnail));
-        let decide = move |view: &_| {
-            let step = settle::decide_with(view, task, hotkey, &finding, &remarks, now, &policy);
-            verdicts::keeping(view, step, &note, now, &policy)
+        let settlement = Settlement {
+            task,
+            hotkey,
+            began: self.now(),
+            finding,
+            remarks: Remarks::default(),
+            note: self.note(thumbnail),
         };
-        let load = verdicts::load(settle::load(task, hotkey), hotkey);
-        match self.regime.presence_rules() {
-            Some(_) => Box::pin(self.settle_on_demand(work, (task, hotkey), now, load, decide)).await,
-            None => self.transact_after(work, now, load, decide).await,
-        }
+        transact_and_follow_up(self, move |tx| submissions::settle(tx, &settlement)).await
     }
 
     /// The job of scoring a submission. None if the submission is settled or gone. If its payload or prompt is lost

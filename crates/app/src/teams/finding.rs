@@ -2,32 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sn17_core::state::{ApiKey, KeyHash};
+use sn17_core::state::KeyHash;
 use sn17_core::teams::{Membership, Revocation};
+use sn17_domain::teams::{self, FoundKey};
 
 use super::error::KeyError;
-use crate::App;
-use crate::clients::keys::{PREFIX_CHARS, key_of_membership, membership_id};
+use crate::clients::keys::{PREFIX_CHARS, key_of_membership};
 use crate::ports::PortResult;
-use crate::records::{self, RecordWrite, Slot};
-
-/// A key with its record, as they were read.
-pub(super) struct FoundKey {
-    pub(super) hash: KeyHash,
-    pub(super) key: ApiKey,
-    pub(super) membership: Membership,
-    pub(super) slot: Slot<Membership>,
-}
-
-impl FoundKey {
-    pub(super) fn revocation(&self, revocation: Revocation) -> RecordWrite {
-        self.slot.put(&Membership { revoked: Some(revocation), ..self.membership.clone() })
-    }
-}
+use crate::transaction::transact;
+use crate::{App, records};
 
 impl App {
-    /// A key that is valid, or revoked and not yet replaced.
-    pub(super) async fn find_key(&self, named: &str) -> Result<FoundKey, KeyError> {
+    /// The hash of a whole key, or of the only key with this prefix.
+    pub(super) async fn find_hash(&self, named: &str) -> Result<KeyHash, KeyError> {
         let named = named.trim().to_ascii_lowercase();
         let mut hashes = self.hashes_named(&named).await?;
         if hashes.is_empty() {
@@ -36,19 +23,16 @@ impl App {
             memberships.retain(|_, membership| membership.revoked.as_ref().is_some_and(has_prefix));
             hashes.extend(memberships.into_keys());
         }
-        let found = match hashes[..] {
-            [] => return Err(KeyError::Unknown),
-            [hash] => self.read_key(hash).await?.ok_or(KeyError::Unknown)?,
-            _ => return Err(KeyError::Ambiguous(named)),
-        };
-        match found.membership.revoked.as_ref().and_then(|revocation| revocation.replaced_by.clone()) {
-            Some(successor) => Err(KeyError::Replaced(successor)),
-            None => Ok(found),
+        match hashes[..] {
+            [] => Err(KeyError::Unknown),
+            [hash] => Ok(hash),
+            _ => Err(KeyError::Ambiguous(named)),
         }
     }
 
     pub(super) async fn find_valid_key(&self, named: &str) -> Result<FoundKey, KeyError> {
-        let found = self.find_key(named).await?;
+        let hash = self.find_hash(named).await?;
+        let found = unreplaced(transact(self, move |tx| teams::find_key(tx, hash)).await?)?;
         if found.membership.revoked.is_some() {
             return Err(KeyError::Revoked(found.key.prefix));
         }
@@ -62,15 +46,6 @@ impl App {
         }
         let rows = self.keys().await?;
         Ok(rows.iter().filter(|row| row.key.prefix == named).map(|row| row.hash).collect())
-    }
-
-    pub(super) async fn read_key(&self, hash: KeyHash) -> PortResult<Option<FoundKey>> {
-        // In this order a key that is revoked between the two reads is found as revoked.
-        let valid = self.stored_key(hash, self.now()).await?;
-        let slot = self.slot::<Membership>(membership_id(hash)).await?;
-        let membership = slot.value.clone().unwrap_or(Membership::alone(hash));
-        let revoked = membership.revoked.as_ref().map(|revocation| revocation.key.clone());
-        Ok(revoked.or(valid).map(|key| FoundKey { hash, key, membership, slot }))
     }
 
     /// The records of valid and revoked keys.
@@ -96,5 +71,14 @@ impl App {
 
     pub(super) async fn has_tasks(&self, library: KeyHash) -> PortResult<bool> {
         Ok(!self.ports.ledger.tasks_of(self.now(), &library, None, 1).await?.is_empty())
+    }
+}
+
+/// Checks that a key exists and has no successor.
+pub(super) fn unreplaced(found: Option<FoundKey>) -> Result<FoundKey, KeyError> {
+    let found = found.ok_or(KeyError::Unknown)?;
+    match found.successor() {
+        Some(successor) => Err(KeyError::Replaced(successor)),
+        None => Ok(found),
     }
 }

@@ -3,41 +3,20 @@
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
-use sn17_core::UnixMs;
-use sn17_core::teams::Team;
+use sn17_domain::access::LoginLink;
+use sn17_domain::stored::keys;
+use sn17_domain::teams::{self, LoginError};
 
 use super::error::KeyError;
 use crate::clients::keys::check_owner;
 use crate::ports::PortResult;
-use crate::records::{self, Record, Slot, retrying};
-use crate::{App, KeyLimits, OWNER_CHARS_MAX, sha256};
+use crate::transaction::transact;
+use crate::{App, OWNER_CHARS_MAX, records, sha256};
 
 /// The longest life of a link: 30 days.
 pub const LINK_SECS_MAX: u64 = 30 * 24 * 3600;
 /// No API key begins so, since those are hexadecimal.
 pub const LINK_ID_START: &str = "link-";
-
-/// By [`link_id`].
-#[derive(Clone, Serialize, Deserialize)]
-struct LoginLink {
-    /// SHA-256 of its token.
-    proof: [u8; 32],
-    owner: String,
-    team: Team,
-    hourly: Option<u32>,
-    daily: Option<u32>,
-    until: UnixMs,
-    /// A used link stays until it expires, so that its addressee learns if somebody else was faster.
-    is_used: bool,
-}
-
-impl Record for LoginLink {
-    const KIND: &'static str = "login-link";
-
-    fn expires(&self) -> Option<UnixMs> {
-        Some(self.until)
-    }
-}
 
 /// What the operator lists and revokes a link by. It tells nothing of the token.
 pub fn link_id(token: &str) -> String {
@@ -88,18 +67,6 @@ pub struct LoggedIn {
     pub team: String,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum LoginError {
-    #[error(
-        "this login link has expired, was revoked, or was not copied whole: ask the operator for a new one"
-    )]
-    Unknown,
-    #[error(
-        "this login link has been used, and works only once: ask the operator for a new one, and say so if you did not use it"
-    )]
-    Used,
-}
-
 impl App {
     pub async fn add_login_link(&self, request: &LinkRequest) -> Result<NewLink, KeyError> {
         let owner = request.owner.trim();
@@ -121,39 +88,36 @@ impl App {
             is_used: false,
         };
         let id = link_id(&token);
-        self.write_record(Slot::vacant(id.clone()).put(&link)).await?;
-        Ok(NewLink { id, token, team: link.team.name, url: None, listen: None })
+        let key = keys::login_link(&id);
+        let team = link.team.name.clone();
+        transact(self, move |tx| {
+            tx.create(&key, &link);
+            Ok(())
+        })
+        .await?;
+        Ok(NewLink { id, token, team, url: None, listen: None })
     }
 
     /// Uses a link up and makes its key, in one commit.
     pub async fn log_in(&self, token: &str) -> PortResult<Result<LoggedIn, LoginError>> {
-        retrying(|| self.try_to_log_in(token)).await
-    }
-
-    async fn try_to_log_in(&self, token: &str) -> PortResult<Result<LoggedIn, LoginError>> {
-        let slot = self.slot::<LoginLink>(link_id(token)).await?;
-        let Some(link) = slot.value.clone().filter(|link| link.proof == sha256(token.as_bytes())) else {
-            return Ok(Err(LoginError::Unknown));
+        let key = self.random_key();
+        let identity = key.identity();
+        let id = link_id(token);
+        let proof = sha256(token.as_bytes());
+        let link = match transact(self, move |tx| teams::log_in(tx, &id, proof, &identity)).await? {
+            Ok(link) => link,
+            Err(error) => return Ok(Err(error)),
         };
-        if link.is_used {
-            return Ok(Err(LoginError::Used));
-        }
-        let used = slot.put(&LoginLink { is_used: true, ..link.clone() });
-        let limits = KeyLimits { hourly: link.hourly, daily: link.daily };
-        let key = self.store_team_key(&link.owner, limits, link.team.clone(), Some(used)).await?;
         tracing::info!(key = key.prefix(), link = link_id(token), "a login link has been used");
         Ok(Ok(LoggedIn { key: key.text, owner: link.owner, team: link.team.name }))
     }
 
     /// False unless the link could still be used.
-    pub(super) async fn try_to_revoke_link(&self, id: &str) -> PortResult<bool> {
+    pub(super) async fn revoke_link(&self, id: String) -> PortResult<bool> {
         if id.len() > records::ID_BYTES_MAX {
             return Ok(false);
         }
-        let slot = self.slot::<LoginLink>(id.to_owned()).await?;
-        let is_open = slot.value.as_ref().is_some_and(|link| !link.is_used);
-        let Some(deletion) = slot.delete().filter(|_| is_open) else { return Ok(false) };
-        self.write_record(deletion).await.map(|()| true)
+        transact(self, move |tx| teams::revoke_link(tx, &id)).await
     }
 
     pub(super) async fn open_links(&self) -> PortResult<Vec<OpenLink>> {

@@ -4,24 +4,17 @@
 //! moved task, and would add further private ones. Meanwhile the key [sees](crate::Caller::sees) both kinds.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::TaskId;
 use sn17_core::index::OpenPosition;
-use sn17_core::ledger::{LoadSpec, View};
-use sn17_core::library::Asker;
-use sn17_core::state::Key;
-use sn17_core::teams::{self, Membership};
-use sn17_domain::task::metadata::TaskMetadata;
+use sn17_core::teams::Membership;
+use sn17_domain::stored::keys;
+use sn17_domain::teams::{self, FoundKey};
 
 use super::error::KeyError;
-use super::finding::FoundKey;
-use super::names::{read_team_name, team_id};
+use super::names::read_team_name;
 use super::revoking::Unreachable;
 use crate::App;
 use crate::clients::keys::CACHE_MS;
-use crate::library::entries::entry_id;
-use crate::ports::{Joined, PortError, PortErrorKind, PortResult};
-use crate::records::{Slot, retrying};
-use crate::transact::Work;
+use crate::transaction::transact;
 
 /// Number of tasks that one call moves.
 const PAGE_TASKS: usize = 20;
@@ -86,13 +79,15 @@ impl App {
             }
             team = Some(self.find_or_make_team(name).await?);
         }
-        let moved = Membership { team, ..found.membership.clone() };
-        if moved != found.membership {
-            self.write_record(found.slot.put(&moved)).await?;
+        let hash = found.hash;
+        let new_team = team.clone();
+        let before = transact(self, move |tx| teams::move_key(tx, hash, new_team.as_ref())).await?;
+        self.keys.forget(&hash);
+        if before.revoked.is_some() {
+            return Err(KeyError::Revoked(found.key.prefix));
         }
-        self.keys.forget(&found.hash);
-
-        let left = found.membership.team.filter(|former| former.library != moved.library());
+        let moved = Membership { team, ..before.clone() };
+        let left = before.team.filter(|former| former.library != moved.library());
         let unreachable = match &left {
             Some(former) => self.if_deserted(former).await?,
             None => None,
@@ -110,7 +105,7 @@ impl App {
     async fn check_team_is_meant(&self, name: &str, key: &FoundKey) -> Result<(), KeyError> {
         let name = read_team_name(name).map_err(KeyError::Invalid)?;
         let teams = self.teams().await?;
-        let is_known = teams.iter().any(|team| team_id(&team.name) == team_id(&name));
+        let is_known = teams.iter().any(|team| keys::team(&team.name).id == keys::team(&name).id);
         if is_known || teams.is_empty() || !self.has_tasks(key.membership.account).await? {
             return Ok(());
         }
@@ -127,40 +122,11 @@ impl App {
         let account = found.membership.account;
         let page = self.ports.ledger.tasks_of(self.now(), &account, request.cursor, PAGE_TASKS).await?;
         for (position, _) in &page {
-            moved.tasks += usize::from(retrying(|| self.try_to_move_task(position.task, &found)).await?);
+            let id = position.task;
+            let key = found.clone();
+            moved.tasks += usize::from(transact(self, move |tx| teams::move_task(tx, id, &key)).await?);
         }
         moved.next = page.get(PAGE_TASKS - 1).map(|(last, _)| *last);
         Ok(moved)
-    }
-
-    /// False if the task is gone, or has been moved before.
-    async fn try_to_move_task(&self, id: TaskId, key: &FoundKey) -> PortResult<bool> {
-        let now = self.now();
-        let account = key.membership.account;
-        let library = key.membership.library();
-        let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?;
-        let Some((stored, task)) = view.task(id).filter(|(_, task)| task.owner == account) else {
-            return Ok(false);
-        };
-        let slot = self.slot::<TaskMetadata>(entry_id(account, id)).await?;
-        let mut records = Vec::from_iter(slot.delete());
-        if let Some(mut entry) = slot.value {
-            // Of a task that is older than its entry, only its owner has told so far who asked.
-            entry
-                .requester
-                .get_or_insert_with(|| Asker { owner: key.key.owner.clone(), account: Some(account) });
-            entry.index(&task.prompt);
-            records.push(Slot::vacant(entry_id(library, id)).put(&entry));
-        }
-        // Whoever gives the task its first entry meanwhile changes the task too.
-        let rev = stored.rev;
-        let decide = move |view: &View| {
-            teams::hand_over(view, id, rev, library, now)
-                .map(|reply| Joined { reply, records: records.clone() })
-        };
-        if self.transact_joined(Work::Other, now, LoadSpec::keys([Key::Task(id)]), decide).await? {
-            return Ok(true);
-        }
-        Err(PortError::new(PortErrorKind::Conflict, "a task kept changing while it was moved"))
     }
 }

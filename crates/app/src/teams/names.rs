@@ -2,23 +2,15 @@
 
 use sn17_core::state::KeyHash;
 use sn17_core::teams::Team;
+use sn17_domain::stored::keys;
+use sn17_domain::teams;
 use sn17_wire::members::{NAME_CHARS_MAX, read_name};
 
 use super::error::KeyError;
 use crate::clients::keys::check_owner;
 use crate::ports::PortResult;
-use crate::records::{self, Record};
-use crate::{App, KeyLimits, NewKey};
-
-/// By [`team_id`].
-impl Record for Team {
-    const KIND: &'static str = "team";
-}
-
-/// `Props` and `props` are one team.
-pub(super) fn team_id(name: &str) -> String {
-    name.to_lowercase()
-}
+use crate::transaction::transact;
+use crate::{App, KeyLimits, NewKey, records};
 
 /// The error says what a name may be.
 pub fn read_team_name(text: &str) -> Result<String, String> {
@@ -34,19 +26,14 @@ impl App {
     pub async fn add_team_key(&self, owner: &str, limits: KeyLimits, team: &str) -> Result<NewKey, KeyError> {
         check_owner(owner)?;
         let team = self.find_or_make_team(team).await?;
-        Ok(self.store_team_key(owner, limits, team, None).await?)
+        Ok(self.store_key(self.random_key(), owner, limits, Some(team)).await?)
     }
 
     pub(super) async fn find_or_make_team(&self, name: &str) -> Result<Team, KeyError> {
         let name = read_team_name(name).map_err(KeyError::Invalid)?;
-        let id = team_id(&name);
-        if let Some(team) = self.record(&id).await? {
-            return Ok(team);
-        }
-        let team = Team { name, library: KeyHash(blake3::derive_key("sn17 team library", id.as_bytes())) };
-        // If somebody else has been faster, that team has the same library.
-        records::write(&*self.ports.ledger, self.now(), &id, None, Some(&team)).await?;
-        Ok(team)
+        let library = KeyHash(blake3::derive_key("sn17 team library", keys::team(&name).id.as_bytes()));
+        let new = Team { name, library };
+        Ok(transact(self, move |tx| teams::find_or_create_team(tx, &new)).await?)
     }
 
     pub(super) async fn teams(&self) -> PortResult<Vec<Team>> {

@@ -1,16 +1,16 @@
 //! Revokes and replaces keys. Neither touches a task, so a new key can always reach what the old one had.
 
 use serde::{Deserialize, Serialize};
-use sn17_core::state::{ApiKey, KeyHash};
-use sn17_core::teams::{KeyChange, Membership, Revocation, Team};
+use sn17_core::teams::{Membership, Team};
+use sn17_domain::access::{OPERATOR_OWNER, SMOKE_OWNER};
+use sn17_domain::teams::{self, FoundKey};
 
 use super::error::KeyError;
-use super::finding::FoundKey;
 use super::links::LINK_ID_START;
 use crate::App;
-use crate::clients::keys::{OPERATOR_OWNER, SMOKE_OWNER, membership_id};
 use crate::ports::PortResult;
-use crate::records::{Slot, retrying};
+use crate::teams::finding::unreplaced;
+use crate::transaction::transact;
 
 /// Tasks that no valid key sees.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,11 +48,13 @@ impl App {
         let named = named.to_ascii_lowercase();
         let mut answer = Revoked::default();
         if named.starts_with(LINK_ID_START) {
-            answer.revoked = usize::from(retrying(|| self.try_to_revoke_link(&named)).await?);
+            answer.revoked = usize::from(self.revoke_link(named).await?);
             return Ok(answer);
         }
         for hash in self.hashes_named(&named).await? {
-            let Some(FoundKey { key, membership, .. }) = retrying(|| self.try_to_revoke(hash)).await? else {
+            let revoked = transact(self, move |tx| teams::revoke_key(tx, hash)).await?;
+            self.keys.forget(&hash);
+            let Some(FoundKey { key, membership, .. }) = revoked else {
                 continue;
             };
             answer.revoked += 1;
@@ -66,43 +68,24 @@ impl App {
         Ok(answer)
     }
 
-    /// Returns the key as it was. None unless it was valid.
-    async fn try_to_revoke(&self, hash: KeyHash) -> PortResult<Option<FoundKey>> {
-        let Some(found) = self.read_key(hash).await?.filter(|found| found.membership.revoked.is_none())
-        else {
-            return Ok(None);
-        };
-        let mut records = Vec::new();
-        // A smoke test may run every few minutes, so its keys leave no record behind.
-        if found.slot.value.is_some() || found.key.owner != SMOKE_OWNER {
-            records.push(found.revocation(Revocation {
-                key: found.key.clone(),
-                at: self.now(),
-                replaced_by: None,
-            }));
-        }
-        self.change_keys(KeyChange { revoked: Some(hash), created: None }, records).await?;
-        Ok(Some(found))
-    }
-
     /// Makes a key with the owner, limits, team and tasks of another, which is revoked in the same commit unless it was before.
     pub async fn replace_key(&self, named: &str) -> Result<Replacement, KeyError> {
-        let old = self.find_key(named).await?;
-        // `serve` must find its user's key again at the next start.
-        let new = if old.key.owner == OPERATOR_OWNER { self.recoverable_key() } else { self.random_key() };
-        let key = ApiKey { prefix: new.prefix(), created: self.now(), ..old.key.clone() };
-        let membership = Membership { revoked: None, ..old.membership.clone() };
-        let records = vec![
-            old.revocation(Revocation {
-                key: old.key.clone(),
-                at: self.now(),
-                replaced_by: Some(new.prefix()),
-            }),
-            Slot::vacant(membership_id(new.hash)).put(&membership),
-        ];
-        self.change_keys(KeyChange { revoked: Some(old.hash), created: Some((new.hash, key)) }, records)
-            .await?;
-        Ok(Replacement { key: new.text, owner: old.key.owner, replaces: old.key.prefix })
+        let hash = self.find_hash(named).await?;
+        let recoverable = self.recoverable_key();
+        let random = self.random_key();
+        let replacement = transact(self, move |tx| {
+            let old = match unreplaced(teams::find_key(tx, hash)?) {
+                Ok(old) => old,
+                Err(error) => return Ok(Err(error)),
+            };
+            // `serve` must find its user's key again at the next start.
+            let new = if old.key.owner == OPERATOR_OWNER { &recoverable } else { &random };
+            teams::replace_key(tx, &old, &new.identity())?;
+            Ok(Ok(Replacement { key: new.text.clone(), owner: old.key.owner, replaces: old.key.prefix }))
+        })
+        .await?;
+        self.keys.forget(&hash);
+        replacement
     }
 
     /// Some if the team has tasks, but no valid key.

@@ -7,7 +7,7 @@ use aws_sdk_dynamodb::types::{
     AttributeValue, CancellationReason, Delete, Put, ReturnValuesOnConditionCheckFailure, TransactWriteItem,
 };
 use sn17_app::ports::{PortError, PortErrorKind, PortResult};
-use sn17_app::records::{RecordWrite, check_joined};
+use sn17_app::records::{RecordWrite, check_joined, conflict};
 use sn17_core::UnixMs;
 use sn17_core::ledger::{Change, DecisionId, Expect, Stored, View, Write, check_writes};
 use sn17_core::state::Key;
@@ -206,7 +206,7 @@ impl DynamoLedger {
                 let stale =
                     records.iter().zip(reasons.iter().skip(keys.len())).find(|(_, reason)| is_stale(reason));
                 match (outcome, stale) {
-                    (Outcome::Lost(_), Some((record, _))) => Err(record.conflict()),
+                    (Outcome::Lost(_), Some((record, _))) => Err(conflict(record)),
                     (outcome, _) => Ok(outcome),
                 }
             }

@@ -7,7 +7,7 @@ use aws_sdk_dynamodb::operation::delete_item::DeleteItemError;
 use aws_sdk_dynamodb::operation::put_item::PutItemError;
 use aws_sdk_dynamodb::types::ReturnValuesOnConditionCheckFailure;
 use sn17_app::ports::{PortError, PortErrorKind, PortResult};
-use sn17_app::records::{RecordPage, RecordRange, RecordWrite, Records, Versioned};
+use sn17_app::records::{RecordPage, RecordRange, RecordWrite, Records, Versioned, check_limits};
 use sn17_core::UnixMs;
 use sn17_core::ledger::DecisionId;
 
@@ -95,7 +95,7 @@ impl Records for DynamoLedger {
     }
 
     async fn write_record(&self, now: UnixMs, write: RecordWrite) -> PortResult<bool> {
-        write.check_limits()?;
+        check_limits(&write)?;
         let id = self.own_id();
         let RowWrite { place, put, condition, values } = row_write(id, now, &write);
         let action = format!("write the record {}/{}", write.kind, write.id);

@@ -103,7 +103,7 @@ pub(super) async fn settle(app: &App, folder: &DataFolder, wanted: &[Wanted]) ->
     earlier.retain(|note| !is_started(&note.hotkey));
     let notes = Notes { miners: [started.as_slice(), &earlier].concat() };
     if notes.miners != stored {
-        app.update_record(ONLY, |_| Some(notes.clone())).await?;
+        app.update_record(ONLY, move |_| Some(notes.clone())).await?;
     }
     let started = started.iter().map(|note| folder.miner_keypair(&note.seed)).collect::<Result<_, _>>()?;
     Ok(OwnMiners { started, idle })

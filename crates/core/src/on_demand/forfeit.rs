@@ -13,7 +13,7 @@ use super::rating::rated;
 use crate::glicko::Outcome;
 use crate::ledger::{Change, LoadSpec, Step, View};
 use crate::policy::Policy;
-use crate::state::{Item, Key, SubmissionState, TaskState};
+use crate::state::{Item, Key, SubmissionState, Task, TaskState};
 use crate::{Hotkey, TaskId, UnixMs};
 
 /// Two miners that have finished a task, only one of them with a result.
@@ -31,6 +31,11 @@ impl Forfeit {
         let Step::Commit { writes, .. } = step else { return Vec::new() };
         let change = writes.iter().find(|write| write.key == Key::Task(id)).map(|write| &write.change);
         let Some(Change::Put(Item::Task(task), _)) = change else { return Vec::new() };
+        Self::completed_in(task, id, hotkey)
+    }
+
+    /// The pairs that are complete in a task whose miner `hotkey` has just finished.
+    pub(super) fn completed_in(task: &Task, id: TaskId, hotkey: Hotkey) -> Vec<Self> {
         if matches!(task.state, TaskState::Cancelled { .. }) {
             return Vec::new();
         }

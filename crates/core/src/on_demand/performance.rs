@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::forfeit::Forfeit;
 use crate::ledger::{Change, Step, View};
 use crate::policy::OnDemandRules;
-use crate::state::{Item, Key, Submission, SubmissionState, TaskKind, TaskState};
+use crate::state::{Item, Key, Submission, SubmissionState, Task, TaskKind, TaskState};
 use crate::{Hotkey, TaskId, UnixMs, pull};
 
 /// Number of tasks that the figures are taken over.
@@ -72,6 +72,12 @@ impl Performance {
     pub fn with_forfeits<R>(mut self, step: &Step<R>, task: TaskId, hotkey: Hotkey) -> Self {
         self.forfeits.extend(Forfeit::completed_by(step, task, hotkey));
         self
+    }
+
+    /// Notes the forfeits of a task in which the miner has just finished.
+    #[doc(hidden)]
+    pub fn note_forfeits(&mut self, task: &Task, id: TaskId, hotkey: Hotkey) {
+        self.forfeits.extend(Forfeit::completed_in(task, id, hotkey));
     }
 
     /// Whether any wait to be rated.

@@ -16,7 +16,9 @@ impl Kept {
     /// The mark of a new task in the library.
     #[doc(hidden)]
     pub const NEW_IN_LIBRARY: Self = Self { until: CREATED_THERE, bytes: 0 };
-    pub(crate) const ADOPTED_BY_LIBRARY: Self = Self { until: ADOPTED, bytes: 0 };
+    /// The mark of a task that was added to the library after its creation.
+    #[doc(hidden)]
+    pub const ADOPTED_BY_LIBRARY: Self = Self { until: ADOPTED, bytes: 0 };
 }
 
 impl Task {

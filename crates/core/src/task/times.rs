@@ -36,7 +36,8 @@ impl Task {
     }
 
     /// Takes the task's clock away, if it has one.
-    pub(crate) fn set_queue_times(&mut self, times: QueueTimes) {
+    #[doc(hidden)]
+    pub fn set_queue_times(&mut self, times: QueueTimes) {
         let is_surplus = self.is_surplus();
         self.deadline = ahead(times.waits_until.max(self.created));
         let before_deadline = UnixMs(self.deadline.0 - 1);

@@ -149,11 +149,6 @@ impl FailureHistory {
         }
     }
 
-    /// Whether [`Self::note_object`] can change anything.
-    pub const fn is_failing(&self) -> bool {
-        self.rotation.is_some() || self.has_open_run()
-    }
-
     /// False if the generator has certainly never failed on this task.
     pub fn may_include(&self, task: TaskId) -> bool {
         Some(task) <= self.newest_failed

@@ -7,7 +7,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use sn17_app::{Invitation, MemberError};
+use sn17_app::{Invitation, MemberError, MemberRejection};
 use sn17_core::spending::MicroUsd;
 use sn17_wire::members::JoinRequest;
 use sn17_wire::ss58;
@@ -127,7 +127,7 @@ impl Server {
     /// Reads a request that would let a miner in, unless the chain decides that.
     async fn read_admission<T: DeserializeOwned>(&self, request: Request) -> Result<T, Refusal> {
         if self.options.roster_from == RosterSource::Chain {
-            return Err(MemberError::Chain.into());
+            return Err(MemberError::from(MemberRejection::Chain).into());
         }
         let (parts, body) = request.into_parts();
         let body = body::read(&parts, body, &self.bodies, holder(&parts.extensions)).await?;
@@ -137,17 +137,22 @@ impl Server {
 
 impl From<MemberError> for Refusal {
     fn from(error: MemberError) -> Self {
-        let (status, reason) = match error {
+        let error = match error {
             MemberError::Port(error) => return error.into(),
-            MemberError::BadName(_) => (StatusCode::BAD_REQUEST, "miner_name"),
-            MemberError::Unknown(_) => (StatusCode::NOT_FOUND, "miner_name"),
-            MemberError::NameTaken(_) | MemberError::HotkeyTaken(_) => (StatusCode::CONFLICT, "miner_name"),
-            MemberError::Chain => (StatusCode::CONFLICT, "roster_source"),
-            MemberError::Full => (StatusCode::CONFLICT, "roster_full"),
-            MemberError::OtherNetwork
-            | MemberError::NotInvited
-            | MemberError::Used
-            | MemberError::Unsigned => (StatusCode::FORBIDDEN, "invitation"),
+            MemberError::Rejected(rejection) => rejection,
+        };
+        let (status, reason) = match error {
+            MemberRejection::BadName(_) => (StatusCode::BAD_REQUEST, "miner_name"),
+            MemberRejection::Unknown(_) => (StatusCode::NOT_FOUND, "miner_name"),
+            MemberRejection::NameTaken(_) | MemberRejection::HotkeyTaken(_) => {
+                (StatusCode::CONFLICT, "miner_name")
+            }
+            MemberRejection::Chain => (StatusCode::CONFLICT, "roster_source"),
+            MemberRejection::Full => (StatusCode::CONFLICT, "roster_full"),
+            MemberRejection::OtherNetwork
+            | MemberRejection::NotInvited
+            | MemberRejection::Used
+            | MemberRejection::Unsigned => (StatusCode::FORBIDDEN, "invitation"),
         };
         Self::new(status, reason, error.to_string())
     }

@@ -2,7 +2,7 @@
 
 use axum::body::Body;
 use axum::http::Request;
-use sn17_app::MemberError;
+use sn17_app::{MemberError, MemberRejection};
 use sn17_core::state::{Block, Neuron, Roster};
 use sn17_wire::members::{JoinLink, JoinRequest};
 
@@ -40,7 +40,10 @@ async fn au_3_a_link_admits_one_hotkey_until_that_is_removed() {
     world.advance(3600);
     check_join(&world, &link, 8, 403, "only once").await;
     check_join(&world, &link, 7, 200, "ann").await;
-    assert!(matches!(world.app.invite("ann", 60).await, Err(MemberError::NameTaken(_))));
+    assert!(matches!(
+        world.app.invite("ann", 60).await,
+        Err(MemberError::Rejected(MemberRejection::NameTaken(_)))
+    ));
     world.app.remove_member("ann").await.unwrap();
     check_join(&world, &link, 7, 403, "removed").await;
 }

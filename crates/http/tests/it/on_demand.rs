@@ -8,7 +8,7 @@ use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use serde_json::{Value, json};
 use sn17_app::ports::Queue as _;
-use sn17_app::{App, Judge, JudgeError, JudgeKind, MemberError, Question, Weighed};
+use sn17_app::{App, Judge, JudgeError, JudgeKind, MemberError, MemberRejection, Question, Weighed};
 use sn17_core::judging::Answer;
 use sn17_core::ledger::QueueName;
 use sn17_core::policy::FullPolicy;
@@ -268,7 +268,7 @@ async fn od_4_a_comparison_moves_two_ratings_once_and_the_winner_is_preferred() 
 async fn a_task_wakes_one_of_256_held_pulls() {
     let world = world_on_demand(255, App::with_held_pulls).await;
     world.app.add_member("m0", miner(0).hotkey()).await.unwrap();
-    assert!(matches!(world.app.invite("more", 1).await, Err(MemberError::Full)));
+    assert!(matches!(world.app.invite("more", 1).await, Err(MemberError::Rejected(MemberRejection::Full))));
     let mut pulls: FuturesUnordered<_> = (0..=255).map(|number| pull(&world, number)).collect();
     let client = async {
         while !world.app.ranking().await.unwrap().rows.iter().all(|row| row.work.as_ref().unwrap().present) {

@@ -9,7 +9,7 @@ use sn17_http::{HttpOptions, Routes};
 use crate::world::{ADMIN_KEY, Answer, World, miner, options, world_of_app};
 
 async fn switch(world: &World, mode: Mode, moderated: bool) {
-    world.app.update_record(ONLY, |_| Some(Switches { mode, moderated })).await.unwrap();
+    world.app.update_record(ONLY, move |_| Some(Switches { mode, moderated })).await.unwrap();
     world.advance(Switches::CACHE_SECS);
 }
 

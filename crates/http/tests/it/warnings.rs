@@ -63,6 +63,8 @@ fn address(number: u8) -> String {
 async fn start_task(world: &World, mut fields: Value) -> String {
     fields["prompt"] = PROMPT.into();
     assert_eq!(world.create(&fields, &[]).await.status, 202);
+    // Until then, the task's random id may reserve the task for another miner.
+    world.advance(world.app.on_demand().unwrap().reserve_secs);
     pull(world, 1).await.unwrap()
 }
 

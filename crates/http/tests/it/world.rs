@@ -229,7 +229,12 @@ impl World {
     pub(crate) async fn restarted(self, policy: &FullPolicy) -> Self {
         let (store, now) = (Arc::new(self.store.clone()), Arc::clone(&self.now));
         let ports = Ports { ledger: store.clone(), blobs: Arc::new(MemoryBlobs::default()), queue: store };
-        let host = host(Clock::new(move || UnixMs(now.load(Ordering::SeqCst))));
+        // The random sequence continues. The store would take a repeated decision id for a commit that it already has.
+        let earlier = Arc::clone(&self.app);
+        let host = Host {
+            now: Arc::new(move || UnixMs(now.load(Ordering::SeqCst))),
+            random: Arc::new(move || earlier.random()),
+        };
         let app = App::new(ports, host, policy.base, validator(), KeySecret([7; 32]), prompts());
         let world = Self::of(app.with_on_demand(policy.on_demand), options(), self.key, self.store, self.now);
         world.advance(1);

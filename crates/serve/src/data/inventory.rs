@@ -12,6 +12,7 @@ use sn17_core::state::{
     Duel, DuelNonce, DuelState, Entry, Item, Key, Prompt, SubmissionState, Task, TaskKind,
 };
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::task::Retention;
 use sn17_program::host::SystemClock;
 use sn17_wire::ss58;
 
@@ -104,14 +105,17 @@ impl Inventory {
         if let Prompt::Image { blob, sha256 } = &task.prompt {
             self.files.insert(blob.clone(), Content { bytes: None, sha256: Some(*sha256) });
         }
-        let kept = task.extras().kept;
-        let folder = if task.is_in_library() { FILED } else { KEPT };
-        self.kept.extend(kept.map(|kept| (format!("{folder}{id}"), kept.bytes)));
+        let retention = Retention::of(task);
+        self.kept.extend(match retention {
+            Retention::Expires => None,
+            Retention::Kept { bytes, .. } => Some((format!("{KEPT}{id}"), bytes)),
+            Retention::Library { bytes, .. } => Some((format!("{FILED}{id}"), bytes)),
+        });
         for result in &task.results {
             let of = (id, result.hotkey);
             let sha256 = self.accepted.get(&of).map(|(sha256, _)| *sha256);
             self.files.insert(result.blob.clone(), Content { bytes: Some(result.bytes), sha256 });
-            self.pictures.extend(kept.is_none().then_some(Pictures {
+            self.pictures.extend((retention == Retention::Expires).then_some(Pictures {
                 of,
                 published: None,
                 are_certain: false,

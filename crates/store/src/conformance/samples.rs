@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use sn17_app::ports::{Blobs, Joined, Ledger, PortResult, with_reply};
+use sn17_app::ports::{Blobs, Ledger, PortResult};
 use sn17_app::{App, Host, KeySecret, Ports, PromptBook};
 use sn17_core::glicko::{Outcome, Rating};
 use sn17_core::leaderboard::{Leaderboard, Standings};
@@ -316,7 +316,13 @@ pub async fn transact<R: Send + 'static>(
     load: LoadSpec,
     mut decide: impl FnMut(&View) -> Step<R> + Send + 'static,
 ) -> PortResult<R> {
-    let (decide, reply) = with_reply(move |view| decide(view).map(Joined::alone));
-    ledger.transact(id, now, load, decide).await?;
-    reply.take()
+    let (sender, replies) = std::sync::mpsc::channel();
+    let decide = move |view: &View| {
+        decide(view).map(|reply| {
+            drop(sender.send(reply));
+            Vec::new()
+        })
+    };
+    ledger.transact(id, now, load, Box::new(decide)).await?;
+    Ok(replies.try_iter().last().expect("a ledger runs the decision before it succeeds"))
 }

@@ -4,12 +4,14 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::record::RecordKey;
 use sn17_splat::{MeshFormat, MeshOptions};
 use sn17_wire::ss58;
 
 use crate::App;
 use crate::ports::{BlobKey, PortResult};
 use crate::records::{self, Record};
+use crate::transaction::transact;
 
 /// Files with choices that are made of one task for its client, and apart from those for all visitors of its shared page.
 const FILES_MAX: [usize; 2] = [48, 12];
@@ -73,16 +75,23 @@ impl App {
         hotkey: Hotkey,
         request: MeshRequest,
     ) -> PortResult<bool> {
-        let (now, who) = (self.now(), usize::from(request.is_public));
-        let add = |choices: Option<Choices>| {
-            let mut choices =
-                Choices { until: Some(now.plus_secs(NOTED_SECS)), ..choices.unwrap_or_default() };
-            choices.files[who].insert(request.file_key(task, hotkey).0);
-            choices.surfaces.insert(request.surface_key(task, hotkey).0);
-            (choices.files[who].len() <= FILES_MAX[who]).then_some(choices)
-        };
-        Ok(request.options == MeshOptions::DEFAULT
-            || records::update(&*self.ports.ledger, now, &task.to_string(), add).await?)
+        if request.options == MeshOptions::DEFAULT {
+            return Ok(true);
+        }
+        let key = RecordKey::<Choices>::new(task.to_string());
+        let audience = usize::from(request.is_public);
+        transact(self, move |tx| {
+            let mut variants = tx.get(&key)?.unwrap_or_default();
+            variants.until = Some(tx.now.plus_secs(NOTED_SECS));
+            variants.files[audience].insert(request.file_key(task, hotkey).0);
+            variants.surfaces.insert(request.surface_key(task, hotkey).0);
+            let is_allowed = variants.files[audience].len() <= FILES_MAX[audience];
+            if is_allowed {
+                tx.put(&key, &variants)?;
+            }
+            Ok(is_allowed)
+        })
+        .await
     }
 
     /// Every blob that the meshes of these miners' results may have.

@@ -6,15 +6,12 @@ use sha2::{Digest as _, Sha256};
 use sn17_core::TaskId;
 use sn17_core::state::Prompt;
 use sn17_core::submit::{self, Payload, Submit, SubmitReply};
-use sn17_core::verdicts;
 use sn17_wire::consent;
 use sn17_wire::dendrite::VerifiedDendrite;
 use sn17_wire::submission::{ScanLimits, SubmissionFields, SubmissionScanner};
 
 use super::SubmitError;
 use super::upload::SplatUpload;
-use sn17_core::UnixMs;
-
 use crate::App;
 use crate::on_demand::SubmitNotes;
 use crate::ports::{PortErrorKind, PortResult};
@@ -117,36 +114,9 @@ impl<'a> Intake<'a> {
             refusal: refusal(&fields),
             payload,
         };
-        let reply = self.commit(request, held.map(|held| held.assigned_at), now).await?;
+        let reply = self.app.commit_submission(request, self.notes, now).await?;
         self.discard_unless_kept(&reply).await;
         Ok((fields, reply))
-    }
-
-    async fn commit(
-        &self,
-        request: Submit,
-        assigned_at: Option<UnixMs>,
-        now: UnixMs,
-    ) -> PortResult<SubmitReply> {
-        let (app, hotkey) = (self.app, request.hotkey);
-        let (mut policy, note) = (app.policy, app.note(None));
-        let rules = app.regime.presence_rules();
-        if let Some(assigned_at) = assigned_at.filter(|_| rules.is_some()) {
-            // A clock that was set back during the work must not cost an object that is paid for.
-            policy.submissions.clock_skew_secs += assigned_at.ms_since(now) / 1000;
-        }
-        let load = submit::load(hotkey, request.task);
-        let load = if request.needs_scoring() { load } else { verdicts::load(load, hotkey) };
-        let decided = request.clone();
-        let decide = move |view: &_| {
-            verdicts::keeping(view, submit::decide(view, &decided, now, &policy), &note, now, &policy)
-        };
-        match rules {
-            Some(rules) => {
-                Box::pin(app.submit_on_demand(&request, self.notes, now, load, decide, rules)).await
-            }
-            None => app.transact(now, load, decide).await,
-        }
     }
 
     async fn check_signature(

@@ -19,7 +19,7 @@ const NOTE_SECS: u64 = 300;
 /// Seconds after which a note expires if nobody works.
 const LIFETIME_SECS: u64 = 30 * 24 * 3600;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 struct WorkerNote {
     at: UnixMs,
     value: Value,
@@ -78,7 +78,8 @@ impl App {
             }
             *left = Left { again_at: now.plus_secs(NOTE_SECS), kind };
         }
-        let replace = |_| Some(WorkerNote { at: self.now(), value: note.clone() });
+        let at = self.now();
+        let replace = move |_| Some(WorkerNote { at, value: note.clone() });
         if let Err(error) = self.update_record(name, replace).await {
             tracing::warn!(%error, "cannot leave a note for the status");
         }

@@ -67,12 +67,9 @@ impl App {
         let now = self.now();
         // If the record cannot be read, this reading alone decides on the alarm.
         let mut note = WeightsNote::after(None, &reading, now);
-        let change = |before| {
-            note = WeightsNote::after(before, &reading, now);
-            Some(note.clone())
-        };
-        if let Err(error) = self.update_record(ONLY, change).await {
-            tracing::warn!(%error, "cannot record the age of the weights");
+        match self.update_record(ONLY, move |before| Some(WeightsNote::after(before, &reading, now))).await {
+            Ok(stored) => note = stored.unwrap_or(note),
+            Err(error) => tracing::warn!(%error, "cannot record the age of the weights"),
         }
         let weights = note.shown;
         if let Some(problem) = &weights.problem {

@@ -33,6 +33,7 @@ use axum::response::Response;
 use sn17_app::TaskDetails;
 use sn17_core::TaskId;
 use sn17_core::policy::Policy;
+use sn17_domain::task::Retention;
 use sn17_wire::names::{Name, meant};
 use sn17_wire::ss58;
 use sn17_wire::v1::{ChoiceBody, Original, ProblemKind, TaskBody, TaskReply, WrongField};
@@ -192,7 +193,7 @@ fn body_of(details: &TaskDetails) -> TaskReply {
         reply.preferred = choices.preferred().as_ref().map(ss58::encode);
         reply.judges_best = Some(ss58::encode(&choices.judges_best));
     }
-    if task.is_in_library() {
+    if Retention::of(task).is_library() {
         let seed_of = |hotkey| Some((ss58::encode(hotkey), details.used_seed(hotkey)?));
         reply.seeds = task.holders.iter().filter_map(|holder| seed_of(&holder.hotkey)).collect();
     }

@@ -13,6 +13,7 @@ use sn17_wire::v1::{MinerState, Waiting};
 
 use crate::audience::Audience;
 use crate::miner::status::MinerStatus;
+use crate::task::Schedule;
 
 /// Maximum number of miners that an explanation lists.
 const MINERS_MAX: usize = 8;
@@ -42,7 +43,7 @@ impl Explainer<'_> {
             wait.candidates.clear();
             wait.awaited = None;
         }
-        let fails_at = task.queue_times().map_or(task.deadline, |times| times.waits_until);
+        let fails_at = Schedule::of(task).fails_at();
         let mut waiting =
             Waiting::new(&wait, task.results.is_empty().then_some(fails_at), |hotkey| self.name_of(hotkey));
         let has_only_parked_jobs = !parked.is_empty() && waiting.miners.is_empty() && !wait.is_being_scored;

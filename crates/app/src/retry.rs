@@ -1,0 +1,30 @@
+//! The one retry loop for write conflicts.
+
+use crate::port_error::{PortError, PortErrorKind, PortResult};
+
+/// Each round of conflicting writers has a winner, so this many concurrent writers all succeed.
+pub(crate) const ATTEMPTS_MAX: usize = 32;
+
+/// The outcome of work that is based on stored state.
+pub(crate) enum Attempt<T> {
+    Done(T),
+    /// The state changed before the work was committed, so the work must start again.
+    Outdated,
+}
+
+/// Repeats `attempt` until it is done. `subject` names the changing state for the error.
+///
+/// Use cases call this only if they do other I/O between reading and committing, such as copying files.
+pub(crate) async fn until_done<T, F: Future<Output = PortResult<Attempt<T>>>>(
+    subject: &str,
+    attempts_max: usize,
+    attempt: impl Fn() -> F,
+) -> PortResult<T> {
+    for _ in 0..attempts_max {
+        if let Attempt::Done(value) = Box::pin(attempt()).await? {
+            return Ok(value);
+        }
+    }
+    let message = format!("write conflict: {subject} changed during each of {attempts_max} attempts");
+    Err(PortError::new(PortErrorKind::Conflict, message))
+}

@@ -1,0 +1,108 @@
+//! Runs decisions: loads the items and records that a decision reads, commits its writes, and retries after a conflict.
+
+mod attempt;
+mod trace;
+
+use std::sync::Arc;
+
+use parking_lot::Mutex;
+use sn17_core::ledger::{LoadSpec, Step, View};
+use sn17_core::state::{Key, Task};
+use sn17_core::{TaskId, UnixMs};
+use sn17_domain::event::Event;
+use sn17_domain::record::{Record, RecordKey};
+use sn17_domain::transaction::{Decision, Transaction};
+
+use crate::App;
+use crate::port_error::PortResult;
+use crate::retry::{self, ATTEMPTS_MAX};
+use attempt::Decider;
+
+/// A decision's reply, and the events that the use case must react to.
+#[must_use]
+pub(crate) struct Committed<R> {
+    pub(crate) reply: R,
+    pub(crate) events: Vec<Event>,
+}
+
+/// Runs a decision as of `now`, and logs the stages that it reports. Whatever has expired by `now` counts as absent.
+pub(crate) async fn commit<R: Send + 'static>(
+    app: &App,
+    now: UnixMs,
+    decision: impl Fn(&mut Transaction<'_>) -> Decision<R> + Send + Sync + 'static,
+) -> PortResult<Committed<R>> {
+    // The reply travels beside the decision, so that the code below is compiled once instead of once for each decision.
+    let last_reply = Arc::new(Mutex::new(None));
+    let reply_slot = Arc::clone(&last_reply);
+    let decide =
+        Box::new(move |tx: &mut Transaction<'_>| decision(tx).map(|reply| *reply_slot.lock() = Some(reply)));
+    let events = run(app, Arc::new(Decider { decide, now, policy: app.policy, regime: app.regime })).await?;
+    let reply = last_reply.lock().take().expect("a transaction succeeds only after its decision has replied");
+    Ok(Committed { reply, events })
+}
+
+/// Runs a decision whose events need no reaction, and returns its reply.
+pub(crate) async fn transact<R: Send + 'static>(
+    app: &App,
+    decision: impl Fn(&mut Transaction<'_>) -> Decision<R> + Send + Sync + 'static,
+) -> PortResult<R> {
+    transact_at(app, app.now(), decision).await
+}
+
+/// Like [`transact`], as of another time.
+pub(crate) async fn transact_at<R: Send + 'static>(
+    app: &App,
+    now: UnixMs,
+    decision: impl Fn(&mut Transaction<'_>) -> Decision<R> + Send + Sync + 'static,
+) -> PortResult<R> {
+    Ok(commit(app, now, decision).await?.reply)
+}
+
+/// Like [`transact`], for a decision that consists of one rule of `sn17-core`.
+pub(crate) async fn apply_rule<R: Send + 'static>(
+    app: &App,
+    now: UnixMs,
+    load: LoadSpec,
+    rule: impl Fn(&View) -> Step<R> + Send + Sync + 'static,
+) -> PortResult<R> {
+    transact_at(app, now, move |tx| tx.apply(rule(tx.load(load.clone())?))).await
+}
+
+/// Like [`apply_rule`], for a rule that starts from one task.
+pub(crate) async fn change_task<R: Send + 'static>(
+    app: &App,
+    id: TaskId,
+    rule: impl Fn(&View) -> Step<R> + Send + Sync + 'static,
+) -> PortResult<R> {
+    apply_rule(app, app.now(), LoadSpec::keys([Key::Task(id)]), rule).await
+}
+
+/// A task as its last commit has left it. A plain read may lag behind.
+pub(crate) async fn latest_task(app: &App, id: TaskId) -> PortResult<Option<Task>> {
+    transact(app, move |tx| Ok(tx.task_item(id)?.cloned())).await
+}
+
+async fn run(app: &App, decider: Arc<Decider>) -> PortResult<Vec<Event>> {
+    let events =
+        retry::until_done("a task or a record", ATTEMPTS_MAX, || attempt::run(app, &decider)).await?;
+    trace::log_stages(app, &events);
+    Ok(events)
+}
+
+impl App {
+    /// Replaces a record, unless `change` returns `None`. Returns the value that is stored afterwards.
+    pub async fn update_record<T: Record + Clone + 'static>(
+        &self,
+        id: &str,
+        change: impl Fn(Option<T>) -> Option<T> + Send + Sync + 'static,
+    ) -> PortResult<Option<T>> {
+        let key = RecordKey::new(id);
+        transact(self, move |tx| {
+            let stored = tx.get(&key)?;
+            let Some(new) = change(stored.clone()) else { return Ok(stored) };
+            tx.put(&key, &new)?;
+            Ok(Some(new))
+        })
+        .await
+    }
+}

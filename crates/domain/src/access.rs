@@ -1,0 +1,80 @@
+//! Who may see which tasks: API keys and login links.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use sn17_core::UnixMs;
+use sn17_core::state::{ApiKey, KeyHash, Task};
+use sn17_core::teams::{Membership, Team};
+
+/// The owner of the key that `sn17 serve` logs its user in with.
+pub const OPERATOR_OWNER: &str = "operator";
+
+/// The owner of the key that `sn17 admin smoke` makes and revokes. Nobody could ever delete its tasks.
+pub const SMOKE_OWNER: &str = "smoke";
+/// The owner of keys that may submit prompts: exactly this name, or this name, a colon and more.
+const GENERATOR: &str = "prompts";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Caller {
+    /// The key's hash, which is the caller's identity.
+    pub hash: KeyHash,
+    /// The key's stored record: its owner and limits.
+    pub key: Arc<ApiKey>,
+    /// The owner of the tasks that it lists and asks for: its team, or else its account.
+    pub library: KeyHash,
+    /// The hash of the first key in a chain of replacements.
+    pub account: KeyHash,
+    /// The name of its team.
+    pub team: Option<Arc<str>>,
+}
+
+impl Caller {
+    pub fn new(hash: KeyHash, key: ApiKey, membership: Membership) -> Self {
+        Self {
+            hash,
+            key: Arc::new(key),
+            library: membership.library(),
+            account: membership.account,
+            team: membership.team.map(|team| team.name.into()),
+        }
+    }
+
+    /// Whether the caller may submit prompts: its key's owner is `prompts`, or begins with `prompts:`.
+    pub fn is_generator(&self) -> bool {
+        let rest = self.key.owner.strip_prefix(GENERATOR);
+        rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(':'))
+    }
+
+    pub fn sees(&self, task: &Task) -> bool {
+        self.sees_tasks_of(task.owner)
+    }
+
+    /// A key sees its team's tasks, and its private tasks that have not moved to the team yet.
+    pub fn sees_tasks_of(&self, owner: KeyHash) -> bool {
+        owner == self.library || owner == self.account
+    }
+}
+
+/// Task quotas of a new key: 0 means unlimited, none means the policy's default.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct KeyLimits {
+    /// In each clock hour.
+    pub hourly: Option<u32>,
+    /// In each UTC day.
+    pub daily: Option<u32>,
+}
+
+/// A link that creates one API key of a team.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct LoginLink {
+    /// The SHA-256 hash of the link's token.
+    pub proof: [u8; 32],
+    pub owner: String,
+    pub team: Team,
+    pub hourly: Option<u32>,
+    pub daily: Option<u32>,
+    pub until: UnixMs,
+    /// A used link stays until it expires, so that the recipient learns if somebody else used the link first.
+    pub is_used: bool,
+}

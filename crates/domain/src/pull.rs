@@ -1,0 +1,59 @@
+//! A miner's request for a task, and the reply.
+
+use sn17_core::TaskId;
+use sn17_core::on_demand::Abilities;
+use sn17_core::pull::PullReply;
+
+use crate::report::{PARKED_MAX, Report};
+
+/// What a miner sends with a pull.
+#[derive(Clone, Debug, Default)]
+pub struct PullOptions {
+    pub abilities: Abilities,
+    /// A heartbeat gets no new task, and the one that is held without its prompt.
+    pub is_heartbeat: bool,
+    pub report: Report,
+    /// How long the sender waits for the answer.
+    pub timeout_secs: u64,
+    /// Whether the platform refuses large results before this host sees them, so that a task may never be answered.
+    pub may_lose_results: bool,
+}
+
+impl PullOptions {
+    pub fn parked(&self) -> impl Iterator<Item = TaskId> {
+        self.report.parked.iter().copied().take(PARKED_MAX).filter(|id| Some(*id) != self.report.resumes)
+    }
+
+    pub fn parks(&self, id: TaskId) -> bool {
+        self.parked().any(|parked| parked == id)
+    }
+
+    /// Whether the miner still has a job for a task that it had parked.
+    pub fn has_job(&self, id: TaskId) -> bool {
+        self.parks(id) || self.report.resumes == Some(id)
+    }
+
+    pub fn keeps(&self, id: TaskId) -> bool {
+        self.report.keeps == Some(id) || self.has_job(id)
+    }
+}
+
+/// The reply to a pull, with what the miner is told of its task besides.
+#[derive(Debug)]
+pub struct Pulled {
+    pub reply: PullReply,
+    pub seed: Option<u32>,
+    pub is_withdrawn: bool,
+    /// Whether the task is withdrawn, but would still take an object.
+    pub takes_late_object: bool,
+}
+
+impl Pulled {
+    pub const fn without_task(reply: PullReply) -> Self {
+        Self { reply, seed: None, is_withdrawn: false, takes_late_object: false }
+    }
+
+    pub const fn come_back_at(secs: u64) -> Self {
+        Self::without_task(PullReply::OnCooldown { cooldown_until: secs, violations: 0 })
+    }
+}

@@ -1,0 +1,79 @@
+//! Resolves the names of the miners to which a client restricts a task.
+
+use std::collections::BTreeSet;
+
+use sn17_core::Hotkey;
+use sn17_core::library::Maker;
+use sn17_core::on_demand::chosen::names_of;
+use sn17_core::scoring::PromptKind;
+use sn17_wire::members::read_name;
+use sn17_wire::ss58;
+
+use crate::audience::Audience;
+use crate::miner::status::MinerStatus;
+
+/// Number of miners that a refusal names.
+const LISTED_MAX: usize = 20;
+
+/// The miner with this name or address. Case matters only if it tells two names apart.
+pub fn find_miner<'a>(miners: &'a [Maker], wanted: &str) -> Option<&'a Maker> {
+    if let Ok(hotkey) = ss58::decode(wanted) {
+        return miners.iter().find(|miner| miner.hotkey == hotkey);
+    }
+    let name = read_name(wanted).ok()?;
+    let lower_case = name.to_lowercase();
+    let alike: Vec<&Maker> = miners.iter().filter(|miner| miner.name.to_lowercase() == lower_case).collect();
+    match alike[..] {
+        [only] => Some(only),
+        _ => alike.into_iter().find(|miner| miner.name == name),
+    }
+}
+
+/// The miners with these names, without duplicates. The error is a message for the client.
+pub fn resolve(
+    names: &[String],
+    kind: PromptKind,
+    miners: &[Maker],
+    statuses: &[MinerStatus],
+) -> Result<Vec<Maker>, String> {
+    let takers: Vec<Maker> =
+        miners.iter().filter(|miner| takes(statuses, miner.hotkey, kind)).cloned().collect();
+    let prompts = if kind == PromptKind::Text { "texts" } else { "pictures" };
+    let mut allowed = Vec::new();
+    for name in names {
+        let Some(miner) = find_miner(miners, name) else {
+            return Err(format!("no miner is called {name:?}; {}", advice(&takers, prompts)));
+        };
+        if !allowed.contains(miner) {
+            allowed.push(miner.clone());
+        }
+    }
+    if !allowed.iter().any(|miner| takers.contains(miner)) {
+        return Err(format!("{} cannot take {prompts}; {}", names_of(&allowed), advice(&takers, prompts)));
+    }
+    Ok(allowed)
+}
+
+/// Whether `names` are exactly the `allowed` miners of a task, by their former names or their names among `current`.
+pub fn are_same(names: &[String], allowed: &[Maker], current: &[Maker]) -> bool {
+    let found = names.iter().map(|name| find_miner(allowed, name).or_else(|| find_miner(current, name)));
+    let hotkeys: Option<BTreeSet<Hotkey>> = found.map(|miner| Some(miner?.hotkey)).collect();
+    hotkeys == Some(allowed.iter().map(|miner| miner.hotkey).collect())
+}
+
+fn takes(statuses: &[MinerStatus], hotkey: Hotkey, kind: PromptKind) -> bool {
+    statuses
+        .iter()
+        .any(|status| status.presence.hotkey == hotkey && status.attendance(Audience::Anyone).takes(kind))
+}
+
+fn advice(takers: &[Maker], prompts: &str) -> String {
+    match takers.len() {
+        0 => format!("no miner of this network takes {prompts}"),
+        1..=LISTED_MAX => format!("for {prompts}, choose from {}", names_of(takers)),
+        _ => format!(
+            "for {prompts}, choose from {} and the others of `GET /v1/generators`",
+            names_of(&takers[..LISTED_MAX])
+        ),
+    }
+}

@@ -1,0 +1,55 @@
+//! Records what a miner reports with a pull.
+
+use sn17_core::Hotkey;
+use sn17_core::on_demand::Presence;
+use sn17_core::policy::OnDemandRules;
+use sn17_core::scoring::PromptKind;
+use sn17_core::state::Key;
+
+use crate::miner::MinerModel;
+use crate::miner::status::MinerStatus;
+use crate::pull::PullOptions;
+use crate::report::PARKED_MAX;
+use crate::stored::keys;
+use crate::transaction::{Decision, Transaction};
+
+/// Marks a miner as online. Returns `None` if the miner is not registered.
+pub fn check_in(
+    tx: &mut Transaction<'_>,
+    hotkey: Hotkey,
+    options: &PullOptions,
+    rules: &OnDemandRules,
+) -> Decision<Option<MinerModel>> {
+    // The status is read before the session. A submission in between changes the status, so that the write below conflicts
+    // instead of restoring an old state.
+    tx.prefetch([keys::miner_status(hotkey).name(), keys::performance(hotkey).name()])?;
+    let view = tx.load_keys([Key::Session(hotkey), Key::Record(hotkey)])?;
+    let stored = status_of(tx, hotkey)?;
+    let performance = tx.get(&keys::performance(hotkey))?.unwrap_or_default();
+    let presence = Presence::of(view, hotkey, options.abilities, &performance, tx.now, rules);
+    let Some((presence, (_, session))) = presence.zip(view.session(&hotkey)) else { return Ok(None) };
+
+    let status = stored.after_pull(presence, &options.report, tx.now);
+    let mut miner = MinerModel { hotkey, session: session.clone(), status, performance };
+    // Tasks leave the list only in the commit that resumes or abandons them.
+    for id in options.parked() {
+        if !miner.holds(id) && !miner.status.parked.contains(&id) && miner.status.parked.len() < PARKED_MAX {
+            miner.status.parked.push(id);
+        }
+    }
+    if miner.status.replaces(&stored, rules) {
+        tx.put(&keys::miner_status(hotkey), &miner.status)?;
+    }
+    Ok(Some(miner))
+}
+
+/// Records that a generator has made an object from a control prompt.
+pub fn note_verified(tx: &mut Transaction<'_>, hotkey: Hotkey, kind: PromptKind) -> Decision<()> {
+    let Some(mut status) = tx.get(&keys::miner_status(hotkey))? else { return Ok(()) };
+    status.failures.note_working(kind);
+    tx.put(&keys::miner_status(hotkey), &status)
+}
+
+pub(super) fn status_of(tx: &Transaction<'_>, hotkey: Hotkey) -> Decision<MinerStatus> {
+    Ok(tx.get(&keys::miner_status(hotkey))?.unwrap_or_else(|| MinerStatus::unseen(hotkey)))
+}

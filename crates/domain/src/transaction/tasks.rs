@@ -1,0 +1,49 @@
+//! Loads and saves a [`TaskModel`], which is stored as an item and a record.
+
+use sn17_core::ledger::Write;
+use sn17_core::library::Shelving;
+use sn17_core::state::{Item, Key, Task};
+use sn17_core::{TaskId, keeping};
+
+use super::{Decision, Transaction};
+use crate::stored::{self, keys};
+use crate::task::TaskModel;
+use crate::task::metadata::TaskMetadata;
+
+impl<'a> Transaction<'a> {
+    /// A task in the form that the rules of `sn17-core` take. Unlike [`Self::task`], this does not load the metadata.
+    pub fn task_item(&self, id: TaskId) -> Decision<Option<&'a Task>> {
+        Ok(self.load_keys([Key::Task(id)])?.task(id).map(|(_, task)| task))
+    }
+
+    pub fn task(&self, id: TaskId) -> Decision<Option<TaskModel>> {
+        let Some(item) = self.task_item(id)? else { return Ok(None) };
+        let metadata = self.get(&keys::metadata(item.owner, id))?.unwrap_or_else(|| self.blank_metadata());
+        Ok(Some(stored::decode(id, item.clone(), metadata)))
+    }
+
+    /// Saves a loaded task.
+    ///
+    /// The item is written even if only the metadata has changed. The write wakes the clients that follow the task, and
+    /// conflicts with a concurrent move or deletion.
+    pub fn put_task(&mut self, task: TaskModel) -> Decision<()> {
+        let key = Key::Task(task.id);
+        let Some(row) = self.load_keys([key])?.get(&key) else { return Ok(()) };
+        self.put_metadata(&task)?;
+        self.write(Write::replace(key, row, Item::Task(stored::encode(task))));
+        Ok(())
+    }
+
+    /// Saves the metadata of a loaded task if it has changed, and leaves the item to another rule.
+    pub fn put_metadata(&mut self, task: &TaskModel) -> Decision<()> {
+        let key = keys::metadata(task.owner, task.id);
+        let before = self.get(&key)?.unwrap_or_else(|| self.blank_metadata());
+        if before == task.metadata { Ok(()) } else { self.put(&key, &task.metadata) }
+    }
+
+    /// The metadata of a task of a competition or of an earlier release. It lasts as long as a task that is kept today.
+    fn blank_metadata(&self) -> TaskMetadata {
+        let until = keeping::until(self.now, &self.policy.tasks);
+        TaskMetadata { archival: Shelving::Expiring(until), ..TaskMetadata::default() }
+    }
+}
