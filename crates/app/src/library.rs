@@ -1,12 +1,12 @@
 //! The library of a network on demand, whose tasks stay until they are deleted. `sn17_core::library` has its rules.
 
-mod adoption;
-mod again;
+pub(crate) mod adoption;
+pub(crate) mod again;
 pub(crate) mod entries;
-mod filing;
-mod room;
-mod round;
-mod search;
+pub(crate) mod filing;
+pub(crate) mod room;
+pub(crate) mod round;
+pub(crate) mod search;
 
 pub use adoption::{Adopted, AdoptionCursor};
 pub use again::{AgainError, AgainSeed};

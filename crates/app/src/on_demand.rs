@@ -1,18 +1,18 @@
 //! A network whose miners work only for clients: who its miners are, which tasks they get, and when those end.
 
-mod arrivals;
-mod choice;
-mod competition;
-mod costs;
+pub(crate) mod arrivals;
+pub(crate) mod choice;
+pub(crate) mod competition;
+pub(crate) mod costs;
 pub(crate) mod follow_up;
-mod miners;
-mod open_tasks;
-mod pull;
-mod refused;
-mod review;
-mod search;
-mod submitting;
-mod upkeep;
+pub(crate) mod miners;
+pub(crate) mod open_tasks;
+pub(crate) mod pull;
+pub(crate) mod refused;
+pub(crate) mod review;
+pub(crate) mod search;
+pub(crate) mod submitting;
+pub(crate) mod upkeep;
 
 use sn17_core::policy::OnDemandRules;
 use sn17_core::regime::Regime;

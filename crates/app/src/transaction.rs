@@ -1,7 +1,7 @@
 //! Runs decisions: loads the items and records that a decision reads, commits its writes, and retries after a conflict.
 
-mod attempt;
-mod trace;
+pub(crate) mod attempt;
+pub(crate) mod trace;
 
 use std::sync::Arc;
 

@@ -12,6 +12,7 @@ use sn17_wire::ss58;
 use sn17_wire::v1::{HeadToHead, PeoplesChoices, PeoplesRating};
 
 use crate::App;
+use crate::choices::load_tally;
 use crate::ports::PortResult;
 
 /// Number of miners that a row names as level with its own. In a new network all are, and the answer would grow by their square.
@@ -25,14 +26,12 @@ pub(crate) struct Opinions<'a> {
     certainty: f64,
 }
 
-impl App {
-    /// None in a competition.
-    pub(crate) async fn opinions_of<'a>(&self, miners: &'a [Standings]) -> PortResult<Option<Opinions<'a>>> {
-        let Some(certainty) = self.regime.certainty() else { return Ok(None) };
-        let tally = self.tally().await?;
-        let ratings = Ratings::fit(&tally, &self.policy.glicko);
-        Ok(Some(Opinions { miners, tally, ratings, certainty }))
-    }
+/// None in a competition.
+pub(crate) async fn opinions_of<'a>(app: &App, miners: &'a [Standings]) -> PortResult<Option<Opinions<'a>>> {
+    let Some(certainty) = app.regime.certainty() else { return Ok(None) };
+    let tally = load_tally(app).await?;
+    let ratings = Ratings::fit(&tally, &app.policy.glicko);
+    Ok(Some(Opinions { miners, tally, ratings, certainty }))
 }
 
 impl Opinions<'_> {

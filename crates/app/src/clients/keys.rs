@@ -179,48 +179,12 @@ impl App {
         let is_lowercase = !text.bytes().any(|byte| byte.is_ascii_uppercase());
         let hash =
             if is_lowercase { self.keys.hash(text) } else { self.keys.hash(&text.to_ascii_lowercase()) };
-        Ok(self.valid_key(hash, now).await?.map(|checked| checked.caller))
+        Ok(valid_key(self, hash, now).await?.map(|checked| checked.caller))
     }
 
     /// The caller in the team that it has by now; none once its key has been revoked. For requests that take long.
     pub async fn check_again(&self, caller: &Caller) -> PortResult<Option<CheckedCaller>> {
-        self.valid_key(caller.hash, self.now()).await
-    }
-
-    /// A slow upload or a batch may outlast the move of its key. Its task would go to a library that the key has left.
-    pub(crate) async fn check_not_moved(&self, caller: &Caller) -> PortResult<()> {
-        if self.check_again(caller).await?.is_some_and(|checked| checked.caller.library != caller.library) {
-            return Err(PortError::new(
-                PortErrorKind::Conflict,
-                "a key has changed its team during a request",
-            ));
-        }
-        Ok(())
-    }
-
-    async fn valid_key(&self, hash: KeyHash, now: UnixMs) -> PortResult<Option<CheckedCaller>> {
-        if let Some(known) = self.keys.get(&hash, now) {
-            return Ok(Some(known));
-        }
-        let Some(key) = self.stored_key(hash, now).await? else { return Ok(None) };
-        let membership = self.record(&keys::membership(hash).id).await?.unwrap_or(Membership::alone(hash));
-        // It may have been revoked between the two reads.
-        if membership.revoked.is_some() {
-            return Ok(None);
-        }
-        let checked =
-            CheckedCaller { caller: Caller::new(hash, key, membership), until: now.plus_ms(CACHE_MS) };
-        self.keys.put(checked.clone());
-        Ok(Some(checked))
-    }
-
-    pub(crate) async fn stored_key(&self, hash: KeyHash, now: UnixMs) -> PortResult<Option<ApiKey>> {
-        let item_key = Key::ApiKey(hash);
-        let view = self.ports.ledger.read(now, LoadSpec::keys([item_key])).await?;
-        match view.get(&item_key).map(|stored| &stored.item) {
-            Some(Item::ApiKey(key)) => Ok(Some(key.clone())),
-            _ => Ok(None),
-        }
+        valid_key(self, caller.hash, self.now()).await
     }
 
     /// Creates a key for `owner`.
@@ -229,24 +193,14 @@ impl App {
     /// See [`AddKeyError`]. Keys of earlier releases may have names that are refused now; they stay valid.
     pub async fn add_key(&self, owner: &str, limits: KeyLimits) -> Result<NewKey, AddKeyError> {
         check_owner(owner)?;
-        Ok(self.store_key(self.random_key(), owner, limits, None).await?)
+        Ok(store_key(self, random_key(self), owner, limits, None).await?)
     }
 
     /// Creates a key that [`App::recover_key`] can tell again, wherever the store and its secret are. Its beginning is random, so
     /// no later call brings a revoked key back.
     pub async fn add_recoverable_key(&self, owner: &str, limits: KeyLimits) -> Result<NewKey, AddKeyError> {
         check_owner(owner)?;
-        Ok(self.store_key(self.recoverable_key(), owner, limits, None).await?)
-    }
-
-    pub(crate) fn random_key(&self) -> NewKey {
-        let text = uuid(self.random(), 4).to_string();
-        NewKey { hash: self.keys.hash(&text), text }
-    }
-
-    pub(crate) fn recoverable_key(&self) -> NewKey {
-        let text = self.keys.recoverable_text((self.random() >> 96) as u32);
-        NewKey { hash: self.keys.hash(&text), text }
+        Ok(store_key(self, recoverable_key(self), owner, limits, None).await?)
     }
 
     /// The text of a key that [`App::add_recoverable_key`] has made. None for any other key.
@@ -254,19 +208,6 @@ impl App {
         let prefix = u32::from_str_radix(&row.key.prefix, 16).ok()?;
         let text = self.keys.recoverable_text(prefix);
         (self.keys.hash(&text) == row.hash).then_some(text)
-    }
-
-    pub(crate) async fn store_key(
-        &self,
-        new: NewKey,
-        owner: &str,
-        limits: KeyLimits,
-        team: Option<Team>,
-    ) -> PortResult<NewKey> {
-        let identity = new.identity();
-        let owner = owner.to_owned();
-        transact(self, move |tx| teams::create_key(tx, &identity, &owner, limits, team.as_ref())).await?;
-        Ok(new)
     }
 
     /// All valid keys.
@@ -304,43 +245,98 @@ impl App {
         let key = UsedKey { owner: caller.key.owner.clone(), prefix: caller.key.prefix.clone() };
         Ok(Usage { key, limits, storage: None, webhook_secret: self.keys.webhook_secret(&caller.hash) })
     }
+}
 
-    /// The seconds to wait if one of the caller's quotas is known to be used up. Counts nothing.
-    pub(crate) fn quota_wait(&self, caller: &Caller, now: UnixMs) -> Option<u64> {
-        let windows = quotas(caller, now).into_iter().flatten();
-        let used_up = windows.filter(|(window, _)| self.keys.is_used_up(window));
-        used_up.map(|(window, _)| secs_left(&window, now)).max()
+/// A slow upload or a batch may outlast the move of its key. Its task would go to a library that the key has left.
+pub(crate) async fn check_not_moved(app: &App, caller: &Caller) -> PortResult<()> {
+    if app.check_again(caller).await?.is_some_and(|checked| checked.caller.library != caller.library) {
+        return Err(PortError::new(PortErrorKind::Conflict, "a key has changed its team during a request"));
     }
+    Ok(())
+}
 
-    /// Counts a task towards its key's turn (TK-2). Returns false if the key has asked for too many lately: the task
-    /// is then assigned only when no other one waits.
-    pub(crate) async fn take_turn(&self, caller: &Caller, now: UnixMs) -> PortResult<bool> {
-        let rules = self.policy.tasks;
-        if rules.turn_tasks == 0 {
-            return Ok(true);
-        }
-        let number = now.secs() / u64::from(rules.turn_secs);
-        let window = QuotaWindow { key: caller.hash, period_secs: rules.turn_secs, number };
-        self.ports.ledger.bump(&window, now, rules.turn_tasks).await
+async fn valid_key(app: &App, hash: KeyHash, now: UnixMs) -> PortResult<Option<CheckedCaller>> {
+    if let Some(known) = app.keys.get(&hash, now) {
+        return Ok(Some(known));
     }
+    let Some(key) = stored_key(app, hash, now).await? else { return Ok(None) };
+    let membership = app.record(&keys::membership(hash).id).await?.unwrap_or(Membership::alone(hash));
+    // It may have been revoked between the two reads.
+    if membership.revoked.is_some() {
+        return Ok(None);
+    }
+    let checked = CheckedCaller { caller: Caller::new(hash, key, membership), until: now.plus_ms(CACHE_MS) };
+    app.keys.put(checked.clone());
+    Ok(Some(checked))
+}
 
-    /// Counts one task against the caller's quotas. Returns the seconds to wait if one of them is used up.
-    ///
-    /// The hour is counted before the day. If the day is used up, the hour has lost one unit; but that hour is over
-    /// when the day is, so the caller misses nothing. In the other order, requests refused by the hourly quota would
-    /// use up the day.
-    pub(crate) async fn charge(&self, caller: &Caller, now: UnixMs) -> PortResult<Option<u64>> {
-        if let Some(secs) = self.quota_wait(caller, now) {
-            return Ok(Some(secs));
-        }
-        for (window, limit) in quotas(caller, now).into_iter().flatten() {
-            if !self.ports.ledger.bump(&window, now, limit).await? {
-                self.keys.note_used_up(window);
-                return Ok(Some(secs_left(&window, now)));
-            }
-        }
-        Ok(None)
+pub(crate) async fn stored_key(app: &App, hash: KeyHash, now: UnixMs) -> PortResult<Option<ApiKey>> {
+    let item_key = Key::ApiKey(hash);
+    let view = app.ports.ledger.read(now, LoadSpec::keys([item_key])).await?;
+    match view.get(&item_key).map(|stored| &stored.item) {
+        Some(Item::ApiKey(key)) => Ok(Some(key.clone())),
+        _ => Ok(None),
     }
+}
+
+pub(crate) fn random_key(app: &App) -> NewKey {
+    let text = uuid(app.random(), 4).to_string();
+    NewKey { hash: app.keys.hash(&text), text }
+}
+
+pub(crate) fn recoverable_key(app: &App) -> NewKey {
+    let text = app.keys.recoverable_text((app.random() >> 96) as u32);
+    NewKey { hash: app.keys.hash(&text), text }
+}
+
+pub(crate) async fn store_key(
+    app: &App,
+    new: NewKey,
+    owner: &str,
+    limits: KeyLimits,
+    team: Option<Team>,
+) -> PortResult<NewKey> {
+    let identity = new.identity();
+    let owner = owner.to_owned();
+    transact(app, move |tx| teams::create_key(tx, &identity, &owner, limits, team.as_ref())).await?;
+    Ok(new)
+}
+
+/// The seconds to wait if one of the caller's quotas is known to be used up. Counts nothing.
+pub(crate) fn quota_wait(app: &App, caller: &Caller, now: UnixMs) -> Option<u64> {
+    let windows = quotas(caller, now).into_iter().flatten();
+    let used_up = windows.filter(|(window, _)| app.keys.is_used_up(window));
+    used_up.map(|(window, _)| secs_left(&window, now)).max()
+}
+
+/// Counts a task towards its key's turn (TK-2). Returns false if the key has asked for too many lately: the task
+/// is then assigned only when no other one waits.
+pub(crate) async fn take_turn(app: &App, caller: &Caller, now: UnixMs) -> PortResult<bool> {
+    let rules = app.policy.tasks;
+    if rules.turn_tasks == 0 {
+        return Ok(true);
+    }
+    let number = now.secs() / u64::from(rules.turn_secs);
+    let window = QuotaWindow { key: caller.hash, period_secs: rules.turn_secs, number };
+    app.ports.ledger.bump(&window, now, rules.turn_tasks).await
+}
+
+/// Counts one task against the caller's quotas. Returns the seconds to wait if one of them is used up.
+///
+/// The hour is counted before the day. If the day is used up, the hour has lost one unit; but that hour is over
+/// when the day is, so the caller misses nothing. In the other order, requests refused by the hourly quota would
+/// use up the day.
+pub(crate) async fn charge_quota(app: &App, caller: &Caller, now: UnixMs) -> PortResult<Option<u64>> {
+    if let Some(secs) = quota_wait(app, caller, now) {
+        return Ok(Some(secs));
+    }
+    for (window, limit) in quotas(caller, now).into_iter().flatten() {
+        if !app.ports.ledger.bump(&window, now, limit).await? {
+            app.keys.note_used_up(window);
+            return Ok(Some(secs_left(&window, now)));
+        }
+    }
+    Ok(None)
 }
 
 pub(crate) fn check_owner(name: &str) -> Result<(), AddKeyError> {

@@ -15,8 +15,12 @@ use sn17_domain::task::Priority;
 use sn17_domain::task::metadata::{MeshMode, TaskMetadata};
 use sn17_wire::v1::{LibraryState, TaskOptions};
 
+use crate::clients::keys::{charge_quota, check_not_moved, quota_wait, take_turn};
 use crate::files::blobs::{later, put};
 use crate::files::pictures::Picture;
+use crate::library::room::library_for_new_task;
+use crate::on_demand::choice::{is_same_choice, resolve_choice};
+use crate::on_demand::review::review_new_task;
 use crate::ports::{BlobKey, BlobRead, PortError, PortResult};
 use crate::prompts::synthetic::sha256;
 use crate::transaction::{apply_rule, latest_task, transact_at};
@@ -170,17 +174,17 @@ impl App {
         let new = NewTask { id, prompt, owner: caller.library, origin: request.origin, webhook };
         let name = request.repeat_key.as_ref().map(|name| self.keys.request_name(&caller.account, name));
         let earlier = match name {
-            Some(name) => self.task_of_request(name, now).await?,
+            Some(name) => task_of_request(self, name, now).await?,
             None => None,
         };
         let extras = request.extras.clone();
         let miners = request.options.miners.clone();
         let made = match earlier {
             Some(earlier) => earlier,
-            None => self.take_task(caller, new.clone(), request, name, now).await?,
+            None => take_task(self, caller, new.clone(), request, name, now).await?,
         };
         if made == id {
-            self.review_new_task(id).await;
+            review_new_task(self, id).await;
             return Ok(id);
         }
         // The task is that of the first request, which may have asked for something else.
@@ -189,86 +193,8 @@ impl App {
             return Err(AddTaskError::InFormerTeam);
         }
         let is_same = creation::is_same_request(&first, &new, results, &extras, &self.policy)
-            && Box::pin(self.is_same_choice(&miners, made, &first)).await?;
+            && Box::pin(is_same_choice(self, &miners, made, &first)).await?;
         if is_same { Ok(made) } else { Err(AddTaskError::OtherRequest) }
-    }
-
-    /// The task that an earlier request of this name has made, if it still exists.
-    async fn task_of_request(&self, name: RequestName, now: UnixMs) -> PortResult<Option<TaskId>> {
-        let decide = move |view: &_| request::find(view, name);
-        apply_rule(self, now, request::load(name), decide).await
-    }
-
-    /// Stores a task with its picture, if the queue, the quotas and the operator's rules allow it. If an equal request of
-    /// this name was faster, its task stays the only one. Returns the id of the task that there is.
-    async fn take_task(
-        &self,
-        caller: &Caller,
-        new: NewTask,
-        AddTask { prompt, extras, has_mesh_mode, options, results, .. }: AddTask,
-        name: Option<RequestName>,
-
-        now: UnixMs,
-    ) -> Result<TaskId, AddTaskError> {
-        let rules = &self.policy.tasks;
-        if self.ports.ledger.open_tasks().await? >= rules.open_max {
-            return Err(AddTaskError::QueueFull { retry_after_secs: rules.retry_after_secs });
-        }
-        // Checked first, so that a client known to be over its quota causes no write and no stored picture.
-        if let Some(retry_after_secs) = self.quota_wait(caller, now) {
-            return Err(AddTaskError::QuotaExceeded { retry_after_secs });
-        }
-        let allowed_miners = Box::pin(self.resolve_choice(&options.miners, kind_of(&new.prompt))).await?;
-        let library = self.library_for_new_task(caller).await?;
-        if let Some(full) = library.filter(|library| library.fullness() == Fullness::Full) {
-            return Err(AddTaskError::LibraryFull(LibraryState::new(&full).warning.unwrap_or_default()));
-        }
-
-        self.prompt_check.check(&prompt).await?;
-        self.check_not_moved(caller).await?;
-        if let (Prompt::Image { blob, .. }, LoadedPrompt::Image(bytes)) = (&new.prompt, prompt) {
-            put(&*self.ports.blobs, &BlobKey(blob.clone()), bytes).await?;
-        }
-        // Charged after the picture is stored, so that a failed upload costs no quota.
-        let (charged, in_turn) = future::join(self.charge(caller, now), self.take_turn(caller, now)).await;
-        if let Some(retry_after_secs) = charged? {
-            self.discard(&new.prompt).await;
-            return Err(AddTaskError::QuotaExceeded { retry_after_secs });
-        }
-        let id = new.id;
-        let picture = new.prompt.clone();
-        let metadata = TaskMetadata {
-            labels: options.labels,
-            requester: Some(Asker { owner: caller.key.owner.clone(), account: Some(caller.account) }),
-            allowed_miners,
-            ..TaskMetadata::default()
-        };
-        let accepted = AcceptedRequest {
-            task: new,
-            idempotency_key: name,
-            results,
-            queue_secs: options.queue_secs,
-            priority: if in_turn? { Priority::Normal } else { Priority::Low },
-            is_for_library: library.is_some(),
-            seed: extras.seed,
-            deliveries: extras.deliveries,
-            has_mesh_mode,
-            metadata,
-        };
-        let made = transact_at(self, now, move |tx| creation::create(tx, &accepted)).await?;
-        if made != id {
-            self.discard(&picture).await;
-        }
-        Ok(made)
-    }
-
-    /// Removes the picture of a task that is not accepted.
-    async fn discard(&self, prompt: &Prompt) {
-        let Prompt::Image { blob, .. } = prompt else { return };
-        if let Err(error) = self.ports.blobs.delete(&BlobKey(blob.clone())).await {
-            // The sweep of old blobs removes what is left behind.
-            tracing::warn!(blob, %error, "cannot remove a picture that was not taken");
-        }
     }
 
     /// A task's status. Another key's task looks nonexistent.
@@ -279,7 +205,7 @@ impl App {
             return Ok(TaskStatus::NoResult);
         };
         Ok(match task.state_at(now) {
-            TaskState::Open => self.open_status(task),
+            TaskState::Open => open_status(self, task),
             TaskState::Failure { reason, .. } => TaskStatus::Failure { reason },
             TaskState::Cancelled { .. } => TaskStatus::Failure { reason: task::CANCELLED.to_owned() },
             TaskState::Success { .. } => match task.best() {
@@ -292,17 +218,6 @@ impl App {
                 None => TaskStatus::NoResult,
             },
         })
-    }
-
-    /// The status of an open task. Partial results are not reported to the Unity plug-in, which fails on them, nor to
-    /// the Blender add-on.
-    fn open_status(&self, task: &Task) -> TaskStatus {
-        let is_told =
-            self.policy.tasks.partial_results && !matches!(task.origin, Origin::Blender | Origin::Unity);
-        match u32::try_from(task.results.len()) {
-            Ok(results @ 1..) if is_told => TaskStatus::Partial { results },
-            Ok(_) | Err(_) => TaskStatus::NoResult,
-        }
     }
 
     /// A task of this caller. None if it does not exist or belongs to another key.
@@ -354,6 +269,94 @@ impl App {
 
     pub async fn has_mesh_mode(&self, task: TaskId) -> PortResult<bool> {
         Ok(self.record::<MeshMode>(&keys::mesh_mode(task).id).await?.is_some())
+    }
+}
+
+/// The task that an earlier request of this name has made, if it still exists.
+async fn task_of_request(app: &App, name: RequestName, now: UnixMs) -> PortResult<Option<TaskId>> {
+    let decide = move |view: &_| request::find(view, name);
+    apply_rule(app, now, request::load(name), decide).await
+}
+
+/// Stores a task with its picture, if the queue, the quotas and the operator's rules allow it. If an equal request of
+/// this name was faster, its task stays the only one. Returns the id of the task that there is.
+async fn take_task(
+    app: &App,
+    caller: &Caller,
+    new: NewTask,
+    AddTask { prompt, extras, has_mesh_mode, options, results, .. }: AddTask,
+    name: Option<RequestName>,
+
+    now: UnixMs,
+) -> Result<TaskId, AddTaskError> {
+    let rules = &app.policy.tasks;
+    if app.ports.ledger.open_tasks().await? >= rules.open_max {
+        return Err(AddTaskError::QueueFull { retry_after_secs: rules.retry_after_secs });
+    }
+    // Checked first, so that a client known to be over its quota causes no write and no stored picture.
+    if let Some(retry_after_secs) = quota_wait(app, caller, now) {
+        return Err(AddTaskError::QuotaExceeded { retry_after_secs });
+    }
+    let allowed_miners = Box::pin(resolve_choice(app, &options.miners, kind_of(&new.prompt))).await?;
+    let library = library_for_new_task(app, caller).await?;
+    if let Some(full) = library.filter(|library| library.fullness() == Fullness::Full) {
+        return Err(AddTaskError::LibraryFull(LibraryState::new(&full).warning.unwrap_or_default()));
+    }
+
+    app.prompt_check.check(&prompt).await?;
+    check_not_moved(app, caller).await?;
+    if let (Prompt::Image { blob, .. }, LoadedPrompt::Image(bytes)) = (&new.prompt, prompt) {
+        put(&*app.ports.blobs, &BlobKey(blob.clone()), bytes).await?;
+    }
+    // Charged after the picture is stored, so that a failed upload costs no quota.
+    let (charged, in_turn) = future::join(charge_quota(app, caller, now), take_turn(app, caller, now)).await;
+    if let Some(retry_after_secs) = charged? {
+        discard(app, &new.prompt).await;
+        return Err(AddTaskError::QuotaExceeded { retry_after_secs });
+    }
+    let id = new.id;
+    let picture = new.prompt.clone();
+    let metadata = TaskMetadata {
+        labels: options.labels,
+        requester: Some(Asker { owner: caller.key.owner.clone(), account: Some(caller.account) }),
+        allowed_miners,
+        ..TaskMetadata::default()
+    };
+    let accepted = AcceptedRequest {
+        task: new,
+        idempotency_key: name,
+        results,
+        queue_secs: options.queue_secs,
+        priority: if in_turn? { Priority::Normal } else { Priority::Low },
+        is_for_library: library.is_some(),
+        seed: extras.seed,
+        deliveries: extras.deliveries,
+        has_mesh_mode,
+        metadata,
+    };
+    let made = transact_at(app, now, move |tx| creation::create(tx, &accepted)).await?;
+    if made != id {
+        discard(app, &picture).await;
+    }
+    Ok(made)
+}
+
+/// Removes the picture of a task that is not accepted.
+async fn discard(app: &App, prompt: &Prompt) {
+    let Prompt::Image { blob, .. } = prompt else { return };
+    if let Err(error) = app.ports.blobs.delete(&BlobKey(blob.clone())).await {
+        // The sweep of old blobs removes what is left behind.
+        tracing::warn!(blob, %error, "cannot remove a picture that was not taken");
+    }
+}
+
+/// The status of an open task. Partial results are not reported to the Unity plug-in, which fails on them, nor to
+/// the Blender add-on.
+fn open_status(app: &App, task: &Task) -> TaskStatus {
+    let is_told = app.policy.tasks.partial_results && !matches!(task.origin, Origin::Blender | Origin::Unity);
+    match u32::try_from(task.results.len()) {
+        Ok(results @ 1..) if is_told => TaskStatus::Partial { results },
+        Ok(_) | Err(_) => TaskStatus::NoResult,
     }
 }
 

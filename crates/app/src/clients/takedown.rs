@@ -9,6 +9,7 @@ use sn17_core::state::ShareName;
 use sn17_core::typed::bare;
 
 use crate::App;
+use crate::clients::tasks::delete_any_task;
 use crate::ports::PortResult;
 
 pub const NO_SUCH_TASK: &str =
@@ -57,7 +58,7 @@ impl App {
             TaskOrPage::Page(name) => self.shared(name).await?.map(|shared| shared.id),
         };
         let Some(id) = id else { return Ok(None) };
-        let was_there = self.delete_any_task(id).await?;
+        let was_there = delete_any_task(self, id).await?;
         if was_there {
             tracing::info!(task.id = %id, "the operator has removed a task");
         }

@@ -9,34 +9,31 @@ use sn17_wire::ss58;
 use sn17_wire::v1::Warning;
 
 use crate::App;
+use crate::files::originals::originals_updating;
+use crate::library::entries::entry_of;
 use crate::ports::PortResult;
 
-impl App {
-    /// The warnings of a task whose entry has been read. They may quote generators, so only the task's team may see them.
-    pub(crate) async fn warnings_of(
-        &self,
-        id: TaskId,
-        task: &Task,
-        entry: &TaskMetadata,
-    ) -> PortResult<Vec<Warning>> {
-        let errors: Option<GeneratorErrors> = if warnings::needs_generator_errors(task, entry) {
-            self.record(&id.to_string()).await?
-        } else {
-            None
-        };
-        let all = warnings::of_task(task, entry, &errors.unwrap_or_default(), self.now(), &self.policy);
-        Ok(all.into_iter().map(to_wire).collect())
-    }
+/// The warnings of a task whose entry has been read. They may quote generators, so only the task's team may see them.
+pub(crate) async fn warnings_of(
+    app: &App,
+    id: TaskId,
+    task: &Task,
+    entry: &TaskMetadata,
+) -> PortResult<Vec<Warning>> {
+    let errors: Option<GeneratorErrors> =
+        if warnings::needs_generator_errors(task, entry) { app.record(&id.to_string()).await? } else { None };
+    let all = warnings::of_task(task, entry, &errors.unwrap_or_default(), app.now(), &app.policy);
+    Ok(all.into_iter().map(to_wire).collect())
+}
 
-    /// Like [`Self::warnings_of`], but reads the entry and the state of the source meshes.
-    pub(crate) async fn load_warnings(&self, id: TaskId, task: &Task) -> PortResult<Vec<Warning>> {
-        if !self.takes_labels(task) {
-            return Ok(Vec::new());
-        }
-        let mut entry = self.entry_of(id, task).await?;
-        self.originals_updating(id, task, &mut entry).await?;
-        self.warnings_of(id, task, &entry).await
+/// Like [`warnings_of`], but reads the entry and the state of the source meshes.
+pub(crate) async fn load_warnings(app: &App, id: TaskId, task: &Task) -> PortResult<Vec<Warning>> {
+    if !app.takes_labels(task) {
+        return Ok(Vec::new());
     }
+    let mut entry = entry_of(app, id, task).await?;
+    originals_updating(app, id, task, &mut entry).await?;
+    warnings_of(app, id, task, &entry).await
 }
 
 fn to_wire(TaskWarning { code, message, hotkey }: TaskWarning) -> Warning {

@@ -1,6 +1,6 @@
 //! Tells clients' servers that a task has ended.
 
-mod delivery;
+pub(crate) mod delivery;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,6 +17,9 @@ use sn17_domain::lifecycle::notification;
 use sn17_wire::v1::{TaskBody, TaskReply, Warning, WebhookBody};
 
 use crate::App;
+use crate::clients::tasks::load_verdicts;
+use crate::clients::warnings::load_warnings;
+use crate::clients::webhooks::delivery::deliver;
 use crate::ports::PortResult;
 use crate::transaction::{change_task, transact};
 
@@ -128,49 +131,49 @@ impl App {
         self.outbox.sender.as_ref().map_or(Ok(()), |sender| sender.check(url))
     }
 
-    /// Sends the next file of an ended task, or else its webhook, and queues what follows.
-    pub(crate) async fn notify(&self, id: TaskId, attempt: u8) -> PortResult<()> {
-        let Some(sender) = &self.outbox.sender else {
-            tracing::warn!(task.id = %id, "this process sends no webhooks, and so loses one");
-            return Ok(());
-        };
-        let now = self.now();
-        let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?;
-        // The client may have deleted the task.
-        let Some((stored, task)) = view.task(id) else { return Ok(()) };
-        let later = || {
-            let at = now.plus_secs(BUSY_SECS);
-            self.ports.queue.send(Effect::Notify { task: id, attempt, at }, Some(at))
-        };
-        let Some(_place) = self.outbox.enter(task.owner) else { return later().await };
-        let (delivery, outcome) = if let Some((index, delivery)) = task.next_delivery() {
-            let Some(outcome) = self.deliver(&**sender, id, task, delivery).await? else {
-                return later().await;
-            };
-            (Some(index), outcome)
-        } else if let Some(Webhook { url, secret }) = task.webhook.clone() {
-            let verdicts = self.verdicts(id, &task.results, now).await?;
-            // Without its tries the message is the same each time.
-            let body = TaskBody { webhook: None, ..TaskBody::new(id, task, stored.expires, None, &verdicts) };
-            let body = to_json(WebhookBody::new(event(task), body), self.load_warnings(id, task).await?);
-            (None, sender.send(&WebhookMessage { url, id: format!("msg_{id}"), secret, body }).await)
-        } else {
-            return Ok(());
-        };
-        let WebhookOutcome { answer, retry_after_secs } = outcome;
-        if !matches!(answer, Ok(200..300)) {
-            tracing::info!(task.id = %id, attempt, delivery, ?answer, "a webhook or file is not taken");
-        }
-        let sent = Sent { delivery, attempt, tried: Try { at: self.now(), answer }, retry_after_secs };
-        transact(self, move |tx| notification::record_attempt(tx, id, &sent)).await
-    }
-
     /// Has the webhook and the files that have not arrived sent once more. The caller has checked who [owns](App::owns) the
     /// task.
     pub async fn notify_again(&self, id: TaskId) -> PortResult<Result<(), NotResent>> {
         let now = self.now();
         change_task(self, id, move |view| webhook::resend(view, id, now)).await
     }
+}
+
+/// Sends the next file of an ended task, or else its webhook, and queues what follows.
+pub(crate) async fn notify(app: &App, id: TaskId, attempt: u8) -> PortResult<()> {
+    let Some(sender) = &app.outbox.sender else {
+        tracing::warn!(task.id = %id, "this process sends no webhooks, and so loses one");
+        return Ok(());
+    };
+    let now = app.now();
+    let view = app.ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?;
+    // The client may have deleted the task.
+    let Some((stored, task)) = view.task(id) else { return Ok(()) };
+    let later = || {
+        let at = now.plus_secs(BUSY_SECS);
+        app.ports.queue.send(Effect::Notify { task: id, attempt, at }, Some(at))
+    };
+    let Some(_place) = app.outbox.enter(task.owner) else { return later().await };
+    let (delivery, outcome) = if let Some((index, delivery)) = task.next_delivery() {
+        let Some(outcome) = deliver(app, &**sender, id, task, delivery).await? else {
+            return later().await;
+        };
+        (Some(index), outcome)
+    } else if let Some(Webhook { url, secret }) = task.webhook.clone() {
+        let verdicts = load_verdicts(app, id, &task.results, now).await?;
+        // Without its tries the message is the same each time.
+        let body = TaskBody { webhook: None, ..TaskBody::new(id, task, stored.expires, None, &verdicts) };
+        let body = to_json(WebhookBody::new(event(task), body), load_warnings(app, id, task).await?);
+        (None, sender.send(&WebhookMessage { url, id: format!("msg_{id}"), secret, body }).await)
+    } else {
+        return Ok(());
+    };
+    let WebhookOutcome { answer, retry_after_secs } = outcome;
+    if !matches!(answer, Ok(200..300)) {
+        tracing::info!(task.id = %id, attempt, delivery, ?answer, "a webhook or file is not taken");
+    }
+    let sent = Sent { delivery, attempt, tried: Try { at: app.now(), answer }, retry_after_secs };
+    transact(app, move |tx| notification::record_attempt(tx, id, &sent)).await
 }
 
 /// Adds the warnings, for which the frozen [`WebhookBody`] has no field.

@@ -10,9 +10,12 @@ use sn17_domain::competition;
 use sn17_wire::duels::DuelRecord;
 
 use crate::App;
+use crate::clients::tasks::blob_if_any;
 use crate::files::blobs::put;
-use crate::files::pictures::Picture;
+use crate::files::pictures::{Picture, submission_picture, whole_picture};
+use crate::miners::roster::find_sessions;
 use crate::ports::{BlobKey, BlobRead, PortResult};
+use crate::prompts::collector::turn_page;
 use crate::transaction::{apply_rule, transact_at};
 
 /// Maximum number of duels made by one call, in case many are due because the clock stood still.
@@ -52,34 +55,18 @@ impl App {
             return Ok(0);
         }
         let backlog = self.ports.queue.backlog(QueueName::Judging).await?;
-        self.turn_page().await;
+        turn_page(self).await;
         let (now, policy) = (self.now(), &self.policy);
-        let active = self
-            .find_sessions(policy.duels.few_miners.below, &|_, session| session.is_active(now, policy))
-            .await?;
+        let active =
+            find_sessions(self, policy.duels.few_miners.below, &|_, session| session.is_active(now, policy))
+                .await?;
         let pace = Pace::among(&active, now, policy);
         for made in 0..DUELS_AT_ONCE {
-            if self.make_duel(backlog, pace.clone()).await?.is_none() {
+            if make_duel(self, backlog, pace.clone()).await?.is_none() {
                 return Ok(made);
             }
         }
         Ok(DUELS_AT_ONCE)
-    }
-
-    async fn make_duel(&self, backlog: u64, pace: Pace) -> PortResult<Option<DuelNonce>> {
-        let (now, policy) = (self.now(), self.policy);
-        let text_share = policy.miners.text_share;
-        let prompts =
-            (0..pace.draws).map(|_| self.prompts.draw_any(self.random(), text_share, &self.prompt_check));
-        let draw = Draw { task: TaskId::new(now, self.random()), prompts: prompts.collect(), backlog };
-        transact_at(self, now, move |tx| competition::make_duel(tx, &draw, &pace)).await
-    }
-
-    pub(crate) async fn look_after_duel(&self, nonce: DuelNonce) -> PortResult<()> {
-        let (now, policy) = (self.now(), self.policy);
-        let decide = move |view: &_| duel::look_after(view, nonce, now, &policy);
-        let load = LoadSpec::keys([Key::Duel(nonce)]);
-        apply_rule(self, now, load, decide).await
     }
 
     /// A duel in any state. None if it was never made or has expired.
@@ -106,11 +93,11 @@ impl App {
             return Ok(None);
         };
         let blob = duel_picture_key(nonce, place);
-        if let Some(png) = self.blob_if_any(&blob).await? {
+        if let Some(png) = blob_if_any(self, &blob).await? {
             return Ok(Some(DuelPicture { png, blob: Some(blob) }));
         }
         // Until the duel is published, its picture exists only where the judge found it.
-        let png = self.submission_picture(duel.task, side.hotkey, Picture::Grid).await?;
+        let png = submission_picture(self, duel.task, side.hotkey, Picture::Grid).await?;
         Ok(png.map(|png| DuelPicture { png, blob: None }))
     }
 
@@ -135,23 +122,6 @@ impl App {
         Ok(view.history(&hotkey).map(|(_, history)| history.clone()).unwrap_or_default())
     }
 
-    /// Copies a duel's pictures and its record to where they are kept for the same time: the pictures that come with
-    /// results are deleted much earlier. The record is written last, so that its readers find the pictures too. Safe
-    /// to repeat.
-    pub(crate) async fn publish_duel(&self, nonce: DuelNonce) -> PortResult<()> {
-        let Some(duel) = self.duel(nonce).await? else { return Ok(()) };
-        let Some(record) = DuelRecord::of(nonce, &duel, &self.validator) else { return Ok(()) };
-        let blobs = &*self.ports.blobs;
-        for (place, side) in [(DuelSide::Left, &duel.left), (DuelSide::Right, &duel.right)] {
-            let Entry::Delivered { .. } = side.entry else { continue };
-            // Perhaps no picture was made, or it was published earlier and has been deleted since.
-            if let Some(png) = self.whole_picture(duel.task, side.hotkey, Picture::Grid).await? {
-                put(blobs, &duel_picture_key(nonce, place), png).await?;
-            }
-        }
-        put(blobs, &duel_key(nonce), Bytes::from(record.to_json())).await
-    }
-
     /// The standings as last saved. None before the first time.
     pub async fn leaderboard(&self) -> PortResult<Option<Leaderboard>> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Leaderboard])).await?;
@@ -160,7 +130,7 @@ impl App {
 
     /// Computes the standings from every registered miner's record and saves them.
     pub async fn note_leaderboard(&self) -> PortResult<Leaderboard> {
-        let mut leaderboard = self.current_leaderboard().await?;
+        let mut leaderboard = current_leaderboard(self).await?;
         if self.regime.ranks_by_rating() {
             let performances =
                 crate::records::list::<sn17_core::on_demand::Performance>(&*self.ports.ledger, self.now())
@@ -173,38 +143,70 @@ impl App {
         apply_rule(self, self.now(), load, decide).await?;
         Ok(leaderboard)
     }
+}
 
-    pub(crate) async fn current_leaderboard(&self) -> PortResult<Leaderboard> {
-        let mut leaderboard = self.standings(&self.roster().await?).await?;
-        leaderboard.synthetic |= self.has_synthetic_duels().await?;
-        Ok(leaderboard)
-    }
+async fn make_duel(app: &App, backlog: u64, pace: Pace) -> PortResult<Option<DuelNonce>> {
+    let (now, policy) = (app.now(), app.policy);
+    let text_share = policy.miners.text_share;
+    let prompts = (0..pace.draws).map(|_| app.prompts.draw_any(app.random(), text_share, &app.prompt_check));
+    let draw = Draw { task: TaskId::new(now, app.random()), prompts: prompts.collect(), backlog };
+    transact_at(app, now, move |tx| competition::make_duel(tx, &draw, &pace)).await
+}
 
-    /// Whether any of the latest duels has scores from synthetic model weights.
-    async fn has_synthetic_duels(&self) -> PortResult<bool> {
-        let duels = self.duels(None, DUELS_OF_LABEL).await?;
-        Ok(duels.iter().any(|duel| duel.left.synthetic || duel.right.synthetic))
-    }
+pub(crate) async fn look_after_duel(app: &App, nonce: DuelNonce) -> PortResult<()> {
+    let (now, policy) = (app.now(), app.policy);
+    let decide = move |view: &_| duel::look_after(view, nonce, now, &policy);
+    let load = LoadSpec::keys([Key::Duel(nonce)]);
+    apply_rule(app, now, load, decide).await
+}
 
-    async fn standings(&self, neurons: &[Neuron]) -> PortResult<Leaderboard> {
-        let now = self.now();
-        let mut whole = View::default();
-        let records: Vec<Key> = neurons.iter().map(|neuron| Key::Record(neuron.hotkey)).collect();
-        self.read_into(&mut whole, &records, now).await?;
-        let histories = Leaderboard::histories(&whole, neurons, now, &self.policy);
-        self.read_into(&mut whole, &histories, now).await?;
-        Ok(Leaderboard::of(&whole, neurons, now, &self.policy))
-    }
-
-    async fn read_into(&self, whole: &mut View, keys: &[Key], now: sn17_core::UnixMs) -> PortResult<()> {
-        for chunk in keys.chunks(RECORDS_AT_ONCE) {
-            let view = self.ports.ledger.read(now, LoadSpec::keys(chunk.to_vec())).await?;
-            for (key, stored) in view.items() {
-                whole.insert(*key, stored.cloned());
-            }
+/// Copies a duel's pictures and its record to where they are kept for the same time: the pictures that come with
+/// results are deleted much earlier. The record is written last, so that its readers find the pictures too. Safe
+/// to repeat.
+pub(crate) async fn publish_duel(app: &App, nonce: DuelNonce) -> PortResult<()> {
+    let Some(duel) = app.duel(nonce).await? else { return Ok(()) };
+    let Some(record) = DuelRecord::of(nonce, &duel, &app.validator) else { return Ok(()) };
+    let blobs = &*app.ports.blobs;
+    for (place, side) in [(DuelSide::Left, &duel.left), (DuelSide::Right, &duel.right)] {
+        let Entry::Delivered { .. } = side.entry else { continue };
+        // Perhaps no picture was made, or it was published earlier and has been deleted since.
+        if let Some(png) = whole_picture(app, duel.task, side.hotkey, Picture::Grid).await? {
+            put(blobs, &duel_picture_key(nonce, place), png).await?;
         }
-        Ok(())
     }
+    put(blobs, &duel_key(nonce), Bytes::from(record.to_json())).await
+}
+
+pub(crate) async fn current_leaderboard(app: &App) -> PortResult<Leaderboard> {
+    let mut leaderboard = compute_standings(app, &app.roster().await?).await?;
+    leaderboard.synthetic |= has_synthetic_duels(app).await?;
+    Ok(leaderboard)
+}
+
+/// Whether any of the latest duels has scores from synthetic model weights.
+async fn has_synthetic_duels(app: &App) -> PortResult<bool> {
+    let duels = app.duels(None, DUELS_OF_LABEL).await?;
+    Ok(duels.iter().any(|duel| duel.left.synthetic || duel.right.synthetic))
+}
+
+async fn compute_standings(app: &App, neurons: &[Neuron]) -> PortResult<Leaderboard> {
+    let now = app.now();
+    let mut whole = View::default();
+    let records: Vec<Key> = neurons.iter().map(|neuron| Key::Record(neuron.hotkey)).collect();
+    read_into(app, &mut whole, &records, now).await?;
+    let histories = Leaderboard::histories(&whole, neurons, now, &app.policy);
+    read_into(app, &mut whole, &histories, now).await?;
+    Ok(Leaderboard::of(&whole, neurons, now, &app.policy))
+}
+
+async fn read_into(app: &App, whole: &mut View, keys: &[Key], now: sn17_core::UnixMs) -> PortResult<()> {
+    for chunk in keys.chunks(RECORDS_AT_ONCE) {
+        let view = app.ports.ledger.read(now, LoadSpec::keys(chunk.to_vec())).await?;
+        for (key, stored) in view.items() {
+            whole.insert(*key, stored.cloned());
+        }
+    }
+    Ok(())
 }
 
 /// The blob key of a duel's record.

@@ -14,8 +14,9 @@ use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Item, Key, ModelSet, P
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::App;
+use crate::clients::tasks::blob_if_any;
 use crate::files::blobs::former_blob;
-use crate::files::pictures::Picture;
+use crate::files::pictures::{Picture, submission_picture};
 use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::records::{self, ONLY, Record};
 
@@ -99,12 +100,12 @@ impl App {
     /// The winners in the gallery, the latest first. Free places are given to the latest winners of other prompts.
     pub async fn gallery(&self) -> PortResult<Vec<Winner>> {
         let now = self.now();
-        let (rev, mut places) = self.places().await?;
+        let (rev, mut places) = load_places(self).await?;
         let taken: Vec<DuelNonce> =
             places.iter().filter(|place| now < place.until).map(|place| place.duel).collect();
-        let mut winners = self.showable(self.winners_of(&taken).await?).await?;
+        let mut winners = showable(self, winners_of(self, &taken).await?).await?;
         let free = GALLERY_PLACES.saturating_sub(taken.len());
-        let new = if free > 0 { self.new_winners(&winners, free).await? } else { Vec::new() };
+        let new = if free > 0 { new_winners(self, &winners, free).await? } else { Vec::new() };
         if !new.is_empty() {
             let until = now.plus_secs(PLACE_SECS);
             places.extend(new.iter().map(|winner| Place { duel: winner.nonce, until }));
@@ -112,7 +113,7 @@ impl App {
                 Ok(true) => winners.extend(new),
                 // Another request was faster, and has chosen among the same duels.
                 Ok(false) => {
-                    let (_, places) = self.places().await?;
+                    let (_, places) = load_places(self).await?;
                     winners.extend(
                         new.into_iter().filter(|new| places.iter().any(|place| place.duel == new.nonce)),
                     );
@@ -126,10 +127,10 @@ impl App {
 
     /// The winner of this duel, if it has a place in the gallery.
     pub async fn gallery_winner(&self, nonce: DuelNonce) -> PortResult<Option<Winner>> {
-        if !self.places().await?.1.iter().any(|place| place.duel == nonce) {
+        if !load_places(self).await?.1.iter().any(|place| place.duel == nonce) {
             return Ok(None);
         }
-        Ok(self.winners_of(&[nonce]).await?.pop().filter(|winner| self.prompt_check.allows(&winner.prompt)))
+        Ok(winners_of(self, &[nonce]).await?.pop().filter(|winner| self.prompt_check.allows(&winner.prompt)))
     }
 
     /// A winner's splat as it was submitted. None if that has expired.
@@ -139,78 +140,77 @@ impl App {
         let Some(blob) = submission.and_then(|(_, submission)| submission.blob.clone()) else {
             return Ok(None);
         };
-        self.blob_if_any(&BlobKey(blob)).await
+        blob_if_any(self, &BlobKey(blob)).await
     }
 
     /// A picture of a winner's splat. None if there is none.
     pub async fn winner_picture(&self, winner: &Winner, picture: Picture) -> PortResult<Option<BlobRead>> {
-        self.submission_picture(winner.task, winner.hotkey, picture).await
+        submission_picture(self, winner.task, winner.hotkey, picture).await
     }
+}
 
-    /// The revision of their record, and the places whose files can be fetched.
-    async fn places(&self) -> PortResult<(Option<u64>, Vec<Place>)> {
-        let now = self.now();
-        let (rev, mut places): (_, Vec<Place>) =
-            match records::read::<Places>(&*self.ports.ledger, now, ONLY).await? {
-                Some(found) => (Some(found.rev), found.value.0),
-                None => {
-                    let json = former_blob(&*self.ports.blobs, FORMER_PLACES).await?.unwrap_or_default();
-                    (None, serde_json::from_slice(&json).unwrap_or_default())
-                }
-            };
-        places.retain(|place| now < place.until.plus_secs(GRACE_SECS));
-        Ok((rev, places))
-    }
-
-    async fn winners_of(&self, duels: &[DuelNonce]) -> PortResult<Vec<Winner>> {
-        if duels.is_empty() {
-            return Ok(Vec::new());
-        }
-        let load = LoadSpec::keys(duels.iter().copied().map(Key::Duel));
-        let view = self.ports.ledger.read(self.now(), load).await?;
-        Ok(duels.iter().filter_map(|nonce| Winner::of(*nonce, view.duel(*nonce)?.1)).collect())
-    }
-
-    /// At most `count` of the latest winners, each with a prompt and a file that no other one has.
-    async fn new_winners(&self, shown: &[Winner], count: usize) -> PortResult<Vec<Winner>> {
-        let now = self.now();
-        let since = DuelNonce(now.secs().saturating_sub(self.policy.submissions.lifetime_secs));
-        let duels = self.ports.ledger.duels(now, since, None, CANDIDATES).await?;
-        let winner = |(nonce, stored): (DuelNonce, Stored)| {
-            let Item::Duel(duel) = stored.item else { return None };
-            Winner::of(nonce, &duel).filter(|winner| shown.iter().all(|other| other.prompt != winner.prompt))
-        };
-        let mut new: Vec<Winner> = Vec::new();
-        for winner in self.showable(duels.into_iter().filter_map(winner).collect()).await? {
-            if new.len() < count
-                && new
-                    .iter()
-                    .chain(shown)
-                    .all(|other| other.prompt != winner.prompt && other.sha256 != winner.sha256)
-            {
-                new.push(winner);
+/// The revision of their record, and the places whose files can be fetched.
+async fn load_places(app: &App) -> PortResult<(Option<u64>, Vec<Place>)> {
+    let now = app.now();
+    let (rev, mut places): (_, Vec<Place>) =
+        match records::read::<Places>(&*app.ports.ledger, now, ONLY).await? {
+            Some(found) => (Some(found.rev), found.value.0),
+            None => {
+                let json = former_blob(&*app.ports.blobs, FORMER_PLACES).await?.unwrap_or_default();
+                (None, serde_json::from_slice(&json).unwrap_or_default())
             }
-        }
-        Ok(new)
-    }
+        };
+    places.retain(|place| now < place.until.plus_secs(GRACE_SECS));
+    Ok((rev, places))
+}
 
-    /// Those whose splats are small enough and stay for a while, and whose prompts the operator has not refused since.
-    async fn showable(&self, mut winners: Vec<Winner>) -> PortResult<Vec<Winner>> {
-        if winners.is_empty() {
-            return Ok(winners);
-        }
-        let now = self.now();
-        let view =
-            self.ports.ledger.read(now, LoadSpec::keys(winners.iter().map(Winner::submission))).await?;
-        winners.retain_mut(|winner| {
-            let Some((stored, submission)) = view.submission(winner.task, &winner.hotkey) else {
-                return false;
-            };
-            winner.sha256 = Some(submission.sha256);
-            stored.expires.is_none_or(|expires| now.plus_secs(GRACE_SECS) < expires)
-                && submission.bytes <= GALLERY_SPLAT_BYTES_MAX
-                && self.prompt_check.allows(&winner.prompt)
-        });
-        Ok(winners)
+async fn winners_of(app: &App, duels: &[DuelNonce]) -> PortResult<Vec<Winner>> {
+    if duels.is_empty() {
+        return Ok(Vec::new());
     }
+    let load = LoadSpec::keys(duels.iter().copied().map(Key::Duel));
+    let view = app.ports.ledger.read(app.now(), load).await?;
+    Ok(duels.iter().filter_map(|nonce| Winner::of(*nonce, view.duel(*nonce)?.1)).collect())
+}
+
+/// At most `count` of the latest winners, each with a prompt and a file that no other one has.
+async fn new_winners(app: &App, shown: &[Winner], count: usize) -> PortResult<Vec<Winner>> {
+    let now = app.now();
+    let since = DuelNonce(now.secs().saturating_sub(app.policy.submissions.lifetime_secs));
+    let duels = app.ports.ledger.duels(now, since, None, CANDIDATES).await?;
+    let winner = |(nonce, stored): (DuelNonce, Stored)| {
+        let Item::Duel(duel) = stored.item else { return None };
+        Winner::of(nonce, &duel).filter(|winner| shown.iter().all(|other| other.prompt != winner.prompt))
+    };
+    let mut new: Vec<Winner> = Vec::new();
+    for winner in showable(app, duels.into_iter().filter_map(winner).collect()).await? {
+        if new.len() < count
+            && new
+                .iter()
+                .chain(shown)
+                .all(|other| other.prompt != winner.prompt && other.sha256 != winner.sha256)
+        {
+            new.push(winner);
+        }
+    }
+    Ok(new)
+}
+
+/// Those whose splats are small enough and stay for a while, and whose prompts the operator has not refused since.
+async fn showable(app: &App, mut winners: Vec<Winner>) -> PortResult<Vec<Winner>> {
+    if winners.is_empty() {
+        return Ok(winners);
+    }
+    let now = app.now();
+    let view = app.ports.ledger.read(now, LoadSpec::keys(winners.iter().map(Winner::submission))).await?;
+    winners.retain_mut(|winner| {
+        let Some((stored, submission)) = view.submission(winner.task, &winner.hotkey) else {
+            return false;
+        };
+        winner.sha256 = Some(submission.sha256);
+        stored.expires.is_none_or(|expires| now.plus_secs(GRACE_SECS) < expires)
+            && submission.bytes <= GALLERY_SPLAT_BYTES_MAX
+            && app.prompt_check.allows(&winner.prompt)
+    });
+    Ok(winners)
 }

@@ -14,7 +14,11 @@ use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow};
 use sn17_wire::v1::{MinerState, PeoplesChoices, PeoplesRating};
 
 use crate::App;
+use crate::choices::ranking::opinions_of;
+use crate::competition::duels::current_leaderboard;
 use crate::on_demand::MinerCost;
+use crate::on_demand::costs::miner_costs;
+use crate::on_demand::miners::load_lineup;
 use crate::ports::PortResult;
 use crate::records::{self, Record};
 
@@ -87,62 +91,63 @@ impl App {
         let miners = saved.as_ref().map_or(0, |saved| saved.rows.len());
         let leaderboard = match saved {
             _ if self.regime.ranks_by_rating() && miners <= LIVE_MINERS_MAX => {
-                self.current_leaderboard().await?
+                current_leaderboard(self).await?
             }
             Some(saved) if miners > 0 || self.roster().await?.is_empty() => saved,
             // None were saved since the first miner came.
             Some(_) | None => self.note_leaderboard().await?,
         };
-        self.ranking_of(leaderboard).await
+        ranking_of(self, leaderboard).await
     }
 
     pub async fn miner_list(&self) -> PortResult<MinerList> {
         let members = records::list::<Member>(&*self.ports.ledger, self.now()).await?;
         let invited =
             members.into_iter().filter_map(|(name, member)| Some((name, member.expires()?.secs()))).collect();
-        let states = self.lineup().await?.map(|lineup| lineup.states(Audience::Operator)).unwrap_or_default();
-        let costs = self.miner_costs().await?;
+        let states =
+            load_lineup(self).await?.map(|lineup| lineup.states(Audience::Operator)).unwrap_or_default();
+        let costs = miner_costs(self).await?;
         Ok(MinerList {
-            ranking: self.ranking_of(self.current_leaderboard().await?).await?,
+            ranking: ranking_of(self, current_leaderboard(self).await?).await?,
             invited,
             states,
             costs,
         })
     }
+}
 
-    async fn ranking_of(&self, mut leaderboard: Leaderboard) -> PortResult<Ranking> {
-        let (store, now, on_demand) = (&*self.ports.ledger, self.now(), self.regime.ranks_by_rating());
-        let (mut present, mut performances) = (BTreeMap::new(), BTreeMap::new());
-        if on_demand {
-            leaderboard.rows.sort_by(|a, b| b.rating.total_cmp(&a.rating));
-            present = records::list::<MinerStatus>(store, now).await?;
-            performances = records::list::<Performance>(store, now).await?;
-        }
-        let mut names = self.miner_names().await?;
-        let LeaderboardReply { taken, synthetic, rows } = LeaderboardReply::of(&leaderboard);
-        let synthetic = synthetic || performances.values().any(|performance| performance.synthetic);
-        let opinions = self.opinions_of(&leaderboard.rows).await?;
-        let precedence = match opinions.as_ref().zip(self.regime.presence_rules()) {
-            Some((opinions, rules)) => opinions.precedence(&performances, rules),
-            None => Precedence::default(),
-        };
-        let people = opinions.as_ref().map(|opinions| opinions.peoples_choices(&precedence));
-        let rows = rows.into_iter().zip(&leaderboard.rows).map(|(row, miner)| {
-            let performance = performances.remove(&row.hotkey).unwrap_or_default();
-            let work = opinions.as_ref().map(|opinions| WorkFigures {
-                present: present
-                    .get(&row.hotkey)
-                    .is_some_and(|miner| now < miner.presence.until && miner.presence.has_pulled()),
-                tasks: performance.tasks(),
-                accepted_share: performance.accepted_share(),
-                median_secs: performance.median_ms().map(|ms| Duration::from_millis(ms).as_secs_f64()),
-                margin: opinions.judges_margin(miner),
-                level_with: opinions.level_for_the_judge(miner),
-                people: opinions.peoples_rating(miner.hotkey),
-            });
-            let name = names.remove(&miner.hotkey);
-            RankedMiner { row, name, work }
-        });
-        Ok(Ranking { taken, synthetic, on_demand, rows: rows.collect(), people, precedence })
+async fn ranking_of(app: &App, mut leaderboard: Leaderboard) -> PortResult<Ranking> {
+    let (store, now, on_demand) = (&*app.ports.ledger, app.now(), app.regime.ranks_by_rating());
+    let (mut present, mut performances) = (BTreeMap::new(), BTreeMap::new());
+    if on_demand {
+        leaderboard.rows.sort_by(|a, b| b.rating.total_cmp(&a.rating));
+        present = records::list::<MinerStatus>(store, now).await?;
+        performances = records::list::<Performance>(store, now).await?;
     }
+    let mut names = app.miner_names().await?;
+    let LeaderboardReply { taken, synthetic, rows } = LeaderboardReply::of(&leaderboard);
+    let synthetic = synthetic || performances.values().any(|performance| performance.synthetic);
+    let opinions = opinions_of(app, &leaderboard.rows).await?;
+    let precedence = match opinions.as_ref().zip(app.regime.presence_rules()) {
+        Some((opinions, rules)) => opinions.precedence(&performances, rules),
+        None => Precedence::default(),
+    };
+    let people = opinions.as_ref().map(|opinions| opinions.peoples_choices(&precedence));
+    let rows = rows.into_iter().zip(&leaderboard.rows).map(|(row, miner)| {
+        let performance = performances.remove(&row.hotkey).unwrap_or_default();
+        let work = opinions.as_ref().map(|opinions| WorkFigures {
+            present: present
+                .get(&row.hotkey)
+                .is_some_and(|miner| now < miner.presence.until && miner.presence.has_pulled()),
+            tasks: performance.tasks(),
+            accepted_share: performance.accepted_share(),
+            median_secs: performance.median_ms().map(|ms| Duration::from_millis(ms).as_secs_f64()),
+            margin: opinions.judges_margin(miner),
+            level_with: opinions.level_for_the_judge(miner),
+            people: opinions.peoples_rating(miner.hotkey),
+        });
+        let name = names.remove(&miner.hotkey);
+        RankedMiner { row, name, work }
+    });
+    Ok(Ranking { taken, synthetic, on_demand, rows: rows.collect(), people, precedence })
 }

@@ -54,64 +54,59 @@ impl Record for Profiles {
     }
 }
 
-impl App {
-    /// Remembers a result that has a profile and is good enough to count. Returns when the miner's results were received that
-    /// it repeats, in Unix seconds. Safe to repeat (SB-1).
-    ///
-    /// A failure holds up no verdict: the result then counts, and is not remembered.
-    pub(crate) async fn note_profile(
-        &self,
-        task: TaskId,
-        hotkey: Hotkey,
-        received: &Received,
-        scored: &Scored,
-    ) -> Vec<u64> {
-        let (Finding::Measured { metrics, .. }, Some(profile)) = (&scored.finding, scored.remarks.profile)
-        else {
-            return Vec::new();
-        };
-        let refusal = scored.remarks.refusal.as_deref();
-        if Assessment::new(metrics, refusal, &self.policy.metrics, received.threshold).fault.is_some() {
-            return Vec::new();
-        }
-        let entry =
-            Entry::new(task, received.at, &received.prompt, profile).with_meaning(scored.remarks.meaning);
-        self.add_profile(&ss58::encode(&hotkey), &entry).await.unwrap_or_else(|error| {
-            tracing::warn!(task.id = %task, %error, "a result is not compared with its miner's recent ones");
-            Vec::new()
-        })
+/// Remembers a result that has a profile and is good enough to count. Returns when the miner's results were received that
+/// it repeats, in Unix seconds. Safe to repeat (SB-1).
+///
+/// A failure holds up no verdict: the result then counts, and is not remembered.
+pub(crate) async fn note_profile(
+    app: &App,
+    task: TaskId,
+    hotkey: Hotkey,
+    received: &Received,
+    scored: &Scored,
+) -> Vec<u64> {
+    let (Finding::Measured { metrics, .. }, Some(profile)) = (&scored.finding, scored.remarks.profile) else {
+        return Vec::new();
+    };
+    let refusal = scored.remarks.refusal.as_deref();
+    if Assessment::new(metrics, refusal, &app.policy.metrics, received.threshold).fault.is_some() {
+        return Vec::new();
     }
+    let entry = Entry::new(task, received.at, &received.prompt, profile).with_meaning(scored.remarks.meaning);
+    add_profile(app, &ss58::encode(&hotkey), &entry).await.unwrap_or_else(|error| {
+        tracing::warn!(task.id = %task, %error, "a result is not compared with its miner's recent ones");
+        Vec::new()
+    })
+}
 
-    async fn add_profile(&self, address: &str, entry: &Entry) -> PortResult<Vec<u64>> {
-        if let Some(repeated) = self.store_profile(address, entry.clone(), None).await? {
-            return Ok(repeated);
-        }
-        let former = former_blob(&*self.ports.blobs, &format!("previews/{address}/recent.profiles")).await?;
-        Ok(self
-            .store_profile(address, entry.clone(), Some(former.unwrap_or_default().into()))
-            .await?
-            .unwrap_or_default())
+async fn add_profile(app: &App, address: &str, entry: &Entry) -> PortResult<Vec<u64>> {
+    if let Some(repeated) = store_profile(app, address, entry.clone(), None).await? {
+        return Ok(repeated);
     }
+    let former = former_blob(&*app.ports.blobs, &format!("previews/{address}/recent.profiles")).await?;
+    Ok(store_profile(app, address, entry.clone(), Some(former.unwrap_or_default().into()))
+        .await?
+        .unwrap_or_default())
+}
 
-    /// Returns `None` if the miner has no record yet and no `initial` profiles are given.
-    async fn store_profile(
-        &self,
-        address: &str,
-        entry: Entry,
-        initial: Option<Vec<u8>>,
-    ) -> PortResult<Option<Vec<u64>>> {
-        let key = RecordKey::<Profiles>::new(address);
-        transact(self, move |tx| {
-            let stored =
-                tx.get(&key)?.map(|profiles| BASE64_STANDARD.decode(profiles.base64).unwrap_or_default());
-            let Some(bytes) = stored.as_ref().or(initial.as_ref()) else { return Ok(None) };
-            let mut recent = Recent::from_bytes(bytes).unwrap_or_default();
-            let repeated = recent.add(entry.clone(), &tx.policy.rewards);
-            // A result may be scored long after its receipt.
-            let until = tx.now.plus_secs(tx.policy.rewards.window_secs + tx.policy.submissions.lifetime_secs);
-            tx.put(&key, &Profiles { base64: BASE64_STANDARD.encode(recent.to_bytes()), until })?;
-            Ok(Some(repeated))
-        })
-        .await
-    }
+/// Returns `None` if the miner has no record yet and no `initial` profiles are given.
+async fn store_profile(
+    app: &App,
+    address: &str,
+    entry: Entry,
+    initial: Option<Vec<u8>>,
+) -> PortResult<Option<Vec<u64>>> {
+    let key = RecordKey::<Profiles>::new(address);
+    transact(app, move |tx| {
+        let stored =
+            tx.get(&key)?.map(|profiles| BASE64_STANDARD.decode(profiles.base64).unwrap_or_default());
+        let Some(bytes) = stored.as_ref().or(initial.as_ref()) else { return Ok(None) };
+        let mut recent = Recent::from_bytes(bytes).unwrap_or_default();
+        let repeated = recent.add(entry.clone(), &tx.policy.rewards);
+        // A result may be scored long after its receipt.
+        let until = tx.now.plus_secs(tx.policy.rewards.window_secs + tx.policy.submissions.lifetime_secs);
+        tx.put(&key, &Profiles { base64: BASE64_STANDARD.encode(recent.to_bytes()), until })?;
+        Ok(Some(repeated))
+    })
+    .await
 }

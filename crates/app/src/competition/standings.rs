@@ -67,47 +67,47 @@ impl App {
         miners: Vec<MinerStanding>,
         mode: RestoreMode,
     ) -> PortResult<Vec<Restored>> {
-        let restored = stream::iter(miners).map(|miner| self.restore_standing(miner, mode));
+        let restored = stream::iter(miners).map(|miner| restore_standing(self, miner, mode));
         restored.buffered(PARALLEL).try_collect().await
     }
 
     /// Whether any registered miner has been rated or paid for a result.
     pub async fn has_standings(&self) -> PortResult<bool> {
         let fresh = Record::fresh(&self.policy);
-        self.has_record(|record| *record != fresh).await
+        has_record(self, |record| *record != fresh).await
     }
 
     /// Whether real models have scored the last result that any registered miner was rewarded for.
     pub async fn has_real_scores(&self) -> PortResult<bool> {
-        self.has_record(is_really_scored).await
+        has_record(self, is_really_scored).await
     }
+}
 
-    async fn has_record(&self, is_wanted: impl Fn(&Record) -> bool) -> PortResult<bool> {
-        let mut after = None;
-        loop {
-            let page = self.export_standings(after).await?;
-            if page.miners.iter().any(|miner| is_wanted(&miner.record)) {
-                return Ok(true);
-            }
-            after = page.next;
-            if after.is_none() {
-                return Ok(false);
-            }
+async fn has_record(app: &App, is_wanted: impl Fn(&Record) -> bool) -> PortResult<bool> {
+    let mut after = None;
+    loop {
+        let page = app.export_standings(after).await?;
+        if page.miners.iter().any(|miner| is_wanted(&miner.record)) {
+            return Ok(true);
+        }
+        after = page.next;
+        if after.is_none() {
+            return Ok(false);
         }
     }
+}
 
-    async fn restore_standing(&self, miner: MinerStanding, mode: RestoreMode) -> PortResult<Restored> {
-        let (now, policy) = (self.now(), self.policy);
-        let load = standings::load(miner.hotkey);
-        match mode {
-            RestoreMode::DryRun => {
-                let view = self.ports.ledger.read(now, load).await?;
-                Ok(standings::preview(&view, &miner, now, &policy))
-            }
-            RestoreMode::Apply => {
-                let decide = move |view: &_| standings::restore(view, &miner, now, &policy);
-                apply_rule(self, now, load, decide).await
-            }
+async fn restore_standing(app: &App, miner: MinerStanding, mode: RestoreMode) -> PortResult<Restored> {
+    let (now, policy) = (app.now(), app.policy);
+    let load = standings::load(miner.hotkey);
+    match mode {
+        RestoreMode::DryRun => {
+            let view = app.ports.ledger.read(now, load).await?;
+            Ok(standings::preview(&view, &miner, now, &policy))
+        }
+        RestoreMode::Apply => {
+            let decide = move |view: &_| standings::restore(view, &miner, now, &policy);
+            apply_rule(app, now, load, decide).await
         }
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! The store deletes that folder by age, so a task that is kept for longer may have its mesh made again.
 
-mod choices;
+pub(crate) mod choices;
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -18,8 +18,11 @@ use sn17_core::state::{Key, KeyHash, Task, TaskResult};
 use sn17_splat::{Limits, MeshFormat, MeshOptions};
 
 use crate::App;
+use crate::clients::tasks::{blob_if_any, withholds_files};
 use crate::files::blobs::{put, whole};
+use crate::files::meshes::choices::count_choice;
 use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
+
 pub use choices::MeshRequest;
 
 /// Meshes that a process makes or has waiting. It makes one at a time, in some 300 MB.
@@ -143,73 +146,70 @@ impl App {
         result: &TaskResult,
         request: MeshRequest,
     ) -> PortResult<Result<BlobRead, NoMesh>> {
-        if self.withholds_files(task) {
+        if withholds_files(self, task) {
             return Ok(Err(NoMesh::NotEnded));
         }
         let key = request.file_key(id, result.hotkey);
-        let mesh = match self.blob_if_any(&key).await? {
+        let mesh = match blob_if_any(self, &key).await? {
             Some(mesh) => mesh,
-            None => match self.make_mesh(id, task.owner, result, request).await? {
+            None => match make_mesh(self, id, task.owner, result, request).await? {
                 Ok(()) => self.ports.blobs.get(&key).await?,
                 Err(reason) => return Ok(Err(reason)),
             },
         };
         Ok(if mesh.bytes == 0 { Err(NoMesh::NoSurface) } else { Ok(mesh) })
     }
+}
 
-    /// Stores a mesh, unless a request that came earlier does.
-    pub(crate) async fn make_mesh(
-        &self,
-        id: TaskId,
-        owner: KeyHash,
-        result: &TaskResult,
-        request: MeshRequest,
-    ) -> PortResult<Result<(), NoMesh>> {
-        let key = request.file_key(id, result.hotkey);
-        let Some(maker) = &self.meshes else { return Ok(Err(NoMesh::NotMadeHere)) };
-        let Some(_waiting) = maker.enter(&key, owner) else { return Ok(Err(NoMesh::Busy)) };
-        let turn = Arc::clone(&maker.turn).lock_owned().await;
-        if self.blob_if_any(&key).await?.is_some() {
-            return Ok(Ok(()));
-        }
-        self.ports.blobs.check_room().await?;
-        if !self.count_choice(id, result.hotkey, request).await? {
-            return Ok(Err(NoMesh::TooManyChoices));
-        }
-        let surface_key = request.surface_key(id, result.hotkey);
-        let (source, is_surface) = if let Some(surface) = self.blob_if_any(&surface_key).await? {
-            (whole(surface, &surface_key.0, SURFACE_BYTES_MAX, |_| true).await?, true)
-        } else if let Some(splat) = self.blob_if_any(&BlobKey(result.blob.clone())).await? {
-            (whole(splat, &result.blob, self.policy.submissions.splat_bytes_max, |_| true).await?, false)
-        } else {
-            return Ok(Err(NoMesh::Deleted));
-        };
-        let (make, encode) = (Arc::clone(&maker.surface), Arc::clone(&maker.encode));
-        let (ports, limits, now, key) = (self.ports.clone(), self.splat_limits(), self.now(), key.clone());
-        // The work keeps the turn and stores its result, because it goes on if the client disconnects.
-        let work = async move {
-            let (_turn, blobs, mut surface) = (turn, &*ports.blobs, source);
-            if !is_surface {
-                surface = make(&surface, &limits, request.options)?.into();
-                put(blobs, &surface_key, surface.clone()).await?;
-            }
-            let file = if surface.is_empty() {
-                Vec::new()
-            } else {
-                encode(&surface, request.format, request.options)?
-            };
-            put(blobs, &key, file.into()).await?;
-            if ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?.task(id).is_none() {
-                blobs.delete(&key).await?;
-                blobs.delete(&surface_key).await?;
-                return Ok(Err(NoMesh::Deleted));
-            }
-            Ok(Ok(()))
-        };
-        let (sender, receiver) = oneshot::channel();
-        (maker.spawn)(Box::pin(async move { drop(sender.send(work.await)) }));
-        receiver.await.map_err(|_| failed("its thread has panicked"))?
+/// Stores a mesh, unless a request that came earlier does.
+pub(crate) async fn make_mesh(
+    app: &App,
+    id: TaskId,
+    owner: KeyHash,
+    result: &TaskResult,
+    request: MeshRequest,
+) -> PortResult<Result<(), NoMesh>> {
+    let key = request.file_key(id, result.hotkey);
+    let Some(maker) = &app.meshes else { return Ok(Err(NoMesh::NotMadeHere)) };
+    let Some(_waiting) = maker.enter(&key, owner) else { return Ok(Err(NoMesh::Busy)) };
+    let turn = Arc::clone(&maker.turn).lock_owned().await;
+    if blob_if_any(app, &key).await?.is_some() {
+        return Ok(Ok(()));
     }
+    app.ports.blobs.check_room().await?;
+    if !count_choice(app, id, result.hotkey, request).await? {
+        return Ok(Err(NoMesh::TooManyChoices));
+    }
+    let surface_key = request.surface_key(id, result.hotkey);
+    let (source, is_surface) = if let Some(surface) = blob_if_any(app, &surface_key).await? {
+        (whole(surface, &surface_key.0, SURFACE_BYTES_MAX, |_| true).await?, true)
+    } else if let Some(splat) = blob_if_any(app, &BlobKey(result.blob.clone())).await? {
+        (whole(splat, &result.blob, app.policy.submissions.splat_bytes_max, |_| true).await?, false)
+    } else {
+        return Ok(Err(NoMesh::Deleted));
+    };
+    let (make, encode) = (Arc::clone(&maker.surface), Arc::clone(&maker.encode));
+    let (ports, limits, now, key) = (app.ports.clone(), app.splat_limits(), app.now(), key.clone());
+    // The work keeps the turn and stores its result, because it goes on if the client disconnects.
+    let work = async move {
+        let (_turn, blobs, mut surface) = (turn, &*ports.blobs, source);
+        if !is_surface {
+            surface = make(&surface, &limits, request.options)?.into();
+            put(blobs, &surface_key, surface.clone()).await?;
+        }
+        let file =
+            if surface.is_empty() { Vec::new() } else { encode(&surface, request.format, request.options)? };
+        put(blobs, &key, file.into()).await?;
+        if ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?.task(id).is_none() {
+            blobs.delete(&key).await?;
+            blobs.delete(&surface_key).await?;
+            return Ok(Err(NoMesh::Deleted));
+        }
+        Ok(Ok(()))
+    };
+    let (sender, receiver) = oneshot::channel();
+    (maker.spawn)(Box::pin(async move { drop(sender.send(work.await)) }));
+    receiver.await.map_err(|_| failed("its thread has panicked"))?
 }
 
 #[cfg(test)]

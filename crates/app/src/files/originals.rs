@@ -1,8 +1,8 @@
 //! Generators' own meshes as clients get them. `originals::receiving` takes them from miners.
 
-mod filing;
-mod receiving;
-mod record;
+pub(crate) mod filing;
+pub(crate) mod receiving;
+pub(crate) mod record;
 
 use std::collections::BTreeMap;
 
@@ -13,6 +13,8 @@ use sn17_domain::task::source_mesh::MeshStage;
 use sn17_domain::{results, source_meshes, stored};
 
 use crate::App;
+use crate::clients::tasks::{blob_if_any, withholds_files};
+use crate::files::originals::record::stored_originals;
 use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::transaction::{transact, transact_at};
 use record::{checked_key, upload_key};
@@ -36,50 +38,7 @@ pub struct OriginalOffer {
 impl App {
     /// The originals of a task's results, refused ones included, that are ready or on their way, by miner.
     pub async fn originals(&self, id: TaskId, task: &Task) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
-        self.originals_updating(id, task, &mut TaskMetadata::default()).await
-    }
-
-    /// Like [`Self::originals`]. The same read brings the mesh gaps in `entry` up to date.
-    pub(crate) async fn originals_updating(
-        &self,
-        id: TaskId,
-        task: &Task,
-        entry: &mut TaskMetadata,
-    ) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
-        let has_any =
-            task.holders.iter().any(|holder| results::is_delivered(task, holder.hotkey, &self.regime));
-        if !has_any || self.withholds_files(task) {
-            return Ok(BTreeMap::new());
-        }
-        let mut all = self.stored_originals(id).await?;
-        if stored::has_labels(task, &self.regime) {
-            entry.update_mesh_gaps(&all);
-        }
-        all.retain(|one| {
-            source_meshes::is_offered(one, task, self.now(), &self.policy)
-                && results::is_delivered(task, one.hotkey, &self.regime)
-        });
-        let offers = all.iter().map(|one| {
-            let is_kept = one.stage == MeshStage::Kept;
-            (
-                one.hotkey,
-                OriginalOffer {
-                    bytes: one.bytes,
-                    is_ready: is_kept || one.stage == MeshStage::Checked,
-                    is_kept,
-                },
-            )
-        });
-        Ok(offers.collect())
-    }
-
-    /// Stores the mesh gaps in the task's entry, which lists read and which lives as long as the task.
-    pub(crate) async fn store_mesh_gaps(&self, id: TaskId, task: &Task) -> PortResult<()> {
-        if !stored::has_labels(task, &self.regime) {
-            return Ok(());
-        }
-        let owner = task.owner;
-        transact(self, move |tx| source_meshes::store_gaps(tx, id, owner)).await
+        originals_updating(self, id, task, &mut TaskMetadata::default()).await
     }
 
     /// A result's original, after a short wait if it is on its way.
@@ -95,7 +54,7 @@ impl App {
                 let key = kept_original_key(&result.blob)
                     .filter(|_| offer.is_kept)
                     .unwrap_or_else(|| checked_key(id, result.hotkey));
-                return Ok(self.blob_if_any(&key).await?.map(|blob| (key, blob)));
+                return Ok(blob_if_any(self, &key).await?.map(|blob| (key, blob)));
             }
             if self.now() >= until {
                 break;
@@ -105,17 +64,55 @@ impl App {
         }
         Ok(None)
     }
+}
 
-    /// Starts the lifetime of a task's originals anew, and returns the blobs that they may have. `as_of` is when they still counted.
-    pub(crate) async fn renew_originals(&self, id: TaskId, as_of: UnixMs) -> PortResult<Vec<BlobKey>> {
-        let now = self.now();
-        transact_at(self, as_of, move |tx| source_meshes::renew(tx, id, now)).await?;
-        self.original_blobs(id).await
+/// Like [`App::originals`]. The same read brings the mesh gaps in `entry` up to date.
+pub(crate) async fn originals_updating(
+    app: &App,
+    id: TaskId,
+    task: &Task,
+    entry: &mut TaskMetadata,
+) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
+    let has_any = task.holders.iter().any(|holder| results::is_delivered(task, holder.hotkey, &app.regime));
+    if !has_any || withholds_files(app, task) {
+        return Ok(BTreeMap::new());
     }
+    let mut all = stored_originals(app, id).await?;
+    if stored::has_labels(task, &app.regime) {
+        entry.update_mesh_gaps(&all);
+    }
+    all.retain(|one| {
+        source_meshes::is_offered(one, task, app.now(), &app.policy)
+            && results::is_delivered(task, one.hotkey, &app.regime)
+    });
+    let offers = all.iter().map(|one| {
+        let is_kept = one.stage == MeshStage::Kept;
+        (
+            one.hotkey,
+            OriginalOffer { bytes: one.bytes, is_ready: is_kept || one.stage == MeshStage::Checked, is_kept },
+        )
+    });
+    Ok(offers.collect())
+}
 
-    /// The blobs that a task's originals may have outside of the folder `kept`.
-    pub(crate) async fn original_blobs(&self, id: TaskId) -> PortResult<Vec<BlobKey>> {
-        let all = self.stored_originals(id).await?;
-        Ok(all.iter().flat_map(|one| [upload_key(id, one.hotkey), checked_key(id, one.hotkey)]).collect())
+/// Stores the mesh gaps in the task's entry, which lists read and which lives as long as the task.
+pub(crate) async fn store_mesh_gaps(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
+    if !stored::has_labels(task, &app.regime) {
+        return Ok(());
     }
+    let owner = task.owner;
+    transact(app, move |tx| source_meshes::store_gaps(tx, id, owner)).await
+}
+
+/// Starts the lifetime of a task's originals anew, and returns the blobs that they may have. `as_of` is when they still counted.
+pub(crate) async fn renew_originals(app: &App, id: TaskId, as_of: UnixMs) -> PortResult<Vec<BlobKey>> {
+    let now = app.now();
+    transact_at(app, as_of, move |tx| source_meshes::renew(tx, id, now)).await?;
+    original_blobs(app, id).await
+}
+
+/// The blobs that a task's originals may have outside of the folder `kept`.
+pub(crate) async fn original_blobs(app: &App, id: TaskId) -> PortResult<Vec<BlobKey>> {
+    let all = stored_originals(app, id).await?;
+    Ok(all.iter().flat_map(|one| [upload_key(id, one.hotkey), checked_key(id, one.hotkey)]).collect())
 }

@@ -1,6 +1,6 @@
 //! The pictures of a submission: what they are, and where they are stored.
 
-mod bundle;
+pub(crate) mod bundle;
 
 use bytes::Bytes;
 use sn17_core::state::TaskResult;
@@ -8,6 +8,7 @@ use sn17_core::{Hotkey, TaskId};
 use sn17_wire::ss58;
 
 use crate::App;
+use crate::clients::tasks::blob_if_any;
 use crate::files::blobs::{beside_kept, put, whole};
 use crate::ports::{BlobKey, BlobRead, PortResult};
 
@@ -72,42 +73,6 @@ pub(crate) fn kept_key(splat: &str, picture: Picture) -> Option<BlobKey> {
 }
 
 impl App {
-    /// Stores the pictures of a submission.
-    pub(crate) async fn keep_previews(
-        &self,
-        task: TaskId,
-        hotkey: Hotkey,
-        previews: &Previews,
-    ) -> PortResult<()> {
-        put(&*self.ports.blobs, &bundle_key(task, hotkey), bundle::pack(previews)).await
-    }
-
-    /// A picture of a submission. None if there is none.
-    pub(crate) async fn submission_picture(
-        &self,
-        task: TaskId,
-        hotkey: Hotkey,
-        picture: Picture,
-    ) -> PortResult<Option<BlobRead>> {
-        let key = bundle_key(task, hotkey);
-        match self.blob_if_any(&key).await? {
-            Some(bundle) => bundle::unpack(key, bundle, picture).await.map(Some),
-            None => self.blob_if_any(&single_key(task, hotkey, picture)).await,
-        }
-    }
-
-    /// The same, read whole.
-    pub(crate) async fn whole_picture(
-        &self,
-        task: TaskId,
-        hotkey: Hotkey,
-        picture: Picture,
-    ) -> PortResult<Option<Bytes>> {
-        let Some(read) = self.submission_picture(task, hotkey, picture).await? else { return Ok(None) };
-        let name = format!("{} of task {task}", picture.name());
-        whole(read, &name, PICTURE_BYTES_MAX, |_| true).await.map(Some)
-    }
-
     /// A picture of one of the task's results, also while the task is open. None if there is none.
     pub async fn result_picture(
         &self,
@@ -115,20 +80,56 @@ impl App {
         result: &TaskResult,
         picture: Picture,
     ) -> PortResult<Option<BlobRead>> {
-        self.picture_beside(id, result.hotkey, &result.blob, picture).await
+        picture_beside(self, id, result.hotkey, &result.blob, picture).await
     }
+}
 
-    /// The same for the object of this miner whose splat is in the blob `splat`.
-    pub(crate) async fn picture_beside(
-        &self,
-        id: TaskId,
-        hotkey: Hotkey,
-        splat: &str,
-        picture: Picture,
-    ) -> PortResult<Option<BlobRead>> {
-        match kept_key(splat, picture) {
-            Some(key) => self.blob_if_any(&key).await,
-            None => self.submission_picture(id, hotkey, picture).await,
-        }
+/// Stores the pictures of a submission.
+pub(crate) async fn keep_previews(
+    app: &App,
+    task: TaskId,
+    hotkey: Hotkey,
+    previews: &Previews,
+) -> PortResult<()> {
+    put(&*app.ports.blobs, &bundle_key(task, hotkey), bundle::pack(previews)).await
+}
+
+/// A picture of a submission. None if there is none.
+pub(crate) async fn submission_picture(
+    app: &App,
+    task: TaskId,
+    hotkey: Hotkey,
+    picture: Picture,
+) -> PortResult<Option<BlobRead>> {
+    let key = bundle_key(task, hotkey);
+    match blob_if_any(app, &key).await? {
+        Some(bundle) => bundle::unpack(key, bundle, picture).await.map(Some),
+        None => blob_if_any(app, &single_key(task, hotkey, picture)).await,
+    }
+}
+
+/// The same, read whole.
+pub(crate) async fn whole_picture(
+    app: &App,
+    task: TaskId,
+    hotkey: Hotkey,
+    picture: Picture,
+) -> PortResult<Option<Bytes>> {
+    let Some(read) = submission_picture(app, task, hotkey, picture).await? else { return Ok(None) };
+    let name = format!("{} of task {task}", picture.name());
+    whole(read, &name, PICTURE_BYTES_MAX, |_| true).await.map(Some)
+}
+
+/// The same for the object of this miner whose splat is in the blob `splat`.
+pub(crate) async fn picture_beside(
+    app: &App,
+    id: TaskId,
+    hotkey: Hotkey,
+    splat: &str,
+    picture: Picture,
+) -> PortResult<Option<BlobRead>> {
+    match kept_key(splat, picture) {
+        Some(key) => blob_if_any(app, &key).await,
+        None => submission_picture(app, id, hotkey, picture).await,
     }
 }

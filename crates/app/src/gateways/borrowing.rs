@@ -10,6 +10,7 @@ use sn17_domain::competition;
 use sn17_wire::validators::LentTask;
 
 use crate::files::blobs::{fetch, put};
+use crate::on_demand::review::review_new_task;
 use crate::ports::{BlobKey, PortError, PortResult};
 use crate::prompts::synthetic::sha256;
 use crate::transaction::{apply_rule, transact_at};
@@ -98,7 +99,7 @@ impl App {
         if !transact_at(self, now, move |tx| competition::borrow(tx, &new, &prompt)).await? {
             return Err(BorrowError::Repeated);
         }
-        self.review_new_task(task).await;
+        review_new_task(self, task).await;
         self.memory.note_borrowed("taken");
         Ok(borrowed)
     }

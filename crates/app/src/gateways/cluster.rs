@@ -94,9 +94,9 @@ impl App {
 
     /// Every gateway of the cluster: this one first, which is reached by `name`.
     pub async fn gateways(&self, name: &GatewayName) -> PortResult<Vec<Gateway>> {
-        let own = self.own_row(name).await?;
+        let own = own_row(self, name).await?;
         let others = if self.cluster.is_in_ledger {
-            self.enter(&own).await;
+            enter_once(self, &own).await;
             let view = self.ports.ledger.read(self.now(), cluster::load()).await?;
             let listed = view.gateways(self.now(), &self.policy.gateways);
             let with_same_tasks = |other| Gateway { available_tasks: own.available_tasks, ..other };
@@ -112,50 +112,46 @@ impl App {
     /// nothing.
     pub async fn enter_cluster(&self, name: &GatewayName) {
         if self.policy.tasks.organic_route.has_validators()
-            && self.is_entry_due()
-            && let Ok(own) = self.own_row(name).await
+            && is_entry_due(self)
+            && let Ok(own) = own_row(self, name).await
         {
-            self.enter(&own).await;
+            enter_once(self, &own).await;
         }
     }
+}
 
-    fn is_entry_due(&self) -> bool {
-        let entered_secs = self.cluster.entered_secs.load(Ordering::Relaxed);
-        let age_secs = self.now().secs().saturating_sub(entered_secs);
-        self.cluster.is_in_ledger && age_secs >= self.policy.gateways.renewed_secs
-    }
+fn is_entry_due(app: &App) -> bool {
+    let entered_secs = app.cluster.entered_secs.load(Ordering::Relaxed);
+    let age_secs = app.now().secs().saturating_sub(entered_secs);
+    app.cluster.is_in_ledger && age_secs >= app.policy.gateways.renewed_secs
+}
 
-    async fn enter(&self, own: &Gateway) {
-        if !self.is_entry_due() {
-            return;
-        }
-        self.cluster.entered_secs.store(self.now().secs(), Ordering::Relaxed);
-        let (own, now, rules) = (own.clone(), self.now(), self.policy.gateways);
-        let decide = move |view: &_| cluster::enter(view, &own, now, &rules);
-        if let Err(error) = apply_rule(self, now, cluster::load(), decide).await {
-            // The next minute brings another chance, and other gateways are found without it.
-            tracing::warn!(%error, "this gateway is not entered in the cluster's list");
-        }
+async fn enter_once(app: &App, own: &Gateway) {
+    if !is_entry_due(app) {
+        return;
     }
+    app.cluster.entered_secs.store(app.now().secs(), Ordering::Relaxed);
+    let (own, now, rules) = (own.clone(), app.now(), app.policy.gateways);
+    let decide = move |view: &_| cluster::enter(view, &own, now, &rules);
+    if let Err(error) = apply_rule(app, now, cluster::load(), decide).await {
+        // The next minute brings another chance, and other gateways are found without it.
+        tracing::warn!(%error, "this gateway is not entered in the cluster's list");
+    }
+}
 
-    async fn own_row(&self, name: &GatewayName) -> PortResult<Gateway> {
-        let is_lending = self.policy.tasks.organic_route.has_validators();
-        let available_tasks = if is_lending { self.ports.ledger.open_tasks().await? } else { 0 };
-        Ok(Gateway {
-            node_id: name.id(),
-            domain: name.domain.clone(),
-            ip: name.domain.clone(),
-            name: name.domain.clone(),
-            http_port: name.port,
-            available_tasks,
-            last_task_acquisition: self
-                .cluster
-                .asked_secs
-                .load(Ordering::Relaxed)
-                .max(self.memory.started.secs()),
-            last_update: self.now().secs(),
-        })
-    }
+async fn own_row(app: &App, name: &GatewayName) -> PortResult<Gateway> {
+    let is_lending = app.policy.tasks.organic_route.has_validators();
+    let available_tasks = if is_lending { app.ports.ledger.open_tasks().await? } else { 0 };
+    Ok(Gateway {
+        node_id: name.id(),
+        domain: name.domain.clone(),
+        ip: name.domain.clone(),
+        name: name.domain.clone(),
+        http_port: name.port,
+        available_tasks,
+        last_task_acquisition: app.cluster.asked_secs.load(Ordering::Relaxed).max(app.memory.started.secs()),
+        last_update: app.now().secs(),
+    })
 }
 
 #[cfg(test)]

@@ -12,6 +12,7 @@ use sn17_core::state::{Key, Prompt};
 use sn17_core::{Hotkey, TaskId};
 use sn17_domain::competition;
 
+use crate::miners::pull::prompt_text_within;
 use crate::miners::submissions::SplatUpload;
 use crate::on_demand::follow_up::transact_and_follow_up;
 use crate::ports::{PortError, PortErrorKind, PortResult};
@@ -94,105 +95,13 @@ impl App {
         let count = usize::try_from(count).unwrap_or(usize::MAX).min(rules.tasks_max);
         let mut answer = Answer { tasks: Vec::new(), bytes: 0, count, bytes_max: rules.answer_bytes_max };
         if count > 0 && self.policy.tasks.organic_route.has_validators() {
-            match self.fill(&mut answer, validator, has_room).await {
+            match fill(self, &mut answer, validator, has_room).await {
                 Err(error) if answer.tasks.is_empty() => return Err(error),
                 Err(error) => tracing::warn!(%error, "a validator gets fewer tasks than it could"),
                 Ok(()) => {}
             }
         }
         Ok(answer.tasks)
-    }
-
-    async fn fill(
-        &self,
-        answer: &mut Answer,
-        validator: Hotkey,
-        mut has_room: impl FnMut(u64) -> bool + Send,
-    ) -> PortResult<()> {
-        let mut pages = 0;
-        for queue in OpenQueue::ALL {
-            let (mut after, mut limit) = (self.lending.get(validator, queue), lending::LEND_MAX);
-            while pages < PAGES_MAX {
-                pages += 1;
-                let request = answer.request(validator);
-                let page = OpenPage { queue, after, limit };
-                let page = transact(self, move |tx| competition::lend_page(tx, page, &request)).await?;
-                if let Some(behind) = page.behind {
-                    self.lending.set(validator, queue, behind);
-                }
-                limit = page.next_limit();
-                for (id, prompt) in page.texts {
-                    answer.add(AssignedTask {
-                        seed: None,
-                        id,
-                        is_image: false,
-                        prompt,
-                        is_withdrawn: false,
-                        takes_late_object: false,
-                    });
-                }
-                let all_fit = self.lend_pictures(validator, page.pictures, answer, &mut has_room).await?;
-                if page.is_full || !all_fit || answer.tasks.len() == answer.count {
-                    return Ok(());
-                }
-                match page.last {
-                    Some(last) => after = Some(last),
-                    None => break,
-                }
-            }
-        }
-        Ok(())
-    }
-
-    /// Reads and lends those of these tasks for whose pictures there is room. Returns whether that were all.
-    async fn lend_pictures(
-        &self,
-        validator: Hotkey,
-        tasks: Vec<(TaskId, Prompt)>,
-        answer: &mut Answer,
-        has_room: &mut (impl FnMut(u64) -> bool + Send),
-    ) -> PortResult<bool> {
-        let (mut chosen, mut bytes) = (Vec::new(), 0);
-        let mut all_fit = true;
-        for (id, prompt) in tasks {
-            let is_first = answer.tasks.is_empty() && chosen.is_empty();
-            // In base64 a picture is a third larger.
-            let in_base64 = |picture: u64| usize::try_from(picture / 3 * 4).unwrap_or(usize::MAX);
-            let fits = |picture: u64| is_first || answer.fits(in_base64(picture).saturating_add(bytes));
-            match self.prompt_text_within(&prompt, |picture| fits(picture) && has_room(picture)).await {
-                Ok(prompt) => {
-                    bytes += prompt.len();
-                    chosen.push(AssignedTask {
-                        seed: None,
-                        id,
-                        is_image: true,
-                        prompt,
-                        is_withdrawn: false,
-                        takes_late_object: false,
-                    });
-                }
-                Err(error) if error.kind == PortErrorKind::NotFound => {}
-                Err(error) if error.kind == PortErrorKind::Throttled && !is_first => {
-                    all_fit = false;
-                    break;
-                }
-                Err(error) => return Err(error),
-            }
-        }
-        if !chosen.is_empty() {
-            for task in self.lend(validator, chosen).await? {
-                answer.add(task);
-            }
-        }
-        Ok(all_fit)
-    }
-
-    /// Lends these tasks, of one page, and returns those that were still available.
-    async fn lend(&self, validator: Hotkey, mut tasks: Vec<AssignedTask>) -> PortResult<Vec<AssignedTask>> {
-        let ids: Vec<TaskId> = tasks.iter().map(|task| task.id).collect();
-        let given = transact(self, move |tx| competition::lend(tx, &ids, validator)).await?;
-        tasks.retain(|task| given.contains(&task.id));
-        Ok(tasks)
     }
 
     /// Receives a splat for a task that was lent to this validator.
@@ -251,6 +160,98 @@ impl App {
         });
         accepted(reply.await?)
     }
+}
+
+async fn fill(
+    app: &App,
+    answer: &mut Answer,
+    validator: Hotkey,
+    mut has_room: impl FnMut(u64) -> bool + Send,
+) -> PortResult<()> {
+    let mut pages = 0;
+    for queue in OpenQueue::ALL {
+        let (mut after, mut limit) = (app.lending.get(validator, queue), lending::LEND_MAX);
+        while pages < PAGES_MAX {
+            pages += 1;
+            let request = answer.request(validator);
+            let page = OpenPage { queue, after, limit };
+            let page = transact(app, move |tx| competition::lend_page(tx, page, &request)).await?;
+            if let Some(behind) = page.behind {
+                app.lending.set(validator, queue, behind);
+            }
+            limit = page.next_limit();
+            for (id, prompt) in page.texts {
+                answer.add(AssignedTask {
+                    seed: None,
+                    id,
+                    is_image: false,
+                    prompt,
+                    is_withdrawn: false,
+                    takes_late_object: false,
+                });
+            }
+            let all_fit = lend_pictures(app, validator, page.pictures, answer, &mut has_room).await?;
+            if page.is_full || !all_fit || answer.tasks.len() == answer.count {
+                return Ok(());
+            }
+            match page.last {
+                Some(last) => after = Some(last),
+                None => break,
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Reads and lends those of these tasks for whose pictures there is room. Returns whether that were all.
+async fn lend_pictures(
+    app: &App,
+    validator: Hotkey,
+    tasks: Vec<(TaskId, Prompt)>,
+    answer: &mut Answer,
+    has_room: &mut (impl FnMut(u64) -> bool + Send),
+) -> PortResult<bool> {
+    let (mut chosen, mut bytes) = (Vec::new(), 0);
+    let mut all_fit = true;
+    for (id, prompt) in tasks {
+        let is_first = answer.tasks.is_empty() && chosen.is_empty();
+        // In base64 a picture is a third larger.
+        let in_base64 = |picture: u64| usize::try_from(picture / 3 * 4).unwrap_or(usize::MAX);
+        let fits = |picture: u64| is_first || answer.fits(in_base64(picture).saturating_add(bytes));
+        match prompt_text_within(app, &prompt, |picture| fits(picture) && has_room(picture)).await {
+            Ok(prompt) => {
+                bytes += prompt.len();
+                chosen.push(AssignedTask {
+                    seed: None,
+                    id,
+                    is_image: true,
+                    prompt,
+                    is_withdrawn: false,
+                    takes_late_object: false,
+                });
+            }
+            Err(error) if error.kind == PortErrorKind::NotFound => {}
+            Err(error) if error.kind == PortErrorKind::Throttled && !is_first => {
+                all_fit = false;
+                break;
+            }
+            Err(error) => return Err(error),
+        }
+    }
+    if !chosen.is_empty() {
+        for task in lend(app, validator, chosen).await? {
+            answer.add(task);
+        }
+    }
+    Ok(all_fit)
+}
+
+/// Lends these tasks, of one page, and returns those that were still available.
+async fn lend(app: &App, validator: Hotkey, mut tasks: Vec<AssignedTask>) -> PortResult<Vec<AssignedTask>> {
+    let ids: Vec<TaskId> = tasks.iter().map(|task| task.id).collect();
+    let given = transact(app, move |tx| competition::lend(tx, &ids, validator)).await?;
+    tasks.retain(|task| given.contains(&task.id));
+    Ok(tasks)
 }
 
 /// The tasks for a validator so far.

@@ -8,6 +8,7 @@ use sn17_domain::task::Retention;
 
 use crate::App;
 use crate::ports::PortResult;
+use crate::teams::finding::libraries_of_keys;
 use crate::transaction::transact;
 
 /// Number of tasks that one call looks at.
@@ -32,7 +33,7 @@ pub struct Adopted {
 impl App {
     /// Admits the next page of the tasks that valid keys can see. It is safe to repeat.
     pub async fn adopt_tasks(&self, cursor: Option<AdoptionCursor>) -> PortResult<Adopted> {
-        let libraries = self.libraries_of_keys().await?;
+        let libraries = libraries_of_keys(self).await?;
         let start_of = |library: &KeyHash| AdoptionCursor { library: *library, before: None };
         let mut adopted = Adopted::default();
         let Some(cursor) = cursor.or_else(|| libraries.first().map(start_of)) else { return Ok(adopted) };

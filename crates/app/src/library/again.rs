@@ -7,6 +7,7 @@ use sn17_domain::warnings;
 use sn17_wire::ss58;
 
 use crate::files::blobs::whole;
+use crate::library::entries::entry_of;
 use crate::ports::PortError;
 use crate::{AddTask, App, Caller, LoadedPrompt};
 
@@ -41,7 +42,7 @@ impl App {
         seed: AgainSeed,
     ) -> Result<AddTask, AgainError> {
         let task = self.task_of(caller, id).await?.ok_or(AgainError::NoTask)?;
-        let entry = self.entry_of(id, &task).await?;
+        let entry = entry_of(self, id, &task).await?;
         let seed = match seed {
             AgainSeed::Same => used_seed(id, &task, &entry)?,
             AgainSeed::New => None,

@@ -29,48 +29,48 @@ impl App {
         stored::has_labels(task, &self.regime)
     }
 
-    /// An empty one if the task has none.
-    pub(crate) async fn entry_of(&self, id: TaskId, task: &Task) -> PortResult<TaskMetadata> {
-        if !stored::may_have_metadata(task, &self.regime) {
-            return Ok(TaskMetadata::default());
-        }
-        Ok(self.record(&keys::metadata(task.owner, id).id).await?.unwrap_or_default())
-    }
-
-    /// The entries of tasks that follow each other in a library, mostly with one call.
-    pub(crate) async fn entries_of(
-        &self,
-        library: KeyHash,
-        tasks: &[TaskId],
-    ) -> PortResult<BTreeMap<TaskId, TaskMetadata>> {
-        let mut entries = BTreeMap::new();
-        let Some((latest, oldest)) = tasks.iter().max().zip(tasks.iter().min()) else { return Ok(entries) };
-        let range = RecordRange {
-            kind: TaskMetadata::KIND,
-            after: keys::metadata(library, TaskId(latest.0.saturating_add(1))).id,
-            last: keys::metadata(library, *oldest).id,
-            containing: Vec::new(),
-            examined_max: tasks.len() + STRANGERS_MAX,
-        };
-        let page = self.ports.ledger.page_of_records(self.now(), &range).await?;
-        let mut unread = Vec::new();
-        for task in tasks.iter().copied() {
-            let name = keys::metadata(library, task).id;
-            if let Some(json) = page.found.get(&name) {
-                entries.insert(task, record::parse(&name, json)?);
-            } else if page.resume.as_ref().is_some_and(|resume| name > *resume) {
-                unread.push((task, name));
-            }
-        }
-        let found = try_join_all(unread.iter().map(|(_, name)| self.record(name))).await?;
-        entries.extend(unread.into_iter().zip(found).filter_map(|((task, _), entry)| Some((task, entry?))));
-        Ok(entries)
-    }
-
     /// Changes the name or the tags of a task that [takes them](Self::takes_labels), if the caller has it.
     pub async fn relabel(&self, caller: &Caller, id: TaskId, change: &LabelChange) -> PortResult<()> {
         let caller = caller.clone();
         let change = change.clone();
         transact(self, move |tx| labels::relabel(tx, &caller, id, &change)).await
     }
+}
+
+/// An empty one if the task has none.
+pub(crate) async fn entry_of(app: &App, id: TaskId, task: &Task) -> PortResult<TaskMetadata> {
+    if !stored::may_have_metadata(task, &app.regime) {
+        return Ok(TaskMetadata::default());
+    }
+    Ok(app.record(&keys::metadata(task.owner, id).id).await?.unwrap_or_default())
+}
+
+/// The entries of tasks that follow each other in a library, mostly with one call.
+pub(crate) async fn entries_of(
+    app: &App,
+    library: KeyHash,
+    tasks: &[TaskId],
+) -> PortResult<BTreeMap<TaskId, TaskMetadata>> {
+    let mut entries = BTreeMap::new();
+    let Some((latest, oldest)) = tasks.iter().max().zip(tasks.iter().min()) else { return Ok(entries) };
+    let range = RecordRange {
+        kind: TaskMetadata::KIND,
+        after: keys::metadata(library, TaskId(latest.0.saturating_add(1))).id,
+        last: keys::metadata(library, *oldest).id,
+        containing: Vec::new(),
+        examined_max: tasks.len() + STRANGERS_MAX,
+    };
+    let page = app.ports.ledger.page_of_records(app.now(), &range).await?;
+    let mut unread = Vec::new();
+    for task in tasks.iter().copied() {
+        let name = keys::metadata(library, task).id;
+        if let Some(json) = page.found.get(&name) {
+            entries.insert(task, record::parse(&name, json)?);
+        } else if page.resume.as_ref().is_some_and(|resume| name > *resume) {
+            unread.push((task, name));
+        }
+    }
+    let found = try_join_all(unread.iter().map(|(_, name)| app.record(name))).await?;
+    entries.extend(unread.into_iter().zip(found).filter_map(|((task, _), entry)| Some((task, entry?))));
+    Ok(entries)
 }

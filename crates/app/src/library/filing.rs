@@ -9,9 +9,11 @@ use sn17_domain::task::Retention;
 use sn17_wire::v1::LibraryState;
 
 use crate::App;
-use crate::clients::keeping::PICTURES;
+use crate::clients::keeping::{PICTURES, copy_if_any};
+use crate::clients::tasks::{blob_if_any, delete_blobs};
+use crate::files::originals::filing::loose_originals;
 use crate::files::originals::kept_original_key;
-use crate::files::pictures::kept_key;
+use crate::files::pictures::{kept_key, picture_beside};
 use crate::ports::{BlobKey, PortResult};
 use crate::retry::{self, ATTEMPTS_MAX, Attempt};
 use crate::transaction::{apply_rule, latest_task, transact_at};
@@ -35,78 +37,76 @@ fn blobs_beside(splat: &str) -> Vec<BlobKey> {
     pictures.chain(kept_original_key(splat)).chain([BlobKey(splat.to_owned())]).collect()
 }
 
-impl App {
-    /// Does nothing unless the task is in the library and has ended.
-    pub(crate) async fn file_task(&self, id: TaskId) -> PortResult<()> {
-        retry::until_done("a task", ATTEMPTS_MAX, || self.try_to_file(id)).await
-    }
+/// Does nothing unless the task is in the library and has ended.
+pub(crate) async fn file_task(app: &App, id: TaskId) -> PortResult<()> {
+    retry::until_done("a task", ATTEMPTS_MAX, || try_to_file(app, id)).await
+}
 
-    async fn try_to_file(&self, id: TaskId) -> PortResult<Attempt<()>> {
-        let Some(ended) = latest_task(self, id).await?.and_then(|task| task.state.ended()) else {
-            return Ok(Attempt::Done(()));
-        };
-        // What has expired during a long outage is still stored, and is read as of the task's end.
-        let plan = apply_rule(self, ended, LoadSpec::keys([Key::Task(id)]), move |view| Plan::of(view, id));
-        let Some(plan) = plan.await? else { return Ok(Attempt::Done(())) };
-        let copies = self.copy_into_library(&plan, ended).await?;
-        let has_grown = copies.bytes > 0;
-        let planned = plan.clone();
-        let now = self.now();
-        match transact_at(self, ended, move |tx| archive::commit(tx, &planned, &copies, now)).await? {
-            Filed::Gone => return self.delete_blobs(&filed_blobs(id, &plan.task)).await.map(Attempt::Done),
-            Filed::Outdated => return Ok(Attempt::Outdated),
-            Filed::Done => {}
-        }
-        self.delete_kept_copies(&plan).await?;
-        if has_grown && let Some(warning) = LibraryState::new(&self.object_library().await?).warning {
-            tracing::warn!("{warning}");
-        }
-        // One commit takes only so many results, and the rest needs a new plan.
-        Ok(if plan.has_more { Attempt::Outdated } else { Attempt::Done(()) })
+async fn try_to_file(app: &App, id: TaskId) -> PortResult<Attempt<()>> {
+    let Some(ended) = latest_task(app, id).await?.and_then(|task| task.state.ended()) else {
+        return Ok(Attempt::Done(()));
+    };
+    // What has expired during a long outage is still stored, and is read as of the task's end.
+    let plan = apply_rule(app, ended, LoadSpec::keys([Key::Task(id)]), move |view| Plan::of(view, id));
+    let Some(plan) = plan.await? else { return Ok(Attempt::Done(())) };
+    let copies = copy_into_library(app, &plan, ended).await?;
+    let has_grown = copies.bytes > 0;
+    let planned = plan.clone();
+    let now = app.now();
+    match transact_at(app, ended, move |tx| archive::commit(tx, &planned, &copies, now)).await? {
+        Filed::Gone => return delete_blobs(app, &filed_blobs(id, &plan.task)).await.map(Attempt::Done),
+        Filed::Outdated => return Ok(Attempt::Outdated),
+        Filed::Done => {}
     }
+    delete_kept_copies(app, &plan).await?;
+    if has_grown && let Some(warning) = LibraryState::new(&app.object_library().await?).warning {
+        tracing::warn!("{warning}");
+    }
+    // One commit takes only so many results, and the rest needs a new plan.
+    Ok(if plan.has_more { Attempt::Outdated } else { Attempt::Done(()) })
+}
 
-    async fn copy_into_library(&self, plan: &Plan, as_of: UnixMs) -> PortResult<ArchivedCopies> {
-        let id = plan.id;
-        let mut copies = ArchivedCopies::default();
-        if let Some(picture) = &plan.picture {
-            copies.bytes += self.copy_needed(id, picture, Some(BlobKey(filing::prompt_blob(id)))).await?;
-        }
-        for LooseObject { hotkey, blob } in &plan.objects {
-            let filed = filing::splat_blob(id, hotkey);
-            for picture in PICTURES {
-                let from = self.picture_beside(id, *hotkey, blob, picture).await?;
-                copies.bytes += self.copy_if_any(from, kept_key(&filed, picture)).await?;
-            }
-            copies.bytes += self.copy_needed(id, blob, Some(BlobKey(filed))).await?;
-        }
-        for LooseObject { hotkey, blob } in self.loose_originals(plan, as_of).await? {
-            let filed = kept_original_key(&filing::splat_blob(id, &hotkey));
-            let bytes = self.copy_needed(id, &blob, filed).await?;
-            copies.bytes += bytes;
-            if bytes > 0 {
-                copies.source_meshes.push(hotkey);
-            } else {
-                copies.lost_source_meshes.push(hotkey);
-            }
-        }
-        Ok(copies)
+async fn copy_into_library(app: &App, plan: &Plan, as_of: UnixMs) -> PortResult<ArchivedCopies> {
+    let id = plan.id;
+    let mut copies = ArchivedCopies::default();
+    if let Some(picture) = &plan.picture {
+        copies.bytes += copy_needed(app, id, picture, Some(BlobKey(filing::prompt_blob(id)))).await?;
     }
+    for LooseObject { hotkey, blob } in &plan.objects {
+        let filed = filing::splat_blob(id, hotkey);
+        for picture in PICTURES {
+            let from = picture_beside(app, id, *hotkey, blob, picture).await?;
+            copies.bytes += copy_if_any(app, from, kept_key(&filed, picture)).await?;
+        }
+        copies.bytes += copy_needed(app, id, blob, Some(BlobKey(filed))).await?;
+    }
+    for LooseObject { hotkey, blob } in loose_originals(app, plan, as_of).await? {
+        let filed = kept_original_key(&filing::splat_blob(id, &hotkey));
+        let bytes = copy_needed(app, id, &blob, filed).await?;
+        copies.bytes += bytes;
+        if bytes > 0 {
+            copies.source_meshes.push(hotkey);
+        } else {
+            copies.lost_source_meshes.push(hotkey);
+        }
+    }
+    Ok(copies)
+}
 
-    /// Copies a file that should be there. If it is not, the rest of its task is still worth filing.
-    async fn copy_needed(&self, id: TaskId, from: &str, to: Option<BlobKey>) -> PortResult<u64> {
-        let file = self.blob_if_any(&BlobKey(from.to_owned())).await?;
-        if file.is_none() {
-            tracing::warn!(task.id = %id, blob = from, "a file is missing, and cannot be copied into the library");
-        }
-        self.copy_if_any(file, to).await
+/// Copies a file that should be there. If it is not, the rest of its task is still worth filing.
+async fn copy_needed(app: &App, id: TaskId, from: &str, to: Option<BlobKey>) -> PortResult<u64> {
+    let file = blob_if_any(app, &BlobKey(from.to_owned())).await?;
+    if file.is_none() {
+        tracing::warn!(task.id = %id, blob = from, "a file is missing, and cannot be copied into the library");
     }
+    copy_if_any(app, file, to).await
+}
 
-    /// The former files of an adopted task that had been kept. They would stay for a year, even after the task's deletion.
-    async fn delete_kept_copies(&self, plan: &Plan) -> PortResult<()> {
-        let mut former: Vec<BlobKey> =
-            plan.objects.iter().flat_map(|object| blobs_beside(&object.blob)).collect();
-        former.extend(plan.picture.clone().map(BlobKey));
-        former.retain(|blob| blob.0.starts_with(sn17_core::keeping::FOLDER));
-        self.delete_blobs(&former).await
-    }
+/// The former files of an adopted task that had been kept. They would stay for a year, even after the task's deletion.
+async fn delete_kept_copies(app: &App, plan: &Plan) -> PortResult<()> {
+    let mut former: Vec<BlobKey> =
+        plan.objects.iter().flat_map(|object| blobs_beside(&object.blob)).collect();
+    former.extend(plan.picture.clone().map(BlobKey));
+    former.retain(|blob| blob.0.starts_with(sn17_core::keeping::FOLDER));
+    delete_blobs(app, &former).await
 }

@@ -7,6 +7,7 @@ use sn17_domain::library::quota::{self, LibraryChange};
 
 use crate::ports::PortResult;
 use crate::records::{ONLY, Record};
+use crate::teams::finding::libraries_of_keys;
 use crate::transaction::transact;
 use crate::{App, Caller};
 
@@ -18,7 +19,7 @@ impl App {
     pub async fn object_library(&self) -> PortResult<Library> {
         match self.record(ONLY).await? {
             Some(library) => Ok(library),
-            None => Ok(Library::new(self.is_unused().await?)),
+            None => Ok(Library::new(is_unused(self).await?)),
         }
     }
 
@@ -31,33 +32,33 @@ impl App {
         let initial = self.object_library().await?;
         transact(self, move |tx| quota::configure(tx, change, initial)).await
     }
+}
 
-    /// The library that takes the caller's next task. None if that task expires.
-    pub(crate) async fn library_for_new_task(&self, caller: &Caller) -> PortResult<Option<Library>> {
-        if !self.regime.has_entries() || caller.key.owner == SMOKE_OWNER {
-            return Ok(None);
-        }
-        let library = match self.record::<Library>(ONLY).await? {
-            Some(library) => library,
-            // After this task the network would no longer look new.
-            None => Box::pin(self.change_library(LibraryChange::default())).await?,
-        };
-        Ok(library.keeps.then_some(library))
+/// The library that takes the caller's next task. None if that task expires.
+pub(crate) async fn library_for_new_task(app: &App, caller: &Caller) -> PortResult<Option<Library>> {
+    if !app.regime.has_entries() || caller.key.owner == SMOKE_OWNER {
+        return Ok(None);
     }
+    let library = match app.record::<Library>(ONLY).await? {
+        Some(library) => library,
+        // After this task the network would no longer look new.
+        None => Box::pin(app.change_library(LibraryChange::default())).await?,
+    };
+    Ok(library.keeps.then_some(library))
+}
 
-    /// A network that an earlier release has run keeps its lifetimes: its clients may count on their prompts being deleted.
-    async fn is_unused(&self) -> PortResult<bool> {
-        let ledger = &self.ports.ledger;
-        let has_had_results = !ledger.list_records(self.now(), Performance::KIND).await?.is_empty();
-        let keys = ledger.api_keys().await?;
-        if has_had_results || keys.len() > NEW_NETWORK_KEYS_MAX {
+/// A network that an earlier release has run keeps its lifetimes: its clients may count on their prompts being deleted.
+async fn is_unused(app: &App) -> PortResult<bool> {
+    let ledger = &app.ports.ledger;
+    let has_had_results = !ledger.list_records(app.now(), Performance::KIND).await?.is_empty();
+    let keys = ledger.api_keys().await?;
+    if has_had_results || keys.len() > NEW_NETWORK_KEYS_MAX {
+        return Ok(false);
+    }
+    for hash in libraries_of_keys(app).await? {
+        if !ledger.tasks_of(app.now(), &hash, None, 1).await?.is_empty() {
             return Ok(false);
         }
-        for hash in self.libraries_of_keys().await? {
-            if !ledger.tasks_of(self.now(), &hash, None, 1).await?.is_empty() {
-                return Ok(false);
-            }
-        }
-        Ok(true)
     }
+    Ok(true)
 }

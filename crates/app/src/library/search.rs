@@ -14,6 +14,9 @@ use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::ss58;
 
 use super::entries::as_stored;
+use crate::clients::tasks::{details_of, name_miners};
+use crate::library::entries::entries_of;
+use crate::on_demand::miners::waiting_of;
 use crate::ports::PortResult;
 use crate::records::{Record as _, RecordRange};
 use crate::{App, Caller, TaskDetails};
@@ -71,16 +74,16 @@ impl App {
         let has_index =
             *filter != Filter::default() && self.active_library().await?.is_some_and(|library| library.keeps);
         let Hits { hits, next } =
-            if has_index { self.search_entries(query).await? } else { self.walk_tasks(query).await? };
+            if has_index { search_entries(self, query).await? } else { walk_tasks(self, query).await? };
 
-        let details = hits.into_iter().map(|hit| self.details_of(caller, hit.id, hit.stored, hit.entry));
+        let details = hits.into_iter().map(|hit| details_of(self, caller, hit.id, hit.stored, hit.entry));
         let mut tasks: Vec<TaskDetails> = try_join_all(details).await?.into_iter().flatten().collect();
         let listed = Vec::from_iter(tasks.iter().map(|one| (one.id, &one.task, &one.entry)));
-        let mut waiting = self.waiting_of(&listed).await?;
+        let mut waiting = waiting_of(self, &listed).await?;
         for details in &mut tasks {
             details.waiting = waiting.remove(&details.id);
         }
-        self.name_miners(&mut tasks).await?;
+        name_miners(self, &mut tasks).await?;
         Ok(FoundTasks { tasks, next })
     }
 
@@ -92,62 +95,61 @@ impl App {
         let hotkey = named.map(|(hotkey, _)| hotkey).or_else(|| ss58::decode(name).ok());
         Ok(MinerFilter { name: name.to_owned(), hotkey })
     }
+}
 
-    /// Reads one page of tasks, and leaves out those that the filter does not find.
-    async fn walk_tasks(&self, query: Query<'_>) -> PortResult<Hits> {
-        let page = self.ports.ledger.tasks_of(self.now(), &query.library, query.before, query.limit).await?;
-        let next = page.last().filter(|_| page.len() == query.limit).map(|(position, _)| *position);
-        let has_entry = |stored: &Stored| matches!(&stored.item, Item::Task(task) if may_have_metadata(task, &self.regime));
-        let labelled: Vec<TaskId> =
-            page.iter().filter(|(_, stored)| has_entry(stored)).map(|(position, _)| position.task).collect();
-        let mut entries = self.entries_of(query.library, &labelled).await?;
-        let mut hits = Vec::new();
-        for (OpenPosition { task: id, .. }, stored) in page {
-            let entry = entries.remove(&id).unwrap_or_default();
-            hits.extend(self.if_found(query.filter, Hit { id, stored, entry }));
-        }
-        Ok(Hits { hits, next })
+/// Reads one page of tasks, and leaves out those that the filter does not find.
+async fn walk_tasks(app: &App, query: Query<'_>) -> PortResult<Hits> {
+    let page = app.ports.ledger.tasks_of(app.now(), &query.library, query.before, query.limit).await?;
+    let next = page.last().filter(|_| page.len() == query.limit).map(|(position, _)| *position);
+    let has_entry =
+        |stored: &Stored| matches!(&stored.item, Item::Task(task) if may_have_metadata(task, &app.regime));
+    let labelled: Vec<TaskId> =
+        page.iter().filter(|(_, stored)| has_entry(stored)).map(|(position, _)| position.task).collect();
+    let mut entries = entries_of(app, query.library, &labelled).await?;
+    let mut hits = Vec::new();
+    for (OpenPosition { task: id, .. }, stored) in page {
+        let entry = entries.remove(&id).unwrap_or_default();
+        hits.extend(if_found(app, query.filter, Hit { id, stored, entry }));
     }
+    Ok(Hits { hits, next })
+}
 
-    /// Lets the store pick the entries that may match, and reads only their tasks.
-    async fn search_entries(&self, query: Query<'_>) -> PortResult<Hits> {
-        let mut range = query.range();
-        let mut hits = Vec::new();
-        let mut tasks_read = 0;
-        for examined_max in EXAMINED {
-            range.examined_max = examined_max;
-            let page = self.ports.ledger.page_of_records(self.now(), &range).await?;
-            let mut unparsed = page.found.iter();
-            loop {
-                let wanted = (query.limit - hits.len()).max(TASKS_AT_ONCE);
-                let candidates = take_candidates(&mut unparsed, query.filter, wanted)?;
-                if candidates.is_empty() {
-                    break;
-                }
-                let load = LoadSpec::keys(candidates.keys().copied().map(Key::Task));
-                let view = self.ports.ledger.read(self.now(), load).await?;
-                for (id, entry) in candidates.into_iter().rev() {
-                    let stored = view.get(&Key::Task(id)).cloned();
-                    hits.extend(
-                        stored.and_then(|stored| self.if_found(query.filter, Hit { id, stored, entry })),
-                    );
-                    tasks_read += 1;
-                    if hits.len() == query.limit || tasks_read == TASKS_READ_MAX {
-                        return Ok(Hits { hits, next: Some(position_of(id)) });
-                    }
+/// Lets the store pick the entries that may match, and reads only their tasks.
+async fn search_entries(app: &App, query: Query<'_>) -> PortResult<Hits> {
+    let mut range = query.range();
+    let mut hits = Vec::new();
+    let mut tasks_read = 0;
+    for examined_max in EXAMINED {
+        range.examined_max = examined_max;
+        let page = app.ports.ledger.page_of_records(app.now(), &range).await?;
+        let mut unparsed = page.found.iter();
+        loop {
+            let wanted = (query.limit - hits.len()).max(TASKS_AT_ONCE);
+            let candidates = take_candidates(&mut unparsed, query.filter, wanted)?;
+            if candidates.is_empty() {
+                break;
+            }
+            let load = LoadSpec::keys(candidates.keys().copied().map(Key::Task));
+            let view = app.ports.ledger.read(app.now(), load).await?;
+            for (id, entry) in candidates.into_iter().rev() {
+                let stored = view.get(&Key::Task(id)).cloned();
+                hits.extend(stored.and_then(|stored| if_found(app, query.filter, Hit { id, stored, entry })));
+                tasks_read += 1;
+                if hits.len() == query.limit || tasks_read == TASKS_READ_MAX {
+                    return Ok(Hits { hits, next: Some(position_of(id)) });
                 }
             }
-            let Some(resume) = page.resume else { return Ok(Hits { hits, next: None }) };
-            range.after = resume;
         }
-        Ok(Hits { hits, next: keys::task_of_metadata(&range.after).map(position_of) })
+        let Some(resume) = page.resume else { return Ok(Hits { hits, next: None }) };
+        range.after = resume;
     }
+    Ok(Hits { hits, next: keys::task_of_metadata(&range.after).map(position_of) })
+}
 
-    fn if_found(&self, filter: &Filter, mut hit: Hit) -> Option<Hit> {
-        let Item::Task(task) = &mut hit.stored.item else { return None };
-        task.state = task.state_at(self.now());
-        filter.finds(task, &hit.entry.search_entry()).then_some(hit)
-    }
+fn if_found(app: &App, filter: &Filter, mut hit: Hit) -> Option<Hit> {
+    let Item::Task(task) = &mut hit.stored.item else { return None };
+    task.state = task.state_at(app.now());
+    filter.finds(task, &hit.entry.search_entry()).then_some(hit)
 }
 
 impl Query<'_> {

@@ -10,7 +10,11 @@ use sn17_domain::pull::{PullOptions, Pulled};
 use sn17_wire::dendrite::VerifiedDendrite;
 
 use crate::App;
+use crate::files::input_images::{fail_for_lost_image, input_image};
+use crate::miners::submissions::is_registered;
+use crate::on_demand::pull::pull_on_demand;
 use crate::ports::{Nonce, PortErrorKind, PortResult};
+use crate::prompts::collector::turn_page;
 use crate::transaction::transact_at;
 
 /// A task as a miner sees it.
@@ -58,10 +62,10 @@ pub enum Admission {
 impl App {
     /// Checks that the sender of a verified request is registered, and records the request's nonce as used.
     pub async fn admit(&self, caller: &VerifiedDendrite) -> PortResult<Admission> {
-        if !self.is_registered(caller.hotkey()).await? {
+        if !is_registered(self, caller.hotkey()).await? {
             return Ok(Admission::Stranger);
         }
-        Ok(if self.claim(caller).await? { Admission::Fresh } else { Admission::Replayed })
+        Ok(if claim_nonce(self, caller).await? { Admission::Fresh } else { Admission::Replayed })
     }
 
     /// Answers a miner's pull. The request must have been [admitted](Self::admit).
@@ -83,9 +87,9 @@ impl App {
         let mut lost = None;
         loop {
             let Pulled { reply, seed, is_withdrawn, takes_late_object } = match self.regime.presence_rules() {
-                Some(rules) => Box::pin(self.pull_on_demand(hotkey, &options, lost, rules)).await?,
+                Some(rules) => Box::pin(pull_on_demand(self, hotkey, &options, lost, rules)).await?,
                 None => {
-                    self.decide_pull(hotkey, lost, options.may_lose_results && !options.is_heartbeat).await?
+                    decide_pull(self, hotkey, lost, options.may_lose_results && !options.is_heartbeat).await?
                 }
             };
             let (id, prompt) = match reply {
@@ -100,7 +104,7 @@ impl App {
             let is_image = matches!(prompt, Prompt::Image { .. });
             let is_omitted = options.is_heartbeat && self.regime.presence_rules().is_some();
             let prompt = if is_omitted { Prompt::Text(String::new()) } else { prompt };
-            match self.prompt_text_within(&prompt, &mut has_room).await {
+            match prompt_text_within(self, &prompt, &mut has_room).await {
                 Ok(prompt) => {
                     return Ok(PullAnswer::Task(AssignedTask {
                         seed,
@@ -113,64 +117,64 @@ impl App {
                 }
                 // The picture of an old assignment has expired: assign another task, but only once per request.
                 Err(error) if error.kind == PortErrorKind::NotFound && lost.is_none() => {
-                    self.fail_for_lost_image(id).await?;
+                    fail_for_lost_image(self, id).await?;
                     lost = Some(id);
                 }
                 Err(error) => return Err(error),
             }
         }
     }
+}
 
-    /// Records the request's nonce as used. Returns false if it was used before, or may have been (AU-2).
-    pub(crate) async fn claim(&self, caller: &VerifiedDendrite) -> PortResult<bool> {
-        let now = self.now();
-        // A request may have waited since it was verified, as for an upload slot. By now an earlier use is forgotten.
-        if now >= caller.nonce_expires() {
-            return Ok(false);
-        }
-        let nonce = Nonce { hotkey: caller.hotkey(), uuid: caller.uuid().to_owned(), nonce: caller.nonce() };
-        self.ports.ledger.claim_nonce(&nonce, now, caller.nonce_expires()).await
+/// Records the request's nonce as used. Returns false if it was used before, or may have been (AU-2).
+pub(crate) async fn claim_nonce(app: &App, caller: &VerifiedDendrite) -> PortResult<bool> {
+    let now = app.now();
+    // A request may have waited since it was verified, as for an upload slot. By now an earlier use is forgotten.
+    if now >= caller.nonce_expires() {
+        return Ok(false);
     }
+    let nonce = Nonce { hotkey: caller.hotkey(), uuid: caller.uuid().to_owned(), nonce: caller.nonce() };
+    app.ports.ledger.claim_nonce(&nonce, now, caller.nonce_expires()).await
+}
 
-    /// The prompt as a string: the text, or the picture in base64.
-    pub(crate) async fn prompt_text(&self, prompt: &Prompt) -> PortResult<String> {
-        self.prompt_text_within(prompt, |_| true).await
-    }
+/// The prompt as a string: the text, or the picture in base64.
+pub(crate) async fn prompt_text(app: &App, prompt: &Prompt) -> PortResult<String> {
+    prompt_text_within(app, prompt, |_| true).await
+}
 
-    pub(crate) async fn prompt_text_within(
-        &self,
-        prompt: &Prompt,
-        has_room: impl FnOnce(u64) -> bool + Send,
-    ) -> PortResult<String> {
-        match prompt {
-            Prompt::Text(text) => Ok(text.clone()),
-            Prompt::Image { blob, .. } => Ok(STANDARD.encode(self.input_image(blob, has_room).await?)),
-        }
+pub(crate) async fn prompt_text_within(
+    app: &App,
+    prompt: &Prompt,
+    has_room: impl FnOnce(u64) -> bool + Send,
+) -> PortResult<String> {
+    match prompt {
+        Prompt::Text(text) => Ok(text.clone()),
+        Prompt::Image { blob, .. } => Ok(STANDARD.encode(input_image(app, blob, has_room).await?)),
     }
+}
 
-    async fn decide_pull(
-        &self,
-        hotkey: Hotkey,
-        lost: Option<TaskId>,
-        replaces_overdue: bool,
-    ) -> PortResult<Pulled> {
-        self.turn_page().await;
-        let now = self.now();
-        let policy = &self.policy;
-        let request = Pull {
-            hotkey,
-            synthetic_id: TaskId::new(now, self.random()),
-            synthetic: self.prompts.draw(hotkey, self.random(), policy.miners.text_share, &self.prompt_check),
-            lost,
-        };
-        let synthetic_id = request.synthetic_id;
-        let mode = PullMode { is_scripted: self.prompts.has_reserved(&hotkey), replaces_overdue };
-        let pulled = transact_at(self, now, move |tx| competition::pull(tx, &request, mode)).await?;
-        if let PullReply::Task { id, prompt } = &pulled.reply
-            && *id == synthetic_id
-        {
-            self.prompts.note_given(hotkey, prompt);
-        }
-        Ok(pulled)
+async fn decide_pull(
+    app: &App,
+    hotkey: Hotkey,
+    lost: Option<TaskId>,
+    replaces_overdue: bool,
+) -> PortResult<Pulled> {
+    turn_page(app).await;
+    let now = app.now();
+    let policy = &app.policy;
+    let request = Pull {
+        hotkey,
+        synthetic_id: TaskId::new(now, app.random()),
+        synthetic: app.prompts.draw(hotkey, app.random(), policy.miners.text_share, &app.prompt_check),
+        lost,
+    };
+    let synthetic_id = request.synthetic_id;
+    let mode = PullMode { is_scripted: app.prompts.has_reserved(&hotkey), replaces_overdue };
+    let pulled = transact_at(app, now, move |tx| competition::pull(tx, &request, mode)).await?;
+    if let PullReply::Task { id, prompt } = &pulled.reply
+        && *id == synthetic_id
+    {
+        app.prompts.note_given(hotkey, prompt);
     }
+    Ok(pulled)
 }

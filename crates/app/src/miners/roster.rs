@@ -60,7 +60,7 @@ impl App {
         if roster.neurons.is_empty() {
             return Err(RefreshError::Empty);
         }
-        Ok(self.apply(roster).await?)
+        Ok(apply_until_done(self, roster).await?)
     }
 
     /// Registers and deregisters miners to match an operator's metagraph; those with a name stay. Safe to repeat after a crash
@@ -69,7 +69,7 @@ impl App {
     /// # Errors
     /// Those of the ledger; whatever has been applied stays.
     pub async fn apply_roster(&self, neurons: Vec<Neuron>) -> PortResult<()> {
-        self.apply(Roster { neurons, block: None }).await.map(drop)
+        apply_until_done(self, Roster { neurons, block: None }).await.map(drop)
     }
 
     /// The roster last applied.
@@ -79,94 +79,94 @@ impl App {
 
     /// The roster last applied, with the block that it was read at if it came from the chain.
     pub async fn noted_roster(&self) -> PortResult<Roster> {
-        Ok(self.fenced_roster().await?.1)
+        Ok(fenced_roster(self).await?.1)
     }
+}
 
-    /// The roster with its revision.
-    pub(crate) async fn fenced_roster(&self) -> PortResult<(Option<u64>, Roster)> {
-        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Roster])).await?;
-        Ok(view.roster().map(|(stored, roster)| (Some(stored.rev), roster.clone())).unwrap_or_default())
-    }
+/// The roster with its revision.
+pub(crate) async fn fenced_roster(app: &App) -> PortResult<(Option<u64>, Roster)> {
+    let view = app.ports.ledger.read(app.now(), LoadSpec::keys([Key::Roster])).await?;
+    Ok(view.roster().map(|(stored, roster)| (Some(stored.rev), roster.clone())).unwrap_or_default())
+}
 
-    /// The sessions of registered miners that `is_wanted` holds for. Reads no further once there are `enough`.
-    pub(crate) async fn find_sessions(
-        &self,
-        enough: usize,
-        is_wanted: &(dyn Fn(&Hotkey, &Session) -> bool + Sync),
-    ) -> PortResult<Vec<Session>> {
-        let neurons = self.roster().await?;
-        let (first, rest) = neurons.split_at(SESSIONS_FIRST.min(neurons.len()));
-        let mut found = Vec::new();
-        for some in std::iter::once(first).chain(rest.chunks(SESSIONS_AT_ONCE)) {
-            if found.len() >= enough || some.is_empty() {
-                break;
-            }
-            let load = LoadSpec::keys(some.iter().map(|neuron| Key::Session(neuron.hotkey)));
-            let view = self.ports.ledger.read(self.now(), load).await?;
-            found.extend(some.iter().filter_map(|Neuron { hotkey, .. }| {
-                let (_, session) = view.session(hotkey)?;
-                is_wanted(hotkey, session).then(|| session.clone())
-            }));
+/// The sessions of registered miners that `is_wanted` holds for. Reads no further once there are `enough`.
+pub(crate) async fn find_sessions(
+    app: &App,
+    enough: usize,
+    is_wanted: &(dyn Fn(&Hotkey, &Session) -> bool + Sync),
+) -> PortResult<Vec<Session>> {
+    let neurons = app.roster().await?;
+    let (first, rest) = neurons.split_at(SESSIONS_FIRST.min(neurons.len()));
+    let mut found = Vec::new();
+    for some in std::iter::once(first).chain(rest.chunks(SESSIONS_AT_ONCE)) {
+        if found.len() >= enough || some.is_empty() {
+            break;
         }
-        Ok(found)
+        let load = LoadSpec::keys(some.iter().map(|neuron| Key::Session(neuron.hotkey)));
+        let view = app.ports.ledger.read(app.now(), load).await?;
+        found.extend(some.iter().filter_map(|Neuron { hotkey, .. }| {
+            let (_, session) = view.session(hotkey)?;
+            is_wanted(hotkey, session).then(|| session.clone())
+        }));
     }
+    Ok(found)
+}
 
-    /// Applies a roster in this order: miners that left or were replaced lose session and record, the roster is
-    /// saved, new miners get both. So nobody is ever registered without being in the saved roster, and after a crash
-    /// in between a later roster still finds everybody to remove. A roster older than the saved one changes nothing.
-    async fn apply(&self, new: Roster) -> PortResult<Refreshed> {
-        // Each round has a winner, so this outlasts a whole network of miners that join at once.
-        retry::until_done("the roster", NEURONS_MAX, || self.try_to_apply(new.clone())).await
-    }
+/// Applies a roster in this order: miners that left or were replaced lose session and record, the roster is
+/// saved, new miners get both. So nobody is ever registered without being in the saved roster, and after a crash
+/// in between a later roster still finds everybody to remove. A roster older than the saved one changes nothing.
+async fn apply_until_done(app: &App, new: Roster) -> PortResult<Refreshed> {
+    // Each round has a winner, so this outlasts a whole network of miners that join at once.
+    retry::until_done("the roster", NEURONS_MAX, || try_to_apply(app, new.clone())).await
+}
 
-    async fn try_to_apply(&self, mut new: Roster) -> PortResult<Attempt<Refreshed>> {
-        let (fence, old) = self.fenced_roster().await?;
-        if new.is_older_than(&old) {
-            return Ok(Attempt::Done(Refreshed { miners: old.neurons.len(), block: old.block }));
-        }
-        let mut named = Vec::new();
-        if new.block.is_none() {
-            named.extend(self.miner_names().await?.into_keys());
-            named.retain(|hotkey| old.neurons.iter().any(|neuron| neuron.hotkey == *hotkey));
-            new = members::merged(new.neurons, &old, &named);
-        }
-        let refreshed = Refreshed { miners: new.neurons.len(), block: new.block };
-        // A miner that moved to another uid must be deregistered before it is registered again. Apart from that,
-        // miners are independent of each other.
-        let mut departed = miner::departed(&old, &new);
-        departed.retain(|hotkey| !named.contains(hotkey));
-        let departed = stream::iter(departed).map(Ok);
-        departed.try_for_each_concurrent(PARALLEL, |hotkey| self.deregister(hotkey)).await?;
-        let noted = new.clone();
-        let load = LoadSpec::keys([Key::Roster]);
-        let decide = move |view: &_| members::replace(view, noted.clone(), fence);
-        if !apply_rule(self, self.now(), load, decide).await? {
-            return Ok(Attempt::Outdated);
-        }
-        let strong = miner::strong_uids(&new.neurons, self.policy.miners.strong_miners);
-        let registered = stream::iter(new.neurons).map(Ok);
-        registered
-            .try_for_each_concurrent(PARALLEL, |neuron| {
-                let is_strong = strong.binary_search(&neuron.uid).is_ok();
-                let is_member = named.contains(&neuron.hotkey);
-                self.register(neuron, is_strong, is_member)
-            })
-            .await?;
-        Ok(Attempt::Done(refreshed))
+async fn try_to_apply(app: &App, mut new: Roster) -> PortResult<Attempt<Refreshed>> {
+    let (fence, old) = fenced_roster(app).await?;
+    if new.is_older_than(&old) {
+        return Ok(Attempt::Done(Refreshed { miners: old.neurons.len(), block: old.block }));
     }
+    let mut named = Vec::new();
+    if new.block.is_none() {
+        named.extend(app.miner_names().await?.into_keys());
+        named.retain(|hotkey| old.neurons.iter().any(|neuron| neuron.hotkey == *hotkey));
+        new = members::merged(new.neurons, &old, &named);
+    }
+    let refreshed = Refreshed { miners: new.neurons.len(), block: new.block };
+    // A miner that moved to another uid must be deregistered before it is registered again. Apart from that,
+    // miners are independent of each other.
+    let mut departed = miner::departed(&old, &new);
+    departed.retain(|hotkey| !named.contains(hotkey));
+    let departed = stream::iter(departed).map(Ok);
+    departed.try_for_each_concurrent(PARALLEL, |hotkey| deregister(app, hotkey)).await?;
+    let noted = new.clone();
+    let load = LoadSpec::keys([Key::Roster]);
+    let decide = move |view: &_| members::replace(view, noted.clone(), fence);
+    if !apply_rule(app, app.now(), load, decide).await? {
+        return Ok(Attempt::Outdated);
+    }
+    let strong = miner::strong_uids(&new.neurons, app.policy.miners.strong_miners);
+    let registered = stream::iter(new.neurons).map(Ok);
+    registered
+        .try_for_each_concurrent(PARALLEL, |neuron| {
+            let is_strong = strong.binary_search(&neuron.uid).is_ok();
+            let is_member = named.contains(&neuron.hotkey);
+            register(app, neuron, is_strong, is_member)
+        })
+        .await?;
+    Ok(Attempt::Done(refreshed))
+}
 
-    async fn register(&self, neuron: Neuron, is_strong: bool, is_member: bool) -> PortResult<()> {
-        let policy = self.policy;
-        let load = LoadSpec::keys([Key::Session(neuron.hotkey), Key::Record(neuron.hotkey)]);
-        let decide = move |view: &View| match view.session(&neuron.hotkey) {
-            // It has been removed since the roster was saved.
-            None if is_member => Step::Reply(()),
-            Some(_) | None => miner::register(view, &neuron, is_strong, &policy),
-        };
-        apply_rule(self, self.now(), load, decide).await
-    }
+async fn register(app: &App, neuron: Neuron, is_strong: bool, is_member: bool) -> PortResult<()> {
+    let policy = app.policy;
+    let load = LoadSpec::keys([Key::Session(neuron.hotkey), Key::Record(neuron.hotkey)]);
+    let decide = move |view: &View| match view.session(&neuron.hotkey) {
+        // It has been removed since the roster was saved.
+        None if is_member => Step::Reply(()),
+        Some(_) | None => miner::register(view, &neuron, is_strong, &policy),
+    };
+    apply_rule(app, app.now(), load, decide).await
+}
 
-    async fn deregister(&self, hotkey: Hotkey) -> PortResult<()> {
-        transact_and_follow_up(self, move |tx| sn17_domain::members::deregister(tx, hotkey)).await
-    }
+async fn deregister(app: &App, hotkey: Hotkey) -> PortResult<()> {
+    transact_and_follow_up(app, move |tx| sn17_domain::members::deregister(tx, hotkey)).await
 }

@@ -1,8 +1,8 @@
 //! Takes miners' results and waits for their verdicts.
 
-mod intake;
-mod upload;
-mod waiting;
+pub(crate) mod intake;
+pub(crate) mod upload;
+pub(crate) mod waiting;
 
 use bytes::Bytes;
 use futures_util::Stream;
@@ -16,10 +16,14 @@ use sn17_wire::submission::{ScanError, SubmissionFields};
 
 use crate::App;
 use crate::files::originals::Announcement;
+use crate::files::originals::receiving::announce_original;
+use crate::miners::pull::claim_nonce;
+use crate::miners::submissions::waiting::may_wait;
 use crate::on_demand::SubmitNotes;
 use crate::ports::{PortError, PortResult};
-
+use crate::scoring::settling::{note_hopeless, note_wait, pace_ms};
 use intake::Intake;
+
 pub(crate) use upload::SplatUpload;
 
 /// Why a submission is refused without feedback.
@@ -103,22 +107,16 @@ impl App {
     ) -> Result<TakenSubmission<'_>, SubmitError> {
         let hotkey = caller.hotkey();
         let arrived = self.now();
-        if !self.is_registered(hotkey).await? {
+        if !is_registered(self, hotkey).await? {
             return Err(SubmitError::Unregistered);
         }
         let _slot = self.uploads.enter(hotkey).await.ok_or(SubmitError::TooMany)?;
-        if !self.claim(&caller).await? {
+        if !claim_nonce(self, &caller).await? {
             return Err(SubmitError::Replayed);
         }
         let _room = reserve().ok_or(SubmitError::NoRoom)?;
         let (fields, reply) = Intake::new(self, &caller, notes).run(body).await?;
         Ok(TakenSubmission { app: self, caller, arrived, fields, reply })
-    }
-
-    /// Whether a hotkey has a session.
-    pub(crate) async fn is_registered(&self, hotkey: Hotkey) -> PortResult<bool> {
-        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Session(hotkey)])).await?;
-        Ok(view.session(&hotkey).is_some())
     }
 
     /// A miner's current figures. None if it is not registered.
@@ -133,6 +131,12 @@ impl App {
     }
 }
 
+/// Whether a hotkey has a session.
+pub(crate) async fn is_registered(app: &App, hotkey: Hotkey) -> PortResult<bool> {
+    let view = app.ports.ledger.read(app.now(), LoadSpec::keys([Key::Session(hotkey)])).await?;
+    Ok(view.session(&hotkey).is_some())
+}
+
 impl TakenSubmission<'_> {
     /// Notes that the generator's own mesh will follow, and returns the ticket for it. That is before the verdict, which may end
     /// the task, so that its client knows to wait. None unless the task is a client's.
@@ -142,7 +146,7 @@ impl TakenSubmission<'_> {
             return None;
         }
         let task = self.fields.task_id.parse().ok()?;
-        let announced = self.app.announce_original(task, self.caller.hotkey(), &original).await;
+        let announced = announce_original(self.app, task, self.caller.hotkey(), &original).await;
         match announced {
             Ok(is_expected) => is_expected.then_some(original.ticket),
             Err(error) => {
@@ -204,15 +208,15 @@ impl TakenSubmission<'_> {
                 0
             }
         };
-        if submit::is_wait_hopeless(ahead, self.app.pace_ms(), until.ms_since(started)) {
-            self.app.note_hopeless();
+        if submit::is_wait_hopeless(ahead, pace_ms(self.app), until.ms_since(started)) {
+            note_hopeless(self.app);
             return submission;
         }
         let mut allowed_until = UnixMs(0);
         while matches!(submission.state, SubmissionState::Submitted { .. }) {
             if self.app.now() >= allowed_until {
                 // A wait that is cut short says nothing about the pace of scoring.
-                let Some(end) = self.app.may_wait(until).await else { return submission };
+                let Some(end) = may_wait(self.app, until).await else { return submission };
                 allowed_until = end;
             }
             let newer = match self.app.ports.ledger.watch(&key, rev, allowed_until).await {
@@ -230,7 +234,7 @@ impl TakenSubmission<'_> {
             }
         }
         let is_settled = !matches!(submission.state, SubmissionState::Submitted { .. });
-        self.app.note_wait(ahead, self.app.now().ms_since(started), is_settled);
+        note_wait(self.app, ahead, self.app.now().ms_since(started), is_settled);
         submission
     }
 

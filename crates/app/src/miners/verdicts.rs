@@ -8,6 +8,7 @@ use sn17_core::state::Item;
 use sn17_core::verdicts::{self, Listing, Note, WATCHED, Warning};
 
 use crate::App;
+use crate::miners::submissions::is_registered;
 use crate::ports::PortResult;
 
 impl App {
@@ -29,7 +30,7 @@ impl App {
     /// What a miner's owner should know, the latest first.
     pub async fn miner_alerts(&self, hotkey: Hotkey) -> PortResult<Vec<Warning>> {
         let listing = self.miner_verdicts(hotkey, u64::MAX, WATCHED).await?;
-        Ok(verdicts::warnings(&listing, self.is_registered(hotkey).await?, self.rules_version))
+        Ok(verdicts::warnings(&listing, is_registered(self, hotkey).await?, self.rules_version))
     }
 
     /// The thumbnail of a miner's verdict, WebP. None if it has none that everybody may see.
@@ -45,9 +46,9 @@ impl App {
             _ => None,
         })
     }
+}
 
-    /// What is kept with a verdict that is given now.
-    pub(crate) fn note(&self, thumbnail: Option<&[u8]>) -> Note {
-        Note { rules: self.rules_version, thumbnail: thumbnail.map(|webp| STANDARD.encode(webp)) }
-    }
+/// What is kept with a verdict that is given now.
+pub(crate) fn verdict_note(app: &App, thumbnail: Option<&[u8]>) -> Note {
+    Note { rules: app.rules_version, thumbnail: thumbnail.map(|webp| STANDARD.encode(webp)) }
 }

@@ -16,6 +16,8 @@ use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::ss58;
 use sn17_wire::v1::{Generator, GeneratorList};
 
+use crate::library::entries::{entries_of, entry_of};
+use crate::on_demand::miners::{load_lineup, miner_statuses};
 use crate::ports::PortResult;
 use crate::{AddTaskError, App, records};
 
@@ -24,7 +26,7 @@ impl App {
     pub async fn generators(&self) -> PortResult<GeneratorList> {
         let mut list = GeneratorList::default();
         list.results_max = self.policy.tasks.copies;
-        let Some(lineup) = self.lineup().await? else { return Ok(list) };
+        let Some(lineup) = load_lineup(self).await? else { return Ok(list) };
         let bills = records::list::<MinerBill>(&*self.ports.ledger, self.now());
         let (ranking, bills) = try_join(self.ranking(), bills).await?;
         let mut states = lineup.states(Audience::Anyone);
@@ -53,70 +55,69 @@ impl App {
         list.generators = by_priority.into_iter().map(|(_, generator)| generator).collect();
         Ok(list)
     }
+}
 
-    /// The miners that a request names for a prompt of this kind, each once.
-    pub(crate) async fn resolve_choice(
-        &self,
-        names: &[String],
-        kind: PromptKind,
-    ) -> Result<Vec<Maker>, AddTaskError> {
-        if names.is_empty() {
-            return Ok(Vec::new());
-        }
-        if self.policy.tasks.organic_route.has_validators() {
-            let lends =
-                "this network lends its tasks to validators, who choose their own miners; leave it out";
-            return Err(AddTaskError::WrongMiners(lends.to_owned()));
-        }
-        let (miners, attendances) = try_join(self.named_miners(), self.attendances()).await?;
-        allowed_miners::resolve(names, kind, &miners, &attendances).map_err(AddTaskError::WrongMiners)
+/// The miners that a request names for a prompt of this kind, each once.
+pub(crate) async fn resolve_choice(
+    app: &App,
+    names: &[String],
+    kind: PromptKind,
+) -> Result<Vec<Maker>, AddTaskError> {
+    if names.is_empty() {
+        return Ok(Vec::new());
     }
+    if app.policy.tasks.organic_route.has_validators() {
+        let lends = "this network lends its tasks to validators, who choose their own miners; leave it out";
+        return Err(AddTaskError::WrongMiners(lends.to_owned()));
+    }
+    let (miners, attendances) = try_join(named_miners(app), miner_statuses(app)).await?;
+    allowed_miners::resolve(names, kind, &miners, &attendances).map_err(AddTaskError::WrongMiners)
+}
 
-    /// Whether a repeated request names the miners of its task, by their names of then or of today.
-    pub(crate) async fn is_same_choice(&self, names: &[String], id: TaskId, task: &Task) -> PortResult<bool> {
-        let first = self.entry_of(id, task).await?.allowed_miners;
-        if names.is_empty() {
-            return Ok(first.is_empty());
-        }
-        Ok(allowed_miners::are_same(names, &first, &self.named_miners().await?))
+/// Whether a repeated request names the miners of its task, by their names of then or of today.
+pub(crate) async fn is_same_choice(app: &App, names: &[String], id: TaskId, task: &Task) -> PortResult<bool> {
+    let first = entry_of(app, id, task).await?.allowed_miners;
+    if names.is_empty() {
+        return Ok(first.is_empty());
     }
+    Ok(allowed_miners::are_same(names, &first, &named_miners(app).await?))
+}
 
-    /// Adds the choices of these tasks, which are given with their owners.
-    pub(super) async fn load_choices(
-        &self,
-        tasks: Vec<(TaskId, KeyHash)>,
-        chosen: &mut ChosenMiners,
-    ) -> PortResult<()> {
-        let mut libraries: BTreeMap<KeyHash, Vec<TaskId>> = BTreeMap::new();
-        for (id, owner) in tasks {
-            if !chosen.knows(id) {
-                chosen.insert(id, Vec::new());
-                libraries.entry(owner).or_default().push(id);
-            }
+/// Adds the choices of these tasks, which are given with their owners.
+pub(super) async fn load_choices(
+    app: &App,
+    tasks: Vec<(TaskId, KeyHash)>,
+    chosen: &mut ChosenMiners,
+) -> PortResult<()> {
+    let mut libraries: BTreeMap<KeyHash, Vec<TaskId>> = BTreeMap::new();
+    for (id, owner) in tasks {
+        if !chosen.knows(id) {
+            chosen.insert(id, Vec::new());
+            libraries.entry(owner).or_default().push(id);
         }
-        let reads = libraries.into_iter().map(|(library, ids)| self.entries_with_choices(library, ids));
-        for (id, entry) in try_join_all(reads).await?.into_iter().flatten() {
-            chosen.insert(id, entry.allowed_miners);
-        }
-        Ok(())
     }
+    let reads = libraries.into_iter().map(|(library, ids)| entries_with_choices(app, library, ids));
+    for (id, entry) in try_join_all(reads).await?.into_iter().flatten() {
+        chosen.insert(id, entry.allowed_miners);
+    }
+    Ok(())
+}
 
-    async fn entries_with_choices(
-        &self,
-        library: KeyHash,
-        ids: Vec<TaskId>,
-    ) -> PortResult<BTreeMap<TaskId, TaskMetadata>> {
-        // A scorer on AWS reviews one task at a time, and may not read a range of entries.
-        let [id] = ids[..] else { return self.entries_of(library, &ids).await };
-        let entry = self.record::<TaskMetadata>(&keys::metadata(library, id).id).await?;
-        Ok(BTreeMap::from_iter(entry.map(|entry| (id, entry))))
-    }
+async fn entries_with_choices(
+    app: &App,
+    library: KeyHash,
+    ids: Vec<TaskId>,
+) -> PortResult<BTreeMap<TaskId, TaskMetadata>> {
+    // A scorer on AWS reviews one task at a time, and may not read a range of entries.
+    let [id] = ids[..] else { return entries_of(app, library, &ids).await };
+    let entry = app.record::<TaskMetadata>(&keys::metadata(library, id).id).await?;
+    Ok(BTreeMap::from_iter(entry.map(|entry| (id, entry))))
+}
 
-    /// All registered miners.
-    pub(super) async fn named_miners(&self) -> PortResult<Vec<Maker>> {
-        let (roster, mut names) = try_join(self.noted_roster(), self.miner_names()).await?;
-        let named =
-            |hotkey| Maker { hotkey, name: names.remove(&hotkey).unwrap_or_else(|| ss58::encode(&hotkey)) };
-        Ok(roster.neurons.iter().map(|neuron| neuron.hotkey).map(named).collect())
-    }
+/// All registered miners.
+pub(super) async fn named_miners(app: &App) -> PortResult<Vec<Maker>> {
+    let (roster, mut names) = try_join(app.noted_roster(), app.miner_names()).await?;
+    let named =
+        |hotkey| Maker { hotkey, name: names.remove(&hotkey).unwrap_or_else(|| ss58::encode(&hotkey)) };
+    Ok(roster.neurons.iter().map(|neuron| neuron.hotkey).map(named).collect())
 }

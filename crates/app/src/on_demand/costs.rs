@@ -11,6 +11,7 @@ use sn17_domain::queue::allowed_miners::find_miner;
 use sn17_domain::stored::keys;
 use sn17_wire::v1::Cost;
 
+use crate::on_demand::choice::named_miners;
 use crate::ports::PortResult;
 use crate::transaction::transact;
 use crate::{App, MemberError, records};
@@ -40,37 +41,37 @@ impl App {
         Ok(self.record::<Spending>(&keys::account_bill(account).id).await?.and_then(cost_of))
     }
 
-    /// The same for many, in their order, with one call to the store.
-    pub(crate) async fn costs_of_accounts(&self, accounts: &[KeyHash]) -> PortResult<Vec<Option<Cost>>> {
-        let all = records::list::<Spending>(&*self.ports.ledger, self.now()).await?;
-        Ok(accounts
-            .iter()
-            .map(|account| all.get(&keys::account_bill(*account).id).copied().and_then(cost_of))
-            .collect())
-    }
-
     /// Sets or removes the price of a miner's calls from now on. `name` may be its address.
     pub async fn set_price(&self, name: &str, price: Option<MicroUsd>) -> Result<(), MemberError> {
-        let miners = self.named_miners().await?;
+        let miners = named_miners(self).await?;
         let miner = find_miner(&miners, name).ok_or_else(|| MemberRejection::Unknown(name.to_owned()))?;
         let hotkey = miner.hotkey;
         Ok(transact(self, move |tx| billing::set_price(tx, hotkey, price)).await?)
     }
+}
 
-    /// By address.
-    pub(crate) async fn miner_costs(&self) -> PortResult<BTreeMap<String, MinerCost>> {
-        let bills = records::list::<MinerBill>(&*self.ports.ledger, self.now()).await?;
-        let told = |bill: MinerBill| MinerCost {
-            usd_per_call: bill.price.map(MicroUsd::usd),
-            cost: cost_of(bill.spending),
-        };
-        Ok(bills.into_iter().map(|(address, bill)| (address, told(bill))).collect())
-    }
+/// The same for many, in their order, with one call to the store.
+pub(crate) async fn costs_of_accounts(app: &App, accounts: &[KeyHash]) -> PortResult<Vec<Option<Cost>>> {
+    let all = records::list::<Spending>(&*app.ports.ledger, app.now()).await?;
+    Ok(accounts
+        .iter()
+        .map(|account| all.get(&keys::account_bill(*account).id).copied().and_then(cost_of))
+        .collect())
+}
 
-    /// Charges in a commit of its own, so that no submission fails over a bill. Our miner repeats its report with the next pull.
-    pub(crate) async fn charge_calls(&self, calls: PaidCalls) {
-        if let Err(error) = transact(self, move |tx| billing::charge(tx, calls)).await {
-            tracing::warn!(task.id = %calls.task, %error, "paid calls could not be counted, so the estimated costs may be too low");
-        }
+/// By address.
+pub(crate) async fn miner_costs(app: &App) -> PortResult<BTreeMap<String, MinerCost>> {
+    let bills = records::list::<MinerBill>(&*app.ports.ledger, app.now()).await?;
+    let told = |bill: MinerBill| MinerCost {
+        usd_per_call: bill.price.map(MicroUsd::usd),
+        cost: cost_of(bill.spending),
+    };
+    Ok(bills.into_iter().map(|(address, bill)| (address, told(bill))).collect())
+}
+
+/// Charges in a commit of its own, so that no submission fails over a bill. Our miner repeats its report with the next pull.
+pub(crate) async fn charge_calls(app: &App, calls: PaidCalls) {
+    if let Err(error) = transact(app, move |tx| billing::charge(tx, calls)).await {
+        tracing::warn!(task.id = %calls.task, %error, "paid calls could not be counted, so the estimated costs may be too low");
     }
 }

@@ -9,6 +9,8 @@ use sn17_domain::ratings;
 use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::App;
+use crate::miners::roster::find_sessions;
+use crate::on_demand::review::{announce_place, review_after_commit};
 use crate::port_error::PortResult;
 use crate::transaction::{Committed, change_task, commit, transact};
 
@@ -35,8 +37,8 @@ pub(crate) async fn follow_up(app: &App, events: Vec<Event>) {
                     tracing::warn!(%error, "a failed answer could not be rated; the miner's next pull does it");
                 }
             }
-            Event::TaskNeedsReview(id) => app.review_after_commit(id).await,
-            Event::MinerLeft => app.announce_place(),
+            Event::TaskNeedsReview(id) => review_after_commit(app, id).await,
+            Event::MinerLeft => announce_place(app),
             Event::Stage { .. } => {}
         }
     }
@@ -51,8 +53,7 @@ pub(super) async fn rate_forfeits(app: &App, hotkey: Hotkey) -> PortResult<()> {
 async fn end_unless_improvable(app: &App, id: TaskId, idle: &Task) -> PortResult<()> {
     let now = app.now();
     let policy = app.policy;
-    if app
-        .find_sessions(1, &|hotkey, session| idle.could_go_to(hotkey, session, now, &policy))
+    if find_sessions(app, 1, &|hotkey, session| idle.could_go_to(hotkey, session, now, &policy))
         .await?
         .is_empty()
     {

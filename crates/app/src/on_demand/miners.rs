@@ -20,6 +20,7 @@ use sn17_wire::ss58;
 use sn17_wire::v1::{MinerState, Waiting};
 
 use crate::App;
+use crate::choices::load_tally;
 use crate::ports::PortResult;
 use crate::records::{self, ONLY};
 
@@ -54,92 +55,88 @@ impl Lineup {
     }
 }
 
-impl App {
-    pub(super) async fn crowd(&self, rules: &OnDemandRules) -> PortResult<Crowd> {
-        let now = self.now();
-        let miners = self.attendances().await?;
-        let crowd = crowd_of(&miners, now, rules, &self.policy);
-        if !crowd.misses_a_holder() {
-            return Ok(crowd);
-        }
-        let is_starting =
-            self.record::<Uptime>(ONLY).await?.is_some_and(|uptime| uptime.is_starting(now, rules));
-        Ok(if is_starting { crowd.starting() } else { crowd })
+pub(super) async fn load_crowd(app: &App, rules: &OnDemandRules) -> PortResult<Crowd> {
+    let now = app.now();
+    let miners = miner_statuses(app).await?;
+    let crowd = crowd_of(&miners, now, rules, &app.policy);
+    if !crowd.misses_a_holder() {
+        return Ok(crowd);
     }
+    let is_starting = app.record::<Uptime>(ONLY).await?.is_some_and(|uptime| uptime.is_starting(now, rules));
+    Ok(if is_starting { crowd.starting() } else { crowd })
+}
 
-    /// Adds people's ratings to a crowd. They are read only if one of these tasks has a place to give away.
-    pub(super) async fn with_peoples_say(
-        &self,
-        crowd: Crowd,
-        tasks: &[(TaskId, &Task)],
-    ) -> PortResult<Crowd> {
-        if tasks.iter().all(|(id, task)| crowd.places(*id, task) == 0) {
-            return Ok(crowd);
-        }
-        Ok(crowd.with_peoples_ratings(&Ratings::fit(&self.tally().await?, &self.policy.glicko)))
+/// Adds people's ratings to a crowd. They are read only if one of these tasks has a place to give away.
+pub(super) async fn with_peoples_say(
+    app: &App,
+    crowd: Crowd,
+    tasks: &[(TaskId, &Task)],
+) -> PortResult<Crowd> {
+    if tasks.iter().all(|(id, task)| crowd.places(*id, task) == 0) {
+        return Ok(crowd);
     }
+    Ok(crowd.with_peoples_ratings(&Ratings::fit(&load_tally(app).await?, &app.policy.glicko)))
+}
 
-    /// None unless the network keeps track of who is present.
-    pub(crate) async fn lineup(&self) -> PortResult<Option<Lineup>> {
-        if self.regime.presence_rules().is_none() {
-            return Ok(None);
-        }
-        let (miners, names) = try_join(self.attendances(), self.miner_names()).await?;
-        Ok(Some(Lineup { miners, names, now: self.now() }))
+/// None unless the network keeps track of who is present.
+pub(crate) async fn load_lineup(app: &App) -> PortResult<Option<Lineup>> {
+    if app.regime.presence_rules().is_none() {
+        return Ok(None);
     }
+    let (miners, names) = try_join(miner_statuses(app), app.miner_names()).await?;
+    Ok(Some(Lineup { miners, names, now: app.now() }))
+}
 
-    /// What these tasks wait for, for those of them that have something to say. The reader must own all the tasks.
-    pub(crate) async fn waiting_of(
-        &self,
-        tasks: &[(TaskId, &Task, &TaskMetadata)],
-    ) -> PortResult<BTreeMap<TaskId, Waiting>> {
-        let mut open = Vec::new();
-        let mut chosen = ChosenMiners::default();
-        for &(id, task, entry) in tasks {
-            if task.state == TaskState::Open {
-                open.push((id, task));
-                chosen.insert(id, entry.allowed_miners.clone());
-            }
+/// What these tasks wait for, for those of them that have something to say. The reader must own all the tasks.
+pub(crate) async fn waiting_of(
+    app: &App,
+    tasks: &[(TaskId, &Task, &TaskMetadata)],
+) -> PortResult<BTreeMap<TaskId, Waiting>> {
+    let mut open = Vec::new();
+    let mut chosen = ChosenMiners::default();
+    for &(id, task, entry) in tasks {
+        if task.state == TaskState::Open {
+            open.push((id, task));
+            chosen.insert(id, entry.allowed_miners.clone());
         }
-        let lineup = if open.is_empty() { None } else { self.lineup().await? };
-        let Some((lineup, rules)) = lineup.zip(self.regime.presence_rules()) else {
-            open.retain(|(_, task)| Schedule::of(task).is_queued());
-            return Ok(open.into_iter().map(|(id, _)| (id, Waiting::for_competition())).collect());
-        };
-        let crowd = crowd_of(&lineup.miners, lineup.now, rules, &self.policy).with_chosen(chosen);
-        let crowd = self.with_peoples_say(crowd, &open).await?;
-        let owned: Vec<TaskId> = tasks.iter().map(|(id, ..)| *id).collect();
-        let errors = try_join_all(open.iter().map(|(id, _)| self.errors_if_any(*id, &lineup))).await?;
-        let explainer = Explainer {
-            miners: &lineup.miners,
-            crowd: &crowd,
-            names: &lineup.names,
-            reader: Audience::OwnerOf(&owned),
-        };
-        let mut waiting = BTreeMap::new();
-        for ((id, task), errors) in open.into_iter().zip(errors) {
-            waiting.insert(id, explainer.explain(id, task, &errors));
-        }
-        Ok(waiting)
     }
+    let lineup = if open.is_empty() { None } else { load_lineup(app).await? };
+    let Some((lineup, rules)) = lineup.zip(app.regime.presence_rules()) else {
+        open.retain(|(_, task)| Schedule::of(task).is_queued());
+        return Ok(open.into_iter().map(|(id, _)| (id, Waiting::for_competition())).collect());
+    };
+    let crowd = crowd_of(&lineup.miners, lineup.now, rules, &app.policy).with_chosen(chosen);
+    let crowd = with_peoples_say(app, crowd, &open).await?;
+    let owned: Vec<TaskId> = tasks.iter().map(|(id, ..)| *id).collect();
+    let errors = try_join_all(open.iter().map(|(id, _)| errors_if_any(app, *id, &lineup))).await?;
+    let explainer = Explainer {
+        miners: &lineup.miners,
+        crowd: &crowd,
+        names: &lineup.names,
+        reader: Audience::OwnerOf(&owned),
+    };
+    let mut waiting = BTreeMap::new();
+    for ((id, task), errors) in open.into_iter().zip(errors) {
+        waiting.insert(id, explainer.explain(id, task, &errors));
+    }
+    Ok(waiting)
+}
 
-    /// Reads nothing unless a miner may have failed on the task, or has parked the task.
-    async fn errors_if_any(&self, id: TaskId, lineup: &Lineup) -> PortResult<GeneratorErrors> {
-        if lineup.miners.iter().any(|miner| miner.failures.may_include(id) || miner.parked.contains(&id)) {
-            return Ok(self.record(&keys::generator_errors(id).id).await?.unwrap_or_default());
-        }
-        Ok(GeneratorErrors::default())
+/// Reads nothing unless a miner may have failed on the task, or has parked the task.
+async fn errors_if_any(app: &App, id: TaskId, lineup: &Lineup) -> PortResult<GeneratorErrors> {
+    if lineup.miners.iter().any(|miner| miner.failures.may_include(id) || miner.parked.contains(&id)) {
+        return Ok(app.record(&keys::generator_errors(id).id).await?.unwrap_or_default());
     }
+    Ok(GeneratorErrors::default())
+}
 
-    /// All registered miners. One that the chain has registered counts only once it has pulled, since most never will.
-    pub(super) async fn attendances(&self) -> PortResult<Vec<MinerStatus>> {
-        let stored = records::list::<MinerStatus>(&*self.ports.ledger, self.now());
-        let (roster, stored) = try_join(self.noted_roster(), stored).await?;
-        let mut stored: BTreeMap<Hotkey, MinerStatus> =
-            stored.into_values().map(|miner| (miner.presence.hotkey, miner)).collect();
-        let is_own = roster.block.is_none();
-        let attendance =
-            |hotkey| stored.remove(&hotkey).or_else(|| is_own.then(|| MinerStatus::unseen(hotkey)));
-        Ok(roster.neurons.iter().map(|neuron| neuron.hotkey).filter_map(attendance).collect())
-    }
+/// All registered miners. One that the chain has registered counts only once it has pulled, since most never will.
+pub(super) async fn miner_statuses(app: &App) -> PortResult<Vec<MinerStatus>> {
+    let stored = records::list::<MinerStatus>(&*app.ports.ledger, app.now());
+    let (roster, stored) = try_join(app.noted_roster(), stored).await?;
+    let mut stored: BTreeMap<Hotkey, MinerStatus> =
+        stored.into_values().map(|miner| (miner.presence.hotkey, miner)).collect();
+    let is_own = roster.block.is_none();
+    let attendance = |hotkey| stored.remove(&hotkey).or_else(|| is_own.then(|| MinerStatus::unseen(hotkey)));
+    Ok(roster.neurons.iter().map(|neuron| neuron.hotkey).filter_map(attendance).collect())
 }

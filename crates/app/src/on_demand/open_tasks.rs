@@ -17,26 +17,24 @@ pub(super) struct OpenTasks {
     pub(super) seen_to: Option<OpenPosition>,
 }
 
-impl App {
-    /// Each queue is read by itself, since a ledger may limit the queries of one read.
-    pub(super) async fn open_tasks_after(
-        &self,
-        after: Option<OpenPosition>,
-        limit: usize,
-    ) -> PortResult<OpenTasks> {
-        let read = |queue| {
-            let open_tasks = vec![OpenPage { queue, after, limit }];
-            self.ports.ledger.read(self.now(), LoadSpec { keys: Vec::new(), open_tasks })
-        };
-        let mut tasks = BTreeMap::new();
-        let mut ends = Vec::new();
-        for view in try_join_all(OpenQueue::ALL.map(read)).await? {
-            ends.extend(view.seen_to());
-            for (_, positions) in view.pages() {
-                ends.extend(positions.last().filter(|_| positions.len() >= limit));
-                tasks.extend(positions.iter().filter_map(|at| Some((*at, view.task(at.task)?.1.clone()))));
-            }
+/// Each queue is read by itself, since a ledger may limit the queries of one read.
+pub(super) async fn open_tasks_after(
+    app: &App,
+    after: Option<OpenPosition>,
+    limit: usize,
+) -> PortResult<OpenTasks> {
+    let read = |queue| {
+        let open_tasks = vec![OpenPage { queue, after, limit }];
+        app.ports.ledger.read(app.now(), LoadSpec { keys: Vec::new(), open_tasks })
+    };
+    let mut tasks = BTreeMap::new();
+    let mut ends = Vec::new();
+    for view in try_join_all(OpenQueue::ALL.map(read)).await? {
+        ends.extend(view.seen_to());
+        for (_, positions) in view.pages() {
+            ends.extend(positions.last().filter(|_| positions.len() >= limit));
+            tasks.extend(positions.iter().filter_map(|at| Some((*at, view.task(at.task)?.1.clone()))));
         }
-        Ok(OpenTasks { tasks, seen_to: ends.into_iter().min() })
     }
+    Ok(OpenTasks { tasks, seen_to: ends.into_iter().min() })
 }

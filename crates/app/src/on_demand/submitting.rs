@@ -9,6 +9,8 @@ use sn17_wire::v1::Warning;
 
 use crate::App;
 use crate::files::originals::Announcement;
+use crate::miners::verdicts::verdict_note;
+use crate::on_demand::costs::charge_calls;
 use crate::on_demand::follow_up::follow_up;
 use crate::ports::PortResult;
 use crate::transaction::{Committed, commit};
@@ -26,33 +28,27 @@ pub struct SubmitNotes {
     pub warnings: Vec<Warning>,
 }
 
-impl App {
-    pub(crate) async fn commit_submission(
-        &self,
-        submit: Submit,
-        notes: &SubmitNotes,
-        now: UnixMs,
-    ) -> PortResult<SubmitReply> {
-        let Submit { hotkey, task, .. } = submit;
-        let reported = notes.spent.filter(|spent| spent.task == task).map(|spent| spent.calls);
-        let may_have_paid = reported.is_some() || submit.payload.is_some();
-        let received = ReceivedSubmission {
-            submit,
-            source_mesh: notes.original.as_ref().map(Announcement::hashed),
-            error: notes.error.clone(),
-            warnings: notes.warnings.clone(),
-            note: self.note(None),
-        };
-        let Committed { reply, events } =
-            commit(self, now, move |tx| submissions::receive(tx, &received)).await?;
-        // The calls are charged before the follow-up ends the task, so that a waiting client sees the cost.
-        if may_have_paid
-            && self.regime.presence_rules().is_some()
-            && matches!(reply, SubmitReply::Taken { .. })
-        {
-            self.charge_calls(PaidCalls { hotkey, task, reported, is_current: true }).await;
-        }
-        Box::pin(follow_up(self, events)).await;
-        Ok(reply)
+pub(crate) async fn commit_submission(
+    app: &App,
+    submit: Submit,
+    notes: &SubmitNotes,
+    now: UnixMs,
+) -> PortResult<SubmitReply> {
+    let Submit { hotkey, task, .. } = submit;
+    let reported = notes.spent.filter(|spent| spent.task == task).map(|spent| spent.calls);
+    let may_have_paid = reported.is_some() || submit.payload.is_some();
+    let received = ReceivedSubmission {
+        submit,
+        source_mesh: notes.original.as_ref().map(Announcement::hashed),
+        error: notes.error.clone(),
+        warnings: notes.warnings.clone(),
+        note: verdict_note(app, None),
+    };
+    let Committed { reply, events } = commit(app, now, move |tx| submissions::receive(tx, &received)).await?;
+    // The calls are charged before the follow-up ends the task, so that a waiting client sees the cost.
+    if may_have_paid && app.regime.presence_rules().is_some() && matches!(reply, SubmitReply::Taken { .. }) {
+        charge_calls(app, PaidCalls { hotkey, task, reported, is_current: true }).await;
     }
+    Box::pin(follow_up(app, events)).await;
+    Ok(reply)
 }

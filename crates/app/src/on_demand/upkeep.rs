@@ -16,8 +16,15 @@ use sn17_domain::stored;
 use sn17_domain::task::Schedule;
 
 use crate::App;
+use crate::clients::tasks::blob_if_any;
 use crate::files::blobs::copy;
+use crate::files::originals::renew_originals;
 use crate::files::pictures::bundle_key;
+use crate::library::round::{advance_filing_round, file_all};
+use crate::on_demand::choice::load_choices;
+use crate::on_demand::competition::hand_over_to_competition;
+use crate::on_demand::miners::load_crowd;
+use crate::on_demand::open_tasks::open_tasks_after;
 use crate::ports::{BlobKey, PortResult};
 use crate::records::ONLY;
 use crate::transaction::{apply_rule, transact_at};
@@ -35,171 +42,165 @@ impl App {
         let is_on_demand = self.regime.presence_rules().is_some();
         let now = self.now();
         let started = move |old: Uptime| old.swept(now, is_on_demand).restarted(now);
-        let mut uptime = self.advance_uptime(started).await?;
+        let mut uptime = advance_uptime(self, started).await?;
         while uptime.is_some_and(|uptime| uptime.round.is_some()) {
-            uptime = self.advance_uptime(|same| same).await?;
+            uptime = advance_uptime(self, |same| same).await?;
         }
-        Box::pin(self.file_all()).await
+        Box::pin(file_all(self)).await
     }
 
     /// For a paused network, whose files go on ageing.
     pub async fn preserve_open_tasks(&self) -> PortResult<()> {
         let now = self.now();
-        if self.advance_uptime(move |old| old.renewing_if_due(now)).await?.is_some() {
-            Box::pin(self.advance_filing_round()).await?;
+        if advance_uptime(self, move |old| old.renewing_if_due(now)).await?.is_some() {
+            Box::pin(advance_filing_round(self)).await?;
         }
         Ok(())
     }
+}
 
-    /// Looks at up to `items_max` tasks.
-    pub(crate) async fn sweep_queue(&self, items_max: usize) -> PortResult<()> {
-        let now = self.now();
-        let rules = self.regime.presence_rules();
-        let is_on_demand = rules.is_some();
-        let Some(uptime) = self.advance_uptime(move |old| old.swept(now, is_on_demand)).await? else {
-            return Ok(());
+/// Looks at up to `items_max` tasks.
+pub(crate) async fn sweep_queue(app: &App, items_max: usize) -> PortResult<()> {
+    let now = app.now();
+    let rules = app.regime.presence_rules();
+    let is_on_demand = rules.is_some();
+    let Some(uptime) = advance_uptime(app, move |old| old.swept(now, is_on_demand)).await? else {
+        return Ok(());
+    };
+    if let Err(error) = Box::pin(advance_filing_round(app)).await {
+        tracing::warn!(%error, "the library could not be searched for unfiled tasks; the next sweep does it");
+    }
+    if uptime.owes_time() {
+        return Ok(());
+    }
+    if let Some(rules) = rules {
+        return review_due_tasks(app, items_max, rules).await;
+    }
+    if !hand_over_to_competition(app).await? && !uptime.was_on_demand_lately(now) {
+        // It expires instead of being deleted, which a sweeper on AWS may not do.
+        let end = move |old: Option<Uptime>| old.map(|old| old.ending(now));
+        app.update_record(ONLY, end).await?;
+    }
+    Ok(())
+}
+
+/// Stores what `change` makes of the record, and goes on with the round that is under way. None for a competition that has no
+/// tasks without a clock.
+async fn advance_uptime(
+    app: &App,
+    change: impl Fn(Uptime) -> Uptime + Send + Sync + 'static,
+) -> PortResult<Option<Uptime>> {
+    let first = app.regime.presence_rules().map(|_| Uptime::new(app.now()));
+    let updated = app.update_record(ONLY, move |stored: Option<Uptime>| {
+        stored.or(first).map(&change).filter(|new| Some(*new) != stored)
+    });
+    let Some(mut uptime) = updated.await? else { return Ok(None) };
+    for _ in 0..PAGES_MAX {
+        let Some(round) = uptime.round else { break };
+        uptime.round = visit_page(app, round).await?;
+        let advance = move |old: Option<Uptime>| {
+            let mut stored = old.filter(|old| old.round == Some(round))?;
+            stored.round = uptime.round;
+            Some(stored)
         };
-        if let Err(error) = Box::pin(self.advance_filing_round()).await {
-            tracing::warn!(%error, "the library could not be searched for unfiled tasks; the next sweep does it");
-        }
-        if uptime.owes_time() {
-            return Ok(());
-        }
-        if let Some(rules) = rules {
-            return self.review_due_tasks(items_max, rules).await;
-        }
-        if !self.hand_over_to_competition().await? && !uptime.was_on_demand_lately(now) {
-            // It expires instead of being deleted, which a sweeper on AWS may not do.
-            let end = move |old: Option<Uptime>| old.map(|old| old.ending(now));
-            self.update_record(ONLY, end).await?;
-        }
-        Ok(())
+        app.update_record(ONLY, advance).await?;
     }
+    Ok(Some(uptime))
+}
 
-    /// Stores what `change` makes of the record, and goes on with the round that is under way. None for a competition that has no
-    /// tasks without a clock.
-    async fn advance_uptime(
-        &self,
-        change: impl Fn(Uptime) -> Uptime + Send + Sync + 'static,
-    ) -> PortResult<Option<Uptime>> {
-        let first = self.regime.presence_rules().map(|_| Uptime::new(self.now()));
-        let updated = self.update_record(ONLY, move |stored: Option<Uptime>| {
-            stored.or(first).map(&change).filter(|new| Some(*new) != stored)
-        });
-        let Some(mut uptime) = updated.await? else { return Ok(None) };
-        for _ in 0..PAGES_MAX {
-            let Some(round) = uptime.round else { break };
-            uptime.round = self.visit_page(round).await?;
-            let advance = move |old: Option<Uptime>| {
-                let mut stored = old.filter(|old| old.round == Some(round))?;
-                stored.round = uptime.round;
-                Some(stored)
-            };
-            self.update_record(ONLY, advance).await?;
-        }
-        Ok(Some(uptime))
+/// Returns what is left of the round. A page that is visited twice only makes its tasks wait longer.
+async fn visit_page(app: &App, round: Round) -> PortResult<Option<Round>> {
+    let page = open_tasks_after(app, round.after, SEARCH_MAX).await?;
+    let mut tasks = page.tasks;
+    tasks.retain(|position, task| {
+        page.seen_to.is_none_or(|end| *position <= end) && Schedule::of(task).is_queued()
+    });
+    let visit =
+        |(position, task): (sn17_core::index::OpenPosition, Task)| visit(app, position.task, task, round);
+    stream::iter(tasks).map(Ok).try_for_each_concurrent(PARALLEL, visit).await?;
+    Ok(page.seen_to.map(|after| Round { after: Some(after), ..round }))
+}
+
+async fn visit(app: &App, id: TaskId, task: Task, round: Round) -> PortResult<()> {
+    let now = app.now();
+    if round.renews && now >= task.created.plus_secs(RENEWED_FROM_SECS) {
+        // What has expired during a stop is still there, and is read as of the time before.
+        renew(app, id, &task, round.downtime.map_or(now, |downtime| downtime.since)).await?;
     }
+    let Some(downtime) = round.downtime else { return Ok(()) };
+    apply_rule(app, now, LoadSpec::keys([Key::Task(id)]), move |view| {
+        clockless::make_up_for(view, id, downtime)
+    })
+    .await
+}
 
-    /// Returns what is left of the round. A page that is visited twice only makes its tasks wait longer.
-    async fn visit_page(&self, round: Round) -> PortResult<Option<Round>> {
-        let page = self.open_tasks_after(round.after, SEARCH_MAX).await?;
-        let mut tasks = page.tasks;
-        tasks.retain(|position, task| {
-            page.seen_to.is_none_or(|end| *position <= end) && Schedule::of(task).is_queued()
-        });
-        let visit =
-            |(position, task): (sn17_core::index::OpenPosition, Task)| self.visit(position.task, task, round);
-        stream::iter(tasks).map(Ok).try_for_each_concurrent(PARALLEL, visit).await?;
-        Ok(page.seen_to.map(|after| Round { after: Some(after), ..round }))
+/// Starts the lifetime of all that belongs to an open task anew (BL-1).
+async fn renew(app: &App, id: TaskId, task: &Task, as_of: UnixMs) -> PortResult<()> {
+    let mut blobs = Vec::new();
+    if let Prompt::Image { blob, .. } = &task.prompt {
+        blobs.push(BlobKey(blob.clone()));
     }
-
-    async fn visit(&self, id: TaskId, task: Task, round: Round) -> PortResult<()> {
-        let now = self.now();
-        if round.renews && now >= task.created.plus_secs(RENEWED_FROM_SECS) {
-            // What has expired during a stop is still there, and is read as of the time before.
-            self.renew(id, &task, round.downtime.map_or(now, |downtime| downtime.since)).await?;
-        }
-        let Some(downtime) = round.downtime else { return Ok(()) };
-        apply_rule(self, now, LoadSpec::keys([Key::Task(id)]), move |view| {
-            clockless::make_up_for(view, id, downtime)
-        })
-        .await
+    if !task.holders.is_empty() {
+        let (now, policy) = (app.now(), app.policy);
+        let decide = move |view: &_| clockless::renew_submissions(view, now, &policy);
+        let splats = apply_rule(app, as_of, clockless::load_submissions(id, task), decide).await?;
+        blobs.extend(splats.into_iter().map(BlobKey));
+        blobs.extend(task.holders.iter().map(|holder| bundle_key(id, holder.hotkey)));
+        blobs.extend(renew_originals(app, id, as_of).await?);
     }
+    renew_blobs(app, blobs).await
+}
 
-    /// Starts the lifetime of all that belongs to an open task anew (BL-1).
-    async fn renew(&self, id: TaskId, task: &Task, as_of: UnixMs) -> PortResult<()> {
-        let mut blobs = Vec::new();
-        if let Prompt::Image { blob, .. } = &task.prompt {
-            blobs.push(BlobKey(blob.clone()));
-        }
-        if !task.holders.is_empty() {
-            let (now, policy) = (self.now(), self.policy);
-            let decide = move |view: &_| clockless::renew_submissions(view, now, &policy);
-            let splats = apply_rule(self, as_of, clockless::load_submissions(id, task), decide).await?;
-            blobs.extend(splats.into_iter().map(BlobKey));
-            blobs.extend(task.holders.iter().map(|holder| bundle_key(id, holder.hotkey)));
-            blobs.extend(self.renew_originals(id, as_of).await?);
-        }
-        self.renew_blobs(blobs).await
-    }
-
-    /// Renews the late results of an ended task that still await their scores. The library takes a result only with its score.
-    pub(crate) async fn renew_late_results(&self, id: TaskId, task: &Task) -> PortResult<()> {
-        let (now, policy) = (self.now(), self.policy);
-        let Some(ended) = task.state.ended().filter(|ended| now >= ended.plus_secs(RENEWED_FROM_SECS)) else {
-            return Ok(());
+/// Renews the late results of an ended task that still await their scores. The library takes a result only with its score.
+pub(crate) async fn renew_late_results(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
+    let (now, policy) = (app.now(), app.policy);
+    let Some(ended) = task.state.ended().filter(|ended| now >= ended.plus_secs(RENEWED_FROM_SECS)) else {
+        return Ok(());
+    };
+    for hotkey in task.holders.iter().filter(|holder| !holder.finished).map(|holder| holder.hotkey) {
+        let decide = move |view: &View| match view.submission(id, &hotkey) {
+            Some((_, late)) if matches!(late.state, SubmissionState::Submitted { .. }) => {
+                clockless::renew_submissions(view, now, &policy)
+            }
+            Some(_) | None => Step::Reply(Vec::new()),
         };
-        for hotkey in task.holders.iter().filter(|holder| !holder.finished).map(|holder| holder.hotkey) {
-            let decide = move |view: &View| match view.submission(id, &hotkey) {
-                Some((_, late)) if matches!(late.state, SubmissionState::Submitted { .. }) => {
-                    clockless::renew_submissions(view, now, &policy)
-                }
-                Some(_) | None => Step::Reply(Vec::new()),
+        let splats = apply_rule(app, ended, LoadSpec::keys([Key::Submission(id, hotkey)]), decide).await?;
+        renew_blobs(app, splats.into_iter().map(BlobKey).collect()).await?;
+    }
+    Ok(())
+}
+
+async fn renew_blobs(app: &App, blobs: Vec<BlobKey>) -> PortResult<()> {
+    // A store deletes files by their age, and one that is copied onto itself is new.
+    for key in blobs {
+        if let Some(blob) = blob_if_any(app, &key).await? {
+            copy(&*app.ports.blobs, blob, &key).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Reviews the tasks that miners have worked on, those whose wait is over, and those that have a clock.
+async fn review_due_tasks(app: &App, items_max: usize, rules: &OnDemandRules) -> PortResult<()> {
+    let due = app.ports.ledger.due(stored::queued_due_time(app.now()), items_max).await?;
+    let task_of = |key: Key| if let Key::Task(id) = key { Some(id) } else { None };
+    let ids: Vec<TaskId> = due.into_iter().filter_map(|due| task_of(due.key)).collect();
+    for some in ids.chunks(TASKS_AT_ONCE) {
+        let view =
+            app.ports.ledger.read(app.now(), LoadSpec::keys(some.iter().copied().map(Key::Task))).await?;
+        let owners = some.iter().filter_map(|id| view.task(*id).map(|(_, task)| (*id, task.owner))).collect();
+        let mut chosen = ChosenMiners::default();
+        load_choices(app, owners, &mut chosen).await?;
+        // After the tasks, so that it knows the miners that have got them.
+        let crowd = Arc::new(load_crowd(app, rules).await?.with_chosen(chosen));
+        for id in some.iter().copied() {
+            let Some((_, task)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {
+                continue;
             };
-            let splats =
-                apply_rule(self, ended, LoadSpec::keys([Key::Submission(id, hotkey)]), decide).await?;
-            self.renew_blobs(splats.into_iter().map(BlobKey).collect()).await?;
+            let crowd = Arc::clone(&crowd);
+            let task = task.clone();
+            transact_at(app, crowd.now, move |tx| review::adopt_or_review(tx, &crowd, id, &task)).await?;
         }
-        Ok(())
     }
-
-    async fn renew_blobs(&self, blobs: Vec<BlobKey>) -> PortResult<()> {
-        // A store deletes files by their age, and one that is copied onto itself is new.
-        for key in blobs {
-            if let Some(blob) = self.blob_if_any(&key).await? {
-                copy(&*self.ports.blobs, blob, &key).await?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Reviews the tasks that miners have worked on, those whose wait is over, and those that have a clock.
-    async fn review_due_tasks(&self, items_max: usize, rules: &OnDemandRules) -> PortResult<()> {
-        let due = self.ports.ledger.due(stored::queued_due_time(self.now()), items_max).await?;
-        let task_of = |key: Key| if let Key::Task(id) = key { Some(id) } else { None };
-        let ids: Vec<TaskId> = due.into_iter().filter_map(|due| task_of(due.key)).collect();
-        for some in ids.chunks(TASKS_AT_ONCE) {
-            let view = self
-                .ports
-                .ledger
-                .read(self.now(), LoadSpec::keys(some.iter().copied().map(Key::Task)))
-                .await?;
-            let owners =
-                some.iter().filter_map(|id| view.task(*id).map(|(_, task)| (*id, task.owner))).collect();
-            let mut chosen = ChosenMiners::default();
-            self.load_choices(owners, &mut chosen).await?;
-            // After the tasks, so that it knows the miners that have got them.
-            let crowd = Arc::new(self.crowd(rules).await?.with_chosen(chosen));
-            for id in some.iter().copied() {
-                let Some((_, task)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {
-                    continue;
-                };
-                let crowd = Arc::clone(&crowd);
-                let task = task.clone();
-                transact_at(self, crowd.now, move |tx| review::adopt_or_review(tx, &crowd, id, &task))
-                    .await?;
-            }
-        }
-        Ok(())
-    }
+    Ok(())
 }

@@ -1,7 +1,7 @@
 //! What operators see of the network: its figures, and the last verdicts.
 
-mod notes;
-mod weights;
+pub(crate) mod notes;
+pub(crate) mod weights;
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
@@ -20,6 +20,8 @@ use sn17_wire::status::{SettledSubmission, Status};
 use sn17_wire::v1::{LibraryState, MinerState};
 
 use crate::App;
+use crate::on_demand::miners::load_lineup;
+use crate::operations::status::notes::{noted_scoring_ms, noted_trouble};
 use crate::operations::switches::Mode;
 use crate::ports::PortResult;
 use crate::records::ONLY;
@@ -118,20 +120,20 @@ impl App {
             judging: queue.backlog(QueueName::Judging).await.ok(),
             dead_letters: queue.count_dead_letters(QueueName::Scoring, DEAD_LETTERS_MAX).await.ok(),
             miners: neurons.len(),
-            active_miners: Some(self.active_miners(&neurons).await?),
+            active_miners: Some(active_miners(self, &neurons).await?),
             ..Status::default()
         };
         Ok(match scope {
             StatusScope::Network => Status {
-                verdicts: Some(self.stored_verdicts(&neurons).await?),
-                scoring_ms: self.noted_scoring_ms().await,
-                judge_trouble: self.noted_trouble().await,
+                verdicts: Some(stored_verdicts(self, &neurons).await?),
+                scoring_ms: noted_scoring_ms(self).await,
+                judge_trouble: noted_trouble(self).await,
                 ..status
             },
             StatusScope::Process => Status {
                 uptime_secs: Some(self.now().ms_since(self.memory.started) / 1000),
                 verdicts: Some(self.memory.latest_first()),
-                scoring_ms: self.scoring_ms(),
+                scoring_ms: scoring_ms(self),
                 judge_trouble: self.judge_trouble(),
                 ..status
             },
@@ -140,7 +142,8 @@ impl App {
 
     pub async fn full_status(&self, figures: Status) -> PortResult<FullStatus> {
         let mode = Some(self.switches().await?.mode).filter(|mode| *mode != Mode::Running);
-        let states = self.lineup().await?.map(|lineup| lineup.states(Audience::Operator)).unwrap_or_default();
+        let states =
+            load_lineup(self).await?.map(|lineup| lineup.states(Audience::Operator)).unwrap_or_default();
         Ok(FullStatus {
             figures,
             mode,
@@ -160,49 +163,45 @@ impl App {
     pub fn borrowed_tasks(&self) -> BTreeMap<&'static str, u64> {
         self.memory.borrowed.lock().clone()
     }
+}
 
-    /// None before this process has scored.
-    fn scoring_ms(&self) -> Option<u64> {
-        Some(self.pace_ms.load(Ordering::Relaxed)).filter(|ms| *ms > 0)
-    }
+/// None before this process has scored.
+fn scoring_ms(app: &App) -> Option<u64> {
+    Some(app.pace_ms.load(Ordering::Relaxed)).filter(|ms| *ms > 0)
+}
 
-    async fn active_miners(&self, neurons: &[Neuron]) -> PortResult<usize> {
-        let now = self.now();
-        let load = LoadSpec::keys(neurons.iter().map(|neuron| Key::Session(neuron.hotkey)));
-        let view = self.ports.ledger.read(now, load).await?;
-        let is_active = |neuron: &&Neuron| {
-            view.session(&neuron.hotkey)
-                .is_some_and(|(_, session)| now.ms_since(session.last_pull) < ACTIVE_MS)
-        };
-        Ok(neurons.iter().filter(is_active).count())
-    }
+async fn active_miners(app: &App, neurons: &[Neuron]) -> PortResult<usize> {
+    let now = app.now();
+    let load = LoadSpec::keys(neurons.iter().map(|neuron| Key::Session(neuron.hotkey)));
+    let view = app.ports.ledger.read(now, load).await?;
+    let is_active = |neuron: &&Neuron| {
+        view.session(&neuron.hotkey).is_some_and(|(_, session)| now.ms_since(session.last_pull) < ACTIVE_MS)
+    };
+    Ok(neurons.iter().filter(is_active).count())
+}
 
-    /// The last verdicts in the histories of these miners, the latest first. Of each it reads the latest page, and an
-    /// earlier one only if that may have one of them.
-    async fn stored_verdicts(&self, neurons: &[Neuron]) -> PortResult<Vec<SettledSubmission>> {
-        let mut latest: Vec<(Hotkey, PastVerdict)> = Vec::new();
-        let mut pages: Vec<_> = neurons.iter().map(|neuron| (neuron.hotkey, None)).collect();
-        while !pages.is_empty() {
-            let load = LoadSpec::keys(pages.iter().map(|(hotkey, first)| Key::Verdicts(*hotkey, *first)));
-            let view = self.ports.ledger.read(self.now(), load).await?;
-            let mut earlier = Vec::new();
-            for (hotkey, first) in pages {
-                let Some(page) = view.verdicts(hotkey, first) else { continue };
-                latest.extend(page.verdicts.iter().rev().map(|verdict| (hotkey, verdict.clone())));
-                if let Some((oldest, first)) =
-                    page.verdicts.first().zip(page.first.checked_sub(PAGE_VERDICTS))
-                {
-                    earlier.push((oldest.at, (hotkey, Some(first))));
-                }
+/// The last verdicts in the histories of these miners, the latest first. Of each it reads the latest page, and an
+/// earlier one only if that may have one of them.
+async fn stored_verdicts(app: &App, neurons: &[Neuron]) -> PortResult<Vec<SettledSubmission>> {
+    let mut latest: Vec<(Hotkey, PastVerdict)> = Vec::new();
+    let mut pages: Vec<_> = neurons.iter().map(|neuron| (neuron.hotkey, None)).collect();
+    while !pages.is_empty() {
+        let load = LoadSpec::keys(pages.iter().map(|(hotkey, first)| Key::Verdicts(*hotkey, *first)));
+        let view = app.ports.ledger.read(app.now(), load).await?;
+        let mut earlier = Vec::new();
+        for (hotkey, first) in pages {
+            let Some(page) = view.verdicts(hotkey, first) else { continue };
+            latest.extend(page.verdicts.iter().rev().map(|verdict| (hotkey, verdict.clone())));
+            if let Some((oldest, first)) = page.verdicts.first().zip(page.first.checked_sub(PAGE_VERDICTS)) {
+                earlier.push((oldest.at, (hotkey, Some(first))));
             }
-            latest.sort_by_key(|(_, verdict)| Reverse(verdict.at));
-            latest.truncate(VERDICTS_MAX);
-            let last = latest.get(VERDICTS_MAX - 1).map(|(_, verdict)| verdict.at);
-            pages =
-                earlier.into_iter().filter(|(until, _)| Some(*until) > last).map(|(_, page)| page).collect();
         }
-        Ok(latest.iter().filter_map(|(hotkey, verdict)| settled(hotkey, verdict)).collect())
+        latest.sort_by_key(|(_, verdict)| Reverse(verdict.at));
+        latest.truncate(VERDICTS_MAX);
+        let last = latest.get(VERDICTS_MAX - 1).map(|(_, verdict)| verdict.at);
+        pages = earlier.into_iter().filter(|(until, _)| Some(*until) > last).map(|(_, page)| page).collect();
     }
+    Ok(latest.iter().filter_map(|(hotkey, verdict)| settled(hotkey, verdict)).collect())
 }
 
 fn settled(hotkey: &Hotkey, past: &PastVerdict) -> Option<SettledSubmission> {

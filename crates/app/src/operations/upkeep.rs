@@ -10,7 +10,12 @@ use sn17_domain::submissions;
 use sn17_domain::task::Retention;
 
 use crate::App;
+use crate::clients::keeping::keep_late_results;
+use crate::clients::webhooks::notify;
+use crate::competition::duels::look_after_duel;
+use crate::miners::verdicts::verdict_note;
 use crate::on_demand::follow_up::transact_and_follow_up;
+use crate::on_demand::upkeep::sweep_queue;
 use crate::ports::{Due, PortResult};
 
 /// Maximum number of overdue items per sweep, on a host without limits of its own.
@@ -47,11 +52,11 @@ impl App {
     /// Those of the ledger; the timer is then to be retried.
     pub async fn timer(&self, effect: Effect) -> PortResult<()> {
         match effect {
-            Effect::Timer { task: id, .. } => match self.finalise(id).await? {
-                Some(kept) => self.keep_late_results(id, &kept).await,
+            Effect::Timer { task: id, .. } => match finalise(self, id).await? {
+                Some(kept) => keep_late_results(self, id, &kept).await,
                 None => Ok(()),
             },
-            Effect::Notify { task, attempt, .. } => self.notify(task, attempt).await,
+            Effect::Notify { task, attempt, .. } => notify(self, task, attempt).await,
             Effect::Score { .. } | Effect::Judge(_) => Ok(()),
         }
     }
@@ -70,7 +75,7 @@ impl App {
     /// error: the cause is then not a single item.
     pub async fn sweep_at_most(&self, items_max: usize) -> PortResult<Upkeep> {
         let overdue = self.ports.ledger.due(self.now(), items_max).await?;
-        let mut outcomes = stream::iter(overdue).map(|due| self.look_after(due)).buffer_unordered(PARALLEL);
+        let mut outcomes = stream::iter(overdue).map(|due| look_after(self, due)).buffer_unordered(PARALLEL);
         let (mut done, mut count) = (Upkeep::default(), 0);
         let mut failed = Vec::new();
         while let Some(outcome) = outcomes.next().await {
@@ -80,7 +85,7 @@ impl App {
                 Err(error) => failed.push(error),
             }
         }
-        if let Err(error) = Box::pin(self.sweep_queue(items_max)).await {
+        if let Err(error) = Box::pin(sweep_queue(self, items_max)).await {
             tracing::error!(%error, "the waiting tasks could not be looked after");
         }
         match failed.pop() {
@@ -88,58 +93,58 @@ impl App {
             Some(_) | None => Ok(done),
         }
     }
+}
 
-    async fn look_after(&self, due: Due) -> PortResult<Upkeep> {
-        match due.key {
-            Key::Task(id) => {
-                let ended = self.finalise(id).await;
-                ended.map(|_| Upkeep { tasks_ended: 1, ..Upkeep::default() }).inspect_err(|error| {
-                    tracing::error!(task.id = %id, %error, "an overdue task could not be ended");
-                })
-            }
-            Key::Submission(task, hotkey) => {
-                let resent = self.resend(task, hotkey).await;
-                let upkeep = |resent| Upkeep { submissions_resent: usize::from(resent), ..Upkeep::default() };
-                resent.map(upkeep).inspect_err(|error| {
-                    tracing::error!(task.id = %task, %error, "an overdue submission could not be sent again");
-                })
-            }
-            Key::Duel(nonce) => {
-                let looked_after = self.look_after_duel(nonce).await;
-                looked_after.map(|()| Upkeep { duels: 1, ..Upkeep::default() }).inspect_err(|error| {
-                    tracing::error!(duel = %nonce, %error, "an overdue duel could not be looked after");
-                })
-            }
-            Key::Session(_)
-            | Key::Record(_)
-            | Key::ApiKey(_)
-            | Key::Roster
-            | Key::History(_)
-            | Key::Matchmaker
-            | Key::Leaderboard
-            | Key::Prompts
-            | Key::Borrowed
-            | Key::Cluster
-            | Key::Request(_)
-            | Key::Share(_)
-            | Key::Storage(_)
-            | Key::Verdicts(..)
-            | Key::Thumbnail(..) => Ok(Upkeep::default()),
+async fn look_after(app: &App, due: Due) -> PortResult<Upkeep> {
+    match due.key {
+        Key::Task(id) => {
+            let ended = finalise(app, id).await;
+            ended.map(|_| Upkeep { tasks_ended: 1, ..Upkeep::default() }).inspect_err(|error| {
+                tracing::error!(task.id = %id, %error, "an overdue task could not be ended");
+            })
         }
+        Key::Submission(task, hotkey) => {
+            let resent = resend(app, task, hotkey).await;
+            let upkeep = |resent| Upkeep { submissions_resent: usize::from(resent), ..Upkeep::default() };
+            resent.map(upkeep).inspect_err(|error| {
+                tracing::error!(task.id = %task, %error, "an overdue submission could not be sent again");
+            })
+        }
+        Key::Duel(nonce) => {
+            let looked_after = look_after_duel(app, nonce).await;
+            looked_after.map(|()| Upkeep { duels: 1, ..Upkeep::default() }).inspect_err(|error| {
+                tracing::error!(duel = %nonce, %error, "an overdue duel could not be looked after");
+            })
+        }
+        Key::Session(_)
+        | Key::Record(_)
+        | Key::ApiKey(_)
+        | Key::Roster
+        | Key::History(_)
+        | Key::Matchmaker
+        | Key::Leaderboard
+        | Key::Prompts
+        | Key::Borrowed
+        | Key::Cluster
+        | Key::Request(_)
+        | Key::Share(_)
+        | Key::Storage(_)
+        | Key::Verdicts(..)
+        | Key::Thumbnail(..) => Ok(Upkeep::default()),
     }
+}
 
-    /// Returns the task as it was before, if it is kept or in the library.
-    pub(crate) async fn finalise(&self, id: TaskId) -> PortResult<Option<Task>> {
-        transact_and_follow_up(self, move |tx| {
-            let retained = tx.task_item(id)?.filter(|task| Retention::of(task) != Retention::Expires);
-            tx.apply(task::finalise(tx.load_keys([Key::Task(id)])?, id, tx.now, tx.policy))?;
-            Ok(retained.cloned())
-        })
-        .await
-    }
+/// Returns the task as it was before, if it is kept or in the library.
+pub(crate) async fn finalise(app: &App, id: TaskId) -> PortResult<Option<Task>> {
+    transact_and_follow_up(app, move |tx| {
+        let retained = tx.task_item(id)?.filter(|task| Retention::of(task) != Retention::Expires);
+        tx.apply(task::finalise(tx.load_keys([Key::Task(id)])?, id, tx.now, tx.policy))?;
+        Ok(retained.cloned())
+    })
+    .await
+}
 
-    async fn resend(&self, task: TaskId, hotkey: Hotkey) -> PortResult<bool> {
-        let note = self.note(None);
-        transact_and_follow_up(self, move |tx| submissions::resend(tx, task, hotkey, &note)).await
-    }
+async fn resend(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<bool> {
+    let note = verdict_note(app, None);
+    transact_and_follow_up(app, move |tx| submissions::resend(tx, task, hotkey, &note)).await
 }

@@ -18,6 +18,7 @@ use sn17_wire::prompts::{PromptReader, PromptsReply};
 
 use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, BlobRead, Nonce, PortError, PortErrorKind, PortResult};
+use crate::prompts::library::follow_library;
 use crate::transaction::apply_rule;
 use crate::{Admission, App};
 
@@ -76,7 +77,7 @@ impl App {
         if apply_rule(self, now, shelf::load(), decide).await? {
             return Ok(receipt);
         }
-        self.remove(vec![blob]).await;
+        remove_blobs(self, vec![blob]).await;
         Err(SubmitPromptsError::Full { retry_after_secs: rules.retry_secs })
     }
 
@@ -87,17 +88,17 @@ impl App {
     /// Those of the ports; the previous batch stays in use.
     pub async fn refresh_prompts(&self) -> PortResult<Option<PromptBatch>> {
         let (now, rules) = (self.now(), self.policy.collector);
-        let shelf = self.prompt_shelf().await?;
+        let shelf = prompt_shelf(self).await?;
         if !shelf.is_due(now, &rules) {
             return Ok(None);
         }
-        let mut collector = self.collector(&shelf).await?;
+        let mut collector = load_collector(self, &shelf).await?;
         for blob in &shelf.submitted {
-            let submitted: Option<Vec<String>> = self.read(blob, SUBMISSION_BYTES_MAX).await?;
+            let submitted: Option<Vec<String>> = read_json(self, blob, SUBMISSION_BYTES_MAX).await?;
             collector.submit(&submitted.unwrap_or_default(), &rules, &self.policy.prompts);
         }
         let folder = format!("prompts/batches/{}", TaskId::new(now, self.random()));
-        let batch = self.write_batch(folder, &collector).await?;
+        let batch = write_batch(self, folder, &collector).await?;
         let (basis, made) = (shelf.clone(), batch.clone());
         let decide = move |view: &_| shelf::refresh(view, &basis, &made);
         let load = shelf::load();
@@ -105,12 +106,12 @@ impl App {
             Refreshed::Now { retired } => {
                 let submitted = shelf.submitted.into_iter().map(BlobKey);
                 let retired = retired.iter().flat_map(blobs_of);
-                self.remove(submitted.chain(retired).collect()).await;
+                remove_blobs(self, submitted.chain(retired).collect()).await;
                 tracing::info!(prompts = batch.prompts, pages = batch.pages, "a new batch of prompts");
                 Ok(Some(batch))
             }
             Refreshed::Before => {
-                self.remove(blobs_of(&batch).collect()).await;
+                remove_blobs(self, blobs_of(&batch).collect()).await;
                 Ok(None)
             }
         }
@@ -135,7 +136,7 @@ impl App {
 
     /// Prompts for a validator: the current batch if there is one.
     pub async fn prompts_for_validator(&self) -> PortResult<PromptsForValidator> {
-        if let Some(batch) = self.prompt_shelf().await?.current {
+        if let Some(batch) = prompt_shelf(self).await?.current {
             let blob = whole(&batch);
             match self.ports.blobs.get(&blob).await {
                 Ok(json) => return Ok(PromptsForValidator::Batch { json, blob }),
@@ -148,99 +149,98 @@ impl App {
         let least = self.policy.collector.batch_prompts_min;
         Ok(PromptsForValidator::Written(written(self.random()).take(least).collect()))
     }
+}
 
-    /// Loads other pages of the library and of the current batch if it is time to.
-    /// Only one of many concurrent requests does so and waits for it. If it fails, the current prompts stay in use.
-    pub(crate) async fn turn_page(&self) {
-        self.follow_library().await;
-        let (now, rules) = (self.now(), self.policy.collector);
-        if !self.prompts.turns_now(now, now.plus_secs(PAGE_SECS)) {
-            return;
-        }
-        let page = self.any_page().await.inspect_err(|error| {
-            tracing::warn!(%error, "cannot read a page of prompts, using the cached ones");
-        });
-        match page {
-            Ok(Some(texts)) => self.prompts.turn_to(texts),
-            Ok(None) | Err(_) => self.prompts.turn_next_at(now.plus_secs(rules.retry_secs)),
-        }
+/// Loads other pages of the library and of the current batch if it is time to.
+/// Only one of many concurrent requests does so and waits for it. If it fails, the current prompts stay in use.
+pub(crate) async fn turn_page(app: &App) {
+    follow_library(app).await;
+    let (now, rules) = (app.now(), app.policy.collector);
+    if !app.prompts.turns_now(now, now.plus_secs(PAGE_SECS)) {
+        return;
     }
-
-    async fn any_page(&self) -> PortResult<Option<Vec<String>>> {
-        let Some(batch) = self.prompt_shelf().await?.current else { return Ok(None) };
-        let number = self.random() % u128::from(batch.pages.max(1));
-        let page: Option<Vec<String>> = self.read(&page(&batch.folder, number).0, PAGE_BYTES_MAX).await?;
-        Ok(page.filter(|texts| !texts.is_empty()))
+    let page = any_page(app).await.inspect_err(|error| {
+        tracing::warn!(%error, "cannot read a page of prompts, using the cached ones");
+    });
+    match page {
+        Ok(Some(texts)) => app.prompts.turn_to(texts),
+        Ok(None) | Err(_) => app.prompts.turn_next_at(now.plus_secs(rules.retry_secs)),
     }
+}
 
-    async fn prompt_shelf(&self) -> PortResult<PromptShelf> {
-        let view = self.ports.ledger.read(self.now(), shelf::load()).await?;
-        Ok(view.prompt_shelf().map(|(_, shelf)| shelf.clone()).unwrap_or_default())
-    }
+async fn any_page(app: &App) -> PortResult<Option<Vec<String>>> {
+    let Some(batch) = prompt_shelf(app).await?.current else { return Ok(None) };
+    let number = app.random() % u128::from(batch.pages.max(1));
+    let page: Option<Vec<String>> = read_json(app, &page(&batch.folder, number).0, PAGE_BYTES_MAX).await?;
+    Ok(page.filter(|texts| !texts.is_empty()))
+}
 
-    /// The collector's state as of the current batch. Empty if it is lost, as its prompts can be made again.
-    async fn collector(&self, shelf: &PromptShelf) -> PortResult<Collector> {
-        let read = match &shelf.current {
-            Some(batch) => self.read(&state(&batch.folder).0, STATE_BYTES_MAX).await?,
-            None => None,
-        };
-        Ok(read.unwrap_or_else(|| Collector::new(&self.policy.collector)))
-    }
+async fn prompt_shelf(app: &App) -> PortResult<PromptShelf> {
+    let view = app.ports.ledger.read(app.now(), shelf::load()).await?;
+    Ok(view.prompt_shelf().map(|(_, shelf)| shelf.clone()).unwrap_or_default())
+}
 
-    /// Writes a batch and the collector's state that it was made from. A batch too small for validators is filled up
-    /// with prompts of the grammar.
-    async fn write_batch(&self, folder: String, collector: &Collector) -> PortResult<PromptBatch> {
-        let (rules, blobs) = (&self.policy.collector, &*self.ports.blobs);
-        let mut prompts = collector.batch(self.random(), rules);
-        let missing = rules.batch_prompts_min.saturating_sub(prompts.len());
-        let known: BTreeSet<&str> =
-            if missing > 0 { prompts.iter().copied().collect() } else { BTreeSet::new() };
-        let spare = written(self.random()).filter(|text| !known.contains(text.as_str()));
-        let spare: Vec<String> = spare.take(missing).collect();
-        prompts.extend(spare.iter().map(String::as_str));
-        let batch = PromptBatch {
-            made: self.now(),
-            prompts: u32::try_from(prompts.len()).unwrap_or(u32::MAX),
-            pages: u32::try_from(prompts.chunks(PAGE_PROMPTS).len()).unwrap_or(u32::MAX),
-            folder,
-        };
-        put(blobs, &state(&batch.folder), json(collector)).await?;
-        put(blobs, &whole(&batch), json(&PromptsReply { prompts: &prompts })).await?;
-        let pages = prompts.chunks(PAGE_PROMPTS).zip(0..);
-        let pages: Vec<(BlobKey, Bytes)> =
-            pages.map(|(texts, number)| (page(&batch.folder, number), json(texts))).collect();
-        let write = |(key, page)| async move { put(blobs, &key, page).await };
-        stream::iter(pages).map(Ok).try_for_each_concurrent(PARALLEL, write).await?;
-        Ok(batch)
-    }
+/// The collector's state as of the current batch. Empty if it is lost, as its prompts can be made again.
+async fn load_collector(app: &App, shelf: &PromptShelf) -> PortResult<Collector> {
+    let read = match &shelf.current {
+        Some(batch) => read_json(app, &state(&batch.folder).0, STATE_BYTES_MAX).await?,
+        None => None,
+    };
+    Ok(read.unwrap_or_else(|| Collector::new(&app.policy.collector)))
+}
 
-    /// Reads a JSON blob. None if it is missing or malformed.
-    async fn read<T: DeserializeOwned>(&self, blob: &str, bytes_max: u64) -> PortResult<Option<T>> {
-        let bytes = match fetch(&*self.ports.blobs, &BlobKey(blob.to_owned()), bytes_max).await {
-            Ok(bytes) => bytes,
-            Err(error) if matches!(error.kind, PortErrorKind::NotFound | PortErrorKind::Corrupt) => {
-                tracing::error!(blob, %error, "prompts are lost");
-                return Ok(None);
-            }
-            Err(error) => return Err(error),
-        };
-        let read = serde_json::from_slice(&bytes).inspect_err(|error| {
+/// Writes a batch and the collector's state that it was made from. A batch too small for validators is filled up
+/// with prompts of the grammar.
+async fn write_batch(app: &App, folder: String, collector: &Collector) -> PortResult<PromptBatch> {
+    let (rules, blobs) = (&app.policy.collector, &*app.ports.blobs);
+    let mut prompts = collector.batch(app.random(), rules);
+    let missing = rules.batch_prompts_min.saturating_sub(prompts.len());
+    let known: BTreeSet<&str> = if missing > 0 { prompts.iter().copied().collect() } else { BTreeSet::new() };
+    let spare = written(app.random()).filter(|text| !known.contains(text.as_str()));
+    let spare: Vec<String> = spare.take(missing).collect();
+    prompts.extend(spare.iter().map(String::as_str));
+    let batch = PromptBatch {
+        made: app.now(),
+        prompts: u32::try_from(prompts.len()).unwrap_or(u32::MAX),
+        pages: u32::try_from(prompts.chunks(PAGE_PROMPTS).len()).unwrap_or(u32::MAX),
+        folder,
+    };
+    put(blobs, &state(&batch.folder), json(collector)).await?;
+    put(blobs, &whole(&batch), json(&PromptsReply { prompts: &prompts })).await?;
+    let pages = prompts.chunks(PAGE_PROMPTS).zip(0..);
+    let pages: Vec<(BlobKey, Bytes)> =
+        pages.map(|(texts, number)| (page(&batch.folder, number), json(texts))).collect();
+    let write = |(key, page)| async move { put(blobs, &key, page).await };
+    stream::iter(pages).map(Ok).try_for_each_concurrent(PARALLEL, write).await?;
+    Ok(batch)
+}
+
+/// Reads a JSON blob. None if it is missing or malformed.
+async fn read_json<T: DeserializeOwned>(app: &App, blob: &str, bytes_max: u64) -> PortResult<Option<T>> {
+    let bytes = match fetch(&*app.ports.blobs, &BlobKey(blob.to_owned()), bytes_max).await {
+        Ok(bytes) => bytes,
+        Err(error) if matches!(error.kind, PortErrorKind::NotFound | PortErrorKind::Corrupt) => {
             tracing::error!(blob, %error, "prompts are lost");
-        });
-        Ok(read.ok())
-    }
+            return Ok(None);
+        }
+        Err(error) => return Err(error),
+    };
+    let read = serde_json::from_slice(&bytes).inspect_err(|error| {
+        tracing::error!(blob, %error, "prompts are lost");
+    });
+    Ok(read.ok())
+}
 
-    /// Removes blobs that nothing refers to any more.
-    async fn remove(&self, blobs: Vec<BlobKey>) {
-        let store = &*self.ports.blobs;
-        let remove = |blob: BlobKey| async move {
-            if let Err(error) = store.delete(&blob).await {
-                // The sweep of old blobs removes what is left behind.
-                tracing::warn!(blob = blob.0, %error, "cannot remove prompts that are merged");
-            }
-        };
-        stream::iter(blobs).for_each_concurrent(PARALLEL, remove).await;
-    }
+/// Removes blobs that nothing refers to any more.
+async fn remove_blobs(app: &App, blobs: Vec<BlobKey>) {
+    let store = &*app.ports.blobs;
+    let remove = |blob: BlobKey| async move {
+        if let Err(error) = store.delete(&blob).await {
+            // The sweep of old blobs removes what is left behind.
+            tracing::warn!(blob = blob.0, %error, "cannot remove prompts that are merged");
+        }
+    };
+    stream::iter(blobs).for_each_concurrent(PARALLEL, remove).await;
 }
 
 /// Filters the prompts of a submission and drops repeated ones. Returns those accepted, and a receipt that also

@@ -134,36 +134,36 @@ impl App {
         self.library = Some(Reader::default());
         self
     }
+}
 
-    /// Looks at the library if it is time to. Only one of many concurrent requests does so and waits for it. If it fails,
-    /// the current prompts stay in use.
-    pub(crate) async fn follow_library(&self) {
-        let Some(Reader(taken)) = &self.library else { return };
-        let now = self.now();
-        {
-            let mut taken = taken.lock();
-            if now < taken.look_at {
-                return;
-            }
-            taken.look_at = now.plus_secs(self.policy.collector.retry_secs);
-        }
-        if let Err(error) = self.take_pages(taken, now).await {
-            tracing::warn!(%error, "cannot read the operator's prompts, using the cached ones");
-        }
-    }
-
-    async fn take_pages(&self, taken: &Mutex<Taken>, now: UnixMs) -> PortResult<()> {
-        let library = Library(&*self.ports.blobs);
-        let index = library.index().await?;
-        let is_current = |taken: &Taken| taken.index == index && now < taken.turn_at;
-        if is_current(&taken.lock()) {
-            return Ok(());
-        }
-        let texts = library.any_page("texts", &index.texts, self.random()).await?;
-        let pictures = library.any_page("pictures", &index.pictures, self.random()).await?;
-        self.prompts.replace_own(texts, pictures);
+/// Looks at the library if it is time to. Only one of many concurrent requests does so and waits for it. If it fails,
+/// the current prompts stay in use.
+pub(crate) async fn follow_library(app: &App) {
+    let Some(Reader(taken)) = &app.library else { return };
+    let now = app.now();
+    {
         let mut taken = taken.lock();
-        (taken.index, taken.turn_at) = (index, now.plus_secs(PAGE_SECS));
-        Ok(())
+        if now < taken.look_at {
+            return;
+        }
+        taken.look_at = now.plus_secs(app.policy.collector.retry_secs);
     }
+    if let Err(error) = take_pages(app, taken, now).await {
+        tracing::warn!(%error, "cannot read the operator's prompts, using the cached ones");
+    }
+}
+
+async fn take_pages(app: &App, taken: &Mutex<Taken>, now: UnixMs) -> PortResult<()> {
+    let library = Library(&*app.ports.blobs);
+    let index = library.index().await?;
+    let is_current = |taken: &Taken| taken.index == index && now < taken.turn_at;
+    if is_current(&taken.lock()) {
+        return Ok(());
+    }
+    let texts = library.any_page("texts", &index.texts, app.random()).await?;
+    let pictures = library.any_page("pictures", &index.pictures, app.random()).await?;
+    app.prompts.replace_own(texts, pictures);
+    let mut taken = taken.lock();
+    (taken.index, taken.turn_at) = (index, now.plus_secs(PAGE_SECS));
+    Ok(())
 }

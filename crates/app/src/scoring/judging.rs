@@ -1,8 +1,8 @@
 //! Has a judge compare two results, and commits the verdict.
 
-mod figures;
-mod port;
-mod trouble;
+pub(crate) mod figures;
+pub(crate) mod port;
+pub(crate) mod trouble;
 
 use bytes::Bytes;
 use sn17_core::duel::{Ruled, Ruling};
@@ -15,9 +15,11 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::event::Judging;
 use sn17_domain::{competition, ratings};
 
-use crate::files::pictures::Picture;
+use crate::competition::duels::publish_duel;
+use crate::files::pictures::{Picture, whole_picture};
 use crate::on_demand::follow_up::transact_and_follow_up;
 use crate::ports::{Delivery, Disposition, PortError, PortErrorKind, PortResult};
+use crate::scoring::settling::scoring_prompt;
 use crate::transaction::transact;
 use crate::{App, LoadedPrompt};
 use figures::Counted;
@@ -91,11 +93,11 @@ impl App {
     /// Those of the ports. The delivery must be retried then.
     pub async fn weigh(&self, delivery: &Delivery, judge: Option<&dyn Judge>) -> PortResult<Weighed> {
         let is_last = delivery.receive_count >= self.policy.judge.attempts_max;
-        let counted = judge.map(|judge| self.counted(judge));
+        let counted = judge.map(|judge| counting_judge(self, judge));
         let judge = counted.as_ref().map(|judge| judge as &dyn Judge);
         match delivery.effect {
-            Effect::Judge(Contest::Duel(nonce)) => self.weigh_duel(nonce, judge, is_last).await,
-            Effect::Judge(Contest::Task(task)) => self.weigh_results(task, judge, is_last).await,
+            Effect::Judge(Contest::Duel(nonce)) => weigh_duel(self, nonce, judge, is_last).await,
+            Effect::Judge(Contest::Task(task)) => weigh_results(self, task, judge, is_last).await,
             Effect::Score { .. } | Effect::Timer { .. } | Effect::Notify { .. } => {
                 Ok(Weighed::Over(Disposition::Done))
             }
@@ -117,7 +119,7 @@ impl App {
                 {
                     self.judging.note_verdict(ground, outcome);
                 }
-                self.publish_duel(nonce).await
+                publish_duel(self, nonce).await
             }
             Case::Task { task, pair, comparison } => {
                 transact_and_follow_up(self, move |tx| ratings::compare(tx, task, pair, comparison, judging))
@@ -132,232 +134,231 @@ impl App {
     pub fn judge_figures(&self) -> JudgeFigures {
         self.judging.figures()
     }
+}
 
-    const fn counted<'a>(&'a self, judge: &'a dyn Judge) -> Counted<'a> {
-        Counted { judge, tally: &self.judging, host: &self.host, rules: &self.policy.judge }
-    }
+const fn counting_judge<'a>(app: &'a App, judge: &'a dyn Judge) -> Counted<'a> {
+    Counted { judge, tally: &app.judging, host: &app.host, rules: &app.policy.judge }
+}
 
-    async fn weigh_duel(
-        &self,
-        nonce: DuelNonce,
-        judge: Option<&dyn Judge>,
-        is_last: bool,
-    ) -> PortResult<Weighed> {
-        let began = self.now();
-        let view = self.ports.ledger.read(began, LoadSpec::keys([Key::Duel(nonce)])).await?;
-        let Some((_, duel)) = view.duel(nonce) else { return Ok(Weighed::Over(Disposition::Done)) };
-        let found = |ruling, ground, outcome| {
-            Weighed::Found(Judgement { case: Case::Duel { nonce, ruling }, began, ground, outcome })
-        };
-        let decision = match (&duel.state, duel.plain_outcome()) {
-            (DuelState::Awaiting { .. }, Some((outcome, why))) => {
-                let is_copy = outcome == Outcome::Draw && duel.sides().iter().all(|side| is_in(&side.entry));
-                let ground = if is_copy { Ground::Same } else { Ground::Missing };
-                Decision { outcome, ground, explanation: duel.explained(why) }
+async fn weigh_duel(
+    app: &App,
+    nonce: DuelNonce,
+    judge: Option<&dyn Judge>,
+    is_last: bool,
+) -> PortResult<Weighed> {
+    let began = app.now();
+    let view = app.ports.ledger.read(began, LoadSpec::keys([Key::Duel(nonce)])).await?;
+    let Some((_, duel)) = view.duel(nonce) else { return Ok(Weighed::Over(Disposition::Done)) };
+    let found = |ruling, ground, outcome| {
+        Weighed::Found(Judgement { case: Case::Duel { nonce, ruling }, began, ground, outcome })
+    };
+    let decision = match (&duel.state, duel.plain_outcome()) {
+        (DuelState::Awaiting { .. }, Some((outcome, why))) => {
+            let is_copy = outcome == Outcome::Draw && duel.sides().iter().all(|side| is_in(&side.entry));
+            let ground = if is_copy { Ground::Same } else { Ground::Missing };
+            Decision { outcome, ground, explanation: duel.explained(why) }
+        }
+        (DuelState::Awaiting { .. }, None) => match compare_sides(app, nonce, duel, judge).await? {
+            Ok(decision) => decision,
+            Err(error) if is_last && error.is_a_try() => {
+                let ruling = Ruling::Failed { reason: error.to_string() };
+                tracing::warn!(duel = %nonce, %error, "two results could not be compared");
+                return Ok(found(ruling, Ground::Failed, Outcome::Draw));
             }
-            (DuelState::Awaiting { .. }, None) => match self.compare_sides(nonce, duel, judge).await? {
-                Ok(decision) => decision,
-                Err(error) if is_last && error.is_a_try() => {
-                    let ruling = Ruling::Failed { reason: error.to_string() };
-                    tracing::warn!(duel = %nonce, %error, "two results could not be compared");
-                    return Ok(found(ruling, Ground::Failed, Outcome::Draw));
+            Err(error) => return Ok(later(nonce, &error)),
+        },
+        // Decided by an earlier delivery, which may have failed before it published the record.
+        (DuelState::Judged { .. }, _) => {
+            return publish_duel(app, nonce).await.map(|()| Weighed::Over(Disposition::Done));
+        }
+        (DuelState::Open | DuelState::Void { .. }, _) => return Ok(Weighed::Over(Disposition::Done)),
+    };
+    let Decision { outcome, ground, explanation } = decision;
+    Ok(found(Ruling::Decided { outcome, explanation }, ground, outcome))
+}
+
+async fn compare_sides(
+    app: &App,
+    nonce: DuelNonce,
+    duel: &Duel,
+    judge: Option<&dyn Judge>,
+) -> PortResult<Compared> {
+    let pair = duel.sides().map(|side| side.hotkey);
+    let scores = duel.sides().map(|side| match side.entry {
+        Entry::Delivered { score, .. } => score,
+        Entry::Awaited | Entry::Missing { .. } => 0.0,
+    });
+    let Some(entrants) = load_entrants(app, duel.task, pair, scores).await? else {
+        return Ok(Ok(Decision::draw(Ground::Same, "both miners made the same thing")));
+    };
+    compare(app, duel.task, &duel.prompt, entrants, nonce.0, judge).await
+}
+
+async fn weigh_results(
+    app: &App,
+    id: TaskId,
+    judge: Option<&dyn Judge>,
+    is_last: bool,
+) -> PortResult<Weighed> {
+    let began = app.now();
+    let view = app.ports.ledger.read(began, LoadSpec::keys([Key::Task(id)])).await?;
+    let Some((_, task)) = view.task(id) else { return Ok(Weighed::Over(Disposition::Done)) };
+    // The judge's answers cost money, and nothing depends on them once the task has ended.
+    let contest = task.contest().filter(|_| task.state_at(app.now()) == TaskState::Open);
+    let Some(contest) = contest else { return Ok(Weighed::Over(Disposition::Done)) };
+    let pair = contest.map(|result| result.hotkey);
+    let scores = contest.map(|result| result.score);
+    let (comparison, ground, outcome) = match load_entrants(app, id, pair, scores).await? {
+        None => (Comparison::Same, Ground::Same, Outcome::Draw),
+        Some(entrants) => {
+            let seed = task.created.secs();
+            match compare(app, id, &task.prompt, entrants, seed, judge).await? {
+                Ok(Decision { outcome, ground, .. }) => (Comparison::Judged(outcome), ground, outcome),
+                // A client does not wait for an unreachable judge: it is a draw, as in the original network.
+                Err(error) if (is_last && error.is_a_try()) || matches!(error, JudgeError::Away(_)) => {
+                    tracing::warn!(task.id = %id, %error, "two results could not be compared");
+                    (Comparison::Judged(Outcome::Draw), Ground::Failed, Outcome::Draw)
                 }
-                Err(error) => return Ok(later(nonce, &error)),
-            },
-            // Decided by an earlier delivery, which may have failed before it published the record.
-            (DuelState::Judged { .. }, _) => {
-                return self.publish_duel(nonce).await.map(|()| Weighed::Over(Disposition::Done));
+                Err(error) => return Ok(later(id, &error)),
             }
-            (DuelState::Open | DuelState::Void { .. }, _) => return Ok(Weighed::Over(Disposition::Done)),
-        };
-        let Decision { outcome, ground, explanation } = decision;
-        Ok(found(Ruling::Decided { outcome, explanation }, ground, outcome))
-    }
-
-    async fn compare_sides(
-        &self,
-        nonce: DuelNonce,
-        duel: &Duel,
-        judge: Option<&dyn Judge>,
-    ) -> PortResult<Compared> {
-        let pair = duel.sides().map(|side| side.hotkey);
-        let scores = duel.sides().map(|side| match side.entry {
-            Entry::Delivered { score, .. } => score,
-            Entry::Awaited | Entry::Missing { .. } => 0.0,
-        });
-        let Some(entrants) = self.entrants(duel.task, pair, scores).await? else {
-            return Ok(Ok(Decision::draw(Ground::Same, "both miners made the same thing")));
-        };
-        self.compare(duel.task, &duel.prompt, entrants, nonce.0, judge).await
-    }
-
-    async fn weigh_results(
-        &self,
-        id: TaskId,
-        judge: Option<&dyn Judge>,
-        is_last: bool,
-    ) -> PortResult<Weighed> {
-        let began = self.now();
-        let view = self.ports.ledger.read(began, LoadSpec::keys([Key::Task(id)])).await?;
-        let Some((_, task)) = view.task(id) else { return Ok(Weighed::Over(Disposition::Done)) };
-        // The judge's answers cost money, and nothing depends on them once the task has ended.
-        let contest = task.contest().filter(|_| task.state_at(self.now()) == TaskState::Open);
-        let Some(contest) = contest else { return Ok(Weighed::Over(Disposition::Done)) };
-        let pair = contest.map(|result| result.hotkey);
-        let scores = contest.map(|result| result.score);
-        let (comparison, ground, outcome) = match self.entrants(id, pair, scores).await? {
-            None => (Comparison::Same, Ground::Same, Outcome::Draw),
-            Some(entrants) => {
-                let seed = task.created.secs();
-                match self.compare(id, &task.prompt, entrants, seed, judge).await? {
-                    Ok(Decision { outcome, ground, .. }) => (Comparison::Judged(outcome), ground, outcome),
-                    // A client does not wait for an unreachable judge: it is a draw, as in the original network.
-                    Err(error) if (is_last && error.is_a_try()) || matches!(error, JudgeError::Away(_)) => {
-                        tracing::warn!(task.id = %id, %error, "two results could not be compared");
-                        (Comparison::Judged(Outcome::Draw), Ground::Failed, Outcome::Draw)
-                    }
-                    Err(error) => return Ok(later(id, &error)),
-                }
-            }
-        };
-        let case = Case::Task { task: id, pair, comparison };
-        Ok(Weighed::Found(Judgement { case, began, ground, outcome }))
-    }
-
-    /// Both results. None if they are duplicates: the same file, or the same splat with noise added.
-    async fn entrants(
-        &self,
-        task: TaskId,
-        pair: [Hotkey; 2],
-        scores: [f64; 2],
-    ) -> PortResult<Option<[Entrant; 2]>> {
-        let load = LoadSpec::keys(pair.map(|hotkey| Key::Submission(task, hotkey)));
-        let view = self.ports.ledger.read(self.now(), load).await?;
-        let submissions = pair.map(|hotkey| view.submission(task, &hotkey).map(|(_, submission)| submission));
-        let likeness = submissions.map(|submission| submission.and_then(|one| one.likeness.as_ref()));
-        let is_one_file = matches!(submissions, [Some(first), Some(second)] if first.sha256 == second.sha256);
-        let is_alike = matches!(likeness, [Some(first), Some(second)] if first.is_same(second));
-        if is_one_file || is_alike {
-            return Ok(None);
         }
-        let entrant = |at: usize| Entrant {
-            hotkey: pair[at],
-            score: scores[at],
-            sides: likeness[at].map(|likeness| likeness.sides),
-            verdict: submissions[at].and_then(|submission| submission.state.verdict().copied()),
-        };
-        Ok(Some([entrant(0), entrant(1)]))
-    }
+    };
+    let case = Case::Task { task: id, pair, comparison };
+    Ok(Weighed::Found(Judgement { case, began, ground, outcome }))
+}
 
-    /// Finds out which result is worse. Without a judge their metrics decide. A judge is asked as the policy says: in both
-    /// orders, and after a win once more with neutral pictures. A win by a flat object, such as a picture on a card,
-    /// becomes a draw.
-    async fn compare(
-        &self,
-        task: TaskId,
-        prompt: &Prompt,
-        [left, right]: [Entrant; 2],
-        seed: u64,
-        judge: Option<&dyn Judge>,
-    ) -> PortResult<Compared> {
-        // The built-in judge would run the models on both results again, while a client waits.
-        let reuses_metrics =
-            self.regime.judges_by_stored_metrics() && left.verdict.and(right.verdict).is_some();
-        let judge = judge.filter(|judge| !reuses_metrics || judge.kind() != JudgeKind::BuiltIn);
-        let Some(judge) = judge else { return Ok(Ok(self.compare_metrics(left, right))) };
-        let case = async {
-            let prompt = self.scoring_prompt(prompt).await?;
-            PortResult::Ok((prompt, self.exhibit(task, left).await?, self.exhibit(task, right).await?))
-        };
-        let (prompt, first, second) = match case.await {
-            Ok(case) => case,
-            Err(error) if error.kind == PortErrorKind::NotFound => {
-                return Ok(Err(JudgeError::Unavailable(error.to_string())));
-            }
-            Err(error) => return Err(error),
-        };
-        let rules = &self.policy.judge;
-        if judge.kind() != JudgeKind::BuiltIn
-            && let Err(error) =
-                self.canaries.check(&prompt, &first.grid, self.random(), judge, rules, &self.judging).await
-        {
-            return Ok(Err(error));
-        }
-        Ok(self.ask_about(&prompt, &first, &second, seed, judge).await)
+/// Both results. None if they are duplicates: the same file, or the same splat with noise added.
+async fn load_entrants(
+    app: &App,
+    task: TaskId,
+    pair: [Hotkey; 2],
+    scores: [f64; 2],
+) -> PortResult<Option<[Entrant; 2]>> {
+    let load = LoadSpec::keys(pair.map(|hotkey| Key::Submission(task, hotkey)));
+    let view = app.ports.ledger.read(app.now(), load).await?;
+    let submissions = pair.map(|hotkey| view.submission(task, &hotkey).map(|(_, submission)| submission));
+    let likeness = submissions.map(|submission| submission.and_then(|one| one.likeness.as_ref()));
+    let is_one_file = matches!(submissions, [Some(first), Some(second)] if first.sha256 == second.sha256);
+    let is_alike = matches!(likeness, [Some(first), Some(second)] if first.is_same(second));
+    if is_one_file || is_alike {
+        return Ok(None);
     }
+    let entrant = |at: usize| Entrant {
+        hotkey: pair[at],
+        score: scores[at],
+        sides: likeness[at].map(|likeness| likeness.sides),
+        verdict: submissions[at].and_then(|submission| submission.state.verdict().copied()),
+    };
+    Ok(Some([entrant(0), entrant(1)]))
+}
 
-    fn compare_metrics(&self, left: Entrant, right: Entrant) -> Decision {
-        let Some((first, second)) = left.verdict.zip(right.verdict) else {
-            return Decision::draw(Ground::Judge, "another validator has measured one of them");
-        };
-        let rules = &self.policy.judge;
-        let Answer { worst, issues } = by_metrics(&first, &second, rules);
-        let outcome = worst.outcome();
-        if unless_card(outcome, left.sides, right.sides, rules.sides_ratio_min) == outcome {
-            Decision { outcome, ground: Ground::Judge, explanation: issues }
-        } else {
-            Decision::flat()
+/// Finds out which result is worse. Without a judge their metrics decide. A judge is asked as the policy says: in both
+/// orders, and after a win once more with neutral pictures. A win by a flat object, such as a picture on a card,
+/// becomes a draw.
+async fn compare(
+    app: &App,
+    task: TaskId,
+    prompt: &Prompt,
+    [left, right]: [Entrant; 2],
+    seed: u64,
+    judge: Option<&dyn Judge>,
+) -> PortResult<Compared> {
+    // The built-in judge would run the models on both results again, while a client waits.
+    let reuses_metrics = app.regime.judges_by_stored_metrics() && left.verdict.and(right.verdict).is_some();
+    let judge = judge.filter(|judge| !reuses_metrics || judge.kind() != JudgeKind::BuiltIn);
+    let Some(judge) = judge else { return Ok(Ok(compare_metrics(app, left, right))) };
+    let case = async {
+        let prompt = scoring_prompt(app, prompt).await?;
+        PortResult::Ok((prompt, load_exhibit(app, task, left).await?, load_exhibit(app, task, right).await?))
+    };
+    let (prompt, first, second) = match case.await {
+        Ok(case) => case,
+        Err(error) if error.kind == PortErrorKind::NotFound => {
+            return Ok(Err(JudgeError::Unavailable(error.to_string())));
         }
+        Err(error) => return Err(error),
+    };
+    let rules = &app.policy.judge;
+    if judge.kind() != JudgeKind::BuiltIn
+        && let Err(error) =
+            app.canaries.check(&prompt, &first.grid, app.random(), judge, rules, &app.judging).await
+    {
+        return Ok(Err(error));
     }
+    Ok(ask_about(app, &prompt, &first, &second, seed, judge).await)
+}
 
-    async fn ask_about(
-        &self,
-        prompt: &LoadedPrompt,
-        first: &Exhibit,
-        second: &Exhibit,
-        seed: u64,
-        judge: &dyn Judge,
-    ) -> Compared {
-        let rules = &self.policy.judge;
-        let plain = self.ask_both_ways(prompt, [&first.grid, &second.grid], seed, judge).await?;
-        let decided = plain.outcome;
-        let [left, right] = [first.entrant, second.entrant];
-        if unless_card(decided, left.sides, right.sides, rules.sides_ratio_min) != decided {
-            return Ok(Decision::flat());
-        }
-        let is_checked = rules.neutral && judge.kind() != JudgeKind::BuiltIn;
-        let neutral = first.neutral.as_ref().zip(second.neutral.as_ref()).filter(|_| is_checked);
-        let Some((first, second)) = neutral.filter(|_| decided != Outcome::Draw) else { return Ok(plain) };
-        let neutral = self.ask_both_ways(prompt, [first, second], seed, judge).await?;
-        let stands = confirmed(decided, neutral.outcome, left.score, right.score, rules.score_lead_min);
-        if stands == decided {
-            Ok(plain)
-        } else {
-            Ok(Decision::draw(Ground::Neutral, "pictures in which nothing can be read do not bear it out"))
-        }
+fn compare_metrics(app: &App, left: Entrant, right: Entrant) -> Decision {
+    let Some((first, second)) = left.verdict.zip(right.verdict) else {
+        return Decision::draw(Ground::Judge, "another validator has measured one of them");
+    };
+    let rules = &app.policy.judge;
+    let Answer { worst, issues } = by_metrics(&first, &second, rules);
+    let outcome = worst.outcome();
+    if unless_card(outcome, left.sides, right.sides, rules.sides_ratio_min) == outcome {
+        Decision { outcome, ground: Ground::Judge, explanation: issues }
+    } else {
+        Decision::flat()
     }
+}
 
-    async fn ask_both_ways(
-        &self,
-        prompt: &LoadedPrompt,
-        [left, right]: [&Bytes; 2],
-        seed: u64,
-        judge: &dyn Judge,
-    ) -> Compared {
-        let question = Question { prompt: prompt.clone(), first: left.clone(), second: right.clone(), seed };
-        let forward: Answer = judge.ask(&question).await?;
-        let outcome = forward.worst.outcome();
-        if !self.policy.judge.both_orders || judge.kind() != JudgeKind::Pair {
-            return Ok(Decision { outcome, ground: Ground::Judge, explanation: forward.issues });
-        }
-        let swapped: Answer = judge.ask(&question.swapped()).await?;
-        let agreed = agreed(outcome, swapped.worst.outcome_swapped());
-        if agreed == outcome {
-            Ok(Decision { outcome, ground: Ground::Judge, explanation: forward.issues })
-        } else {
-            Ok(Decision::draw(Ground::Orders, "asked in both orders, the judge contradicts itself"))
-        }
+async fn ask_about(
+    app: &App,
+    prompt: &LoadedPrompt,
+    first: &Exhibit,
+    second: &Exhibit,
+    seed: u64,
+    judge: &dyn Judge,
+) -> Compared {
+    let rules = &app.policy.judge;
+    let plain = ask_both_ways(app, prompt, [&first.grid, &second.grid], seed, judge).await?;
+    let decided = plain.outcome;
+    let [left, right] = [first.entrant, second.entrant];
+    if unless_card(decided, left.sides, right.sides, rules.sides_ratio_min) != decided {
+        return Ok(Decision::flat());
     }
+    let is_checked = rules.neutral && judge.kind() != JudgeKind::BuiltIn;
+    let neutral = first.neutral.as_ref().zip(second.neutral.as_ref()).filter(|_| is_checked);
+    let Some((first, second)) = neutral.filter(|_| decided != Outcome::Draw) else { return Ok(plain) };
+    let neutral = ask_both_ways(app, prompt, [first, second], seed, judge).await?;
+    let stands = confirmed(decided, neutral.outcome, left.score, right.score, rules.score_lead_min);
+    if stands == decided {
+        Ok(plain)
+    } else {
+        Ok(Decision::draw(Ground::Neutral, "pictures in which nothing can be read do not bear it out"))
+    }
+}
 
-    async fn exhibit(&self, task: TaskId, entrant: Entrant) -> PortResult<Exhibit> {
-        let read = |picture| self.whole_picture(task, entrant.hotkey, picture);
-        let grid = read(Picture::Grid).await?.ok_or_else(|| {
-            let miner = sn17_wire::ss58::encode(&entrant.hotkey);
-            PortError::new(PortErrorKind::NotFound, format!("no pictures of {miner} for task {task}"))
-        })?;
-        let neutral = if self.policy.judge.neutral { read(Picture::Neutral).await? } else { None };
-        Ok(Exhibit { entrant, grid, neutral: neutral.filter(|picture| !picture.is_empty()) })
+async fn ask_both_ways(
+    app: &App,
+    prompt: &LoadedPrompt,
+    [left, right]: [&Bytes; 2],
+    seed: u64,
+    judge: &dyn Judge,
+) -> Compared {
+    let question = Question { prompt: prompt.clone(), first: left.clone(), second: right.clone(), seed };
+    let forward: Answer = judge.ask(&question).await?;
+    let outcome = forward.worst.outcome();
+    if !app.policy.judge.both_orders || judge.kind() != JudgeKind::Pair {
+        return Ok(Decision { outcome, ground: Ground::Judge, explanation: forward.issues });
     }
+    let swapped: Answer = judge.ask(&question.swapped()).await?;
+    let agreed = agreed(outcome, swapped.worst.outcome_swapped());
+    if agreed == outcome {
+        Ok(Decision { outcome, ground: Ground::Judge, explanation: forward.issues })
+    } else {
+        Ok(Decision::draw(Ground::Orders, "asked in both orders, the judge contradicts itself"))
+    }
+}
+
+async fn load_exhibit(app: &App, task: TaskId, entrant: Entrant) -> PortResult<Exhibit> {
+    let read = |picture| whole_picture(app, task, entrant.hotkey, picture);
+    let grid = read(Picture::Grid).await?.ok_or_else(|| {
+        let miner = sn17_wire::ss58::encode(&entrant.hotkey);
+        PortError::new(PortErrorKind::NotFound, format!("no pictures of {miner} for task {task}"))
+    })?;
+    let neutral = if app.policy.judge.neutral { read(Picture::Neutral).await? } else { None };
+    Ok(Exhibit { entrant, grid, neutral: neutral.filter(|picture| !picture.is_empty()) })
 }
 
 impl Decision {

@@ -11,9 +11,12 @@ use sn17_core::state::{Key, Prompt, SubmissionState, TaskKind};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::submissions::{self, Settlement};
 
-use crate::competition::repeats::Received;
+use crate::competition::repeats::{Received, note_profile};
 use crate::files::blobs::fetch;
-use crate::files::pictures::Previews;
+use crate::files::input_images::input_image;
+use crate::files::originals::receiving::check_original;
+use crate::files::pictures::{Previews, keep_previews};
+use crate::miners::verdicts::verdict_note;
 use crate::on_demand::follow_up::transact_and_follow_up;
 use crate::ports::{BlobKey, Delivery, Disposition, PortErrorKind, PortResult};
 use crate::{App, LoadedPrompt};
@@ -113,15 +116,15 @@ impl App {
             return Ok(Examined::Over(Disposition::Done));
         };
         let began = self.now();
-        let Some((job, received)) = self.scoring_job(task, hotkey).await? else {
-            return Ok(Examined::Over(self.check_original(task, hotkey, scorer).await?));
+        let Some((job, received)) = scoring_job(self, task, hotkey).await? else {
+            return Ok(Examined::Over(check_original(self, task, hotkey, scorer).await?));
         };
         if let Err(secs) = scorer.get_ready().await {
             return Ok(Examined::Over(Disposition::PutOff(secs)));
         }
         let started = self.now();
         let scored = scorer.score(job).await;
-        self.note_pace(self.now().ms_since(started));
+        note_pace(self, self.now().ms_since(started));
         let disposition = match &scored.finding {
             Finding::Measured { .. } | Finding::Invalid { .. } => Disposition::Done,
             Finding::Failed { reason } if delivery.receive_count < self.policy.submissions.attempts_max => {
@@ -143,15 +146,15 @@ impl App {
         let Scored { finding, remarks, previews, thumbnail } = scored;
         // The verdict is committed even if its pictures cannot be stored.
         if let Some(previews) = previews
-            && let Err(error) = self.keep_previews(*task, *hotkey, previews).await
+            && let Err(error) = keep_previews(self, *task, *hotkey, previews).await
         {
             tracing::warn!(task.id = %task, %error, "the pictures of a submission are lost");
         }
         let mut remarks = remarks.clone();
         if let Some(received) = received.as_ref().filter(|_| self.regime.searches_for_repeats()) {
-            remarks.repeated_secs = self.note_profile(*task, *hotkey, received, scored).await;
+            remarks.repeated_secs = note_profile(self, *task, *hotkey, received, scored).await;
         }
-        let note = self.note(thumbnail.as_deref());
+        let note = verdict_note(self, thumbnail.as_deref());
         let settlement = Settlement {
             task: *task,
             hotkey: *hotkey,
@@ -183,99 +186,99 @@ impl App {
             began: self.now(),
             finding,
             remarks: Remarks::default(),
-            note: self.note(thumbnail),
+            note: verdict_note(self, thumbnail),
         };
         transact_and_follow_up(self, move |tx| submissions::settle(tx, &settlement)).await
     }
+}
 
-    /// The job of scoring a submission. None if the submission is settled or gone. If its payload or prompt is lost
-    /// or damaged, this settles it as a failure of ours.
-    async fn scoring_job(
-        &self,
-        task: TaskId,
-        hotkey: Hotkey,
-    ) -> PortResult<Option<(ScoringJob, Option<Received>)>> {
-        let load = LoadSpec::keys([Key::Submission(task, hotkey)]);
-        let view = self.ports.ledger.read(self.now(), load).await?;
-        let Some((_, submission)) = view.submission(task, &hotkey) else {
-            return Ok(None);
-        };
-        let (SubmissionState::Submitted { .. }, Some(blob)) = (&submission.state, &submission.blob) else {
-            return Ok(None);
-        };
-        let blobs = &*self.ports.blobs;
-        let splat = fetch(blobs, &BlobKey(blob.clone()), self.policy.submissions.splat_bytes_max).await;
-        let prompt = match &submission.prompt {
-            Prompt::Text(text) => Ok(LoadedPrompt::Text(text.clone())),
-            Prompt::Image { blob, .. } => self.input_image(blob, |_| true).await.map(LoadedPrompt::Image),
-        };
-        let wants_pictures = submission.kind != TaskKind::Synthetic;
-        match (splat, prompt) {
-            (Ok(splat), Ok(prompt)) => {
-                let rules = self.policy.metrics;
-                let looks_for_tricks = self.regime.looks_for_tricks();
-                let job = ScoringJob {
-                    task,
-                    hotkey,
-                    splat,
-                    prompt,
-                    rules,
-                    wants_pictures,
-                    wants_likeness: looks_for_tricks,
-                    looks_for_tricks,
-                };
-                Ok(Some((job, Received::of(submission))))
-            }
-            (Err(error), _) | (_, Err(error))
-                if matches!(error.kind, PortErrorKind::NotFound | PortErrorKind::Corrupt) =>
-            {
-                self.settle(task, hotkey, Finding::Failed { reason: error.to_string() }).await?;
-                Ok(None)
-            }
-            (Err(error), _) | (_, Err(error)) => Err(error),
+/// The job of scoring a submission. None if the submission is settled or gone. If its payload or prompt is lost
+/// or damaged, this settles it as a failure of ours.
+async fn scoring_job(
+    app: &App,
+    task: TaskId,
+    hotkey: Hotkey,
+) -> PortResult<Option<(ScoringJob, Option<Received>)>> {
+    let load = LoadSpec::keys([Key::Submission(task, hotkey)]);
+    let view = app.ports.ledger.read(app.now(), load).await?;
+    let Some((_, submission)) = view.submission(task, &hotkey) else {
+        return Ok(None);
+    };
+    let (SubmissionState::Submitted { .. }, Some(blob)) = (&submission.state, &submission.blob) else {
+        return Ok(None);
+    };
+    let blobs = &*app.ports.blobs;
+    let splat = fetch(blobs, &BlobKey(blob.clone()), app.policy.submissions.splat_bytes_max).await;
+    let prompt = match &submission.prompt {
+        Prompt::Text(text) => Ok(LoadedPrompt::Text(text.clone())),
+        Prompt::Image { blob, .. } => input_image(app, blob, |_| true).await.map(LoadedPrompt::Image),
+    };
+    let wants_pictures = submission.kind != TaskKind::Synthetic;
+    match (splat, prompt) {
+        (Ok(splat), Ok(prompt)) => {
+            let rules = app.policy.metrics;
+            let looks_for_tricks = app.regime.looks_for_tricks();
+            let job = ScoringJob {
+                task,
+                hotkey,
+                splat,
+                prompt,
+                rules,
+                wants_pictures,
+                wants_likeness: looks_for_tricks,
+                looks_for_tricks,
+            };
+            Ok(Some((job, Received::of(submission))))
+        }
+        (Err(error), _) | (_, Err(error))
+            if matches!(error.kind, PortErrorKind::NotFound | PortErrorKind::Corrupt) =>
+        {
+            app.settle(task, hotkey, Finding::Failed { reason: error.to_string() }).await?;
+            Ok(None)
+        }
+        (Err(error), _) | (_, Err(error)) => Err(error),
+    }
+}
+
+/// Loads the prompt for a scorer, with a picture's bytes.
+pub(crate) async fn scoring_prompt(app: &App, prompt: &Prompt) -> PortResult<LoadedPrompt> {
+    match prompt {
+        Prompt::Text(text) => Ok(LoadedPrompt::Text(text.clone())),
+        Prompt::Image { blob, .. } => {
+            let bytes_max = app.policy.tasks.image_bytes_max as u64;
+            let picture = fetch(&*app.ports.blobs, &BlobKey(blob.clone()), bytes_max).await;
+            picture.map(LoadedPrompt::Image)
         }
     }
+}
 
-    /// Loads the prompt for a scorer, with a picture's bytes.
-    pub(crate) async fn scoring_prompt(&self, prompt: &Prompt) -> PortResult<LoadedPrompt> {
-        match prompt {
-            Prompt::Text(text) => Ok(LoadedPrompt::Text(text.clone())),
-            Prompt::Image { blob, .. } => {
-                let bytes_max = self.policy.tasks.image_bytes_max as u64;
-                let picture = fetch(&*self.ports.blobs, &BlobKey(blob.clone()), bytes_max).await;
-                picture.map(LoadedPrompt::Image)
-            }
-        }
+/// The expected delay of a verdict per submission ahead of it, in milliseconds. Measured on the scoring in this
+/// process or, if other processes score, on the requests that waited for verdicts. [`PACE_UNKNOWN_MS`] before the
+/// first.
+pub(crate) fn pace_ms(app: &App) -> u64 {
+    match app.pace_ms.load(Ordering::Relaxed) {
+        0 => app.wait_pace_ms.load(Ordering::Relaxed),
+        known => known,
     }
+}
 
-    /// The expected delay of a verdict per submission ahead of it, in milliseconds. Measured on the scoring in this
-    /// process or, if other processes score, on the requests that waited for verdicts. [`PACE_UNKNOWN_MS`] before the
-    /// first.
-    pub(crate) fn pace_ms(&self) -> u64 {
-        match self.pace_ms.load(Ordering::Relaxed) {
-            0 => self.wait_pace_ms.load(Ordering::Relaxed),
-            known => known,
-        }
-    }
+/// Updates the expected delay after a wait that began behind `ahead` other submissions.
+pub(crate) fn note_wait(app: &App, ahead: u64, waited_ms: u64, is_settled: bool) {
+    let known = app.wait_pace_ms.load(Ordering::Relaxed);
+    app.wait_pace_ms.store(wait_pace_ms(known, ahead, waited_ms, is_settled), Ordering::Relaxed);
+}
 
-    /// Updates the expected delay after a wait that began behind `ahead` other submissions.
-    pub(crate) fn note_wait(&self, ahead: u64, waited_ms: u64, is_settled: bool) {
-        let known = self.wait_pace_ms.load(Ordering::Relaxed);
-        self.wait_pace_ms.store(wait_pace_ms(known, ahead, waited_ms, is_settled), Ordering::Relaxed);
-    }
+/// Lowers the expected delay a little after a wait was skipped as hopeless. A process that never waits would
+/// otherwise never learn that scoring has become faster.
+pub(crate) fn note_hopeless(app: &App) {
+    let known = app.wait_pace_ms.load(Ordering::Relaxed);
+    app.wait_pace_ms.store(known - known / 8, Ordering::Relaxed);
+}
 
-    /// Lowers the expected delay a little after a wait was skipped as hopeless. A process that never waits would
-    /// otherwise never learn that scoring has become faster.
-    pub(crate) fn note_hopeless(&self) {
-        let known = self.wait_pace_ms.load(Ordering::Relaxed);
-        self.wait_pace_ms.store(known - known / 8, Ordering::Relaxed);
-    }
-
-    fn note_pace(&self, took_ms: u64) {
-        // Concurrent updates may lose one measurement, which does no harm.
-        let pace_ms = self.pace_ms.load(Ordering::Relaxed);
-        self.pace_ms.store(next_pace_ms(pace_ms, took_ms), Ordering::Relaxed);
-    }
+fn note_pace(app: &App, took_ms: u64) {
+    // Concurrent updates may lose one measurement, which does no harm.
+    let pace_ms = app.pace_ms.load(Ordering::Relaxed);
+    app.pace_ms.store(next_pace_ms(pace_ms, took_ms), Ordering::Relaxed);
 }
 
 /// A moving average of weight 1/4 that begins with the first job. A job counts as at most [`PACE_JUMP`] times the

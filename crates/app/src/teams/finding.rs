@@ -12,66 +12,61 @@ use crate::ports::PortResult;
 use crate::transaction::transact;
 use crate::{App, records};
 
-impl App {
-    /// The hash of a whole key, or of the only key with this prefix.
-    pub(super) async fn find_hash(&self, named: &str) -> Result<KeyHash, KeyError> {
-        let named = named.trim().to_ascii_lowercase();
-        let mut hashes = self.hashes_named(&named).await?;
-        if hashes.is_empty() {
-            let has_prefix = |revocation: &Revocation| revocation.key.prefix == named;
-            let mut memberships = self.memberships().await?;
-            memberships.retain(|_, membership| membership.revoked.as_ref().is_some_and(has_prefix));
-            hashes.extend(memberships.into_keys());
-        }
-        match hashes[..] {
-            [] => Err(KeyError::Unknown),
-            [hash] => Ok(hash),
-            _ => Err(KeyError::Ambiguous(named)),
-        }
+/// The hash of a whole key, or of the only key with this prefix.
+pub(super) async fn find_hash(app: &App, named: &str) -> Result<KeyHash, KeyError> {
+    let named = named.trim().to_ascii_lowercase();
+    let mut hashes = hashes_named(app, &named).await?;
+    if hashes.is_empty() {
+        let has_prefix = |revocation: &Revocation| revocation.key.prefix == named;
+        let mut memberships = all_memberships(app).await?;
+        memberships.retain(|_, membership| membership.revoked.as_ref().is_some_and(has_prefix));
+        hashes.extend(memberships.into_keys());
     }
+    match hashes[..] {
+        [] => Err(KeyError::Unknown),
+        [hash] => Ok(hash),
+        _ => Err(KeyError::Ambiguous(named)),
+    }
+}
 
-    pub(super) async fn find_valid_key(&self, named: &str) -> Result<FoundKey, KeyError> {
-        let hash = self.find_hash(named).await?;
-        let found = unreplaced(transact(self, move |tx| teams::find_key(tx, hash)).await?)?;
-        if found.membership.revoked.is_some() {
-            return Err(KeyError::Revoked(found.key.prefix));
-        }
-        Ok(found)
+pub(super) async fn find_valid_key(app: &App, named: &str) -> Result<FoundKey, KeyError> {
+    let hash = find_hash(app, named).await?;
+    let found = unreplaced(transact(app, move |tx| teams::find_key(tx, hash)).await?)?;
+    if found.membership.revoked.is_some() {
+        return Err(KeyError::Revoked(found.key.prefix));
     }
+    Ok(found)
+}
 
-    /// The hash of a whole key, or those of the valid keys with a prefix. `named` is in lower case.
-    pub(super) async fn hashes_named(&self, named: &str) -> PortResult<Vec<KeyHash>> {
-        if named.len() > PREFIX_CHARS {
-            return Ok(vec![self.keys.hash(named)]);
-        }
-        let rows = self.keys().await?;
-        Ok(rows.iter().filter(|row| row.key.prefix == named).map(|row| row.hash).collect())
+/// The hash of a whole key, or those of the valid keys with a prefix. `named` is in lower case.
+pub(super) async fn hashes_named(app: &App, named: &str) -> PortResult<Vec<KeyHash>> {
+    if named.len() > PREFIX_CHARS {
+        return Ok(vec![app.keys.hash(named)]);
     }
+    let rows = app.keys().await?;
+    Ok(rows.iter().filter(|row| row.key.prefix == named).map(|row| row.hash).collect())
+}
 
-    /// The records of valid and revoked keys.
-    pub(super) async fn memberships(&self) -> PortResult<BTreeMap<KeyHash, Membership>> {
-        let all = records::list::<Membership>(&*self.ports.ledger, self.now()).await?;
-        Ok(all
-            .into_iter()
-            .filter_map(|(id, membership)| Some((key_of_membership(&id)?, membership)))
-            .collect())
-    }
+/// The records of valid and revoked keys.
+pub(super) async fn all_memberships(app: &App) -> PortResult<BTreeMap<KeyHash, Membership>> {
+    let all = records::list::<Membership>(&*app.ports.ledger, app.now()).await?;
+    Ok(all.into_iter().filter_map(|(id, membership)| Some((key_of_membership(&id)?, membership))).collect())
+}
 
-    /// The owners of all tasks that a valid key can see.
-    pub(crate) async fn libraries_of_keys(&self) -> PortResult<BTreeSet<KeyHash>> {
-        let rows = self.keys().await?;
-        let mut memberships = self.memberships().await?;
-        let mut libraries = BTreeSet::new();
-        for row in rows {
-            let membership = memberships.remove(&row.hash).unwrap_or(Membership::alone(row.hash));
-            libraries.extend([membership.account, membership.library()]);
-        }
-        Ok(libraries)
+/// The owners of all tasks that a valid key can see.
+pub(crate) async fn libraries_of_keys(app: &App) -> PortResult<BTreeSet<KeyHash>> {
+    let rows = app.keys().await?;
+    let mut memberships = all_memberships(app).await?;
+    let mut libraries = BTreeSet::new();
+    for row in rows {
+        let membership = memberships.remove(&row.hash).unwrap_or(Membership::alone(row.hash));
+        libraries.extend([membership.account, membership.library()]);
     }
+    Ok(libraries)
+}
 
-    pub(super) async fn has_tasks(&self, library: KeyHash) -> PortResult<bool> {
-        Ok(!self.ports.ledger.tasks_of(self.now(), &library, None, 1).await?.is_empty())
-    }
+pub(super) async fn has_tasks(app: &App, library: KeyHash) -> PortResult<bool> {
+    Ok(!app.ports.ledger.tasks_of(app.now(), &library, None, 1).await?.is_empty())
 }
 
 /// Checks that a key exists and has no successor.

@@ -8,8 +8,9 @@ use sn17_domain::stored::keys;
 use sn17_domain::teams::{self, LoginError};
 
 use super::error::KeyError;
-use crate::clients::keys::check_owner;
+use crate::clients::keys::{check_owner, random_key};
 use crate::ports::PortResult;
+use crate::teams::names::find_or_make_team;
 use crate::transaction::transact;
 use crate::{App, OWNER_CHARS_MAX, records, sha256};
 
@@ -81,7 +82,7 @@ impl App {
         let link = LoginLink {
             proof: sha256(token.as_bytes()),
             owner: owner.to_owned(),
-            team: self.find_or_make_team(&request.team).await?,
+            team: find_or_make_team(self, &request.team).await?,
             hourly: request.hourly,
             daily: request.daily,
             until: self.now().plus_secs(request.valid_secs),
@@ -100,7 +101,7 @@ impl App {
 
     /// Uses a link up and makes its key, in one commit.
     pub async fn log_in(&self, token: &str) -> PortResult<Result<LoggedIn, LoginError>> {
-        let key = self.random_key();
+        let key = random_key(self);
         let identity = key.identity();
         let id = link_id(token);
         let proof = sha256(token.as_bytes());
@@ -111,25 +112,25 @@ impl App {
         tracing::info!(key = key.prefix(), link = link_id(token), "a login link has been used");
         Ok(Ok(LoggedIn { key: key.text, owner: link.owner, team: link.team.name }))
     }
+}
 
-    /// False unless the link could still be used.
-    pub(super) async fn revoke_link(&self, id: String) -> PortResult<bool> {
-        if id.len() > records::ID_BYTES_MAX {
-            return Ok(false);
-        }
-        transact(self, move |tx| teams::revoke_link(tx, &id)).await
+/// False unless the link could still be used.
+pub(super) async fn revoke_link(app: &App, id: String) -> PortResult<bool> {
+    if id.len() > records::ID_BYTES_MAX {
+        return Ok(false);
     }
+    transact(app, move |tx| teams::revoke_link(tx, &id)).await
+}
 
-    pub(super) async fn open_links(&self) -> PortResult<Vec<OpenLink>> {
-        let now = self.now();
-        let mut links = records::list::<LoginLink>(&*self.ports.ledger, now).await?;
-        links.retain(|_, link| !link.is_used);
-        let listed = |(id, link): (String, LoginLink)| OpenLink {
-            id,
-            owner: link.owner,
-            team: link.team.name,
-            expires_in_secs: link.until.ms_since(now) / 1000,
-        };
-        Ok(links.into_iter().map(listed).collect())
-    }
+pub(super) async fn open_links(app: &App) -> PortResult<Vec<OpenLink>> {
+    let now = app.now();
+    let mut links = records::list::<LoginLink>(&*app.ports.ledger, now).await?;
+    links.retain(|_, link| !link.is_used);
+    let listed = |(id, link): (String, LoginLink)| OpenLink {
+        id,
+        owner: link.owner,
+        team: link.team.name,
+        expires_in_secs: link.until.ms_since(now) / 1000,
+    };
+    Ok(links.into_iter().map(listed).collect())
 }

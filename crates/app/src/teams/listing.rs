@@ -7,7 +7,11 @@ use sn17_wire::v1::Cost;
 
 use super::links::OpenLink;
 use super::revoking::Unreachable;
+use crate::on_demand::costs::costs_of_accounts;
 use crate::ports::PortResult;
+use crate::teams::finding::{all_memberships, has_tasks};
+use crate::teams::links::open_links;
+use crate::teams::names::all_teams;
 use crate::{App, KeyRow};
 
 /// Number of revoked keys, the latest first, whose tasks a list looks for. Each takes a call to the store.
@@ -48,10 +52,10 @@ impl App {
     /// All valid keys.
     pub async fn key_list(&self) -> PortResult<Vec<ListedKey>> {
         let rows = self.keys().await?;
-        let mut memberships = self.memberships().await?;
+        let mut memberships = all_memberships(self).await?;
         let account_of = |row: &KeyRow| memberships.get(&row.hash).map_or(row.hash, |found| found.account);
         let accounts = Vec::from_iter(rows.iter().map(account_of));
-        let costs = self.costs_of_accounts(&accounts).await?;
+        let costs = costs_of_accounts(self, &accounts).await?;
         let mut listed = Vec::with_capacity(rows.len());
         for (KeyRow { hash, key }, cost) in rows.into_iter().zip(costs) {
             let team = memberships.remove(&hash).and_then(|membership| membership.team);
@@ -69,10 +73,10 @@ impl App {
     }
 
     pub async fn team_list(&self) -> PortResult<TeamList> {
-        let mut list = TeamList { links: self.open_links().await?, ..TeamList::default() };
+        let mut list = TeamList { links: open_links(self).await?, ..TeamList::default() };
         let mut libraries_of_valid_keys = Vec::new();
         let mut unreplaced = Vec::new();
-        for membership in self.memberships().await?.into_values() {
+        for membership in all_memberships(self).await?.into_values() {
             match membership.revoked {
                 None => libraries_of_valid_keys.push(membership.library()),
                 Some(revocation) if revocation.replaced_by.is_none() => {
@@ -82,9 +86,9 @@ impl App {
             }
         }
 
-        for team in self.teams().await? {
+        for team in all_teams(self).await? {
             let keys = libraries_of_valid_keys.iter().filter(|library| **library == team.library).count();
-            if keys == 0 && self.has_tasks(team.library).await? {
+            if keys == 0 && has_tasks(self, team.library).await? {
                 list.unreachable.push(Unreachable::Team { name: team.name.clone() });
             }
             list.teams.push(ListedTeam { name: team.name, keys });
@@ -93,7 +97,7 @@ impl App {
         unreplaced.sort_by_key(|(_, revocation)| Reverse(revocation.at));
         unreplaced.truncate(REVOKED_KEYS_MAX);
         for (account, revocation) in unreplaced {
-            if self.has_tasks(account).await? {
+            if has_tasks(self, account).await? {
                 let key = revocation.key;
                 list.unreachable.push(Unreachable::Key { prefix: key.prefix, owner: key.owner });
             }

@@ -14,6 +14,9 @@ use super::names::read_team_name;
 use super::revoking::Unreachable;
 use crate::App;
 use crate::clients::keys::CACHE_MS;
+use crate::teams::finding::{find_valid_key, has_tasks};
+use crate::teams::names::{all_teams, find_or_make_team};
+use crate::teams::revoking::if_deserted;
 use crate::transaction::transact;
 
 /// Number of tasks that one call moves.
@@ -71,13 +74,13 @@ pub struct MovedTasks {
 impl App {
     /// Changes a key's team, and no task. It is safe to repeat.
     pub async fn move_key(&self, request: &KeyMove) -> Result<MovedKey, KeyError> {
-        let found = self.find_valid_key(&request.key).await?;
+        let found = find_valid_key(self, &request.key).await?;
         let mut team = None;
         if let Some(name) = &request.team {
             if !request.new_team {
-                self.check_team_is_meant(name, &found).await?;
+                check_team_is_meant(self, name, &found).await?;
             }
-            team = Some(self.find_or_make_team(name).await?);
+            team = Some(find_or_make_team(self, name).await?);
         }
         let hash = found.hash;
         let new_team = team.clone();
@@ -89,7 +92,7 @@ impl App {
         let moved = Membership { team, ..before.clone() };
         let left = before.team.filter(|former| former.library != moved.library());
         let unreachable = match &left {
-            Some(former) => self.if_deserted(former).await?,
+            Some(former) => if_deserted(self, former).await?,
             None => None,
         };
         Ok(MovedKey {
@@ -101,20 +104,9 @@ impl App {
         })
     }
 
-    /// A misspelt name would part the key's tasks from their real team for good.
-    async fn check_team_is_meant(&self, name: &str, key: &FoundKey) -> Result<(), KeyError> {
-        let name = read_team_name(name).map_err(KeyError::Invalid)?;
-        let teams = self.teams().await?;
-        let is_known = teams.iter().any(|team| keys::team(&team.name).id == keys::team(&name).id);
-        if is_known || teams.is_empty() || !self.has_tasks(key.membership.account).await? {
-            return Ok(());
-        }
-        Err(KeyError::UnknownTeam(name))
-    }
-
     /// Gives the next page of a key's private tasks to its team, if it has one. It is safe to repeat.
     pub async fn move_tasks(&self, request: &TaskMove) -> Result<MovedTasks, KeyError> {
-        let found = self.find_valid_key(&request.key).await?;
+        let found = find_valid_key(self, &request.key).await?;
         let mut moved = MovedTasks::default();
         if found.membership.team.is_none() {
             return Ok(moved);
@@ -129,4 +121,15 @@ impl App {
         moved.next = page.get(PAGE_TASKS - 1).map(|(last, _)| *last);
         Ok(moved)
     }
+}
+
+/// A misspelt name would part the key's tasks from their real team for good.
+async fn check_team_is_meant(app: &App, name: &str, key: &FoundKey) -> Result<(), KeyError> {
+    let name = read_team_name(name).map_err(KeyError::Invalid)?;
+    let teams = all_teams(app).await?;
+    let is_known = teams.iter().any(|team| keys::team(&team.name).id == keys::team(&name).id);
+    if is_known || teams.is_empty() || !has_tasks(app, key.membership.account).await? {
+        return Ok(());
+    }
+    Err(KeyError::UnknownTeam(name))
 }

@@ -7,7 +7,7 @@ use sn17_domain::teams;
 use sn17_wire::members::{NAME_CHARS_MAX, read_name};
 
 use super::error::KeyError;
-use crate::clients::keys::check_owner;
+use crate::clients::keys::{check_owner, random_key, store_key};
 use crate::ports::PortResult;
 use crate::transaction::transact;
 use crate::{App, KeyLimits, NewKey, records};
@@ -25,18 +25,18 @@ impl App {
     /// Creates a key that shares the tasks of this team.
     pub async fn add_team_key(&self, owner: &str, limits: KeyLimits, team: &str) -> Result<NewKey, KeyError> {
         check_owner(owner)?;
-        let team = self.find_or_make_team(team).await?;
-        Ok(self.store_key(self.random_key(), owner, limits, Some(team)).await?)
+        let team = find_or_make_team(self, team).await?;
+        Ok(store_key(self, random_key(self), owner, limits, Some(team)).await?)
     }
+}
 
-    pub(super) async fn find_or_make_team(&self, name: &str) -> Result<Team, KeyError> {
-        let name = read_team_name(name).map_err(KeyError::Invalid)?;
-        let library = KeyHash(blake3::derive_key("sn17 team library", keys::team(&name).id.as_bytes()));
-        let new = Team { name, library };
-        Ok(transact(self, move |tx| teams::find_or_create_team(tx, &new)).await?)
-    }
+pub(super) async fn find_or_make_team(app: &App, name: &str) -> Result<Team, KeyError> {
+    let name = read_team_name(name).map_err(KeyError::Invalid)?;
+    let library = KeyHash(blake3::derive_key("sn17 team library", keys::team(&name).id.as_bytes()));
+    let new = Team { name, library };
+    Ok(transact(app, move |tx| teams::find_or_create_team(tx, &new)).await?)
+}
 
-    pub(super) async fn teams(&self) -> PortResult<Vec<Team>> {
-        Ok(records::list(&*self.ports.ledger, self.now()).await?.into_values().collect())
-    }
+pub(super) async fn all_teams(app: &App) -> PortResult<Vec<Team>> {
+    Ok(records::list(&*app.ports.ledger, app.now()).await?.into_values().collect())
 }

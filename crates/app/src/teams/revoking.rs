@@ -8,8 +8,10 @@ use sn17_domain::teams::{self, FoundKey};
 use super::error::KeyError;
 use super::links::LINK_ID_START;
 use crate::App;
+use crate::clients::keys::{random_key, recoverable_key};
 use crate::ports::PortResult;
-use crate::teams::finding::unreplaced;
+use crate::teams::finding::{all_memberships, find_hash, has_tasks, hashes_named, unreplaced};
+use crate::teams::links::revoke_link;
 use crate::transaction::transact;
 
 /// Tasks that no valid key sees.
@@ -48,21 +50,21 @@ impl App {
         let named = named.to_ascii_lowercase();
         let mut answer = Revoked::default();
         if named.starts_with(LINK_ID_START) {
-            answer.revoked = usize::from(self.revoke_link(named).await?);
+            answer.revoked = usize::from(revoke_link(self, named).await?);
             return Ok(answer);
         }
-        for hash in self.hashes_named(&named).await? {
+        for hash in hashes_named(self, &named).await? {
             let revoked = transact(self, move |tx| teams::revoke_key(tx, hash)).await?;
             self.keys.forget(&hash);
             let Some(FoundKey { key, membership, .. }) = revoked else {
                 continue;
             };
             answer.revoked += 1;
-            if key.owner != SMOKE_OWNER && self.has_tasks(membership.account).await? {
+            if key.owner != SMOKE_OWNER && has_tasks(self, membership.account).await? {
                 answer.unreachable.push(Unreachable::Key { prefix: key.prefix, owner: key.owner });
             }
             if let Some(team) = &membership.team {
-                answer.unreachable.extend(self.if_deserted(team).await?);
+                answer.unreachable.extend(if_deserted(self, team).await?);
             }
         }
         Ok(answer)
@@ -70,9 +72,9 @@ impl App {
 
     /// Makes a key with the owner, limits, team and tasks of another, which is revoked in the same commit unless it was before.
     pub async fn replace_key(&self, named: &str) -> Result<Replacement, KeyError> {
-        let hash = self.find_hash(named).await?;
-        let recoverable = self.recoverable_key();
-        let random = self.random_key();
+        let hash = find_hash(self, named).await?;
+        let recoverable = recoverable_key(self);
+        let random = random_key(self);
         let replacement = transact(self, move |tx| {
             let old = match unreplaced(teams::find_key(tx, hash)?) {
                 Ok(old) => old,
@@ -87,13 +89,13 @@ impl App {
         self.keys.forget(&hash);
         replacement
     }
+}
 
-    /// Some if the team has tasks, but no valid key.
-    pub(super) async fn if_deserted(&self, team: &Team) -> PortResult<Option<Unreachable>> {
-        let is_member = |key: &Membership| key.revoked.is_none() && key.library() == team.library;
-        if self.memberships().await?.values().any(is_member) {
-            return Ok(None);
-        }
-        Ok(self.has_tasks(team.library).await?.then(|| Unreachable::Team { name: team.name.clone() }))
+/// Some if the team has tasks, but no valid key.
+pub(super) async fn if_deserted(app: &App, team: &Team) -> PortResult<Option<Unreachable>> {
+    let is_member = |key: &Membership| key.revoked.is_none() && key.library() == team.library;
+    if all_memberships(app).await?.values().any(is_member) {
+        return Ok(None);
     }
+    Ok(has_tasks(app, team.library).await?.then(|| Unreachable::Team { name: team.name.clone() }))
 }

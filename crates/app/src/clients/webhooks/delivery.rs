@@ -7,8 +7,9 @@ use sn17_core::state::{Delivery, Task};
 use sn17_splat::{Export, Limits};
 
 use super::{WebhookOutcome, Webhooks};
+use crate::clients::tasks::blob_if_any;
 use crate::files::blobs::whole;
-use crate::files::meshes::{MeshRequest, NoMesh};
+use crate::files::meshes::{MeshRequest, NoMesh, make_mesh};
 use crate::ports::{BlobKey, PortErrorKind, PortResult};
 use crate::{App, FileKind};
 
@@ -36,80 +37,75 @@ impl Drop for Memory<'_> {
 }
 
 impl App {
-    /// Tries a delivery once. None if it has to wait: for memory, for an original, or after its mesh was made.
-    pub(super) async fn deliver(
-        &self,
-        sender: &dyn Webhooks,
-        id: TaskId,
-        task: &Task,
-        delivery: &Delivery,
-    ) -> PortResult<Option<WebhookOutcome>> {
-        let failed = |reason: &str| Ok(Some(Err(reason.to_owned()).into()));
-        let (opened, format) = match task.best().zip(FileKind::named(&delivery.file).ok()) {
-            Some((best, FileKind::Picture(picture))) => (self.result_picture(id, best, picture).await, None),
-            Some((best, FileKind::Splat(format))) => {
-                let opened = self.blob_if_any(&BlobKey(best.blob.clone())).await;
-                (opened, (format != Export::Network).then_some(format))
-            }
-            Some((best, FileKind::Original)) => {
-                if self
-                    .originals(id, task)
-                    .await?
-                    .get(&best.hotkey)
-                    .is_some_and(|original| !original.is_ready)
-                {
-                    return Ok(None);
-                }
-                (Ok(self.result_original(id, task, best).await?.map(|(_, blob)| blob)), None)
-            }
-            Some((best, FileKind::Mesh(format))) => {
-                let request = MeshRequest::default_as(format);
-                match self.blob_if_any(&request.file_key(id, best.hotkey)).await? {
-                    Some(mesh) if mesh.bytes == 0 => return failed(NoMesh::NoSurface.words()),
-                    Some(mesh) => (Ok(Some(mesh)), None),
-                    // The upload is left to the next message: both together could outlast this one's lease.
-                    None => match self.make_mesh(id, task.owner, best, request).await {
-                        Ok(Ok(()) | Err(NoMesh::Busy)) => return Ok(None),
-                        Ok(Err(reason)) => return failed(reason.words()),
-                        Err(error) => {
-                            tracing::error!(task.id = %id, %error, "a mesh cannot be made");
-                            return failed("the mesh could not be made");
-                        }
-                    },
-                }
-            }
-            None => (Ok(None), None),
-        };
-        let mut memory = Memory { all: &self.outbox.held_bytes, own: 0 };
-        let read = match opened {
-            Ok(Some(read)) => whole(read, &delivery.file, MEMORY_BYTES, |bytes| memory.grow(bytes)).await,
-            Ok(None) => return failed("the result has no such file"),
-            Err(error) => Err(error),
-        };
-        let file = match read {
-            Ok(file) => Vec::from(file),
-            Err(error) if error.kind == PortErrorKind::Throttled => return Ok(None),
-            Err(error) => return Err(error),
-        };
-        if !memory.grow(format.and_then(|format| format.memory_bytes(&file).ok()).unwrap_or(0)) {
-            let is_too_large = memory.own > MEMORY_BYTES;
-            return if is_too_large {
-                failed("the result is too large to be converted: ask for splat.spz")
-            } else {
-                Ok(None)
-            };
-        }
-        let limits = self.splat_limits();
-        let make = move || match format {
-            Some(format) => format.convert(file, &limits).map_err(|error| error.to_string()),
-            None => Ok(file),
-        };
-        Ok(Some(sender.upload(&delivery.url, Box::new(make)).await))
-    }
-
     /// The limits that accepted results are within.
     pub fn splat_limits(&self) -> Limits {
         Limits::default()
             .with_splats_max(u32::try_from(self.policy.submissions.splats_max).unwrap_or(u32::MAX))
     }
+}
+
+/// Tries a delivery once. None if it has to wait: for memory, for an original, or after its mesh was made.
+pub(super) async fn deliver(
+    app: &App,
+    sender: &dyn Webhooks,
+    id: TaskId,
+    task: &Task,
+    delivery: &Delivery,
+) -> PortResult<Option<WebhookOutcome>> {
+    let failed = |reason: &str| Ok(Some(Err(reason.to_owned()).into()));
+    let (opened, format) = match task.best().zip(FileKind::named(&delivery.file).ok()) {
+        Some((best, FileKind::Picture(picture))) => (app.result_picture(id, best, picture).await, None),
+        Some((best, FileKind::Splat(format))) => {
+            let opened = blob_if_any(app, &BlobKey(best.blob.clone())).await;
+            (opened, (format != Export::Network).then_some(format))
+        }
+        Some((best, FileKind::Original)) => {
+            if app.originals(id, task).await?.get(&best.hotkey).is_some_and(|original| !original.is_ready) {
+                return Ok(None);
+            }
+            (Ok(app.result_original(id, task, best).await?.map(|(_, blob)| blob)), None)
+        }
+        Some((best, FileKind::Mesh(format))) => {
+            let request = MeshRequest::default_as(format);
+            match blob_if_any(app, &request.file_key(id, best.hotkey)).await? {
+                Some(mesh) if mesh.bytes == 0 => return failed(NoMesh::NoSurface.words()),
+                Some(mesh) => (Ok(Some(mesh)), None),
+                // The upload is left to the next message: both together could outlast this one's lease.
+                None => match make_mesh(app, id, task.owner, best, request).await {
+                    Ok(Ok(()) | Err(NoMesh::Busy)) => return Ok(None),
+                    Ok(Err(reason)) => return failed(reason.words()),
+                    Err(error) => {
+                        tracing::error!(task.id = %id, %error, "a mesh cannot be made");
+                        return failed("the mesh could not be made");
+                    }
+                },
+            }
+        }
+        None => (Ok(None), None),
+    };
+    let mut memory = Memory { all: &app.outbox.held_bytes, own: 0 };
+    let read = match opened {
+        Ok(Some(read)) => whole(read, &delivery.file, MEMORY_BYTES, |bytes| memory.grow(bytes)).await,
+        Ok(None) => return failed("the result has no such file"),
+        Err(error) => Err(error),
+    };
+    let file = match read {
+        Ok(file) => Vec::from(file),
+        Err(error) if error.kind == PortErrorKind::Throttled => return Ok(None),
+        Err(error) => return Err(error),
+    };
+    if !memory.grow(format.and_then(|format| format.memory_bytes(&file).ok()).unwrap_or(0)) {
+        let is_too_large = memory.own > MEMORY_BYTES;
+        return if is_too_large {
+            failed("the result is too large to be converted: ask for splat.spz")
+        } else {
+            Ok(None)
+        };
+    }
+    let limits = app.splat_limits();
+    let make = move || match format {
+        Some(format) => format.convert(file, &limits).map_err(|error| error.to_string()),
+        None => Ok(file),
+    };
+    Ok(Some(sender.upload(&delivery.url, Box::new(make)).await))
 }

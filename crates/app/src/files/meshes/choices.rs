@@ -67,44 +67,42 @@ impl MeshRequest {
     }
 }
 
-impl App {
-    /// Counts a file that is about to be made. False if it is one too many.
-    pub(super) async fn count_choice(
-        &self,
-        task: TaskId,
-        hotkey: Hotkey,
-        request: MeshRequest,
-    ) -> PortResult<bool> {
-        if request.options == MeshOptions::DEFAULT {
-            return Ok(true);
-        }
-        let key = RecordKey::<Choices>::new(task.to_string());
-        let audience = usize::from(request.is_public);
-        transact(self, move |tx| {
-            let mut variants = tx.get(&key)?.unwrap_or_default();
-            variants.until = Some(tx.now.plus_secs(NOTED_SECS));
-            variants.files[audience].insert(request.file_key(task, hotkey).0);
-            variants.surfaces.insert(request.surface_key(task, hotkey).0);
-            let is_allowed = variants.files[audience].len() <= FILES_MAX[audience];
-            if is_allowed {
-                tx.put(&key, &variants)?;
-            }
-            Ok(is_allowed)
-        })
-        .await
+/// Counts a file that is about to be made. False if it is one too many.
+pub(super) async fn count_choice(
+    app: &App,
+    task: TaskId,
+    hotkey: Hotkey,
+    request: MeshRequest,
+) -> PortResult<bool> {
+    if request.options == MeshOptions::DEFAULT {
+        return Ok(true);
     }
+    let key = RecordKey::<Choices>::new(task.to_string());
+    let audience = usize::from(request.is_public);
+    transact(app, move |tx| {
+        let mut variants = tx.get(&key)?.unwrap_or_default();
+        variants.until = Some(tx.now.plus_secs(NOTED_SECS));
+        variants.files[audience].insert(request.file_key(task, hotkey).0);
+        variants.surfaces.insert(request.surface_key(task, hotkey).0);
+        let is_allowed = variants.files[audience].len() <= FILES_MAX[audience];
+        if is_allowed {
+            tx.put(&key, &variants)?;
+        }
+        Ok(is_allowed)
+    })
+    .await
+}
 
-    /// Every blob that the meshes of these miners' results may have.
-    pub(crate) async fn mesh_blobs(&self, task: TaskId, miners: &[Hotkey]) -> PortResult<Vec<BlobKey>> {
-        let found = records::read::<Choices>(&*self.ports.ledger, self.now(), &task.to_string()).await?;
-        let Choices { files, surfaces, .. } = found.map(|found| found.value).unwrap_or_default();
-        let mut blobs: Vec<BlobKey> = files.into_iter().flatten().chain(surfaces).map(BlobKey).collect();
-        for &hotkey in miners {
-            blobs.push(MeshRequest::default_as(MeshFormat::Glb).surface_key(task, hotkey));
-            blobs.extend(
-                MeshFormat::ALL.iter().map(|format| MeshRequest::default_as(*format).file_key(task, hotkey)),
-            );
-        }
-        Ok(blobs)
+/// Every blob that the meshes of these miners' results may have.
+pub(crate) async fn mesh_blobs(app: &App, task: TaskId, miners: &[Hotkey]) -> PortResult<Vec<BlobKey>> {
+    let found = records::read::<Choices>(&*app.ports.ledger, app.now(), &task.to_string()).await?;
+    let Choices { files, surfaces, .. } = found.map(|found| found.value).unwrap_or_default();
+    let mut blobs: Vec<BlobKey> = files.into_iter().flatten().chain(surfaces).map(BlobKey).collect();
+    for &hotkey in miners {
+        blobs.push(MeshRequest::default_as(MeshFormat::Glb).surface_key(task, hotkey));
+        blobs.extend(
+            MeshFormat::ALL.iter().map(|format| MeshRequest::default_as(*format).file_key(task, hotkey)),
+        );
     }
+    Ok(blobs)
 }

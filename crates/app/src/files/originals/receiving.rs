@@ -13,7 +13,12 @@ use sn17_domain::task::source_mesh::{MeshStage, SourceMesh};
 use sn17_wire::originals::Next;
 
 use super::record::{checked_key, upload_key};
+use crate::clients::keeping::keep_late_originals;
+use crate::clients::tasks::{blob_if_any, delete_blobs};
 use crate::files::blobs::{fetch, put};
+use crate::files::originals::record::{originals_as_of, stored_originals};
+use crate::files::originals::{renew_originals, store_mesh_gaps};
+use crate::library::filing::file_task;
 use crate::ports::{BlobKey, Blobs, Disposition, PortError, PortErrorKind, PortResult, UploadId};
 use crate::transaction::transact;
 use crate::{App, Scorer, sha256};
@@ -70,38 +75,16 @@ impl App {
         Announcement { bytes, ticket }
     }
 
-    /// Returns whether the ticket is valid, which it is not if this miner's original has been sent with another.
-    pub(crate) async fn announce_original(
-        &self,
-        task: TaskId,
-        hotkey: Hotkey,
-        new: &Announcement,
-    ) -> PortResult<bool> {
-        let announced = new.hashed();
-        transact(self, move |tx| source_meshes::announce(tx, task, hotkey, announced)).await
-    }
-
-    fn is_delivered(&self, view: &View, task: TaskId, hotkey: Hotkey) -> bool {
-        view.task(task).is_some_and(|(_, task)| results::is_delivered(task, hotkey, &self.regime))
-    }
-
-    /// Sends an upload to its check.
-    async fn ask_for_check(&self, task: TaskId, hotkey: Hotkey) -> PortResult<()> {
-        // First the message, so that a crash between the two loses nothing.
-        self.ports.queue.send(Effect::Score { task, hotkey }, None).await?;
-        transact(self, move |tx| source_meshes::advance(tx, task, hotkey, &MeshStage::Uploaded)).await
-    }
-
     /// Moves an original on as far as it can go now, and says what its miner does next. Safe to repeat.
     pub async fn next_for_original(&self, task: TaskId, ticket: &str) -> Result<Next, OriginalError> {
         let (SourceMesh { hotkey, bytes, stage, check_due, is_task_deleted, .. }, view) =
-            self.original_of_ticket(task, ticket).await?;
+            original_of_ticket(self, task, ticket).await?;
         let (blobs, key) = (&*self.ports.blobs, upload_key(task, hotkey));
         if source_meshes::awaits_verdict(&view, task, hotkey, &self.regime) {
             return Ok(Next::Wait);
         }
-        if !self.is_delivered(&view, task, hotkey) {
-            self.delete_blobs(&[key, checked_key(task, hotkey)]).await?;
+        if !is_delivered(self, &view, task, hotkey) {
+            delete_blobs(self, &[key, checked_key(task, hotkey)]).await?;
             let reason = match view.task(task) {
                 Some(_) => "its splat is not among the task's results",
                 // A miner deletes its copy after `TaskGone`, and keeps the copy after a refusal.
@@ -115,7 +98,7 @@ impl App {
         let (_, stored) = view.task(task).ok_or(OriginalError::TaskGone)?;
         match stage {
             MeshStage::Uploaded if check_due.is_some_and(|due| self.now() < due) => Ok(Next::Wait),
-            MeshStage::Announced | MeshStage::Uploaded if self.blob_if_any(&key).await?.is_none() => {
+            MeshStage::Announced | MeshStage::Uploaded if blob_if_any(self, &key).await?.is_none() => {
                 if stage == MeshStage::Uploaded {
                     // The upload has expired before its check.
                     transact(self, move |tx| source_meshes::advance(tx, task, hotkey, &MeshStage::Announced))
@@ -125,33 +108,25 @@ impl App {
             }
             // It has just arrived, or the message about it is lost.
             MeshStage::Announced | MeshStage::Uploaded => {
-                self.ask_for_check(task, hotkey).await?;
+                ask_for_check(self, task, hotkey).await?;
                 Ok(Next::Wait)
             }
             MeshStage::Checked | MeshStage::Kept => {
                 blobs.delete(&key).await?;
                 if Retention::of(stored).is_library() {
-                    return Ok(self.file_original(task, hotkey).await?);
+                    return Ok(file_original(self, task, hotkey).await?);
                 }
                 if Retention::of(stored) != Retention::Expires {
-                    self.keep_late_originals(stored.owner, task).await?;
+                    keep_late_originals(self, stored.owner, task).await?;
                 }
                 Ok(Next::Done)
             }
             MeshStage::Refused(reason) => {
                 blobs.delete(&key).await?;
-                self.store_mesh_gaps(task, stored).await?;
+                store_mesh_gaps(self, task, stored).await?;
                 Err(OriginalError::Refused(reason))
             }
         }
-    }
-
-    /// The miner deletes its copy after `Done`, so this first confirms that the filing has found the checked mesh.
-    async fn file_original(&self, task: TaskId, hotkey: Hotkey) -> PortResult<Next> {
-        self.file_task(task).await?;
-        let all = self.stored_originals(task).await?;
-        let is_stored = all.iter().any(|original| original.hotkey == hotkey && original.gap().is_none());
-        Ok(if is_stored { Next::Done } else { Next::Wait })
     }
 
     /// Stores an upload where the blob store has no URL of its own. `reserve` takes memory once the ticket has proved valid.
@@ -162,11 +137,11 @@ impl App {
         mut body: impl Stream<Item = Result<Bytes, E>> + Send + Unpin,
         reserve: impl FnOnce(Hotkey) -> Option<R> + Send,
     ) -> Result<(), OriginalError> {
-        let (SourceMesh { hotkey, bytes, stage, .. }, view) = self.original_of_ticket(task, ticket).await?;
+        let (SourceMesh { hotkey, bytes, stage, .. }, view) = original_of_ticket(self, task, ticket).await?;
         let (blobs, key) = (&*self.ports.blobs, upload_key(task, hotkey));
         if stage != MeshStage::Announced
-            || !self.is_delivered(&view, task, hotkey)
-            || self.blob_if_any(&key).await?.is_some()
+            || !is_delivered(self, &view, task, hotkey)
+            || blob_if_any(self, &key).await?.is_some()
         {
             return Err(OriginalError::NotExpected);
         }
@@ -179,82 +154,111 @@ impl App {
         }
         if left > 0 { Err(OriginalError::Length(bytes)) } else { Ok(blobs.finish(&upload.1).await?) }
     }
+}
 
-    /// What a scoring message for a settled submission asks for. `Effect` is frozen, so the check has no message of its own.
-    pub(crate) async fn check_original(
-        &self,
-        task: TaskId,
-        hotkey: Hotkey,
-        scorer: &dyn Scorer,
-    ) -> PortResult<Disposition> {
-        let blobs = &*self.ports.blobs;
-        let all = self.stored_originals(task).await?;
-        let Some(original) = all.iter().find(|one| one.hotkey == hotkey && one.is_unchecked()) else {
-            return Ok(Disposition::Done);
-        };
-        // A submission that has expired during a long stop is still stored.
-        let as_of = original.announced.unwrap_or_default();
-        let view = self.ports.ledger.read(as_of, LoadSpec::keys([Key::Submission(task, hotkey)])).await?;
-        let splat = view.submission(task, &hotkey).and_then(|(_, submission)| submission.blob.clone());
-        if let Err(secs) = scorer.get_ready().await {
-            return Ok(Disposition::PutOff(secs));
-        }
-        let checked = async {
-            let glb = fetch(blobs, &upload_key(task, hotkey), BYTES_MAX).await?;
-            let Some(splat) = self.splat_if_any(splat).await? else {
-                return Ok(MeshStage::Refused(
-                    "it cannot be checked, because its splat is not stored".to_owned(),
-                ));
-            };
-            match scorer.check_original(&glb, &splat).await {
-                Ok(()) => put(blobs, &checked_key(task, hotkey), glb).await.map(|()| MeshStage::Checked),
-                Err(reason) => Ok(MeshStage::Refused(reason)),
-            }
-        };
-        let stage = match checked.await {
-            // A repeated message about the splat, before the upload.
-            Err(error) if error.kind == PortErrorKind::NotFound => return Ok(Disposition::Done),
-            Err(error) if error.kind == PortErrorKind::Corrupt => {
-                MeshStage::Refused("it is too large or damaged".to_owned())
-            }
-            stage => stage?,
-        };
-        transact(self, move |tx| source_meshes::advance(tx, task, hotkey, &stage)).await?;
-        Ok(Disposition::Done)
-    }
+/// Returns whether the ticket is valid, which it is not if this miner's original has been sent with another.
+pub(crate) async fn announce_original(
+    app: &App,
+    task: TaskId,
+    hotkey: Hotkey,
+    new: &Announcement,
+) -> PortResult<bool> {
+    let announced = new.hashed();
+    transact(app, move |tx| source_meshes::announce(tx, task, hotkey, announced)).await
+}
 
-    async fn splat_if_any(&self, blob: Option<String>) -> PortResult<Option<Bytes>> {
-        let Some(blob) = blob else { return Ok(None) };
-        match fetch(&*self.ports.blobs, &BlobKey(blob), self.policy.submissions.splat_bytes_max).await {
-            Err(error) if error.kind == PortErrorKind::NotFound => Ok(None),
-            splat => splat.map(Some),
-        }
-    }
+fn is_delivered(app: &App, view: &View, task: TaskId, hotkey: Hotkey) -> bool {
+    view.task(task).is_some_and(|(_, task)| results::is_delivered(task, hotkey, &app.regime))
+}
 
-    async fn original_of_ticket(
-        &self,
-        task: TaskId,
-        ticket: &str,
-    ) -> Result<(SourceMesh, View), OriginalError> {
-        // After a long stop, the miner may ask before the sweep has renewed the ticket or filed the task.
-        let as_of = if self.regime.waits_for_originals() { UnixMs(0) } else { self.now() };
-        let all = self.originals_as_of(task, as_of).await?;
-        let found = all
-            .into_iter()
-            .find(|one| one.ticket_sha256 == sha256(ticket.as_bytes()) && !one.is_expired(as_of));
-        let original = found.ok_or(OriginalError::Ticket)?;
-        // A decision, since a plain read may show the verdict before the task's result.
-        let load = LoadSpec::keys([Key::Task(task), Key::Submission(task, original.hotkey)]);
-        let view = transact(self, move |tx| tx.load(load.clone()).cloned()).await?;
-        if original.is_expired(self.now())
-            && self.regime.waits_for_originals()
-            && let Some((_, stored)) = view.task(task)
-        {
-            if !Retention::of(stored).is_library() && stored.state != TaskState::Open {
-                return Err(OriginalError::Ticket);
-            }
-            self.renew_originals(task, as_of).await?;
-        }
-        Ok((original, view))
+/// Sends an upload to its check.
+async fn ask_for_check(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<()> {
+    // First the message, so that a crash between the two loses nothing.
+    app.ports.queue.send(Effect::Score { task, hotkey }, None).await?;
+    transact(app, move |tx| source_meshes::advance(tx, task, hotkey, &MeshStage::Uploaded)).await
+}
+
+/// The miner deletes its copy after `Done`, so this first confirms that the filing has found the checked mesh.
+async fn file_original(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<Next> {
+    file_task(app, task).await?;
+    let all = stored_originals(app, task).await?;
+    let is_stored = all.iter().any(|original| original.hotkey == hotkey && original.gap().is_none());
+    Ok(if is_stored { Next::Done } else { Next::Wait })
+}
+
+/// What a scoring message for a settled submission asks for. `Effect` is frozen, so the check has no message of its own.
+pub(crate) async fn check_original(
+    app: &App,
+    task: TaskId,
+    hotkey: Hotkey,
+    scorer: &dyn Scorer,
+) -> PortResult<Disposition> {
+    let blobs = &*app.ports.blobs;
+    let all = stored_originals(app, task).await?;
+    let Some(original) = all.iter().find(|one| one.hotkey == hotkey && one.is_unchecked()) else {
+        return Ok(Disposition::Done);
+    };
+    // A submission that has expired during a long stop is still stored.
+    let as_of = original.announced.unwrap_or_default();
+    let view = app.ports.ledger.read(as_of, LoadSpec::keys([Key::Submission(task, hotkey)])).await?;
+    let splat = view.submission(task, &hotkey).and_then(|(_, submission)| submission.blob.clone());
+    if let Err(secs) = scorer.get_ready().await {
+        return Ok(Disposition::PutOff(secs));
     }
+    let checked = async {
+        let glb = fetch(blobs, &upload_key(task, hotkey), BYTES_MAX).await?;
+        let Some(splat) = splat_if_any(app, splat).await? else {
+            return Ok(MeshStage::Refused(
+                "it cannot be checked, because its splat is not stored".to_owned(),
+            ));
+        };
+        match scorer.check_original(&glb, &splat).await {
+            Ok(()) => put(blobs, &checked_key(task, hotkey), glb).await.map(|()| MeshStage::Checked),
+            Err(reason) => Ok(MeshStage::Refused(reason)),
+        }
+    };
+    let stage = match checked.await {
+        // A repeated message about the splat, before the upload.
+        Err(error) if error.kind == PortErrorKind::NotFound => return Ok(Disposition::Done),
+        Err(error) if error.kind == PortErrorKind::Corrupt => {
+            MeshStage::Refused("it is too large or damaged".to_owned())
+        }
+        stage => stage?,
+    };
+    transact(app, move |tx| source_meshes::advance(tx, task, hotkey, &stage)).await?;
+    Ok(Disposition::Done)
+}
+
+async fn splat_if_any(app: &App, blob: Option<String>) -> PortResult<Option<Bytes>> {
+    let Some(blob) = blob else { return Ok(None) };
+    match fetch(&*app.ports.blobs, &BlobKey(blob), app.policy.submissions.splat_bytes_max).await {
+        Err(error) if error.kind == PortErrorKind::NotFound => Ok(None),
+        splat => splat.map(Some),
+    }
+}
+
+async fn original_of_ticket(
+    app: &App,
+    task: TaskId,
+    ticket: &str,
+) -> Result<(SourceMesh, View), OriginalError> {
+    // After a long stop, the miner may ask before the sweep has renewed the ticket or filed the task.
+    let as_of = if app.regime.waits_for_originals() { UnixMs(0) } else { app.now() };
+    let all = originals_as_of(app, task, as_of).await?;
+    let found =
+        all.into_iter().find(|one| one.ticket_sha256 == sha256(ticket.as_bytes()) && !one.is_expired(as_of));
+    let original = found.ok_or(OriginalError::Ticket)?;
+    // A decision, since a plain read may show the verdict before the task's result.
+    let load = LoadSpec::keys([Key::Task(task), Key::Submission(task, original.hotkey)]);
+    let view = transact(app, move |tx| tx.load(load.clone()).cloned()).await?;
+    if original.is_expired(app.now())
+        && app.regime.waits_for_originals()
+        && let Some((_, stored)) = view.task(task)
+    {
+        if !Retention::of(stored).is_library() && stored.state != TaskState::Open {
+            return Err(OriginalError::Ticket);
+        }
+        renew_originals(app, task, as_of).await?;
+    }
+    Ok((original, view))
 }

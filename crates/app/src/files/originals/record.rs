@@ -23,17 +23,15 @@ pub(crate) fn kept_original_key(splat: &str) -> Option<BlobKey> {
     beside_kept(splat, "original.glb")
 }
 
-impl App {
-    pub(crate) async fn stored_originals(&self, task: TaskId) -> PortResult<Vec<SourceMesh>> {
-        let now = self.now();
-        let mut meshes = self.originals_as_of(task, now).await?;
-        meshes.retain(|mesh| !mesh.is_expired(now));
-        Ok(meshes)
-    }
+pub(crate) async fn stored_originals(app: &App, task: TaskId) -> PortResult<Vec<SourceMesh>> {
+    let now = app.now();
+    let mut meshes = originals_as_of(app, task, now).await?;
+    meshes.retain(|mesh| !mesh.is_expired(now));
+    Ok(meshes)
+}
 
-    /// All source meshes in the task's record, unless the whole record had expired by `as_of`.
-    pub(crate) async fn originals_as_of(&self, task: TaskId, as_of: UnixMs) -> PortResult<Vec<SourceMesh>> {
-        let found = records::read(&*self.ports.ledger, as_of, &keys::source_meshes(task).id).await?;
-        Ok(found.map(|found| found.value).unwrap_or_default())
-    }
+/// All source meshes in the task's record, unless the whole record had expired by `as_of`.
+pub(crate) async fn originals_as_of(app: &App, task: TaskId, as_of: UnixMs) -> PortResult<Vec<SourceMesh>> {
+    let found = records::read(&*app.ports.ledger, as_of, &keys::source_meshes(task).id).await?;
+    Ok(found.map(|found| found.value).unwrap_or_default())
 }

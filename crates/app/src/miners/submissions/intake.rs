@@ -13,7 +13,9 @@ use sn17_wire::submission::{ScanLimits, SubmissionFields, SubmissionScanner};
 use super::SubmitError;
 use super::upload::SplatUpload;
 use crate::App;
+use crate::miners::pull::prompt_text;
 use crate::on_demand::SubmitNotes;
+use crate::on_demand::submitting::commit_submission;
 use crate::ports::{PortErrorKind, PortResult};
 
 /// The only supported compression: SPZ, one zstd frame around a v2 header.
@@ -114,7 +116,7 @@ impl<'a> Intake<'a> {
             refusal: refusal(&fields),
             payload,
         };
-        let reply = self.app.commit_submission(request, self.notes, now).await?;
+        let reply = commit_submission(self.app, request, self.notes, now).await?;
         self.discard_unless_kept(&reply).await;
         Ok((fields, reply))
     }
@@ -124,7 +126,7 @@ impl<'a> Intake<'a> {
         fields: &SubmissionFields,
         prompt: &Prompt,
     ) -> PortResult<(bool, [u8; 32])> {
-        let prompt = self.app.prompt_text(prompt).await?;
+        let prompt = prompt_text(self.app, prompt).await?;
         let (validator, miner) = (self.app.validator, self.caller.hotkey());
         let is_valid =
             consent::verify_submission(&prompt, fields.submit_time, &fields.signature, &validator, &miner);

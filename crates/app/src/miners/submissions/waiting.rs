@@ -11,20 +11,18 @@ use crate::records::count_up;
 /// Length of a period in seconds: a little more than a usual wait, as each period costs a write.
 const PERIOD_SECS: u64 = 5;
 
-impl App {
-    /// Until when a miner may wait before it asks again, at most `until`. None if too many others wait.
-    pub(super) async fn may_wait(&self, until: UnixMs) -> Option<UnixMs> {
-        let now = self.now();
-        let Some(limit) = self.waiting_miners.filter(|_| now < until) else { return Some(until) };
-        let number = now.secs() / PERIOD_SECS;
-        let (id, end) = (format!("waiting-miners/{number}"), UnixMs::from_secs((number + 1) * PERIOD_SECS));
-        match count_up(&*self.ports.ledger, now, &id, limit.get(), end).await {
-            Ok(true) => Some(end.min(until)),
-            Ok(false) => None,
-            Err(error) => {
-                tracing::warn!(%error, "nobody knows how many miners wait");
-                None
-            }
+/// Until when a miner may wait before it asks again, at most `until`. None if too many others wait.
+pub(super) async fn may_wait(app: &App, until: UnixMs) -> Option<UnixMs> {
+    let now = app.now();
+    let Some(limit) = app.waiting_miners.filter(|_| now < until) else { return Some(until) };
+    let number = now.secs() / PERIOD_SECS;
+    let (id, end) = (format!("waiting-miners/{number}"), UnixMs::from_secs((number + 1) * PERIOD_SECS));
+    match count_up(&*app.ports.ledger, now, &id, limit.get(), end).await {
+        Ok(true) => Some(end.min(until)),
+        Ok(false) => None,
+        Err(error) => {
+            tracing::warn!(%error, "nobody knows how many miners wait");
+            None
         }
     }
 }

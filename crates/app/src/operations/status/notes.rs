@@ -8,6 +8,7 @@ use sn17_core::UnixMs;
 use sn17_core::ledger::QueueName;
 use sn17_wire::status::JudgeTrouble;
 
+use super::scoring_ms;
 use crate::App;
 use crate::files::blobs::former_blob;
 use crate::records::Record;
@@ -58,7 +59,7 @@ impl App {
     /// Leaves a note after a job of this queue, if one is due. A failure is only logged.
     pub async fn leave_note(&self, queue: QueueName) {
         let Some(notes) = &self.memory.notes else { return };
-        let (name, left, kind, note) = match (queue, self.scoring_ms()) {
+        let (name, left, kind, note) = match (queue, scoring_ms(self)) {
             (QueueName::Scoring, Some(ms)) => (PACE, &notes.pace, None, json!(ms)),
             (QueueName::Judging, _) => {
                 let trouble = self.judge_trouble();
@@ -84,23 +85,22 @@ impl App {
             tracing::warn!(%error, "cannot leave a note for the status");
         }
     }
+}
 
-    pub(super) async fn noted_scoring_ms(&self) -> Option<u64> {
-        self.read_note(PACE, "previews").await
-    }
+pub(super) async fn noted_scoring_ms(app: &App) -> Option<u64> {
+    read_note(app, PACE, "previews").await
+}
 
-    /// None without a judge: the note may be about one that the network has had.
-    pub(super) async fn noted_trouble(&self) -> Option<JudgeTrouble> {
-        if self.policy.judge.enabled { self.read_note(TROUBLE, "duels").await } else { None }
-    }
+/// None without a judge: the note may be about one that the network has had.
+pub(super) async fn noted_trouble(app: &App) -> Option<JudgeTrouble> {
+    if app.policy.judge.enabled { read_note(app, TROUBLE, "duels").await } else { None }
+}
 
-    /// None if there is no such note, or if it cannot be read.
-    async fn read_note<T: DeserializeOwned>(&self, name: &str, former_folder: &str) -> Option<T> {
-        if let Some(WorkerNote { value, .. }) = self.record(name).await.ok()? {
-            return serde_json::from_value(value).ok();
-        }
-        let former =
-            former_blob(&*self.ports.blobs, &format!("{former_folder}/{name}.json")).await.ok()??;
-        serde_json::from_slice(&former).ok()
+/// None if there is no such note, or if it cannot be read.
+async fn read_note<T: DeserializeOwned>(app: &App, name: &str, former_folder: &str) -> Option<T> {
+    if let Some(WorkerNote { value, .. }) = app.record(name).await.ok()? {
+        return serde_json::from_value(value).ok();
     }
+    let former = former_blob(&*app.ports.blobs, &format!("{former_folder}/{name}.json")).await.ok()??;
+    serde_json::from_slice(&former).ok()
 }

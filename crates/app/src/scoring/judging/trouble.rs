@@ -3,7 +3,7 @@
 use sn17_core::judging::{Health, Trouble};
 use sn17_wire::status::JudgeTrouble;
 
-use super::{Judge, JudgeError, Question};
+use super::{Judge, JudgeError, Question, counting_judge};
 use crate::App;
 
 /// How the judge of this process is.
@@ -61,7 +61,7 @@ impl App {
     /// Asks in both orders about a pair whose second result is plainly the worse one. [`App::judge_trouble`] then has the
     /// outcome.
     pub async fn try_judge(&self, judge: &dyn Judge, known: &Question) -> Result<(), JudgeError> {
-        let judge = self.counted(judge);
+        let judge = counting_judge(self, judge);
         let (forward, swapped) = (judge.ask(known).await?, judge.ask(&known.swapped()).await?);
         self.judging.change_condition(|condition| condition.health.tried(forward.worst, swapped.worst));
         Ok(())
