@@ -1,11 +1,13 @@
 //! What clients do with their API keys and tasks.
 
-pub(crate) mod keeping;
-pub(crate) mod keys;
-
+pub(crate) mod again;
+pub(crate) mod deletion;
+pub(crate) mod details;
+pub(crate) mod downloads;
+pub(crate) mod generators;
 pub(crate) mod requests;
+pub(crate) mod search;
 pub(crate) mod sharing;
 pub(crate) mod takedown;
-pub(crate) mod tasks;
 pub(crate) mod warnings;
 pub(crate) mod webhooks;

@@ -3,5 +3,4 @@
 pub(crate) mod duels;
 pub(crate) mod gallery;
 pub(crate) mod ranking;
-pub(crate) mod repeats;
 pub(crate) mod standings;

@@ -1,23 +1,26 @@
 //! The use cases of the network and the ports they need. Runs on any executor and on WASM: time and randomness
 //! come from the host.
 
-mod choices;
+mod billing;
 mod clients;
 mod competition;
 mod files;
 mod gateways;
 mod library;
 mod miners;
-mod on_demand;
 mod operations;
 mod port_error;
 pub mod ports;
+mod process;
 mod prompts;
+mod queue;
 pub mod records;
 mod retry;
+mod roster;
 mod scoring;
 mod teams;
 mod transaction;
+mod votes;
 
 use std::num::NonZero;
 use std::sync::Arc;
@@ -29,11 +32,14 @@ use sn17_core::{Hotkey, UnixMs};
 
 use ports::{Blobs, Ledger, Queue};
 
-pub use clients::keys::{AddKeyError, CheckedCaller, KeyRow, KeySecret, NewKey, OWNER_CHARS_MAX};
-pub use clients::requests::{AddTask, AddTaskError, ResultFile, ResultLink, TaskStatus};
+pub use billing::{MinerCost, cost_of_task};
+pub use clients::again::{AgainError, AgainSeed};
+pub use clients::details::TaskDetails;
+pub use clients::downloads::{ResultFile, ResultLink, TaskStatus};
+pub use clients::requests::{AddTask, AddTaskError};
+pub use clients::search::FoundTasks;
 pub use clients::sharing::SharedResult;
 pub use clients::takedown::{NO_SUCH_TASK, TakenDown, TaskOrPage};
-pub use clients::tasks::TaskDetails;
 pub use clients::webhooks::{Upload, WebhookMessage, WebhookOutcome, Webhooks};
 pub use competition::duels::{DUELS_PAGE_MAX, DuelPicture, DuelSide};
 pub use competition::gallery::{GALLERY_PLACES, GALLERY_SPLAT_BYTES_MAX, Winner};
@@ -43,29 +49,32 @@ pub use files::blobs::former_blob;
 pub use files::expiry::ExpiryClock;
 pub use files::meshes::{MeshRequest, NoMesh};
 pub use files::names::FileKind;
-pub use files::originals::{Announcement, OriginalError, OriginalOffer};
 pub use files::pictures::{Picture, Previews};
+pub use files::source_meshes::OriginalOffer;
 pub use gateways::borrowing::{BorrowError, BorrowedEnd, BorrowedResult};
 pub use gateways::cluster::GatewayName;
 pub use gateways::lending::{ReceivedSplat, ReturnError};
-pub use library::{Adopted, AdoptionCursor, AgainError, AgainSeed, FoundTasks};
-pub use miners::members::{Invitation, MemberError};
-pub use miners::pull::{Admission, AssignedTask, PullAnswer};
-pub use miners::roster::{RefreshError, Refreshed};
+pub use library::adoption::{Adopted, AdoptionCursor};
+pub use miners::members::Invitation;
+pub use miners::pull::{AssignedTask, PullAnswer};
+pub use miners::registration::{RefreshError, Refreshed};
+pub use miners::source_meshes::{Announcement, OriginalError};
+pub use miners::submissions::committing::SubmitNotes;
 pub use miners::submissions::{SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission};
-pub use on_demand::{MinerCost, SubmitNotes, cost_of_task};
 pub use operations::network_info::NetworkInfo;
 pub use operations::policy_kind::{PolicyKind, PolicyTraces};
 pub use operations::public_url::PublicUrl;
-pub use operations::status::{ChainWeights, FullStatus, StatusScope};
+pub use operations::status::weights::ChainWeights;
+pub use operations::status::{FullStatus, StatusScope};
 pub use operations::switches::{Mode, Switches};
 pub use operations::upkeep::Upkeep;
 pub use ports::Disposition;
 pub use prompts::collector::{PromptsForValidator, SubmitPromptsError};
-pub use prompts::library::{Library, LibraryIndex, Pages};
 pub use prompts::loaded_prompt::LoadedPrompt;
 pub use prompts::prompt_check::{PromptCheck, PromptRefusal};
+pub use prompts::prompt_set::{Library, LibraryIndex, Pages};
 pub use prompts::synthetic::{PromptBook, PromptImage, sha256};
+pub use roster::{Admission, MemberError};
 pub use scoring::dead_letters::DeadLetterSweep;
 pub use scoring::judging::{
     AWAY_SECS, DURATION_MS_MAX, Ground, Judge, JudgeError, JudgeFigures, JudgeKind, Judgement, Question,
@@ -78,11 +87,13 @@ pub use sn17_domain::library::quota::LibraryChange;
 pub use sn17_domain::members::MemberRejection;
 pub use sn17_domain::pull::PullOptions;
 pub use sn17_domain::teams::LoginError;
-pub use teams::{
-    KeyError, KeyMove, LINK_ID_START, LINK_SECS_MAX, LinkRequest, ListedKey, ListedTeam, LoggedIn, MovedKey,
-    MovedTasks, NewLink, OpenLink, Replacement, Revoked, TaskMove, TeamList, Unreachable, link_id,
-    read_team_name,
-};
+pub use teams::api_keys::{AddKeyError, CheckedCaller, KeyRow, KeySecret, NewKey, OWNER_CHARS_MAX};
+pub use teams::error::KeyError;
+pub use teams::links::{LINK_ID_START, LINK_SECS_MAX, LinkRequest, LoggedIn, NewLink, OpenLink, link_id};
+pub use teams::listing::{ListedKey, ListedTeam, TeamList};
+pub use teams::moving::{KeyMove, MovedKey, MovedTasks, TaskMove};
+pub use teams::names::read_team_name;
+pub use teams::revoking::{Replacement, Revoked, Unreachable};
 
 /// The host's clock and random source. They are functions because not every target has its own.
 #[derive(Clone)]
@@ -124,22 +135,24 @@ pub struct App {
     host: Host,
     policy: Policy,
     regime: Regime,
-    arrivals: Option<on_demand::Arrivals>,
+    arrivals: Option<queue::arrivals::Arrivals>,
     rules_version: u64,
     validator: Hotkey,
-    keys: clients::keys::KeyCache,
+    keys: teams::api_keys::KeyCache,
     prompts: PromptBook,
-    library: Option<prompts::library::Reader>,
+    library: Option<prompts::prompt_set::Reader>,
     prompt_check: PromptCheck,
     uploads: miners::upload_slots::UploadSlots,
     waiting_miners: Option<NonZero<u32>>,
     canaries: scoring::canaries::Canaries,
     judging: scoring::judging::Tally,
     settled_letters: scoring::dead_letters::Settled,
-    leaving: operations::leaving::Leaving,
+    leaving: process::leaving::Leaving,
     lending: gateways::lending::Cursors,
     cluster: gateways::cluster::Cluster,
-    memory: operations::status::Memory,
+    memory: process::memory::Memory,
+    /// `None` if the process that works also reports the status.
+    worker_notes: Option<operations::status::notes::Notes>,
     switches: Option<operations::switches::Cache>,
     outbox: clients::webhooks::Outbox,
     meshes: Option<files::meshes::Maker>,
@@ -168,7 +181,7 @@ impl App {
             arrivals: None,
             rules_version: sn17_wire::rules::version(&policy),
             validator,
-            keys: clients::keys::KeyCache::new(key_secret),
+            keys: teams::api_keys::KeyCache::new(key_secret),
             prompts,
             library: None,
             prompt_check: PromptCheck::default(),
@@ -177,15 +190,16 @@ impl App {
             canaries: scoring::canaries::Canaries::default(),
             judging: scoring::judging::Tally::default(),
             settled_letters: scoring::dead_letters::Settled::default(),
-            leaving: operations::leaving::Leaving::default(),
+            leaving: process::leaving::Leaving::default(),
             lending: gateways::lending::Cursors::default(),
             cluster: gateways::cluster::Cluster::default(),
-            memory: operations::status::Memory::new(started),
+            memory: process::memory::Memory::new(started),
             outbox: clients::webhooks::Outbox::default(),
+            worker_notes: None,
             switches: None,
             meshes: None,
             pace_ms: AtomicU64::new(0),
-            wait_pace_ms: AtomicU64::new(scoring::settling::PACE_UNKNOWN_MS),
+            wait_pace_ms: AtomicU64::new(process::pace::PACE_UNKNOWN_MS),
         }
     }
 

@@ -2,7 +2,8 @@
 
 pub(crate) mod members;
 pub(crate) mod pull;
-pub(crate) mod roster;
+pub(crate) mod registration;
+pub(crate) mod source_meshes;
 pub(crate) mod submissions;
 pub(crate) mod upload_slots;
 pub(crate) mod verdicts;

@@ -1,6 +1,5 @@
 //! What an operator sets and sees, and the upkeep of a running network.
 
-pub(crate) mod leaving;
 pub(crate) mod network_info;
 pub(crate) mod policy_kind;
 pub(crate) mod public_url;

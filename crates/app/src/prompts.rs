@@ -1,7 +1,7 @@
 //! Where prompts come from, and which are allowed.
 
 pub(crate) mod collector;
-pub(crate) mod library;
 pub(crate) mod loaded_prompt;
 pub(crate) mod prompt_check;
+pub(crate) mod prompt_set;
 pub(crate) mod synthetic;

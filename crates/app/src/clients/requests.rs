@@ -1,28 +1,24 @@
 //! What clients can do: ask for a task, look at it, fetch its results.
 
-use std::sync::Arc;
-
 use futures_util::future;
-use sn17_core::ledger::LoadSpec;
 use sn17_core::library::{Asker, Fullness};
 use sn17_core::on_demand::attendance::kind_of;
-use sn17_core::state::{Extras, Key, ModelSet, Origin, Prompt, RequestName, Task, TaskState, Webhook};
-use sn17_core::task::{self, NewTask};
-use sn17_core::{Hotkey, TaskId, UnixMs, request};
+use sn17_core::state::{Extras, Origin, Prompt, RequestName, Webhook};
+use sn17_core::task::NewTask;
+use sn17_core::{TaskId, UnixMs, request};
 use sn17_domain::lifecycle::creation::{self, AcceptedRequest};
-use sn17_domain::stored::keys;
 use sn17_domain::task::Priority;
-use sn17_domain::task::metadata::{MeshMode, TaskMetadata};
+use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::v1::{LibraryState, TaskOptions};
 
-use crate::clients::keys::{charge_quota, check_not_moved, quota_wait, take_turn};
-use crate::files::blobs::{later, put};
-use crate::files::pictures::Picture;
-use crate::library::room::library_for_new_task;
-use crate::on_demand::choice::{is_same_choice, resolve_choice};
-use crate::on_demand::review::review_new_task;
-use crate::ports::{BlobKey, BlobRead, PortError, PortResult};
+use crate::clients::generators::{is_same_choice, resolve_choice};
+use crate::files::blobs::put;
+use crate::files::input_images::prompt_key;
+use crate::library::quota::library_for_new_task;
+use crate::ports::{BlobKey, PortError, PortResult};
 use crate::prompts::synthetic::sha256;
+use crate::queue::review::review_new_task;
+use crate::teams::api_keys::{charge_quota, check_not_moved, quota_wait, take_turn};
 use crate::transaction::{apply_rule, latest_task, transact_at};
 use crate::{App, Caller, LoadedPrompt, PromptRefusal};
 
@@ -105,54 +101,6 @@ pub enum AddTaskError {
     Port(#[from] PortError),
 }
 
-/// A task's status as its client sees it.
-#[derive(Clone, Debug, PartialEq)]
-pub enum TaskStatus {
-    /// The task is unknown to this caller, or has no result yet.
-    NoResult,
-    /// There are results, but a better one may still come. Nothing can be downloaded yet.
-    Partial {
-        /// Number of results, at least 1.
-        results: u32,
-    },
-    /// A result can be downloaded.
-    Success {
-        /// The miner of the best result.
-        hotkey: Hotkey,
-        /// Its uid and its rating at that time; none if it is not registered here.
-        registration: Option<(u16, f64)>,
-        /// Whether it was chosen by scores from synthetic model weights.
-        synthetic: bool,
-        /// The models that made its score.
-        models: ModelSet,
-    },
-    /// The task ended without a result.
-    Failure { reason: String },
-}
-
-#[derive(Debug)]
-pub struct ResultFile {
-    /// The SPZ file.
-    pub splat: BlobRead,
-    /// Whether its score comes from synthetic model weights.
-    pub synthetic: bool,
-}
-
-/// A link to download a result directly from the blob store.
-#[derive(Clone, PartialEq, Eq)]
-pub struct ResultLink {
-    /// A URL that needs no API key while it is valid.
-    pub url: String,
-    /// Whether the result's score comes from synthetic model weights.
-    pub synthetic: bool,
-}
-
-impl std::fmt::Debug for ResultLink {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_struct("ResultLink").field("synthetic", &self.synthetic).finish_non_exhaustive()
-    }
-}
-
 impl App {
     /// Accepts a task: it is durable when this returns (TK-1).
     ///
@@ -195,80 +143,6 @@ impl App {
         let is_same = creation::is_same_request(&first, &new, results, &extras, &self.policy)
             && Box::pin(is_same_choice(self, &miners, made, &first)).await?;
         if is_same { Ok(made) } else { Err(AddTaskError::OtherRequest) }
-    }
-
-    /// A task's status. Another key's task looks nonexistent.
-    pub async fn status(&self, caller: &Caller, id: TaskId) -> PortResult<TaskStatus> {
-        let now = self.now();
-        let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?;
-        let Some((_, task)) = view.task(id).filter(|(_, task)| caller.sees(task)) else {
-            return Ok(TaskStatus::NoResult);
-        };
-        Ok(match task.state_at(now) {
-            TaskState::Open => open_status(self, task),
-            TaskState::Failure { reason, .. } => TaskStatus::Failure { reason },
-            TaskState::Cancelled { .. } => TaskStatus::Failure { reason: task::CANCELLED.to_owned() },
-            TaskState::Success { .. } => match task.best() {
-                Some(best) => TaskStatus::Success {
-                    hotkey: task.maker(best),
-                    registration: best.registration(),
-                    synthetic: best.synthetic,
-                    models: best.models,
-                },
-                None => TaskStatus::NoResult,
-            },
-        })
-    }
-
-    /// A task of this caller. None if it does not exist or belongs to another key.
-    pub async fn task_of(&self, caller: &Caller, id: TaskId) -> PortResult<Option<Task>> {
-        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
-        Ok(view.task(id).map(|(_, task)| task).filter(|task| caller.sees(task)).cloned())
-    }
-
-    /// The results of an ended task, best first, at most `max`. They can be read any number of times (BL-1). Only the
-    /// best one is opened now; the others are opened when they are read.
-    pub async fn results(&self, task: &Task, max: usize) -> PortResult<Vec<ResultFile>> {
-        let mut files = Vec::new();
-        for result in task.readable_results(self.now()).into_iter().take(max) {
-            let key = BlobKey(result.blob.clone());
-            let splat = if files.is_empty() {
-                self.ports.blobs.get(&key).await?
-            } else {
-                later(Arc::clone(&self.ports.blobs), key, result.bytes)
-            };
-            files.push(ResultFile { splat, synthetic: result.synthetic });
-        }
-        Ok(files)
-    }
-
-    /// A picture of the best result of an ended task. None if there is no result, or no such picture was stored.
-    pub async fn preview(&self, id: TaskId, task: &Task, picture: Picture) -> PortResult<Option<BlobRead>> {
-        let results = task.readable_results(self.now());
-        let Some(best) = results.first() else { return Ok(None) };
-        self.result_picture(id, best, picture).await
-    }
-
-    /// A link to the best result of an ended task in the blob store, valid for `valid_secs`. None if the result has
-    /// at most `bytes_max` bytes, or the store has no URL of its own.
-    pub async fn result_link(
-        &self,
-        task: &Task,
-        bytes_max: u64,
-        valid_secs: u32,
-        filename: &str,
-    ) -> PortResult<Option<ResultLink>> {
-        let results = task.readable_results(self.now());
-        let Some(best) = results.first().filter(|best| best.bytes > bytes_max) else {
-            return Ok(None);
-        };
-        let blob = BlobKey(best.blob.clone());
-        let url = self.ports.blobs.presign(&blob, valid_secs, filename).await?;
-        Ok(url.map(|url| ResultLink { url, synthetic: best.synthetic }))
-    }
-
-    pub async fn has_mesh_mode(&self, task: TaskId) -> PortResult<bool> {
-        Ok(self.record::<MeshMode>(&keys::mesh_mode(task).id).await?.is_some())
     }
 }
 
@@ -350,25 +224,10 @@ async fn discard(app: &App, prompt: &Prompt) {
     }
 }
 
-/// The status of an open task. Partial results are not reported to the Unity plug-in, which fails on them, nor to
-/// the Blender add-on.
-fn open_status(app: &App, task: &Task) -> TaskStatus {
-    let is_told = app.policy.tasks.partial_results && !matches!(task.origin, Origin::Blender | Origin::Unity);
-    match u32::try_from(task.results.len()) {
-        Ok(results @ 1..) if is_told => TaskStatus::Partial { results },
-        Ok(_) | Err(_) => TaskStatus::NoResult,
-    }
-}
-
 /// A prompt as it is stored, its picture in the blob of this name.
 fn described(prompt: &LoadedPrompt, blob: impl FnOnce() -> String) -> Prompt {
     match prompt {
         LoadedPrompt::Text(text) => Prompt::Text(text.clone()),
         LoadedPrompt::Image(bytes) => Prompt::Image { blob: blob(), sha256: sha256(bytes) },
     }
-}
-
-/// The blob key of the picture that a task was asked for with.
-pub(crate) fn prompt_key(id: TaskId) -> BlobKey {
-    BlobKey(format!("prompts/{id}"))
 }

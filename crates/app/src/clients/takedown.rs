@@ -9,7 +9,7 @@ use sn17_core::state::ShareName;
 use sn17_core::typed::bare;
 
 use crate::App;
-use crate::clients::tasks::delete_any_task;
+use crate::clients::deletion::delete_any_task;
 use crate::ports::PortResult;
 
 pub const NO_SUCH_TASK: &str =

@@ -9,8 +9,8 @@ use sn17_wire::ss58;
 use sn17_wire::v1::Warning;
 
 use crate::App;
-use crate::files::originals::originals_updating;
-use crate::library::entries::entry_of;
+use crate::files::source_meshes::originals_updating;
+use crate::library::metadata::entry_of;
 use crate::ports::PortResult;
 
 /// The warnings of a task whose entry has been read. They may quote generators, so only the task's team may see them.

@@ -17,7 +17,7 @@ use sn17_domain::lifecycle::notification;
 use sn17_wire::v1::{TaskBody, TaskReply, Warning, WebhookBody};
 
 use crate::App;
-use crate::clients::tasks::load_verdicts;
+use crate::clients::details::load_verdicts;
 use crate::clients::warnings::load_warnings;
 use crate::clients::webhooks::delivery::deliver;
 use crate::ports::PortResult;

@@ -10,12 +10,11 @@ use sn17_domain::competition;
 use sn17_wire::duels::DuelRecord;
 
 use crate::App;
-use crate::clients::tasks::blob_if_any;
-use crate::files::blobs::put;
+use crate::files::blobs::{blob_if_any, put};
 use crate::files::pictures::{Picture, submission_picture, whole_picture};
-use crate::miners::roster::find_sessions;
 use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::prompts::collector::turn_page;
+use crate::roster::find_sessions;
 use crate::transaction::{apply_rule, transact_at};
 
 /// Maximum number of duels made by one call, in case many are due because the clock stood still.

@@ -14,8 +14,7 @@ use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Item, Key, ModelSet, P
 use sn17_core::{Hotkey, TaskId, UnixMs};
 
 use crate::App;
-use crate::clients::tasks::blob_if_any;
-use crate::files::blobs::former_blob;
+use crate::files::blobs::{blob_if_any, former_blob};
 use crate::files::pictures::{Picture, submission_picture};
 use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::records::{self, ONLY, Record};

@@ -14,13 +14,12 @@ use sn17_wire::leaderboard::{LeaderboardReply, LeaderboardRow};
 use sn17_wire::v1::{MinerState, PeoplesChoices, PeoplesRating};
 
 use crate::App;
-use crate::choices::ranking::opinions_of;
+use crate::billing::{MinerCost, miner_costs};
 use crate::competition::duels::current_leaderboard;
-use crate::on_demand::MinerCost;
-use crate::on_demand::costs::miner_costs;
-use crate::on_demand::miners::load_lineup;
 use crate::ports::PortResult;
+use crate::queue::miners::load_lineup;
 use crate::records::{self, Record};
+use crate::votes::ranking::opinions_of;
 
 /// Up to so many miners on demand, the standings are computed for each request.
 const LIVE_MINERS_MAX: usize = 32;

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use futures_util::{StreamExt as _, TryStreamExt as _, future, stream};
 use sn17_core::keeping;
 use sn17_core::library::filing;
 
+use crate::App;
 use crate::ports::{BlobKey, BlobRead, Blobs, PortError, PortErrorKind, PortResult};
 
 /// A blob that is opened only when its first bytes are read. A platform may allow few open responses per request, and
@@ -73,4 +74,22 @@ pub(crate) async fn copy(blobs: &dyn Blobs, mut from: BlobRead, to: &BlobKey) ->
 pub(crate) fn beside_kept(splat: &str, ending: &str) -> Option<BlobKey> {
     let is_kept = splat.starts_with(keeping::FOLDER) || splat.starts_with(filing::FOLDER);
     is_kept.then(|| BlobKey(format!("{splat}.{ending}")))
+}
+
+pub(crate) async fn blob_if_any(app: &App, key: &BlobKey) -> PortResult<Option<BlobRead>> {
+    match app.ports.blobs.get(key).await {
+        Ok(read) => Ok(Some(read)),
+        Err(PortError { kind: PortErrorKind::NotFound, .. }) => Ok(None),
+        Err(error) => Err(error),
+    }
+}
+
+pub(crate) async fn delete_blobs(app: &App, blobs: &[BlobKey]) -> PortResult<()> {
+    future::try_join_all(blobs.iter().map(|blob| app.ports.blobs.delete(blob))).await.map(drop)
+}
+
+pub(crate) async fn copy_if_any(app: &App, from: Option<BlobRead>, to: Option<BlobKey>) -> PortResult<u64> {
+    let Some((from, to)) = from.zip(to) else { return Ok(0) };
+    let bytes = from.bytes;
+    copy(&*app.ports.blobs, from, &to).await.map(|()| bytes)
 }

@@ -1,12 +1,15 @@
 //! Finds the input image of a task for miners and scorers, and fails a task whose image is lost.
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use sn17_core::library::filing;
+use sn17_core::state::{Prompt, Task};
 use sn17_core::{TaskId, task};
 
 use crate::App;
-use crate::files::blobs::whole;
-use crate::ports::{BlobKey, PortErrorKind, PortResult};
+use crate::files::blobs::{blob_if_any, whole};
+use crate::ports::{BlobKey, BlobRead, PortErrorKind, PortResult};
 use crate::transaction::change_task;
 
 const IMAGE_LOST: &str = "the network has lost the task's input image; send the image again in a new task";
@@ -35,4 +38,35 @@ pub(crate) async fn fail_for_lost_image(app: &App, id: TaskId) -> PortResult<()>
     }
     let (now, policy) = (app.now(), app.policy);
     change_task(app, id, move |view| task::fail(view, id, IMAGE_LOST, now, &policy)).await
+}
+
+impl App {
+    /// The picture that a task was made from. None if its prompt is a text.
+    pub async fn prompt_picture(&self, task: &Task) -> PortResult<Option<BlobRead>> {
+        match &task.prompt {
+            Prompt::Image { blob, .. } => blob_if_any(self, &BlobKey(blob.clone())).await,
+            Prompt::Text(_) => Ok(None),
+        }
+    }
+}
+
+/// The prompt as a string: the text, or the picture in base64.
+pub(crate) async fn prompt_text(app: &App, prompt: &Prompt) -> PortResult<String> {
+    prompt_text_within(app, prompt, |_| true).await
+}
+
+pub(crate) async fn prompt_text_within(
+    app: &App,
+    prompt: &Prompt,
+    has_room: impl FnOnce(u64) -> bool + Send,
+) -> PortResult<String> {
+    match prompt {
+        Prompt::Text(text) => Ok(text.clone()),
+        Prompt::Image { blob, .. } => Ok(STANDARD.encode(input_image(app, blob, has_room).await?)),
+    }
+}
+
+/// The blob key of the picture that a task was asked for with.
+pub(crate) fn prompt_key(id: TaskId) -> BlobKey {
+    BlobKey(format!("prompts/{id}"))
 }

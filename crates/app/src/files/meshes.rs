@@ -2,7 +2,7 @@
 //!
 //! The store deletes that folder by age, so a task that is kept for longer may have its mesh made again.
 
-pub(crate) mod choices;
+pub(crate) mod variants;
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -18,12 +18,12 @@ use sn17_core::state::{Key, KeyHash, Task, TaskResult};
 use sn17_splat::{Limits, MeshFormat, MeshOptions};
 
 use crate::App;
-use crate::clients::tasks::{blob_if_any, withholds_files};
-use crate::files::blobs::{put, whole};
-use crate::files::meshes::choices::count_choice;
+use crate::files::blobs::{blob_if_any, put, whole};
+use crate::files::meshes::variants::count_choice;
+use crate::files::results::withholds_files;
 use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
 
-pub use choices::MeshRequest;
+pub use variants::MeshRequest;
 
 /// Meshes that a process makes or has waiting. It makes one at a time, in some 300 MB.
 const WANTED_MAX: usize = 8;

@@ -8,8 +8,7 @@ use sn17_core::{Hotkey, TaskId};
 use sn17_wire::ss58;
 
 use crate::App;
-use crate::clients::tasks::blob_if_any;
-use crate::files::blobs::{beside_kept, put, whole};
+use crate::files::blobs::{beside_kept, blob_if_any, put, whole};
 use crate::ports::{BlobKey, BlobRead, PortResult};
 
 /// Largest picture that a judge is shown, in bytes.
@@ -133,3 +132,6 @@ pub(crate) async fn picture_beside(
         None => submission_picture(app, id, hotkey, picture).await,
     }
 }
+
+/// The pictures that a client can fetch.
+pub(crate) const PICTURES: [Picture; 3] = [Picture::Front, Picture::Grid, Picture::Turntable];

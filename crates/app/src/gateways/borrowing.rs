@@ -10,9 +10,9 @@ use sn17_domain::competition;
 use sn17_wire::validators::LentTask;
 
 use crate::files::blobs::{fetch, put};
-use crate::on_demand::review::review_new_task;
 use crate::ports::{BlobKey, PortError, PortResult};
 use crate::prompts::synthetic::sha256;
+use crate::queue::review::review_new_task;
 use crate::transaction::{apply_rule, transact_at};
 use crate::{App, LoadedPrompt, PromptRefusal};
 

@@ -12,10 +12,10 @@ use sn17_core::state::{Key, Prompt};
 use sn17_core::{Hotkey, TaskId};
 use sn17_domain::competition;
 
-use crate::miners::pull::prompt_text_within;
-use crate::miners::submissions::SplatUpload;
-use crate::on_demand::follow_up::transact_and_follow_up;
+use crate::files::input_images::prompt_text_within;
+use crate::files::upload::SplatUpload;
 use crate::ports::{PortError, PortErrorKind, PortResult};
+use crate::queue::follow_up::transact_and_follow_up;
 use crate::transaction::transact;
 use crate::{App, AssignedTask};
 

@@ -1,27 +1,16 @@
 //! Invites, names and removes miners.
 
-use std::collections::BTreeMap;
-
 use serde::{Deserialize, Serialize};
 use sn17_core::Hotkey;
-use sn17_domain::members::{self, MemberRejection, names_by_hotkey};
-use sn17_domain::miner::member::Member;
+use sn17_domain::members::{self, MemberRejection};
 use sn17_wire::members::{JoinRequest, read_name};
 use sn17_wire::ss58;
 
-use crate::on_demand::follow_up::transact_and_follow_up;
-use crate::ports::{PortError, PortResult};
+use crate::App;
 use crate::prompts::synthetic::sha256;
+use crate::queue::follow_up::transact_and_follow_up;
+use crate::roster::MemberError;
 use crate::transaction::transact;
-use crate::{App, records};
-
-#[derive(Debug, thiserror::Error)]
-pub enum MemberError {
-    #[error(transparent)]
-    Rejected(#[from] MemberRejection),
-    #[error(transparent)]
-    Port(#[from] PortError),
-}
 
 /// The answer to the operator's request for an invitation.
 #[derive(Clone, Serialize, Deserialize)]
@@ -79,17 +68,5 @@ impl App {
     pub async fn remove_member(&self, name: &str) -> Result<(), MemberError> {
         let name = read_name(name).map_err(MemberRejection::BadName)?;
         Ok(transact_and_follow_up(self, move |tx| members::remove(tx, &name)).await??)
-    }
-
-    pub async fn miner_names(&self) -> PortResult<BTreeMap<Hotkey, String>> {
-        Ok(names_by_hotkey(records::list(&*self.ports.ledger, self.now()).await?))
-    }
-
-    /// The miners that have joined by an invitation.
-    pub async fn guests(&self) -> PortResult<Vec<Hotkey>> {
-        let members = records::list::<Member>(&*self.ports.ledger, self.now()).await?;
-        let guests =
-            members.values().filter(|member| matches!(member, Member::Joined { proof: Some(_), .. }));
-        Ok(guests.filter_map(Member::hotkey).collect())
     }
 }

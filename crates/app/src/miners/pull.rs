@@ -1,7 +1,5 @@
 //! Miners' requests for tasks. Their results are handled in `submissions`.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
 use sn17_core::pull::{Pull, PullReply};
 use sn17_core::state::Prompt;
 use sn17_core::{Hotkey, TaskId};
@@ -10,11 +8,11 @@ use sn17_domain::pull::{PullOptions, Pulled};
 use sn17_wire::dendrite::VerifiedDendrite;
 
 use crate::App;
-use crate::files::input_images::{fail_for_lost_image, input_image};
-use crate::miners::submissions::is_registered;
-use crate::on_demand::pull::pull_on_demand;
+use crate::files::input_images::{fail_for_lost_image, prompt_text_within};
 use crate::ports::{Nonce, PortErrorKind, PortResult};
 use crate::prompts::collector::turn_page;
+use crate::queue::pull::pull_on_demand;
+use crate::roster::{Admission, is_registered};
 use crate::transaction::transact_at;
 
 /// A task as a miner sees it.
@@ -46,17 +44,6 @@ pub enum PullAnswer {
         is_withdrawn: bool,
     },
     Task(AssignedTask),
-}
-
-/// Whether a verified request may change anything.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Admission {
-    /// A registered miner's request, seen for the first time.
-    Fresh,
-    /// A replay: the request's nonce was used before (AU-2).
-    Replayed,
-    /// The sender is not registered. Its nonce is not stored, because there is nothing that a replay could gain.
-    Stranger,
 }
 
 impl App {
@@ -135,22 +122,6 @@ pub(crate) async fn claim_nonce(app: &App, caller: &VerifiedDendrite) -> PortRes
     }
     let nonce = Nonce { hotkey: caller.hotkey(), uuid: caller.uuid().to_owned(), nonce: caller.nonce() };
     app.ports.ledger.claim_nonce(&nonce, now, caller.nonce_expires()).await
-}
-
-/// The prompt as a string: the text, or the picture in base64.
-pub(crate) async fn prompt_text(app: &App, prompt: &Prompt) -> PortResult<String> {
-    prompt_text_within(app, prompt, |_| true).await
-}
-
-pub(crate) async fn prompt_text_within(
-    app: &App,
-    prompt: &Prompt,
-    has_room: impl FnOnce(u64) -> bool + Send,
-) -> PortResult<String> {
-    match prompt {
-        Prompt::Text(text) => Ok(text.clone()),
-        Prompt::Image { blob, .. } => Ok(STANDARD.encode(input_image(app, blob, has_room).await?)),
-    }
 }
 
 async fn decide_pull(

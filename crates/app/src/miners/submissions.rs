@@ -1,7 +1,7 @@
 //! Takes miners' results and waits for their verdicts.
 
+pub(crate) mod committing;
 pub(crate) mod intake;
-pub(crate) mod upload;
 pub(crate) mod waiting;
 
 use bytes::Bytes;
@@ -15,16 +15,14 @@ use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
 use sn17_wire::submission::{ScanError, SubmissionFields};
 
 use crate::App;
-use crate::files::originals::Announcement;
-use crate::files::originals::receiving::announce_original;
 use crate::miners::pull::claim_nonce;
+use crate::miners::source_meshes::{Announcement, announce_original};
+use crate::miners::submissions::committing::SubmitNotes;
 use crate::miners::submissions::waiting::may_wait;
-use crate::on_demand::SubmitNotes;
 use crate::ports::{PortError, PortResult};
-use crate::scoring::settling::{note_hopeless, note_wait, pace_ms};
+use crate::process::pace::{note_hopeless, note_wait, pace_ms};
+use crate::roster::is_registered;
 use intake::Intake;
-
-pub(crate) use upload::SplatUpload;
 
 /// Why a submission is refused without feedback.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -129,12 +127,6 @@ impl App {
         };
         Ok(Some(Figures::of(session, record, now, &self.policy)))
     }
-}
-
-/// Whether a hotkey has a session.
-pub(crate) async fn is_registered(app: &App, hotkey: Hotkey) -> PortResult<bool> {
-    let view = app.ports.ledger.read(app.now(), LoadSpec::keys([Key::Session(hotkey)])).await?;
-    Ok(view.session(&hotkey).is_some())
 }
 
 impl TakenSubmission<'_> {

@@ -8,8 +8,8 @@ use sn17_core::state::Item;
 use sn17_core::verdicts::{self, Listing, Note, WATCHED, Warning};
 
 use crate::App;
-use crate::miners::submissions::is_registered;
 use crate::ports::PortResult;
+use crate::roster::is_registered;
 
 impl App {
     /// At most `limit` of a miner's verdicts whose numbers are below `before`, the latest first.

@@ -4,15 +4,13 @@ pub(crate) mod notes;
 pub(crate) mod weights;
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::Ordering;
 
-use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
+use sn17_core::Hotkey;
 use sn17_core::ledger::{LoadSpec, QueueName};
 use sn17_core::state::{Key, Neuron, PastVerdict};
 use sn17_core::verdicts::PAGE_VERDICTS;
-use sn17_core::{Hotkey, UnixMs};
 use sn17_domain::audience::Audience;
 use sn17_wire::history::verdict_of;
 use sn17_wire::ss58;
@@ -20,17 +18,16 @@ use sn17_wire::status::{SettledSubmission, Status};
 use sn17_wire::v1::{LibraryState, MinerState};
 
 use crate::App;
-use crate::on_demand::miners::load_lineup;
 use crate::operations::status::notes::{noted_scoring_ms, noted_trouble};
 use crate::operations::switches::Mode;
 use crate::ports::PortResult;
+use crate::process::memory::VERDICTS_MAX;
+use crate::queue::miners::load_lineup;
 use crate::records::ONLY;
 use crate::scoring::dead_letters::DEAD_LETTERS_MAX;
 
-pub use weights::ChainWeights;
+use weights::ChainWeights;
 
-/// Number of verdicts that operators are shown.
-const VERDICTS_MAX: usize = 50;
 /// How long ago an active miner has got its last task at most, in milliseconds.
 const ACTIVE_MS: u64 = 3_600_000;
 
@@ -58,51 +55,6 @@ pub struct FullStatus {
     /// None until the network has had a task on demand.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub library: Option<LibraryState>,
-}
-
-/// What a process remembers for its operators.
-#[derive(Debug)]
-pub(crate) struct Memory {
-    pub(crate) started: UnixMs,
-    /// Submissions settled since then, by their verdicts.
-    settled: Mutex<BTreeMap<String, u64>>,
-    /// Tasks of other gateways since then, by what became of them.
-    borrowed: Mutex<BTreeMap<&'static str, u64>>,
-    /// The oldest first.
-    verdicts: Mutex<VecDeque<SettledSubmission>>,
-    /// None where the process that works also answers the status.
-    notes: Option<notes::Notes>,
-}
-
-impl Memory {
-    /// The memory of a process that starts now.
-    pub(crate) const fn new(started: UnixMs) -> Self {
-        Self {
-            started,
-            settled: Mutex::new(BTreeMap::new()),
-            borrowed: Mutex::new(BTreeMap::new()),
-            verdicts: Mutex::new(VecDeque::new()),
-            notes: None,
-        }
-    }
-
-    /// Counts a task of another gateway that was `taken`, and later `returned`, `refused` or `late`.
-    pub(crate) fn note_borrowed(&self, event: &'static str) {
-        *self.borrowed.lock().entry(event).or_default() += 1;
-    }
-
-    pub(crate) fn note(&self, verdict: SettledSubmission) {
-        *self.settled.lock().entry(verdict.verdict.clone()).or_default() += 1;
-        let mut verdicts = self.verdicts.lock();
-        if verdicts.len() == VERDICTS_MAX {
-            verdicts.pop_front();
-        }
-        verdicts.push_back(verdict);
-    }
-
-    fn latest_first(&self) -> Vec<SettledSubmission> {
-        self.verdicts.lock().iter().rev().cloned().collect()
-    }
 }
 
 impl App {
@@ -151,17 +103,6 @@ impl App {
             miner_states: states.into_values().collect(),
             library: self.record(ONLY).await?.as_ref().map(LibraryState::new),
         })
-    }
-
-    /// How many submissions this process has settled, by their verdicts: `accepted`, `rejected`, `empty` or `failed`.
-    pub fn settled_submissions(&self) -> BTreeMap<String, u64> {
-        self.memory.settled.lock().clone()
-    }
-
-    /// How many tasks of other gateways this process has `taken`, and how many it has `returned`, or not because they were
-    /// `refused` or `late`.
-    pub fn borrowed_tasks(&self) -> BTreeMap<&'static str, u64> {
-        self.memory.borrowed.lock().clone()
     }
 }
 
@@ -216,28 +157,4 @@ fn settled(hotkey: &Hotkey, past: &PastVerdict) -> Option<SettledSubmission> {
         models: scored.map(|scored| scored.models.name().to_owned()),
         reason: reason.cloned(),
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn the_oldest_verdict_is_forgotten_first() {
-        let memory = Memory::new(UnixMs(0));
-        for time in 0..=VERDICTS_MAX as u64 {
-            let verdict = SettledSubmission {
-                time,
-                task: String::new(),
-                miner: String::new(),
-                verdict: "empty".to_owned(),
-                score: None,
-                models: None,
-                reason: None,
-            };
-            memory.note(verdict);
-        }
-        let times: Vec<u64> = memory.latest_first().iter().map(|verdict| verdict.time).collect();
-        assert_eq!(times, (1..=VERDICTS_MAX as u64).rev().collect::<Vec<_>>());
-    }
 }

@@ -4,19 +4,18 @@ use std::ops::Add;
 
 use futures_util::{StreamExt as _, stream};
 use sn17_core::ledger::Effect;
-use sn17_core::state::{Key, Task};
-use sn17_core::{Hotkey, TaskId, task};
+use sn17_core::state::Key;
+use sn17_core::{Hotkey, TaskId};
 use sn17_domain::submissions;
-use sn17_domain::task::Retention;
 
 use crate::App;
-use crate::clients::keeping::keep_late_results;
 use crate::clients::webhooks::notify;
 use crate::competition::duels::look_after_duel;
+use crate::library::keeping::keep_late_results;
 use crate::miners::verdicts::verdict_note;
-use crate::on_demand::follow_up::transact_and_follow_up;
-use crate::on_demand::upkeep::sweep_queue;
 use crate::ports::{Due, PortResult};
+use crate::queue::follow_up::{finalise, transact_and_follow_up};
+use crate::queue::upkeep::sweep_queue;
 
 /// Maximum number of overdue items per sweep, on a host without limits of its own.
 const SWEEP_MAX: usize = 1_000;
@@ -132,16 +131,6 @@ async fn look_after(app: &App, due: Due) -> PortResult<Upkeep> {
         | Key::Verdicts(..)
         | Key::Thumbnail(..) => Ok(Upkeep::default()),
     }
-}
-
-/// Returns the task as it was before, if it is kept or in the library.
-pub(crate) async fn finalise(app: &App, id: TaskId) -> PortResult<Option<Task>> {
-    transact_and_follow_up(app, move |tx| {
-        let retained = tx.task_item(id)?.filter(|task| Retention::of(task) != Retention::Expires);
-        tx.apply(task::finalise(tx.load_keys([Key::Task(id)])?, id, tx.now, tx.policy))?;
-        Ok(retained.cloned())
-    })
-    .await
 }
 
 async fn resend(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<bool> {

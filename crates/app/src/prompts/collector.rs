@@ -18,7 +18,7 @@ use sn17_wire::prompts::{PromptReader, PromptsReply};
 
 use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, BlobRead, Nonce, PortError, PortErrorKind, PortResult};
-use crate::prompts::library::follow_library;
+use crate::prompts::prompt_set::follow_library;
 use crate::transaction::apply_rule;
 use crate::{Admission, App};
 

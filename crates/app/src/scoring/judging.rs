@@ -17,8 +17,8 @@ use sn17_domain::{competition, ratings};
 
 use crate::competition::duels::publish_duel;
 use crate::files::pictures::{Picture, whole_picture};
-use crate::on_demand::follow_up::transact_and_follow_up;
 use crate::ports::{Delivery, Disposition, PortError, PortErrorKind, PortResult};
+use crate::queue::follow_up::transact_and_follow_up;
 use crate::scoring::settling::scoring_prompt;
 use crate::transaction::transact;
 use crate::{App, LoadedPrompt};

@@ -1,7 +1,5 @@
 //! Scores queued submissions and settles them.
 
-use std::sync::atomic::Ordering;
-
 use async_trait::async_trait;
 use bytes::Bytes;
 use sn17_core::ledger::{Effect, LoadSpec};
@@ -11,21 +9,16 @@ use sn17_core::state::{Key, Prompt, SubmissionState, TaskKind};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::submissions::{self, Settlement};
 
-use crate::competition::repeats::{Received, note_profile};
 use crate::files::blobs::fetch;
 use crate::files::input_images::input_image;
-use crate::files::originals::receiving::check_original;
 use crate::files::pictures::{Previews, keep_previews};
 use crate::miners::verdicts::verdict_note;
-use crate::on_demand::follow_up::transact_and_follow_up;
 use crate::ports::{BlobKey, Delivery, Disposition, PortErrorKind, PortResult};
+use crate::process::pace::note_pace;
+use crate::queue::follow_up::transact_and_follow_up;
+use crate::scoring::repeats::{Received, note_profile};
+use crate::scoring::source_meshes::check_original;
 use crate::{App, LoadedPrompt};
-
-/// The assumed time to score a submission before this process has scored any, in milliseconds: what a CPU needs
-/// without an accelerator. If no scorer runs at all, it lets at most five submissions wait for a verdict.
-pub(crate) const PACE_UNKNOWN_MS: u64 = 5_000;
-/// Limits the weight of one job in the average: it counts as at most this many times the average.
-const PACE_JUMP: u64 = 4;
 
 /// The input of a scorer.
 #[derive(Clone, Debug, PartialEq)]
@@ -249,78 +242,5 @@ pub(crate) async fn scoring_prompt(app: &App, prompt: &Prompt) -> PortResult<Loa
             let picture = fetch(&*app.ports.blobs, &BlobKey(blob.clone()), bytes_max).await;
             picture.map(LoadedPrompt::Image)
         }
-    }
-}
-
-/// The expected delay of a verdict per submission ahead of it, in milliseconds. Measured on the scoring in this
-/// process or, if other processes score, on the requests that waited for verdicts. [`PACE_UNKNOWN_MS`] before the
-/// first.
-pub(crate) fn pace_ms(app: &App) -> u64 {
-    match app.pace_ms.load(Ordering::Relaxed) {
-        0 => app.wait_pace_ms.load(Ordering::Relaxed),
-        known => known,
-    }
-}
-
-/// Updates the expected delay after a wait that began behind `ahead` other submissions.
-pub(crate) fn note_wait(app: &App, ahead: u64, waited_ms: u64, is_settled: bool) {
-    let known = app.wait_pace_ms.load(Ordering::Relaxed);
-    app.wait_pace_ms.store(wait_pace_ms(known, ahead, waited_ms, is_settled), Ordering::Relaxed);
-}
-
-/// Lowers the expected delay a little after a wait was skipped as hopeless. A process that never waits would
-/// otherwise never learn that scoring has become faster.
-pub(crate) fn note_hopeless(app: &App) {
-    let known = app.wait_pace_ms.load(Ordering::Relaxed);
-    app.wait_pace_ms.store(known - known / 8, Ordering::Relaxed);
-}
-
-fn note_pace(app: &App, took_ms: u64) {
-    // Concurrent updates may lose one measurement, which does no harm.
-    let pace_ms = app.pace_ms.load(Ordering::Relaxed);
-    app.pace_ms.store(next_pace_ms(pace_ms, took_ms), Ordering::Relaxed);
-}
-
-/// A moving average of weight 1/4 that begins with the first job. A job counts as at most [`PACE_JUMP`] times the
-/// average plus one second: the host's clock may be moved during a job, and that must not make every wait look
-/// hopeless.
-fn next_pace_ms(pace_ms: u64, took_ms: u64) -> u64 {
-    let usual_ms = if pace_ms == 0 { PACE_UNKNOWN_MS } else { pace_ms };
-    let counted_ms = took_ms.min(usual_ms.saturating_mul(PACE_JUMP).saturating_add(1000));
-    let average_ms =
-        if pace_ms == 0 { counted_ms } else { pace_ms.saturating_mul(3).saturating_add(counted_ms) / 4 };
-    average_ms.max(1)
-}
-
-/// Updates the average delay per submission with one wait. A wait that ended without a verdict cannot lower it, since
-/// the verdict would have taken at least as long.
-fn wait_pace_ms(known: u64, ahead: u64, waited_ms: u64, is_settled: bool) -> u64 {
-    let pace = waited_ms / ahead.saturating_add(1);
-    let pace = if is_settled { pace } else { pace.max(known) };
-    (known.saturating_mul(3).saturating_add(pace) / 4).max(1)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn waits_teach_the_pace_of_workers_elsewhere() {
-        let quick = (0..20).fold(5_000, |known, _| wait_pace_ms(known, 9, 2_000, true));
-        assert!(quick < 250, "ten submissions in two seconds, but {quick} ms each");
-        assert_eq!(wait_pace_ms(400, 0, 25_000, false), (3 * 400 + 25_000) / 4, "nobody scores");
-        assert_eq!(wait_pace_ms(400, 99, 25_000, false), 400, "a wait cut short is no good news");
-    }
-
-    #[test]
-    fn the_pace_follows_jobs_and_not_a_clock_that_is_moved() {
-        let after = |jobs: &[u64]| jobs.iter().fold(0, |pace, took| next_pace_ms(pace, *took));
-        assert_eq!([after(&[200]), after(&[0])], [200, 1], "the first job says it");
-        assert!(after(&[60_000; 20]) > 55_000, "a slow host is known soon");
-        assert!(after(&[3 * 24 * 3_600_000]) < 5 * PACE_UNKNOWN_MS);
-        let usual = after(&[2_000; 20]);
-        let jumped = next_pace_ms(usual, 3 * 24 * 3_600_000);
-        assert!(jumped < 2 * usual + 1_000, "{jumped} after {usual}");
-        assert_eq!(next_pace_ms(u64::MAX, u64::MAX), u64::MAX / 4, "no overflow");
     }
 }

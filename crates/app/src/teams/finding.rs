@@ -7,8 +7,8 @@ use sn17_core::teams::{Membership, Revocation};
 use sn17_domain::teams::{self, FoundKey};
 
 use super::error::KeyError;
-use crate::clients::keys::{PREFIX_CHARS, key_of_membership};
 use crate::ports::PortResult;
+use crate::teams::api_keys::{PREFIX_CHARS, key_of_membership};
 use crate::transaction::transact;
 use crate::{App, records};
 

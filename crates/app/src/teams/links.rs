@@ -8,8 +8,8 @@ use sn17_domain::stored::keys;
 use sn17_domain::teams::{self, LoginError};
 
 use super::error::KeyError;
-use crate::clients::keys::{check_owner, random_key};
 use crate::ports::PortResult;
+use crate::teams::api_keys::{check_owner, random_key};
 use crate::teams::names::find_or_make_team;
 use crate::transaction::transact;
 use crate::{App, OWNER_CHARS_MAX, records, sha256};

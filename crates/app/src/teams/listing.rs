@@ -7,7 +7,7 @@ use sn17_wire::v1::Cost;
 
 use super::links::OpenLink;
 use super::revoking::Unreachable;
-use crate::on_demand::costs::costs_of_accounts;
+use crate::billing::costs_of_accounts;
 use crate::ports::PortResult;
 use crate::teams::finding::{all_memberships, has_tasks};
 use crate::teams::links::open_links;

@@ -13,7 +13,7 @@ use super::error::KeyError;
 use super::names::read_team_name;
 use super::revoking::Unreachable;
 use crate::App;
-use crate::clients::keys::CACHE_MS;
+use crate::teams::api_keys::CACHE_MS;
 use crate::teams::finding::{find_valid_key, has_tasks};
 use crate::teams::names::{all_teams, find_or_make_team};
 use crate::teams::revoking::if_deserted;

@@ -7,8 +7,8 @@ use sn17_domain::teams;
 use sn17_wire::members::{NAME_CHARS_MAX, read_name};
 
 use super::error::KeyError;
-use crate::clients::keys::{check_owner, random_key, store_key};
 use crate::ports::PortResult;
+use crate::teams::api_keys::{check_owner, random_key, store_key};
 use crate::transaction::transact;
 use crate::{App, KeyLimits, NewKey, records};
 

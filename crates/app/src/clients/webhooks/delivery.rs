@@ -4,11 +4,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use sn17_core::TaskId;
 use sn17_core::state::{Delivery, Task};
-use sn17_splat::{Export, Limits};
+use sn17_splat::Export;
 
 use super::{WebhookOutcome, Webhooks};
-use crate::clients::tasks::blob_if_any;
-use crate::files::blobs::whole;
+use crate::files::blobs::{blob_if_any, whole};
 use crate::files::meshes::{MeshRequest, NoMesh, make_mesh};
 use crate::ports::{BlobKey, PortErrorKind, PortResult};
 use crate::{App, FileKind};
@@ -33,14 +32,6 @@ impl Memory<'_> {
 impl Drop for Memory<'_> {
     fn drop(&mut self) {
         self.all.fetch_sub(self.own, Ordering::Relaxed);
-    }
-}
-
-impl App {
-    /// The limits that accepted results are within.
-    pub fn splat_limits(&self) -> Limits {
-        Limits::default()
-            .with_splats_max(u32::try_from(self.policy.submissions.splats_max).unwrap_or(u32::MAX))
     }
 }
 

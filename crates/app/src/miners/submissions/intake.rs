@@ -11,11 +11,10 @@ use sn17_wire::dendrite::VerifiedDendrite;
 use sn17_wire::submission::{ScanLimits, SubmissionFields, SubmissionScanner};
 
 use super::SubmitError;
-use super::upload::SplatUpload;
 use crate::App;
-use crate::miners::pull::prompt_text;
-use crate::on_demand::SubmitNotes;
-use crate::on_demand::submitting::commit_submission;
+use crate::files::input_images::prompt_text;
+use crate::files::upload::SplatUpload;
+use crate::miners::submissions::committing::{SubmitNotes, commit_submission};
 use crate::ports::{PortErrorKind, PortResult};
 
 /// The only supported compression: SPZ, one zstd frame around a v2 header.

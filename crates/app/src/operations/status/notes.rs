@@ -52,13 +52,13 @@ impl App {
     /// Shares what workers know with the processes that answer the status.
     #[must_use]
     pub fn with_worker_notes(mut self) -> Self {
-        self.memory.notes = Some(Notes::default());
+        self.worker_notes = Some(Notes::default());
         self
     }
 
     /// Leaves a note after a job of this queue, if one is due. A failure is only logged.
     pub async fn leave_note(&self, queue: QueueName) {
-        let Some(notes) = &self.memory.notes else { return };
+        let Some(notes) = &self.worker_notes else { return };
         let (name, left, kind, note) = match (queue, scoring_ms(self)) {
             (QueueName::Scoring, Some(ms)) => (PACE, &notes.pace, None, json!(ms)),
             (QueueName::Judging, _) => {

@@ -1,0 +1,77 @@
+//! The prices of miners, and what tasks, miners and keys have cost. `sn17_core::spending` has the rules.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use sn17_core::spending::{self, MicroUsd, MinerBill, Spending};
+use sn17_core::state::KeyHash;
+use sn17_domain::billing::{self, PaidCalls};
+use sn17_domain::members::MemberRejection;
+use sn17_domain::queue::allowed_miners::find_miner;
+use sn17_domain::stored::keys;
+use sn17_wire::v1::Cost;
+
+use crate::ports::PortResult;
+use crate::roster::named_miners;
+use crate::transaction::transact;
+use crate::{App, MemberError, records};
+
+/// What the operator is told of a miner that has a price or has made paid calls.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct MinerCost {
+    pub usd_per_call: Option<f64>,
+    pub cost: Option<Cost>,
+}
+
+/// What a task with these charges has cost. None without a paid call.
+pub fn cost_of_task(charges: &[spending::Charge]) -> Option<Cost> {
+    cost_of(spending::total(charges))
+}
+
+fn cost_of(spending: Spending) -> Option<Cost> {
+    let mut cost = Cost::default();
+    cost.calls = spending.calls;
+    cost.usd = spending.micro_usd.map(MicroUsd::usd);
+    (spending.calls > 0).then_some(cost)
+}
+
+impl App {
+    /// What the tasks of a key and of those that it has replaced have cost. None without a paid call.
+    pub async fn cost_of_account(&self, account: KeyHash) -> PortResult<Option<Cost>> {
+        Ok(self.record::<Spending>(&keys::account_bill(account).id).await?.and_then(cost_of))
+    }
+
+    /// Sets or removes the price of a miner's calls from now on. `name` may be its address.
+    pub async fn set_price(&self, name: &str, price: Option<MicroUsd>) -> Result<(), MemberError> {
+        let miners = named_miners(self).await?;
+        let miner = find_miner(&miners, name).ok_or_else(|| MemberRejection::Unknown(name.to_owned()))?;
+        let hotkey = miner.hotkey;
+        Ok(transact(self, move |tx| billing::set_price(tx, hotkey, price)).await?)
+    }
+}
+
+/// The same for many, in their order, with one call to the store.
+pub(crate) async fn costs_of_accounts(app: &App, accounts: &[KeyHash]) -> PortResult<Vec<Option<Cost>>> {
+    let all = records::list::<Spending>(&*app.ports.ledger, app.now()).await?;
+    Ok(accounts
+        .iter()
+        .map(|account| all.get(&keys::account_bill(*account).id).copied().and_then(cost_of))
+        .collect())
+}
+
+/// By address.
+pub(crate) async fn miner_costs(app: &App) -> PortResult<BTreeMap<String, MinerCost>> {
+    let bills = records::list::<MinerBill>(&*app.ports.ledger, app.now()).await?;
+    let told = |bill: MinerBill| MinerCost {
+        usd_per_call: bill.price.map(MicroUsd::usd),
+        cost: cost_of(bill.spending),
+    };
+    Ok(bills.into_iter().map(|(address, bill)| (address, told(bill))).collect())
+}
+
+/// Charges in a commit of its own, so that no submission fails over a bill. Our miner repeats its report with the next pull.
+pub(crate) async fn charge_calls(app: &App, calls: PaidCalls) {
+    if let Err(error) = transact(app, move |tx| billing::charge(tx, calls)).await {
+        tracing::warn!(task.id = %calls.task, %error, "paid calls could not be counted, so the estimated costs may be too low");
+    }
+}

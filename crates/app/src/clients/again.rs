@@ -1,0 +1,80 @@
+//! The request that repeats a task with its settings.
+
+use sn17_core::TaskId;
+use sn17_core::state::{Extras, Prompt, Task};
+use sn17_domain::task::metadata::TaskMetadata;
+use sn17_domain::warnings;
+use sn17_wire::ss58;
+
+use crate::files::blobs::whole;
+use crate::library::metadata::entry_of;
+use crate::ports::PortError;
+use crate::{AddTask, App, Caller, LoadedPrompt};
+
+/// The seed of a repeated task.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum AgainSeed {
+    /// That of the best result, or else of the first miner.
+    Same,
+    New,
+}
+
+/// Why a task cannot be repeated.
+#[derive(Debug, thiserror::Error)]
+pub enum AgainError {
+    #[error("there is no such task")]
+    NoTask,
+    #[error("the task's picture has expired: send it again in a new task")]
+    NoPicture,
+    #[error("the task's miners chose their own seeds, which nobody knows: repeat it with a new seed")]
+    NoSeed,
+    #[error(transparent)]
+    Port(#[from] PortError),
+}
+
+impl App {
+    /// A request with the task's prompt, number of results, labels and chosen miners. Its webhook and its deliveries are left out:
+    /// they are another key's perhaps, and would overwrite the first files.
+    pub async fn request_like(
+        &self,
+        caller: &Caller,
+        id: TaskId,
+        seed: AgainSeed,
+    ) -> Result<AddTask, AgainError> {
+        let task = self.task_of(caller, id).await?.ok_or(AgainError::NoTask)?;
+        let entry = entry_of(self, id, &task).await?;
+        let seed = match seed {
+            AgainSeed::Same => used_seed(id, &task, &entry)?,
+            AgainSeed::New => None,
+        };
+        let prompt = match &task.prompt {
+            Prompt::Text(text) => LoadedPrompt::Text(text.clone()),
+            Prompt::Image { blob, .. } => {
+                let picture = self.prompt_picture(&task).await?.ok_or(AgainError::NoPicture)?;
+                LoadedPrompt::Image(
+                    whole(picture, blob, self.policy.tasks.image_bytes_max as u64, |_| true).await?,
+                )
+            }
+        };
+        let has_default_count = entry.requested_results.is_none() && task.copies == self.policy.tasks.copies;
+        let mut request = AddTask {
+            results: (!has_default_count).then_some(task.copies),
+            extras: Extras { seed, ..Extras::default() },
+            ..AddTask::new(prompt, task.origin)
+        };
+        if self.regime.has_entries() {
+            request.options.labels = entry.labels;
+            request.options.miners =
+                entry.allowed_miners.iter().map(|miner| ss58::encode(&miner.hotkey)).collect();
+        }
+        Ok(request)
+    }
+}
+
+pub(super) fn used_seed(id: TaskId, task: &Task, entry: &TaskMetadata) -> Result<Option<u32>, AgainError> {
+    match task.best() {
+        Some(best) => warnings::used_seed(id, task, entry, &best.hotkey).map(Some).ok_or(AgainError::NoSeed),
+        // Without a result there is nothing to reproduce, so any seed will do.
+        None => Ok(task.holders.first().map_or(task.extras().seed, |first| task.seed_for(id, &first.hotkey))),
+    }
+}

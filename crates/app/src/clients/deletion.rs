@@ -1,0 +1,91 @@
+//! Cancels and deletes tasks.
+
+use sn17_core::ledger::LoadSpec;
+use sn17_core::library::filing;
+use sn17_core::state::{Key, Task};
+use sn17_core::{Hotkey, TaskId, task};
+use sn17_domain::access::Caller;
+use sn17_domain::lifecycle::deletion;
+use sn17_domain::task::Retention;
+
+use crate::App;
+use crate::files::blobs::delete_blobs;
+use crate::files::input_images::prompt_key;
+use crate::files::meshes::variants::mesh_blobs;
+use crate::files::pictures::preview_keys;
+use crate::files::source_meshes::original_blobs;
+use crate::library::archive::filed_blobs;
+use crate::library::keeping::blobs_of;
+use crate::library::metadata::entry_of;
+use crate::port_error::PortResult;
+use crate::ports::BlobKey;
+use crate::transaction::{apply_rule, transact};
+
+impl App {
+    /// Ends an open task of this caller without a result. False if it has none with this id.
+    pub async fn cancel_task(&self, caller: &Caller, id: TaskId) -> PortResult<bool> {
+        if self.task_of(caller, id).await?.is_none() {
+            return Ok(false);
+        }
+        cancel_any_task(self, id).await.map(|()| true)
+    }
+
+    /// Deletes a task of this caller with its prompt, its pictures, splats and meshes; an open one is cancelled first. The proof
+    /// of the miners' consent stays (SB-5), without the prompt. A submission that waits for its score is left to expire.
+    /// False if the caller has no such task.
+    ///
+    /// # Errors
+    /// Those of the ports. The blobs are deleted before the record, so a failed call can be repeated.
+    pub async fn delete_task(&self, caller: &Caller, id: TaskId) -> PortResult<bool> {
+        Ok(self.task_of(caller, id).await?.is_some() && delete_any_task(self, id).await?)
+    }
+}
+
+async fn cancel_any_task(app: &App, id: TaskId) -> PortResult<()> {
+    let (now, policy) = (app.now(), app.policy);
+    let decide = move |view: &_| task::cancel(view, id, now, &policy);
+    apply_rule(app, now, LoadSpec::keys([Key::Task(id)]), decide).await.map(drop)
+}
+
+pub(crate) async fn delete_any_task(app: &App, id: TaskId) -> PortResult<bool> {
+    cancel_any_task(app, id).await?;
+    let view = app.ports.ledger.read(app.now(), LoadSpec::keys([Key::Task(id)])).await?;
+    let Some(task) = view.task(id).map(|(_, task)| task.clone()) else { return Ok(false) };
+    let makers: Vec<Hotkey> = filing::makers(&task).collect();
+    let mut blobs: Vec<BlobKey> = makers.iter().flat_map(|hotkey| preview_keys(id, *hotkey)).collect();
+    let refused = app.refused_results(id, &task).await?;
+    let results = task.results.iter().chain(refused.iter().map(|refused| &refused.result));
+    let meshed: Vec<Hotkey> = results.map(|result| result.hotkey).collect();
+    blobs.extend(mesh_blobs(app, id, &meshed).await?);
+    blobs.extend(original_blobs(app, id).await?);
+    for hotkey in makers {
+        blobs
+            .extend(transact(app, move |tx| deletion::forget_submission(tx, id, hotkey)).await?.map(BlobKey));
+    }
+    if Retention::of(&task).is_library() {
+        // Read after the submissions, because a concurrent filing moves these names from the submissions to the entry.
+        blobs.extend(entry_of(app, id, &task).await?.uploads.into_iter().map(BlobKey));
+    }
+    blobs.extend(blobs_of(&task));
+    blobs.extend(filed_blobs(id, &task));
+    blobs.push(prompt_key(id));
+    blobs.sort_by(|one, other| one.0.cmp(&other.0));
+    blobs.dedup();
+    delete_blobs(app, &blobs).await?;
+    forget_messages(app, id, &task).await?;
+    let deleted = transact(app, move |tx| deletion::delete(tx, id)).await?;
+    // It may have been kept or filed meanwhile.
+    if let Some(kept) = deleted.filter(|deleted| Retention::of(deleted) != Retention::of(&task)) {
+        delete_blobs(app, &[blobs_of(&kept), filed_blobs(id, &kept)].concat()).await?;
+    }
+    Ok(true)
+}
+
+async fn forget_messages(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
+    let mut has_more = true;
+    while has_more {
+        let task = task.clone();
+        has_more = transact(app, move |tx| deletion::forget_messages(tx, id, &task)).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,208 @@
+//! Lists and searches the tasks of a key or a team. A request reads a bounded part of them, and its cursor leads on.
+
+use std::collections::BTreeMap;
+
+use futures_util::future::try_join_all;
+use sn17_core::index::OpenPosition;
+use sn17_core::ledger::{LoadSpec, Stored};
+use sn17_core::library::{Filter, MinerFilter, Shelving, fold};
+use sn17_core::state::{Item, Key, KeyHash};
+use sn17_core::{TaskId, UnixMs};
+use sn17_domain::record;
+use sn17_domain::stored::{keys, may_have_metadata};
+use sn17_domain::task::metadata::TaskMetadata;
+use sn17_wire::ss58;
+
+use crate::clients::details::{details_of, name_miners};
+use crate::library::metadata::{as_stored, entries_of};
+use crate::ports::PortResult;
+use crate::queue::miners::waiting_of;
+use crate::records::{Record as _, RecordRange};
+use crate::{App, Caller, TaskDetails};
+
+/// Number of entries that each call of one search examines. A common word fills its page from the first, and a rare one needs few
+/// calls.
+const EXAMINED: [usize; 12] = [100, 400, 1500, 2000, 2000, 2000, 2000, 2000, 2000, 2000, 2000, 2000];
+/// Number of tasks after which a search reads no further ones. Only unfiled tasks can be read in vain.
+const TASKS_READ_MAX: usize = 1000;
+/// Number of tasks that are read together at least.
+const TASKS_AT_ONCE: usize = 20;
+/// The position of the time in a task's id.
+const TIME_SHIFT: u32 = 80;
+
+/// A page of tasks, the latest first. It may be short, or empty, before the end.
+#[derive(Debug)]
+pub struct FoundTasks {
+    pub tasks: Vec<TaskDetails>,
+    /// Where the next page begins. None at the end.
+    pub next: Option<OpenPosition>,
+}
+
+struct Hit {
+    id: TaskId,
+    stored: Stored,
+    entry: TaskMetadata,
+}
+
+#[derive(Default)]
+struct Hits {
+    hits: Vec<Hit>,
+    next: Option<OpenPosition>,
+}
+
+/// What a client has asked for.
+#[derive(Clone, Copy)]
+struct Query<'a> {
+    library: KeyHash,
+    filter: &'a Filter,
+    before: Option<OpenPosition>,
+    limit: usize,
+}
+
+impl App {
+    /// Up to `limit` of the caller's tasks that are older than `before`.
+    pub async fn find_tasks(
+        &self,
+        caller: &Caller,
+        filter: &Filter,
+        before: Option<OpenPosition>,
+        limit: usize,
+    ) -> PortResult<FoundTasks> {
+        let query = Query { library: caller.library, filter, before, limit };
+        // Only in a library that keeps every task does each have an entry with its words.
+        let has_index =
+            *filter != Filter::default() && self.active_library().await?.is_some_and(|library| library.keeps);
+        let Hits { hits, next } =
+            if has_index { search_entries(self, query).await? } else { walk_tasks(self, query).await? };
+
+        let details = hits.into_iter().map(|hit| details_of(self, caller, hit.id, hit.stored, hit.entry));
+        let mut tasks: Vec<TaskDetails> = try_join_all(details).await?.into_iter().flatten().collect();
+        let listed = Vec::from_iter(tasks.iter().map(|one| (one.id, &one.task, &one.entry)));
+        let mut waiting = waiting_of(self, &listed).await?;
+        for details in &mut tasks {
+            details.waiting = waiting.remove(&details.id);
+        }
+        name_miners(self, &mut tasks).await?;
+        Ok(FoundTasks { tasks, next })
+    }
+
+    /// The filter for a miner's name or address.
+    pub async fn miner_filter(&self, name: &str) -> PortResult<MinerFilter> {
+        let names =
+            if self.regime.names_miners_to_clients() { self.miner_names().await? } else { BTreeMap::new() };
+        let named = names.into_iter().find(|(_, known)| known.eq_ignore_ascii_case(name));
+        let hotkey = named.map(|(hotkey, _)| hotkey).or_else(|| ss58::decode(name).ok());
+        Ok(MinerFilter { name: name.to_owned(), hotkey })
+    }
+}
+
+/// Reads one page of tasks, and leaves out those that the filter does not find.
+async fn walk_tasks(app: &App, query: Query<'_>) -> PortResult<Hits> {
+    let page = app.ports.ledger.tasks_of(app.now(), &query.library, query.before, query.limit).await?;
+    let next = page.last().filter(|_| page.len() == query.limit).map(|(position, _)| *position);
+    let has_entry =
+        |stored: &Stored| matches!(&stored.item, Item::Task(task) if may_have_metadata(task, &app.regime));
+    let labelled: Vec<TaskId> =
+        page.iter().filter(|(_, stored)| has_entry(stored)).map(|(position, _)| position.task).collect();
+    let mut entries = entries_of(app, query.library, &labelled).await?;
+    let mut hits = Vec::new();
+    for (OpenPosition { task: id, .. }, stored) in page {
+        let entry = entries.remove(&id).unwrap_or_default();
+        hits.extend(if_found(app, query.filter, Hit { id, stored, entry }));
+    }
+    Ok(Hits { hits, next })
+}
+
+/// Lets the store pick the entries that may match, and reads only their tasks.
+async fn search_entries(app: &App, query: Query<'_>) -> PortResult<Hits> {
+    let mut range = query.range();
+    let mut hits = Vec::new();
+    let mut tasks_read = 0;
+    for examined_max in EXAMINED {
+        range.examined_max = examined_max;
+        let page = app.ports.ledger.page_of_records(app.now(), &range).await?;
+        let mut unparsed = page.found.iter();
+        loop {
+            let wanted = (query.limit - hits.len()).max(TASKS_AT_ONCE);
+            let candidates = take_candidates(&mut unparsed, query.filter, wanted)?;
+            if candidates.is_empty() {
+                break;
+            }
+            let load = LoadSpec::keys(candidates.keys().copied().map(Key::Task));
+            let view = app.ports.ledger.read(app.now(), load).await?;
+            for (id, entry) in candidates.into_iter().rev() {
+                let stored = view.get(&Key::Task(id)).cloned();
+                hits.extend(stored.and_then(|stored| if_found(app, query.filter, Hit { id, stored, entry })));
+                tasks_read += 1;
+                if hits.len() == query.limit || tasks_read == TASKS_READ_MAX {
+                    return Ok(Hits { hits, next: Some(position_of(id)) });
+                }
+            }
+        }
+        let Some(resume) = page.resume else { return Ok(Hits { hits, next: None }) };
+        range.after = resume;
+    }
+    Ok(Hits { hits, next: keys::task_of_metadata(&range.after).map(position_of) })
+}
+
+fn if_found(app: &App, filter: &Filter, mut hit: Hit) -> Option<Hit> {
+    let Item::Task(task) = &mut hit.stored.item else { return None };
+    task.state = task.state_at(app.now());
+    filter.finds(task, &hit.entry.search_entry()).then_some(hit)
+}
+
+impl Query<'_> {
+    /// The entries of the period, with the texts that they must contain. Of an unfiled task only the task itself tells the status
+    /// and the miners.
+    fn range(&self) -> RecordRange {
+        let filter = self.filter;
+        let first_id_at = |time: UnixMs| TaskId(u128::from(time.0) << TIME_SHIFT);
+        let upper_bounds = [self.before.map(|position| position.task), filter.before.map(first_id_at)];
+        let below = upper_bounds.into_iter().flatten().min().unwrap_or(TaskId(u128::MAX));
+
+        let words = filter.words.iter().cloned().chain(filter.tags.iter().map(|tag| fold(tag)));
+        let mut containing: Vec<Vec<String>> =
+            words.filter(|word| !word.is_empty()).map(|word| vec![word]).collect();
+        let unfiled = as_stored(&Shelving::Unfiled);
+        if let Some(progress) = &filter.progress {
+            containing.push(vec![as_stored(progress), unfiled.clone()]);
+        }
+        if filter.is_decided == Some(true) {
+            containing.push(vec![as_stored(&"choices")]);
+        }
+        if let Some(miner) = &filter.miner {
+            let mut signs = vec![as_stored(&miner.name), unfiled];
+            signs.extend(miner.hotkey.as_ref().map(as_stored));
+            containing.push(signs);
+        }
+        RecordRange {
+            kind: TaskMetadata::KIND,
+            after: keys::metadata(self.library, below).id,
+            last: keys::metadata(self.library, filter.since.map_or(TaskId(0), first_id_at)).id,
+            containing,
+            examined_max: 1,
+        }
+    }
+}
+
+/// Parses entries until `wanted` of them may be found.
+fn take_candidates<'a>(
+    unparsed: &mut impl Iterator<Item = (&'a String, &'a String)>,
+    filter: &Filter,
+    wanted: usize,
+) -> PortResult<BTreeMap<TaskId, TaskMetadata>> {
+    let mut candidates = BTreeMap::new();
+    while candidates.len() < wanted
+        && let Some((name, json)) = unparsed.next()
+    {
+        let entry: TaskMetadata = record::parse(name, json)?;
+        if let Some(id) = keys::task_of_metadata(name).filter(|_| filter.may_find(&entry.search_entry())) {
+            candidates.insert(id, entry);
+        }
+    }
+    Ok(candidates)
+}
+
+const fn position_of(task: TaskId) -> OpenPosition {
+    OpenPosition { created: UnixMs((task.0 >> TIME_SHIFT) as u64), task }
+}

@@ -1,0 +1,61 @@
+//! Restarts the lifetime of the files and submissions that a task still needs.
+
+use sn17_core::ledger::{LoadSpec, Step, View};
+use sn17_core::on_demand::clockless;
+use sn17_core::on_demand::uptime::RENEWED_FROM_SECS;
+use sn17_core::state::{Key, Prompt, SubmissionState, Task};
+use sn17_core::{TaskId, UnixMs};
+
+use crate::App;
+use crate::files::blobs::{blob_if_any, copy};
+use crate::files::pictures::bundle_key;
+use crate::files::source_meshes::renew_originals;
+use crate::port_error::PortResult;
+use crate::ports::BlobKey;
+use crate::transaction::apply_rule;
+
+/// Starts the lifetime of all that belongs to an open task anew (BL-1).
+pub(crate) async fn renew(app: &App, id: TaskId, task: &Task, as_of: UnixMs) -> PortResult<()> {
+    let mut blobs = Vec::new();
+    if let Prompt::Image { blob, .. } = &task.prompt {
+        blobs.push(BlobKey(blob.clone()));
+    }
+    if !task.holders.is_empty() {
+        let (now, policy) = (app.now(), app.policy);
+        let decide = move |view: &_| clockless::renew_submissions(view, now, &policy);
+        let splats = apply_rule(app, as_of, clockless::load_submissions(id, task), decide).await?;
+        blobs.extend(splats.into_iter().map(BlobKey));
+        blobs.extend(task.holders.iter().map(|holder| bundle_key(id, holder.hotkey)));
+        blobs.extend(renew_originals(app, id, as_of).await?);
+    }
+    renew_blobs(app, blobs).await
+}
+
+/// Renews the late results of an ended task that still await their scores. The library takes a result only with its score.
+pub(crate) async fn renew_late_results(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
+    let (now, policy) = (app.now(), app.policy);
+    let Some(ended) = task.state.ended().filter(|ended| now >= ended.plus_secs(RENEWED_FROM_SECS)) else {
+        return Ok(());
+    };
+    for hotkey in task.holders.iter().filter(|holder| !holder.finished).map(|holder| holder.hotkey) {
+        let decide = move |view: &View| match view.submission(id, &hotkey) {
+            Some((_, late)) if matches!(late.state, SubmissionState::Submitted { .. }) => {
+                clockless::renew_submissions(view, now, &policy)
+            }
+            Some(_) | None => Step::Reply(Vec::new()),
+        };
+        let splats = apply_rule(app, ended, LoadSpec::keys([Key::Submission(id, hotkey)]), decide).await?;
+        renew_blobs(app, splats.into_iter().map(BlobKey).collect()).await?;
+    }
+    Ok(())
+}
+
+async fn renew_blobs(app: &App, blobs: Vec<BlobKey>) -> PortResult<()> {
+    // A store deletes files by their age, and one that is copied onto itself is new.
+    for key in blobs {
+        if let Some(blob) = blob_if_any(app, &key).await? {
+            copy(&*app.ports.blobs, blob, &key).await?;
+        }
+    }
+    Ok(())
+}

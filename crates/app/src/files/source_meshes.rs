@@ -1,0 +1,139 @@
+//! Generators' own meshes as clients get them. `originals::receiving` takes them from miners.
+
+use std::collections::BTreeMap;
+
+use sn17_core::state::{Key, Task, TaskResult};
+use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::stored::{self, keys};
+use sn17_domain::task::metadata::TaskMetadata;
+use sn17_domain::task::source_mesh::{MeshStage, SourceMesh};
+use sn17_domain::{results, source_meshes};
+use sn17_wire::ss58;
+
+use crate::files::blobs::{beside_kept, blob_if_any};
+use crate::files::results::withholds_files;
+use crate::ports::{BlobKey, BlobRead, PortResult};
+use crate::transaction::{transact, transact_at};
+use crate::{App, records};
+
+/// How long a request waits for an original that is on its way. With the making of our own mesh after that, it still ends
+/// within the 30 s of a CDN.
+const WAIT_SECS: u64 = 12;
+const POLL_MS: u64 = 400;
+
+#[derive(Clone, Copy, Debug)]
+pub struct OriginalOffer {
+    pub bytes: u64,
+    /// Whether it has arrived and passed its check.
+    pub is_ready: bool,
+    pub(crate) is_kept: bool,
+}
+
+impl App {
+    /// The originals of a task's results, refused ones included, that are ready or on their way, by miner.
+    pub async fn originals(&self, id: TaskId, task: &Task) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
+        originals_updating(self, id, task, &mut TaskMetadata::default()).await
+    }
+
+    /// A result's original, after a short wait if it is on its way.
+    pub async fn result_original(
+        &self,
+        id: TaskId,
+        task: &Task,
+        result: &TaskResult,
+    ) -> PortResult<Option<(BlobKey, BlobRead)>> {
+        let until = self.now().plus_secs(WAIT_SECS);
+        while let Some(offer) = self.originals(id, task).await?.remove(&result.hotkey) {
+            if offer.is_ready {
+                let key = kept_original_key(&result.blob)
+                    .filter(|_| offer.is_kept)
+                    .unwrap_or_else(|| checked_key(id, result.hotkey));
+                return Ok(blob_if_any(self, &key).await?.map(|blob| (key, blob)));
+            }
+            if self.now() >= until {
+                break;
+            }
+            // No revision is that high: the ledger is this crate's only timer.
+            self.ports.ledger.watch(&Key::Task(id), u64::MAX, UnixMs(self.now().0 + POLL_MS)).await?;
+        }
+        Ok(None)
+    }
+}
+
+/// Like [`App::originals`]. The same read brings the mesh gaps in `entry` up to date.
+pub(crate) async fn originals_updating(
+    app: &App,
+    id: TaskId,
+    task: &Task,
+    entry: &mut TaskMetadata,
+) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
+    let has_any = task.holders.iter().any(|holder| results::is_delivered(task, holder.hotkey, &app.regime));
+    if !has_any || withholds_files(app, task) {
+        return Ok(BTreeMap::new());
+    }
+    let mut all = stored_originals(app, id).await?;
+    if stored::has_labels(task, &app.regime) {
+        entry.update_mesh_gaps(&all);
+    }
+    all.retain(|one| {
+        source_meshes::is_offered(one, task, app.now(), &app.policy)
+            && results::is_delivered(task, one.hotkey, &app.regime)
+    });
+    let offers = all.iter().map(|one| {
+        let is_kept = one.stage == MeshStage::Kept;
+        (
+            one.hotkey,
+            OriginalOffer { bytes: one.bytes, is_ready: is_kept || one.stage == MeshStage::Checked, is_kept },
+        )
+    });
+    Ok(offers.collect())
+}
+
+/// Stores the mesh gaps in the task's entry, which lists read and which lives as long as the task.
+pub(crate) async fn store_mesh_gaps(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
+    if !stored::has_labels(task, &app.regime) {
+        return Ok(());
+    }
+    let owner = task.owner;
+    transact(app, move |tx| source_meshes::store_gaps(tx, id, owner)).await
+}
+
+/// Starts the lifetime of a task's originals anew, and returns the blobs that they may have. `as_of` is when they still counted.
+pub(crate) async fn renew_originals(app: &App, id: TaskId, as_of: UnixMs) -> PortResult<Vec<BlobKey>> {
+    let now = app.now();
+    transact_at(app, as_of, move |tx| source_meshes::renew(tx, id, now)).await?;
+    original_blobs(app, id).await
+}
+
+/// The blobs that a task's originals may have outside of the folder `kept`.
+pub(crate) async fn original_blobs(app: &App, id: TaskId) -> PortResult<Vec<BlobKey>> {
+    let all = stored_originals(app, id).await?;
+    Ok(all.iter().flat_map(|one| [upload_key(id, one.hotkey), checked_key(id, one.hotkey)]).collect())
+}
+
+/// Where a miner writes. Nothing is served from here, since the miner could replace it after its check.
+pub(crate) fn upload_key(task: TaskId, hotkey: Hotkey) -> BlobKey {
+    BlobKey(format!("submissions/{task}.{}.glb", ss58::encode(&hotkey)))
+}
+
+pub(crate) fn checked_key(task: TaskId, hotkey: Hotkey) -> BlobKey {
+    BlobKey(format!("previews/{task}/{}.original.glb", ss58::encode(&hotkey)))
+}
+
+/// None unless the splat is kept or filed.
+pub(crate) fn kept_original_key(splat: &str) -> Option<BlobKey> {
+    beside_kept(splat, "original.glb")
+}
+
+pub(crate) async fn stored_originals(app: &App, task: TaskId) -> PortResult<Vec<SourceMesh>> {
+    let now = app.now();
+    let mut meshes = originals_as_of(app, task, now).await?;
+    meshes.retain(|mesh| !mesh.is_expired(now));
+    Ok(meshes)
+}
+
+/// All source meshes in the task's record, unless the whole record had expired by `as_of`.
+pub(crate) async fn originals_as_of(app: &App, task: TaskId, as_of: UnixMs) -> PortResult<Vec<SourceMesh>> {
+    let found = records::read(&*app.ports.ledger, as_of, &keys::source_meshes(task).id).await?;
+    Ok(found.map(|found| found.value).unwrap_or_default())
+}

@@ -1,0 +1,127 @@
+//! Copies the files of an ended task into the library. It is safe to repeat, and copies only what has come since.
+
+use sn17_core::ledger::LoadSpec;
+use sn17_core::library::filing::{self, Filed, LooseObject, Plan};
+use sn17_core::state::{Key, Task};
+use sn17_core::{TaskId, UnixMs};
+use sn17_domain::library::archive::{self, ArchivedCopies};
+use sn17_domain::task::Retention;
+use sn17_domain::task::source_mesh::{MeshStage, SourceMesh};
+use sn17_wire::v1::LibraryState;
+
+use crate::App;
+use crate::files::blobs::{blob_if_any, copy_if_any, delete_blobs};
+use crate::files::pictures::{PICTURES, kept_key, picture_beside};
+use crate::files::source_meshes::{checked_key, kept_original_key, originals_as_of};
+use crate::ports::{BlobKey, PortResult};
+use crate::retry::{self, ATTEMPTS_MAX, Attempt};
+use crate::transaction::{apply_rule, latest_task, transact_at};
+
+/// Every blob that a filing of this task may have written, also one that a crash has cut off.
+pub(crate) fn filed_blobs(id: TaskId, task: &Task) -> Vec<BlobKey> {
+    let mut blobs = Vec::new();
+    if !Retention::of(task).is_library() {
+        return blobs;
+    }
+    blobs.push(BlobKey(filing::prompt_blob(id)));
+    for hotkey in filing::makers(task) {
+        blobs.extend(blobs_beside(&filing::splat_blob(id, &hotkey)));
+    }
+    blobs
+}
+
+/// A kept or filed splat with its pictures and its original.
+fn blobs_beside(splat: &str) -> Vec<BlobKey> {
+    let pictures = PICTURES.into_iter().filter_map(|picture| kept_key(splat, picture));
+    pictures.chain(kept_original_key(splat)).chain([BlobKey(splat.to_owned())]).collect()
+}
+
+/// Does nothing unless the task is in the library and has ended.
+pub(crate) async fn file_task(app: &App, id: TaskId) -> PortResult<()> {
+    retry::until_done("a task", ATTEMPTS_MAX, || try_to_file(app, id)).await
+}
+
+async fn try_to_file(app: &App, id: TaskId) -> PortResult<Attempt<()>> {
+    let Some(ended) = latest_task(app, id).await?.and_then(|task| task.state.ended()) else {
+        return Ok(Attempt::Done(()));
+    };
+    // What has expired during a long outage is still stored, and is read as of the task's end.
+    let plan = apply_rule(app, ended, LoadSpec::keys([Key::Task(id)]), move |view| Plan::of(view, id));
+    let Some(plan) = plan.await? else { return Ok(Attempt::Done(())) };
+    let copies = copy_into_library(app, &plan, ended).await?;
+    let has_grown = copies.bytes > 0;
+    let planned = plan.clone();
+    let now = app.now();
+    match transact_at(app, ended, move |tx| archive::commit(tx, &planned, &copies, now)).await? {
+        Filed::Gone => return delete_blobs(app, &filed_blobs(id, &plan.task)).await.map(Attempt::Done),
+        Filed::Outdated => return Ok(Attempt::Outdated),
+        Filed::Done => {}
+    }
+    delete_kept_copies(app, &plan).await?;
+    if has_grown && let Some(warning) = LibraryState::new(&app.object_library().await?).warning {
+        tracing::warn!("{warning}");
+    }
+    // One commit takes only so many results, and the rest needs a new plan.
+    Ok(if plan.has_more { Attempt::Outdated } else { Attempt::Done(()) })
+}
+
+async fn copy_into_library(app: &App, plan: &Plan, as_of: UnixMs) -> PortResult<ArchivedCopies> {
+    let id = plan.id;
+    let mut copies = ArchivedCopies::default();
+    if let Some(picture) = &plan.picture {
+        copies.bytes += copy_needed(app, id, picture, Some(BlobKey(filing::prompt_blob(id)))).await?;
+    }
+    for LooseObject { hotkey, blob } in &plan.objects {
+        let filed = filing::splat_blob(id, hotkey);
+        for picture in PICTURES {
+            let from = picture_beside(app, id, *hotkey, blob, picture).await?;
+            copies.bytes += copy_if_any(app, from, kept_key(&filed, picture)).await?;
+        }
+        copies.bytes += copy_needed(app, id, blob, Some(BlobKey(filed))).await?;
+    }
+    for LooseObject { hotkey, blob } in loose_originals(app, plan, as_of).await? {
+        let filed = kept_original_key(&filing::splat_blob(id, &hotkey));
+        let bytes = copy_needed(app, id, &blob, filed).await?;
+        copies.bytes += bytes;
+        if bytes > 0 {
+            copies.source_meshes.push(hotkey);
+        } else {
+            copies.lost_source_meshes.push(hotkey);
+        }
+    }
+    Ok(copies)
+}
+
+/// Copies a file that should be there. If it is not, the rest of its task is still worth filing.
+async fn copy_needed(app: &App, id: TaskId, from: &str, to: Option<BlobKey>) -> PortResult<u64> {
+    let file = blob_if_any(app, &BlobKey(from.to_owned())).await?;
+    if file.is_none() {
+        tracing::warn!(task.id = %id, blob = from, "a file is missing, and cannot be copied into the library");
+    }
+    copy_if_any(app, file, to).await
+}
+
+/// The former files of an adopted task that had been kept. They would stay for a year, even after the task's deletion.
+async fn delete_kept_copies(app: &App, plan: &Plan) -> PortResult<()> {
+    let mut former: Vec<BlobKey> =
+        plan.objects.iter().flat_map(|object| blobs_beside(&object.blob)).collect();
+    former.extend(plan.picture.clone().map(BlobKey));
+    former.retain(|blob| blob.0.starts_with(sn17_core::keeping::FOLDER));
+    delete_blobs(app, &former).await
+}
+
+/// The checked originals that are not in the library yet, and where they lie.
+pub(crate) async fn loose_originals(app: &App, plan: &Plan, as_of: UnixMs) -> PortResult<Vec<LooseObject>> {
+    let mut loose = Vec::new();
+    for SourceMesh { hotkey, stage, .. } in originals_as_of(app, plan.id, as_of).await? {
+        let moved_splat = plan.objects.iter().find(|object| object.hotkey == hotkey);
+        let blob = match stage {
+            MeshStage::Checked => Some(checked_key(plan.id, hotkey)),
+            // It lies beside its splat, and moves with that.
+            MeshStage::Kept => moved_splat.and_then(|splat| kept_original_key(&splat.blob)),
+            MeshStage::Announced | MeshStage::Uploaded | MeshStage::Refused(_) => None,
+        };
+        loose.extend(blob.map(|blob| LooseObject { hotkey, blob: blob.0 }));
+    }
+    Ok(loose)
+}

@@ -1,0 +1,157 @@
+//! Keeps a task and its files beyond the usual time.
+
+use sn17_core::keeping::{self, NotKept};
+use sn17_core::ledger::LoadSpec;
+use sn17_core::state::{Key, KeyHash, Prompt, Task};
+use sn17_core::{Hotkey, TaskId};
+use sn17_domain::library::retention::{self, KeepOutcome, KeptCopies};
+use sn17_domain::task::Retention;
+use sn17_wire::v1::Storage;
+
+use crate::files::blobs::{blob_if_any, copy_if_any, delete_blobs};
+use crate::files::pictures::{PICTURES, kept_key};
+use crate::files::source_meshes::{kept_original_key, original_blobs, store_mesh_gaps};
+use crate::library::archive::file_task;
+use crate::ports::{BlobKey, PortResult};
+use crate::retry::{self, ATTEMPTS_MAX, Attempt};
+use crate::transaction::transact_at;
+use crate::{App, Caller};
+
+impl App {
+    /// Keeps a task that the caller [owns](App::owns), from today on.
+    ///
+    /// # Errors
+    /// Those of the ports; the call can be repeated.
+    pub async fn keep_task(&self, caller: &Caller, id: TaskId) -> PortResult<Result<(), NotKept>> {
+        let kept = keep_files(self, caller.library, id).await?;
+        if kept.is_ok() {
+            keep_late_originals(self, caller.library, id).await?;
+        }
+        Ok(kept)
+    }
+
+    /// What the caller keeps, and may keep.
+    pub async fn storage(&self, caller: &Caller) -> PortResult<Storage> {
+        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Storage(caller.library)])).await?;
+        Ok(Storage {
+            used_bytes: view.kept_bytes(caller.library, self.now()),
+            limit_bytes: self.policy.tasks.kept_bytes_max,
+        })
+    }
+}
+
+/// Adds the originals that have passed their check since the task's files were copied, if the storage has room.
+pub(crate) async fn keep_late_originals(app: &App, owner: KeyHash, id: TaskId) -> PortResult<()> {
+    if !original_blobs(app, id).await?.is_empty()
+        && let Err(reason) = keep_files(app, owner, id).await?
+    {
+        tracing::warn!(task.id = %id, %reason, "a generator's mesh is not kept with its task");
+    }
+    Ok(())
+}
+
+/// Files a task of the library. To a kept one it adds the results that have come since its files were copied, if the storage
+/// has room.
+pub(crate) async fn keep_late_results(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
+    if Retention::of(task).is_library() {
+        return file_task(app, id).await;
+    }
+    let may_have_late_results =
+        app.regime.presence_rules().is_some() && Retention::of(task) != Retention::Expires;
+    if may_have_late_results && let Err(reason) = keep_files(app, task.owner, id).await? {
+        tracing::warn!(task.id = %id, %reason, "a late result is not kept with its task");
+    }
+    Ok(())
+}
+
+/// Starts anew if a late result arrives while the others are copied.
+async fn keep_files(app: &App, owner: KeyHash, id: TaskId) -> PortResult<Result<(), NotKept>> {
+    retry::until_done("a task", ATTEMPTS_MAX, || try_to_keep_files(app, owner, id)).await
+}
+
+async fn try_to_keep_files(
+    app: &App,
+    owner: KeyHash,
+    id: TaskId,
+) -> PortResult<Attempt<Result<(), NotKept>>> {
+    let (now, rules) = (app.now(), app.policy.tasks);
+    let view = app.ports.ledger.read(now, LoadSpec::keys([Key::Task(id), Key::Storage(owner)])).await?;
+    let Some((stored, task)) = view.task(id) else { return Ok(Attempt::Done(Err(NotKept::NoResult))) };
+    if Retention::of(task).is_library() {
+        return file_task(app, id).await.map(|()| Attempt::Done(Ok(())));
+    }
+    store_mesh_gaps(app, id, task).await?;
+    let mut originals = app.originals(id, task).await?;
+    let is_result = |hotkey: &Hotkey| task.results.iter().any(|result| result.hotkey == *hotkey);
+    originals.retain(|hotkey, original| original.is_ready && is_result(hotkey));
+    let sizes = task
+        .results
+        .iter()
+        .map(|result| result.bytes)
+        .chain(originals.values().map(|original| original.bytes));
+    let (checked, until) =
+        (keeping::check(&view, task, sizes.sum(), now, &rules), keeping::until(now, &rules));
+    let has_all_files = task.results.iter().all(|result| result.blob.starts_with(keeping::FOLDER))
+        && originals.values().all(|original| original.is_kept);
+    let is_kept_already = stored.expires >= Some(until) && has_all_files;
+    if checked.is_err() || is_kept_already {
+        return Ok(Attempt::Done(checked));
+    }
+    // What is kept already is copied onto itself, which makes it new for the store.
+    let renamed = keeping::renamed(id, task);
+    let originals = Vec::from_iter(originals.into_keys());
+    let bytes = copy_files(app, id, task, &renamed, &originals).await?;
+    let copies = KeptCopies { task: task.clone(), bytes, source_meshes: originals };
+    match transact_at(app, now, move |tx| retention::keep(tx, id, &copies)).await? {
+        KeepOutcome::Kept => Ok(Attempt::Done(Ok(()))),
+        KeepOutcome::Outdated => Ok(Attempt::Outdated),
+        KeepOutcome::Rejected { reason, was_kept } => {
+            if !was_kept {
+                delete_blobs(app, &blobs_of(&renamed)).await?;
+            }
+            Ok(Attempt::Done(Err(reason)))
+        }
+    }
+}
+
+/// Copies what a client can fetch of a task to the blobs that `kept` names. Returns the number of bytes.
+async fn copy_files(
+    app: &App,
+    id: TaskId,
+    task: &Task,
+    kept: &Task,
+    originals: &[Hotkey],
+) -> PortResult<u64> {
+    let mut bytes = 0;
+    for (result, kept) in task.results.iter().zip(&kept.results) {
+        let splat = blob_if_any(app, &BlobKey(result.blob.clone())).await?;
+        bytes += copy_if_any(app, splat, Some(BlobKey(kept.blob.clone()))).await?;
+        if originals.contains(&result.hotkey) {
+            let original = app.result_original(id, task, result).await?.map(|(_, blob)| blob);
+            bytes += copy_if_any(app, original, kept_original_key(&kept.blob)).await?;
+        }
+        for picture in PICTURES {
+            let from = app.result_picture(id, result, picture).await?;
+            bytes += copy_if_any(app, from, kept_key(&kept.blob, picture)).await?;
+        }
+    }
+    Ok(bytes + copy_if_any(app, app.prompt_picture(task).await?, prompt_blob(kept)).await?)
+}
+
+/// The blobs of a task's prompt and splats, and of its pictures and originals if it is kept.
+pub(crate) fn blobs_of(task: &Task) -> Vec<BlobKey> {
+    let mut blobs = Vec::from_iter(prompt_blob(task));
+    for result in &task.results {
+        blobs.push(BlobKey(result.blob.clone()));
+        blobs.extend(kept_original_key(&result.blob));
+        blobs.extend(PICTURES.into_iter().filter_map(|picture| kept_key(&result.blob, picture)));
+    }
+    blobs
+}
+
+fn prompt_blob(task: &Task) -> Option<BlobKey> {
+    match &task.prompt {
+        Prompt::Image { blob, .. } => Some(BlobKey(blob.clone())),
+        Prompt::Text(_) => None,
+    }
+}

@@ -1,0 +1,130 @@
+//! The registered miners (the roster), as set by an operator or read from the chain.
+
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use sn17_core::ledger::{LoadSpec, Step, View};
+use sn17_core::state::{Block, Key, Neuron, Roster};
+use sn17_core::{Hotkey, UnixMs, members, miner};
+use sn17_wire::metagraph::NEURONS_MAX;
+
+use crate::App;
+use crate::ports::{PortError, PortResult};
+use crate::queue::follow_up::transact_and_follow_up;
+use crate::retry::{self, Attempt};
+use crate::roster::fenced_roster;
+use crate::transaction::apply_rule;
+
+/// Number of neurons processed concurrently. With a table some milliseconds away, all 256 take seconds.
+const PARALLEL: usize = 8;
+
+/// The roster in use after a refresh.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Refreshed {
+    pub miners: usize,
+    /// The block that it was read at, if it comes from the chain.
+    pub block: Option<Block>,
+}
+
+/// Why a refresh failed. The last good roster stays in use.
+#[derive(Debug, thiserror::Error)]
+pub enum RefreshError<E> {
+    /// The source has no trustworthy roster.
+    #[error(transparent)]
+    Source(E),
+    /// The source says that nobody is registered.
+    #[error("nobody is registered")]
+    Empty,
+    /// The ledger failed; whatever has been applied stays.
+    #[error(transparent)]
+    Port(#[from] PortError),
+}
+
+impl App {
+    /// Fetches the current roster from a source and applies it. `fetch` gets the time, and the block of the roster in
+    /// use if that came from the chain: it must not return an older one. The block is stored in the ledger, so it
+    /// survives restarts and is the same for every host of a network.
+    ///
+    /// # Errors
+    /// [`RefreshError`]; the next refresh tries again.
+    pub async fn refresh_roster<F, E>(
+        &self,
+        fetch: impl FnOnce(UnixMs, Option<Block>) -> F,
+    ) -> Result<Refreshed, RefreshError<E>>
+    where
+        F: Future<Output = Result<Roster, E>>,
+    {
+        let known = self.noted_roster().await?.block;
+        let roster = fetch(self.now(), known).await.map_err(RefreshError::Source)?;
+        if roster.neurons.is_empty() {
+            return Err(RefreshError::Empty);
+        }
+        Ok(apply_until_done(self, roster).await?)
+    }
+
+    /// Registers and deregisters miners to match an operator's metagraph; those with a name stay. Safe to repeat after a crash
+    /// in between.
+    ///
+    /// # Errors
+    /// Those of the ledger; whatever has been applied stays.
+    pub async fn apply_roster(&self, neurons: Vec<Neuron>) -> PortResult<()> {
+        apply_until_done(self, Roster { neurons, block: None }).await.map(drop)
+    }
+}
+
+/// Applies a roster in this order: miners that left or were replaced lose session and record, the roster is
+/// saved, new miners get both. So nobody is ever registered without being in the saved roster, and after a crash
+/// in between a later roster still finds everybody to remove. A roster older than the saved one changes nothing.
+async fn apply_until_done(app: &App, new: Roster) -> PortResult<Refreshed> {
+    // Each round has a winner, so this outlasts a whole network of miners that join at once.
+    retry::until_done("the roster", NEURONS_MAX, || try_to_apply(app, new.clone())).await
+}
+
+async fn try_to_apply(app: &App, mut new: Roster) -> PortResult<Attempt<Refreshed>> {
+    let (fence, old) = fenced_roster(app).await?;
+    if new.is_older_than(&old) {
+        return Ok(Attempt::Done(Refreshed { miners: old.neurons.len(), block: old.block }));
+    }
+    let mut named = Vec::new();
+    if new.block.is_none() {
+        named.extend(app.miner_names().await?.into_keys());
+        named.retain(|hotkey| old.neurons.iter().any(|neuron| neuron.hotkey == *hotkey));
+        new = members::merged(new.neurons, &old, &named);
+    }
+    let refreshed = Refreshed { miners: new.neurons.len(), block: new.block };
+    // A miner that moved to another uid must be deregistered before it is registered again. Apart from that,
+    // miners are independent of each other.
+    let mut departed = miner::departed(&old, &new);
+    departed.retain(|hotkey| !named.contains(hotkey));
+    let departed = stream::iter(departed).map(Ok);
+    departed.try_for_each_concurrent(PARALLEL, |hotkey| deregister(app, hotkey)).await?;
+    let noted = new.clone();
+    let load = LoadSpec::keys([Key::Roster]);
+    let decide = move |view: &_| members::replace(view, noted.clone(), fence);
+    if !apply_rule(app, app.now(), load, decide).await? {
+        return Ok(Attempt::Outdated);
+    }
+    let strong = miner::strong_uids(&new.neurons, app.policy.miners.strong_miners);
+    let registered = stream::iter(new.neurons).map(Ok);
+    registered
+        .try_for_each_concurrent(PARALLEL, |neuron| {
+            let is_strong = strong.binary_search(&neuron.uid).is_ok();
+            let is_member = named.contains(&neuron.hotkey);
+            register(app, neuron, is_strong, is_member)
+        })
+        .await?;
+    Ok(Attempt::Done(refreshed))
+}
+
+async fn register(app: &App, neuron: Neuron, is_strong: bool, is_member: bool) -> PortResult<()> {
+    let policy = app.policy;
+    let load = LoadSpec::keys([Key::Session(neuron.hotkey), Key::Record(neuron.hotkey)]);
+    let decide = move |view: &View| match view.session(&neuron.hotkey) {
+        // It has been removed since the roster was saved.
+        None if is_member => Step::Reply(()),
+        Some(_) | None => miner::register(view, &neuron, is_strong, &policy),
+    };
+    apply_rule(app, app.now(), load, decide).await
+}
+
+async fn deregister(app: &App, hotkey: Hotkey) -> PortResult<()> {
+    transact_and_follow_up(app, move |tx| sn17_domain::members::deregister(tx, hotkey)).await
+}

@@ -1,0 +1,212 @@
+//! An original's way in: announced with its splat, uploaded once that has its verdict, and checked by a scoring worker.
+
+use bytes::Bytes;
+use futures_util::{Stream, StreamExt as _};
+use sn17_core::ledger::{Effect, LoadSpec, View};
+use sn17_core::originals::WITHIN_SECS;
+use sn17_core::state::{Key, TaskState};
+use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::results;
+use sn17_domain::source_meshes::{self, AnnouncedMesh};
+use sn17_domain::task::Retention;
+use sn17_domain::task::source_mesh::{MeshStage, SourceMesh};
+use sn17_wire::originals::Next;
+
+use crate::files::blobs::{blob_if_any, delete_blobs};
+use crate::files::source_meshes::{
+    checked_key, originals_as_of, renew_originals, store_mesh_gaps, stored_originals, upload_key,
+};
+use crate::library::archive::file_task;
+use crate::library::keeping::keep_late_originals;
+use crate::ports::{Blobs, PortError, PortErrorKind, PortResult, UploadId};
+use crate::transaction::transact;
+use crate::{App, sha256};
+
+#[derive(Debug, thiserror::Error)]
+pub enum OriginalError {
+    #[error(
+        "this ticket is not for this task, or has expired; announce the mesh with a submission of your own"
+    )]
+    Ticket,
+    #[error("the task has been deleted or has expired")]
+    TaskGone,
+    #[error("the mesh is refused: {0}")]
+    Refused(String),
+    #[error(
+        "no upload is expected: the mesh has been sent, or its splat is not accepted; POST to this address for its state"
+    )]
+    NotExpected,
+    #[error("the upload does not have the {0} bytes that were announced; send the whole file again")]
+    Length(u64),
+    #[error(transparent)]
+    Port(#[from] PortError),
+}
+
+/// Frees an upload whose request is dropped.
+struct OpenUpload<'a>(&'a dyn Blobs, UploadId);
+
+impl Drop for OpenUpload<'_> {
+    fn drop(&mut self) {
+        self.0.forget(&self.1);
+    }
+}
+
+/// A miner's notice that its generator's own mesh will follow.
+#[derive(Clone, Debug)]
+pub struct Announcement {
+    pub bytes: u64,
+    /// The secret that allows the upload.
+    pub ticket: String,
+}
+
+impl Announcement {
+    pub(crate) fn hashed(&self) -> AnnouncedMesh {
+        AnnouncedMesh { bytes: self.bytes, ticket_sha256: sha256(self.ticket.as_bytes()) }
+    }
+}
+
+impl App {
+    /// The announcement of a mesh of so many bytes, with the ticket that its miner proposes if that is long enough.
+    pub fn announcement(&self, bytes: u64, proposed: Option<&str>) -> Announcement {
+        let is_secret = |ticket: &&str| (32..=128).contains(&ticket.len());
+        let ticket =
+            proposed.filter(is_secret).map_or_else(|| format!("{:032x}", self.random()), str::to_owned);
+        Announcement { bytes, ticket }
+    }
+
+    /// Moves an original on as far as it can go now, and says what its miner does next. Safe to repeat.
+    pub async fn next_for_original(&self, task: TaskId, ticket: &str) -> Result<Next, OriginalError> {
+        let (SourceMesh { hotkey, bytes, stage, check_due, is_task_deleted, .. }, view) =
+            original_of_ticket(self, task, ticket).await?;
+        let (blobs, key) = (&*self.ports.blobs, upload_key(task, hotkey));
+        if source_meshes::awaits_verdict(&view, task, hotkey, &self.regime) {
+            return Ok(Next::Wait);
+        }
+        if !is_delivered(self, &view, task, hotkey) {
+            delete_blobs(self, &[key, checked_key(task, hotkey)]).await?;
+            let reason = match view.task(task) {
+                Some(_) => "its splat is not among the task's results",
+                // A miner deletes its copy after `TaskGone`, and keeps the copy after a refusal.
+                None if self.regime.waits_for_originals() && !is_task_deleted => {
+                    "its task has expired, or was deleted before the result arrived"
+                }
+                None => return Err(OriginalError::TaskGone),
+            };
+            return Err(OriginalError::Refused(reason.to_owned()));
+        }
+        let (_, stored) = view.task(task).ok_or(OriginalError::TaskGone)?;
+        match stage {
+            MeshStage::Uploaded if check_due.is_some_and(|due| self.now() < due) => Ok(Next::Wait),
+            MeshStage::Announced | MeshStage::Uploaded if blob_if_any(self, &key).await?.is_none() => {
+                if stage == MeshStage::Uploaded {
+                    // The upload has expired before its check.
+                    transact(self, move |tx| source_meshes::advance(tx, task, hotkey, &MeshStage::Announced))
+                        .await?;
+                }
+                Ok(Next::Upload { url: blobs.presign_upload(&key, WITHIN_SECS, bytes).await? })
+            }
+            // It has just arrived, or the message about it is lost.
+            MeshStage::Announced | MeshStage::Uploaded => {
+                ask_for_check(self, task, hotkey).await?;
+                Ok(Next::Wait)
+            }
+            MeshStage::Checked | MeshStage::Kept => {
+                blobs.delete(&key).await?;
+                if Retention::of(stored).is_library() {
+                    return Ok(file_original(self, task, hotkey).await?);
+                }
+                if Retention::of(stored) != Retention::Expires {
+                    keep_late_originals(self, stored.owner, task).await?;
+                }
+                Ok(Next::Done)
+            }
+            MeshStage::Refused(reason) => {
+                blobs.delete(&key).await?;
+                store_mesh_gaps(self, task, stored).await?;
+                Err(OriginalError::Refused(reason))
+            }
+        }
+    }
+
+    /// Stores an upload where the blob store has no URL of its own. `reserve` takes memory once the ticket has proved valid.
+    pub async fn receive_original<E: Send, R: Send>(
+        &self,
+        task: TaskId,
+        ticket: &str,
+        mut body: impl Stream<Item = Result<Bytes, E>> + Send + Unpin,
+        reserve: impl FnOnce(Hotkey) -> Option<R> + Send,
+    ) -> Result<(), OriginalError> {
+        let (SourceMesh { hotkey, bytes, stage, .. }, view) = original_of_ticket(self, task, ticket).await?;
+        let (blobs, key) = (&*self.ports.blobs, upload_key(task, hotkey));
+        if stage != MeshStage::Announced
+            || !is_delivered(self, &view, task, hotkey)
+            || blob_if_any(self, &key).await?.is_some()
+        {
+            return Err(OriginalError::NotExpected);
+        }
+        let _memory = reserve(hotkey)
+            .ok_or_else(|| PortError::new(PortErrorKind::Throttled, "there is no memory for an upload"))?;
+        let (upload, mut left) = (OpenUpload(blobs, blobs.begin(&key).await?), bytes);
+        while let Some(Ok(chunk)) = body.next().await {
+            left = left.checked_sub(chunk.len() as u64).ok_or(OriginalError::Length(bytes))?;
+            blobs.part(&upload.1, chunk).await?;
+        }
+        if left > 0 { Err(OriginalError::Length(bytes)) } else { Ok(blobs.finish(&upload.1).await?) }
+    }
+}
+
+/// Returns whether the ticket is valid, which it is not if this miner's original has been sent with another.
+pub(crate) async fn announce_original(
+    app: &App,
+    task: TaskId,
+    hotkey: Hotkey,
+    new: &Announcement,
+) -> PortResult<bool> {
+    let announced = new.hashed();
+    transact(app, move |tx| source_meshes::announce(tx, task, hotkey, announced)).await
+}
+
+fn is_delivered(app: &App, view: &View, task: TaskId, hotkey: Hotkey) -> bool {
+    view.task(task).is_some_and(|(_, task)| results::is_delivered(task, hotkey, &app.regime))
+}
+
+/// Sends an upload to its check.
+async fn ask_for_check(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<()> {
+    // First the message, so that a crash between the two loses nothing.
+    app.ports.queue.send(Effect::Score { task, hotkey }, None).await?;
+    transact(app, move |tx| source_meshes::advance(tx, task, hotkey, &MeshStage::Uploaded)).await
+}
+
+/// The miner deletes its copy after `Done`, so this first confirms that the filing has found the checked mesh.
+async fn file_original(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<Next> {
+    file_task(app, task).await?;
+    let all = stored_originals(app, task).await?;
+    let is_stored = all.iter().any(|original| original.hotkey == hotkey && original.gap().is_none());
+    Ok(if is_stored { Next::Done } else { Next::Wait })
+}
+
+async fn original_of_ticket(
+    app: &App,
+    task: TaskId,
+    ticket: &str,
+) -> Result<(SourceMesh, View), OriginalError> {
+    // After a long stop, the miner may ask before the sweep has renewed the ticket or filed the task.
+    let as_of = if app.regime.waits_for_originals() { UnixMs(0) } else { app.now() };
+    let all = originals_as_of(app, task, as_of).await?;
+    let found =
+        all.into_iter().find(|one| one.ticket_sha256 == sha256(ticket.as_bytes()) && !one.is_expired(as_of));
+    let original = found.ok_or(OriginalError::Ticket)?;
+    // A decision, since a plain read may show the verdict before the task's result.
+    let load = LoadSpec::keys([Key::Task(task), Key::Submission(task, original.hotkey)]);
+    let view = transact(app, move |tx| tx.load(load.clone()).cloned()).await?;
+    if original.is_expired(app.now())
+        && app.regime.waits_for_originals()
+        && let Some((_, stored)) = view.task(task)
+    {
+        if !Retention::of(stored).is_library() && stored.state != TaskState::Open {
+            return Err(OriginalError::Ticket);
+        }
+        renew_originals(app, task, as_of).await?;
+    }
+    Ok((original, view))
+}

@@ -1,0 +1,54 @@
+//! Commits a submission with what its miner has reported.
+
+use sn17_core::UnixMs;
+use sn17_core::spending::Spent;
+use sn17_core::submit::{Submit, SubmitReply};
+use sn17_domain::billing::PaidCalls;
+use sn17_domain::submissions::{self, ReceivedSubmission};
+use sn17_wire::v1::Warning;
+
+use crate::App;
+use crate::billing::charge_calls;
+use crate::miners::source_meshes::Announcement;
+use crate::miners::verdicts::verdict_note;
+use crate::ports::PortResult;
+use crate::queue::follow_up::follow_up;
+use crate::transaction::{Committed, commit};
+
+/// What a miner says with a submission.
+#[derive(Clone, Debug, Default)]
+pub struct SubmitNotes {
+    /// The generator's own mesh, if that will follow.
+    pub original: Option<Announcement>,
+    /// Why the submission is empty.
+    pub error: Option<String>,
+    /// Its paid calls, if it keeps track of them.
+    pub spent: Option<Spent>,
+    /// What was substituted, thinned or dropped.
+    pub warnings: Vec<Warning>,
+}
+
+pub(crate) async fn commit_submission(
+    app: &App,
+    submit: Submit,
+    notes: &SubmitNotes,
+    now: UnixMs,
+) -> PortResult<SubmitReply> {
+    let Submit { hotkey, task, .. } = submit;
+    let reported = notes.spent.filter(|spent| spent.task == task).map(|spent| spent.calls);
+    let may_have_paid = reported.is_some() || submit.payload.is_some();
+    let received = ReceivedSubmission {
+        submit,
+        source_mesh: notes.original.as_ref().map(Announcement::hashed),
+        error: notes.error.clone(),
+        warnings: notes.warnings.clone(),
+        note: verdict_note(app, None),
+    };
+    let Committed { reply, events } = commit(app, now, move |tx| submissions::receive(tx, &received)).await?;
+    // The calls are charged before the follow-up ends the task, so that a waiting client sees the cost.
+    if may_have_paid && app.regime.presence_rules().is_some() && matches!(reply, SubmitReply::Taken { .. }) {
+        charge_calls(app, PaidCalls { hotkey, task, reported, is_current: true }).await;
+    }
+    Box::pin(follow_up(app, events)).await;
+    Ok(reply)
+}

@@ -1,0 +1,5 @@
+//! What one process remembers between requests. Losing this state is harmless.
+
+pub(crate) mod leaving;
+pub(crate) mod memory;
+pub(crate) mod pace;

@@ -1,0 +1,74 @@
+//! Reacts to the events of a commit.
+//!
+//! The commit is durable whatever happens here, so errors are only logged. A timer, the sweep or a later pull repeats the work.
+
+use sn17_core::state::{Key, Task};
+use sn17_core::{Hotkey, TaskId, task};
+use sn17_domain::event::Event;
+use sn17_domain::ratings;
+use sn17_domain::task::Retention;
+use sn17_domain::transaction::{Decision, Transaction};
+
+use crate::App;
+use crate::port_error::PortResult;
+use crate::queue::review::{announce_place, review_after_commit};
+use crate::roster::find_sessions;
+use crate::transaction::{Committed, change_task, commit, transact};
+
+/// Runs a decision, reacts to its events and returns its reply.
+pub(crate) async fn transact_and_follow_up<R: Send + 'static>(
+    app: &App,
+    decision: impl Fn(&mut Transaction<'_>) -> Decision<R> + Send + Sync + 'static,
+) -> PortResult<R> {
+    let Committed { reply, events } = commit(app, app.now(), decision).await?;
+    Box::pin(follow_up(app, events)).await;
+    Ok(reply)
+}
+
+pub(crate) async fn follow_up(app: &App, events: Vec<Event>) {
+    for event in events {
+        match event {
+            Event::TaskIdle(id, task) => {
+                if let Err(error) = end_unless_improvable(app, id, &task).await {
+                    tracing::warn!(task.id = %id, %error, "a task could not be ended early; its timer ends it");
+                }
+            }
+            Event::ForfeitsPending(hotkey) => {
+                if let Err(error) = rate_forfeits(app, hotkey).await {
+                    tracing::warn!(%error, "a failed answer could not be rated; the miner's next pull does it");
+                }
+            }
+            Event::TaskNeedsReview(id) => review_after_commit(app, id).await,
+            Event::MinerLeft => announce_place(app),
+            Event::Stage { .. } => {}
+        }
+    }
+}
+
+pub(super) async fn rate_forfeits(app: &App, hotkey: Hotkey) -> PortResult<()> {
+    while transact(app, move |tx| ratings::rate_next_forfeit(tx, hotkey)).await? {}
+    Ok(())
+}
+
+/// Ends a task that has a result, unless an active miner could still take the task.
+async fn end_unless_improvable(app: &App, id: TaskId, idle: &Task) -> PortResult<()> {
+    let now = app.now();
+    let policy = app.policy;
+    if find_sessions(app, 1, &|hotkey, session| idle.could_go_to(hotkey, session, now, &policy))
+        .await?
+        .is_empty()
+    {
+        change_task(app, id, move |view| task::end_early(view, id, now, &policy)).await?;
+    }
+    Ok(())
+}
+
+/// Returns the task as it was before, if it is kept or in the library.
+pub(crate) async fn finalise(app: &App, id: TaskId) -> PortResult<Option<Task>> {
+    transact_and_follow_up(app, move |tx| {
+        let retained = tx.task_item(id)?.filter(|task| Retention::of(task) != Retention::Expires);
+        tx.apply(task::finalise(tx.load_keys([Key::Task(id)])?, id, tx.now, tx.policy))?;
+        Ok(retained.cloned())
+    })
+    .await
+}

@@ -1,0 +1,44 @@
+//! Hands the tasks that were accepted on demand to a competition, after a change of policy.
+
+use sn17_core::index::OpenPosition;
+use sn17_core::on_demand::clockless;
+use sn17_core::pull::{PAGE, SEARCH_MAX};
+use sn17_core::state::Key;
+use sn17_core::{TaskId, UnixMs};
+use sn17_domain::queue::handover;
+use sn17_domain::task::Schedule;
+
+use crate::App;
+use crate::ports::PortResult;
+use crate::queue::follow_up::transact_and_follow_up;
+use crate::queue::open_tasks::open_tasks_after;
+use crate::roster::find_sessions;
+
+/// Returns whether any such task was left.
+///
+/// A competition gives a task minutes to find a miner. So it gets the next ones only while no other task waits.
+pub(super) async fn hand_over_to_competition(app: &App) -> PortResult<bool> {
+    let mut left = open_tasks_after(app, None, SEARCH_MAX).await?.tasks;
+    left.retain(|_, task| Schedule::of(task).is_queued());
+    if left.is_empty() {
+        return Ok(false);
+    }
+    for id in handover::select(&left, available_miners(app, app.now()).await?) {
+        transact_and_follow_up(app, move |tx| {
+            tx.apply(clockless::hand_to_competition(tx.load_keys([Key::Task(id)])?, id, tx.now, tx.policy))
+        })
+        .await?;
+    }
+    Ok(true)
+}
+
+async fn available_miners(app: &App, now: UnixMs) -> PortResult<usize> {
+    let assignable_ms = app.policy.tasks.assignable_secs * 1000;
+    let oldest = OpenPosition { created: UnixMs(now.0.saturating_sub(assignable_ms)), task: TaskId(0) };
+    let recent = open_tasks_after(app, Some(oldest), PAGE * PAGE).await?;
+    if recent.tasks.values().any(|task| task.holders.is_empty()) {
+        return Ok(0);
+    }
+    let active = find_sessions(app, usize::MAX, &|_, session| session.is_active(now, &app.policy)).await?;
+    Ok(active.len())
+}

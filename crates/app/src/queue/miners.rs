@@ -1,0 +1,142 @@
+//! The records of the miners, and what is made of them: the crowd for decisions, and the states that people are told.
+
+use std::collections::BTreeMap;
+
+use futures_util::future::{try_join, try_join_all};
+use sn17_core::choices::Ratings;
+use sn17_core::on_demand::chosen::ChosenMiners;
+use sn17_core::on_demand::uptime::Uptime;
+use sn17_core::on_demand::{Crowd, GeneratorErrors, Presence};
+use sn17_core::policy::OnDemandRules;
+use sn17_core::state::{Task, TaskState};
+use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::audience::Audience;
+use sn17_domain::miner::status::{MinerStatus, crowd_of};
+use sn17_domain::queue::waiting::Explainer;
+use sn17_domain::stored::keys;
+use sn17_domain::task::Schedule;
+use sn17_domain::task::metadata::TaskMetadata;
+use sn17_wire::ss58;
+use sn17_wire::v1::{MinerState, Waiting};
+
+use crate::App;
+use crate::ports::PortResult;
+use crate::records::{self, ONLY};
+use crate::votes::load_tally;
+
+/// All miners at an instant, to tell clients and operators of.
+pub(crate) struct Lineup {
+    pub(crate) miners: Vec<MinerStatus>,
+    names: BTreeMap<Hotkey, String>,
+    now: UnixMs,
+}
+
+impl Lineup {
+    /// By address.
+    pub(crate) fn states(&self, reader: Audience<'_>) -> BTreeMap<String, MinerState> {
+        let state_of = |miner: &MinerStatus| {
+            let Presence { hotkey, until, .. } = miner.presence;
+            let mut state = MinerState::new(
+                self.name_of(&hotkey),
+                &miner.attendance(reader).availability(None, self.now),
+            );
+            // It is ready or working, but cannot take every task.
+            if let Some(pause) = miner.pause(reader).filter(|_| self.now < until) {
+                state.cause = Some(pause.cause);
+                state.until = pause.until.map(sn17_wire::v1::timestamp);
+            }
+            (ss58::encode(&hotkey), state)
+        };
+        self.miners.iter().map(state_of).collect()
+    }
+
+    fn name_of(&self, hotkey: &Hotkey) -> String {
+        self.names.get(hotkey).cloned().unwrap_or_else(|| ss58::encode(hotkey))
+    }
+}
+
+pub(super) async fn load_crowd(app: &App, rules: &OnDemandRules) -> PortResult<Crowd> {
+    let now = app.now();
+    let miners = miner_statuses(app).await?;
+    let crowd = crowd_of(&miners, now, rules, &app.policy);
+    if !crowd.misses_a_holder() {
+        return Ok(crowd);
+    }
+    let is_starting = app.record::<Uptime>(ONLY).await?.is_some_and(|uptime| uptime.is_starting(now, rules));
+    Ok(if is_starting { crowd.starting() } else { crowd })
+}
+
+/// Adds people's ratings to a crowd. They are read only if one of these tasks has a place to give away.
+pub(super) async fn with_peoples_say(
+    app: &App,
+    crowd: Crowd,
+    tasks: &[(TaskId, &Task)],
+) -> PortResult<Crowd> {
+    if tasks.iter().all(|(id, task)| crowd.places(*id, task) == 0) {
+        return Ok(crowd);
+    }
+    Ok(crowd.with_peoples_ratings(&Ratings::fit(&load_tally(app).await?, &app.policy.glicko)))
+}
+
+/// None unless the network keeps track of who is present.
+pub(crate) async fn load_lineup(app: &App) -> PortResult<Option<Lineup>> {
+    if app.regime.presence_rules().is_none() {
+        return Ok(None);
+    }
+    let (miners, names) = try_join(miner_statuses(app), app.miner_names()).await?;
+    Ok(Some(Lineup { miners, names, now: app.now() }))
+}
+
+/// What these tasks wait for, for those of them that have something to say. The reader must own all the tasks.
+pub(crate) async fn waiting_of(
+    app: &App,
+    tasks: &[(TaskId, &Task, &TaskMetadata)],
+) -> PortResult<BTreeMap<TaskId, Waiting>> {
+    let mut open = Vec::new();
+    let mut chosen = ChosenMiners::default();
+    for &(id, task, entry) in tasks {
+        if task.state == TaskState::Open {
+            open.push((id, task));
+            chosen.insert(id, entry.allowed_miners.clone());
+        }
+    }
+    let lineup = if open.is_empty() { None } else { load_lineup(app).await? };
+    let Some((lineup, rules)) = lineup.zip(app.regime.presence_rules()) else {
+        open.retain(|(_, task)| Schedule::of(task).is_queued());
+        return Ok(open.into_iter().map(|(id, _)| (id, Waiting::for_competition())).collect());
+    };
+    let crowd = crowd_of(&lineup.miners, lineup.now, rules, &app.policy).with_chosen(chosen);
+    let crowd = with_peoples_say(app, crowd, &open).await?;
+    let owned: Vec<TaskId> = tasks.iter().map(|(id, ..)| *id).collect();
+    let errors = try_join_all(open.iter().map(|(id, _)| errors_if_any(app, *id, &lineup))).await?;
+    let explainer = Explainer {
+        miners: &lineup.miners,
+        crowd: &crowd,
+        names: &lineup.names,
+        reader: Audience::OwnerOf(&owned),
+    };
+    let mut waiting = BTreeMap::new();
+    for ((id, task), errors) in open.into_iter().zip(errors) {
+        waiting.insert(id, explainer.explain(id, task, &errors));
+    }
+    Ok(waiting)
+}
+
+/// Reads nothing unless a miner may have failed on the task, or has parked the task.
+async fn errors_if_any(app: &App, id: TaskId, lineup: &Lineup) -> PortResult<GeneratorErrors> {
+    if lineup.miners.iter().any(|miner| miner.failures.may_include(id) || miner.parked.contains(&id)) {
+        return Ok(app.record(&keys::generator_errors(id).id).await?.unwrap_or_default());
+    }
+    Ok(GeneratorErrors::default())
+}
+
+/// All registered miners. One that the chain has registered counts only once it has pulled, since most never will.
+pub(crate) async fn miner_statuses(app: &App) -> PortResult<Vec<MinerStatus>> {
+    let stored = records::list::<MinerStatus>(&*app.ports.ledger, app.now());
+    let (roster, stored) = try_join(app.noted_roster(), stored).await?;
+    let mut stored: BTreeMap<Hotkey, MinerStatus> =
+        stored.into_values().map(|miner| (miner.presence.hotkey, miner)).collect();
+    let is_own = roster.block.is_none();
+    let attendance = |hotkey| stored.remove(&hotkey).or_else(|| is_own.then(|| MinerStatus::unseen(hotkey)));
+    Ok(roster.neurons.iter().map(|neuron| neuron.hotkey).filter_map(attendance).collect())
+}

@@ -1,0 +1,107 @@
+//! Reads the registered miners, their names and their sessions.
+
+use std::collections::BTreeMap;
+
+use futures_util::future::try_join;
+use sn17_core::Hotkey;
+use sn17_core::ledger::LoadSpec;
+use sn17_core::library::Maker;
+use sn17_core::state::{Key, Neuron, Roster, Session};
+use sn17_domain::members::{MemberRejection, names_by_hotkey};
+use sn17_domain::miner::member::Member;
+use sn17_wire::ss58;
+
+use crate::port_error::{PortError, PortResult};
+use crate::{App, records};
+
+/// Number of sessions that a search reads first. In a busy network they are enough.
+const SESSIONS_FIRST: usize = 16;
+
+/// Number of sessions that it reads together after these.
+const SESSIONS_AT_ONCE: usize = 80;
+
+#[derive(Debug, thiserror::Error)]
+pub enum MemberError {
+    #[error(transparent)]
+    Rejected(#[from] MemberRejection),
+    #[error(transparent)]
+    Port(#[from] PortError),
+}
+
+/// Whether a verified request may change anything.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Admission {
+    /// A registered miner's request, seen for the first time.
+    Fresh,
+    /// A replay: the request's nonce was used before (AU-2).
+    Replayed,
+    /// The sender is not registered. Its nonce is not stored, because there is nothing that a replay could gain.
+    Stranger,
+}
+
+impl App {
+    pub async fn miner_names(&self) -> PortResult<BTreeMap<Hotkey, String>> {
+        Ok(names_by_hotkey(records::list(&*self.ports.ledger, self.now()).await?))
+    }
+
+    /// The miners that have joined by an invitation.
+    pub async fn guests(&self) -> PortResult<Vec<Hotkey>> {
+        let members = records::list::<Member>(&*self.ports.ledger, self.now()).await?;
+        let guests =
+            members.values().filter(|member| matches!(member, Member::Joined { proof: Some(_), .. }));
+        Ok(guests.filter_map(Member::hotkey).collect())
+    }
+
+    /// The roster last applied.
+    pub async fn roster(&self) -> PortResult<Vec<Neuron>> {
+        Ok(self.noted_roster().await?.neurons)
+    }
+
+    /// The roster last applied, with the block that it was read at if it came from the chain.
+    pub async fn noted_roster(&self) -> PortResult<Roster> {
+        Ok(fenced_roster(self).await?.1)
+    }
+}
+
+/// The roster with its revision.
+pub(crate) async fn fenced_roster(app: &App) -> PortResult<(Option<u64>, Roster)> {
+    let view = app.ports.ledger.read(app.now(), LoadSpec::keys([Key::Roster])).await?;
+    Ok(view.roster().map(|(stored, roster)| (Some(stored.rev), roster.clone())).unwrap_or_default())
+}
+
+/// The sessions of registered miners that `is_wanted` holds for. Reads no further once there are `enough`.
+pub(crate) async fn find_sessions(
+    app: &App,
+    enough: usize,
+    is_wanted: &(dyn Fn(&Hotkey, &Session) -> bool + Sync),
+) -> PortResult<Vec<Session>> {
+    let neurons = app.roster().await?;
+    let (first, rest) = neurons.split_at(SESSIONS_FIRST.min(neurons.len()));
+    let mut found = Vec::new();
+    for some in std::iter::once(first).chain(rest.chunks(SESSIONS_AT_ONCE)) {
+        if found.len() >= enough || some.is_empty() {
+            break;
+        }
+        let load = LoadSpec::keys(some.iter().map(|neuron| Key::Session(neuron.hotkey)));
+        let view = app.ports.ledger.read(app.now(), load).await?;
+        found.extend(some.iter().filter_map(|Neuron { hotkey, .. }| {
+            let (_, session) = view.session(hotkey)?;
+            is_wanted(hotkey, session).then(|| session.clone())
+        }));
+    }
+    Ok(found)
+}
+
+/// All registered miners.
+pub(crate) async fn named_miners(app: &App) -> PortResult<Vec<Maker>> {
+    let (roster, mut names) = try_join(app.noted_roster(), app.miner_names()).await?;
+    let named =
+        |hotkey| Maker { hotkey, name: names.remove(&hotkey).unwrap_or_else(|| ss58::encode(&hotkey)) };
+    Ok(roster.neurons.iter().map(|neuron| neuron.hotkey).map(named).collect())
+}
+
+/// Whether a hotkey has a session.
+pub(crate) async fn is_registered(app: &App, hotkey: Hotkey) -> PortResult<bool> {
+    let view = app.ports.ledger.read(app.now(), LoadSpec::keys([Key::Session(hotkey)])).await?;
+    Ok(view.session(&hotkey).is_some())
+}

@@ -1,0 +1,68 @@
+//! Checks that an uploaded source mesh matches its splat.
+
+use bytes::Bytes;
+use sn17_core::ledger::LoadSpec;
+use sn17_core::originals::BYTES_MAX;
+use sn17_core::state::Key;
+use sn17_core::{Hotkey, TaskId};
+use sn17_domain::source_meshes;
+use sn17_domain::task::source_mesh::MeshStage;
+
+use crate::App;
+use crate::files::blobs::{fetch, put};
+use crate::files::source_meshes::{checked_key, stored_originals, upload_key};
+use crate::port_error::{PortErrorKind, PortResult};
+use crate::ports::{BlobKey, Disposition};
+use crate::scoring::settling::Scorer;
+use crate::transaction::transact;
+
+/// What a scoring message for a settled submission asks for. `Effect` is frozen, so the check has no message of its own.
+pub(crate) async fn check_original(
+    app: &App,
+    task: TaskId,
+    hotkey: Hotkey,
+    scorer: &dyn Scorer,
+) -> PortResult<Disposition> {
+    let blobs = &*app.ports.blobs;
+    let all = stored_originals(app, task).await?;
+    let Some(original) = all.iter().find(|one| one.hotkey == hotkey && one.is_unchecked()) else {
+        return Ok(Disposition::Done);
+    };
+    // A submission that has expired during a long stop is still stored.
+    let as_of = original.announced.unwrap_or_default();
+    let view = app.ports.ledger.read(as_of, LoadSpec::keys([Key::Submission(task, hotkey)])).await?;
+    let splat = view.submission(task, &hotkey).and_then(|(_, submission)| submission.blob.clone());
+    if let Err(secs) = scorer.get_ready().await {
+        return Ok(Disposition::PutOff(secs));
+    }
+    let checked = async {
+        let glb = fetch(blobs, &upload_key(task, hotkey), BYTES_MAX).await?;
+        let Some(splat) = splat_if_any(app, splat).await? else {
+            return Ok(MeshStage::Refused(
+                "it cannot be checked, because its splat is not stored".to_owned(),
+            ));
+        };
+        match scorer.check_original(&glb, &splat).await {
+            Ok(()) => put(blobs, &checked_key(task, hotkey), glb).await.map(|()| MeshStage::Checked),
+            Err(reason) => Ok(MeshStage::Refused(reason)),
+        }
+    };
+    let stage = match checked.await {
+        // A repeated message about the splat, before the upload.
+        Err(error) if error.kind == PortErrorKind::NotFound => return Ok(Disposition::Done),
+        Err(error) if error.kind == PortErrorKind::Corrupt => {
+            MeshStage::Refused("it is too large or damaged".to_owned())
+        }
+        stage => stage?,
+    };
+    transact(app, move |tx| source_meshes::advance(tx, task, hotkey, &stage)).await?;
+    Ok(Disposition::Done)
+}
+
+async fn splat_if_any(app: &App, blob: Option<String>) -> PortResult<Option<Bytes>> {
+    let Some(blob) = blob else { return Ok(None) };
+    match fetch(&*app.ports.blobs, &BlobKey(blob), app.policy.submissions.splat_bytes_max).await {
+        Err(error) if error.kind == PortErrorKind::NotFound => Ok(None),
+        splat => splat.map(Some),
+    }
+}

@@ -1,0 +1,14 @@
+//! People's choices among the results of a task, and what the leaderboard makes of them.
+
+pub(crate) mod casting;
+pub(crate) mod ranking;
+
+use sn17_core::choices::Tally;
+
+use crate::App;
+use crate::ports::PortResult;
+use crate::records::ONLY;
+
+pub(crate) async fn load_tally(app: &App) -> PortResult<Tally> {
+    Ok(app.record(ONLY).await?.unwrap_or_default())
+}

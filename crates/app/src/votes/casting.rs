@@ -1,0 +1,31 @@
+//! Stores and withdraws a choice. The task's best result, its entry and the tally change in one commit (CH-1).
+
+use sn17_core::TaskId;
+use sn17_core::choices::{NotChosen, Opinion};
+use sn17_domain::votes::{self, Ballot};
+
+use crate::ports::PortResult;
+use crate::transaction::transact;
+use crate::{App, Caller};
+
+impl App {
+    /// Stores the caller's choice in a task that it [owns](App::owns). Does nothing if the task has gone since.
+    pub async fn choose(
+        &self,
+        caller: &Caller,
+        id: TaskId,
+        opinion: Opinion,
+        is_blind: bool,
+        results_seen: Option<usize>,
+    ) -> PortResult<Result<(), NotChosen>> {
+        let caller = caller.clone();
+        let ballot = Ballot { opinion, is_blind, results_seen };
+        transact(self, move |tx| votes::cast(tx, &caller, id, ballot)).await
+    }
+
+    /// Removes the caller's choice from a task, if it has made one.
+    pub async fn withdraw_choice(&self, caller: &Caller, id: TaskId) -> PortResult<()> {
+        let caller = caller.clone();
+        transact(self, move |tx| votes::withdraw(tx, &caller, id)).await
+    }
+}
