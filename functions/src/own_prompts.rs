@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use sn17_app::ports::PortResult;
-use sn17_app::{App, Library};
+use sn17_app::{App, PromptSet};
 use sn17_aws::blobs::{ListedFile, S3Blobs};
 use sn17_outbound::Outbound;
 use sn17_prompt_set::{Import, OWN_FILES_MAX, OWN_FOLDER, OwnFile};
@@ -40,7 +40,7 @@ impl OwnPrompts {
         let files: Vec<OwnFile> =
             files.into_iter().map(|ListedFile { name, tag, bytes }| OwnFile { name, tag, bytes }).collect();
         let import = Import {
-            library: Library(bucket),
+            library: PromptSet(bucket),
             rules: &app.policy().tasks,
             words: &self.words,
             outbound: &self.outbound,

@@ -13,8 +13,8 @@ pub struct Timed<S>(pub Arc<S>);
 
 #[async_trait]
 impl<S: Scorer> Scorer for Timed<S> {
-    async fn check_original(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
-        self.0.check_original(glb, splat).await
+    async fn check_source_mesh(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
+        self.0.check_source_mesh(glb, splat).await
     }
 
     async fn score(&self, job: ScoringJob) -> Scored {

@@ -87,7 +87,7 @@ async fn miners_get_what_the_operator_has_put_into_the_bucket(host: Host) {
     let pictures_only =
         App::new(ports, native::host(), policy, app.validator(), secret, PromptBook::default());
     let miner = server.miner(2);
-    let assigned = pictures_only.with_library().pull(miner.keypair.hotkey()).await.unwrap();
+    let assigned = pictures_only.with_prompt_set().pull(miner.keypair.hotkey()).await.unwrap();
     let second = miner.task(&server).await;
     let verdict = miner.submit(&server, &second, b"a splat").await;
 

@@ -50,7 +50,7 @@ pub use files::expiry::ExpiryClock;
 pub use files::meshes::{MeshRequest, NoMesh};
 pub use files::names::FileKind;
 pub use files::pictures::{Picture, Previews};
-pub use files::source_meshes::OriginalOffer;
+pub use files::source_meshes::SourceMeshOffer;
 pub use gateways::borrowing::{BorrowError, BorrowedEnd, BorrowedResult};
 pub use gateways::cluster::GatewayName;
 pub use gateways::lending::{ReceivedSplat, ReturnError};
@@ -58,7 +58,7 @@ pub use library::adoption::{Adopted, AdoptionCursor};
 pub use miners::members::Invitation;
 pub use miners::pull::{AssignedTask, PullAnswer};
 pub use miners::registration::{RefreshError, Refreshed};
-pub use miners::source_meshes::{Announcement, OriginalError};
+pub use miners::source_meshes::{Announcement, SourceMeshError};
 pub use miners::submissions::committing::SubmitNotes;
 pub use miners::submissions::{SubmitAnswer, SubmitError, SubmitOutcome, TakenSubmission};
 pub use operations::network_info::NetworkInfo;
@@ -72,7 +72,7 @@ pub use ports::Disposition;
 pub use prompts::collector::{PromptsForValidator, SubmitPromptsError};
 pub use prompts::loaded_prompt::LoadedPrompt;
 pub use prompts::prompt_check::{PromptCheck, PromptRefusal};
-pub use prompts::prompt_set::{Library, LibraryIndex, Pages};
+pub use prompts::prompt_set::{Pages, PromptSet, PromptSetIndex};
 pub use prompts::synthetic::{PromptBook, PromptImage, sha256};
 pub use roster::{Admission, MemberError};
 pub use scoring::dead_letters::DeadLetterSweep;
@@ -140,7 +140,7 @@ pub struct App {
     validator: Hotkey,
     keys: teams::api_keys::KeyCache,
     prompts: PromptBook,
-    library: Option<prompts::prompt_set::Reader>,
+    prompt_set: Option<prompts::prompt_set::Reader>,
     prompt_check: PromptCheck,
     uploads: miners::upload_slots::UploadSlots,
     waiting_miners: Option<NonZero<u32>>,
@@ -183,7 +183,7 @@ impl App {
             validator,
             keys: teams::api_keys::KeyCache::new(key_secret),
             prompts,
-            library: None,
+            prompt_set: None,
             prompt_check: PromptCheck::default(),
             uploads: miners::upload_slots::UploadSlots::default(),
             waiting_miners: None,

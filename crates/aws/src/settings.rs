@@ -121,7 +121,7 @@ impl Deployment {
     pub fn app(&self, ports: Ports, host: Host, key_secret: KeySecret) -> App {
         App::new(ports, host, self.policy, self.validator, key_secret, PromptBook::default())
             .with_on_demand(self.on_demand)
-            .with_library()
+            .with_prompt_set()
             .with_worker_notes()
             .with_switches()
             .with_prompt_check(PromptCheck::new(self.refused_words.clone()))

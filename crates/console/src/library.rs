@@ -43,7 +43,7 @@ pub fn run(args: LibraryArgs) -> anyhow::Result<()> {
         let state = match &admin {
             Admin::Server(server) if only_looks => server.library().await?,
             Admin::Server(server) => server.change_library(change).await?,
-            Admin::Store(app) if only_looks => LibraryState::new(&app.object_library().await?),
+            Admin::Store(app) if only_looks => LibraryState::new(&app.library().await?),
             Admin::Store(app) => LibraryState::new(&app.change_library(change).await?),
         };
         if args.keep {

@@ -22,7 +22,7 @@ pub struct Caller {
     /// The key's stored record: its owner and limits.
     pub key: Arc<ApiKey>,
     /// The owner of the tasks that it lists and asks for: its team, or else its account.
-    pub library: KeyHash,
+    pub task_owner: KeyHash,
     /// The hash of the first key in a chain of replacements.
     pub account: KeyHash,
     /// The name of its team.
@@ -34,7 +34,7 @@ impl Caller {
         Self {
             hash,
             key: Arc::new(key),
-            library: membership.library(),
+            task_owner: membership.library(),
             account: membership.account,
             team: membership.team.map(|team| team.name.into()),
         }
@@ -52,7 +52,7 @@ impl Caller {
 
     /// A key sees its team's tasks, and its private tasks that have not moved to the team yet.
     pub fn sees_tasks_of(&self, owner: KeyHash) -> bool {
-        owner == self.library || owner == self.account
+        owner == self.task_owner || owner == self.account
     }
 }
 

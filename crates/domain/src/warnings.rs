@@ -44,8 +44,8 @@ pub(crate) fn record(task: &mut TaskModel, warning: MinerWarning) {
 }
 
 /// The seed that a miner was given, unless its generator ignored the seed.
-pub fn used_seed(id: TaskId, task: &Task, entry: &TaskMetadata, hotkey: &Hotkey) -> Option<u32> {
-    task.seed_for(id, hotkey).filter(|_| !entry.unseeded.contains(hotkey))
+pub fn used_seed(id: TaskId, task: &Task, metadata: &TaskMetadata, hotkey: &Hotkey) -> Option<u32> {
+    task.seed_for(id, hotkey).filter(|_| !metadata.unseeded.contains(hotkey))
 }
 
 /// Whether a pending source mesh is at least `secs` late. Time before the task's end does not count, because the upload waits
@@ -55,33 +55,34 @@ pub fn is_mesh_late(task: &Task, pending_since: UnixMs, secs: u64, now: UnixMs) 
 }
 
 /// Whether [`of_task`] needs the generators' errors. Ordinary tasks save that read.
-pub fn needs_generator_errors(task: &Task, entry: &TaskMetadata) -> bool {
-    unmet_request(task, entry).is_some() && failed_miners(task).next().is_some()
+pub fn needs_generator_errors(task: &Task, metadata: &TaskMetadata) -> bool {
+    unmet_request(task, metadata).is_some() && failed_miners(task).next().is_some()
 }
 
 /// All warnings of a task.
 pub fn of_task(
     task: &Task,
-    entry: &TaskMetadata,
+    metadata: &TaskMetadata,
     errors: &GeneratorErrors,
     now: UnixMs,
     policy: &Policy,
 ) -> Vec<TaskWarning> {
-    let mut warnings = shortfall_warnings(task, entry, errors, policy);
-    for MinerWarning { hotkey, code, message } in entry.warnings.iter().cloned() {
+    let mut warnings = shortfall_warnings(task, metadata, errors, policy);
+    for MinerWarning { hotkey, code, message } in metadata.warnings.iter().cloned() {
         warnings.push(TaskWarning { code, message, hotkey: Some(hotkey) });
     }
-    warnings.extend(entry.mesh_gaps.iter().filter_map(|(hotkey, gap)| mesh_warning(task, *hotkey, gap, now)));
-    warnings.extend(pending_results(task, entry, now));
+    warnings
+        .extend(metadata.mesh_gaps.iter().filter_map(|(hotkey, gap)| mesh_warning(task, *hotkey, gap, now)));
+    warnings.extend(pending_results(task, metadata, now));
     warnings
 }
 
 /// The paid jobs that may still add a result to an ended task. Ordering the task again would pay twice.
-fn pending_results(task: &Task, entry: &TaskMetadata, now: UnixMs) -> impl Iterator<Item = TaskWarning> {
+fn pending_results(task: &Task, metadata: &TaskMetadata, now: UnixMs) -> impl Iterator<Item = TaskWarning> {
     let is_recent = task.state.ended().is_some_and(|ended| now < ended.plus_secs(LATE_SECS_MAX));
     let may_grow = is_recent && takes_late_object(task);
     let unfinished = task.holders.iter().filter(move |holder| may_grow && !holder.finished);
-    unfinished.filter(|holder| has_paid(&entry.charges, holder.hotkey)).map(|holder| TaskWarning {
+    unfinished.filter(|holder| has_paid(&metadata.charges, holder.hotkey)).map(|holder| TaskWarning {
         code: RESULT_PENDING.to_owned(),
         message: "a paid job has not delivered yet; its result is added to this task if it arrives"
             .to_owned(),
@@ -106,14 +107,14 @@ fn mesh_warning(task: &Task, hotkey: Hotkey, gap: &MeshGap, now: UnixMs) -> Opti
 
 fn shortfall_warnings(
     task: &Task,
-    entry: &TaskMetadata,
+    metadata: &TaskMetadata,
     errors: &GeneratorErrors,
     policy: &Policy,
 ) -> Vec<TaskWarning> {
-    let Some(requested) = unmet_request(task, entry) else { return Vec::new() };
+    let Some(requested) = unmet_request(task, metadata) else { return Vec::new() };
     let failures = failed_miners(task).count();
     // Clients send the maximum to mean "every generator", however few the network has.
-    let is_open_ended = entry.allowed_miners.is_empty() && requested >= usize::from(policy.tasks.copies);
+    let is_open_ended = metadata.allowed_miners.is_empty() && requested >= usize::from(policy.tasks.copies);
     let cause = match failures {
         0 if is_open_ended => return Vec::new(),
         0 => "no other generator delivered before the task ended".to_owned(),
@@ -132,9 +133,9 @@ fn shortfall_warnings(
 }
 
 /// The number of results that the client asked for, by number or by naming miners, if the task has succeeded with fewer.
-fn unmet_request(task: &Task, entry: &TaskMetadata) -> Option<usize> {
-    let requested = match entry.allowed_miners.len() {
-        0 => usize::from(entry.requested_results?),
+fn unmet_request(task: &Task, metadata: &TaskMetadata) -> Option<usize> {
+    let requested = match metadata.allowed_miners.len() {
+        0 => usize::from(metadata.requested_results?),
         named => named,
     };
     let requested = requested.min(usize::from(task.copies));

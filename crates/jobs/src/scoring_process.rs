@@ -215,7 +215,7 @@ impl ScoringProcess {
 
 #[async_trait]
 impl Scorer for ScoringProcess {
-    async fn check_original(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
+    async fn check_source_mesh(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
         let header = self.header(splat, &LoadedPrompt::Text(String::new()), MetricRules::default());
         let header = JobHeader { is_original: true, prompt_bytes: glb.len() as u64, ..header };
         match self.ask(&header, [splat, glb]).await {

@@ -1,4 +1,4 @@
-//! Takes the operator's files from a bucket into the [`Library`], from which the processes of a deployment draw.
+//! Takes the operator's files from a bucket into the [`PromptSet`], from which the processes of a deployment draw.
 //!
 //! Nobody waits for an import, so a fault of a file is an error in the log, once. A faulty list leaves the earlier entries
 //! in use, and a faulty picture is left out.
@@ -10,7 +10,7 @@ use std::time::Duration;
 use futures_util::{StreamExt as _, future, stream};
 use serde::{Deserialize, Serialize};
 use sn17_app::ports::PortResult;
-use sn17_app::{Library, Pages, PromptImage, sha256};
+use sn17_app::{Pages, PromptImage, PromptSet, sha256};
 use sn17_core::policy::TaskRules;
 use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_outbound::Outbound;
@@ -46,7 +46,7 @@ pub struct OwnFile {
 /// One look at the operator's files.
 #[derive(Debug)]
 pub struct Import<'a, R, L> {
-    pub library: Library<'a>,
+    pub library: PromptSet<'a>,
     pub rules: &'a TaskRules,
     pub words: &'a RefusedWords,
     pub outbound: &'a Outbound,

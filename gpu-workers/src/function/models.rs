@@ -110,8 +110,8 @@ impl Scorer for Models {
         self.process().await.map(drop).ok_or(AGAIN_SECS)
     }
 
-    async fn check_original(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
-        self.process().await.ok_or(NO_MODELS)?.check_original(glb, splat).await
+    async fn check_source_mesh(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
+        self.process().await.ok_or(NO_MODELS)?.check_source_mesh(glb, splat).await
     }
 
     async fn score(&self, job: ScoringJob) -> Scored {

@@ -21,7 +21,7 @@ pub(crate) async fn ask(world: &World, host: usize, wish: Wish, number: u64) {
         LoadedPrompt::Text(text.clone())
     };
     let request = AddTask {
-        repeat_key: wish.is_named.then_some(text),
+        idempotency_key: wish.is_named.then_some(text),
         results: wish.results,
         ..AddTask::new(prompt, Origin::Api)
     };

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures_util::stream;
 use parking_lot::Mutex;
-use sn17_app::{Announcement, AssignedTask, OriginalError, PullAnswer, PullOptions, SubmitNotes};
+use sn17_app::{Announcement, AssignedTask, PullAnswer, PullOptions, SourceMeshError, SubmitNotes};
 use sn17_core::on_demand::paid_job::{Action, Demand, JobState, Remaining, next};
 use sn17_core::{TaskId, UnixMs};
 use sn17_domain::miner::pause::Pause;
@@ -249,7 +249,7 @@ impl Miner<'_> {
             ticket,
             file.clone(),
         ));
-        let notes = SubmitNotes { original: Some(original), ..SubmitNotes::default() };
+        let notes = SubmitNotes { source_mesh: Some(original), ..SubmitNotes::default() };
         if miners::submit_once(self.world, self.number, task, &file, &notes).await {
             self.forget();
         }
@@ -268,13 +268,15 @@ async fn confirm_original(world: Arc<World>, number: usize, task: TaskId, ticket
     loop {
         pause(ROUND_MS).await;
         let Some(process) = world.process(number) else { continue };
-        match process.run(Box::pin(process.app.next_for_original(task, &ticket))).await {
+        match process.run(Box::pin(process.app.next_for_source_mesh(task, &ticket))).await {
             Some(Ok(Next::Done)) => return world.observer.lock().confirmed(task, KEYS[number].hotkey()),
             Some(Ok(Next::Upload { .. })) => {
                 let body = stream::iter([Ok::<_, ()>(Bytes::from(file.clone()))]);
-                process.run(Box::pin(process.app.receive_original(task, &ticket, body, |_| Some(())))).await;
+                process
+                    .run(Box::pin(process.app.receive_source_mesh(task, &ticket, body, |_| Some(()))))
+                    .await;
             }
-            Some(Err(OriginalError::TaskGone | OriginalError::Refused(_))) => return,
+            Some(Err(SourceMeshError::TaskGone | SourceMeshError::Refused(_))) => return,
             Some(Ok(_) | Err(_)) | None => {}
         }
     }

@@ -85,7 +85,7 @@ impl Scorer for Models {
         }
     }
 
-    async fn check_original(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
+    async fn check_source_mesh(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
         self.compute().await;
         if glb == splat { Ok(()) } else { Err("it is another object".to_owned()) }
     }

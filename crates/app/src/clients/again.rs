@@ -7,7 +7,7 @@ use sn17_domain::warnings;
 use sn17_wire::ss58;
 
 use crate::files::blobs::whole;
-use crate::library::metadata::entry_of;
+use crate::library::metadata::metadata_of;
 use crate::ports::PortError;
 use crate::{AddTask, App, Caller, LoadedPrompt};
 
@@ -42,9 +42,9 @@ impl App {
         seed: AgainSeed,
     ) -> Result<AddTask, AgainError> {
         let task = self.task_of(caller, id).await?.ok_or(AgainError::NoTask)?;
-        let entry = entry_of(self, id, &task).await?;
+        let metadata = metadata_of(self, id, &task).await?;
         let seed = match seed {
-            AgainSeed::Same => used_seed(id, &task, &entry)?,
+            AgainSeed::Same => used_seed(id, &task, &metadata)?,
             AgainSeed::New => None,
         };
         let prompt = match &task.prompt {
@@ -56,24 +56,27 @@ impl App {
                 )
             }
         };
-        let has_default_count = entry.requested_results.is_none() && task.copies == self.policy.tasks.copies;
+        let has_default_count =
+            metadata.requested_results.is_none() && task.copies == self.policy.tasks.copies;
         let mut request = AddTask {
             results: (!has_default_count).then_some(task.copies),
             extras: Extras { seed, ..Extras::default() },
             ..AddTask::new(prompt, task.origin)
         };
         if self.regime.has_entries() {
-            request.options.labels = entry.labels;
+            request.options.labels = metadata.labels;
             request.options.miners =
-                entry.allowed_miners.iter().map(|miner| ss58::encode(&miner.hotkey)).collect();
+                metadata.allowed_miners.iter().map(|miner| ss58::encode(&miner.hotkey)).collect();
         }
         Ok(request)
     }
 }
 
-pub(super) fn used_seed(id: TaskId, task: &Task, entry: &TaskMetadata) -> Result<Option<u32>, AgainError> {
+pub(super) fn used_seed(id: TaskId, task: &Task, metadata: &TaskMetadata) -> Result<Option<u32>, AgainError> {
     match task.best() {
-        Some(best) => warnings::used_seed(id, task, entry, &best.hotkey).map(Some).ok_or(AgainError::NoSeed),
+        Some(best) => {
+            warnings::used_seed(id, task, metadata, &best.hotkey).map(Some).ok_or(AgainError::NoSeed)
+        }
         // Without a result there is nothing to reproduce, so any seed will do.
         None => Ok(task.holders.first().map_or(task.extras().seed, |first| task.seed_for(id, &first.hotkey))),
     }

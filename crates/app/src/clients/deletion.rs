@@ -13,10 +13,10 @@ use crate::files::blobs::delete_blobs;
 use crate::files::input_images::prompt_key;
 use crate::files::meshes::variants::mesh_blobs;
 use crate::files::pictures::preview_keys;
-use crate::files::source_meshes::original_blobs;
-use crate::library::archive::filed_blobs;
+use crate::files::source_meshes::source_mesh_blobs;
+use crate::library::archive::archived_blobs;
 use crate::library::keeping::blobs_of;
-use crate::library::metadata::entry_of;
+use crate::library::metadata::metadata_of;
 use crate::port_error::PortResult;
 use crate::ports::BlobKey;
 use crate::transaction::{apply_rule, transact};
@@ -53,21 +53,21 @@ pub(crate) async fn delete_any_task(app: &App, id: TaskId) -> PortResult<bool> {
     let Some(task) = view.task(id).map(|(_, task)| task.clone()) else { return Ok(false) };
     let makers: Vec<Hotkey> = filing::makers(&task).collect();
     let mut blobs: Vec<BlobKey> = makers.iter().flat_map(|hotkey| preview_keys(id, *hotkey)).collect();
-    let refused = app.refused_results(id, &task).await?;
-    let results = task.results.iter().chain(refused.iter().map(|refused| &refused.result));
+    let rejected = app.rejected_results(id, &task).await?;
+    let results = task.results.iter().chain(rejected.iter().map(|rejected| &rejected.result));
     let meshed: Vec<Hotkey> = results.map(|result| result.hotkey).collect();
     blobs.extend(mesh_blobs(app, id, &meshed).await?);
-    blobs.extend(original_blobs(app, id).await?);
+    blobs.extend(source_mesh_blobs(app, id).await?);
     for hotkey in makers {
         blobs
             .extend(transact(app, move |tx| deletion::forget_submission(tx, id, hotkey)).await?.map(BlobKey));
     }
     if Retention::of(&task).is_library() {
         // Read after the submissions, because a concurrent filing moves these names from the submissions to the entry.
-        blobs.extend(entry_of(app, id, &task).await?.uploads.into_iter().map(BlobKey));
+        blobs.extend(metadata_of(app, id, &task).await?.uploads.into_iter().map(BlobKey));
     }
     blobs.extend(blobs_of(&task));
-    blobs.extend(filed_blobs(id, &task));
+    blobs.extend(archived_blobs(id, &task));
     blobs.push(prompt_key(id));
     blobs.sort_by(|one, other| one.0.cmp(&other.0));
     blobs.dedup();
@@ -76,7 +76,7 @@ pub(crate) async fn delete_any_task(app: &App, id: TaskId) -> PortResult<bool> {
     let deleted = transact(app, move |tx| deletion::delete(tx, id)).await?;
     // It may have been kept or filed meanwhile.
     if let Some(kept) = deleted.filter(|deleted| Retention::of(deleted) != Retention::of(&task)) {
-        delete_blobs(app, &[blobs_of(&kept), filed_blobs(id, &kept)].concat()).await?;
+        delete_blobs(app, &[blobs_of(&kept), archived_blobs(id, &kept)].concat()).await?;
     }
     Ok(true)
 }

@@ -18,8 +18,8 @@ use sn17_wire::v1::{Waiting, Warning};
 
 use crate::clients::warnings::warnings_of;
 use crate::files::results::withholds_files;
-use crate::files::source_meshes::{OriginalOffer, originals_updating};
-use crate::library::metadata::entry_of;
+use crate::files::source_meshes::{SourceMeshOffer, offers_and_gaps};
+use crate::library::metadata::metadata_of;
 use crate::ports::PortResult;
 use crate::queue::follow_up::finalise;
 use crate::queue::miners::waiting_of;
@@ -43,15 +43,15 @@ pub struct TaskDetails {
     /// Whether the splats of its results cannot be fetched yet.
     pub withholds_files: bool,
     /// Only on demand, and empty in lists.
-    pub refused: Vec<RejectedResult>,
+    pub rejected: Vec<RejectedResult>,
     /// Only on demand.
     pub miner_names: BTreeMap<Hotkey, String>,
     /// Empty in lists.
-    pub originals: BTreeMap<Hotkey, OriginalOffer>,
+    pub source_meshes: BTreeMap<Hotkey, SourceMeshOffer>,
     /// What it waits for, while it is open on demand.
     pub waiting: Option<Waiting>,
     /// In a competition it has nothing but choices.
-    pub entry: TaskMetadata,
+    pub metadata: TaskMetadata,
     /// The account of the key that looks at it.
     pub viewer: KeyHash,
     /// Whether the judge cannot tell its best result from another.
@@ -62,7 +62,7 @@ pub struct TaskDetails {
 impl TaskDetails {
     /// The seed that a miner was given, unless its generator ignored the seed.
     pub fn used_seed(&self, hotkey: &Hotkey) -> Option<u32> {
-        used_seed(self.id, &self.task, &self.entry, hotkey)
+        used_seed(self.id, &self.task, &self.metadata, hotkey)
     }
 }
 
@@ -116,7 +116,7 @@ pub(crate) async fn details_of(
     caller: &Caller,
     id: TaskId,
     stored: Stored,
-    entry: TaskMetadata,
+    metadata: TaskMetadata,
 ) -> PortResult<Option<TaskDetails>> {
     let Stored { rev, expires, item: Item::Task(mut task), .. } = stored else { return Ok(None) };
     if !caller.sees(&task) {
@@ -133,10 +133,10 @@ pub(crate) async fn details_of(
     // A task that has ended by the clock alone says already what is about to be written.
     let is_expiring = task.state != TaskState::Open && !Retention::of(&task).is_library();
     let expires = expires.or_else(|| is_expiring.then(|| task.expires_after(now, &app.policy)));
-    let (withholds_files, (verdicts, refused, miner_names, originals)) =
+    let (withholds_files, (verdicts, rejected, miner_names, source_meshes)) =
         (withholds_files(app, &task), Default::default());
-    let is_too_close = are_results_too_close(app, &task, &entry);
-    let warnings = warnings_of(app, id, &task, &entry).await?;
+    let is_too_close = are_results_too_close(app, &task, &metadata);
+    let warnings = warnings_of(app, id, &task, &metadata).await?;
     Ok(Some(TaskDetails {
         id,
         rev,
@@ -145,32 +145,40 @@ pub(crate) async fn details_of(
         ahead,
         verdicts,
         withholds_files,
-        refused,
+        rejected,
         miner_names,
-        originals,
+        source_meshes,
         waiting: None,
-        entry,
+        metadata,
         viewer: caller.account,
         is_too_close,
         warnings,
     }))
 }
 
-fn are_results_too_close(app: &App, task: &Task, entry: &TaskMetadata) -> bool {
-    is_too_close(task, entry.votes.as_ref(), app.regime.close_scores())
+fn are_results_too_close(app: &App, task: &Task, metadata: &TaskMetadata) -> bool {
+    is_too_close(task, metadata.votes.as_ref(), app.regime.close_scores())
 }
 
 async fn with_verdicts(app: &App, details: Option<TaskDetails>) -> PortResult<Option<TaskDetails>> {
     let Some(details) = details else { return Ok(None) };
     let verdicts = load_verdicts(app, details.id, &details.task.results, app.now()).await?;
-    let refused = app.refused_results(details.id, &details.task).await?;
-    let mut entry = entry_of(app, details.id, &details.task).await?;
-    let originals = originals_updating(app, details.id, &details.task, &mut entry).await?;
-    let warnings = warnings_of(app, details.id, &details.task, &entry).await?;
-    let waiting = waiting_of(app, &[(details.id, &details.task, &entry)]).await?.remove(&details.id);
-    let is_too_close = are_results_too_close(app, &details.task, &entry);
-    let mut details =
-        TaskDetails { verdicts, refused, originals, waiting, entry, is_too_close, warnings, ..details };
+    let rejected = app.rejected_results(details.id, &details.task).await?;
+    let mut metadata = metadata_of(app, details.id, &details.task).await?;
+    let source_meshes = offers_and_gaps(app, details.id, &details.task, &mut metadata).await?;
+    let warnings = warnings_of(app, details.id, &details.task, &metadata).await?;
+    let waiting = waiting_of(app, &[(details.id, &details.task, &metadata)]).await?.remove(&details.id);
+    let is_too_close = are_results_too_close(app, &details.task, &metadata);
+    let mut details = TaskDetails {
+        verdicts,
+        rejected,
+        source_meshes,
+        waiting,
+        metadata,
+        is_too_close,
+        warnings,
+        ..details
+    };
     name_miners(app, std::slice::from_mut(&mut details)).await?;
     Ok(Some(details))
 }
@@ -183,7 +191,7 @@ pub(crate) async fn name_miners(app: &App, tasks: &mut [TaskDetails]) -> PortRes
     }
     let names = app.miner_names().await?;
     for details in tasks {
-        let former = details.entry.makers.iter().map(|maker| (maker.hotkey, maker.name.clone()));
+        let former = details.metadata.makers.iter().map(|maker| (maker.hotkey, maker.name.clone()));
         let holders = details.task.holders.iter().map(|holder| holder.hotkey);
         let present = holders.filter_map(|hotkey| Some((hotkey, names.get(&hotkey)?.clone())));
         details.miner_names = former.chain(present).collect();

@@ -12,7 +12,7 @@ use sn17_wire::ss58;
 use sn17_wire::v1::{Generator, GeneratorList};
 
 use crate::clients::requests::AddTaskError;
-use crate::library::metadata::entry_of;
+use crate::library::metadata::metadata_of;
 use crate::port_error::PortResult;
 use crate::queue::miners::{load_lineup, miner_statuses};
 use crate::roster::named_miners;
@@ -55,7 +55,7 @@ impl App {
 }
 
 /// The miners that a request names for a prompt of this kind, each once.
-pub(crate) async fn resolve_choice(
+pub(crate) async fn resolve_allowed_miners(
     app: &App,
     names: &[String],
     kind: PromptKind,
@@ -67,13 +67,18 @@ pub(crate) async fn resolve_choice(
         let lends = "this network lends its tasks to validators, who choose their own miners; leave it out";
         return Err(AddTaskError::WrongMiners(lends.to_owned()));
     }
-    let (miners, attendances) = try_join(named_miners(app), miner_statuses(app)).await?;
-    allowed_miners::resolve(names, kind, &miners, &attendances).map_err(AddTaskError::WrongMiners)
+    let (miners, statuses) = try_join(named_miners(app), miner_statuses(app)).await?;
+    allowed_miners::resolve(names, kind, &miners, &statuses).map_err(AddTaskError::WrongMiners)
 }
 
 /// Whether a repeated request names the miners of its task, by their names of then or of today.
-pub(crate) async fn is_same_choice(app: &App, names: &[String], id: TaskId, task: &Task) -> PortResult<bool> {
-    let first = entry_of(app, id, task).await?.allowed_miners;
+pub(crate) async fn has_same_allowed_miners(
+    app: &App,
+    names: &[String],
+    id: TaskId,
+    task: &Task,
+) -> PortResult<bool> {
+    let first = metadata_of(app, id, task).await?.allowed_miners;
     if names.is_empty() {
         return Ok(first.is_empty());
     }

@@ -11,7 +11,7 @@ use sn17_domain::task::Priority;
 use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::v1::{LibraryState, TaskOptions};
 
-use crate::clients::generators::{is_same_choice, resolve_choice};
+use crate::clients::generators::{has_same_allowed_miners, resolve_allowed_miners};
 use crate::files::blobs::put;
 use crate::files::input_images::prompt_key;
 use crate::library::quota::library_for_new_task;
@@ -32,7 +32,7 @@ pub struct AddTask {
     pub results: Option<u8>,
     /// Names the request among those of its API key. A repeated request with the same name gives the task that the first one
     /// made.
-    pub repeat_key: Option<String>,
+    pub idempotency_key: Option<String>,
     /// The URL of the client's server that is told of the task's end.
     pub webhook: Option<String>,
     /// The seed and the deliveries.
@@ -49,7 +49,7 @@ impl AddTask {
             prompt,
             origin,
             results: None,
-            repeat_key: None,
+            idempotency_key: None,
             webhook: None,
             extras: Extras::default(),
             has_mesh_mode: false,
@@ -119,8 +119,8 @@ impl App {
         let webhook = request.webhook.clone().map(|url| Webhook { url, secret: secret() });
         let id = TaskId::new(now, self.random());
         let prompt = described(&request.prompt, || prompt_key(id).0);
-        let new = NewTask { id, prompt, owner: caller.library, origin: request.origin, webhook };
-        let name = request.repeat_key.as_ref().map(|name| self.keys.request_name(&caller.account, name));
+        let new = NewTask { id, prompt, owner: caller.task_owner, origin: request.origin, webhook };
+        let name = request.idempotency_key.as_ref().map(|name| self.keys.request_name(&caller.account, name));
         let earlier = match name {
             Some(name) => task_of_request(self, name, now).await?,
             None => None,
@@ -141,7 +141,7 @@ impl App {
             return Err(AddTaskError::InFormerTeam);
         }
         let is_same = creation::is_same_request(&first, &new, results, &extras, &self.policy)
-            && Box::pin(is_same_choice(self, &miners, made, &first)).await?;
+            && Box::pin(has_same_allowed_miners(self, &miners, made, &first)).await?;
         if is_same { Ok(made) } else { Err(AddTaskError::OtherRequest) }
     }
 }
@@ -171,7 +171,7 @@ async fn take_task(
     if let Some(retry_after_secs) = quota_wait(app, caller, now) {
         return Err(AddTaskError::QuotaExceeded { retry_after_secs });
     }
-    let allowed_miners = Box::pin(resolve_choice(app, &options.miners, kind_of(&new.prompt))).await?;
+    let allowed_miners = Box::pin(resolve_allowed_miners(app, &options.miners, kind_of(&new.prompt))).await?;
     let library = library_for_new_task(app, caller).await?;
     if let Some(full) = library.filter(|library| library.fullness() == Fullness::Full) {
         return Err(AddTaskError::LibraryFull(LibraryState::new(&full).warning.unwrap_or_default()));

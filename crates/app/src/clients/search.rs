@@ -14,7 +14,7 @@ use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::ss58;
 
 use crate::clients::details::{details_of, name_miners};
-use crate::library::metadata::{as_stored, entries_of};
+use crate::library::metadata::{as_stored, metadata_of_tasks};
 use crate::ports::PortResult;
 use crate::queue::miners::waiting_of;
 use crate::records::{Record as _, RecordRange};
@@ -41,7 +41,7 @@ pub struct FoundTasks {
 struct Hit {
     id: TaskId,
     stored: Stored,
-    entry: TaskMetadata,
+    metadata: TaskMetadata,
 }
 
 #[derive(Default)]
@@ -53,7 +53,7 @@ struct Hits {
 /// What a client has asked for.
 #[derive(Clone, Copy)]
 struct Query<'a> {
-    library: KeyHash,
+    owner: KeyHash,
     filter: &'a Filter,
     before: Option<OpenPosition>,
     limit: usize,
@@ -68,16 +68,16 @@ impl App {
         before: Option<OpenPosition>,
         limit: usize,
     ) -> PortResult<FoundTasks> {
-        let query = Query { library: caller.library, filter, before, limit };
+        let query = Query { owner: caller.task_owner, filter, before, limit };
         // Only in a library that keeps every task does each have an entry with its words.
         let has_index =
             *filter != Filter::default() && self.active_library().await?.is_some_and(|library| library.keeps);
         let Hits { hits, next } =
-            if has_index { search_entries(self, query).await? } else { walk_tasks(self, query).await? };
+            if has_index { search_metadata(self, query).await? } else { walk_tasks(self, query).await? };
 
-        let details = hits.into_iter().map(|hit| details_of(self, caller, hit.id, hit.stored, hit.entry));
+        let details = hits.into_iter().map(|hit| details_of(self, caller, hit.id, hit.stored, hit.metadata));
         let mut tasks: Vec<TaskDetails> = try_join_all(details).await?.into_iter().flatten().collect();
-        let listed = Vec::from_iter(tasks.iter().map(|one| (one.id, &one.task, &one.entry)));
+        let listed = Vec::from_iter(tasks.iter().map(|one| (one.id, &one.task, &one.metadata)));
         let mut waiting = waiting_of(self, &listed).await?;
         for details in &mut tasks {
             details.waiting = waiting.remove(&details.id);
@@ -98,23 +98,23 @@ impl App {
 
 /// Reads one page of tasks, and leaves out those that the filter does not find.
 async fn walk_tasks(app: &App, query: Query<'_>) -> PortResult<Hits> {
-    let page = app.ports.ledger.tasks_of(app.now(), &query.library, query.before, query.limit).await?;
+    let page = app.ports.ledger.tasks_of(app.now(), &query.owner, query.before, query.limit).await?;
     let next = page.last().filter(|_| page.len() == query.limit).map(|(position, _)| *position);
-    let has_entry =
+    let has_metadata =
         |stored: &Stored| matches!(&stored.item, Item::Task(task) if may_have_metadata(task, &app.regime));
     let labelled: Vec<TaskId> =
-        page.iter().filter(|(_, stored)| has_entry(stored)).map(|(position, _)| position.task).collect();
-    let mut entries = entries_of(app, query.library, &labelled).await?;
+        page.iter().filter(|(_, stored)| has_metadata(stored)).map(|(position, _)| position.task).collect();
+    let mut entries = metadata_of_tasks(app, query.owner, &labelled).await?;
     let mut hits = Vec::new();
     for (OpenPosition { task: id, .. }, stored) in page {
-        let entry = entries.remove(&id).unwrap_or_default();
-        hits.extend(if_found(app, query.filter, Hit { id, stored, entry }));
+        let metadata = entries.remove(&id).unwrap_or_default();
+        hits.extend(if_found(app, query.filter, Hit { id, stored, metadata }));
     }
     Ok(Hits { hits, next })
 }
 
 /// Lets the store pick the entries that may match, and reads only their tasks.
-async fn search_entries(app: &App, query: Query<'_>) -> PortResult<Hits> {
+async fn search_metadata(app: &App, query: Query<'_>) -> PortResult<Hits> {
     let mut range = query.range();
     let mut hits = Vec::new();
     let mut tasks_read = 0;
@@ -130,9 +130,11 @@ async fn search_entries(app: &App, query: Query<'_>) -> PortResult<Hits> {
             }
             let load = LoadSpec::keys(candidates.keys().copied().map(Key::Task));
             let view = app.ports.ledger.read(app.now(), load).await?;
-            for (id, entry) in candidates.into_iter().rev() {
+            for (id, metadata) in candidates.into_iter().rev() {
                 let stored = view.get(&Key::Task(id)).cloned();
-                hits.extend(stored.and_then(|stored| if_found(app, query.filter, Hit { id, stored, entry })));
+                hits.extend(
+                    stored.and_then(|stored| if_found(app, query.filter, Hit { id, stored, metadata })),
+                );
                 tasks_read += 1;
                 if hits.len() == query.limit || tasks_read == TASKS_READ_MAX {
                     return Ok(Hits { hits, next: Some(position_of(id)) });
@@ -148,7 +150,7 @@ async fn search_entries(app: &App, query: Query<'_>) -> PortResult<Hits> {
 fn if_found(app: &App, filter: &Filter, mut hit: Hit) -> Option<Hit> {
     let Item::Task(task) = &mut hit.stored.item else { return None };
     task.state = task.state_at(app.now());
-    filter.finds(task, &hit.entry.search_entry()).then_some(hit)
+    filter.finds(task, &hit.metadata.search_entry()).then_some(hit)
 }
 
 impl Query<'_> {
@@ -177,8 +179,8 @@ impl Query<'_> {
         }
         RecordRange {
             kind: TaskMetadata::KIND,
-            after: keys::metadata(self.library, below).id,
-            last: keys::metadata(self.library, filter.since.map_or(TaskId(0), first_id_at)).id,
+            after: keys::metadata(self.owner, below).id,
+            last: keys::metadata(self.owner, filter.since.map_or(TaskId(0), first_id_at)).id,
             containing,
             examined_max: 1,
         }
@@ -195,9 +197,9 @@ fn take_candidates<'a>(
     while candidates.len() < wanted
         && let Some((name, json)) = unparsed.next()
     {
-        let entry: TaskMetadata = record::parse(name, json)?;
-        if let Some(id) = keys::task_of_metadata(name).filter(|_| filter.may_find(&entry.search_entry())) {
-            candidates.insert(id, entry);
+        let metadata: TaskMetadata = record::parse(name, json)?;
+        if let Some(id) = keys::task_of_metadata(name).filter(|_| filter.may_find(&metadata.search_entry())) {
+            candidates.insert(id, metadata);
         }
     }
     Ok(candidates)

@@ -9,8 +9,8 @@ use sn17_wire::ss58;
 use sn17_wire::v1::Warning;
 
 use crate::App;
-use crate::files::source_meshes::originals_updating;
-use crate::library::metadata::entry_of;
+use crate::files::source_meshes::offers_and_gaps;
+use crate::library::metadata::metadata_of;
 use crate::ports::PortResult;
 
 /// The warnings of a task whose entry has been read. They may quote generators, so only the task's team may see them.
@@ -18,11 +18,14 @@ pub(crate) async fn warnings_of(
     app: &App,
     id: TaskId,
     task: &Task,
-    entry: &TaskMetadata,
+    metadata: &TaskMetadata,
 ) -> PortResult<Vec<Warning>> {
-    let errors: Option<GeneratorErrors> =
-        if warnings::needs_generator_errors(task, entry) { app.record(&id.to_string()).await? } else { None };
-    let all = warnings::of_task(task, entry, &errors.unwrap_or_default(), app.now(), &app.policy);
+    let errors: Option<GeneratorErrors> = if warnings::needs_generator_errors(task, metadata) {
+        app.record(&id.to_string()).await?
+    } else {
+        None
+    };
+    let all = warnings::of_task(task, metadata, &errors.unwrap_or_default(), app.now(), &app.policy);
     Ok(all.into_iter().map(to_wire).collect())
 }
 
@@ -31,9 +34,9 @@ pub(crate) async fn load_warnings(app: &App, id: TaskId, task: &Task) -> PortRes
     if !app.takes_labels(task) {
         return Ok(Vec::new());
     }
-    let mut entry = entry_of(app, id, task).await?;
-    originals_updating(app, id, task, &mut entry).await?;
-    warnings_of(app, id, task, &entry).await
+    let mut metadata = metadata_of(app, id, task).await?;
+    offers_and_gaps(app, id, task, &mut metadata).await?;
+    warnings_of(app, id, task, &metadata).await
 }
 
 fn to_wire(TaskWarning { code, message, hotkey }: TaskWarning) -> Warning {

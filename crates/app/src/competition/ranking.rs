@@ -131,7 +131,7 @@ async fn ranking_of(app: &App, mut leaderboard: Leaderboard) -> PortResult<Ranki
         Some((opinions, rules)) => opinions.precedence(&performances, rules),
         None => Precedence::default(),
     };
-    let people = opinions.as_ref().map(|opinions| opinions.peoples_choices(&precedence));
+    let people = opinions.as_ref().map(|opinions| opinions.vote_summary(&precedence));
     let rows = rows.into_iter().zip(&leaderboard.rows).map(|(row, miner)| {
         let performance = performances.remove(&row.hotkey).unwrap_or_default();
         let work = opinions.as_ref().map(|opinions| WorkFigures {
@@ -143,7 +143,7 @@ async fn ranking_of(app: &App, mut leaderboard: Leaderboard) -> PortResult<Ranki
             median_secs: performance.median_ms().map(|ms| Duration::from_millis(ms).as_secs_f64()),
             margin: opinions.judges_margin(miner),
             level_with: opinions.level_for_the_judge(miner),
-            people: opinions.peoples_rating(miner.hotkey),
+            people: opinions.vote_rating(miner.hotkey),
         });
         let name = names.remove(&miner.hotkey);
         RankedMiner { row, name, work }

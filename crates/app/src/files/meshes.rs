@@ -19,7 +19,7 @@ use sn17_splat::{Limits, MeshFormat, MeshOptions};
 
 use crate::App;
 use crate::files::blobs::{blob_if_any, put, whole};
-use crate::files::meshes::variants::count_choice;
+use crate::files::meshes::variants::count_variant;
 use crate::files::results::withholds_files;
 use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
 
@@ -47,7 +47,7 @@ pub enum NoMesh {
     NoSurface,
     /// The task was deleted while the request waited.
     Deleted,
-    TooManyChoices,
+    TooManyVariants,
 }
 
 impl NoMesh {
@@ -59,7 +59,7 @@ impl NoMesh {
                 "this host makes no meshes: ask the network's main address, or fetch splat.spz and run `sn17 spz mesh`"
             }
             Self::Deleted => "the task has been deleted",
-            Self::TooManyChoices => {
+            Self::TooManyVariants => {
                 "too many variants of this mesh have been made: leave out `triangles`, `size` and `origin`, or fetch splat.spz and run `sn17 spz mesh`"
             }
             Self::Busy => "too many meshes are being made",
@@ -177,8 +177,8 @@ pub(crate) async fn make_mesh(
         return Ok(Ok(()));
     }
     app.ports.blobs.check_room().await?;
-    if !count_choice(app, id, result.hotkey, request).await? {
-        return Ok(Err(NoMesh::TooManyChoices));
+    if !count_variant(app, id, result.hotkey, request).await? {
+        return Ok(Err(NoMesh::TooManyVariants));
     }
     let surface_key = request.surface_key(id, result.hotkey);
     let (source, is_surface) = if let Some(surface) = blob_if_any(app, &surface_key).await? {

@@ -12,7 +12,7 @@ pub enum FileKind {
     Splat(Export),
     Mesh(MeshFormat),
     /// Its generator's own mesh.
-    Original,
+    SourceMesh,
 }
 
 impl FileKind {
@@ -31,7 +31,7 @@ impl FileKind {
         ("mesh.3mf", Self::Mesh(MeshFormat::ThreeMf)),
         ("mesh.usdz", Self::Mesh(MeshFormat::Usdz)),
         ("mesh.zip", Self::Mesh(MeshFormat::ObjZip)),
-        ("original.glb", Self::Original),
+        ("original.glb", Self::SourceMesh),
         ("front.png", Self::Picture(Picture::Front)),
         ("grid.png", Self::Picture(Picture::Grid)),
         ("turntable.webp", Self::Picture(Picture::Turntable)),

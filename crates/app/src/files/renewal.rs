@@ -9,7 +9,7 @@ use sn17_core::{TaskId, UnixMs};
 use crate::App;
 use crate::files::blobs::{blob_if_any, copy};
 use crate::files::pictures::bundle_key;
-use crate::files::source_meshes::renew_originals;
+use crate::files::source_meshes::renew_source_meshes;
 use crate::port_error::PortResult;
 use crate::ports::BlobKey;
 use crate::transaction::apply_rule;
@@ -26,7 +26,7 @@ pub(crate) async fn renew(app: &App, id: TaskId, task: &Task, as_of: UnixMs) -> 
         let splats = apply_rule(app, as_of, clockless::load_submissions(id, task), decide).await?;
         blobs.extend(splats.into_iter().map(BlobKey));
         blobs.extend(task.holders.iter().map(|holder| bundle_key(id, holder.hotkey)));
-        blobs.extend(renew_originals(app, id, as_of).await?);
+        blobs.extend(renew_source_meshes(app, id, as_of).await?);
     }
     renew_blobs(app, blobs).await
 }

@@ -11,7 +11,7 @@ use crate::ports::{BlobKey, BlobRead, PortResult};
 
 impl App {
     /// None under other policies.
-    pub async fn refused_results(&self, id: TaskId, task: &Task) -> PortResult<Vec<RejectedResult>> {
+    pub async fn rejected_results(&self, id: TaskId, task: &Task) -> PortResult<Vec<RejectedResult>> {
         let load = results::load_rejected(id, task, &self.regime);
         if load.keys.is_empty() {
             return Ok(Vec::new());

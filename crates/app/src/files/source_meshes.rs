@@ -22,7 +22,7 @@ const WAIT_SECS: u64 = 12;
 const POLL_MS: u64 = 400;
 
 #[derive(Clone, Copy, Debug)]
-pub struct OriginalOffer {
+pub struct SourceMeshOffer {
     pub bytes: u64,
     /// Whether it has arrived and passed its check.
     pub is_ready: bool,
@@ -31,21 +31,25 @@ pub struct OriginalOffer {
 
 impl App {
     /// The originals of a task's results, refused ones included, that are ready or on their way, by miner.
-    pub async fn originals(&self, id: TaskId, task: &Task) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
-        originals_updating(self, id, task, &mut TaskMetadata::default()).await
+    pub async fn source_meshes(
+        &self,
+        id: TaskId,
+        task: &Task,
+    ) -> PortResult<BTreeMap<Hotkey, SourceMeshOffer>> {
+        offers_and_gaps(self, id, task, &mut TaskMetadata::default()).await
     }
 
     /// A result's original, after a short wait if it is on its way.
-    pub async fn result_original(
+    pub async fn result_source_mesh(
         &self,
         id: TaskId,
         task: &Task,
         result: &TaskResult,
     ) -> PortResult<Option<(BlobKey, BlobRead)>> {
         let until = self.now().plus_secs(WAIT_SECS);
-        while let Some(offer) = self.originals(id, task).await?.remove(&result.hotkey) {
+        while let Some(offer) = self.source_meshes(id, task).await?.remove(&result.hotkey) {
             if offer.is_ready {
-                let key = kept_original_key(&result.blob)
+                let key = kept_source_mesh_key(&result.blob)
                     .filter(|_| offer.is_kept)
                     .unwrap_or_else(|| checked_key(id, result.hotkey));
                 return Ok(blob_if_any(self, &key).await?.map(|blob| (key, blob)));
@@ -61,19 +65,19 @@ impl App {
 }
 
 /// Like [`App::originals`]. The same read brings the mesh gaps in `entry` up to date.
-pub(crate) async fn originals_updating(
+pub(crate) async fn offers_and_gaps(
     app: &App,
     id: TaskId,
     task: &Task,
-    entry: &mut TaskMetadata,
-) -> PortResult<BTreeMap<Hotkey, OriginalOffer>> {
+    metadata: &mut TaskMetadata,
+) -> PortResult<BTreeMap<Hotkey, SourceMeshOffer>> {
     let has_any = task.holders.iter().any(|holder| results::is_delivered(task, holder.hotkey, &app.regime));
     if !has_any || withholds_files(app, task) {
         return Ok(BTreeMap::new());
     }
-    let mut all = stored_originals(app, id).await?;
+    let mut all = stored_source_meshes(app, id).await?;
     if stored::has_labels(task, &app.regime) {
-        entry.update_mesh_gaps(&all);
+        metadata.update_mesh_gaps(&all);
     }
     all.retain(|one| {
         source_meshes::is_offered(one, task, app.now(), &app.policy)
@@ -83,7 +87,11 @@ pub(crate) async fn originals_updating(
         let is_kept = one.stage == MeshStage::Kept;
         (
             one.hotkey,
-            OriginalOffer { bytes: one.bytes, is_ready: is_kept || one.stage == MeshStage::Checked, is_kept },
+            SourceMeshOffer {
+                bytes: one.bytes,
+                is_ready: is_kept || one.stage == MeshStage::Checked,
+                is_kept,
+            },
         )
     });
     Ok(offers.collect())
@@ -99,15 +107,15 @@ pub(crate) async fn store_mesh_gaps(app: &App, id: TaskId, task: &Task) -> PortR
 }
 
 /// Starts the lifetime of a task's originals anew, and returns the blobs that they may have. `as_of` is when they still counted.
-pub(crate) async fn renew_originals(app: &App, id: TaskId, as_of: UnixMs) -> PortResult<Vec<BlobKey>> {
+pub(crate) async fn renew_source_meshes(app: &App, id: TaskId, as_of: UnixMs) -> PortResult<Vec<BlobKey>> {
     let now = app.now();
     transact_at(app, as_of, move |tx| source_meshes::renew(tx, id, now)).await?;
-    original_blobs(app, id).await
+    source_mesh_blobs(app, id).await
 }
 
 /// The blobs that a task's originals may have outside of the folder `kept`.
-pub(crate) async fn original_blobs(app: &App, id: TaskId) -> PortResult<Vec<BlobKey>> {
-    let all = stored_originals(app, id).await?;
+pub(crate) async fn source_mesh_blobs(app: &App, id: TaskId) -> PortResult<Vec<BlobKey>> {
+    let all = stored_source_meshes(app, id).await?;
     Ok(all.iter().flat_map(|one| [upload_key(id, one.hotkey), checked_key(id, one.hotkey)]).collect())
 }
 
@@ -121,19 +129,23 @@ pub(crate) fn checked_key(task: TaskId, hotkey: Hotkey) -> BlobKey {
 }
 
 /// None unless the splat is kept or filed.
-pub(crate) fn kept_original_key(splat: &str) -> Option<BlobKey> {
+pub(crate) fn kept_source_mesh_key(splat: &str) -> Option<BlobKey> {
     beside_kept(splat, "original.glb")
 }
 
-pub(crate) async fn stored_originals(app: &App, task: TaskId) -> PortResult<Vec<SourceMesh>> {
+pub(crate) async fn stored_source_meshes(app: &App, task: TaskId) -> PortResult<Vec<SourceMesh>> {
     let now = app.now();
-    let mut meshes = originals_as_of(app, task, now).await?;
+    let mut meshes = source_meshes_as_of(app, task, now).await?;
     meshes.retain(|mesh| !mesh.is_expired(now));
     Ok(meshes)
 }
 
 /// All source meshes in the task's record, unless the whole record had expired by `as_of`.
-pub(crate) async fn originals_as_of(app: &App, task: TaskId, as_of: UnixMs) -> PortResult<Vec<SourceMesh>> {
+pub(crate) async fn source_meshes_as_of(
+    app: &App,
+    task: TaskId,
+    as_of: UnixMs,
+) -> PortResult<Vec<SourceMesh>> {
     let found = records::read(&*app.ports.ledger, as_of, &keys::source_meshes(task).id).await?;
     Ok(found.map(|found| found.value).unwrap_or_default())
 }

@@ -8,7 +8,7 @@ use sn17_domain::task::Retention;
 
 use crate::App;
 use crate::ports::PortResult;
-use crate::teams::finding::libraries_of_keys;
+use crate::teams::finding::task_owners;
 use crate::transaction::transact;
 
 /// Number of tasks that one call looks at.
@@ -17,7 +17,8 @@ const PAGE_TASKS: usize = 20;
 /// How far an adoption has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AdoptionCursor {
-    library: KeyHash,
+    #[serde(rename = "library")]
+    owner: KeyHash,
     before: Option<OpenPosition>,
 }
 
@@ -33,11 +34,11 @@ pub struct Adopted {
 impl App {
     /// Admits the next page of the tasks that valid keys can see. It is safe to repeat.
     pub async fn adopt_tasks(&self, cursor: Option<AdoptionCursor>) -> PortResult<Adopted> {
-        let libraries = libraries_of_keys(self).await?;
-        let start_of = |library: &KeyHash| AdoptionCursor { library: *library, before: None };
+        let owners = task_owners(self).await?;
+        let start_of = |owner: &KeyHash| AdoptionCursor { owner: *owner, before: None };
         let mut adopted = Adopted::default();
-        let Some(cursor) = cursor.or_else(|| libraries.first().map(start_of)) else { return Ok(adopted) };
-        let page = self.ports.ledger.tasks_of(self.now(), &cursor.library, cursor.before, PAGE_TASKS).await?;
+        let Some(cursor) = cursor.or_else(|| owners.first().map(start_of)) else { return Ok(adopted) };
+        let page = self.ports.ledger.tasks_of(self.now(), &cursor.owner, cursor.before, PAGE_TASKS).await?;
         for (position, stored) in &page {
             if let Item::Task(task) = &stored.item
                 && !Retention::of(task).is_library()
@@ -49,7 +50,7 @@ impl App {
         }
         adopted.next = match page.get(PAGE_TASKS - 1) {
             Some((last, _)) => Some(AdoptionCursor { before: Some(*last), ..cursor }),
-            None => libraries.iter().find(|library| **library > cursor.library).map(start_of),
+            None => owners.iter().find(|owner| **owner > cursor.owner).map(start_of),
         };
         Ok(adopted)
     }

@@ -12,13 +12,13 @@ use sn17_wire::v1::LibraryState;
 use crate::App;
 use crate::files::blobs::{blob_if_any, copy_if_any, delete_blobs};
 use crate::files::pictures::{PICTURES, kept_key, picture_beside};
-use crate::files::source_meshes::{checked_key, kept_original_key, originals_as_of};
+use crate::files::source_meshes::{checked_key, kept_source_mesh_key, source_meshes_as_of};
 use crate::ports::{BlobKey, PortResult};
 use crate::retry::{self, ATTEMPTS_MAX, Attempt};
 use crate::transaction::{apply_rule, latest_task, transact_at};
 
 /// Every blob that a filing of this task may have written, also one that a crash has cut off.
-pub(crate) fn filed_blobs(id: TaskId, task: &Task) -> Vec<BlobKey> {
+pub(crate) fn archived_blobs(id: TaskId, task: &Task) -> Vec<BlobKey> {
     let mut blobs = Vec::new();
     if !Retention::of(task).is_library() {
         return blobs;
@@ -33,15 +33,15 @@ pub(crate) fn filed_blobs(id: TaskId, task: &Task) -> Vec<BlobKey> {
 /// A kept or filed splat with its pictures and its original.
 fn blobs_beside(splat: &str) -> Vec<BlobKey> {
     let pictures = PICTURES.into_iter().filter_map(|picture| kept_key(splat, picture));
-    pictures.chain(kept_original_key(splat)).chain([BlobKey(splat.to_owned())]).collect()
+    pictures.chain(kept_source_mesh_key(splat)).chain([BlobKey(splat.to_owned())]).collect()
 }
 
 /// Does nothing unless the task is in the library and has ended.
-pub(crate) async fn file_task(app: &App, id: TaskId) -> PortResult<()> {
-    retry::until_done("a task", ATTEMPTS_MAX, || try_to_file(app, id)).await
+pub(crate) async fn archive_task(app: &App, id: TaskId) -> PortResult<()> {
+    retry::until_done("a task", ATTEMPTS_MAX, || try_to_archive(app, id)).await
 }
 
-async fn try_to_file(app: &App, id: TaskId) -> PortResult<Attempt<()>> {
+async fn try_to_archive(app: &App, id: TaskId) -> PortResult<Attempt<()>> {
     let Some(ended) = latest_task(app, id).await?.and_then(|task| task.state.ended()) else {
         return Ok(Attempt::Done(()));
     };
@@ -53,12 +53,12 @@ async fn try_to_file(app: &App, id: TaskId) -> PortResult<Attempt<()>> {
     let planned = plan.clone();
     let now = app.now();
     match transact_at(app, ended, move |tx| archive::commit(tx, &planned, &copies, now)).await? {
-        Filed::Gone => return delete_blobs(app, &filed_blobs(id, &plan.task)).await.map(Attempt::Done),
+        Filed::Gone => return delete_blobs(app, &archived_blobs(id, &plan.task)).await.map(Attempt::Done),
         Filed::Outdated => return Ok(Attempt::Outdated),
         Filed::Done => {}
     }
     delete_kept_copies(app, &plan).await?;
-    if has_grown && let Some(warning) = LibraryState::new(&app.object_library().await?).warning {
+    if has_grown && let Some(warning) = LibraryState::new(&app.library().await?).warning {
         tracing::warn!("{warning}");
     }
     // One commit takes only so many results, and the rest needs a new plan.
@@ -72,16 +72,16 @@ async fn copy_into_library(app: &App, plan: &Plan, as_of: UnixMs) -> PortResult<
         copies.bytes += copy_needed(app, id, picture, Some(BlobKey(filing::prompt_blob(id)))).await?;
     }
     for LooseObject { hotkey, blob } in &plan.objects {
-        let filed = filing::splat_blob(id, hotkey);
+        let archived = filing::splat_blob(id, hotkey);
         for picture in PICTURES {
             let from = picture_beside(app, id, *hotkey, blob, picture).await?;
-            copies.bytes += copy_if_any(app, from, kept_key(&filed, picture)).await?;
+            copies.bytes += copy_if_any(app, from, kept_key(&archived, picture)).await?;
         }
-        copies.bytes += copy_needed(app, id, blob, Some(BlobKey(filed))).await?;
+        copies.bytes += copy_needed(app, id, blob, Some(BlobKey(archived))).await?;
     }
-    for LooseObject { hotkey, blob } in loose_originals(app, plan, as_of).await? {
-        let filed = kept_original_key(&filing::splat_blob(id, &hotkey));
-        let bytes = copy_needed(app, id, &blob, filed).await?;
+    for LooseObject { hotkey, blob } in unarchived_source_meshes(app, plan, as_of).await? {
+        let archived = kept_source_mesh_key(&filing::splat_blob(id, &hotkey));
+        let bytes = copy_needed(app, id, &blob, archived).await?;
         copies.bytes += bytes;
         if bytes > 0 {
             copies.source_meshes.push(hotkey);
@@ -111,14 +111,18 @@ async fn delete_kept_copies(app: &App, plan: &Plan) -> PortResult<()> {
 }
 
 /// The checked originals that are not in the library yet, and where they lie.
-pub(crate) async fn loose_originals(app: &App, plan: &Plan, as_of: UnixMs) -> PortResult<Vec<LooseObject>> {
+pub(crate) async fn unarchived_source_meshes(
+    app: &App,
+    plan: &Plan,
+    as_of: UnixMs,
+) -> PortResult<Vec<LooseObject>> {
     let mut loose = Vec::new();
-    for SourceMesh { hotkey, stage, .. } in originals_as_of(app, plan.id, as_of).await? {
+    for SourceMesh { hotkey, stage, .. } in source_meshes_as_of(app, plan.id, as_of).await? {
         let moved_splat = plan.objects.iter().find(|object| object.hotkey == hotkey);
         let blob = match stage {
             MeshStage::Checked => Some(checked_key(plan.id, hotkey)),
             // It lies beside its splat, and moves with that.
-            MeshStage::Kept => moved_splat.and_then(|splat| kept_original_key(&splat.blob)),
+            MeshStage::Kept => moved_splat.and_then(|splat| kept_source_mesh_key(&splat.blob)),
             MeshStage::Announced | MeshStage::Uploaded | MeshStage::Refused(_) => None,
         };
         loose.extend(blob.map(|blob| LooseObject { hotkey, blob: blob.0 }));

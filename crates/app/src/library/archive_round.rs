@@ -10,7 +10,7 @@ use sn17_domain::task::metadata::TaskMetadata;
 
 use crate::App;
 use crate::files::renewal::renew_late_results;
-use crate::library::archive::file_task;
+use crate::library::archive::archive_task;
 use crate::library::metadata::as_stored;
 use crate::ports::PortResult;
 use crate::records::{self, ONLY, Record, RecordRange};
@@ -19,22 +19,22 @@ use crate::records::{self, ONLY, Record, RecordRange};
 const BEFORE_ALL: &str = "!";
 const BEHIND_ALL: &str = "~";
 /// Number of entries that one sweep looks at, and of the unfiled tasks among them that it reads.
-const ENTRIES_MAX: usize = 2000;
+const RECORDS_MAX: usize = 2000;
 const TASKS_MAX: usize = 100;
 /// Number of tasks that one sweep files, since an edge may make only so many calls.
-const FILINGS_MAX: usize = 4;
+const ARCHIVED_MAX: usize = 4;
 
 /// For the start of a network's only process, before it deletes old files.
-pub(crate) async fn file_all(app: &App) -> PortResult<()> {
+pub(crate) async fn archive_all(app: &App) -> PortResult<()> {
     let mut after = Some(BEFORE_ALL.to_owned());
     while let Some(position) = after {
-        after = file_some(app, position).await?;
+        after = archive_page(app, position).await?;
     }
     Ok(())
 }
 
 /// Goes on with the round that is under way, or begins one if that is due.
-pub(crate) async fn advance_filing_round(app: &App) -> PortResult<()> {
+pub(crate) async fn advance_archive_round(app: &App) -> PortResult<()> {
     let stored = records::read::<Round>(&*app.ports.ledger, app.now(), ONLY).await?;
     let revision = stored.as_ref().map(|stored| stored.rev);
     let mut round = stored.map(|stored| stored.value).unwrap_or_default();
@@ -42,44 +42,44 @@ pub(crate) async fn advance_filing_round(app: &App) -> PortResult<()> {
         round = Round { began: app.now(), after: Some(BEFORE_ALL.to_owned()) };
     }
     let Some(after) = round.after else { return Ok(()) };
-    round.after = file_some(app, after).await?;
+    round.after = archive_page(app, after).await?;
     // If another sweep has written it meanwhile, that one has done the same work.
     records::write(&*app.ports.ledger, app.now(), ONLY, revision, Some(&round)).await.map(drop)
 }
 
 /// Returns the last entry that it has visited, or none after the last of all.
-async fn file_some(app: &App, after: String) -> PortResult<Option<String>> {
+async fn archive_page(app: &App, after: String) -> PortResult<Option<String>> {
     let range = RecordRange {
         kind: TaskMetadata::KIND,
         after,
         last: BEHIND_ALL.to_owned(),
         containing: vec![vec![as_stored(&Shelving::Unfiled)]],
-        examined_max: ENTRIES_MAX,
+        examined_max: RECORDS_MAX,
     };
     let page = app.ports.ledger.page_of_records(app.now(), &range).await?;
-    let entries: Vec<&String> = page.found.keys().take(TASKS_MAX).collect();
-    if entries.is_empty() {
+    let record_ids: Vec<&String> = page.found.keys().take(TASKS_MAX).collect();
+    if record_ids.is_empty() {
         return Ok(page.resume);
     }
-    let keys = entries.iter().filter_map(|entry| keys::task_of_metadata(entry)).map(Key::Task);
+    let keys = record_ids.iter().filter_map(|record_id| keys::task_of_metadata(record_id)).map(Key::Task);
     let view = app.ports.ledger.read(app.now(), LoadSpec::keys(keys)).await?;
     let has_ended = |id: &TaskId| view.task(*id).is_some_and(|(_, task)| task.state != TaskState::Open);
-    let mut filings = 0;
-    for (visited, entry) in (1..).zip(entries) {
-        if let Some(id) = keys::task_of_metadata(entry).filter(has_ended) {
-            filings += 1;
+    let mut archived = 0;
+    for (visited, record_id) in (1..).zip(record_ids) {
+        if let Some(id) = keys::task_of_metadata(record_id).filter(has_ended) {
+            archived += 1;
             if let Some((_, task)) = view.task(id)
                 && let Err(error) = renew_late_results(app, id, task).await
             {
                 tracing::error!(task.id = %id, %error, "a late result cannot be renewed, and may expire before it is scored");
             }
             // One damaged file must not keep the other tasks out.
-            if let Err(error) = file_task(app, id).await {
+            if let Err(error) = archive_task(app, id).await {
                 tracing::error!(task.id = %id, %error, "a task cannot be copied into the library; its files expire two days after its end");
             }
         }
-        if filings == FILINGS_MAX || visited == TASKS_MAX {
-            return Ok(Some(entry.clone()));
+        if archived == ARCHIVED_MAX || visited == TASKS_MAX {
+            return Ok(Some(record_id.clone()));
         }
     }
     Ok(page.resume)

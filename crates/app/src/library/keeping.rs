@@ -10,8 +10,8 @@ use sn17_wire::v1::Storage;
 
 use crate::files::blobs::{blob_if_any, copy_if_any, delete_blobs};
 use crate::files::pictures::{PICTURES, kept_key};
-use crate::files::source_meshes::{kept_original_key, original_blobs, store_mesh_gaps};
-use crate::library::archive::file_task;
+use crate::files::source_meshes::{kept_source_mesh_key, source_mesh_blobs, store_mesh_gaps};
+use crate::library::archive::archive_task;
 use crate::ports::{BlobKey, PortResult};
 use crate::retry::{self, ATTEMPTS_MAX, Attempt};
 use crate::transaction::transact_at;
@@ -23,26 +23,27 @@ impl App {
     /// # Errors
     /// Those of the ports; the call can be repeated.
     pub async fn keep_task(&self, caller: &Caller, id: TaskId) -> PortResult<Result<(), NotKept>> {
-        let kept = keep_files(self, caller.library, id).await?;
+        let kept = keep_files(self, caller.task_owner, id).await?;
         if kept.is_ok() {
-            keep_late_originals(self, caller.library, id).await?;
+            keep_late_source_meshes(self, caller.task_owner, id).await?;
         }
         Ok(kept)
     }
 
     /// What the caller keeps, and may keep.
     pub async fn storage(&self, caller: &Caller) -> PortResult<Storage> {
-        let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Storage(caller.library)])).await?;
+        let view =
+            self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Storage(caller.task_owner)])).await?;
         Ok(Storage {
-            used_bytes: view.kept_bytes(caller.library, self.now()),
+            used_bytes: view.kept_bytes(caller.task_owner, self.now()),
             limit_bytes: self.policy.tasks.kept_bytes_max,
         })
     }
 }
 
 /// Adds the originals that have passed their check since the task's files were copied, if the storage has room.
-pub(crate) async fn keep_late_originals(app: &App, owner: KeyHash, id: TaskId) -> PortResult<()> {
-    if !original_blobs(app, id).await?.is_empty()
+pub(crate) async fn keep_late_source_meshes(app: &App, owner: KeyHash, id: TaskId) -> PortResult<()> {
+    if !source_mesh_blobs(app, id).await?.is_empty()
         && let Err(reason) = keep_files(app, owner, id).await?
     {
         tracing::warn!(task.id = %id, %reason, "a generator's mesh is not kept with its task");
@@ -54,7 +55,7 @@ pub(crate) async fn keep_late_originals(app: &App, owner: KeyHash, id: TaskId) -
 /// has room.
 pub(crate) async fn keep_late_results(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
     if Retention::of(task).is_library() {
-        return file_task(app, id).await;
+        return archive_task(app, id).await;
     }
     let may_have_late_results =
         app.regime.presence_rules().is_some() && Retention::of(task) != Retention::Expires;
@@ -78,30 +79,30 @@ async fn try_to_keep_files(
     let view = app.ports.ledger.read(now, LoadSpec::keys([Key::Task(id), Key::Storage(owner)])).await?;
     let Some((stored, task)) = view.task(id) else { return Ok(Attempt::Done(Err(NotKept::NoResult))) };
     if Retention::of(task).is_library() {
-        return file_task(app, id).await.map(|()| Attempt::Done(Ok(())));
+        return archive_task(app, id).await.map(|()| Attempt::Done(Ok(())));
     }
     store_mesh_gaps(app, id, task).await?;
-    let mut originals = app.originals(id, task).await?;
+    let mut source_meshes = app.source_meshes(id, task).await?;
     let is_result = |hotkey: &Hotkey| task.results.iter().any(|result| result.hotkey == *hotkey);
-    originals.retain(|hotkey, original| original.is_ready && is_result(hotkey));
+    source_meshes.retain(|hotkey, source_mesh| source_mesh.is_ready && is_result(hotkey));
     let sizes = task
         .results
         .iter()
         .map(|result| result.bytes)
-        .chain(originals.values().map(|original| original.bytes));
+        .chain(source_meshes.values().map(|source_mesh| source_mesh.bytes));
     let (checked, until) =
         (keeping::check(&view, task, sizes.sum(), now, &rules), keeping::until(now, &rules));
     let has_all_files = task.results.iter().all(|result| result.blob.starts_with(keeping::FOLDER))
-        && originals.values().all(|original| original.is_kept);
+        && source_meshes.values().all(|source_mesh| source_mesh.is_kept);
     let is_kept_already = stored.expires >= Some(until) && has_all_files;
     if checked.is_err() || is_kept_already {
         return Ok(Attempt::Done(checked));
     }
     // What is kept already is copied onto itself, which makes it new for the store.
     let renamed = keeping::renamed(id, task);
-    let originals = Vec::from_iter(originals.into_keys());
-    let bytes = copy_files(app, id, task, &renamed, &originals).await?;
-    let copies = KeptCopies { task: task.clone(), bytes, source_meshes: originals };
+    let source_meshes = Vec::from_iter(source_meshes.into_keys());
+    let bytes = copy_files(app, id, task, &renamed, &source_meshes).await?;
+    let copies = KeptCopies { task: task.clone(), bytes, source_meshes };
     match transact_at(app, now, move |tx| retention::keep(tx, id, &copies)).await? {
         KeepOutcome::Kept => Ok(Attempt::Done(Ok(()))),
         KeepOutcome::Outdated => Ok(Attempt::Outdated),
@@ -120,15 +121,15 @@ async fn copy_files(
     id: TaskId,
     task: &Task,
     kept: &Task,
-    originals: &[Hotkey],
+    source_meshes: &[Hotkey],
 ) -> PortResult<u64> {
     let mut bytes = 0;
     for (result, kept) in task.results.iter().zip(&kept.results) {
         let splat = blob_if_any(app, &BlobKey(result.blob.clone())).await?;
         bytes += copy_if_any(app, splat, Some(BlobKey(kept.blob.clone()))).await?;
-        if originals.contains(&result.hotkey) {
-            let original = app.result_original(id, task, result).await?.map(|(_, blob)| blob);
-            bytes += copy_if_any(app, original, kept_original_key(&kept.blob)).await?;
+        if source_meshes.contains(&result.hotkey) {
+            let source_mesh = app.result_source_mesh(id, task, result).await?.map(|(_, blob)| blob);
+            bytes += copy_if_any(app, source_mesh, kept_source_mesh_key(&kept.blob)).await?;
         }
         for picture in PICTURES {
             let from = app.result_picture(id, result, picture).await?;
@@ -143,7 +144,7 @@ pub(crate) fn blobs_of(task: &Task) -> Vec<BlobKey> {
     let mut blobs = Vec::from_iter(prompt_blob(task));
     for result in &task.results {
         blobs.push(BlobKey(result.blob.clone()));
-        blobs.extend(kept_original_key(&result.blob));
+        blobs.extend(kept_source_mesh_key(&result.blob));
         blobs.extend(PICTURES.into_iter().filter_map(|picture| kept_key(&result.blob, picture)));
     }
     blobs

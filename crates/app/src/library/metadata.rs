@@ -38,7 +38,7 @@ impl App {
 }
 
 /// An empty one if the task has none.
-pub(crate) async fn entry_of(app: &App, id: TaskId, task: &Task) -> PortResult<TaskMetadata> {
+pub(crate) async fn metadata_of(app: &App, id: TaskId, task: &Task) -> PortResult<TaskMetadata> {
     if !stored::may_have_metadata(task, &app.regime) {
         return Ok(TaskMetadata::default());
     }
@@ -46,31 +46,31 @@ pub(crate) async fn entry_of(app: &App, id: TaskId, task: &Task) -> PortResult<T
 }
 
 /// The entries of tasks that follow each other in a library, mostly with one call.
-pub(crate) async fn entries_of(
+pub(crate) async fn metadata_of_tasks(
     app: &App,
-    library: KeyHash,
+    owner: KeyHash,
     tasks: &[TaskId],
 ) -> PortResult<BTreeMap<TaskId, TaskMetadata>> {
-    let mut entries = BTreeMap::new();
-    let Some((latest, oldest)) = tasks.iter().max().zip(tasks.iter().min()) else { return Ok(entries) };
+    let mut by_task = BTreeMap::new();
+    let Some((latest, oldest)) = tasks.iter().max().zip(tasks.iter().min()) else { return Ok(by_task) };
     let range = RecordRange {
         kind: TaskMetadata::KIND,
-        after: keys::metadata(library, TaskId(latest.0.saturating_add(1))).id,
-        last: keys::metadata(library, *oldest).id,
+        after: keys::metadata(owner, TaskId(latest.0.saturating_add(1))).id,
+        last: keys::metadata(owner, *oldest).id,
         containing: Vec::new(),
         examined_max: tasks.len() + STRANGERS_MAX,
     };
     let page = app.ports.ledger.page_of_records(app.now(), &range).await?;
     let mut unread = Vec::new();
     for task in tasks.iter().copied() {
-        let name = keys::metadata(library, task).id;
+        let name = keys::metadata(owner, task).id;
         if let Some(json) = page.found.get(&name) {
-            entries.insert(task, record::parse(&name, json)?);
+            by_task.insert(task, record::parse(&name, json)?);
         } else if page.resume.as_ref().is_some_and(|resume| name > *resume) {
             unread.push((task, name));
         }
     }
     let found = try_join_all(unread.iter().map(|(_, name)| app.record(name))).await?;
-    entries.extend(unread.into_iter().zip(found).filter_map(|((task, _), entry)| Some((task, entry?))));
-    Ok(entries)
+    by_task.extend(unread.into_iter().zip(found).filter_map(|((task, _), metadata)| Some((task, metadata?))));
+    Ok(by_task)
 }

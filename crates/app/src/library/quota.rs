@@ -7,7 +7,7 @@ use sn17_domain::library::quota::{self, LibraryChange};
 
 use crate::ports::PortResult;
 use crate::records::{ONLY, Record};
-use crate::teams::finding::libraries_of_keys;
+use crate::teams::finding::task_owners;
 use crate::transaction::transact;
 use crate::{App, Caller};
 
@@ -16,7 +16,7 @@ const NEW_NETWORK_KEYS_MAX: usize = 32;
 
 impl App {
     /// The library as it is, or as the first task will find it.
-    pub async fn object_library(&self) -> PortResult<Library> {
+    pub async fn library(&self) -> PortResult<Library> {
         match self.record(ONLY).await? {
             Some(library) => Ok(library),
             None => Ok(Library::new(is_unused(self).await?)),
@@ -25,11 +25,11 @@ impl App {
 
     /// None in a competition, whose tasks expire whatever the settings say.
     pub async fn active_library(&self) -> PortResult<Option<Library>> {
-        if self.regime.has_entries() { self.object_library().await.map(Some) } else { Ok(None) }
+        if self.regime.has_entries() { self.library().await.map(Some) } else { Ok(None) }
     }
 
     pub async fn change_library(&self, change: LibraryChange) -> PortResult<Library> {
-        let initial = self.object_library().await?;
+        let initial = self.library().await?;
         transact(self, move |tx| quota::configure(tx, change, initial)).await
     }
 }
@@ -55,7 +55,7 @@ async fn is_unused(app: &App) -> PortResult<bool> {
     if has_had_results || keys.len() > NEW_NETWORK_KEYS_MAX {
         return Ok(false);
     }
-    for hash in libraries_of_keys(app).await? {
+    for hash in task_owners(app).await? {
         if !ledger.tasks_of(app.now(), &hash, None, 1).await?.is_empty() {
             return Ok(false);
         }

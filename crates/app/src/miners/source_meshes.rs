@@ -14,16 +14,16 @@ use sn17_wire::originals::Next;
 
 use crate::files::blobs::{blob_if_any, delete_blobs};
 use crate::files::source_meshes::{
-    checked_key, originals_as_of, renew_originals, store_mesh_gaps, stored_originals, upload_key,
+    checked_key, renew_source_meshes, source_meshes_as_of, store_mesh_gaps, stored_source_meshes, upload_key,
 };
-use crate::library::archive::file_task;
-use crate::library::keeping::keep_late_originals;
+use crate::library::archive::archive_task;
+use crate::library::keeping::keep_late_source_meshes;
 use crate::ports::{Blobs, PortError, PortErrorKind, PortResult, UploadId};
 use crate::transaction::transact;
 use crate::{App, sha256};
 
 #[derive(Debug, thiserror::Error)]
-pub enum OriginalError {
+pub enum SourceMeshError {
     #[error(
         "this ticket is not for this task, or has expired; announce the mesh with a submission of your own"
     )]
@@ -75,9 +75,9 @@ impl App {
     }
 
     /// Moves an original on as far as it can go now, and says what its miner does next. Safe to repeat.
-    pub async fn next_for_original(&self, task: TaskId, ticket: &str) -> Result<Next, OriginalError> {
+    pub async fn next_for_source_mesh(&self, task: TaskId, ticket: &str) -> Result<Next, SourceMeshError> {
         let (SourceMesh { hotkey, bytes, stage, check_due, is_task_deleted, .. }, view) =
-            original_of_ticket(self, task, ticket).await?;
+            source_mesh_of_ticket(self, task, ticket).await?;
         let (blobs, key) = (&*self.ports.blobs, upload_key(task, hotkey));
         if source_meshes::awaits_verdict(&view, task, hotkey, &self.regime) {
             return Ok(Next::Wait);
@@ -90,11 +90,11 @@ impl App {
                 None if self.regime.waits_for_originals() && !is_task_deleted => {
                     "its task has expired, or was deleted before the result arrived"
                 }
-                None => return Err(OriginalError::TaskGone),
+                None => return Err(SourceMeshError::TaskGone),
             };
-            return Err(OriginalError::Refused(reason.to_owned()));
+            return Err(SourceMeshError::Refused(reason.to_owned()));
         }
-        let (_, stored) = view.task(task).ok_or(OriginalError::TaskGone)?;
+        let (_, stored) = view.task(task).ok_or(SourceMeshError::TaskGone)?;
         match stage {
             MeshStage::Uploaded if check_due.is_some_and(|due| self.now() < due) => Ok(Next::Wait),
             MeshStage::Announced | MeshStage::Uploaded if blob_if_any(self, &key).await?.is_none() => {
@@ -113,50 +113,51 @@ impl App {
             MeshStage::Checked | MeshStage::Kept => {
                 blobs.delete(&key).await?;
                 if Retention::of(stored).is_library() {
-                    return Ok(file_original(self, task, hotkey).await?);
+                    return Ok(archive_source_mesh(self, task, hotkey).await?);
                 }
                 if Retention::of(stored) != Retention::Expires {
-                    keep_late_originals(self, stored.owner, task).await?;
+                    keep_late_source_meshes(self, stored.owner, task).await?;
                 }
                 Ok(Next::Done)
             }
             MeshStage::Refused(reason) => {
                 blobs.delete(&key).await?;
                 store_mesh_gaps(self, task, stored).await?;
-                Err(OriginalError::Refused(reason))
+                Err(SourceMeshError::Refused(reason))
             }
         }
     }
 
     /// Stores an upload where the blob store has no URL of its own. `reserve` takes memory once the ticket has proved valid.
-    pub async fn receive_original<E: Send, R: Send>(
+    pub async fn receive_source_mesh<E: Send, R: Send>(
         &self,
         task: TaskId,
         ticket: &str,
         mut body: impl Stream<Item = Result<Bytes, E>> + Send + Unpin,
         reserve: impl FnOnce(Hotkey) -> Option<R> + Send,
-    ) -> Result<(), OriginalError> {
-        let (SourceMesh { hotkey, bytes, stage, .. }, view) = original_of_ticket(self, task, ticket).await?;
+    ) -> Result<(), SourceMeshError> {
+        let (SourceMesh { hotkey, bytes, stage, .. }, view) =
+            source_mesh_of_ticket(self, task, ticket).await?;
         let (blobs, key) = (&*self.ports.blobs, upload_key(task, hotkey));
         if stage != MeshStage::Announced
             || !is_delivered(self, &view, task, hotkey)
             || blob_if_any(self, &key).await?.is_some()
         {
-            return Err(OriginalError::NotExpected);
+            return Err(SourceMeshError::NotExpected);
         }
         let _memory = reserve(hotkey)
             .ok_or_else(|| PortError::new(PortErrorKind::Throttled, "there is no memory for an upload"))?;
         let (upload, mut left) = (OpenUpload(blobs, blobs.begin(&key).await?), bytes);
         while let Some(Ok(chunk)) = body.next().await {
-            left = left.checked_sub(chunk.len() as u64).ok_or(OriginalError::Length(bytes))?;
+            left = left.checked_sub(chunk.len() as u64).ok_or(SourceMeshError::Length(bytes))?;
             blobs.part(&upload.1, chunk).await?;
         }
-        if left > 0 { Err(OriginalError::Length(bytes)) } else { Ok(blobs.finish(&upload.1).await?) }
+        if left > 0 { Err(SourceMeshError::Length(bytes)) } else { Ok(blobs.finish(&upload.1).await?) }
     }
 }
 
 /// Returns whether the ticket is valid, which it is not if this miner's original has been sent with another.
-pub(crate) async fn announce_original(
+pub(crate) async fn announce_source_mesh(
     app: &App,
     task: TaskId,
     hotkey: Hotkey,
@@ -178,35 +179,35 @@ async fn ask_for_check(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<()
 }
 
 /// The miner deletes its copy after `Done`, so this first confirms that the filing has found the checked mesh.
-async fn file_original(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<Next> {
-    file_task(app, task).await?;
-    let all = stored_originals(app, task).await?;
-    let is_stored = all.iter().any(|original| original.hotkey == hotkey && original.gap().is_none());
+async fn archive_source_mesh(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<Next> {
+    archive_task(app, task).await?;
+    let all = stored_source_meshes(app, task).await?;
+    let is_stored = all.iter().any(|source_mesh| source_mesh.hotkey == hotkey && source_mesh.gap().is_none());
     Ok(if is_stored { Next::Done } else { Next::Wait })
 }
 
-async fn original_of_ticket(
+async fn source_mesh_of_ticket(
     app: &App,
     task: TaskId,
     ticket: &str,
-) -> Result<(SourceMesh, View), OriginalError> {
+) -> Result<(SourceMesh, View), SourceMeshError> {
     // After a long stop, the miner may ask before the sweep has renewed the ticket or filed the task.
     let as_of = if app.regime.waits_for_originals() { UnixMs(0) } else { app.now() };
-    let all = originals_as_of(app, task, as_of).await?;
+    let all = source_meshes_as_of(app, task, as_of).await?;
     let found =
         all.into_iter().find(|one| one.ticket_sha256 == sha256(ticket.as_bytes()) && !one.is_expired(as_of));
-    let original = found.ok_or(OriginalError::Ticket)?;
+    let source_mesh = found.ok_or(SourceMeshError::Ticket)?;
     // A decision, since a plain read may show the verdict before the task's result.
-    let load = LoadSpec::keys([Key::Task(task), Key::Submission(task, original.hotkey)]);
+    let load = LoadSpec::keys([Key::Task(task), Key::Submission(task, source_mesh.hotkey)]);
     let view = transact(app, move |tx| tx.load(load.clone()).cloned()).await?;
-    if original.is_expired(app.now())
+    if source_mesh.is_expired(app.now())
         && app.regime.waits_for_originals()
         && let Some((_, stored)) = view.task(task)
     {
         if !Retention::of(stored).is_library() && stored.state != TaskState::Open {
-            return Err(OriginalError::Ticket);
+            return Err(SourceMeshError::Ticket);
         }
-        renew_originals(app, task, as_of).await?;
+        renew_source_meshes(app, task, as_of).await?;
     }
-    Ok((original, view))
+    Ok((source_mesh, view))
 }

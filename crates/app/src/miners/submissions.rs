@@ -16,7 +16,7 @@ use sn17_wire::submission::{ScanError, SubmissionFields};
 
 use crate::App;
 use crate::miners::pull::claim_nonce;
-use crate::miners::source_meshes::{Announcement, announce_original};
+use crate::miners::source_meshes::{Announcement, announce_source_mesh};
 use crate::miners::submissions::committing::SubmitNotes;
 use crate::miners::submissions::waiting::may_wait;
 use crate::ports::{PortError, PortResult};
@@ -132,19 +132,19 @@ impl App {
 impl TakenSubmission<'_> {
     /// Notes that the generator's own mesh will follow, and returns the ticket for it. That is before the verdict, which may end
     /// the task, so that its client knows to wait. None unless the task is a client's.
-    pub async fn ticket_for(&self, original: Announcement) -> Option<String> {
+    pub async fn ticket_for(&self, source_mesh: Announcement) -> Option<String> {
         let SubmitReply::Taken { submission, .. } = &self.reply else { return None };
         if submission.kind != sn17_core::state::TaskKind::Organic {
             return None;
         }
         let task = self.fields.task_id.parse().ok()?;
-        let announced = announce_original(self.app, task, self.caller.hotkey(), &original).await;
+        let announced = announce_source_mesh(self.app, task, self.caller.hotkey(), &source_mesh).await;
         match announced {
-            Ok(is_expected) => is_expected.then_some(original.ticket),
+            Ok(is_expected) => is_expected.then_some(source_mesh.ticket),
             Err(error) => {
                 tracing::warn!(%error, "cannot note a generator's mesh");
                 // On demand it was noted in the submission's commit.
-                self.app.regime.presence_rules().map(|_| original.ticket)
+                self.app.regime.presence_rules().map(|_| source_mesh.ticket)
             }
         }
     }

@@ -18,7 +18,7 @@ use sn17_wire::prompts::{PromptReader, PromptsReply};
 
 use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, BlobRead, Nonce, PortError, PortErrorKind, PortResult};
-use crate::prompts::prompt_set::follow_library;
+use crate::prompts::prompt_set::follow_prompt_set;
 use crate::transaction::apply_rule;
 use crate::{Admission, App};
 
@@ -154,7 +154,7 @@ impl App {
 /// Loads other pages of the library and of the current batch if it is time to.
 /// Only one of many concurrent requests does so and waits for it. If it fails, the current prompts stay in use.
 pub(crate) async fn turn_page(app: &App) {
-    follow_library(app).await;
+    follow_prompt_set(app).await;
     let (now, rules) = (app.now(), app.policy.collector);
     if !app.prompts.turns_now(now, now.plus_secs(PAGE_SECS)) {
         return;

@@ -23,11 +23,11 @@ const PARALLEL: usize = 16;
 
 /// The folder `library/` of a blob store, in which nothing expires.
 #[derive(Clone, Copy)]
-pub struct Library<'a>(pub &'a dyn Blobs);
+pub struct PromptSet<'a>(pub &'a dyn Blobs);
 
 /// What the library has.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LibraryIndex {
+pub struct PromptSetIndex {
     pub texts: Pages,
     pub pictures: Pages,
 }
@@ -40,20 +40,20 @@ pub struct Pages {
     pub count: usize,
 }
 
-impl std::fmt::Debug for Library<'_> {
+impl std::fmt::Debug for PromptSet<'_> {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_struct("Library").finish_non_exhaustive()
+        formatter.debug_struct("PromptSet").finish_non_exhaustive()
     }
 }
 
-impl Library<'_> {
+impl PromptSet<'_> {
     /// The index; an empty one if there is none.
-    pub async fn index(self) -> PortResult<LibraryIndex> {
+    pub async fn index(self) -> PortResult<PromptSetIndex> {
         Ok(self.read(INDEX).await?.unwrap_or_default())
     }
 
     /// Has every process draw from these pages, which must have been written.
-    pub async fn publish(self, index: &LibraryIndex) -> PortResult<()> {
+    pub async fn publish(self, index: &PromptSetIndex) -> PortResult<()> {
         self.write(INDEX, index).await
     }
 
@@ -120,7 +120,7 @@ pub(crate) struct Reader(Mutex<Taken>);
 
 #[derive(Debug, Default)]
 struct Taken {
-    index: LibraryIndex,
+    index: PromptSetIndex,
     /// When to read the index again.
     look_at: UnixMs,
     /// When to take other pages, even if the index is the same.
@@ -128,18 +128,18 @@ struct Taken {
 }
 
 impl App {
-    /// Draws the operator's own prompts from the [`Library`], and follows its changes.
+    /// Draws the operator's own prompts from the [`PromptSet`], and follows its changes.
     #[must_use]
-    pub fn with_library(mut self) -> Self {
-        self.library = Some(Reader::default());
+    pub fn with_prompt_set(mut self) -> Self {
+        self.prompt_set = Some(Reader::default());
         self
     }
 }
 
 /// Looks at the library if it is time to. Only one of many concurrent requests does so and waits for it. If it fails,
 /// the current prompts stay in use.
-pub(crate) async fn follow_library(app: &App) {
-    let Some(Reader(taken)) = &app.library else { return };
+pub(crate) async fn follow_prompt_set(app: &App) {
+    let Some(Reader(taken)) = &app.prompt_set else { return };
     let now = app.now();
     {
         let mut taken = taken.lock();
@@ -154,14 +154,14 @@ pub(crate) async fn follow_library(app: &App) {
 }
 
 async fn take_pages(app: &App, taken: &Mutex<Taken>, now: UnixMs) -> PortResult<()> {
-    let library = Library(&*app.ports.blobs);
-    let index = library.index().await?;
+    let prompt_set = PromptSet(&*app.ports.blobs);
+    let index = prompt_set.index().await?;
     let is_current = |taken: &Taken| taken.index == index && now < taken.turn_at;
     if is_current(&taken.lock()) {
         return Ok(());
     }
-    let texts = library.any_page("texts", &index.texts, app.random()).await?;
-    let pictures = library.any_page("pictures", &index.pictures, app.random()).await?;
+    let texts = prompt_set.any_page("texts", &index.texts, app.random()).await?;
+    let pictures = prompt_set.any_page("pictures", &index.pictures, app.random()).await?;
     app.prompts.replace_own(texts, pictures);
     let mut taken = taken.lock();
     (taken.index, taken.turn_at) = (index, now.plus_secs(PAGE_SECS));

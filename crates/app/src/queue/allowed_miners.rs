@@ -10,36 +10,36 @@ use sn17_domain::stored::keys;
 use sn17_domain::task::metadata::TaskMetadata;
 
 use crate::App;
-use crate::library::metadata::entries_of;
+use crate::library::metadata::metadata_of_tasks;
 use crate::ports::PortResult;
 
 /// Adds the choices of these tasks, which are given with their owners.
-pub(super) async fn load_choices(
+pub(super) async fn load_allowed_miners(
     app: &App,
     tasks: Vec<(TaskId, KeyHash)>,
-    chosen: &mut ChosenMiners,
+    allowed: &mut ChosenMiners,
 ) -> PortResult<()> {
-    let mut libraries: BTreeMap<KeyHash, Vec<TaskId>> = BTreeMap::new();
+    let mut owners: BTreeMap<KeyHash, Vec<TaskId>> = BTreeMap::new();
     for (id, owner) in tasks {
-        if !chosen.knows(id) {
-            chosen.insert(id, Vec::new());
-            libraries.entry(owner).or_default().push(id);
+        if !allowed.knows(id) {
+            allowed.insert(id, Vec::new());
+            owners.entry(owner).or_default().push(id);
         }
     }
-    let reads = libraries.into_iter().map(|(library, ids)| entries_with_choices(app, library, ids));
-    for (id, entry) in try_join_all(reads).await?.into_iter().flatten() {
-        chosen.insert(id, entry.allowed_miners);
+    let reads = owners.into_iter().map(|(owner, ids)| read_metadata(app, owner, ids));
+    for (id, metadata) in try_join_all(reads).await?.into_iter().flatten() {
+        allowed.insert(id, metadata.allowed_miners);
     }
     Ok(())
 }
 
-async fn entries_with_choices(
+async fn read_metadata(
     app: &App,
-    library: KeyHash,
+    owner: KeyHash,
     ids: Vec<TaskId>,
 ) -> PortResult<BTreeMap<TaskId, TaskMetadata>> {
     // A scorer on AWS reviews one task at a time, and may not read a range of entries.
-    let [id] = ids[..] else { return entries_of(app, library, &ids).await };
-    let entry = app.record::<TaskMetadata>(&keys::metadata(library, id).id).await?;
-    Ok(BTreeMap::from_iter(entry.map(|entry| (id, entry))))
+    let [id] = ids[..] else { return metadata_of_tasks(app, owner, &ids).await };
+    let metadata = app.record::<TaskMetadata>(&keys::metadata(owner, id).id).await?;
+    Ok(BTreeMap::from_iter(metadata.map(|metadata| (id, metadata))))
 }

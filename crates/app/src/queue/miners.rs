@@ -67,7 +67,7 @@ pub(super) async fn load_crowd(app: &App, rules: &OnDemandRules) -> PortResult<C
 }
 
 /// Adds people's ratings to a crowd. They are read only if one of these tasks has a place to give away.
-pub(super) async fn with_peoples_say(
+pub(super) async fn with_vote_ratings(
     app: &App,
     crowd: Crowd,
     tasks: &[(TaskId, &Task)],
@@ -93,11 +93,11 @@ pub(crate) async fn waiting_of(
     tasks: &[(TaskId, &Task, &TaskMetadata)],
 ) -> PortResult<BTreeMap<TaskId, Waiting>> {
     let mut open = Vec::new();
-    let mut chosen = ChosenMiners::default();
-    for &(id, task, entry) in tasks {
+    let mut allowed = ChosenMiners::default();
+    for &(id, task, metadata) in tasks {
         if task.state == TaskState::Open {
             open.push((id, task));
-            chosen.insert(id, entry.allowed_miners.clone());
+            allowed.insert(id, metadata.allowed_miners.clone());
         }
     }
     let lineup = if open.is_empty() { None } else { load_lineup(app).await? };
@@ -105,8 +105,8 @@ pub(crate) async fn waiting_of(
         open.retain(|(_, task)| Schedule::of(task).is_queued());
         return Ok(open.into_iter().map(|(id, _)| (id, Waiting::for_competition())).collect());
     };
-    let crowd = crowd_of(&lineup.miners, lineup.now, rules, &app.policy).with_chosen(chosen);
-    let crowd = with_peoples_say(app, crowd, &open).await?;
+    let crowd = crowd_of(&lineup.miners, lineup.now, rules, &app.policy).with_chosen(allowed);
+    let crowd = with_vote_ratings(app, crowd, &open).await?;
     let owned: Vec<TaskId> = tasks.iter().map(|(id, ..)| *id).collect();
     let errors = try_join_all(open.iter().map(|(id, _)| errors_if_any(app, *id, &lineup))).await?;
     let explainer = Explainer {
@@ -137,6 +137,6 @@ pub(crate) async fn miner_statuses(app: &App) -> PortResult<Vec<MinerStatus>> {
     let mut stored: BTreeMap<Hotkey, MinerStatus> =
         stored.into_values().map(|miner| (miner.presence.hotkey, miner)).collect();
     let is_own = roster.block.is_none();
-    let attendance = |hotkey| stored.remove(&hotkey).or_else(|| is_own.then(|| MinerStatus::unseen(hotkey)));
-    Ok(roster.neurons.iter().map(|neuron| neuron.hotkey).filter_map(attendance).collect())
+    let status = |hotkey| stored.remove(&hotkey).or_else(|| is_own.then(|| MinerStatus::unseen(hotkey)));
+    Ok(roster.neurons.iter().map(|neuron| neuron.hotkey).filter_map(status).collect())
 }

@@ -11,7 +11,7 @@ use sn17_domain::queue::review;
 use super::arrivals::Arrivals;
 use crate::App;
 use crate::ports::PortResult;
-use crate::queue::allowed_miners::load_choices;
+use crate::queue::allowed_miners::load_allowed_miners;
 use crate::queue::miners::load_crowd;
 use crate::transaction::{apply_rule, transact_at};
 
@@ -44,9 +44,9 @@ async fn load_and_review(app: &App, id: TaskId, is_new: bool, rules: &OnDemandRu
     let Some((_, task)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {
         return Ok(());
     };
-    let mut chosen = ChosenMiners::default();
-    load_choices(app, vec![(id, task.owner)], &mut chosen).await?;
-    let crowd = crowd.with_chosen(chosen);
+    let mut allowed = ChosenMiners::default();
+    load_allowed_miners(app, vec![(id, task.owner)], &mut allowed).await?;
+    let crowd = crowd.with_chosen(allowed);
     if is_new && crowd.is_hopeless(id, task) {
         let (now, policy) = (crowd.now, app.policy);
         return apply_rule(app, now, load, move |view: &View| crowd.refuse(view, id, &policy)).await;

@@ -12,8 +12,8 @@ use sn17_domain::miner::status::MinerStatus;
 
 use crate::App;
 use crate::ports::PortResult;
-use crate::queue::allowed_miners::load_choices;
-use crate::queue::miners::{load_crowd, with_peoples_say};
+use crate::queue::allowed_miners::load_allowed_miners;
+use crate::queue::miners::{load_crowd, with_vote_ratings};
 use crate::queue::open_tasks::open_tasks_after;
 
 /// The sizes of the pages that one search reads. The miner's cursors take the next search further.
@@ -72,11 +72,11 @@ async fn search_after(
     app: &App,
     mut after: Option<OpenPosition>,
     backlog: &Backlog,
-    attendance: &MinerStatus,
+    status: &MinerStatus,
     rules: &OnDemandRules,
 ) -> PortResult<Search> {
-    let miner = &attendance.presence;
-    let is_rotating = attendance.failures.last_failure().is_some();
+    let miner = &status.presence;
+    let is_rotating = status.failures.last_failure().is_some();
     let mut search = Search::default();
     let line = &mut search.line;
     for limit in PAGES {
@@ -89,12 +89,12 @@ async fn search_after(
         after = page.seen_to;
 
         let suiting = line.suiting(miner, app.now()).map(|(id, task)| (id, task.owner)).collect();
-        load_choices(app, suiting, &mut line.chosen).await?;
+        load_allowed_miners(app, suiting, &mut line.chosen).await?;
         let has_candidate = line.suiting(miner, app.now()).next().is_some();
         if has_candidate {
             let crowd = load_crowd(app, rules).await?.with_chosen(line.chosen.clone());
             let suiting: Vec<_> = line.suiting(miner, app.now()).collect();
-            let crowd = with_peoples_say(app, crowd, &suiting).await?;
+            let crowd = with_vote_ratings(app, crowd, &suiting).await?;
             // If surplus tasks came last here too, one failing task would keep the miner from all older surplus tasks.
             let tasks = if is_rotating { line.with_ids().collect() } else { line.in_turn() };
             search.found = crowd.choose_behind(backlog, &tasks, miner);

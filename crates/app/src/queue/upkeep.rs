@@ -17,9 +17,9 @@ use sn17_domain::task::Schedule;
 
 use crate::App;
 use crate::files::renewal::renew;
-use crate::library::archive_round::{advance_filing_round, file_all};
+use crate::library::archive_round::{advance_archive_round, archive_all};
 use crate::ports::PortResult;
-use crate::queue::allowed_miners::load_choices;
+use crate::queue::allowed_miners::load_allowed_miners;
 use crate::queue::handover::hand_over_to_competition;
 use crate::queue::miners::load_crowd;
 use crate::queue::open_tasks::open_tasks_after;
@@ -43,14 +43,14 @@ impl App {
         while uptime.is_some_and(|uptime| uptime.round.is_some()) {
             uptime = advance_uptime(self, |same| same).await?;
         }
-        Box::pin(file_all(self)).await
+        Box::pin(archive_all(self)).await
     }
 
     /// For a paused network, whose files go on ageing.
     pub async fn preserve_open_tasks(&self) -> PortResult<()> {
         let now = self.now();
         if advance_uptime(self, move |old| old.renewing_if_due(now)).await?.is_some() {
-            Box::pin(advance_filing_round(self)).await?;
+            Box::pin(advance_archive_round(self)).await?;
         }
         Ok(())
     }
@@ -64,7 +64,7 @@ pub(crate) async fn sweep_queue(app: &App, items_max: usize) -> PortResult<()> {
     let Some(uptime) = advance_uptime(app, move |old| old.swept(now, is_on_demand)).await? else {
         return Ok(());
     };
-    if let Err(error) = Box::pin(advance_filing_round(app)).await {
+    if let Err(error) = Box::pin(advance_archive_round(app)).await {
         tracing::warn!(%error, "the library could not be searched for unfiled tasks; the next sweep does it");
     }
     if uptime.owes_time() {
@@ -140,10 +140,10 @@ async fn review_due_tasks(app: &App, items_max: usize, rules: &OnDemandRules) ->
         let view =
             app.ports.ledger.read(app.now(), LoadSpec::keys(some.iter().copied().map(Key::Task))).await?;
         let owners = some.iter().filter_map(|id| view.task(*id).map(|(_, task)| (*id, task.owner))).collect();
-        let mut chosen = ChosenMiners::default();
-        load_choices(app, owners, &mut chosen).await?;
+        let mut allowed = ChosenMiners::default();
+        load_allowed_miners(app, owners, &mut allowed).await?;
         // After the tasks, so that it knows the miners that have got them.
-        let crowd = Arc::new(load_crowd(app, rules).await?.with_chosen(chosen));
+        let crowd = Arc::new(load_crowd(app, rules).await?.with_chosen(allowed));
         for id in some.iter().copied() {
             let Some((_, task)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {
                 continue;

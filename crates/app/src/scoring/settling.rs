@@ -17,7 +17,7 @@ use crate::ports::{BlobKey, Delivery, Disposition, PortErrorKind, PortResult};
 use crate::process::pace::note_pace;
 use crate::queue::follow_up::transact_and_follow_up;
 use crate::scoring::repeats::{Received, note_profile};
-use crate::scoring::source_meshes::check_original;
+use crate::scoring::source_meshes::check_source_mesh;
 use crate::{App, LoadedPrompt};
 
 /// The input of a scorer.
@@ -67,7 +67,7 @@ pub trait Scorer: Send + Sync {
     async fn score(&self, job: ScoringJob) -> Scored;
 
     /// Whether a miner's file is a self-contained GLB that looks like its splat. The error is for the miner.
-    async fn check_original(&self, _glb: &[u8], _splat: &[u8]) -> Result<(), String> {
+    async fn check_source_mesh(&self, _glb: &[u8], _splat: &[u8]) -> Result<(), String> {
         Err("this network's scorer checks no meshes".to_owned())
     }
 
@@ -110,7 +110,7 @@ impl App {
         };
         let began = self.now();
         let Some((job, received)) = scoring_job(self, task, hotkey).await? else {
-            return Ok(Examined::Over(check_original(self, task, hotkey, scorer).await?));
+            return Ok(Examined::Over(check_source_mesh(self, task, hotkey, scorer).await?));
         };
         if let Err(secs) = scorer.get_ready().await {
             return Ok(Examined::Over(Disposition::PutOff(secs)));

@@ -10,26 +10,26 @@ use sn17_domain::task::source_mesh::MeshStage;
 
 use crate::App;
 use crate::files::blobs::{fetch, put};
-use crate::files::source_meshes::{checked_key, stored_originals, upload_key};
+use crate::files::source_meshes::{checked_key, stored_source_meshes, upload_key};
 use crate::port_error::{PortErrorKind, PortResult};
 use crate::ports::{BlobKey, Disposition};
 use crate::scoring::settling::Scorer;
 use crate::transaction::transact;
 
 /// What a scoring message for a settled submission asks for. `Effect` is frozen, so the check has no message of its own.
-pub(crate) async fn check_original(
+pub(crate) async fn check_source_mesh(
     app: &App,
     task: TaskId,
     hotkey: Hotkey,
     scorer: &dyn Scorer,
 ) -> PortResult<Disposition> {
     let blobs = &*app.ports.blobs;
-    let all = stored_originals(app, task).await?;
-    let Some(original) = all.iter().find(|one| one.hotkey == hotkey && one.is_unchecked()) else {
+    let all = stored_source_meshes(app, task).await?;
+    let Some(source_mesh) = all.iter().find(|one| one.hotkey == hotkey && one.is_unchecked()) else {
         return Ok(Disposition::Done);
     };
     // A submission that has expired during a long stop is still stored.
-    let as_of = original.announced.unwrap_or_default();
+    let as_of = source_mesh.announced.unwrap_or_default();
     let view = app.ports.ledger.read(as_of, LoadSpec::keys([Key::Submission(task, hotkey)])).await?;
     let splat = view.submission(task, &hotkey).and_then(|(_, submission)| submission.blob.clone());
     if let Err(secs) = scorer.get_ready().await {
@@ -42,7 +42,7 @@ pub(crate) async fn check_original(
                 "it cannot be checked, because its splat is not stored".to_owned(),
             ));
         };
-        match scorer.check_original(&glb, &splat).await {
+        match scorer.check_source_mesh(&glb, &splat).await {
             Ok(()) => put(blobs, &checked_key(task, hotkey), glb).await.map(|()| MeshStage::Checked),
             Err(reason) => Ok(MeshStage::Refused(reason)),
         }

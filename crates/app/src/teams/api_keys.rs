@@ -249,7 +249,7 @@ impl App {
 
 /// A slow upload or a batch may outlast the move of its key. Its task would go to a library that the key has left.
 pub(crate) async fn check_not_moved(app: &App, caller: &Caller) -> PortResult<()> {
-    if app.check_again(caller).await?.is_some_and(|checked| checked.caller.library != caller.library) {
+    if app.check_again(caller).await?.is_some_and(|checked| checked.caller.task_owner != caller.task_owner) {
         return Err(PortError::new(PortErrorKind::Conflict, "a key has changed its team during a request"));
     }
     Ok(())

@@ -54,19 +54,19 @@ pub(super) async fn all_memberships(app: &App) -> PortResult<BTreeMap<KeyHash, M
 }
 
 /// The owners of all tasks that a valid key can see.
-pub(crate) async fn libraries_of_keys(app: &App) -> PortResult<BTreeSet<KeyHash>> {
+pub(crate) async fn task_owners(app: &App) -> PortResult<BTreeSet<KeyHash>> {
     let rows = app.keys().await?;
     let mut memberships = all_memberships(app).await?;
-    let mut libraries = BTreeSet::new();
+    let mut owners = BTreeSet::new();
     for row in rows {
         let membership = memberships.remove(&row.hash).unwrap_or(Membership::alone(row.hash));
-        libraries.extend([membership.account, membership.library()]);
+        owners.extend([membership.account, membership.library()]);
     }
-    Ok(libraries)
+    Ok(owners)
 }
 
-pub(super) async fn has_tasks(app: &App, library: KeyHash) -> PortResult<bool> {
-    Ok(!app.ports.ledger.tasks_of(app.now(), &library, None, 1).await?.is_empty())
+pub(super) async fn has_tasks(app: &App, owner: KeyHash) -> PortResult<bool> {
+    Ok(!app.ports.ledger.tasks_of(app.now(), &owner, None, 1).await?.is_empty())
 }
 
 /// Checks that a key exists and has no successor.

@@ -74,11 +74,11 @@ impl App {
 
     pub async fn team_list(&self) -> PortResult<TeamList> {
         let mut list = TeamList { links: open_links(self).await?, ..TeamList::default() };
-        let mut libraries_of_valid_keys = Vec::new();
+        let mut owners_of_valid_keys = Vec::new();
         let mut unreplaced = Vec::new();
         for membership in all_memberships(self).await?.into_values() {
             match membership.revoked {
-                None => libraries_of_valid_keys.push(membership.library()),
+                None => owners_of_valid_keys.push(membership.library()),
                 Some(revocation) if revocation.replaced_by.is_none() => {
                     unreplaced.push((membership.account, revocation));
                 }
@@ -87,7 +87,7 @@ impl App {
         }
 
         for team in all_teams(self).await? {
-            let keys = libraries_of_valid_keys.iter().filter(|library| **library == team.library).count();
+            let keys = owners_of_valid_keys.iter().filter(|library| **library == team.library).count();
             if keys == 0 && has_tasks(self, team.library).await? {
                 list.unreachable.push(Unreachable::Team { name: team.name.clone() });
             }

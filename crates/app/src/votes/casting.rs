@@ -10,7 +10,7 @@ use crate::{App, Caller};
 
 impl App {
     /// Stores the caller's choice in a task that it [owns](App::owns). Does nothing if the task has gone since.
-    pub async fn choose(
+    pub async fn vote(
         &self,
         caller: &Caller,
         id: TaskId,
@@ -24,7 +24,7 @@ impl App {
     }
 
     /// Removes the caller's choice from a task, if it has made one.
-    pub async fn withdraw_choice(&self, caller: &Caller, id: TaskId) -> PortResult<()> {
+    pub async fn withdraw_vote(&self, caller: &Caller, id: TaskId) -> PortResult<()> {
         let caller = caller.clone();
         transact(self, move |tx| votes::withdraw(tx, &caller, id)).await
     }

@@ -44,7 +44,7 @@ impl Opinions<'_> {
         self.level_with(miner.hotkey, |other| estimate(miner).differs_from(estimate(other), self.certainty))
     }
 
-    pub(crate) fn peoples_rating(&self, hotkey: Hotkey) -> Option<PeoplesRating> {
+    pub(crate) fn vote_rating(&self, hotkey: Hotkey) -> Option<PeoplesRating> {
         let estimate = self.ratings.of(&hotkey)?;
         let mut rating = PeoplesRating::default();
         rating.rating = estimate.rating;
@@ -77,7 +77,7 @@ impl Opinions<'_> {
         Precedence::new(&miners, &self.ratings, rules)
     }
 
-    pub(crate) fn peoples_choices(&self, precedence: &Precedence) -> PeoplesChoices {
+    pub(crate) fn vote_summary(&self, precedence: &Precedence) -> PeoplesChoices {
         let is_listed = |hotkey: &Hotkey| self.miners.iter().any(|miner| miner.hotkey == *hotkey);
         let mut pairs: Vec<&Pair> =
             self.tally.pairs.iter().filter(|pair| pair.hotkeys().iter().all(is_listed)).collect();

@@ -6,7 +6,7 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::Response;
-use sn17_app::OriginalError;
+use sn17_app::SourceMeshError;
 use sn17_core::TaskId;
 use sn17_core::originals::BYTES_MAX;
 use sn17_wire::originals::{Next, TICKET_HEADER};
@@ -36,7 +36,7 @@ async fn next(
         return server.to_mesh_host(&parts);
     }
     let (task, ticket) = credentials(&task, &parts)?;
-    Ok(json(&server.app.next_for_original(task, ticket).await?))
+    Ok(json(&server.app.next_for_source_mesh(task, ticket).await?))
 }
 
 async fn upload(
@@ -47,24 +47,24 @@ async fn upload(
     let (parts, body) = request.into_parts();
     let (task, ticket) = credentials(&task, &parts)?;
     let reserve = |hotkey| server.uploads.take(Holder::Miner(hotkey), UPLOAD_MEMORY_BYTES).ok();
-    server.app.receive_original(task, ticket, body.into_data_stream(), reserve).await?;
+    server.app.receive_source_mesh(task, ticket, body.into_data_stream(), reserve).await?;
     Ok(json(&Next::Wait))
 }
 
-fn credentials<'a>(task: &str, parts: &'a Parts) -> Result<(TaskId, &'a str), OriginalError> {
+fn credentials<'a>(task: &str, parts: &'a Parts) -> Result<(TaskId, &'a str), SourceMeshError> {
     let ticket = parts.headers.get(TICKET_HEADER).and_then(|ticket| ticket.to_str().ok());
-    task.parse().ok().zip(ticket).ok_or(OriginalError::Ticket)
+    task.parse().ok().zip(ticket).ok_or(SourceMeshError::Ticket)
 }
 
-impl From<OriginalError> for Refusal {
-    fn from(error: OriginalError) -> Self {
+impl From<SourceMeshError> for Refusal {
+    fn from(error: SourceMeshError) -> Self {
         let (status, reason) = match error {
-            OriginalError::Port(error) => return error.into(),
-            OriginalError::Ticket => (StatusCode::FORBIDDEN, "ticket"),
-            OriginalError::TaskGone => (StatusCode::GONE, "unknown_task"),
-            OriginalError::Refused(_) => (StatusCode::UNPROCESSABLE_ENTITY, "original_refused"),
-            OriginalError::NotExpected => (StatusCode::CONFLICT, "original_not_expected"),
-            OriginalError::Length(_) => (StatusCode::BAD_REQUEST, "original_length"),
+            SourceMeshError::Port(error) => return error.into(),
+            SourceMeshError::Ticket => (StatusCode::FORBIDDEN, "ticket"),
+            SourceMeshError::TaskGone => (StatusCode::GONE, "unknown_task"),
+            SourceMeshError::Refused(_) => (StatusCode::UNPROCESSABLE_ENTITY, "original_refused"),
+            SourceMeshError::NotExpected => (StatusCode::CONFLICT, "original_not_expected"),
+            SourceMeshError::Length(_) => (StatusCode::BAD_REQUEST, "original_length"),
         };
         Self::new(status, reason, error.to_string())
     }

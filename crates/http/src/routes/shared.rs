@@ -85,7 +85,7 @@ async fn file(
                 [(VARY, VARIES)],
                 location,
                 Html(object.page(
-                    server.app.originals(found.id, &found.task).await?.contains_key(&found.result.hotkey),
+                    server.app.source_meshes(found.id, &found.task).await?.contains_key(&found.result.hotkey),
                 )),
             )
                 .into_response()

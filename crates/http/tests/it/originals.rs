@@ -21,7 +21,7 @@ impl Scorer for OnlyRobots {
         panic!("nothing is scored twice")
     }
 
-    async fn check_original(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
+    async fn check_source_mesh(&self, glb: &[u8], splat: &[u8]) -> Result<(), String> {
         assert_eq!(splat, spz(1.0));
         if glb == b"robot" { Ok(()) } else { Err("it is no robot".to_owned()) }
     }

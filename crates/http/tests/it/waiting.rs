@@ -276,7 +276,7 @@ impl sn17_app::Scorer for AnyMesh {
         panic!("nothing is scored twice")
     }
 
-    async fn check_original(&self, _: &[u8], _: &[u8]) -> Result<(), String> {
+    async fn check_source_mesh(&self, _: &[u8], _: &[u8]) -> Result<(), String> {
         Ok(())
     }
 }

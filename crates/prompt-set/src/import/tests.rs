@@ -58,7 +58,7 @@ impl Network {
         let files: Vec<OwnFile> = self.files.borrow().iter().map(file).collect();
         let begun = Cell::new(0);
         let import = Import {
-            library: Library(&*self.blobs),
+            library: PromptSet(&*self.blobs),
             rules: &TaskRules::default(),
             words: &RefusedWords::read(words).unwrap(),
             outbound: &outbound(),
@@ -85,7 +85,8 @@ impl Network {
     fn process(&self, text_share: f64) -> App {
         let mut policy = Policy::default();
         policy.miners.text_share = text_share;
-        samples::process_with(&self.store, Arc::clone(&self.blobs) as _, &self.clock, policy).with_library()
+        samples::process_with(&self.store, Arc::clone(&self.blobs) as _, &self.clock, policy)
+            .with_prompt_set()
     }
 
     /// What a new miner gets from this process a minute later: a text, or a picture in base64.
@@ -104,7 +105,7 @@ impl Network {
     }
 
     async fn page<T: serde::de::DeserializeOwned>(&self, name: &str) -> Vec<T> {
-        Library(&*self.blobs).read(name).await.unwrap().unwrap()
+        PromptSet(&*self.blobs).read(name).await.unwrap().unwrap()
     }
 }
 
@@ -173,7 +174,7 @@ async fn lists_are_dealt_into_even_pages_without_refused_words() {
     }
     assert_eq!(all, robots(0..2001).lines().map(str::to_owned).collect());
     network.import_at_most(0, "2000").await;
-    assert_eq!(Library(&*network.blobs).index().await.unwrap().texts.count, 2, "one less fits two pages");
+    assert_eq!(PromptSet(&*network.blobs).index().await.unwrap().texts.count, 2, "one less fits two pages");
 }
 
 #[tokio::test]
@@ -215,7 +216,7 @@ async fn many_pictures_take_several_imports_and_each_is_read_once() {
     }
     for (reads, pages) in [(2, 0), (4, 0), (5, 1), (5, 1)] {
         network.import_at_most(2, "").await;
-        let index = Library(&*network.blobs).index().await.unwrap();
+        let index = PromptSet(&*network.blobs).index().await.unwrap();
         assert_eq!((network.reads.get(), index.pictures.count), (reads, pages));
     }
     network.upload("own/pictures/1.png", picture(6));

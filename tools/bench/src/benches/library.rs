@@ -127,7 +127,7 @@ async fn add_filed(app: &App, caller: &Caller, number: u64) -> anyhow::Result<()
     let holder = |miner| Holder { finished: true, ..samples::holder(miner, false, created) };
     let task = Task {
         prompt: Prompt::Text(format!("a {name} with worn edges, for a medieval tavern")),
-        owner: caller.library,
+        owner: caller.task_owner,
         holders: (1..=MINERS).map(holder).collect(),
         results: (1..=MINERS).map(result).collect(),
         state: TaskState::Success { ended: created, best: samples::hotkey(1) },

@@ -50,11 +50,16 @@ pub(super) async fn deliver(
             let opened = blob_if_any(app, &BlobKey(best.blob.clone())).await;
             (opened, (format != Export::Network).then_some(format))
         }
-        Some((best, FileKind::Original)) => {
-            if app.originals(id, task).await?.get(&best.hotkey).is_some_and(|original| !original.is_ready) {
+        Some((best, FileKind::SourceMesh)) => {
+            if app
+                .source_meshes(id, task)
+                .await?
+                .get(&best.hotkey)
+                .is_some_and(|source_mesh| !source_mesh.is_ready)
+            {
                 return Ok(None);
             }
-            (Ok(app.result_original(id, task, best).await?.map(|(_, blob)| blob)), None)
+            (Ok(app.result_source_mesh(id, task, best).await?.map(|(_, blob)| blob)), None)
         }
         Some((best, FileKind::Mesh(format))) => {
             let request = MeshRequest::default_as(format);

@@ -28,14 +28,14 @@ pub struct MeshRequest {
 
 /// The names of a task's blobs with choices.
 #[derive(Default, Serialize, Deserialize)]
-struct Choices {
+struct Variants {
     /// As in [`FILES_MAX`].
     files: [BTreeSet<String>; 2],
     surfaces: BTreeSet<String>,
     until: Option<UnixMs>,
 }
 
-impl Record for Choices {
+impl Record for Variants {
     const KIND: &'static str = "mesh-choices";
 
     fn expires(&self) -> Option<UnixMs> {
@@ -68,7 +68,7 @@ impl MeshRequest {
 }
 
 /// Counts a file that is about to be made. False if it is one too many.
-pub(super) async fn count_choice(
+pub(super) async fn count_variant(
     app: &App,
     task: TaskId,
     hotkey: Hotkey,
@@ -77,7 +77,7 @@ pub(super) async fn count_choice(
     if request.options == MeshOptions::DEFAULT {
         return Ok(true);
     }
-    let key = RecordKey::<Choices>::new(task.to_string());
+    let key = RecordKey::<Variants>::new(task.to_string());
     let audience = usize::from(request.is_public);
     transact(app, move |tx| {
         let mut variants = tx.get(&key)?.unwrap_or_default();
@@ -95,8 +95,8 @@ pub(super) async fn count_choice(
 
 /// Every blob that the meshes of these miners' results may have.
 pub(crate) async fn mesh_blobs(app: &App, task: TaskId, miners: &[Hotkey]) -> PortResult<Vec<BlobKey>> {
-    let found = records::read::<Choices>(&*app.ports.ledger, app.now(), &task.to_string()).await?;
-    let Choices { files, surfaces, .. } = found.map(|found| found.value).unwrap_or_default();
+    let found = records::read::<Variants>(&*app.ports.ledger, app.now(), &task.to_string()).await?;
+    let Variants { files, surfaces, .. } = found.map(|found| found.value).unwrap_or_default();
     let mut blobs: Vec<BlobKey> = files.into_iter().flatten().chain(surfaces).map(BlobKey).collect();
     for &hotkey in miners {
         blobs.push(MeshRequest::default_as(MeshFormat::Glb).surface_key(task, hotkey));

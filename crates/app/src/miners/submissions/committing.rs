@@ -19,7 +19,7 @@ use crate::transaction::{Committed, commit};
 #[derive(Clone, Debug, Default)]
 pub struct SubmitNotes {
     /// The generator's own mesh, if that will follow.
-    pub original: Option<Announcement>,
+    pub source_mesh: Option<Announcement>,
     /// Why the submission is empty.
     pub error: Option<String>,
     /// Its paid calls, if it keeps track of them.
@@ -39,7 +39,7 @@ pub(crate) async fn commit_submission(
     let may_have_paid = reported.is_some() || submit.payload.is_some();
     let received = ReceivedSubmission {
         submit,
-        source_mesh: notes.original.as_ref().map(Announcement::hashed),
+        source_mesh: notes.source_mesh.as_ref().map(Announcement::hashed),
         error: notes.error.clone(),
         warnings: notes.warnings.clone(),
         note: verdict_note(app, None),

@@ -24,7 +24,7 @@ pub(in crate::routes) fn routes() -> Vec<Route> {
 
 /// `GET /admin/library`: its settings and its size.
 async fn show(State(server): State<Arc<Server>>) -> Result<Response, Refusal> {
-    Ok(json(&LibraryState::new(&server.app.object_library().await?)))
+    Ok(json(&LibraryState::new(&server.app.library().await?)))
 }
 
 /// `PUT /admin/library`: sets its room, or whether it keeps new tasks.

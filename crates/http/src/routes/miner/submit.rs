@@ -57,7 +57,7 @@ pub(super) async fn submit_results(
     }
     let refuse = |error| refusal_of(error, &hotkey, ip);
     let taken = taken.map_err(refuse)?;
-    let ticket = match notes.original {
+    let ticket = match notes.source_mesh {
         Some(original) => taken.ticket_for(original).await,
         None => None,
     };
@@ -86,7 +86,12 @@ fn notes_of(server: &Server, headers: &HeaderMap) -> Result<SubmitNotes, Refusal
     let original_bytes = header(BYTES_HEADER).and_then(|bytes| bytes.parse().ok());
     let original = original_bytes.map(|bytes| server.app.announcement(bytes, header(TICKET_HEADER)));
     let report = report_of(headers)?;
-    Ok(SubmitNotes { original, error: report.error, spent: report.spent, warnings: report.warnings })
+    Ok(SubmitNotes {
+        source_mesh: original,
+        error: report.error,
+        spent: report.spent,
+        warnings: report.warnings,
+    })
 }
 
 fn refusal_of(error: SubmitError, hotkey: &Hotkey, ip: Option<IpAddr>) -> Refusal {

@@ -10,7 +10,7 @@ use sn17_app::{AddTask, AgainError, AgainSeed, Caller};
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskBody;
 
-use super::create::{accepted, repeat_key};
+use super::create::{accepted, idempotency_key};
 use super::{read_id, unknown_task};
 use crate::access::Known;
 use crate::body::BodyError;
@@ -45,7 +45,7 @@ pub(super) async fn again(
 ) -> Result<Response, Refusal> {
     let first = read_id(&id)?;
     let (parts, body) = request.into_parts();
-    let repeat_key = repeat_key(&parts.headers)?;
+    let idempotency_key = idempotency_key(&parts.headers)?;
     let mut body = body::read(&parts, body, &server.prompts, Holder::Key(caller.hash)).await?;
     let wanted: Option<AgainRequest> = if body.bytes.is_empty() { None } else { body::parse(&body.bytes)? };
     let seed = if wanted.unwrap_or_default().same_seed { AgainSeed::Same } else { AgainSeed::New };
@@ -53,7 +53,7 @@ pub(super) async fn again(
     // The task's picture is in memory until the new task is stored.
     body.share.grow(server.app.policy().tasks.image_bytes_max).map_err(BodyError::NoMemory)?;
     let task = server.app.request_like(&caller, first, seed).await.map_err(refusal)?;
-    let id = server.app.add_task(&caller, AddTask { repeat_key, ..task }).await?;
+    let id = server.app.add_task(&caller, AddTask { idempotency_key, ..task }).await?;
     drop(body);
     accepted(&server, &caller, &parts, id).await
 }

@@ -11,7 +11,7 @@ use sn17_wire::client::read_json;
 use sn17_wire::v1::BatchBody;
 use sn17_wire::v1::{BatchItem, BatchReply, CreateTask, TaskOptions, WrongField};
 
-use super::create::{accept, repeat_key};
+use super::create::{accept, idempotency_key};
 use super::{body_of, unknown_task};
 use crate::access::Known;
 use crate::refusal::Refusal;
@@ -39,7 +39,7 @@ pub(super) async fn batch(
     request: Request,
 ) -> Result<Response, Refusal> {
     let (parts, body) = request.into_parts();
-    let name = repeat_key(&parts.headers)?;
+    let name = idempotency_key(&parts.headers)?;
     let holder = Holder::Key(caller.hash);
     let mut body = body::read(&parts, body, &server.prompts, holder).await?;
     let tasks = read_tasks(&body.bytes)?;
@@ -49,8 +49,8 @@ pub(super) async fn batch(
             let options = TaskOptions::take(&mut task).map_err(Refusal::field)?;
             let task =
                 server.check_request(&parts.headers, CreateTask::of(task)?, &mut body.share, holder).await?;
-            let repeat_key = name.as_ref().map(|name| format!("{name}#{index}"));
-            let id = accept(&server, &caller, AddTask { repeat_key, options, ..task }).await?;
+            let idempotency_key = name.as_ref().map(|name| format!("{name}#{index}"));
+            let id = accept(&server, &caller, AddTask { idempotency_key, options, ..task }).await?;
             server.app.task_details(&caller, id).await?.ok_or_else(unknown_task)
         };
         items.push(match accepted.await {

@@ -39,7 +39,7 @@ pub(super) async fn choose(
     let request: ChoiceRequest = body::parse(&body.bytes)?;
     let details = server.app.task_details(&caller, id).await?.ok_or_else(unknown_task)?;
     let opinion = read_opinion(&request, &details)?;
-    server.app.choose(&caller, id, opinion, request.blind, request.seen).await?.map_err(refusal_of)?;
+    server.app.vote(&caller, id, opinion, request.blind, request.seen).await?.map_err(refusal_of)?;
     Ok(json(&task(&server, &caller, id).await?))
 }
 
@@ -56,7 +56,7 @@ pub(super) async fn withdraw(
     Path(id): Path<String>,
 ) -> Result<Response, Refusal> {
     let id = owned(&server, &caller, &id).await?;
-    server.app.withdraw_choice(&caller, id).await?;
+    server.app.withdraw_vote(&caller, id).await?;
     Ok(json(&task(&server, &caller, id).await?))
 }
 

@@ -52,12 +52,12 @@ pub(super) async fn create(
     request: Request,
 ) -> Result<Response, Refusal> {
     let (parts, body) = request.into_parts();
-    let repeat_key = repeat_key(&parts.headers)?;
+    let idempotency_key = idempotency_key(&parts.headers)?;
     let id = {
         // The memory of the prompt is held until the task is stored.
         let (task, _share) =
             prompt::read(&server, &parts, body, Holder::Key(caller.hash), Fields::V1, &mut None).await?;
-        accept(&server, &caller, AddTask { repeat_key, ..task }).await?
+        accept(&server, &caller, AddTask { idempotency_key, ..task }).await?
     };
     accepted(&server, &caller, &parts, id).await
 }
@@ -112,7 +112,7 @@ fn check_url(server: &Server, url: &str, bytes_max: usize) -> Result<(), String>
 }
 
 /// The name that makes a request one that can be repeated. It is a quoted string by the draft; most clients send it bare.
-pub(super) fn repeat_key(headers: &HeaderMap) -> Result<Option<String>, Refusal> {
+pub(super) fn idempotency_key(headers: &HeaderMap) -> Result<Option<String>, Refusal> {
     let Some(value) = headers.get("idempotency-key") else { return Ok(None) };
     let text = value.to_str().unwrap_or_default().trim();
     let text = text.strip_prefix('"').and_then(|text| text.strip_suffix('"')).unwrap_or(text);

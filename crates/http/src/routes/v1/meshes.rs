@@ -82,7 +82,7 @@ impl Server {
         result: &TaskResult,
     ) -> Result<Response, Refusal> {
         let of = FileOf { id, task, result, name: "result", holder: Holder::Key(task.owner) };
-        let mut response = match self.result_original(parts, of).await? {
+        let mut response = match self.result_source_mesh(parts, of).await? {
             Some(original) => original,
             None => self.result_mesh(parts, of, MeshFormat::Glb).await?,
         };
@@ -122,14 +122,14 @@ impl Server {
             NoMesh::NotMadeHere => return self.to_mesh_host(parts),
             NoMesh::NotEnded => Refusal::new(StatusCode::CONFLICT, "not_ended", words),
             NoMesh::Busy => Refusal::busy("meshes", words, RETRY_SECS).upholding("IN-1"),
-            NoMesh::TooManyChoices => Refusal::new(StatusCode::TOO_MANY_REQUESTS, "mesh_choices", words),
+            NoMesh::TooManyVariants => Refusal::new(StatusCode::TOO_MANY_REQUESTS, "mesh_choices", words),
             NoMesh::Deleted => Refusal::not_found("unknown_task", words),
             NoMesh::NoSurface => Refusal::not_found("no_surface", words),
         })
     }
 
     /// None if the result has none, or if the query has choices, which only our mesh can meet.
-    pub(in crate::routes) async fn result_original(
+    pub(in crate::routes) async fn result_source_mesh(
         &self,
         parts: &Parts,
         of: FileOf<'_>,
@@ -137,7 +137,7 @@ impl Server {
         if chosen_options(parts)? != MeshOptions::DEFAULT {
             return Ok(None);
         }
-        let Some((key, blob)) = self.app.result_original(of.id, of.task, of.result).await? else {
+        let Some((key, blob)) = self.app.result_source_mesh(of.id, of.task, of.result).await? else {
             return Ok(None);
         };
         let filename = format!("{}-original.glb", of.name);

@@ -158,9 +158,9 @@ fn body_of(details: &TaskDetails) -> TaskReply {
     if !details.withholds_files && task.state.ended().is_none() {
         reply.offer_splats(task);
     }
-    for refused in &details.refused {
+    for refused in &details.rejected {
         reply.add_refused(refused.number, &refused.result.hotkey, &refused.reason, refused.verdict.as_ref());
-        let offer = details.originals.get(&refused.result.hotkey);
+        let offer = details.source_meshes.get(&refused.result.hotkey);
         let original =
             offer.map(|offer| Original::of_refused(&reply.url, refused.number, offer.bytes, offer.is_ready));
         if let Some(added) = reply.refused.last_mut() {
@@ -170,14 +170,14 @@ fn body_of(details: &TaskDetails) -> TaskReply {
     reply.miner_names =
         details.miner_names.iter().map(|(hotkey, name)| (ss58::encode(hotkey), name.clone())).collect();
     for (number, result) in (1..).zip(&task.results) {
-        if let Some(offer) = details.originals.get(&result.hotkey) {
+        if let Some(offer) = details.source_meshes.get(&result.hotkey) {
             let original = Original::new(&reply.url, number, offer.bytes, offer.is_ready);
             reply.originals.insert(ss58::encode(&result.hotkey), original);
         }
     }
     reply.waiting.clone_from(&details.waiting);
     reply.warnings.clone_from(&details.warnings);
-    let entry = &details.entry;
+    let entry = &details.metadata;
     reply.name.clone_from(&entry.labels.name);
     reply.tags.clone_from(&entry.labels.tags);
     reply.asked_by = entry.requester.as_ref().map(|asker| asker.owner.clone());

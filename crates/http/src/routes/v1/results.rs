@@ -129,13 +129,13 @@ pub(super) async fn refused(
     let (parts, _) = request.into_parts();
     let id = read_id(&id)?;
     let task = server.app.task_of(&caller, id).await?.ok_or_else(unknown_task)?;
-    let all = server.app.refused_results(id, &task).await?;
+    let all = server.app.rejected_results(id, &task).await?;
     let refused = all.iter().find(|refused| number.parse() == Ok(refused.number));
     let refused =
         refused.ok_or_else(|| Refusal::not_found("no_result", "the task has no such refused result"))?;
     // Only the scoring process opens a file that has not passed its checks.
     let is_sent_as_it_is =
-        matches!(FileKind::named(&file), Ok(FileKind::Splat(Export::Network) | FileKind::Original));
+        matches!(FileKind::named(&file), Ok(FileKind::Splat(Export::Network) | FileKind::SourceMesh));
     if refused.verdict.is_none() && !is_sent_as_it_is {
         return Err(Refusal::not_found(
             "no_result",
@@ -188,7 +188,7 @@ impl Server {
             FileKind::Picture(picture) => self.result_picture(parts, of, picture, tag).await?,
             FileKind::Splat(format) => self.result_splat(parts, of, format, tag).await?,
             FileKind::Mesh(format) => self.result_mesh(parts, of, format).await?,
-            FileKind::Original => self.result_original(parts, of).await?.ok_or_else(|| {
+            FileKind::SourceMesh => self.result_source_mesh(parts, of).await?.ok_or_else(|| {
                 let message = "the generator's own mesh has not arrived, and takes no `triangles`, `size` or `origin`: fetch mesh.glb";
                 Refusal::not_found("no_original", message)
             })?,
