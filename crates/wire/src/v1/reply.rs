@@ -15,56 +15,64 @@ use super::waiting::Waiting;
 use super::warning::Warning;
 use crate::ss58;
 
-/// The frozen [`TaskBody`], and what came after it.
+/// A task as the API returns it. This type defines both the JSON and the `OpenAPI` schema, so add new fields here.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
 pub struct TaskReply {
-    /// The members of every network.
+    /// The fields of the frozen [`TaskBody`].
     #[serde(flatten)]
     pub body: TaskBody,
-    /// Results that the network has refused.
+    /// The results that were rejected. Only on an on-demand network, and not in lists.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refused: Vec<RefusedResult>,
-    /// The names of the task's miners, by hotkey.
+    /// The names of the task's miners, by hotkey. Only on an on-demand network.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub miner_names: BTreeMap<String, String>,
-    /// The generators' own meshes, by the hotkeys of their results.
+    /// The source meshes, by the hotkeys of their results. Not in lists.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub originals: BTreeMap<String, Original>,
-    /// What an open task waits for.
+    /// What an open task is waiting for. Only on an on-demand network.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waiting: Option<Waiting>,
-    /// The name that a client has given it.
+    /// The name that a client gave the task.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
     pub name: Option<String>,
-    /// Its tags.
+    /// The task's tags.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tags: Vec<String>,
-    /// The owner of the key that has asked for it.
+    /// The owner of the API key that requested the task. Only on an on-demand network.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
     pub asked_by: Option<String>,
-    /// The names of the miners that may answer it, if its request has named some.
+    /// The names of the miners to which the request restricted the task.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub miners: Vec<String>,
-    /// The seeds that its miners have got, by hotkey. Only in the library.
+    /// The seed that each miner received, by hotkey. Only in the library.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    // Generated clients would overflow a signed 32-bit integer.
+    #[cfg_attr(feature = "openapi", schema(value_type = BTreeMap<String, u64>))]
     pub seeds: BTreeMap<String, u32>,
-    /// What it has cost so far. None without a paid call.
+    /// The task's cost so far. Absent without a paid call.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Cost))]
     pub cost: Option<Cost>,
-    /// What people think of its results, the oldest first.
+    /// The votes on the task's results, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub choices: Vec<ChoiceBody>,
-    /// The hotkey of the result that was preferred last. That is its best one.
+    /// The hotkey of the result that a vote most recently preferred. That result is the task's best result.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
     pub preferred: Option<String>,
-    /// The hotkey of the result that was the best before anybody chose. None without choices.
+    /// The hotkey of the best result before any vote. Absent without votes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
     pub judges_best: Option<String>,
-    /// Whether the judge cannot tell its best result from another.
+    /// Whether the judge cannot distinguish the best result from another result.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub too_close: bool,
-    /// What was substituted, thinned or dropped.
+    /// What was substituted, thinned or dropped. Only on an on-demand network.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
 }

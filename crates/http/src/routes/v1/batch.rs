@@ -12,7 +12,8 @@ use sn17_wire::v1::BatchBody;
 use sn17_wire::v1::{BatchItem, BatchReply, CreateTask, TaskOptions, WrongField};
 
 use super::create::{accept, idempotency_key};
-use super::{body_of, unknown_task};
+use super::task_response::body_of;
+use super::unknown_task;
 use crate::access::Known;
 use crate::refusal::Refusal;
 use crate::reply::json;

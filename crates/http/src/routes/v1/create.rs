@@ -13,7 +13,8 @@ use sn17_wire::v1::WrongField;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::{CreateTaskBody, CreateTaskForm, TaskBody};
 
-use super::{answer, applied, body_of, follow, manage, preferred_wait, unknown_task};
+use super::task_response::body_of;
+use super::{answer, applied, follow, manage, preferred_wait, unknown_task};
 use crate::access::Known;
 use crate::refusal::Refusal;
 use crate::routes::client::prompt::{self, Fields};

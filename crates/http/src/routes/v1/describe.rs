@@ -1,8 +1,10 @@
 //! Makes the description of `/v1` from the code of its handlers and bodies.
 
+use std::collections::BTreeMap;
+
 use sn17_core::policy::OnDemandRules;
 use utoipa::openapi::path::{Operation, ParameterBuilder, ParameterIn};
-use utoipa::openapi::schema::{ArrayBuilder, ObjectBuilder, OneOfBuilder, Schema, Type};
+use utoipa::openapi::schema::{ObjectBuilder, OneOfBuilder, Schema, Type};
 use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::openapi::{Content, Ref, RefOr, Required, ResponseBuilder};
 use utoipa::{OpenApi as _, PartialSchema as _};
@@ -56,7 +58,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::miners::alerts,
             super::rules::rules
         ),
-        components(schemas(sn17_wire::v1::ChoiceBody, sn17_wire::v1::Cost, sn17_wire::v1::LibraryState, sn17_wire::v1::Meshes, sn17_wire::v1::Original, sn17_wire::v1::Problem, sn17_wire::v1::RefusedResult, sn17_wire::v1::Waiting, sn17_wire::v1::Warning, sn17_wire::v1::WebhookBody)),
+        components(schemas(sn17_wire::v1::LibraryState, sn17_wire::v1::Meshes, sn17_wire::v1::Problem, sn17_wire::v1::TaskReply, sn17_wire::v1::WebhookBody)),
         security(("key" = [])),
         tags(
             (name = "tasks", description = "Ask for objects, and follow them"),
@@ -101,25 +103,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         ));
         request.properties.insert("queue_secs".to_owned(), secs.into());
     }
-    // The members that are no fields of their frozen structs.
-    if let Some(RefOr::T(Schema::Object(task))) = components.schemas.get_mut("TaskBody") {
-        let refused = ArrayBuilder::new().items(Ref::from_schema_name("RefusedResult"));
-        let refused = refused
-            .description(Some("Results that were refused. Only from a network on demand, and not in lists."));
-        let names = ObjectBuilder::new().additional_properties(Some(String::schema()));
-        let names = names.description(Some("Its miners' names, by hotkey. Only from a network on demand."));
-        let originals = ObjectBuilder::new().additional_properties(Some(Ref::from_schema_name("Original")));
-        let originals = originals
-            .description(Some("The generators' own meshes, by the hotkeys of their results. Not in lists."));
-        let waiting = OneOfBuilder::new().item(ObjectBuilder::new().schema_type(Type::Null));
-        let waiting = waiting.item(Ref::from_schema_name("Waiting"));
-        let waiting =
-            waiting.description(Some("What an open task waits for. Only from a network on demand."));
-        task.properties.insert("waiting".to_owned(), Schema::OneOf(waiting.build()).into());
-        task.properties.insert("originals".to_owned(), originals.into());
-        task.properties
-            .extend([("refused".to_owned(), refused.into()), ("miner_names".to_owned(), names.into())]);
-    }
+    merge_task_schema(&mut components.schemas);
     if let Some(RefOr::T(Schema::Object(result))) = components.schemas.get_mut("TaskResult") {
         let meshes = OneOfBuilder::new().item(ObjectBuilder::new().schema_type(Type::Null));
         let meshes = meshes.item(Ref::from_schema_name("Meshes"));
@@ -129,6 +113,18 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
     later_members::add_to(&mut components.schemas);
     components.security_schemes.insert("key".to_owned(), SecurityScheme::Http(scheme.build()));
     api
+}
+
+/// Publishes the schema of `TaskReply` as one object named `TaskBody`, because generated clients depend on that name.
+fn merge_task_schema(schemas: &mut BTreeMap<String, RefOr<Schema>>) {
+    let Some(RefOr::T(Schema::AllOf(reply))) = schemas.remove("TaskReply") else { return };
+    let Some(RefOr::T(Schema::Object(body))) = schemas.get_mut("TaskBody") else { return };
+    for part in reply.items {
+        if let RefOr::T(Schema::Object(fields)) = part {
+            body.properties.extend(fields.properties);
+            body.required.extend(fields.required);
+        }
+    }
 }
 
 /// Adds what follows from an operation's path, key and input: the usual parts of the path, and its problems.

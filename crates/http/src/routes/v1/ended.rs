@@ -13,7 +13,8 @@ use sn17_core::webhook::NotResent;
 use sn17_wire::v1::TaskBody;
 use sn17_wire::v1::{ShareBody, ShareRequest, TaskReply};
 
-use super::{answer, body_of, read_id, unknown_task};
+use super::task_response::body_of;
+use super::{answer, read_id, unknown_task};
 use crate::access::Known;
 use crate::refusal::Refusal;
 use crate::reply::json;

@@ -15,7 +15,8 @@ use sn17_core::{TaskId, UnixMs};
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskEvent;
 
-use super::{body_of, read_id, unknown_task};
+use super::task_response::body_of;
+use super::{read_id, unknown_task};
 use crate::access::Known;
 use crate::etag::entity_tag;
 use crate::refusal::Refusal;

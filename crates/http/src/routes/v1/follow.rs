@@ -12,7 +12,8 @@ use sn17_wire::client::ClientError;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskBody;
 
-use super::{answer, applied, body_of, number, preferred_wait, read_id, unknown_task};
+use super::task_response::body_of;
+use super::{answer, applied, number, preferred_wait, read_id, unknown_task};
 use crate::access::Known;
 use crate::limiter::Rule;
 use crate::refusal::Refusal;

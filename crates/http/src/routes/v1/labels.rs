@@ -11,7 +11,8 @@ use sn17_core::library::{LabelError, labels};
 use sn17_wire::v1::TaskBody;
 use sn17_wire::v1::WrongField;
 
-use super::{body_of, read_id, unknown_task};
+use super::task_response::body_of;
+use super::{read_id, unknown_task};
 use crate::access::Known;
 use crate::refusal::Refusal;
 use crate::reply::json;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use sn17_wire::v1::{ChoiceBody, Cost, LibraryState, Warning};
+use sn17_wire::v1::{Cost, LibraryState, Warning};
 use utoipa::openapi::{RefOr, Schema};
 use utoipa::{PartialSchema as _, ToSchema};
 
@@ -19,32 +19,6 @@ struct OfRequest {
     /// The miners that may answer it, as `GET /v1/generators` names them. Only a network on demand takes them.
     #[schema(max_items = 32)]
     miners: Vec<String>,
-}
-
-#[derive(ToSchema)]
-struct OfTask {
-    /// The name that a client has given it.
-    name: String,
-    /// Its tags.
-    tags: Vec<String>,
-    /// The owner of the key that has asked for it. Only from a network on demand.
-    asked_by: String,
-    /// The miners that may answer it, if its request has named some.
-    miners: Vec<String>,
-    /// The seeds that its miners have got, by hotkey. Only in the library.
-    seeds: BTreeMap<String, u64>,
-    /// What it has cost so far, if it has had a paid call.
-    cost: Cost,
-    /// What people think of its results, the oldest first.
-    choices: Vec<ChoiceBody>,
-    /// The hotkey of the result that was preferred last. That is its best one.
-    preferred: String,
-    /// The hotkey of the result that was the best before anybody chose. Only with choices.
-    judges_best: String,
-    /// True if the judge cannot tell its best result from another.
-    too_close: bool,
-    /// What was substituted, thinned or dropped. Only from a network on demand.
-    warnings: Vec<Warning>,
 }
 
 #[derive(ToSchema)]
@@ -68,7 +42,6 @@ pub(super) fn add_to(schemas: &mut BTreeMap<String, RefOr<Schema>>) {
     let additions = [
         ("CreateTaskBody", OfRequest::schema()),
         ("CreateTaskForm", OfRequest::schema()),
-        ("TaskBody", OfTask::schema()),
         ("TaskPage", OfPage::schema()),
         ("Usage", OfUsage::schema()),
     ];

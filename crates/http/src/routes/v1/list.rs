@@ -15,7 +15,8 @@ use sn17_wire::names::{Name, meant};
 use sn17_wire::v1::TaskPage;
 use sn17_wire::v1::{Status, TaskReply, Warning, WrongField, read_day, read_status};
 
-use super::{body_of, number, paths};
+use super::task_response::body_of;
+use super::{number, paths};
 use crate::Server;
 use crate::access::Known;
 use crate::refusal::Refusal;

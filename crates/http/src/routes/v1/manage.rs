@@ -12,7 +12,8 @@ use sn17_app::Caller;
 use sn17_wire::v1::TaskBody;
 use sn17_wire::v1::{LibraryState, Usage, UsageReply};
 
-use super::{answer, body_of, read_id, unknown_task};
+use super::task_response::body_of;
+use super::{answer, read_id, unknown_task};
 use crate::Server;
 use crate::access::Known;
 use crate::endpoint::SECRET;

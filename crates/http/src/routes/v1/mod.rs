@@ -24,19 +24,17 @@ mod openapi;
 mod paths;
 pub(super) mod results;
 mod rules;
+mod task_response;
 
 use axum::body::Body;
 use axum::extract::Path;
 use axum::http::header::CONTENT_TYPE;
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
-use sn17_app::TaskDetails;
 use sn17_core::TaskId;
 use sn17_core::policy::Policy;
-use sn17_domain::task::Retention;
 use sn17_wire::names::{Name, meant};
-use sn17_wire::ss58;
-use sn17_wire::v1::{ChoiceBody, Original, ProblemKind, TaskBody, TaskReply, WrongField};
+use sn17_wire::v1::{ProblemKind, TaskReply, WrongField};
 
 use super::Route;
 use super::client::prompt;
@@ -150,54 +148,6 @@ fn unknown_task() -> Refusal {
         "unknown_task",
         "there is no such task: it has expired or been deleted, or belongs to another key or team",
     )
-}
-
-fn body_of(details: &TaskDetails) -> TaskReply {
-    let TaskDetails { id, expires, task, ahead, verdicts, .. } = details;
-    let mut reply = TaskReply::new(TaskBody::new(*id, task, *expires, *ahead, verdicts));
-    if !details.withholds_files && task.state.ended().is_none() {
-        reply.offer_splats(task);
-    }
-    for refused in &details.rejected {
-        reply.add_refused(refused.number, &refused.result.hotkey, &refused.reason, refused.verdict.as_ref());
-        let offer = details.source_meshes.get(&refused.result.hotkey);
-        let original =
-            offer.map(|offer| Original::of_refused(&reply.url, refused.number, offer.bytes, offer.is_ready));
-        if let Some(added) = reply.refused.last_mut() {
-            added.original = original;
-        }
-    }
-    reply.miner_names =
-        details.miner_names.iter().map(|(hotkey, name)| (ss58::encode(hotkey), name.clone())).collect();
-    for (number, result) in (1..).zip(&task.results) {
-        if let Some(offer) = details.source_meshes.get(&result.hotkey) {
-            let original = Original::new(&reply.url, number, offer.bytes, offer.is_ready);
-            reply.originals.insert(ss58::encode(&result.hotkey), original);
-        }
-    }
-    reply.waiting.clone_from(&details.waiting);
-    reply.warnings.clone_from(&details.warnings);
-    let entry = &details.metadata;
-    reply.name.clone_from(&entry.labels.name);
-    reply.tags.clone_from(&entry.labels.tags);
-    reply.asked_by = entry.requester.as_ref().map(|asker| asker.owner.clone());
-    reply.cost = sn17_app::cost_of_task(&entry.charges);
-    reply.miners = entry.allowed_miners.iter().map(|miner| miner.name.clone()).collect();
-    reply.too_close = details.is_too_close;
-    if let Some(choices) = &entry.votes {
-        reply.choices = choices
-            .made
-            .iter()
-            .map(|choice| ChoiceBody::new(choice, &details.task, details.viewer))
-            .collect();
-        reply.preferred = choices.preferred().as_ref().map(ss58::encode);
-        reply.judges_best = Some(ss58::encode(&choices.judges_best));
-    }
-    if Retention::of(task).is_library() {
-        let seed_of = |hotkey| Some((ss58::encode(hotkey), details.used_seed(hotkey)?));
-        reply.seeds = task.holders.iter().filter_map(|holder| seed_of(&holder.hotkey)).collect();
-    }
-    reply
 }
 
 fn answer(status: StatusCode, body: &TaskReply) -> Response {

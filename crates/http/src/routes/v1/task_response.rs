@@ -1,0 +1,68 @@
+//! Builds the response for a task. [`TaskReply`] defines its JSON and its `OpenAPI` schema.
+
+use sn17_app::TaskDetails;
+use sn17_domain::task::Retention;
+use sn17_domain::task::metadata::TaskMetadata;
+use sn17_wire::ss58;
+use sn17_wire::v1::{ChoiceBody, Original, TaskBody, TaskReply};
+
+pub(super) fn body_of(details: &TaskDetails) -> TaskReply {
+    let TaskDetails { id, expires, task, ahead, verdicts, .. } = details;
+    let mut reply = TaskReply::new(TaskBody::new(*id, task, *expires, *ahead, verdicts));
+    reply.waiting.clone_from(&details.waiting);
+    reply.warnings.clone_from(&details.warnings);
+    add_metadata(&mut reply, &details.metadata);
+    add_files(&mut reply, details);
+    add_miners(&mut reply, details);
+    add_votes(&mut reply, details);
+    reply
+}
+
+fn add_metadata(reply: &mut TaskReply, metadata: &TaskMetadata) {
+    reply.name.clone_from(&metadata.labels.name);
+    reply.tags.clone_from(&metadata.labels.tags);
+    reply.asked_by = metadata.requester.as_ref().map(|requester| requester.owner.clone());
+    reply.cost = sn17_app::cost_of_task(&metadata.charges);
+    reply.miners = metadata.allowed_miners.iter().map(|miner| miner.name.clone()).collect();
+}
+
+fn add_files(reply: &mut TaskReply, details: &TaskDetails) {
+    if !details.withholds_files && details.task.state.ended().is_none() {
+        reply.offer_splats(&details.task);
+    }
+    for rejected in &details.rejected {
+        let hotkey = &rejected.result.hotkey;
+        reply.add_refused(rejected.number, hotkey, &rejected.reason, rejected.verdict.as_ref());
+        if let Some((added, offer)) = reply.refused.last_mut().zip(details.source_meshes.get(hotkey)) {
+            added.original =
+                Some(Original::of_refused(&reply.body.url, rejected.number, offer.bytes, offer.is_ready));
+        }
+    }
+    for (number, result) in (1..).zip(&details.task.results) {
+        if let Some(offer) = details.source_meshes.get(&result.hotkey) {
+            let source_mesh = Original::new(&reply.url, number, offer.bytes, offer.is_ready);
+            reply.originals.insert(ss58::encode(&result.hotkey), source_mesh);
+        }
+    }
+}
+
+fn add_miners(reply: &mut TaskReply, details: &TaskDetails) {
+    reply.miner_names =
+        details.miner_names.iter().map(|(hotkey, name)| (ss58::encode(hotkey), name.clone())).collect();
+    if Retention::of(&details.task).is_library() {
+        for holder in &details.task.holders {
+            reply
+                .seeds
+                .extend(details.used_seed(&holder.hotkey).map(|seed| (ss58::encode(&holder.hotkey), seed)));
+        }
+    }
+}
+
+fn add_votes(reply: &mut TaskReply, details: &TaskDetails) {
+    reply.too_close = details.is_too_close;
+    let Some(votes) = &details.metadata.votes else { return };
+    reply.choices =
+        votes.made.iter().map(|vote| ChoiceBody::new(vote, &details.task, details.viewer)).collect();
+    reply.preferred = votes.preferred().as_ref().map(ss58::encode);
+    reply.judges_best = Some(ss58::encode(&votes.judges_best));
+}
