@@ -1,27 +1,17 @@
 //! Tables, counts and costs for people.
 
-use sn17_program::terminal::printable;
+use sn17_program::table::{Column, table_lines};
 use sn17_wire::v1::{Cost, TaskReply};
-use unicode_width::UnicodeWidthStr as _;
 
 /// Maximum length of a name or a prompt in a table.
 const CELL_CHARS_MAX: usize = 40;
 
 /// Lines with aligned columns. A column in which every cell is empty is left out.
 pub(crate) fn table<const N: usize>(headings: [&str; N], rows: &[[String; N]]) -> String {
-    let mut lines = vec![String::new(); rows.len() + 1];
-    for (column, heading) in headings.into_iter().enumerate() {
-        if rows.iter().all(|row| row[column].is_empty()) {
-            continue;
-        }
-        let below = rows.iter().map(|row| row[column].as_str());
-        let cells: Vec<_> = [heading].into_iter().chain(below).map(printable).collect();
-        let width = cells.iter().map(|cell| cell.width()).max().unwrap_or(0);
-        for (line, cell) in lines.iter_mut().zip(cells) {
-            line.push_str(&cell);
-            line.push_str(&" ".repeat(width - cell.width() + 2));
-        }
-    }
+    let columns = std::array::from_fn(|index| {
+        Column::auto(headings[index]).hidden_if(rows.iter().all(|row| row[index].is_empty()))
+    });
+    let lines = table_lines(columns, rows.iter().cloned());
     lines.iter().flat_map(|line| [line.trim_end(), "\n"]).collect()
 }
 

@@ -13,6 +13,7 @@ use sn17_core::Hotkey;
 use sn17_core::spending::MicroUsd;
 use sn17_program::network_url::network_url;
 use sn17_program::runtime;
+use sn17_program::table::{Column, table_lines};
 use sn17_program::terminal::{print_json, printable};
 use sn17_wire::members::{JoinLink, read_name};
 use sn17_wire::ss58;
@@ -200,10 +201,15 @@ pub fn run(args: MinersArgs) -> anyhow::Result<()> {
 fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<String> {
     let ratings = ratings_of(ranking);
     // Scripts read these columns by position, so later additions go into tables of their own.
-    let line = |[state, rating, compared, accepted, median, name]: [&str; 6]| {
-        format!("{state:<8} {rating:>10} {compared:>9} {accepted:>12} {median:>8}  {name}")
-    };
-    let mut lines = vec![line(["STATE", "RATING", "COMPARED", "ACCEPTED", "MEDIAN", "NAME"])];
+    let columns = [
+        Column::left("STATE", 8).gap(1),
+        Column::right("RATING", 10).gap(1),
+        Column::right("COMPARED", 9).gap(1),
+        Column::right("ACCEPTED", 12).gap(1),
+        Column::right("MEDIAN", 8),
+        Column::auto("NAME"),
+    ];
+    let mut rows = Vec::new();
     let mut causes = Vec::new();
     for RankedMiner { row, name, work } in &ranking.rows {
         let work = work.as_ref();
@@ -212,18 +218,17 @@ fn list_lines(MinerList { ranking, invited, states, costs }: &MinerList) -> Vec<
         let median = work.and_then(|work| Some(format!("{:.1} s", work.median_secs?)));
         let state = states.get(&row.hotkey);
         causes.extend(state.filter(|state| state.detail().is_some()).map(MinerState::words));
-        lines.push(line([
-            work.map_or("-", |work| if work.present { "present" } else { "absent" }),
-            &with_margin(row.rating, Some(row.deviation)),
-            &row.duels.to_string(),
-            accepted.as_deref().unwrap_or("-"),
-            median.as_deref().unwrap_or("-"),
-            name.as_ref().unwrap_or(&row.hotkey),
-        ]));
+        rows.push([
+            work.map_or("-", |work| if work.present { "present" } else { "absent" }).to_owned(),
+            with_margin(row.rating, Some(row.deviation)),
+            row.duels.to_string(),
+            accepted.unwrap_or_else(|| "-".to_owned()),
+            median.unwrap_or_else(|| "-".to_owned()),
+            name.as_ref().unwrap_or(&row.hotkey).clone(),
+        ]);
     }
-    for name in invited.keys() {
-        lines.push(line(["invited", "-", "-", "-", "-", name]));
-    }
+    rows.extend(invited.keys().map(|name| ["invited", "-", "-", "-", "-", name].map(str::to_owned)));
+    let mut lines = table_lines(columns, rows);
     if !states.is_empty() {
         lines.push(String::new());
         lines.extend(activity_lines(&ranking.rows, states, &ratings));
@@ -249,17 +254,21 @@ fn activity_lines(
     states: &BTreeMap<String, MinerState>,
     ratings: &Ratings,
 ) -> Vec<String> {
-    let line =
-        |[state, judge, people, name]: [&str; 4]| format!("{state:<8} {judge:>10} {people:>11}  {name}");
-    let mut lines = vec![line(["NOW", "BY JUDGE", "BY PEOPLE", "NAME"])];
-    for RankedMiner { row, name, .. } in miners {
-        lines.push(line([
-            states.get(&row.hotkey).map_or("-", |state| &state.state),
-            &with_margin(row.rating, ratings.of(&row.hotkey).and_then(|rated| rated.margin)),
-            ratings.by_people(&row.hotkey).as_deref().unwrap_or("-"),
-            name.as_ref().unwrap_or(&row.hotkey),
-        ]));
-    }
+    let columns = [
+        Column::left("NOW", 8).gap(1),
+        Column::right("BY JUDGE", 10).gap(1),
+        Column::right("BY PEOPLE", 11),
+        Column::auto("NAME"),
+    ];
+    let rows = miners.iter().map(|RankedMiner { row, name, .. }| {
+        [
+            states.get(&row.hotkey).map_or("-", |state| &state.state).to_owned(),
+            with_margin(row.rating, ratings.of(&row.hotkey).and_then(|rated| rated.margin)),
+            ratings.by_people(&row.hotkey).unwrap_or_else(|| "-".to_owned()),
+            name.as_ref().unwrap_or(&row.hotkey).clone(),
+        ]
+    });
+    let mut lines = table_lines(columns, rows);
     lines.push("± is one deviation in the first table, and the margin of error in the second.".to_owned());
     lines
 }
@@ -286,14 +295,19 @@ fn ratings_of(ranking: &Ranking) -> Ratings {
 
 /// A table of the miners that have a price or have made paid calls.
 fn cost_lines(miners: &[RankedMiner], costs: &BTreeMap<String, MinerCost>) -> Vec<String> {
-    let line = |[price, calls, cost, name]: [&str; 4]| format!("{price:<9} {calls:>10} {cost:>15}  {name}");
+    let columns = [
+        Column::left("PRICE", 9).gap(1),
+        Column::right("PAID CALLS", 10).gap(1),
+        Column::right("ESTIMATED COST", 15),
+        Column::auto("NAME"),
+    ];
     let amount = |usd: Option<f64>| usd.map_or_else(|| "-".to_owned(), dollars);
-    let mut lines = vec![line(["PRICE", "PAID CALLS", "ESTIMATED COST", "NAME"])];
+    let mut rows = Vec::new();
     for RankedMiner { row, name, .. } in miners {
         let Some(MinerCost { usd_per_call, cost }) = costs.get(&row.hotkey) else { continue };
         let cost = cost.unwrap_or_default();
         let name = name.as_ref().unwrap_or(&row.hotkey);
-        lines.push(line([&amount(*usd_per_call), &cost.calls.to_string(), &amount(cost.usd), name]));
+        rows.push([amount(*usd_per_call), cost.calls.to_string(), amount(cost.usd), name.clone()]);
     }
-    lines
+    table_lines(columns, rows)
 }

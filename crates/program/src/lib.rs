@@ -10,6 +10,7 @@ pub mod output;
 pub mod proxy;
 pub mod settings_folder;
 mod stop_signal;
+pub mod table;
 pub mod terminal;
 pub mod trust;
 pub mod whole_file;

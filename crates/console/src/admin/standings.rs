@@ -1,7 +1,6 @@
 //! `sn17 admin export`, `restore` and `import`: copies miners' standings from one store to another, or from the
 //! original validator's files.
 
-use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
@@ -13,7 +12,8 @@ use sn17_core::state::Neuron;
 use sn17_input_file::TextFile;
 use sn17_program::apart::keep_apart;
 use sn17_program::host::SystemClock;
-use sn17_program::terminal::{print_json, printable};
+use sn17_program::table::{Column, table_lines};
+use sn17_program::terminal::print_json;
 use sn17_program::whole_file::write_whole;
 use sn17_serve::data::DataFolder;
 use sn17_wire::metagraph::{Metagraph, NEURONS_MAX};
@@ -223,19 +223,18 @@ fn summary(rows: &[RestoreRow], mode: RestoreMode) -> String {
         RestoreOutcome::Unchanged => "unchanged",
         RestoreOutcome::Skipped => "skipped",
     };
-    let mut text = format!("{:>5}  {:<48}  RESULT\n", "UID", "MINER");
-    for row in rows {
+    let columns = [Column::right("UID", 5), Column::left("MINER", 48), Column::auto("RESULT")];
+    let cells = rows.iter().map(|row| {
         let reason = row.reason.as_ref().map_or_else(String::new, |reason| format!(": {reason}"));
-        let line = format!("{:>5}  {:<48}  {}{reason}", row.uid, row.hotkey, word(row.outcome));
-        // Writing to a string cannot fail.
-        let _ = writeln!(text, "{}", printable(&line));
-    }
+        [row.uid.to_string(), row.hotkey.clone(), format!("{}{reason}", word(row.outcome))]
+    });
+    let table = table_lines(columns, cells).join("\n");
     let outcomes = [RestoreOutcome::Restored, RestoreOutcome::Unchanged, RestoreOutcome::Skipped];
     let counts = outcomes.map(|outcome| {
         let count = rows.iter().filter(|row| row.outcome == outcome).count();
         format!("{} {count}", word(outcome))
     });
-    text + &counts.join(", ") + "\n"
+    format!("{table}\n{}\n", counts.join(", "))
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use std::path::Path;
 use clap::Args;
 use sn17_app::{ChainWeights, FullStatus, StatusScope};
 use sn17_program::host::SystemClock;
+use sn17_program::table::{Column, table_lines};
 use sn17_program::terminal::{print_json, printable};
 use sn17_wire::status::{SettledSubmission, Status};
 use sn17_wire::v1::{LibraryState, MinerState};
@@ -127,26 +128,36 @@ fn text(status: &Status, now: u64) -> String {
         }
     }
     let verdicts = status.verdicts.as_deref().unwrap_or_default();
-    // A deployed network does not know the tasks of its verdicts.
-    let has_tasks = verdicts.iter().any(|verdict| !verdict.task.is_empty());
-    let task_column = |task: &str| if has_tasks { format!("{task:<36}  ") } else { String::new() };
     if !verdicts.is_empty() {
-        let task = task_column("TASK");
-        let _ = writeln!(
-            text,
-            "\n{:<8}  {:<8}  SCORE  {task}{:<48}  {:<9}  REASON",
-            "AGO", "VERDICT", "MINER", "MODELS"
-        );
-    }
-    for SettledSubmission { time, task, miner, verdict, score, models, reason } in verdicts {
-        let (ago, reason) = (span(now.saturating_sub(*time)), reason.as_deref().unwrap_or_default());
-        let models = models.as_deref().unwrap_or_default();
-        let score = score.map_or_else(String::new, |score| format!("{score:.3}"));
-        let task = task_column(task);
-        let line = format!("{ago:<8}  {verdict:<8}  {score:<5}  {task}{miner:<48}  {models:<9}  {reason}");
-        let _ = writeln!(text, "{}", printable(line.trim_end()));
+        text.push('\n');
+        text.push_str(&verdict_table(verdicts, now));
     }
     text
+}
+
+fn verdict_table(verdicts: &[SettledSubmission], now: u64) -> String {
+    let columns = [
+        Column::left("AGO", 8),
+        Column::left("VERDICT", 8),
+        Column::left("SCORE", 5),
+        // A deployed network does not know the tasks of its verdicts.
+        Column::left("TASK", 36).hidden_if(verdicts.iter().all(|verdict| verdict.task.is_empty())),
+        Column::left("MINER", 48),
+        Column::left("MODELS", 9),
+        Column::auto("REASON"),
+    ];
+    let rows = verdicts.iter().cloned().map(|settled| {
+        [
+            span(now.saturating_sub(settled.time)),
+            settled.verdict,
+            settled.score.map_or_else(String::new, |score| format!("{score:.3}")),
+            settled.task,
+            settled.miner,
+            settled.models.unwrap_or_default(),
+            settled.reason.unwrap_or_default().trim_end().to_owned(),
+        ]
+    });
+    table_lines(columns, rows).iter().flat_map(|line| [line.trim_end(), "\n"]).collect()
 }
 
 /// The age has two labels, because scripts for 0.5.0 read the first and scripts for 0.6.0 the second.

@@ -2,6 +2,7 @@
 
 use clap::Args;
 use sn17_app::{ListedKey, TeamList};
+use sn17_program::table::{Column, table_lines};
 use sn17_program::terminal::{print_json, printable};
 use sn17_wire::v1::Cost;
 
@@ -41,33 +42,36 @@ pub(super) async fn run(admin: &Admin, args: ListArgs, advice: &Advice) -> anyho
 }
 
 fn print_table(keys: &[ListedKey]) {
-    println!("{:<10} {:>8} {:>8}  OWNER", "KEY", "HOURLY", "DAILY");
-    for key in keys {
-        let limit = |limit: Option<u32>| limit.map_or_else(|| "-".to_owned(), |limit| limit.to_string());
-        println!(
-            "{:<10} {:>8} {:>8}  {}",
-            key.prefix,
-            limit(key.hourly),
-            limit(key.daily),
-            printable(&key.owner)
-        );
-    }
+    let columns = [
+        Column::left("KEY", 10).gap(1),
+        Column::right("HOURLY", 8).gap(1),
+        Column::right("DAILY", 8),
+        Column::auto("OWNER"),
+    ];
+    let rows = keys
+        .iter()
+        .map(|key| [key.prefix.clone(), limit_cell(key.hourly), limit_cell(key.daily), key.owner.clone()]);
+    println!("{}", table_lines(columns, rows).join("\n"));
+}
+
+fn limit_cell(limit: Option<u32>) -> String {
+    limit.map_or_else(|| "-".to_owned(), |limit| limit.to_string())
 }
 
 fn cost_lines(keys: &[ListedKey]) -> Vec<String> {
-    let line = |[key, calls, usd, owner]: [&str; 4]| {
-        printable(&format!("{key:<10} {calls:>10} {usd:>9}  {owner}")).into_owned()
-    };
-    let mut lines = Vec::new();
+    let columns = [
+        Column::left("KEY", 10).gap(1),
+        Column::right("PAID CALLS", 10).gap(1),
+        Column::right("ESTIMATE", 9),
+        Column::auto("OWNER"),
+    ];
+    let mut rows = Vec::new();
     for key in keys {
         let Some(Cost { calls, usd, .. }) = key.cost else { continue };
         let usd = usd.map_or_else(|| "-".to_owned(), |usd| format!("${usd:.2}"));
-        lines.push(line([&key.prefix, &calls.to_string(), &usd, &key.owner]));
+        rows.push([key.prefix.clone(), calls.to_string(), usd, key.owner.clone()]);
     }
-    if !lines.is_empty() {
-        lines.insert(0, line(["KEY", "PAID CALLS", "ESTIMATE", "OWNER"]));
-    }
-    lines
+    if rows.is_empty() { Vec::new() } else { table_lines(columns, rows) }
 }
 
 fn team_lines(keys: &[ListedKey], list: &TeamList, advice: &Advice) -> Vec<String> {

@@ -6,6 +6,7 @@ use serde_json::json;
 use sn17_core::state::ModelSet;
 use sn17_models::open::{self, Edition};
 use sn17_models::sets::{self, State, editions};
+use sn17_program::table::{Column, table_lines};
 use sn17_program::terminal::print_json;
 use sn17_score::advice::BrokenLink;
 use sn17_score::manifest::Manifest;
@@ -65,10 +66,17 @@ pub(super) fn print(json: bool) -> anyhow::Result<()> {
         });
         return print_json(&json!({ "sets": sets }));
     }
-    println!("{:<10} {:<28} {:>7}  {:<20} FOLDER", "SET", "LICENCE", "MB", "STATE");
-    for Row { set, licence, bytes, state, folder } in rows {
+    let columns = [
+        Column::left("SET", 10).gap(1),
+        Column::left("LICENCE", 28).gap(1),
+        Column::right("MB", 7),
+        Column::left("STATE", 20).gap(1),
+        Column::auto("FOLDER"),
+    ];
+    let rows = rows.map(|Row { set, licence, bytes, state, folder }| {
         let size = bytes.map_or_else(|| "-".to_owned(), |bytes| bytes.div_ceil(1_000_000).to_string());
-        println!("{set:<10} {licence:<28} {size:>7}  {state:<20} {}", folder.display());
-    }
+        [set.to_owned(), licence.to_owned(), size, state, folder.display().to_string()]
+    });
+    println!("{}", table_lines(columns, rows).join("\n"));
     Ok(())
 }

@@ -2,6 +2,8 @@
 
 use std::time::Instant;
 
+use sn17_program::table::{Column, table_lines};
+
 /// A line of the table.
 #[derive(Debug)]
 pub(super) struct Row {
@@ -48,25 +50,29 @@ impl Report {
     }
 
     pub(super) fn print(&self, synthetic: bool) {
-        let lengths = self.rows.iter().map(|row| row.prompt.chars().count());
-        let width = lengths.fold("PROMPT".len(), usize::max);
-        self.say(&format!(
-            "\n{:<9} {:<width$} {:>6} {:>9} {:>9} {:>7} {:>8}  VERDICT",
-            "MINER", "PROMPT", "SCORE", "COOLDOWN", "ACCEPTED", "RATING", "REWARD"
-        ));
-        for row in &self.rows {
-            self.say(&format!(
-                "{:<9} {:<width$} {:>6.3} {:>7} s {:>9} {:>7.0} {:>8.0}  {}",
-                row.miner,
-                row.prompt,
-                row.score,
-                row.cooldown_secs,
-                row.accepted,
-                row.rating,
-                row.reward,
-                row.verdict
-            ));
-        }
+        let columns = [
+            Column::left("MINER", 9).gap(1),
+            Column::auto("PROMPT").gap(1),
+            Column::right("SCORE", 6).gap(1),
+            Column::right("COOLDOWN", 9).gap(1),
+            Column::right("ACCEPTED", 9).gap(1),
+            Column::right("RATING", 7).gap(1),
+            Column::right("REWARD", 8),
+            Column::auto("VERDICT"),
+        ];
+        let rows = self.rows.iter().map(|row| {
+            [
+                row.miner.to_owned(),
+                row.prompt.clone(),
+                format!("{:.3}", row.score),
+                format!("{} s", row.cooldown_secs),
+                row.accepted.to_string(),
+                format!("{:.0}", row.rating),
+                format!("{:.0}", row.reward),
+                row.verdict.clone(),
+            ]
+        });
+        self.say(&format!("\n{}", table_lines(columns, rows).join("\n")));
         if synthetic {
             self.say(
                 "The scores were made with SYNTHETIC model weights: they show the mechanism, not quality.",
