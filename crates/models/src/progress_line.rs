@@ -1,35 +1,40 @@
 //! Shows how far a download of models is, on a command's terminal.
 
-use std::io::{IsTerminal as _, Write as _, stderr};
+use std::io::{Write as _, stderr};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use indicatif::{ProgressBar, ProgressStyle};
 use parking_lot::Mutex;
 
 use crate::download::{DownloadError, Progress};
 use crate::sets;
 use crate::sets::{Choice, Ready, SetError};
 
-/// How often a line is printed where it cannot be replaced, as in a log.
-const EVERY: Duration = Duration::from_secs(10);
+/// The time between two progress lines when standard error is not a terminal.
+const LOG_INTERVAL: Duration = Duration::from_secs(10);
+const BAR_TEMPLATE: &str = "{bar:24} {wide_msg}";
 
-/// Prints the progress to standard error: one line that changes in place on a terminal, else a line now and then.
-#[derive(Debug)]
+/// Reports progress on standard error: as a bar on a terminal, and as periodic lines elsewhere.
+#[derive(Debug, Default)]
 pub struct ProgressLine {
-    is_terminal: bool,
     state: Mutex<State>,
 }
 
 #[derive(Debug, Default)]
 struct State {
+    /// Dropping the bar erases it from the terminal.
+    bar: Option<ProgressBar>,
     /// When the last line was printed.
     printed: Option<Instant>,
     is_muted: bool,
 }
 
-impl Default for ProgressLine {
-    fn default() -> Self {
-        Self { is_terminal: stderr().is_terminal(), state: Mutex::default() }
+impl State {
+    fn print_line(&mut self, line: &str) {
+        self.bar = None;
+        say(&format!("{line}\n"));
+        self.printed = Some(Instant::now());
     }
 }
 
@@ -41,30 +46,29 @@ impl ProgressLine {
             return;
         }
         if state.printed.is_none() {
-            say(&format!("{}\n", announcement(progress)));
+            state.print_line(&announcement(progress));
         }
-        let is_whole = progress.bytes_there == progress.bytes_total;
-        if self.is_terminal {
-            say(&format!("\r\u{1b}[K{progress}"));
-            if is_whole {
-                say("\n");
-            }
-        } else if is_whole || state.printed.is_some_and(|printed| printed.elapsed() >= EVERY) {
-            say(&format!("{progress}\n"));
-        } else if state.printed.is_some() {
-            return;
+        let is_line_due = state.printed.is_some_and(|printed| printed.elapsed() >= LOG_INTERVAL);
+        let bar = state.bar.get_or_insert_with(|| download_bar(progress.bytes_total));
+        if progress.bytes_there == progress.bytes_total || (bar.is_hidden() && is_line_due) {
+            state.print_line(&progress.to_string());
+        } else {
+            bar.set_message(progress.to_string());
+            bar.set_position(progress.bytes_there);
         }
-        state.printed = Some(Instant::now());
     }
 
     /// Shows nothing from now on.
     pub fn mute(&self) {
         let mut state = self.state.lock();
         state.is_muted = true;
-        if self.is_terminal && state.printed.is_some() {
-            say("\n");
-        }
+        state.bar = None;
     }
+}
+
+fn download_bar(bytes_total: u64) -> ProgressBar {
+    let style = ProgressStyle::with_template(BAR_TEMPLATE).expect("the template is valid");
+    ProgressBar::new(bytes_total).with_style(style)
 }
 
 /// The download goes on if this cannot be written.
@@ -88,6 +92,7 @@ fn megabytes(bytes: u64) -> u64 {
 pub async fn for_scoring(named: Option<&Choice>) -> Result<PathBuf, SetError> {
     let line = ProgressLine::default();
     let Ready { folder, unreachable, .. } = sets::ready(named, &|progress| line.show(progress)).await?;
+    line.mute();
     if let Some(error) = unreachable {
         say(&format!("{}\n", without_network(&error)));
     }

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 use std::fs::{self, DirBuilder, File};
-use std::io::{self, ErrorKind, IsTerminal as _, Write as _};
+use std::io::{self, ErrorKind};
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use indicatif::{ProgressBar, ProgressStyle};
 use sn17_serve::data::{COPIED, Finding};
 
 use super::stop::Stop;
@@ -135,15 +136,11 @@ pub(super) fn sync_folders(root: &Path, sums: &Sums) -> io::Result<()> {
     folders.into_iter().try_for_each(|folder| File::open(root.join(folder))?.sync_all())
 }
 
-/// Shows on a terminal how many files are copied, until the last one.
-pub(super) fn show_progress(done: usize, all: usize) {
-    let mut terminal = io::stderr();
-    if terminal.is_terminal() && (done.is_multiple_of(16) || done + 1 == all) {
-        let line =
-            if done + 1 == all { String::new() } else { format!("copying file {} of {all}", done + 1) };
-        // The copy does not depend on it.
-        let _ = write!(terminal, "\r{line:<40}\r");
-    }
+/// A progress bar for copying files. The bar appears only on a terminal, and is erased when the copy ends.
+pub(super) fn progress_bar(file_count: usize) -> ProgressBar {
+    let style =
+        ProgressStyle::with_template("{bar:24} copying file {pos} of {len}").expect("the template is valid");
+    ProgressBar::new(file_count as u64).with_style(style)
 }
 
 #[cfg(test)]

@@ -117,8 +117,7 @@ fn copy(source: &Source<'_>, draft: &Path, stop: &Stop) -> anyhow::Result<(Sums,
     source.dump(&dump, stop)?;
     let mut sums = Sums([(DUMP.into(), sums::of_file(&dump, stop)?)].into());
     let Listing { files, mut findings } = Listing::of(data)?;
-    for (number, path) in files.iter().enumerate() {
-        files::show_progress(number, files.len());
+    for path in files::progress_bar(files.len()).wrap_iter(files.iter()) {
         sums.0.extend(files::copy(data, draft, path, stop)?.map(|sum| (path.clone(), sum)));
         findings.extend(files::is_damaged_blob(data, path).then(|| Finding::damaged(data, path)));
     }

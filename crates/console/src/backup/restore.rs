@@ -160,8 +160,8 @@ fn fill(data: &Path, backup: &Path, sums: &Sums, stop: &Stop) -> anyhow::Result<
 
 /// The store comes last and by a rename, so that a folder with a store is complete.
 fn copy_all(data: &Path, backup: &Path, sums: &Sums, draft: &Path, stop: &Stop) -> anyhow::Result<u64> {
-    for (number, (path, sum)) in sums.0.iter().enumerate().filter(|(_, (path, _))| *path != DUMP) {
-        files::show_progress(number, sums.0.len());
+    let entries = files::progress_bar(sums.0.len()).wrap_iter(sums.0.iter());
+    for (path, sum) in entries.filter(|(path, _)| *path != DUMP) {
         let copied = files::copy(backup, data, path, stop)?;
         anyhow::ensure!(
             copied.as_ref() == Some(sum),
