@@ -10,6 +10,7 @@ use serde_json::Value;
 use sn17_domain::category::Category;
 use sn17_domain::failure::Failure;
 use sn17_program::proxy::Proxy;
+use sn17_splat_file::EmbeddedFile;
 
 use crate::failure::{Diagnosis, is_permanent, permanent};
 use crate::formats::{EXTENSIONS, rank_by_extension};
@@ -44,11 +45,18 @@ pub(crate) async fn fetch(service: &Service, found: &str, retry_secs: &[u64]) ->
     if is_link(found) {
         return download(service, found, retry_secs).await;
     }
-    let encoded = found.split_once("base64,").map_or(found, |(_, encoded)| encoded);
-    let decoded = BASE64.decode(encoded).or_else(|_| BASE64.decode(encoded.replace(['\r', '\n'], "")));
-    decoded.map_err(|_| {
+    decode(found).ok_or_else(|| {
         service.failure(&format!("answers with neither a URL nor base64: {}", service.quote(found)))
     })
+}
+
+fn decode(text: &str) -> Option<Vec<u8>> {
+    if text.starts_with("data:") {
+        return EmbeddedFile::from_data_url(text).map(|file| file.bytes);
+    }
+    // Other text is decoded more strictly, so that an error message such as "out of memory" is not taken for a file.
+    let encoded = text.split_once("base64,").map_or(text, |(_, encoded)| encoded);
+    BASE64.decode(encoded).or_else(|_| BASE64.decode(encoded.replace(['\r', '\n'], ""))).ok()
 }
 
 fn is_url(text: &str) -> bool {

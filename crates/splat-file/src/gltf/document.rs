@@ -5,14 +5,13 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use sn17_splat::Limits;
 
 use super::transform::Transform;
 use crate::beside;
+use crate::embedded::EmbeddedFile;
 
 /// First bytes of the binary form.
 pub(crate) const MAGIC: &[u8] = b"glTF";
@@ -197,17 +196,15 @@ impl<'a> Buffers<'a> {
     ) -> anyhow::Result<Self> {
         let load = |buffer: &Buffer| match buffer.uri.as_deref() {
             None => Ok(Cow::Borrowed(data)),
-            Some(uri) => match uri.strip_prefix("data:") {
-                Some(embedded) => {
-                    let (_, text) =
-                        embedded.split_once("base64,").context("its embedded data are not in base64")?;
-                    Ok(Cow::Owned(BASE64_STANDARD.decode(text).context("its embedded data are broken")?))
-                }
-                None => {
-                    let name = uri.replace("%20", " ");
-                    Ok(Cow::Owned(beside::read(folder, &name, limits.compressed_bytes_max)?))
-                }
-            },
+            Some(uri) if uri.starts_with("data:") => {
+                let file =
+                    EmbeddedFile::from_data_url(uri).context("its embedded data are not valid base64")?;
+                Ok(Cow::Owned(file.bytes))
+            }
+            Some(uri) => {
+                let name = uri.replace("%20", " ");
+                Ok(Cow::Owned(beside::read(folder, &name, limits.compressed_bytes_max)?))
+            }
         };
         document.buffers.iter().map(load).collect::<anyhow::Result<_>>().map(Self)
     }

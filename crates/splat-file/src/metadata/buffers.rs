@@ -11,6 +11,8 @@ use serde::Deserialize;
 use serde_json::Value;
 use sn17_picture::Picture;
 
+use crate::embedded::EmbeddedFile;
+
 const CUT_OFF: &str = "its data end too early; export it again";
 /// The media types that a data URI keeps. The first replaces any other, whose parameters may name a file.
 const MEDIA_TYPES: [&str; 5] =
@@ -277,11 +279,9 @@ impl Embedded {
     fn of(uri: &str) -> anyhow::Result<Self> {
         let outside = "it names a file or an address outside of itself; export it with everything embedded";
         let invalid = "its embedded data are no valid base64; export it again";
-        let (header, text) =
-            uri.strip_prefix("data:").context(outside)?.split_once("base64,").context(invalid)?;
-        let given_type = header.split(';').next();
-        let known_type = MEDIA_TYPES.into_iter().find(|known| Some(*known) == given_type);
-        let bytes = BASE64_STANDARD.decode(text).context(invalid)?;
+        ensure!(uri.starts_with("data:"), outside);
+        let EmbeddedFile { media_type, bytes } = EmbeddedFile::from_data_url(uri).context(invalid)?;
+        let known_type = MEDIA_TYPES.into_iter().find(|known| *known == media_type);
         Ok(Self { media_type: known_type.unwrap_or(MEDIA_TYPES[0]), bytes })
     }
 

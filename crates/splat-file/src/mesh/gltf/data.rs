@@ -3,13 +3,12 @@
 use std::borrow::Cow;
 
 use anyhow::{Context as _, bail, ensure};
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
 use gltf::accessor::{DataType, Item, Iter};
 use gltf::buffer::{Source, View};
 use gltf::{Accessor, Document};
 use percent_encoding::percent_decode_str;
 
+use crate::embedded::EmbeddedFile;
 use crate::mesh::triangles::Mesh;
 
 const CUT_OFF: &str = "its data end too early: fetch or export it again";
@@ -21,10 +20,10 @@ pub(super) struct Buffers<'a>(Vec<Cow<'a, [u8]>>);
 
 /// Reads a data URI, or a file beside the mesh.
 pub(super) fn read_uri(uri: &str, mesh: &mut Mesh<'_>) -> anyhow::Result<Vec<u8>> {
-    let Some(embedded) = uri.strip_prefix("data:") else {
+    if !uri.starts_with("data:") {
         return mesh.read_beside(&percent_decode_str(uri).decode_utf8_lossy().replace('\\', "/"));
-    };
-    let decoded = embedded.split_once("base64,").and_then(|(_, text)| BASE64_STANDARD.decode(text).ok());
+    }
+    let decoded = EmbeddedFile::from_data_url(uri).map(|file| file.bytes);
     decoded.context("its embedded data are no valid base64: export it again")
 }
 
