@@ -1,8 +1,11 @@
 //! Borderless text tables. Scripts parse these tables, so the layout does not depend on the terminal.
 
-use comfy_table::{CellAlignment, ColumnConstraint, Row, Table, Width, presets};
+use comfy_table::{CellAlignment, ColumnConstraint, Table, Width, presets};
 
 use crate::terminal::printable;
+
+/// Longer cells are truncated, except in the last column. comfy-table adds widths as `u16`, which would overflow.
+const CELL_BYTES_MAX: usize = 1 << 15;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Column<'a> {
@@ -64,10 +67,7 @@ fn align<const N: usize>(columns: &[Column<'_>], rows: &[[String; N]]) -> Vec<St
     table.load_style(presets::NOTHING);
     for cells in rows {
         let visible = cells.iter().zip(columns).filter(|(_, column)| !column.is_hidden);
-        let mut row = Row::from(visible.map(|(cell, _)| printable(cell)));
-        // comfy-table would wrap a cell that is wider than `u16::MAX`.
-        row.max_height(1);
-        table.add_row(row);
+        table.add_row(visible.map(|(cell, _)| cell_text(cell)));
     }
     let visible = columns.iter().filter(|column| !column.is_hidden);
     for (layout, column) in table.column_iter_mut().zip(visible) {
@@ -77,6 +77,11 @@ fn align<const N: usize>(columns: &[Column<'_>], rows: &[[String; N]]) -> Vec<St
         }
     }
     table.lines().collect()
+}
+
+fn cell_text(cell: &str) -> String {
+    let escaped = printable(cell);
+    escaped[..escaped.floor_char_boundary(CELL_BYTES_MAX)].to_owned()
 }
 
 #[cfg(test)]
@@ -112,10 +117,11 @@ mod tests {
     }
 
     #[test]
-    fn a_huge_cell_stays_in_its_row() {
+    fn a_huge_cell_is_truncated() {
         for first in [Column::auto("A"), Column::left("A", 4)] {
             let rows = [["x".repeat(70_000), "1".to_owned()], ["y".to_owned(), "2".to_owned()]];
             let lines = table_lines([first, Column::auto("B")], rows);
+            assert_eq!(lines[1], "x".repeat(CELL_BYTES_MAX) + "  1");
             assert_eq!(lines[2].replace(' ', ""), "y2");
         }
     }
