@@ -73,11 +73,11 @@ def a_text_reaches_hunyuan3d_and_nim_as_a_picture() -> None:
             generator = f"{name}:{server.url}"
             assert not arrives_upright(f"{generator} --up -y")
             for path in ["", "/v1/", "/v1/images/generations"]:
-                assert arrives_upright(f"{generator} --picture-server {pictures.url}{path}")
+                assert arrives_upright(f"{generator} --image-server {pictures.url}{path}")
             assert all(words in pictures.requests[-1].json["prompt"] for words in ["a wooden chair", "whole", "plain"])
             server.failure, pictures.failure = failure, "refused by the safety system"
             assert_fails(generator, failure)
-            assert_fails(f"{generator} --picture-server {pictures.url}", "the picture server", pictures.failure)
+            assert_fails(f"{generator} --image-server {pictures.url}", "the image server", pictures.failure)
 
 
 def comfyui_runs_the_workflow_of_its_user() -> None:

@@ -44,6 +44,7 @@ enum Command {
     /// Run a network on this machine, and with --generator its miners too.
     Serve(Box<own_network::NetworkArgs>),
     /// Print the command with which a guest joins your network as a miner.
+    #[command(hide = true)]
     Invite(miners::InviteArgs),
     /// List, add and remove the miners of your network by name.
     Miners(miners::MinersArgs),
@@ -53,8 +54,8 @@ enum Command {
     #[command(subcommand)]
     Objects(objects::ObjectsCommand),
     /// Choose among a task's results, also blind, and export your team's choices.
-    #[command(subcommand)]
-    Choices(choices::ChoicesCommand),
+    #[command(subcommand, alias = "choices")]
+    Votes(choices::ChoicesCommand),
     /// List a network's generators with their state, rating and price.
     Generators(generators::GeneratorsArgs),
     /// Save the address of a network and your API key, or use a login link.
@@ -68,7 +69,8 @@ enum Command {
     /// Manage the API keys of a network.
     Keys(keys::KeysArgs),
     /// Show and set the room for the objects of a network on demand.
-    Library(library::LibraryArgs),
+    #[command(alias = "library")]
+    Storage(library::LibraryArgs),
     /// Show a network's queues, miners and latest verdicts.
     Status(admin::ShortStatusArgs),
     /// Administer a network, on this machine or deployed.
@@ -128,18 +130,18 @@ fn main() -> ExitCode {
     let result = match command {
         Command::Demo(args) => demo::run(&args),
         Command::Serve(args) => own_network::run(*args),
-        Command::Invite(args) => miners::invite(args),
+        Command::Invite(args) => miners::run(args.into()),
         Command::Miners(args) => miners::run(args),
         Command::Make(args) => make::run(&args),
         Command::Objects(command) => objects::run(&command),
-        Command::Choices(command) => choices::run(&command),
+        Command::Votes(command) => choices::run(&command),
         Command::Generators(args) => generators::run(&args),
         Command::Login(args) => login::run(&args),
         Command::Mcp(args) => mcp::run(args),
         Command::Miner(args) => sn17_miner::run(&args),
         Command::Bench(args) => bench::run(&args),
         Command::Keys(args) => keys::run(args),
-        Command::Library(args) => library::run(args),
+        Command::Storage(args) => library::run(args),
         Command::Status(args) => admin::run(args.into()),
         Command::Admin(args) => admin::run(args),
         Command::Backup(args) => backup::back_up(&args),
@@ -213,9 +215,43 @@ mod tests {
         sn17_surface::check_page(Cli::command());
     }
 
+    /// Returns the parsed command in its `Debug` form, because the argument types do not implement `PartialEq`.
+    fn parsed(line: &str) -> String {
+        let command = match Cli::try_parse_from(line.split(' ')).unwrap().command {
+            Command::Invite(args) => Command::Miners(args.into()),
+            command => command,
+        };
+        format!("{command:?}")
+    }
+
+    #[test]
+    fn old_names_parse_like_the_new_names() {
+        for (old, new) in [
+            ("sn17 library --room 5GB", "sn17 storage --quota 5GB"),
+            ("sn17 choices prefer TASK meshy", "sn17 votes prefer TASK meshy"),
+            ("sn17 choices blind --picture a.png", "sn17 votes blind --save-image a.png"),
+            ("sn17 judge try --choices", "sn17 judge try --votes"),
+            ("sn17 judge try --choices folder", "sn17 judge try --votes folder"),
+            ("sn17 invite ann --hours 2", "sn17 miners invite ann --hours 2"),
+            ("sn17 miner doctor --picture a.png", "sn17 miner doctor --save-image a.png"),
+            ("sn17 prompts pictures --out folder", "sn17 prompts images --out folder"),
+        ] {
+            assert_eq!(parsed(old), parsed(new));
+        }
+    }
+
+    #[test]
+    fn old_names_of_the_image_server_flags_parse_like_the_new_names() {
+        let flags = "--picture-server http://localhost --picture-model small --picture-size 512x512";
+        for command in ["serve", "miner", "miner doctor", "bench"] {
+            let old = format!("sn17 {command} --generator meshy {flags}");
+            assert_eq!(parsed(&old), parsed(&old.replace("--picture-", "--image-")));
+        }
+    }
+
     /// Commands whose output is no list for people: nothing, one line, a log, a script, or JSON in any case.
     const WITHOUT_A_LIST: [&str; 38] = [
-        "sn17 invite",
+        "sn17 miners invite",
         "sn17 miners add",
         "sn17 miners remove",
         "sn17 miners price",
@@ -240,7 +276,7 @@ mod tests {
         "sn17 objects delete",
         "sn17 objects name",
         "sn17 objects tag",
-        "sn17 prompts pictures",
+        "sn17 prompts images",
         "sn17 prompts serve",
         "sn17 redirector",
         "sn17 render",
@@ -253,7 +289,7 @@ mod tests {
         // It prints JSON anyway.
         "sn17 policy",
         // A dialogue.
-        "sn17 choices blind",
+        "sn17 votes blind",
         // A show for people.
         "sn17 demo",
     ];

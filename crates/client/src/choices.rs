@@ -1,4 +1,4 @@
-//! `sn17 choices`: says which of a task's results is the best, and exports what a team has said.
+//! `sn17 votes`: says which of a task's results is the best, and exports what a team has said.
 
 mod blind;
 pub mod dataset;

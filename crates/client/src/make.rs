@@ -244,7 +244,7 @@ async fn finish(
         say(format!("{file}  {}", describe(&task, result)))?;
     }
     let network_warnings = refresh_warnings(download).await;
-    let how_to_choose = format!("choose with `sn17 choices blind {}`", task.id);
+    let how_to_choose = format!("choose with `sn17 votes blind {}`", task.id);
     if let Some(remark) = about_best(&task, &how_to_choose) {
         eprintln!("{}", printable(&remark));
     }

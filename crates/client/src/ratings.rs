@@ -119,7 +119,7 @@ impl Ratings {
 
 fn agreement(people: &PeoplesChoices) -> String {
     if people.choices == 0 {
-        return "Nobody has chosen between results yet: try `sn17 choices blind`.".to_owned();
+        return "Nobody has chosen between results yet: try `sn17 votes blind`.".to_owned();
     }
     let choices = counted(people.choices, "choice");
     if people.preferences == 0 {

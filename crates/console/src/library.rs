@@ -1,4 +1,4 @@
-//! `sn17 library`: whether a network on demand keeps its objects, and how much room they have.
+//! `sn17 storage`: whether a network on demand keeps its objects, and how much room they have.
 
 use std::path::PathBuf;
 
@@ -16,8 +16,8 @@ const PROGRESS_TASKS: usize = 500;
 #[derive(Args, Debug)]
 pub struct LibraryArgs {
     /// Set the room for the objects of all teams, such as 500GB. A full library refuses new tasks, and deletes nothing.
-    #[arg(long, value_name = "SIZE", value_parser = read_size)]
-    room: Option<u64>,
+    #[arg(long, alias = "room", value_name = "SIZE", value_parser = read_size)]
+    quota: Option<u64>,
     /// Keep objects until they are deleted, also those that the network has now. A new network does so by itself.
     #[arg(long)]
     keep: bool,
@@ -36,7 +36,7 @@ pub struct LibraryArgs {
 
 pub fn run(args: LibraryArgs) -> anyhow::Result<()> {
     let change =
-        LibraryChange { keeps: (args.keep || args.expire).then_some(args.keep), room_bytes: args.room };
+        LibraryChange { keeps: (args.keep || args.expire).then_some(args.keep), room_bytes: args.quota };
     let only_looks = change == LibraryChange::default();
     runtime()?.block_on(async {
         let admin = args.network.open(&args.data)?;
@@ -80,7 +80,7 @@ async fn adopt_all(admin: &Admin) -> anyhow::Result<()> {
     }
 }
 
-/// A bare number is refused: whoever writes `--room 500` does not mean bytes.
+/// A bare number is refused: whoever writes `--quota 500` does not mean bytes.
 fn read_size(text: &str) -> Result<u64, String> {
     let has_unit = text.trim_end().ends_with(char::is_alphabetic);
     let size = text.trim().parse::<bytesize::ByteSize>().ok().filter(|_| has_unit);

@@ -1,4 +1,4 @@
-//! `sn17 invite` and `sn17 miners`: a network's miners by name, on this machine or deployed.
+//! `sn17 miners`: a network's miners by name, on this machine or deployed.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -58,8 +58,16 @@ pub struct MinersArgs {
     action: Action,
 }
 
+impl From<InviteArgs> for MinersArgs {
+    fn from(args: InviteArgs) -> Self {
+        Self { action: Action::Invite(args) }
+    }
+}
+
 #[derive(Debug, Subcommand)]
 enum Action {
+    /// Invite a miner: print a single-use command that someone runs to join your network.
+    Invite(InviteArgs),
     /// List the miners, the best first, and the unused invitations.
     List {
         /// Print one JSON object, as `GET /admin/miners` answers it.
@@ -110,14 +118,12 @@ fn read_address(text: &str) -> Result<String, &'static str> {
         .ok_or("give a name or an IP address with its port, such as studio.example:4443")
 }
 
-pub fn invite(InviteArgs { name, hours, address, network }: InviteArgs) -> anyhow::Result<()> {
+async fn invite(InviteArgs { name, hours, address, network }: InviteArgs) -> anyhow::Result<()> {
     let named = address.or_else(|| network.target.url.as_deref().map(network_url));
-    let invitation = runtime()?.block_on(async {
-        match network.open()? {
-            Admin::Server(server) => server.invite(&name, hours * 3600).await,
-            Admin::Store(_) => anyhow::bail!("a link needs the network's address: start `sn17 serve` first"),
-        }
-    })?;
+    let invitation = match network.open()? {
+        Admin::Server(server) => server.invite(&name, hours * 3600).await?,
+        Admin::Store(_) => anyhow::bail!("a link needs the network's address: start `sn17 serve` first"),
+    };
     let url = named
         .or(invitation.url.filter(|url| url.starts_with("https:")))
         .or_else(|| own_url(invitation.listen?));
@@ -157,6 +163,7 @@ pub(crate) fn listening_url(listen: SocketAddr) -> Option<String> {
 pub fn run(args: MinersArgs) -> anyhow::Result<()> {
     runtime()?.block_on(async {
         match args.action {
+            Action::Invite(invitation) => invite(invitation).await?,
             Action::List { json, network } => {
                 let list = match network.open()? {
                     Admin::Server(server) => server.miners().await?,

@@ -28,13 +28,19 @@ pub struct GeneratorArgs {
     pub timeout: Option<u64>,
     /// A server with OpenAI's route for images. It turns texts into pictures for generators that take no text. Its key, if it
     /// needs one, is read from `SN17_PICTURE_KEY`, and for OpenAI itself from `OPENAI_API_KEY`.
-    #[arg(long, value_name = "URL", env = "SN17_PICTURE_SERVER", hide_env_values = true)]
+    #[arg(
+        long = "image-server",
+        alias = "picture-server",
+        value_name = "URL",
+        env = "SN17_PICTURE_SERVER",
+        hide_env_values = true
+    )]
     pub picture_server: Option<String>,
     /// The model that the picture server is asked for. OpenAI needs one, such as `gpt-image-2.6-flare` [default: the server's own choice].
-    #[arg(long, value_name = "NAME", requires = "picture_server")]
+    #[arg(long = "image-model", alias = "picture-model", value_name = "NAME", requires = "picture_server")]
     pub picture_model: Option<String>,
     /// The size that the picture server is asked for.
-    #[arg(long, value_name = "WIDTHxHEIGHT", default_value = PICTURE_SIZE)]
+    #[arg(long = "image-size", alias = "picture-size", value_name = "WIDTHxHEIGHT", default_value = PICTURE_SIZE)]
     pub picture_size: String,
     /// Make at most this number of paid calls a day (UTC) to each rented generator or picture server.
     #[arg(long, value_name = "N", env = "SN17_CALLS_PER_DAY", default_value_t = CALLS_PER_DAY)]

@@ -15,7 +15,7 @@ impl fmt::Display for OtherKindOnly {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self.0 {
             PromptKind::Text => {
-                "the generator takes pictures only, and this prompt is a text (--picture-server makes a picture of it)"
+                "the generator takes pictures only, and this prompt is a text (--image-server makes a picture of it)"
             }
             PromptKind::Image => "the generator takes texts only, and this prompt is a picture",
         })

@@ -30,7 +30,7 @@ pub(crate) fn server(
     let url = parse_url(url)?;
     anyhow::ensure!(
         host_of(&url) != OPENAI.0 || args.picture_model.is_some(),
-        "OpenAI has no default model for images: name one with --picture-model, such as gpt-image-2.6-flare"
+        "OpenAI has no default model for images: name one with --image-model, such as gpt-image-2.6-flare"
     );
     // As in OpenAI's clients, a base URL with a path has the version in it.
     let route = if url.path() == "/" { "POST /v1/images/generations" } else { "POST /images/generations" };
@@ -53,7 +53,7 @@ pub(crate) fn server(
         json!({ "request": route, "json": body, "optional": ["/seed"], "paid": key.is_some(), "file": file });
     let task_refusals = ["moderation_blocked", "content_policy_violation"].map(String::from).into();
     let preset = Preset { url: Some(url.into()), key, task_refusals, ..Preset::default() };
-    let service = Service::new("the picture server", &preset, environment)?;
+    let service = Service::new("the image server", &preset, environment)?;
     let steps = serde_json::from_value(json!({ "text": [step] }))?;
     let mut job = Job::new(service, steps, Values::default(), options)?;
     job.is_intermediate = true;

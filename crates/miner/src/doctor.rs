@@ -47,7 +47,7 @@ pub(super) struct DoctorArgs {
     #[arg(long, requires = "splat")]
     prompt: Option<String>,
     /// Where to save a picture of the generator's object, as PNG. Further generators get a number in the name.
-    #[arg(long, value_name = "FILE", default_value = "sn17-doctor.png")]
+    #[arg(long = "save-image", alias = "picture", value_name = "FILE", default_value = "sn17-doctor.png")]
     picture: PathBuf,
     #[command(flatten)]
     consent: ConsentArgs,

@@ -110,7 +110,7 @@ pub(crate) struct Identity {
     /// A validator as HOTKEY@HOST:PORT; may be given several times.
     #[arg(long = "validator", value_name = "HOTKEY@HOST:PORT")]
     validators: Vec<String>,
-    /// Mine for the network whose operator has sent you this link from `sn17 invite`. Unless you name a hotkey, one is made.
+    /// Mine for the network whose operator has sent you this link from `sn17 miners invite`. Unless you name a hotkey, one is made.
     #[arg(
         long,
         value_name = "LINK",

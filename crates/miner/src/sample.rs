@@ -62,7 +62,7 @@ pub(super) async fn sample(
     let (made, of) = match generator.make(&task(TASK.to_owned(), PromptKind::Text)?).await {
         Err(error) if error.is::<OtherKindOnly>() => {
             let made = generator.make(&task(TASK.to_owned(), PromptKind::Image)?).await;
-            (made, "a picture; it takes no texts, so without --picture-server the miner skips them")
+            (made, "a picture; it takes no texts, so without --image-server the miner skips them")
         }
         made => (made, "a text"),
     };
@@ -76,7 +76,7 @@ pub(super) async fn sample(
     let saved = match saved {
         Ok(()) => format!("see {}, and set --up if it is not upright", picture.display()),
         Err(error) => format!(
-            "its picture cannot be saved in {} ({error:#}); --picture names another file",
+            "its picture cannot be saved in {} ({error:#}); --save-image names another file",
             picture.display()
         ),
     };

@@ -122,7 +122,7 @@ impl FromStr for JoinLink {
         let text: String = bare(text.trim()).split_whitespace().collect();
         let (_, rest) = text
             .split_once(SCHEME)
-            .ok_or("this is no invitation: `sn17 invite` prints a link that begins with sn17://")?;
+            .ok_or("this is no invitation: `sn17 miners invite` prints a link that begins with sn17://")?;
         let link = rest.trim_end_matches(['.', '>', '\'']).split_once('/');
         let link = link.and_then(|(authority, code)| Self::from_code(authority, code));
         link.ok_or("the link is cut off or changed: copy all of it again")

@@ -2,15 +2,14 @@
 
 /// Each reader's main commands, and the others.
 pub(super) const READERS: [(&str, &[&str], &[&str]); 4] = [
-    ("For clients", &["make", "login"], &["objects", "choices", "generators", "mcp"]),
+    ("For clients", &["make", "login"], &["objects", "votes", "generators", "mcp"]),
     ("For miners", &["miner", "bench"], &["score"]),
     (
         "For operators",
-        &["demo", "serve", "invite", "status"],
+        &["demo", "serve", "miners", "status"],
         &[
-            "miners",
             "keys",
-            "library",
+            "storage",
             "admin",
             "backup",
             "restore",
@@ -33,7 +32,7 @@ pub(super) const MAIN_OPTIONS: [(&str, &str); 9] = [
     ("miner doctor", "hotkey validator join generator splat prompt"),
     ("bench", "generator against prompts count out open"),
     ("render", "output size up grid contact-sheet"),
-    ("judge try", "choices pairs out policy judge-url judge-model"),
+    ("judge try", "votes pairs out policy judge-url judge-model"),
     ("prompts generate", "endpoint bundled count out submit key"),
     ("prompts serve", "listen data metagraph policy"),
 ];
@@ -42,7 +41,7 @@ pub(super) const MAIN_OPTIONS: [(&str, &str); 9] = [
 pub(super) const TOPICS: [(&str, &str); 18] = [
     (
         "Generators",
-        "name up turn price timeout picture-* calls-per-day paid-jobs yes splats procedural known-only flawed",
+        "name up turn price timeout image-* calls-per-day paid-jobs yes splats procedural known-only flawed",
     ),
     ("Bittensor", "validator-hotkey metagraph subtensor* network netuid spec-versions wallet.*"),
     ("Scoring", "policy competition models renderer provider render-secs no-score no-worker"),
@@ -58,7 +57,7 @@ pub(super) const TOPICS: [(&str, &str); 18] = [
     ("Lists", "dry-run remake-missing"),
     ("Generation", "seed attempts at-once"),
     ("When to stop", "submissions forever within"),
-    ("Output", "format to json report picture notify"),
+    ("Output", "format to json report save-image notify"),
     ("View", "azimuth elevation radius bbox center upside-down backend"),
     ("Language model", "model api-key plain-http timeout-secs"),
 ];
@@ -85,19 +84,19 @@ pub(super) const EXAMPLES: [(&str, &[&str]); 16] = [
     ),
     ("objects", &["sn17 objects list chair --tag props --since 2027-01-31"]),
     (
-        "choices",
+        "votes",
         &[
-            "sn17 choices blind --tag props --open",
-            "sn17 choices prefer TASK meshy",
-            "sn17 choices export -o choices.csv",
+            "sn17 votes blind --tag props --open",
+            "sn17 votes prefer TASK meshy",
+            "sn17 votes export -o votes.csv",
         ],
     ),
-    ("judge try", &["sn17 judge try --choices --pairs 100 --judge-url https://models.example/v1"]),
+    ("judge try", &["sn17 judge try --votes --pairs 100 --judge-url https://models.example/v1"]),
     (
         "login",
         &["sn17 login --url https://network.example", "sn17 login 'https://network.example/#/login/TOKEN'"],
     ),
-    ("invite", &["sn17 invite ann --address network.example:4443"]),
+    ("miners invite", &["sn17 miners invite ann --address network.example:4443"]),
     ("miner", &["sn17 miner --network finney --wallet.name mine --generator triposplat:http://gpu:7860"]),
     ("miner doctor", &["sn17 miner doctor --generator triposplat:http://gpu:7860"]),
     ("bench", &["sn17 bench --generator triposplat:http://gpu:7860 --against builtin:procedural --open"]),

@@ -1,4 +1,4 @@
-//! `sn17 choices` and what follows a choice, on a network whose generator `green` makes green objects, and `red` red ones.
+//! `sn17 votes` and what follows a choice, on a network whose generator `green` makes green objects, and `red` red ones.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
@@ -116,7 +116,7 @@ fn a_choice_is_what_make_gives_and_is_rated_exported_changed_and_withdrawn() {
     let id = studio.make("'a pot' --name '=1+1' --tag pots");
     let [best, second] = ranking(user);
     let fetch = format!("make --task {id} --to network");
-    user.is_told(&fetch, 0, &["too close to call", &format!("sn17 choices blind {id}")]);
+    user.is_told(&fetch, 0, &["too close to call", &format!("sn17 votes blind {id}")]);
     user.is_told("objects list --undecided", 0, &[&id, "too close to call"]);
     user.is_told("judge try --choices", 1, &["no result is preferred"]);
     user.is_told("choices blind", 1, &["1 task had to be left out"]);

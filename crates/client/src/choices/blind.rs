@@ -1,4 +1,4 @@
-//! `sn17 choices blind`: shows each task's results in a random order, and names their generators only after the choice.
+//! `sn17 votes blind`: shows each task's results in a random order, and names their generators only after the choice.
 
 use std::fs::Permissions;
 use std::io::{IsTerminal as _, Write as _, stdin, stdout};
@@ -34,7 +34,7 @@ pub struct BlindArgs {
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..))]
     limit: u16,
     /// The PNG file that shows the results from four sides. It is replaced for each task [default: a temporary one].
-    #[arg(long, value_name = "FILE")]
+    #[arg(long = "save-image", alias = "picture", value_name = "FILE")]
     picture: Option<PathBuf>,
     /// Open each picture in your viewer.
     #[arg(long)]
@@ -103,8 +103,8 @@ pub(super) async fn run(args: &BlindArgs) -> anyhow::Result<()> {
     let scratch = Scratch::new(private.context("cannot make a temporary folder; set TMPDIR")?);
     let picture = args.picture.clone().unwrap_or_else(|| scratch.path().join("results.png"));
     let is_png = picture.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("png"));
-    anyhow::ensure!(is_png, "--picture is written as PNG: give a name that ends with .png");
-    check_file(&picture).context("--picture")?;
+    anyhow::ensure!(is_png, "--save-image is written as PNG: give a name that ends with .png");
+    check_file(&picture).context("--save-image")?;
     let api = args.access.api()?;
     api.ensure_choices().await?;
     let ids = tasks_to_show(args, &api).await?;

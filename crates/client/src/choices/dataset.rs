@@ -1,4 +1,4 @@
-//! A team's choices as `sn17 choices export` writes them and `sn17 judge try` reads them. Later releases must read them too.
+//! A team's choices as `sn17 votes export` writes them and `sn17 judge try` reads them. Later releases must read them too.
 
 use std::path::{Path, PathBuf};
 
@@ -102,7 +102,7 @@ impl Origin {
         match self {
             Self::Network(api) => Dataset::fetch(api, &[]).await,
             Self::Folder(folder) => Dataset::read(folder).with_context(|| {
-                format!("{} is no folder that `sn17 choices export --objects` has written", folder.display())
+                format!("{} is no folder that `sn17 votes export --objects` has written", folder.display())
             }),
         }
     }

@@ -1,4 +1,4 @@
-//! `sn17 choices export`: a team's choices as a table, as JSON, or as a folder with the objects.
+//! `sn17 votes export`: a team's choices as a table, as JSON, or as a folder with the objects.
 
 use std::path::{Path, PathBuf};
 
@@ -54,7 +54,7 @@ pub struct ExportArgs {
     /// Write one JSON object instead of CSV.
     #[arg(long)]
     json: bool,
-    /// Write a folder instead, with every result's splats and pictures. `sn17 judge try --choices DIR` reads it.
+    /// Write a folder instead, with every result's splats and pictures. `sn17 judge try --votes DIR` reads it.
     #[arg(long, value_name = "DIR", conflicts_with_all = ["out", "json"])]
     objects: Option<PathBuf>,
     #[command(flatten)]

@@ -124,7 +124,7 @@ pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
         if batch.close_calls() > 0 {
             let rows = counted(batch.close_calls(), "row");
             eprintln!(
-                "too close to call: {rows}; choose with `sn17 choices blind`, and run this command again"
+                "too close to call: {rows}; choose with `sn17 votes blind`, and run this command again"
             );
         }
         anyhow::ensure!(

@@ -61,7 +61,7 @@ pub(crate) fn library_text(state: &LibraryState) -> String {
     let lifetime = if state.keeps {
         "on demand, objects stay until they are deleted"
     } else {
-        "new objects expire, unless you run `sn17 library --keep`"
+        "new objects expire, unless you run `sn17 storage --keep`"
     };
     let line = format!("{:<24} {}; {lifetime}\n", "library", state.size_in_words());
     match &state.warning {

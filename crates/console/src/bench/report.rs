@@ -69,6 +69,7 @@ impl Settings {
     }
 
     /// Another up axis, turn or picture server makes other objects, so it counts as another generator.
+    /// The flags keep their old spelling here, because saved reports are matched by these names.
     pub(super) fn with_options(mut self, options: &[GeneratorArgs]) -> Self {
         for (name, options) in self.generator.iter_mut().zip(options) {
             name.extend(options.up.first().map(|up| format!(" --up {up}")));

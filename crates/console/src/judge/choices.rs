@@ -1,4 +1,4 @@
-//! `sn17 judge try --choices`: measures a judge against what a team has preferred.
+//! `sn17 judge try --votes`: measures a judge against what a team has preferred.
 
 mod agreement;
 mod pairs;
@@ -26,8 +26,8 @@ const FAILURES_MAX: usize = 3;
 
 #[derive(Args, Debug)]
 pub(super) struct ChoicesArgs {
-    /// Use your team's latest choices as the pairs. They come from the network that you are logged in to, or from a folder of `sn17 choices export --objects`.
-    #[arg(long, value_name = "DIR")]
+    /// Use your team's latest choices as the pairs. They come from the network that you are logged in to, or from a folder of `sn17 votes export --objects`.
+    #[arg(long = "votes", alias = "choices", value_name = "DIR")]
     choices: Option<Option<PathBuf>>,
     #[command(flatten)]
     access: AccessArgs,
@@ -42,7 +42,7 @@ pub(super) struct Trial<'a> {
 }
 
 impl ChoicesArgs {
-    /// None without `--choices`.
+    /// None without `--votes`.
     pub(super) async fn trial<'a>(&self, pairs_max: u16, out: &'a Path) -> anyhow::Result<Option<Trial<'a>>> {
         let origin = match &self.choices {
             None => return Ok(None),
@@ -52,7 +52,7 @@ impl ChoicesArgs {
         let dataset = origin.dataset().await?;
         anyhow::ensure!(
             dataset.tasks.iter().flat_map(pairs::of).next().is_some(),
-            "no result is preferred to another yet: choose with `sn17 choices blind` first"
+            "no result is preferred to another yet: choose with `sn17 votes blind` first"
         );
         Ok(Some(Trial { origin, dataset, pairs_max: pairs_max.into(), out }))
     }

@@ -36,7 +36,7 @@ pub enum JudgeCommand {
 
 #[derive(Args, Debug)]
 pub struct TryArgs {
-    /// Number of pairs. Without --choices, half have a wrong object and half a damaged one. Ctrl-C prints the figures so far.
+    /// Number of pairs. Without --votes, half have a wrong object and half a damaged one. Ctrl-C prints the figures so far.
     #[arg(long, value_name = "N", default_value_t = 36, value_parser = clap::value_parser!(u16).range(1..))]
     pairs: u16,
     /// Folder for pictures of the pairs that it does not get right.

@@ -26,7 +26,8 @@ enum Action {
     /// Run a standalone collector: generators submit prompts, validators fetch them.
     Serve(serve::CollectorArgs),
     /// Make a folder of pictures for image tasks, from generated splats or from a list of URLs.
-    Pictures(pictures::PicturesArgs),
+    #[command(alias = "pictures")]
+    Images(pictures::PicturesArgs),
 }
 
 pub fn run(args: PromptsArgs) -> anyhow::Result<()> {
@@ -34,6 +35,6 @@ pub fn run(args: PromptsArgs) -> anyhow::Result<()> {
         Action::Generate(args) => runtime()?.block_on(generate::run(args)),
         Action::Collect(args) => runtime()?.block_on(collect::run(&args)),
         Action::Serve(args) => runtime()?.block_on(serve::run(args)),
-        Action::Pictures(args) => pictures::run(&args),
+        Action::Images(args) => pictures::run(&args),
     }
 }

@@ -1,4 +1,4 @@
-//! `sn17 prompts pictures`: pictures for synthetic image tasks, for networks that have none.
+//! `sn17 prompts images`: pictures for synthetic image tasks, for networks that have none.
 
 use std::path::{Path, PathBuf};
 

@@ -51,5 +51,5 @@ async fn a_key_must_be_set_and_cannot_travel_unencrypted() {
 async fn openai_needs_the_name_of_a_model() {
     let mut service = Service::start().await;
     service.args.picture_server = Some("https://api.openai.com".to_owned());
-    assert!(service.named("false {image}").unwrap_err().to_string().contains("--picture-model"));
+    assert!(service.named("false {image}").unwrap_err().to_string().contains("--image-model"));
 }

@@ -177,7 +177,7 @@ async fn lb_2_a_full_library_warns_then_refuses_new_tasks_and_finishes_the_accep
     }
     let refused = world.create(&json!({ "prompt": PROMPT }), &[]).await;
     assert_eq!(refused.status, 403);
-    assert!(refused.text().contains("sn17 library --room"), "{}", refused.text());
+    assert!(refused.text().contains("sn17 storage --quota"), "{}", refused.text());
     assert_eq!(world.get("/v1/usage").await.json()["limits"][0]["used"], 6);
 
     for id in &ids[..2] {

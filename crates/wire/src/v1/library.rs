@@ -33,7 +33,7 @@ impl LibraryState {
             Fullness::Full => "is full and takes no new task",
         };
         state.warning = Some(format!(
-            "the library {trouble} ({}): delete objects, or have the operator run `sn17 library --room SIZE`",
+            "the library {trouble} ({}): delete objects, or have the operator run `sn17 storage --quota SIZE`",
             state.size_in_words()
         ));
         state
