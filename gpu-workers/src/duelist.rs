@@ -15,7 +15,7 @@ use crate::fleet::PROCESSES_MAX;
 use crate::minutes;
 use crate::program::{self, Healthy, ProgramArgs};
 
-/// Compare miners' submissions from a queue on AWS; the environment says which.
+/// Run a worker that judges pairs of miners' results from an AWS queue. Environment variables select the queue.
 #[derive(Debug, Parser)]
 #[command(name = "duelist", version, args_conflicts_with_subcommands = true)]
 pub struct Cli {
@@ -38,7 +38,7 @@ impl Cli {
 /// How the worker runs.
 #[derive(Args, Clone, Debug)]
 pub struct DuelistArgs {
-    /// Pairs judged concurrently.
+    /// The number of pairs of results to judge concurrently.
     #[arg(
         long, default_value_t = 4, env = "SN17_PAIRS",
         value_parser = clap::value_parser!(u16).range(1..=i64::from(PROCESSES_MAX)),

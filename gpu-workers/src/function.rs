@@ -29,15 +29,15 @@ const RESERVE: Duration = Duration::from_secs(10);
 /// How the function runs. The queues, the table and the rest come from the environment ([`sn17_aws::settings`]).
 #[derive(Args, Clone, Debug)]
 pub struct FunctionArgs {
-    /// The folder of the bucket that has the models, such as `models/open-4`. Its last part is their version. If that is `open`,
-    /// a network that has scored by one keeps it, and any other gets `open-4`.
+    /// The S3 prefix of the scoring models, such as `models/open-4`. The last path segment is the model version. `open`
+    /// means the version that the network already uses, or else `open-4`.
     #[arg(long, env = "SN17_MODELS_PREFIX", value_name = "PREFIX")]
     models_prefix: String,
     #[command(flatten)]
     devices: DeviceArgs,
     #[command(flatten)]
     judge: JudgeArgs,
-    /// The secret of Secrets Manager whose text is the judge's API key.
+    /// The ID of the Secrets Manager secret that contains the judge's API key.
     #[arg(long, env = "SN17_JUDGE_KEY_SECRET_ID", value_name = "ID")]
     judge_key_secret_id: Option<String>,
 }

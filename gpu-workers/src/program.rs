@@ -22,10 +22,10 @@ use crate::heartbeat::{self, Heartbeat};
 /// ([`sn17_aws::settings`]).
 #[derive(Args, Clone, Debug)]
 pub struct ProgramArgs {
-    /// Seconds that messages in progress get to finish after SIGTERM; the unfinished ones then return to the queue.
+    /// The grace period after SIGTERM, in seconds. Jobs that do not finish in time return to the queue.
     #[arg(long, default_value_t = DRAIN_SECS_DEFAULT, env = "SN17_DRAIN_SECS", value_name = "SECS")]
     drain_secs: u64,
-    /// File that is touched while the worker lives, for `healthy`.
+    /// A file that the worker touches periodically, for the `healthy` command to check.
     #[arg(long, env = "SN17_HEARTBEAT", value_name = "FILE")]
     heartbeat: Option<PathBuf>,
 }
@@ -33,9 +33,9 @@ pub struct ProgramArgs {
 /// Commands that every worker program has besides working.
 #[derive(Debug, Subcommand)]
 pub enum Healthy {
-    /// Tell by the exit code whether the worker on this machine lives.
+    /// Check whether the worker on this machine is alive, and exit with status 0 if so.
     Healthy {
-        /// The file that the worker touches.
+        /// The worker's heartbeat file.
         #[arg(long, env = "SN17_HEARTBEAT", value_name = "FILE")]
         heartbeat: PathBuf,
     },

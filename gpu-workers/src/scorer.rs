@@ -24,7 +24,7 @@ use crate::timed::Timed;
 /// Maximum number of submissions in flight per process. Each stage handles one; more would only wait in memory.
 const IN_FLIGHT_MAX: u16 = 8;
 
-/// Score miners' submissions from a queue on AWS; the environment says which.
+/// Run a worker that scores miners' submissions from an AWS queue. Environment variables select the queue.
 #[derive(Debug, Parser)]
 #[command(name = "scorer", version, args_conflicts_with_subcommands = true)]
 pub struct Cli {
@@ -38,13 +38,14 @@ pub struct Cli {
 enum Command {
     #[command(flatten)]
     Healthy(Healthy),
-    /// Download the open set of models, so that an image has it and no worker waits for it.
+    /// Download the open scoring models in advance, for example while building a container image.
     GetModels {
-        /// Its version. The newest is made of the files of `open-1`, so it brings that one too.
+        /// The model version to download. The newest version is built from the files of `open-1`, so `open-1` is
+        /// installed too.
         #[arg(value_parser = version_parser(), default_value = "open")]
         set: Version,
     },
-    /// Score and judge as a Lambda function that both queues invoke, with the models of the bucket.
+    /// Run as a Lambda function that handles the scoring and judging queues, with models from S3.
     Function(Box<FunctionArgs>),
     /// Score splats for the process that started this one, over standard input and output.
     #[command(hide = true)]
@@ -86,25 +87,25 @@ fn get_models(version: Version) -> anyhow::Result<()> {
 /// How the worker runs.
 #[derive(Args, Clone, Debug)]
 pub struct ScorerArgs {
-    /// Scoring processes, each with the models in its own memory.
+    /// The number of scoring processes. Each process loads its own copy of the models.
     #[arg(
         long, default_value_t = 1, env = "SN17_PROCESSES",
         value_parser = clap::value_parser!(u16).range(1..=i64::from(PROCESSES_MAX)),
     )]
     processes: u16,
-    /// Submissions in flight in each process: while the models look at one, the next is rendered, and another one
-    /// downloaded and unpacked.
+    /// The number of submissions that each process handles concurrently, so that downloading, rendering and inference
+    /// overlap.
     #[arg(
         long, default_value_t = 4, env = "SN17_IN_FLIGHT",
         value_parser = clap::value_parser!(u16).range(1..=i64::from(IN_FLIGHT_MAX)),
     )]
     in_flight: u16,
-    /// The models: `open` (the default), `open-1` to `open-4`, `original`, `synthetic`, or a folder. The open set is downloaded
-    /// unless the image has it.
+    /// The scoring models to use: `open`, `open-1` to `open-4`, `original`, `synthetic` or a folder. The open set is
+    /// downloaded unless the container image includes it [default: open].
     #[arg(long, env = "SN17_MODELS", value_name = "SET|DIR")]
     models: Option<Choice>,
-    /// The version that `open` stands for. If that is `open` too, a network that has scored by one keeps it, and any other
-    /// gets `open-4`.
+    /// The version that `--models open` selects. The value `open` means the version that the network already uses, or
+    /// else `open-4`.
     #[arg(long, env = "SN17_OPEN_VERSION", value_name = "SET", value_parser = version_parser(), default_value = "open")]
     open_version: Version,
     #[command(flatten)]

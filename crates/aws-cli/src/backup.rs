@@ -35,17 +35,19 @@ use crate::table::Table;
 
 #[derive(Args, Debug)]
 pub(crate) struct BackupArgs {
-    /// The folder to make, or an empty one. It holds the network's secrets, and only you can read them.
+    /// The folder to write the backup to, which must be new or empty. The backup contains the network's secrets, which
+    /// are readable only by your user.
     backup: PathBuf,
     #[command(flatten)]
     target: Target,
-    /// Read this table, such as one of point-in-time recovery, and also copy deleted files that the bucket still has.
+    /// Back up this DynamoDB table instead of the stack's table, for example after a point-in-time recovery. Deleted
+    /// files that S3 still retains are copied too.
     #[arg(long, value_name = "NAME")]
     table: Option<String>,
-    /// The bucket of a stack that was deleted.
+    /// The name of the S3 bucket, to back up a stack that was already deleted.
     #[arg(long, value_name = "NAME", requires_all = ["table", "secret"])]
     bucket: Option<String>,
-    /// The API keys' secret of a stack that was deleted.
+    /// The ARN of the secret for API keys, to back up a stack that was already deleted.
     #[arg(long, value_name = "ARN", requires = "bucket")]
     secret: Option<String>,
 }

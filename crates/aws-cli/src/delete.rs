@@ -18,16 +18,16 @@ use crate::table::Table;
 pub(crate) struct DeleteArgs {
     #[command(flatten)]
     target: Target,
-    /// Pause the stack and back it up into this folder first. Unless the backup is whole, nothing is deleted.
+    /// First pause the stack and back it up to this folder. If the backup is incomplete, nothing is deleted.
     #[arg(long, value_name = "DIR")]
     backup: Option<PathBuf>,
-    /// Seconds to wait for open tasks before that backup.
+    /// Seconds to wait for unfinished tasks before the backup starts.
     #[arg(long, value_name = "SECONDS", default_value_t = pause::WAIT_SECS)]
     wait: u64,
-    /// Delete without a backup.
+    /// Delete the stack without a backup.
     #[arg(long, conflicts_with = "backup")]
     no_backup: bool,
-    /// Do not ask for the stack's name.
+    /// Do not ask for confirmation.
     #[arg(long)]
     yes: bool,
 }

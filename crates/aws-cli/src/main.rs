@@ -24,7 +24,7 @@ use sn17_deploy::target::Target;
 #[derive(Debug, Parser)]
 #[command(name = "sn17-aws", version, about = "Deploy and operate a network on AWS")]
 #[command(
-    after_help = "Credentials come from AWS_PROFILE or AWS_ACCESS_KEY_ID, as for AWS's own tools.\nIf a command is interrupted, run it again."
+    after_help = "Credentials come from AWS_PROFILE or AWS_ACCESS_KEY_ID, as with the AWS CLI.\nIf a command is interrupted, run it again."
 )]
 struct Arguments {
     #[command(subcommand)]
@@ -33,21 +33,21 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Create or update a stack, and check that it scores a task.
+    /// Create or update a CloudFormation stack, then run a smoke test.
     Deploy(DeployArgs),
-    /// Print a stack's address, hotkey and admin key as variables, for `eval` in a shell.
+    /// Print a stack's URL, hotkey and admin key as shell variables, for use with `eval`.
     Env(Target),
-    /// Upload the scoring function's models, for a stack that was deployed by hand.
+    /// Upload the scoring models to a stack that was deployed manually.
     Models(Target),
-    /// Finish open tasks, then refuse all changes and stop the schedules.
+    /// Pause a stack: wait for unfinished tasks, then reject all writes and stop scheduled jobs.
     Pause(pause::PauseArgs),
-    /// End a pause.
+    /// Resume a paused stack.
     Resume(Target),
-    /// Copy a stack into a folder, in the format of `sn17 backup`.
+    /// Back up a stack to a local folder, in the same format as `sn17 backup`.
     Backup(backup::BackupArgs),
-    /// Deploy a new or empty stack, and fill it from a backup of either host.
+    /// Deploy a new or empty stack and restore a backup into it.
     Restore(restore::RestoreArgs),
-    /// Delete a stack with its front and its edges' users, and list what remains.
+    /// Delete a stack, its redirector and its edge IAM users, then list the resources that remain.
     Delete(delete::DeleteArgs),
 }
 

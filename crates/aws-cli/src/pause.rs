@@ -26,10 +26,12 @@ const FUNCTIONS: [&str; 2] = ["Gateway", "Miner"];
 pub(crate) struct PauseArgs {
     #[command(flatten)]
     target: Target,
-    /// Seconds to wait for open tasks and duels. Those still open may pass their deadlines.
+    /// Seconds to wait for unfinished tasks and duels. Tasks and duels that do not finish in time may expire during the
+    /// pause.
     #[arg(long, value_name = "SECONDS", default_value_t = WAIT_SECS)]
     wait: u64,
-    /// Stop a bill at once: wait for nothing, and let Lambda refuse every request, also downloads and your own.
+    /// Pause immediately to stop runaway costs. Lambda then rejects every request, including downloads and admin
+    /// requests.
     #[arg(long, conflicts_with = "wait")]
     hard: bool,
 }

@@ -39,7 +39,7 @@ const ADMIN_KEY_CHARS_MIN: usize = 32;
 
 #[derive(Args, Debug)]
 pub(crate) struct RestoreArgs {
-    /// A folder that `sn17 backup` or `sn17-aws backup` has made.
+    /// A backup folder created by `sn17 backup` or `sn17-aws backup`.
     backup: PathBuf,
     #[command(flatten)]
     deploy: DeployArgs,

@@ -18,7 +18,7 @@ pub(crate) fn arranged(program: Command) -> Command {
         long += &format!("{title}{}{}\n", listed(&program, main), listed(&program, others));
     }
     let more =
-        "`sn17 COMMAND -h` shows a command's main options, `--help` all of them, and `sn17 -V` the version.";
+        "Use `sn17 COMMAND -h` for main options, `--help` for all options, and `sn17 -V` for the version.";
     let examples = examples(&program, "");
     program
         .max_term_width(COLUMNS)

@@ -29,7 +29,7 @@ use tracing_subscriber::EnvFilter;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// Your own network of 3D generators: texts and photos in, Gaussian splats and meshes out.
+/// Run your own network of 3D generators, which turn text and images into Gaussian splats and meshes.
 #[derive(Debug, Parser)]
 #[command(name = "sn17", version, propagate_version = true)]
 struct Cli {
@@ -39,68 +39,68 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Run a small network with two miners: tasks, a duel and rewards.
+    /// Run a local demo in which two miners compete on a few tasks.
     Demo(demo::DemoArgs),
-    /// Run a network on this machine, and with --generator its miners too.
+    /// Run a network on this machine, optionally with your own generators.
     Serve(Box<own_network::NetworkArgs>),
-    /// Print the command with which a guest joins your network as a miner.
+    /// An alias of `sn17 miners invite`.
     #[command(hide = true)]
     Invite(miners::InviteArgs),
-    /// List, add and remove the miners of your network by name.
+    /// Invite, list and manage the miners of your network.
     Miners(miners::MinersArgs),
-    /// Ask a network for an object or a list of them, and save the files.
+    /// Generate 3D objects from text or images and save them as files.
     Make(Box<make::MakeArgs>),
-    /// Find, name, tag and delete your objects.
+    /// Search, rename, tag and delete your generated objects.
     #[command(subcommand)]
     Objects(objects::ObjectsCommand),
-    /// Choose among a task's results, also blind, and export your team's choices.
+    /// Vote for the best result of a task, or export your team's votes.
     #[command(subcommand, alias = "choices")]
     Votes(choices::ChoicesCommand),
-    /// List a network's generators with their state, rating and price.
+    /// List the generators that you can use, with status, rating and price.
     Generators(generators::GeneratorsArgs),
-    /// Save the address of a network and your API key, or use a login link.
+    /// Log in to a network with an API key or a login link.
     Login(login::LoginArgs),
-    /// Run an MCP server (stdio) through which an assistant makes and saves objects.
+    /// Run an MCP server on stdio, so that an AI assistant can generate objects.
     Mcp(mcp::McpArgs),
-    /// Mine: pull tasks, generate, sign, submit.
+    /// Run a miner, which pulls tasks, runs your generator and submits the results.
     Miner(sn17_miner::MinerArgs),
-    /// Benchmark a generator with the network's scoring, or compare two.
+    /// Benchmark a generator with the network's scoring, or compare two generators.
     Bench(Box<bench::BenchArgs>),
-    /// Manage the API keys of a network.
+    /// Manage a network's API keys and teams.
     Keys(keys::KeysArgs),
-    /// Show and set the room for the objects of a network on demand.
+    /// Show or set the storage quota and object retention of an on-demand network.
     #[command(alias = "library")]
     Storage(library::LibraryArgs),
-    /// Show a network's queues, miners and latest verdicts.
+    /// Show a network's queues, miners and latest scoring results.
     Status(admin::ShortStatusArgs),
-    /// Administer a network, on this machine or deployed.
+    /// Run maintenance commands on a local or remote network.
     Admin(admin::AdminArgs),
-    /// Back up a data folder, also while the network runs, and verify the backup.
+    /// Create and verify a backup of a data folder, even while the network is running.
     Backup(backup::BackupArgs),
     /// Restore a backup into an empty data folder.
     Restore(backup::RestoreArgs),
-    /// Print a policy as JSON, to copy and edit.
+    /// Print a policy (a network's rules and limits) as JSON, to copy and edit.
     Policy(policy::PolicyArgs),
-    /// Sign a validator's requests to gateways, for `serve --gateways`.
+    /// Run the service that signs a validator's requests for `sn17 serve --gateways`.
     Signer(signer::SignerArgs),
-    /// Redirect miners from a fixed IP address to an edge.
+    /// Redirect miners' requests from a fixed IP address to a serverless deployment.
     Redirector(sn17_redirector::RedirectorArgs),
-    /// Render a splat or mesh to a picture.
+    /// Render a splat or mesh file to an image.
     Render(render::RenderArgs),
-    /// Score a splat as the network does.
+    /// Score a splat or mesh file against its prompt, as a network would.
     Score(score::ScoreArgs),
-    /// Measure the accuracy of a judge of duels.
+    /// Measure the accuracy of a judge, which picks the better of two results.
     #[command(subcommand)]
     Judge(Box<judge::JudgeCommand>),
-    /// Inspect and convert splat files, and make meshes.
+    /// Inspect splat files and convert them to other formats or to meshes.
     Spz(spz::SpzArgs),
-    /// Generate, submit and collect prompts for synthetic tasks.
+    /// Generate and distribute prompts for synthetic (network-created) tasks.
     Prompts(prompts::PromptsArgs),
     /// Download, export and verify the scoring models.
     Models(models::ModelsArgs),
     /// Print a shell completion script.
     Completions(manual::CompletionsArgs),
-    /// Write manual pages for `man`.
+    /// Generate man pages.
     Manual(manual::ManualArgs),
     /// Score splats for the process that started this one, over standard input and output.
     #[command(name = "worker", hide = true)]
@@ -217,10 +217,10 @@ mod tests {
 
     /// Returns the parsed command in its `Debug` form, because the argument types do not implement `PartialEq`.
     fn parsed(line: &str) -> String {
-        let command = match Cli::try_parse_from(line.split(' ')).unwrap().command {
-            Command::Invite(args) => Command::Miners(args.into()),
-            command => command,
-        };
+        let command = Cli::try_parse_from(line.split(' ')).unwrap().command;
+        if let Command::Invite(args) = command {
+            return format!("{:?}", Command::Miners(args.into()));
+        }
         format!("{command:?}")
     }
 

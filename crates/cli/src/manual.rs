@@ -9,13 +9,14 @@ use clap_complete::Shell;
 
 #[derive(Args, Debug)]
 pub(crate) struct CompletionsArgs {
-    /// The shell. For bash: `sn17 completions bash > ~/.local/share/bash-completion/completions/sn17`.
+    /// The shell to generate completions for. To install them for bash, run
+    /// `sn17 completions bash > ~/.local/share/bash-completion/completions/sn17`.
     shell: Shell,
 }
 
 #[derive(Args, Debug)]
 pub(crate) struct ManualArgs {
-    /// The folder to write the pages to, such as ~/.local/share/man/man1. It must exist.
+    /// An existing folder to write the man pages to, such as ~/.local/share/man/man1.
     folder: PathBuf,
 }
 

@@ -25,17 +25,20 @@ use identities::Wanted;
 
 #[derive(Args, Debug)]
 pub(crate) struct NetworkArgs {
-    /// Run a miner for this generator, such as `triposplat:URL`, `meshy` or `builtin:procedural`; may be given several times.
-    /// The network is then on demand unless a competition is named, and `sn17 make` needs no login.
+    /// Also run a miner for this generator, such as `triposplat:URL`, `meshy` or `builtin:procedural`. May be repeated.
+    /// The network then runs on demand, unless --competition or --policy selects a competition. `sn17 make` works on
+    /// this machine without a login.
     #[arg(long, value_name = "NAME|URL|COMMAND", conflicts_with = "subtensor")]
     generator: Vec<String>,
-    /// The name of a generator's miner, once for each. With it, a miner keeps its rating when its --generator changes.
+    /// The name of a generator's miner. Pass one --name per --generator, in the same order. A named miner keeps its
+    /// rating when its --generator value changes.
     #[arg(long, value_name = "NAME", requires = "generator", value_parser = read_name)]
     name: Vec<String>,
-    /// What a call of a generator costs in US dollars, or `none`; once for each. It stays until it is changed.
+    /// The price of one generator call in US dollars, or `none`. Pass one --price per --generator, in the same order.
+    /// The price is saved across restarts.
     #[arg(long, value_name = "USD", requires = "generator", allow_negative_numbers = true)]
     price: Vec<Price>,
-    /// Open the web page in a browser, with an API key.
+    /// Open the web UI in a browser, already logged in.
     #[arg(long)]
     open: bool,
     #[command(flatten)]

@@ -16,30 +16,30 @@ use decision::Decision;
 
 #[derive(Debug, Subcommand)]
 pub enum ChoicesCommand {
-    /// Go through undecided tasks, with generators and scores hidden until you have chosen.
+    /// Vote on tasks interactively, with generator names and scores hidden until you vote.
     Blind(blind::BlindArgs),
-    /// Prefer one result of a task. Your team's downloads give it from then on.
+    /// Vote for one result of a task, making it your team's default download.
     Prefer {
         #[command(flatten)]
         task: TaskArgs,
-        /// The generator that has made it, by name, uid or address.
+        /// The generator whose result you prefer, as a name, UID or SS58 address.
         generator: String,
     },
-    /// Say that a task's results are equally good.
+    /// Vote that a task's results are equally good.
     Equal(TaskArgs),
-    /// Say that none of a task's results is good.
+    /// Vote that none of a task's results is good.
     Neither(TaskArgs),
-    /// Take your choice back.
+    /// Withdraw your vote on a task.
     Withdraw(TaskArgs),
-    /// Write your team's choices with their prompts, generators and scores, as CSV or JSON.
+    /// Export your team's votes as CSV or JSON, with prompts, generators and scores.
     Export(export::ExportArgs),
 }
 
 #[derive(Args, Debug)]
 pub struct TaskArgs {
-    /// The task's id, or the address of its page.
+    /// The task ID, or the task's URL in the web UI.
     task: String,
-    /// Print the task as one JSON object.
+    /// Print the task as JSON.
     #[arg(long)]
     json: bool,
     #[command(flatten)]

@@ -14,7 +14,7 @@ use crate::wording::{counted, dollars, table};
 
 #[derive(Args, Debug)]
 pub struct GeneratorsArgs {
-    /// Print the list as one JSON object.
+    /// Print the generators as JSON.
     #[arg(long)]
     json: bool,
     #[command(flatten)]

@@ -30,10 +30,11 @@ const OWN_LOGINS: &str = "own-networks.json";
 
 #[derive(Args, Debug, Default)]
 pub struct AccessArgs {
-    /// The network's address [default: that of `sn17 login`, else this machine's].
+    /// The network's URL [default: the URL saved by `sn17 login`, or else the network on this machine].
     #[arg(long, value_name = "URL", env = "SN17_URL", hide_env_values = true)]
     url: Option<String>,
-    /// The API key. `sn17 login` asks for it, so that it is in no list of processes.
+    /// Your API key. Prefer `sn17 login` or the environment variable, because other users of this machine can see
+    /// command-line arguments.
     #[arg(long, value_name = "KEY", env = "SN17_KEY", hide_env_values = true)]
     // No `String`, which is checked with the command line: `mcp` must start, and tell the assistant what is wrong.
     key: Option<OsString>,
@@ -43,7 +44,7 @@ pub struct AccessArgs {
 
 #[derive(Args, Debug)]
 pub struct LoginArgs {
-    /// A login link, instead of address and key. It works once.
+    /// A single-use login link from `sn17 keys invite`, instead of a URL and an API key.
     link: Option<String>,
     #[command(flatten)]
     access: AccessArgs,

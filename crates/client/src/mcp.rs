@@ -57,8 +57,8 @@ const HOW_TO_CHOOSE: &str =
 
 #[derive(Args, Debug)]
 pub struct McpArgs {
-    /// The only folder that the assistant reads pictures from and saves objects in; it is made if need be [default: the
-    /// current one, but `~/sn17-objects` in place of `/` or the home folder].
+    /// The only folder in which the assistant may read images and save objects. The folder is created if needed
+    /// [default: the current folder, or `~/sn17-objects` when started in `/` or the home folder].
     #[arg(long, value_name = "DIR")]
     folder: Option<PathBuf>,
     #[command(flatten)]

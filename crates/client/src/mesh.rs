@@ -13,13 +13,14 @@ use crate::warnings::{self, MESH_INCOMPLETE};
 /// What a mesh is to be like.
 #[derive(Clone, Copy, Debug, Default, PartialEq, clap::Args, serde::Deserialize)]
 pub(crate) struct MeshArgs {
-    /// The most triangles that a mesh may have, from 100 [default: 50000].
+    /// The maximum number of triangles in the mesh, at least 100 [default: 50000].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(i64::from(TRIANGLES_MIN)..))]
     pub(crate) triangles: Option<u32>,
-    /// The mesh's longest side in millimetres; it then stands on the origin [default: 100 for STL, 3MF and USDZ].
+    /// Scale the mesh so that its longest side has this length in millimetres. The base of the mesh is then placed at
+    /// the origin [default: 100 for STL, 3MF and USDZ].
     #[arg(long, value_name = "MM", value_parser = millimetres)]
     pub(crate) size: Option<f32>,
-    /// Where a GLB or an OBJ has its origin [default: as the splats].
+    /// The origin (pivot point) of a GLB or OBJ mesh [default: the same origin as the splats].
     #[arg(long)]
     pub(crate) origin: Option<Origin>,
 }
@@ -27,7 +28,7 @@ pub(crate) struct MeshArgs {
 #[derive(Clone, Copy, Debug, PartialEq, clap::ValueEnum, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Origin {
-    /// Under its middle, so that it stands on a floor.
+    /// The bottom centre, so that the mesh stands on the ground plane.
     Base,
 }
 

@@ -23,30 +23,31 @@ const LISTED: usize = 20;
 
 #[derive(Debug, Subcommand)]
 pub enum ObjectsCommand {
-    /// List and search objects, the latest first.
+    /// List or search objects, newest first.
     List {
-        /// Words, or parts of words, that are all in its name, prompt, tags or asker.
+        /// Search terms. Every term must occur in the object's name, prompt, tags or requester name. Partial words
+        /// match.
         words: Vec<String>,
         #[command(flatten)]
         search: Search,
-        /// Print the tasks as one JSON object.
+        /// Print the matching tasks as JSON.
         #[arg(long)]
         json: bool,
         #[command(flatten)]
         access: AccessArgs,
     },
-    /// Give an object a name.
+    /// Set or change an object's name.
     Name {
-        /// Its task's id, or the address of its page.
+        /// The task ID, or the task's URL in the web UI.
         id: String,
-        /// The new name; an empty one removes it.
+        /// The new name, or an empty string to remove the name.
         name: String,
         #[command(flatten)]
         access: AccessArgs,
     },
-    /// Add tags to an object, or remove some.
+    /// Add or remove an object's tags.
     Tag {
-        /// Its task's id, or the address of its page.
+        /// The task ID, or the task's URL in the web UI.
         id: String,
         /// The tags to add.
         #[arg(required_unless_present = "remove")]
@@ -57,9 +58,9 @@ pub enum ObjectsCommand {
         #[command(flatten)]
         access: AccessArgs,
     },
-    /// Delete objects from the network for good, for the whole team.
+    /// Permanently delete objects from the network, for the whole team.
     Delete {
-        /// Their tasks' ids. An open task is cancelled.
+        /// The task IDs of the objects to delete. Unfinished tasks are cancelled.
         #[arg(required = true)]
         ids: Vec<String>,
         #[command(flatten)]
@@ -69,27 +70,27 @@ pub enum ObjectsCommand {
 
 #[derive(Args, Debug, Deserialize)]
 pub struct Search {
-    /// Only those with this tag. May be repeated.
+    /// Only list objects with this tag. May be repeated.
     #[arg(long = "tag", value_name = "TAG")]
     #[serde(default)]
     tags: Vec<String>,
-    /// Only those that this generator has worked on.
+    /// Only list objects that this generator worked on.
     #[arg(long, value_name = "NAME")]
     generator: Option<String>,
-    /// Only those with this status.
+    /// Only list objects with this task status.
     #[arg(long, value_parser = ["queued", "running", "succeeded", "failed", "cancelled"])]
     status: Option<String>,
-    /// Only those with several results among which nobody has chosen.
+    /// Only list objects that have several results and no vote.
     #[arg(long)]
     #[serde(default)]
     undecided: bool,
-    /// Only those asked for on this day or later, such as 2027-01-31, in UTC.
+    /// Only list objects requested on or after this UTC date, such as 2027-01-31.
     #[arg(long, value_name = "DAY", value_parser = day)]
     since: Option<String>,
-    /// Only those asked for on this day or earlier.
+    /// Only list objects requested on or before this UTC date.
     #[arg(long, value_name = "DAY", value_parser = day)]
     until: Option<String>,
-    /// List at most so many [default: 20].
+    /// The maximum number of objects to list [default: 20].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     limit: Option<u32>,
 }

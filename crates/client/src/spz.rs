@@ -30,61 +30,63 @@ pub struct SpzArgs {
 enum SpzCommand {
     /// Print a splat file's format and size.
     Info {
-        /// The file.
+        /// The splat file to inspect.
         file: PathBuf,
-        /// Print one JSON object.
+        /// Print the report as JSON.
         #[arg(long)]
         json: bool,
     },
-    /// Compress a splat for a submission (`compression: 2`).
+    /// Compress a splat file to the SPZ format that miners submit (`compression: 2`).
     Compress {
-        /// Splats (PLY, SPZ, .splat, .ksplat, .sog, glTF) or a mesh (GLB, glTF, OBJ, PLY).
+        /// A splat file (PLY, SPZ, .splat, .ksplat, .sog, glTF) or mesh (GLB, glTF, OBJ, PLY).
         input: PathBuf,
         /// The SPZ file to write, or `-` for standard output.
         #[arg(value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
         output: Output,
-        /// Compression level, 1 to 22.
+        /// The zstd compression level, from 1 to 22.
         #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(i32).range(1..=22))]
         level: i32,
     },
-    /// Turn a splat into a PLY file.
+    /// Convert a splat file to uncompressed PLY.
     Decompress {
-        /// Splats (PLY, SPZ, .splat, .ksplat, .sog, glTF) or a mesh (GLB, glTF, OBJ, PLY).
+        /// A splat file (PLY, SPZ, .splat, .ksplat, .sog, glTF) or mesh (GLB, glTF, OBJ, PLY).
         input: PathBuf,
         /// The PLY file to write, or `-` for standard output.
         #[arg(value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
         output: Output,
     },
-    /// Turn a splat into another format.
+    /// Convert a splat file to another splat format.
     Convert {
-        /// Splats (PLY, SPZ, .splat, .ksplat, .sog, glTF) or a mesh (GLB, glTF, OBJ, PLY).
+        /// A splat file (PLY, SPZ, .splat, .ksplat, .sog, glTF) or mesh (GLB, glTF, OBJ, PLY).
         input: PathBuf,
         /// The file to write, or `-` for standard output.
         #[arg(value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
         output: Output,
-        /// The format to write [default: by the extension, and `v2` for .spz].
+        /// The output format [default: inferred from the file extension, with `v2` for .spz].
         #[arg(long)]
         to: Option<Target>,
-        /// Turn the object by 180° around the x axis. In most PLY files of scans y points down, in Niantic's SPZ up.
+        /// Rotate the object 180° around the x axis. Most PLY scans need this rotation: their y axis points down, while
+        /// Niantic's SPZ format has y pointing up.
         #[arg(long)]
         upside_down: bool,
-        /// The axis that points up in the input: y, -y, z, -z, x or -x [default: the format's].
+        /// The up axis of the input file: y, -y, z, -z, x or -x [default: the file format's convention].
         #[arg(long, value_name = "AXIS", allow_hyphen_values = true, conflicts_with = "upside_down")]
         up: Option<Up>,
     },
-    /// Make a closed, coloured mesh of a splat, for Blender, games, printers and AR.
+    /// Convert splats to a watertight, coloured mesh for Blender, games, 3D printing or AR.
     Mesh {
-        /// Splats (PLY, SPZ, .splat, .ksplat, .sog, glTF) or a mesh (GLB, glTF, OBJ, PLY).
+        /// A splat file (PLY, SPZ, .splat, .ksplat, .sog, glTF) or mesh (GLB, glTF, OBJ, PLY).
         input: PathBuf,
-        /// The file to write: .glb, .obj, .stl, .3mf or .usdz; `-` is a GLB on standard output.
+        /// The mesh file to write: .glb, .obj, .stl, .3mf or .usdz. Use `-` to write a GLB to standard output.
         #[arg(value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
         output: Output,
         #[command(flatten)]
         shape: MeshArgs,
-        /// Turn the object by 180° around the x axis. In most PLY files of scans y points down.
+        /// Rotate the object 180° around the x axis. Most PLY scans need this rotation, because their y axis points
+        /// down.
         #[arg(long)]
         upside_down: bool,
-        /// The axis that points up in the input: y, -y, z, -z, x or -x [default: the format's].
+        /// The up axis of the input file: y, -y, z, -z, x or -x [default: the file format's convention].
         #[arg(long, value_name = "AXIS", allow_hyphen_values = true, conflicts_with = "upside_down")]
         up: Option<Up>,
     },
@@ -93,19 +95,19 @@ enum SpzCommand {
 /// The formats by their names on the command line.
 #[derive(Clone, Copy, Debug, clap::ValueEnum)]
 pub(crate) enum Target {
-    /// What miners submit: SPZ version 2 in zstd.
+    /// SPZ version 2 with zstd compression, the format that miners submit.
     Network,
-    /// Niantic's SPZ version 2 in gzip, which most engines read.
+    /// Niantic's SPZ version 2 with gzip compression, which most engines read.
     V2,
-    /// Niantic's SPZ version 3 in gzip.
+    /// Niantic's SPZ version 3 with gzip compression.
     V3,
     /// Niantic's SPZ version 4.
     V4,
-    /// Binary glTF with Khronos' extension for splats.
+    /// Binary glTF with the Khronos extension for Gaussian splats.
     Glb,
-    /// SOG, in one archive.
+    /// SOG, bundled as a single archive.
     Sog,
-    /// 32 bytes a splat, for simple viewers on the web.
+    /// The .splat format for simple web viewers, with 32 bytes per splat.
     Splat,
     /// Binary PLY.
     Ply,

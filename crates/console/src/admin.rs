@@ -40,38 +40,38 @@ pub struct AdminArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Show the queues, miners and latest verdicts.
+    /// Show a network's queues, miners and latest scoring results.
     Status(status::StatusArgs),
-    /// List the submissions whose scoring failed so often that they were given up.
+    /// List dead letters: submissions that were set aside after repeated scoring errors.
     DeadLetters {
-        /// Print a JSON array, as `GET /admin/dead-letters` answers it.
+        /// Print JSON, in the response format of `GET /admin/dead-letters`.
         #[arg(long)]
         json: bool,
         #[command(flatten)]
         network: Target,
     },
-    /// Queue the dead letters for scoring again; settled verdicts stay.
+    /// Retry scoring the dead letters, without changing verdicts that are already final.
     Redrive {
         #[command(flatten)]
         network: Target,
     },
-    /// Delete any client's task for good, with its prompt, its results and its shared page.
+    /// Permanently delete any client's task, with its prompt, results and public page.
     Remove {
-        /// The task's id, or the link of its shared page.
+        /// The task ID, or the URL of the task's public page.
         #[arg(value_name = "ID|LINK")]
         task: TaskOrPage,
         #[command(flatten)]
         network: Target,
     },
-    /// Show or replace the registered miners of a deployed network.
+    /// Show or replace the metagraph (the registered miners) of a remote network.
     Metagraph(metagraph::MetagraphArgs),
-    /// Export the standings of all registered miners.
+    /// Export the standings (ratings and reward history) of all registered miners.
     Export(standings::ExportArgs),
-    /// Restore exported standings; miners that are not in the file keep theirs.
+    /// Restore miners' standings from an export, leaving other miners unchanged.
     Restore(standings::RestoreArgs),
-    /// Import standings from the original validator's state files.
+    /// Import miners' standings from the state files of a 404-GEN validator.
     Import(standings::ImportArgs),
-    /// Check a running network end to end: one task from its prompt to its scored splat.
+    /// Smoke-test a running network by taking one task from prompt to scored result.
     Smoke(smoke::SmokeArgs),
 }
 

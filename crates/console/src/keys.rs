@@ -40,31 +40,31 @@ pub struct KeysArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Make a key; it is shown once.
+    /// Create an API key, which is shown only once.
     Add {
-        /// Name of the key's owner.
+        /// The name of the key's owner.
         #[arg(long)]
         owner: String,
-        /// The team whose tasks the key shares. A new name begins a team.
+        /// Add the key to this team, whose members share their tasks. The team is created if it does not exist.
         #[arg(long, value_parser = read_team_name)]
         team: Option<String>,
         #[command(flatten)]
         limits: LimitArgs,
     },
-    /// Print a link that logs a colleague's browser in to a team, once.
+    /// Create a single-use login link that adds a colleague to a team.
     Invite(invite::InviteArgs),
-    /// List the keys by their first characters, with their costs, teams and open login links.
+    /// List API keys (by prefix) with their costs, as well as teams and unused login links.
     List(list::ListArgs),
-    /// Put a key into a team, with its private tasks, or take it out.
+    /// Move a key and its private tasks into a team, or remove the key from its team.
     Move(moving::MoveArgs),
-    /// Revoke a key, and make a new one with its owner, limits, team and objects.
+    /// Rotate a key: revoke it and create a key with the same owner, limits, team and objects.
     Replace {
-        /// The key or its first eight characters. It may be revoked already.
+        /// The API key to replace, or its first eight characters. A revoked key is accepted too.
         key: String,
     },
-    /// Revoke a key, given whole or by its first eight characters, or a login link.
+    /// Revoke an API key or a login link.
     Revoke {
-        /// The key or its beginning; the link or its id.
+        /// The API key or its first eight characters, or the login link or its ID.
         key: String,
     },
 }

@@ -15,16 +15,17 @@ const PROGRESS_TASKS: usize = 500;
 
 #[derive(Args, Debug)]
 pub struct LibraryArgs {
-    /// Set the room for the objects of all teams, such as 500GB. A full library refuses new tasks, and deletes nothing.
+    /// Set the storage quota that all teams share, such as 500GB. When the quota is reached, new tasks are rejected and
+    /// nothing is deleted.
     #[arg(long, alias = "room", value_name = "SIZE", value_parser = read_size)]
     quota: Option<u64>,
-    /// Keep objects until they are deleted, also those that the network has now. A new network does so by itself.
+    /// Keep existing and future objects until someone deletes them. This is the default for a new on-demand network.
     #[arg(long)]
     keep: bool,
-    /// Let new tasks expire as the policy says. What is in the library stays.
+    /// Let future objects expire after the policy's retention period. Objects already in the library are kept.
     #[arg(long, conflicts_with = "keep")]
     expire: bool,
-    /// Print a JSON object, as `GET /admin/library` answers it.
+    /// Print JSON, in the response format of `GET /admin/library`.
     #[arg(long)]
     json: bool,
     /// The network's data folder.

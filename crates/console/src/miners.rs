@@ -39,13 +39,14 @@ impl NetworkArgs {
 
 #[derive(Args, Debug)]
 pub struct InviteArgs {
-    /// The guest's name on the leaderboard.
+    /// The miner's name on the leaderboard.
     #[arg(value_parser = read_name)]
     name: String,
-    /// Hours after which an unused link expires.
+    /// The number of hours until an unused link expires.
     #[arg(long, value_name = "N", default_value_t = 48, value_parser = clap::value_parser!(u64).range(1..=720))]
     hours: u64,
-    /// Where the guest reaches the network over TLS [default: --url, the network's public address, or where it listens].
+    /// The host and TLS port that the invited miner connects to [default: --url, the network's public URL, or its
+    /// listen address].
     #[arg(long, value_name = "HOST:PORT", value_parser = read_address)]
     address: Option<String>,
     #[command(flatten)]
@@ -68,39 +69,39 @@ impl From<InviteArgs> for MinersArgs {
 enum Action {
     /// Invite a miner: print a single-use command that someone runs to join your network.
     Invite(InviteArgs),
-    /// List the miners, the best first, and the unused invitations.
+    /// List miners in ranking order, and unused invitations.
     List {
-        /// Print one JSON object, as `GET /admin/miners` answers it.
+        /// Print JSON, in the response format of `GET /admin/miners`.
         #[arg(long)]
         json: bool,
         #[command(flatten)]
         network: NetworkArgs,
     },
-    /// Register a hotkey under a name, for a miner that cannot use a link.
+    /// Register a miner by its hotkey, if the miner cannot use an invitation link.
     Add {
-        /// Its name on the leaderboard.
+        /// The miner's name on the leaderboard.
         #[arg(value_parser = read_name)]
         name: String,
-        /// Its ss58 address.
+        /// The SS58 address of the miner's hotkey.
         #[arg(value_parser = ss58::decode)]
         hotkey: Hotkey,
         #[command(flatten)]
         network: NetworkArgs,
     },
-    /// Say what a call of a miner's generator costs. On demand, tasks, miners and keys then show an estimate.
+    /// Set the price per call of a miner's generator, for an on-demand network's cost estimates.
     Price {
-        /// As the list shows it.
+        /// The miner's name, as shown by `sn17 miners list`.
         #[arg(value_parser = read_name_or_address)]
         name: String,
-        /// US dollars for each call from now on, such as 0.25, or `none`.
+        /// The price of each future call in US dollars, such as 0.25, or `none` to remove the price.
         #[arg(allow_negative_numbers = true)]
         usd: Price,
         #[command(flatten)]
         network: NetworkArgs,
     },
-    /// Remove a miner with its rating, or take an invitation back.
+    /// Remove a miner and its rating, or revoke an invitation.
     Remove {
-        /// As the list shows it.
+        /// The miner's name, as shown by `sn17 miners list`.
         #[arg(value_parser = read_name)]
         name: String,
         #[command(flatten)]

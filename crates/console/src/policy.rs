@@ -9,13 +9,14 @@ use sn17_input_file::policy_file::Request;
 
 #[derive(Args, Debug)]
 pub struct PolicyArgs {
-    /// `default`, `small` (for two to ten miners), `on-demand` (for your own generators), or a JSON file, which is checked.
+    /// The policy to print: `default`, `small` (for two to ten miners), `on-demand` (for your own generators), or a
+    /// JSON file to validate.
     #[arg(default_value = "default")]
     policy: PathBuf,
     /// Print only the settings that differ from the defaults.
     #[arg(long)]
     changes: bool,
-    /// Read a file as a network on demand does: it changes the settings of `on-demand`.
+    /// Apply the JSON file on top of the `on-demand` policy, as an on-demand network does.
     #[arg(long)]
     on_demand: bool,
 }

@@ -26,43 +26,43 @@ const TIME_MAX: Duration = Duration::from_secs(24 * 60 * 60);
 /// Renders a splat file as the scoring does.
 #[derive(Args, Debug)]
 pub struct RenderArgs {
-    /// Splats (PLY, SPZ, .splat, .ksplat, .sog, glTF) or a mesh (GLB, glTF, OBJ, PLY).
+    /// A splat file (PLY, SPZ, .splat, .ksplat, .sog, glTF) or mesh (GLB, glTF, OBJ, PLY).
     file: PathBuf,
-    /// The picture to write, in the format of its extension: .png, .jpg or .webp. `-` is standard output.
+    /// The image file to write: .png, .jpg or .webp. Use `-` for standard output.
     #[arg(short, long, value_name = "OUT.png", value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
     output: Output,
-    /// Width and height in pixels.
+    /// The image width and height in pixels.
     #[arg(long, value_name = "N", default_value_t = SCORING_SIZE_PX)]
     size: u32,
-    /// Direction of the camera around the object, in degrees; 0 looks along −Z.
+    /// The camera's horizontal angle around the object, in degrees. At 0, the camera looks along −Z.
     #[arg(long, value_name = "DEG", default_value_t = 24.0, allow_negative_numbers = true)]
     azimuth: f32,
-    /// Elevation in degrees; a negative one looks down from above.
+    /// The camera's vertical angle, in degrees. Negative values look down from above.
     #[arg(long, value_name = "DEG", default_value_t = -15.0, allow_negative_numbers = true)]
     elevation: f32,
-    /// Distance of the camera from the origin.
+    /// The camera's distance from the origin.
     #[arg(long, value_name = "R", default_value_t = 2.5)]
     radius: f32,
-    /// Largest edge the object is scaled to.
+    /// Scale the object so that the longest edge of its bounding box has this length.
     #[arg(long, value_name = "B", default_value_t = BBOX_DEFAULT)]
     bbox: f32,
-    /// Move the object to the middle first. The scoring does not: it expects the object around the origin.
+    /// Centre the object on the origin before rendering. Scoring does not centre objects.
     #[arg(long)]
     center: bool,
-    /// Turn the object by 180° around the x axis, as scans in PLY need it. Those in .splat and .ksplat are turned by
-    /// themselves.
+    /// Rotate the object 180° around the x axis. Most PLY scans need this rotation. Files in .splat and .ksplat format
+    /// are rotated automatically.
     #[arg(long)]
     upside_down: bool,
-    /// The axis that points up in the file: y, -y, z, -z, x or -x [default: the format's].
+    /// The up axis of the input file: y, -y, z, -z, x or -x [default: the file format's convention].
     #[arg(long, value_name = "AXIS", allow_hyphen_values = true, conflicts_with = "upside_down")]
     up: Option<Up>,
-    /// The renderer to use.
+    /// The rendering backend.
     #[arg(long, value_enum, default_value_t = Backend::Cpu)]
     backend: Backend,
-    /// Write the picture a duel's judge sees: four of the scored views, two by two.
+    /// Render the 2×2 grid of views that the judge sees in a duel.
     #[arg(long, conflicts_with_all = ["contact_sheet", "size", "azimuth", "elevation", "radius"])]
     grid: bool,
-    /// Write all sixteen scored views, reduced, four by four.
+    /// Render all 16 views used for scoring, as a 4×4 grid of thumbnails.
     #[arg(long, conflicts_with_all = ["size", "azimuth", "elevation", "radius"])]
     contact_sheet: bool,
 }
@@ -70,9 +70,9 @@ pub struct RenderArgs {
 /// The renderers of this build.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Backend {
-    /// The reference renderer, on every core.
+    /// The reference renderer, which uses all CPU cores.
     Cpu,
-    /// Compute shaders, on graphics hardware where there is some, else on a software driver.
+    /// Compute shaders on a GPU, or on a software driver if there is no GPU.
     Wgpu,
 }
 

@@ -29,30 +29,31 @@ const SPLATS_MAX: usize = 2_000_000;
 /// Scores a splat file as the network does.
 #[derive(Args, Debug)]
 pub struct ScoreArgs {
-    /// Splats (PLY, SPZ, .splat, .ksplat, .sog, glTF) or a mesh (GLB, glTF, OBJ, PLY).
+    /// A splat file (PLY, SPZ, .splat, .ksplat, .sog, glTF) or mesh (GLB, glTF, OBJ, PLY).
     file: PathBuf,
-    /// Turn the object by 180° around the x axis, as scans in PLY need it. Those in .splat and .ksplat are turned by
-    /// themselves.
+    /// Rotate the object 180° around the x axis. Most PLY scans need this rotation. Files in .splat and .ksplat format
+    /// are rotated automatically.
     #[arg(long)]
     upside_down: bool,
-    /// The axis that points up in the file: y, -y, z, -z, x or -x [default: the format's].
+    /// The up axis of the input file: y, -y, z, -z, x or -x [default: the file format's convention].
     #[arg(long, value_name = "AXIS", allow_hyphen_values = true, conflicts_with = "upside_down")]
     up: Option<Up>,
-    /// The text that the splats were made from.
+    /// The text prompt that the object was generated from.
     #[arg(long, value_name = "TEXT", required_unless_present = "image", conflicts_with = "image")]
     prompt: Option<String>,
-    /// The picture that the splats were made from: PNG, JPEG or WebP.
+    /// The image that the object was generated from (PNG, JPEG, WebP).
     #[arg(long, value_name = "FILE")]
     image: Option<PathBuf>,
-    /// The models: `open` (the default; it is `open-4`), `open-1` to `open-3`, `original`, `synthetic`, or a folder.
+    /// The scoring models to use. Accepts a folder or a model set: `open` (currently `open-4`), `open-1` to `open-4`,
+    /// `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
-    /// Score as a network on demand does, which has no rules against tricks.
+    /// Skip the anti-cheating checks, as an on-demand network does.
     #[arg(long)]
     on_demand: bool,
     #[command(flatten)]
     devices: DeviceArgs,
-    /// Print one JSON object.
+    /// Print the scores as JSON.
     #[arg(long)]
     json: bool,
 }

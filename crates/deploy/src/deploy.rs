@@ -28,42 +28,44 @@ const PROMPTS: &str = "own/prompts.txt";
 pub struct DeployArgs {
     #[command(flatten)]
     pub target: Target,
-    /// Parameters of template.yaml. Those that are not named keep the stack's values.
+    /// CloudFormation parameters of template.yaml to set. Omitted parameters keep their current values.
     #[arg(value_name = "NAME=VALUE", value_parser = parameters::pair)]
     parameters: Vec<(String, String)>,
-    /// The validator's hotkey for a new stack; without it, one is made.
+    /// The validator hotkey for a new stack, as an SS58 address or a hotkey file [default: generate a hotkey].
     #[arg(long, value_name = "ADDRESS|FILE")]
     hotkey: Option<String>,
-    /// The policy: `on-demand`, the competitions `default` and `small` (for two to ten miners), or a JSON file of changed
-    /// settings. With a file or without this option, a network on demand stays so.
+    /// The network's rules and limits: `on-demand`, `default`, `small` or a JSON file. `on-demand` is for your own
+    /// generators. `default` runs a competition, and `small` a competition for two to ten miners. A JSON file overrides
+    /// individual settings. An on-demand network stays on demand if you pass a file or omit this option.
     #[arg(long, value_name = "NAME|FILE")]
     policy: Option<OsString>,
-    /// Run a competition, even if the network has been on demand. Idle miners then get synthetic tasks, which rented generators
-    /// charge for.
+    /// Run an open competition, even if the network previously ran on demand. The network then creates synthetic tasks
+    /// for idle miners, which costs money with hosted (paid) generators.
     #[arg(long)]
     competition: bool,
-    /// Your own list of prompts for synthetic tasks and duels, as `sn17 serve --prompts` takes it.
+    /// A file of prompts for synthetic tasks and duels, in the same format as for `sn17 serve --prompts`.
     #[arg(long, value_name = "FILE")]
     prompts: Option<PathBuf>,
-    /// Also make the access key of this edge, and the files of its variables; may be given twice.
+    /// Also create an AWS access key and configuration files for this edge platform. May be repeated.
     #[arg(long = "edge", value_name = "EDGE")]
     edges: Vec<Edge>,
-    /// Also deploy the fixed address that unmodified miners need.
+    /// Also deploy the front: a redirector with a fixed IP address, which unmodified 404-GEN miners need.
     #[arg(long)]
     front: bool,
-    /// Two public subnets for a new front, if not those of the default VPC.
+    /// The IDs of two public VPC subnets for a new --front [default: subnets of the default VPC].
     #[arg(long, value_name = "A,B", value_delimiter = ',', requires = "front")]
     subnets: Vec<String>,
-    /// Upload the hotkey to Secrets Manager, and set weights on the chain every hour.
+    /// Set the miners' weights on the Bittensor chain every hour. This option uploads the hotkey to Secrets Manager.
     #[arg(long)]
     weights: bool,
-    /// Choose the parameters of concurrency anew, as for a new stack: after the account's quota has been raised.
+    /// Recalculate the stack's concurrency parameters from the account's Lambda quota. Use this option after a quota
+    /// increase.
     #[arg(long)]
     fit_quota: bool,
-    /// The bucket that SAM uploads the code to, if not one of its own making.
+    /// The S3 bucket that AWS SAM uploads the code to [default: a bucket managed by SAM].
     #[arg(long, value_name = "NAME")]
     s3_bucket: Option<String>,
-    /// Skip the smoke test.
+    /// Skip the smoke test after deploying.
     #[arg(long)]
     pub no_smoke: bool,
 }

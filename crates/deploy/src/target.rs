@@ -9,10 +9,10 @@ pub const STACK: &str = "sn17";
 /// Which stack is meant. Credentials are found as by AWS's own tools: in the variables, or in the profile `AWS_PROFILE`.
 #[derive(Args, Debug)]
 pub struct Target {
-    /// The name of the stack.
+    /// The name of the CloudFormation stack.
     #[arg(long, default_value = STACK, value_name = "NAME", value_parser = stack_name)]
     pub stack: String,
-    /// Its region, if not that of `AWS_REGION` or of the profile.
+    /// The stack's AWS region [default: `AWS_REGION`, or the region of your AWS profile].
     #[arg(long)]
     region: Option<String>,
 }

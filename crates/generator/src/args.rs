@@ -15,19 +15,20 @@ const PICTURE_SIZE: &str = "1024x1024";
 
 #[derive(Args, Clone, Debug)]
 pub struct GeneratorArgs {
-    /// The axis that points up in the generator's files: y, -y, z, -z, x or -x. Give it once for all generators, or once for
-    /// each [default: the preset's, or else the format's].
+    /// The up axis of the generator's output: y, -y, z, -z, x or -x. Pass the option once for all generators, or once
+    /// per generator [default: the preset's value, or else the file format's convention].
     #[arg(long, value_name = "AXIS", allow_hyphen_values = true)]
     pub up: Vec<Up>,
-    /// Turn the upright object by 90, 180 or 270 degrees, anticlockwise as seen from above, so that it shows its front. Give it
-    /// once for all generators, or once for each [default: the preset's, or else 0].
+    /// Rotate the generator's output around the up axis so that it faces forward: 90, 180 or 270 degrees, anticlockwise
+    /// as seen from above. Pass the option once for all generators, or once per generator [default: the preset's value,
+    /// or else 0].
     #[arg(long, value_name = "DEG", allow_hyphen_values = true)]
     pub turn: Vec<Turn>,
-    /// Timeout in seconds for generating one object [default: 280; for a rented generator 570].
+    /// The timeout for generating one object, in seconds [default: 280, or 570 for a hosted generator].
     #[arg(long, value_name = "SECS", value_parser = clap::value_parser!(u64).range(1..=TIMEOUT_SECS_MAX))]
     pub timeout: Option<u64>,
-    /// A server with OpenAI's route for images. It turns texts into pictures for generators that take no text. Its key, if it
-    /// needs one, is read from `SN17_PICTURE_KEY`, and for OpenAI itself from `OPENAI_API_KEY`.
+    /// The URL of an OpenAI-compatible text-to-image server, which lets image-only generators handle text prompts. The
+    /// server's API key, if any, is read from `SN17_PICTURE_KEY`, or from `OPENAI_API_KEY` for OpenAI itself.
     #[arg(
         long = "image-server",
         alias = "picture-server",
@@ -36,16 +37,18 @@ pub struct GeneratorArgs {
         hide_env_values = true
     )]
     pub picture_server: Option<String>,
-    /// The model that the picture server is asked for. OpenAI needs one, such as `gpt-image-2.6-flare` [default: the server's own choice].
+    /// The text-to-image model to request from --image-server, such as `gpt-image-2.6-flare`. Required for OpenAI
+    /// [default: the server's default model].
     #[arg(long = "image-model", alias = "picture-model", value_name = "NAME", requires = "picture_server")]
     pub picture_model: Option<String>,
-    /// The size that the picture server is asked for.
+    /// The image size to request from --image-server, in pixels.
     #[arg(long = "image-size", alias = "picture-size", value_name = "WIDTHxHEIGHT", default_value = PICTURE_SIZE)]
     pub picture_size: String,
-    /// Make at most this number of paid calls a day (UTC) to each rented generator or picture server.
+    /// The maximum number of paid calls per UTC day to each hosted generator or image server.
     #[arg(long, value_name = "N", env = "SN17_CALLS_PER_DAY", default_value_t = CALLS_PER_DAY)]
     pub calls_per_day: u32,
-    /// The folder that keeps open paid jobs and the day's calls over a restart [default: ~/.local/state/sn17/paid-jobs].
+    /// The folder that stores unfinished paid jobs and daily call counts, so that they survive a restart
+    /// [default: ~/.local/state/sn17/paid-jobs].
     #[arg(long, value_name = "DIR", env = "SN17_PAID_JOBS")]
     pub paid_jobs: Option<PathBuf>,
 }

@@ -8,7 +8,7 @@ use clap::Args;
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct ConsentArgs {
-    /// Make paid calls without asking first.
+    /// Do not ask for confirmation before making paid calls.
     #[arg(long)]
     yes: bool,
 }

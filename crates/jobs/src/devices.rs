@@ -11,13 +11,13 @@ use crate::error::JobError;
 /// The devices of a scoring process.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct DeviceArgs {
-    /// The renderer.
+    /// The rendering backend.
     #[arg(long, value_enum, default_value_t, env = "SN17_RENDERER")]
     pub renderer: RendererChoice,
-    /// The execution provider of the models.
+    /// The device that runs the scoring models.
     #[arg(long, value_enum, default_value_t, env = "SN17_PROVIDER")]
     pub provider: ModelProvider,
-    /// Timeout in seconds for rendering one submission; raise it where the largest ones take longer.
+    /// The timeout for rendering one object, in seconds. Increase the value if large objects time out.
     #[arg(long, default_value_t = RENDER_SECS, value_parser = clap::value_parser!(u64).range(1..=RENDER_SECS_MAX), env = "SN17_RENDER_SECS")]
     pub render_secs: u64,
 }
@@ -71,12 +71,12 @@ impl DeviceArgs {
 /// What renders in the scoring process.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum RendererChoice {
-    /// A graphics device where there is one, else the processor.
+    /// Use a GPU if available, or else the CPU.
     #[default]
     Auto,
-    /// The processor.
+    /// Use the CPU.
     Cpu,
-    /// A graphics device, or a driver that emulates one on the processor. Fails if there is none.
+    /// Use a GPU or a software graphics driver, and fail if neither is available.
     Wgpu,
 }
 
@@ -109,12 +109,12 @@ impl RendererChoice {
 /// ONNX Runtime's execution provider for the models.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum ModelProvider {
-    /// CUDA where it works, else the processor.
+    /// Use CUDA if available, or else the CPU.
     #[default]
     Auto,
-    /// The processor.
+    /// Use the CPU.
     Cpu,
-    /// A GPU with CUDA, which needs an ONNX Runtime built for CUDA. Fails if there is none.
+    /// Use a CUDA GPU, and fail if none is available. Requires a CUDA build of ONNX Runtime.
     Cuda,
 }
 

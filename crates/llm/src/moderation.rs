@@ -30,25 +30,28 @@ const CATEGORY_CHARS_MAX: usize = 100;
 /// Options of the service that is asked about prompts. Without a URL, which is the default, none is asked.
 #[derive(Args, Clone, Debug)]
 pub struct ModerationArgs {
-    /// Base URL, up to /v1, of an OpenAI-compatible moderation API that is asked about every prompt of a client.
+    /// The base URL of an OpenAI-compatible moderation API, including /v1. The API checks every prompt that a client
+    /// submits.
     #[arg(long, env = "SN17_MODERATION_URL", value_name = "URL")]
     pub moderation_url: Option<String>,
-    /// The model that moderates; without it, the API chooses one.
+    /// The moderation model to request [default: the API's default model].
     #[arg(long, env = "SN17_MODERATION_MODEL", value_name = "MODEL")]
     pub moderation_model: Option<String>,
-    /// The moderation API's key.
+    /// The API key for --moderation-url.
     #[arg(long, env = "SN17_MODERATION_API_KEY", value_name = "KEY", hide_env_values = true)]
     pub moderation_api_key: Option<String>,
-    /// Allow plain http to a moderation API on another machine, such as one in the same private network.
+    /// Allow unencrypted HTTP to a moderation API on another machine, for example in a private network.
     #[arg(long, env = "SN17_MODERATION_PLAIN_HTTP")]
     pub moderation_plain_http: bool,
-    /// Timeout in seconds for the moderation API, 1 to 60.
+    /// The timeout for each moderation request, from 1 to 60 seconds.
     #[arg(long, env = "SN17_MODERATION_TIMEOUT_SECS", value_name = "SECS", default_value_t = Self::TIMEOUT_SECS)]
     pub moderation_timeout_secs: u64,
-    /// Ask about texts only, and take every picture: for an API that cannot read pictures.
+    /// Moderate only text prompts and accept all images unchecked. Use this option if the moderation API does not
+    /// support images.
     #[arg(long, env = "SN17_MODERATION_TEXT_ONLY")]
     pub moderation_text_only: bool,
-    /// Take prompts unchecked while the moderation API fails, instead of refusing them until it works.
+    /// Accept prompts unchecked while the moderation API is failing. By default, prompts are rejected until the API
+    /// recovers.
     #[arg(long, env = "SN17_MODERATION_OPTIONAL")]
     pub moderation_optional: bool,
 }

@@ -11,21 +11,21 @@ use clap::ValueEnum;
 pub enum Parameter {
     /// The sampling temperature.
     Temperature,
-    /// Maximum number of tokens of the answer. If it is omitted, `max_completion_tokens` is sent instead.
+    /// The maximum number of tokens in the response. If omitted, `max_completion_tokens` is sent instead.
     MaxTokens,
     /// The newer name of `max_tokens`, which also counts a reasoning model's chain of thought.
     MaxCompletionTokens,
-    /// Repeatable sampling.
+    /// The seed for repeatable sampling.
     Seed,
-    /// Nucleus sampling.
+    /// The threshold for nucleus sampling.
     TopP,
-    /// Penalty on tokens that have occurred.
+    /// The penalty for tokens that have already occurred.
     PresencePenalty,
-    /// Penalty on tokens for each occurrence.
+    /// The penalty for each repetition of a token.
     FrequencyPenalty,
-    /// The JSON schema of the answer. Questions also describe the format in words.
+    /// The JSON schema of the response. If omitted, the prompt still describes the format.
     ResponseFormat,
-    /// The probabilities of tokens. Without them only the words of an answer count.
+    /// Token probabilities. If omitted, only the text of the response is used.
     Logprobs,
 }
 

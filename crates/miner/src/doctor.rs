@@ -40,18 +40,19 @@ const LARGE_BYTES: usize = 2 << 20;
 pub(super) struct DoctorArgs {
     #[command(flatten)]
     miner: RunArgs,
-    /// A splat to score here, as the network would.
+    /// Also score this splat file locally, as the network would.
     #[arg(long, requires = "prompt")]
     splat: Option<PathBuf>,
-    /// The prompt it was made for.
+    /// The text prompt that the --splat file was generated from.
     #[arg(long, requires = "splat")]
     prompt: Option<String>,
-    /// Where to save a picture of the generator's object, as PNG. Further generators get a number in the name.
+    /// Save a rendering of the generator's test object to this PNG file. With several generators, the additional files
+    /// are numbered.
     #[arg(long = "save-image", alias = "picture", value_name = "FILE", default_value = "sn17-doctor.png")]
     picture: PathBuf,
     #[command(flatten)]
     consent: ConsentArgs,
-    /// Print each check as a JSON object on a line of its own, as soon as it is done.
+    /// Print one line of JSON as each check finishes.
     #[arg(long)]
     json: bool,
 }

@@ -73,19 +73,19 @@ pub struct MinerArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Check everything a miner depends on, without pulling a task.
+    /// Check a miner's set-up without pulling a task.
     Doctor(Box<doctor::DoctorArgs>),
-    /// List the generator presets, or print one to copy and edit.
+    /// List the generator presets, or print a preset to copy and edit.
     Presets {
-        /// Such as `meshy` or `fal:tripo3d/triposplat`.
+        /// The preset to print, such as `meshy` or `fal:tripo3d/triposplat`.
         name: Option<String>,
         /// Print the list as JSON.
         #[arg(long)]
         json: bool,
     },
-    /// Make a hotkey file in the form that bittensor wallets use.
+    /// Create a hotkey (a miner's signing key) in the Bittensor wallet format.
     NewKey {
-        /// The file to write.
+        /// The hotkey file to create.
         file: PathBuf,
     },
 }
@@ -101,16 +101,18 @@ const VALIDATORS: &str = "whom to mine for: --network finney, or --validator HOT
 /// The miner's hotkey and the validators that it works for.
 #[derive(Args, Clone, Debug)]
 pub(crate) struct Identity {
-    /// Hotkey file of a bittensor wallet (~/.bittensor/wallets/NAME/hotkeys/NAME), or beside --wallet.name the hotkey's
-    /// name. The password of an encrypted one is asked for, or read from the environment variable `SN17_WALLET_PASSWORD`.
+    /// The Bittensor hotkey file that the miner signs with. Wallets store these files as
+    /// ~/.bittensor/wallets/NAME/hotkeys/NAME. With --wallet.name, pass the hotkey's name instead. If the file is
+    /// encrypted, set `SN17_WALLET_PASSWORD` or enter the password when prompted.
     #[arg(long, value_name = "FILE|NAME")]
     hotkey: Option<PathBuf>,
     #[command(flatten)]
     wallet: WalletArgs,
-    /// A validator as HOTKEY@HOST:PORT; may be given several times.
+    /// A validator to pull tasks from. May be repeated.
     #[arg(long = "validator", value_name = "HOTKEY@HOST:PORT")]
     validators: Vec<String>,
-    /// Mine for the network whose operator has sent you this link from `sn17 miners invite`. Unless you name a hotkey, one is made.
+    /// Join a network with an invitation link. The operator creates the link with `sn17 miners invite`. A hotkey is
+    /// generated unless you specify your own.
     #[arg(
         long,
         value_name = "LINK",
@@ -206,46 +208,49 @@ impl Identity {
 struct RunArgs {
     #[command(flatten)]
     identity: Identity,
-    /// Your generator: a name such as `triposplat:URL` or `meshy` (see `sn17 miner presets`); `preset:FILE`; a server, to whose
-    /// /generate prompts are posted; or a command such as "python make.py {prompt} {out}". Several of them share the tasks.
+    /// The generator to run: a preset, a server URL or a command. A preset is a name from `sn17 miner presets`, such as
+    /// `triposplat:URL` or `meshy`, or your own `preset:FILE`. A server receives prompts at `POST /generate`. A command
+    /// looks like "python make.py {prompt} {out}". Repeat the option to distribute tasks across several generators.
     #[arg(long, value_name = "NAME|URL|COMMAND", group = "source")]
     generator: Vec<String>,
     #[command(flatten)]
     generating: GeneratorArgs,
-    /// Submit splats or meshes from this folder: the file whose name shares most words with the prompt.
+    /// Submit existing splat or mesh files from this folder instead of running a generator. The miner picks the file
+    /// whose name shares the most words with the prompt.
     #[arg(long, value_name = "DIR", group = "source")]
     splats: Option<PathBuf>,
-    /// Submit splats composed from simple shapes, for trying things out. A text for an unknown thing gets the nearest
-    /// one, or a plain figure; picture tasks are skipped.
+    /// Submit test objects built from simple shapes instead of running a generator. A prompt for an unknown kind of
+    /// object gets the closest known object or a generic figure. Image tasks are skipped.
     #[arg(long, group = "source")]
     procedural: bool,
-    /// With --procedural: skip texts for unknown things too. Real models would refuse most of their objects.
+    /// With --procedural, skip prompts for unknown kinds of object. The scoring models would reject most results for
+    /// such prompts.
     #[arg(long, conflicts_with_all = ["generator", "splats"])]
     known_only: bool,
-    /// With --procedural: squash and blur the objects, so that a judge has something to decide.
+    /// With --procedural, deliberately squash and blur the objects, for testing a judge.
     #[arg(long, conflicts_with_all = ["generator", "splats"])]
     flawed: bool,
-    /// Stop after this number of submissions to each validator.
+    /// Stop after this many submissions to each validator.
     #[arg(long)]
     submissions: Option<usize>,
-    /// Work on this number of tasks at the same time [default: with --network one for each generator, or else one of each
+    /// The maximum number of tasks to work on concurrently [default: one per generator with --network, or else one per
     /// validator].
     #[arg(long, value_name = "TASKS")]
     at_once: Option<NonZeroUsize>,
-    /// Make at most this number of objects for a task, each with another seed, until one passes the network's checks [default:
-    /// 3, or 1 if calls cost money]. A network on demand gets the first.
+    /// The maximum number of attempts per task. The miner retries with a new seed until an object passes the network's
+    /// checks. On an on-demand network, the first object is always submitted [default: 3, or 1 for a paid generator].
     #[arg(long, value_name = "N")]
     attempts: Option<NonZeroUsize>,
-    /// The models that score objects before they are submitted: `open`, `open-1` to `open-4`, `original` or a folder. `open` is
-    /// `open-4`, unless a validator says that it scores by an earlier one [default: `open`, if it is on this machine].
+    /// The models for scoring objects locally before submission: `open`, `open-1` to `open-4`, `original` or a folder.
+    /// `open` means `open-4`, unless a validator reports an earlier version [default: `open`, if already downloaded].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
-    /// Submit objects without scoring them here.
+    /// Submit objects without scoring them locally first.
     #[arg(long)]
     no_score: bool,
     #[command(flatten)]
     devices: DeviceArgs,
-    /// Post alerts to this webhook, as JSON that Slack, Discord, Mattermost and Telegram show.
+    /// Send alerts to this webhook URL. The JSON payload works with Slack, Discord, Mattermost and Telegram.
     #[arg(long, value_name = "URL", env = "SN17_NOTIFY", hide_env_values = true)]
     notify: Option<String>,
 }

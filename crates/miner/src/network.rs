@@ -29,13 +29,14 @@ const RETRY_AFTER: Duration = Duration::from_secs(60);
 /// Where a miner finds validators by itself.
 #[derive(Args, Clone, Debug)]
 pub(super) struct NetworkArgs {
-    /// Find the validators on this chain: finney (the main one), test, local, or the URL of a node.
+    /// Discover validators on this Bittensor chain: `finney` (mainnet), `test`, `local` or a node's URL.
     #[arg(long, value_name = "NETWORK", aliases = ["subtensor.network", "subtensor.chain_endpoint"])]
     network: Option<ChainName>,
-    /// The subnet on that chain.
+    /// The ID of the Bittensor subnet.
     #[arg(long, default_value_t = 17)]
     netuid: u16,
-    /// Versions of the chain's runtime that are known, such as 425-499, or any. Newer ones are read with a warning.
+    /// The chain runtime versions to treat as supported: a range such as 425-499, or `any`. A newer runtime is still
+    /// read, with a warning.
     #[arg(long, default_value_t = SpecVersions::KNOWN)]
     spec_versions: SpecVersions,
 }

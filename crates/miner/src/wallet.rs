@@ -16,10 +16,10 @@ const WALLETS: &str = "~/.bittensor/wallets";
 /// A hotkey by the names that btcli knows it by. Each option has btcli's other spellings too.
 #[derive(Args, Clone, Debug, Default)]
 pub(crate) struct WalletArgs {
-    /// Name of the bittensor wallet with the hotkey [default: default].
+    /// The name of the Bittensor wallet that contains the hotkey [default: default].
     #[arg(long = "wallet.name", aliases = ["wallet-name", "wallet_name", "wallet"], value_name = "NAME")]
     name: Option<String>,
-    /// Name of the hotkey in the wallet [default: default].
+    /// The name of the hotkey in the wallet [default: default].
     #[arg(
         long = "wallet.hotkey",
         aliases = ["wallet-hotkey", "wallet_hotkey"],
@@ -27,7 +27,7 @@ pub(crate) struct WalletArgs {
         conflicts_with = "hotkey"
     )]
     hotkey_name: Option<String>,
-    /// Folder of the wallets [default: ~/.bittensor/wallets].
+    /// The folder that contains your Bittensor wallets [default: ~/.bittensor/wallets].
     #[arg(long = "wallet.path", aliases = ["wallet-path", "wallet_path"], value_name = "DIR")]
     path: Option<PathBuf>,
 }

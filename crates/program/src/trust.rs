@@ -17,7 +17,8 @@ const ADVICE: &str = "the network's certificate is not trusted. If it is self-si
 
 #[derive(Args, Debug, Default)]
 pub struct TrustArgs {
-    /// Also trust this certificate, in PEM: `tls/certificate.pem` of the network's data folder, or a private authority's.
+    /// An additional TLS certificate to trust, in PEM format. Use `tls/certificate.pem` from the network's data folder,
+    /// or the certificate of a private CA.
     #[arg(long, value_name = "FILE", env = "SN17_TRUST_CERTIFICATE")]
     trust_certificate: Option<PathBuf>,
 }

@@ -30,13 +30,14 @@ const HEADER_BYTES_MAX: usize = 16 << 10;
 
 #[derive(Args, Clone, Debug)]
 pub struct RedirectorArgs {
-    /// Address for plain HTTP: the one that the validator's axon is published with.
+    /// The address to listen on for plain HTTP. Miners connect to the IP address and port that the validator publishes
+    /// on the chain (its axon).
     #[arg(long, default_value = "0.0.0.0:4443", env = "SN17_LISTEN", value_parser = sn17_listen::address::redirector)]
     listen: SocketAddr,
-    /// URL of the edge; if it has a path, that goes before the paths of requests.
+    /// The base URL to redirect miners to. Each request's path is appended to this URL.
     #[arg(long, env = "SN17_EDGE_URL")]
     edge: Edge,
-    /// Address for `GET /metrics` (Prometheus); without it, metrics are not served.
+    /// Serve Prometheus metrics at `GET /metrics` on this address [default: disabled].
     #[arg(long, env = "SN17_METRICS_LISTEN", value_parser = sn17_listen::address::metrics)]
     metrics: Option<SocketAddr>,
 }

@@ -22,71 +22,77 @@ use super::prompt_check::PromptCheckArgs;
 
 #[derive(Args, Clone, Debug)]
 pub struct ServeArgs {
-    /// Address for plain HTTP and TLS, on one port: `ADDRESS:PORT`, `NAME:PORT`, or only a port.
+    /// The address to listen on: `IP:PORT`, `HOST:PORT` or a port. The same port serves both HTTP and HTTPS.
     #[arg(long, default_value = "127.0.0.1:4443", env = "SN17_LISTEN", value_parser = sn17_listen::address::serve)]
     listen: SocketAddr,
-    /// The data folder.
+    /// The folder in which the network stores its data.
     #[arg(long, default_value = "data", env = "SN17_DATA")]
     data: PathBuf,
-    /// The validator hotkey that miners address and sign for (ss58). Without it, one is made for the data folder.
+    /// The SS58 address of the validator hotkey, which identifies this network in miners' signed requests [default: a
+    /// hotkey generated for the data folder].
     #[arg(long, env = "SN17_VALIDATOR_HOTKEY", value_parser = ss58::decode)]
     validator_hotkey: Option<Hotkey>,
-    /// The registered miners, a JSON file that is read again whenever it changes [default: DATA/metagraph.json].
+    /// A JSON file that lists the registered miners. The file is reloaded when it changes
+    /// [default: DATA/metagraph.json].
     #[arg(long, env = "SN17_METAGRAPH")]
     metagraph: Option<PathBuf>,
     #[command(flatten)]
     chain: ChainArgs,
-    /// The policy: `on-demand`, for your own generators, the competitions `default` and `small` (for two to ten miners), or a JSON
-    /// file of changed settings. With a file or without this option, a network on demand stays so.
+    /// The network's rules and limits: `on-demand`, `default`, `small` or a JSON file. `on-demand` is for your own
+    /// generators. `default` runs a competition, and `small` a competition for two to ten miners. A JSON file overrides
+    /// individual settings. An on-demand network stays on demand if you pass a file or omit this option.
     #[arg(long, env = "SN17_POLICY")]
     policy: Option<PathBuf>,
-    /// Run a competition, even if the network has been on demand. Idle miners then get synthetic tasks, which rented generators
-    /// charge for.
+    /// Run an open competition, even if the network previously ran on demand. The network then creates synthetic tasks
+    /// for idle miners, which costs money with hosted (paid) generators.
     #[arg(long, env = "SN17_COMPETITION")]
     competition: bool,
-    /// The models that score: `open`, `open-1` to `open-4`, `original`, `synthetic`, or a folder. Without it, a network keeps those
-    /// that it began with, and a new one takes the open set, which is downloaded once. `open` is `open-4`, unless the network has scored with an earlier one.
+    /// The scoring models to use. Accepts a folder or a model set: `open`, `open-1` to `open-4`, `original` (404-GEN's
+    /// models) or `synthetic` (test stubs). `open` means `open-4`, unless the network already uses an earlier version.
+    /// By default, an existing network keeps its models, and a new network uses `open`, which is downloaded once.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]
     devices: DeviceArgs,
-    /// Pictures for synthetic image tasks, a folder of PNG, JPEG and WebP files.
+    /// A folder of PNG, JPEG and WebP images to use as prompts for synthetic (network-created) tasks.
     #[arg(long, env = "SN17_PROMPT_IMAGES", value_name = "DIR")]
     prompt_images: Option<PathBuf>,
-    /// Pictures for synthetic image tasks, a text file with one https URL a line; they are fetched at the start, and from
-    /// the public internet only.
+    /// A text file of image URLs, one per line, to use as prompts for synthetic tasks. The images are downloaded at
+    /// start-up. Only public HTTPS URLs are allowed.
     #[arg(long, env = "SN17_PROMPT_IMAGE_URLS", value_name = "FILE")]
     prompt_image_urls: Option<PathBuf>,
-    /// Prompts for synthetic tasks: a text file with one a line, or JSON such as a collector's batch; without it, a list
-    /// of our own.
+    /// A file of text prompts for synthetic (network-created) tasks. Accepts one prompt per line, or JSON such as the
+    /// output of `sn17 prompts collect --json` [default: a built-in prompt set].
     #[arg(long, env = "SN17_PROMPTS")]
     prompts: Option<PathBuf>,
     #[command(flatten)]
     prompt_check: PromptCheckArgs,
     #[command(flatten)]
     listener: ListenerArgs,
-    /// The address with which links to this network begin, such as `https://network.example`. Without it, each client gets the
-    /// one that it has used.
+    /// The base URL for links to this network, such as `https://network.example` [default: the URL that the client used
+    /// for its request].
     #[arg(long, env = "SN17_PUBLIC_URL", value_name = "URL")]
     public_url: Option<PublicUrl>,
-    /// The name that the web page and shared pages show, of at most 60 characters [default: sn17].
+    /// The network name shown in the web UI and on public pages, up to 60 characters [default: sn17].
     #[arg(long, env = "SN17_NETWORK_NAME", value_name = "TEXT", value_parser = NetworkInfo::read_name)]
     network_name: Option<String>,
-    /// Whom visitors of the web page ask for an API key, in at most 200 characters. Email and https addresses in it become links.
+    /// Contact details that the web UI shows to visitors who need an API key, up to 200 characters. Email addresses and
+    /// HTTPS URLs become links.
     #[arg(long, env = "SN17_CONTACT", value_name = "TEXT", value_parser = NetworkInfo::read_contact)]
     contact: Option<String>,
     #[command(flatten)]
     cluster: ClusterArgs,
     #[command(flatten)]
     judge: JudgingArgs,
-    /// Send clients' webhooks to private addresses too, fetch pictures from this machine too, and both without
-    /// encryption: for trying them out on one machine.
+    /// For local testing, allow webhooks to private IP addresses and image downloads from this machine. Both may then
+    /// use unencrypted HTTP.
     #[arg(long, env = "SN17_PRIVATE_WEBHOOKS")]
     private_webhooks: bool,
-    /// Take submissions but do not score them here.
+    /// Accept and queue submissions, but do not start a worker to score them.
     #[arg(long, conflicts_with = "simulate", env = "SN17_NO_WORKER")]
     no_worker: bool,
-    /// For those who develop clients and miners: scripted verdicts, controlled under /simulate. Loopback only.
+    /// Simulate scoring, for developing clients and miners. The routes under /simulate control the scores. The server
+    /// must listen on a loopback address.
     #[arg(long, env = "SN17_SIMULATE")]
     simulate: bool,
 }
@@ -145,18 +151,18 @@ impl ServeArgs {
 // The options of a listener, which a collector has too. A doc comment would become the command's help.
 #[derive(Args, Clone, Debug)]
 pub struct ListenerArgs {
-    /// TLS certificate chain (PEM); without it, one is made for localhost.
+    /// The TLS certificate chain, as a PEM file [default: a self-signed certificate for localhost].
     #[arg(long, requires = "tls_key", env = "SN17_TLS_CERTIFICATE")]
     tls_certificate: Option<PathBuf>,
-    /// TLS private key (PEM).
+    /// The TLS private key, as a PEM file.
     #[arg(long, requires = "tls_certificate", env = "SN17_TLS_KEY")]
     tls_key: Option<PathBuf>,
-    /// Rate limits for each client address.
+    /// The rate limits to apply per client IP address.
     #[arg(long, value_enum, default_value_t, env = "SN17_RATE_LIMITS")]
     rate_limits: RateLimitsChoice,
-    /// Trusted proxies in front of this server, as addresses or networks (10.0.0.0/8), separated by commas. For their
-    /// requests, `x-forwarded-for` gives the client's address, and `x-forwarded-host`, `-proto`, `-port` and `forwarded` the one
-    /// that it has used.
+    /// The reverse proxies to trust, as comma-separated IP addresses or CIDR ranges (10.0.0.0/8). For requests from
+    /// these proxies, the client's IP address is read from `x-forwarded-for`. The requested URL is read from
+    /// `x-forwarded-host`, `x-forwarded-proto`, `x-forwarded-port` and `forwarded`.
     #[arg(long, value_name = "IP", value_delimiter = ',', value_parser = read_network, env = "SN17_TRUSTED_PROXIES")]
     trusted_proxies: Vec<IpNet>,
 }
@@ -179,10 +185,10 @@ impl ListenerArgs {
 /// The choice of rate limits for each client address.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 enum RateLimitsChoice {
-    /// The original gateway's.
+    /// The same limits as 404-GEN's gateway.
     #[default]
     Original,
-    /// None, for measurements and behind a proxy that has its own.
+    /// No limits, for benchmarks or behind a proxy that does its own rate limiting.
     None,
 }
 

@@ -18,7 +18,8 @@ const NETUID: u16 = 17;
 /// How the registered miners are fetched from the chain.
 #[derive(Args, Clone, Debug)]
 pub struct ChainArgs {
-    /// Nodes of the subtensor chain that say who is registered, the preferred one first, instead of a metagraph file.
+    /// Read the registered hotkeys from these Bittensor nodes instead of a --metagraph file. Separate the URLs with
+    /// commas, in order of preference.
     #[arg(
         long,
         env = "SN17_SUBTENSOR",
@@ -28,7 +29,7 @@ pub struct ChainArgs {
         conflicts_with = "metagraph"
     )]
     pub subtensor: Vec<Endpoint>,
-    /// Seconds between two fetches of the metagraph.
+    /// How often to fetch the registered hotkeys from --subtensor, in seconds.
     #[arg(
         long,
         env = "SN17_SUBTENSOR_EVERY",
@@ -38,10 +39,11 @@ pub struct ChainArgs {
         requires = "subtensor"
     )]
     pub subtensor_every: u64,
-    /// The subnet on that chain.
+    /// The ID of the Bittensor subnet.
     #[arg(long, env = "SN17_NETUID", default_value_t = NETUID)]
     pub netuid: u16,
-    /// Versions of the chain's runtime that are known, such as 425-499, or any. Newer ones are read with a warning.
+    /// The chain runtime versions to treat as supported: a range such as 425-499, or `any`. A newer runtime is still
+    /// read, with a warning.
     #[arg(long, env = "SN17_SPEC_VERSIONS", default_value_t = SpecVersions::KNOWN)]
     pub spec_versions: SpecVersions,
 }

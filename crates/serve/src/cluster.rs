@@ -19,7 +19,7 @@ const SILENT_AFTER: Duration = Duration::from_secs(10);
 
 #[derive(Args, Clone, Debug, Default)]
 pub struct ClusterArgs {
-    /// The other gateways of this cluster, as URLs separated by commas. Validators learn of them with every answer.
+    /// The comma-separated URLs of the other gateways in this cluster. Responses to validators include this list.
     #[arg(
         long,
         env = "SN17_PEERS",
@@ -29,7 +29,8 @@ pub struct ClusterArgs {
         value_parser = read_url,
     )]
     pub peers: Vec<Url>,
-    /// Gateways of other networks whose clients' tasks this network's miners work on, as URLs separated by commas.
+    /// The comma-separated URLs of other networks' gateways. This network pulls client tasks from the gateways and
+    /// assigns the tasks to its own miners.
     #[arg(
         long,
         env = "SN17_GATEWAYS",
@@ -40,7 +41,7 @@ pub struct ClusterArgs {
         requires = "signer"
     )]
     pub gateways: Vec<Url>,
-    /// The socket of `sn17 signer`, which signs the requests to those gateways.
+    /// The Unix socket of `sn17 signer`, which signs the requests to --gateways.
     #[arg(long, env = "SN17_SIGNER", value_name = "SOCKET")]
     pub signer: Option<PathBuf>,
 }

@@ -20,10 +20,11 @@ const AT_ONCE: u16 = 4;
 /// The judge of `serve`.
 #[derive(Args, Clone, Debug)]
 pub struct JudgingArgs {
-    /// The judge that compares miners' results [default: `model` with --judge-url, else as last time; `built-in` for a new network].
+    /// The judge that picks the better of two miners' results [default: `model` if --judge-url is set, or else the
+    /// previous run's judge, or `built-in` for a new network].
     #[arg(long = "judge", value_name = "JUDGE", value_enum, env = "SN17_JUDGE")]
     pub named: Option<JudgeChoice>,
-    /// Concurrent requests to the vision model; 1 for a server that answers one after the other.
+    /// The maximum number of concurrent requests to --judge-url. Use 1 for a server that handles one request at a time.
     #[arg(long, value_name = "N", default_value_t = AT_ONCE, env = "SN17_JUDGE_AT_ONCE", value_parser = clap::value_parser!(u16).range(1..=256))]
     pub judge_at_once: u16,
     #[command(flatten)]

@@ -16,7 +16,7 @@ const WORD_COLUMNS: [&str; 4] = ["word", "words", "phrase", "term"];
 /// By default there are no such rules.
 #[derive(Args, Clone, Debug, Default)]
 pub struct PromptCheckArgs {
-    /// Words and phrases that no prompt may have, a text file with one a line.
+    /// A text file of blocked words and phrases, one per line. Prompts that contain any of them are rejected.
     #[arg(long, env = "SN17_REFUSED_WORDS", value_name = "FILE")]
     pub refused_words: Option<PathBuf>,
     #[command(flatten)]

@@ -30,11 +30,11 @@ const MODE: u32 = 0o660;
 
 #[derive(Args, Debug)]
 pub struct SignerArgs {
-    /// Hotkey file of a bittensor wallet, that of the validator. The password of an encrypted one is asked for, or read from
-    /// `SN17_WALLET_PASSWORD`.
+    /// The validator's Bittensor hotkey file. If the file is encrypted, set `SN17_WALLET_PASSWORD` or enter the
+    /// password when prompted.
     #[arg(long, value_name = "FILE", env = "SN17_HOTKEY_FILE")]
     hotkey: PathBuf,
-    /// Where to make the socket. Its owner and its group may ask for signatures.
+    /// The path of the Unix socket to create. The socket's owner and group may request signatures.
     socket: PathBuf,
 }
 

@@ -36,12 +36,12 @@ pub(crate) enum Source {
 /// How weights are derived from rewards.
 #[derive(Clone, Copy, Debug, Default, ValueEnum)]
 pub(crate) enum Scheme {
-    /// As the network itself has computed them.
+    /// Use the weights that the network computed.
     #[default]
     Network,
-    /// In proportion to the reward.
+    /// Make each miner's weight proportional to its reward.
     Reward,
-    /// By rank alone, on the original validator's curve.
+    /// Derive each miner's weight from its rank, using the curve of 404-GEN's validator.
     RankCurve,
 }
 

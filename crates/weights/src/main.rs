@@ -26,16 +26,16 @@ const AXON_PROTOCOL: u8 = 4;
 #[command(
     name = "sn17-weights",
     version,
-    about = "Set weights or publish an axon on the chain, dry run first"
+    about = "Set miners' weights or publish a server address on the Bittensor chain (a dry run without --send)"
 )]
 struct Arguments {
     #[command(flatten)]
     chain: Chain,
-    /// Hotkey file of a bittensor wallet (~/.bittensor/wallets/NAME/hotkeys/NAME). The password of an encrypted one is
-    /// asked for, or read from the environment variable `SN17_WALLET_PASSWORD`.
+    /// The Bittensor hotkey file to sign with (~/.bittensor/wallets/NAME/hotkeys/NAME). If the file is encrypted, set
+    /// `SN17_WALLET_PASSWORD` or enter the password when prompted.
     #[arg(long, value_name = "FILE", env = "SN17_HOTKEY_FILE")]
     hotkey: PathBuf,
-    /// Send what the runtime finds valid; without it everything is only shown.
+    /// Submit the transaction if the chain's runtime validates it. Without --send, the command is a dry run.
     #[arg(long)]
     send: bool,
     #[command(subcommand)]
@@ -45,30 +45,31 @@ struct Arguments {
 /// Which chain, through which node.
 #[derive(Args, Debug)]
 struct Chain {
-    /// A node's JSON-RPC: https://…, or http:// on the loopback.
+    /// The JSON-RPC URL of a Bittensor node. HTTPS is required, except on a loopback address.
     #[arg(long, value_name = "URL", env = "SN17_CHAIN_ENDPOINT", hide_env_values = true)]
     endpoint: Endpoint,
-    /// The subnet.
+    /// The ID of the Bittensor subnet.
     #[arg(long, default_value_t = 17)]
     netuid: u16,
-    /// Versions of the chain's runtime that are known, such as 425-499, or any. Newer ones are read with a warning.
+    /// The chain runtime versions to treat as supported: a range such as 425-499, or `any`. A newer runtime is still
+    /// read, with a warning.
     #[arg(long, default_value_t = SpecVersions::KNOWN)]
     spec_versions: SpecVersions,
 }
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Set weights, or commit to them where the subnet asks for that.
+    /// Set the miners' weights on the chain, using commit-reveal if the subnet requires it.
     Set(SetArgs),
-    /// Publish where the hotkey serves.
+    /// Publish the hotkey's axon (its server's IP address and port) on the chain.
     ServeAxon {
-        /// The public address.
+        /// The public IP address to publish.
         #[arg(long)]
         ip: IpAddr,
-        /// The port.
+        /// The port to publish.
         #[arg(long)]
         port: u16,
-        /// The version of the software that serves there.
+        /// The software version number to publish.
         #[arg(long, default_value_t = 0)]
         software: u32,
     },

@@ -17,20 +17,21 @@ use crate::{inputs, timelock};
 /// Which weights, and how they are sent.
 #[derive(Args, Debug)]
 pub struct SetArgs {
-    /// `[{"uid": 3, "weight": 0.5}]`; only the proportions matter.
+    /// A JSON file of weights, such as `[{"uid": 3, "weight": 0.5}]`. Only the ratios between the weights matter.
     #[arg(required_unless_present = "leaderboard", conflicts_with = "leaderboard")]
     weights: Option<PathBuf>,
-    /// A network's URL, or the file of its `GET /leaderboard`: its miners' weights are set.
+    /// Take the weights from a network's leaderboard. Accepts the network's URL, or a file with a saved
+    /// `GET /leaderboard` response.
     #[arg(long, value_name = "URL|FILE", env = "SN17_LEADERBOARD", hide_env_values = true)]
     leaderboard: Option<Source>,
-    /// How the leaderboard's rewards become weights.
+    /// How to convert the leaderboard's rewards into weights.
     #[arg(long, value_enum, default_value_t, requires = "leaderboard")]
     scheme: Scheme,
-    /// The version key that the weights carry.
+    /// The `version_key` value to submit to the chain with the weights.
     #[arg(long, default_value_t = 0)]
     version_key: u64,
-    /// Round of drand's quicknet at which timelocked weights are revealed, on subnets that require those. It must come
-    /// before the chain reads the weights; by default it is the last such round.
+    /// The drand quicknet round at which the weights are revealed, on subnets that require timelocked weights. The
+    /// round must occur before the chain reads the weights [default: the latest round that does].
     #[arg(long, value_name = "ROUND")]
     reveal_round: Option<u64>,
 }

@@ -26,22 +26,23 @@ const MINERS: [&str; 2] = ["careful", "careless"];
 
 #[derive(Args, Debug)]
 pub(crate) struct DemoArgs {
-    /// Folder for the results; its `data` folder is made anew.
+    /// The output folder. Its `data` subfolder is recreated on every run.
     #[arg(long, default_value = "sn17-demo")]
     out: PathBuf,
-    /// The models that score: `open` (the default; it is `open-4`), `open-1` to `open-3`, `original`, `synthetic`, or a folder.
+    /// The scoring models to use. Accepts a folder or a model set: `open` (currently `open-4`), `open-1` to `open-4`,
+    /// `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
-    /// Splat files that the first miner submits for the text and the picture, instead of procedural ones.
+    /// A folder of splat files for the first miner to submit, instead of objects built from simple shapes.
     #[arg(long, value_name = "DIR")]
     splats: Option<PathBuf>,
-    /// The prompt of the text task.
+    /// The prompt for the demo's text-to-3D task.
     #[arg(long, default_value = TEXT_PROMPT)]
     prompt: String,
-    /// Show three gateways instead, whose tasks are made by the miners of two validators. Scores are scripted.
+    /// Run the cluster demo instead, with three gateways, two validators and simulated scores.
     #[arg(long)]
     cluster: bool,
-    /// Show the network in a browser instead, and keep it running until Ctrl+C.
+    /// Open the demo network's web UI in a browser and keep running until Ctrl-C.
     #[arg(long, conflicts_with = "cluster")]
     open: bool,
     #[command(flatten)]

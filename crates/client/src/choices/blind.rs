@@ -24,19 +24,20 @@ use crate::wording::counted;
 
 #[derive(Args, Debug)]
 pub struct BlindArgs {
-    /// Only these tasks, even if somebody has chosen [default: the undecided ones, the latest first].
+    /// The tasks to vote on, even if they already have votes [default: tasks without a vote, newest first].
     #[arg(value_name = "TASK", conflicts_with_all = ["tags", "limit"])]
     tasks: Vec<String>,
-    /// Only tasks with this tag. May be repeated.
+    /// Only include tasks with this tag. May be repeated.
     #[arg(long = "tag", value_name = "TAG")]
     tags: Vec<String>,
-    /// Go through at most so many.
+    /// The maximum number of tasks to show.
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..))]
     limit: u16,
-    /// The PNG file that shows the results from four sides. It is replaced for each task [default: a temporary one].
+    /// Save the comparison image to this PNG file. The image shows each result from four sides and is overwritten for
+    /// each task [default: a temporary file].
     #[arg(long = "save-image", alias = "picture", value_name = "FILE")]
     picture: Option<PathBuf>,
-    /// Open each picture in your viewer.
+    /// Open each comparison image in your image viewer.
     #[arg(long)]
     open: bool,
     #[command(flatten)]

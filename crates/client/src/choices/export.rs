@@ -45,16 +45,17 @@ const TELL_EVERY: usize = 25;
 
 #[derive(Args, Debug)]
 pub struct ExportArgs {
-    /// Only tasks with this tag. May be repeated.
+    /// Only include tasks with this tag. May be repeated.
     #[arg(long = "tag", value_name = "TAG")]
     tags: Vec<String>,
-    /// The file to write, as .csv or .json [default: standard output].
+    /// The output file, ending in .csv or .json [default: standard output].
     #[arg(long, short, value_name = "FILE", value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
     out: Option<Output>,
-    /// Write one JSON object instead of CSV.
+    /// Write JSON instead of CSV.
     #[arg(long)]
     json: bool,
-    /// Write a folder instead, with every result's splats and pictures. `sn17 judge try --votes DIR` reads it.
+    /// Export to this folder, including each result's splat file and images. `sn17 judge try --votes DIR` can read the
+    /// folder.
     #[arg(long, value_name = "DIR", conflicts_with_all = ["out", "json"])]
     objects: Option<PathBuf>,
     #[command(flatten)]

@@ -17,81 +17,97 @@ const FORMATS: [&str; 9] = ["glb", "obj", "stl", "3mf", "usdz", "spz", "sog", "s
 #[derive(Args, Debug)]
 #[command(group = ArgGroup::new("wish").required(true))]
 pub struct MakeArgs {
-    /// What to make: words, or a list as a CSV, a text file or a folder of pictures. The name or address of a picture is taken for --image.
+    /// A text prompt, an image, or a list of prompts. An image is a file path or a URL, as for --image. A list is a CSV
+    /// file, a text file or a folder of images.
     #[arg(group = "wish")]
     pub(super) prompt: Option<String>,
-    /// What to make, in words that are never taken for the name of a file.
+    /// A text prompt. Unlike the positional argument, this value is never treated as a file name.
     #[arg(long = "prompt", value_name = "WORDS", group = "wish")]
     pub(super) words: Option<String>,
-    /// A picture of what to make: PNG, JPEG or WebP, as a file, an https or `data:` address, or `-` for standard input.
+    /// Generate the object from this PNG, JPEG or WebP image. Accepts a file path, an HTTPS or `data:` URL, or `-` for
+    /// standard input.
     #[arg(long, value_name = "FILE", group = "wish", value_hint = ValueHint::FilePath)]
     pub(super) image: Option<OsString>,
-    /// Resume this task instead of creating one. It is never cancelled.
+    /// Wait for an existing task and download its result, instead of creating a task. The command never cancels this
+    /// task.
     #[arg(long, value_name = "ID", group = "wish")]
     pub(super) task: Option<String>,
-    /// Repeat this task with its settings, name and tags, and a new seed.
+    /// Create a new task with the same prompt, settings, name and tags as this task, but with a new seed.
     #[arg(long, value_name = "ID", group = "wish", conflicts_with_all = ["name", "tags", "generators", "results", "seed", "webhook", "wait_for"])]
     pub(super) again: Option<String>,
-    /// With --again, use the seed of the task's best result.
+    /// With --again, reuse the seed of the earlier task's best result.
     #[arg(long, conflicts_with_all = ["prompt", "words", "image", "task"])]
     pub(super) same_seed: bool,
-    /// What the object is called. Without --out it is saved as a mesh of this name, such as green-chair.glb. With --task only the file is named.
+    /// A name for the object. Without --out, the object is saved as a mesh under this name, such as green-chair.glb.
+    /// With --task, the name applies only to the saved file.
     #[arg(long)]
     pub(super) name: Option<String>,
-    /// A tag to find it by. May be repeated.
+    /// Add this tag to the object. May be repeated.
     #[arg(long = "tag", value_name = "TAG", conflicts_with = "task")]
     pub(super) tags: Vec<String>,
-    /// Let only this generator make it. May be repeated; `sn17 generators` lists them.
+    /// Use only this generator. May be repeated. `sn17 generators` lists the available names.
     #[arg(long = "generator", value_name = "NAME", value_delimiter = ',', conflicts_with = "task")]
     pub(super) generators: Vec<String>,
-    /// The file to write, or the folder for a list. A file is .spz, .glb, .sog, .splat or .ply, or a mesh as .obj, .stl, .3mf or .usdz; `-` is standard output [default: a new .spz, named after the task; for props.csv the folder props-3d].
+    /// The output file, or the output folder for a list of prompts. The extension selects the format: .spz, .glb, .sog,
+    /// .splat or .ply for splats, and .obj, .stl, .3mf or .usdz for a mesh. Use `-` for standard output [default: a new
+    /// .spz file named after the task, or the folder props-3d for a list named props.csv].
     #[arg(long, short, value_name = "FILE", value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
     pub(super) out: Option<Output>,
-    /// The format of files that --out does not name, such as a list's; the first five are meshes [default: glb for a list or a name].
+    /// The output format when --out gives no file name. `glb`, `obj`, `stl`, `3mf` and `usdz` are saved as meshes
+    /// [default: glb for a list of prompts or with --name].
     #[arg(long, value_parser = FORMATS, ignore_case = true, conflicts_with = "to")]
     pub(super) format: Option<String>,
-    /// The format, if not that of the extension.
+    /// The splat format to write, overriding the file extension.
     #[arg(long, conflicts_with_all = ["mesh", "triangles", "size", "origin"])]
     pub(super) to: Option<Target>,
-    /// Save a mesh instead of splats: a textured GLB, the generator's own if there is one, unless the extension names another format.
+    /// Save a mesh instead of splats. The mesh is a textured GLB unless the extension of --out selects another format.
+    /// A GLB is the generator's source mesh, if available.
     #[arg(long)]
     pub(super) mesh: bool,
     #[command(flatten)]
     pub(super) shape: MeshArgs,
-    /// Ask this number of miners, and save all their results: FILE, FILE-2 and so on. A list saves only the best [default: the best of all].
+    /// Request results from N miners and save all of them. The files are named FILE, FILE-2 and so on. For a list of
+    /// prompts, only each task's best result is saved [default: save only the best result].
     #[arg(long, short = 'n', value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
     pub(super) results: Option<u8>,
-    /// The seed for the miners' generators: a whole number of up to 64 bits, of which the last 32 count; -1 for any.
+    /// The random seed for the generators, or -1 for any seed. Accepts a 64-bit integer, but only the low 32 bits are
+    /// used.
     #[arg(long, conflicts_with = "task", allow_negative_numbers = true, value_parser = numbers::seed)]
     pub(super) seed: Option<i64>,
-    /// Have the network post a signed message to this address when the task has ended.
+    /// A URL that receives a signed POST request when the task finishes.
     #[arg(long, value_name = "URL", conflicts_with = "task")]
     pub(super) webhook: Option<String>,
-    /// Wait while every miner is paused or away, or the network is off, for as long as it keeps the task: on demand a week. A list also waits for its quota and for room in the library [default: give up after two minutes, and cancel a task that no miner can serve unless it may be paid for].
+    /// Keep waiting while no miner is available or the network is unreachable. The wait ends when the task expires, by
+    /// default after a week on an on-demand network. A list of prompts also waits while the task quota or storage quota
+    /// is used up. Without --wait, the command gives up after two minutes. It then cancels a task that no miner can
+    /// run, unless the task may involve a paid call.
     #[arg(long)]
     pub(super) wait: bool,
-    /// The same, but the task fails if it has waited this long for a miner: 90s, 30m, 8h, up to 30d. Only on demand.
+    /// Like --wait, but fail the task after this much time in the queue, such as 90s, 30m or 8h. The maximum is 30d.
+    /// Requires an on-demand network.
     #[arg(long, value_name = "TIME", conflicts_with = "task", value_parser = numbers::queue_secs)]
     pub(super) wait_for: Option<u64>,
-    /// If every result is refused, save the one with the highest score all the same. Only a network on demand hands it out.
+    /// If the network rejects every result, save the highest-scoring result anyway. Requires an on-demand network.
     #[arg(long, conflicts_with_all = ["keep", "share", "json"])]
     pub(super) refused: bool,
-    /// Have the network keep the task beyond a day. A library keeps it anyway.
+    /// Keep the task on the network instead of letting it expire after a day. Tasks in a team's library are always
+    /// kept.
     #[arg(long)]
     pub(super) keep: bool,
-    /// Make the best result public, and print its address.
+    /// Make the best result public and print its URL.
     #[arg(long)]
     pub(super) share: bool,
-    /// Make a list's paid calls without asking first.
+    /// Do not ask for confirmation when a list of prompts needs paid calls.
     #[arg(long)]
     pub(super) yes: bool,
-    /// Show how a list is read and what it can cost, and ask for nothing.
+    /// Show the parsed list of prompts and its possible cost, without creating tasks.
     #[arg(long)]
     pub(super) dry_run: bool,
-    /// Ask anew for those rows of a list whose tasks have expired or were deleted before their files were saved.
+    /// When resuming a list of prompts, regenerate objects that expired or were deleted before they were downloaded.
     #[arg(long)]
     pub(super) remake_missing: bool,
-    /// Print the task as one JSON object, with `files` and `shared`; for a list, its rows.
+    /// Print the task as JSON, with the extra fields `files` and `shared`. For a list of prompts, print the list's
+    /// rows.
     #[arg(long)]
     pub(super) json: bool,
     #[command(flatten)]

@@ -18,14 +18,15 @@ pub(super) struct MetagraphArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Print the registered miners, in the form that `put` takes.
+    /// Print the registered miners as JSON, in the format that `put` accepts.
     Get {
         #[command(flatten)]
         network: Target,
     },
-    /// Register exactly the miners in a file; miners that are not in it lose their session and rating.
+    /// Replace the list of registered miners. Miners missing from the new list lose their session and rating.
     Put {
-        /// `{"neurons": [{"uid": 1, "hotkey": "5…", "stake": 0, "incentive": 0.1}]}`
+        /// A JSON file that lists the miners, such as
+        /// `{"neurons": [{"uid": 1, "hotkey": "5…", "stake": 0, "incentive": 0.1}]}`.
         file: PathBuf,
         #[command(flatten)]
         network: Target,

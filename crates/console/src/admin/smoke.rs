@@ -60,25 +60,26 @@ const CLEAN_UP_WITHIN: Duration = Duration::from_secs(60);
 
 #[derive(Args, Debug)]
 pub(super) struct SmokeArgs {
-    /// The URL that the network's clients use, such as `https://d111111abcdef8.cloudfront.net`. Without it, the network that
-    /// runs over the data folder is checked.
+    /// The URL of the network to test, such as `https://d111111abcdef8.cloudfront.net` [default: the local network that
+    /// uses the --data folder].
     #[arg(requires = "admin_key")]
     url: Option<String>,
-    /// The miners' URL, always reached over plain HTTP [default: the same].
+    /// The URL that miners connect to, always over plain HTTP [default: the network's URL].
     #[arg(long, value_name = "URL")]
     miner_url: Option<String>,
-    /// The network's admin key. Prefer the variable: other users can see command lines.
+    /// The network's admin key. Prefer the environment variable, because other users of this machine can see
+    /// command-line arguments.
     #[arg(long, env = "SN17_ADMIN_KEY", hide_env_values = true, value_name = "KEY")]
     admin_key: Option<String>,
     #[command(flatten)]
     trust: TrustArgs,
-    /// Submit the best-matching splat of this folder, instead of one made of simple shapes.
+    /// Submit the splat file in this folder that best matches the prompt [default: an object built from simple shapes].
     #[arg(long, value_name = "DIR")]
     splats: Option<PathBuf>,
-    /// Timeout in seconds for the whole test; a worker may have to start first.
+    /// The timeout for the whole test, in seconds. Allow time for a scoring worker to start.
     #[arg(long, value_name = "SECONDS", default_value_t = 900)]
     within: u64,
-    /// Print each step as a JSON object on a line of its own, as soon as it has ended.
+    /// Print one line of JSON as each step finishes.
     #[arg(long)]
     json: bool,
 }

@@ -36,7 +36,7 @@ pub(super) struct ExportArgs {
 
 #[derive(Args, Debug)]
 pub(super) struct RestoreArgs {
-    /// A file from `sn17 admin export`.
+    /// A file written by `sn17 admin export`.
     file: PathBuf,
     #[command(flatten)]
     target: Destination,
@@ -44,10 +44,10 @@ pub(super) struct RestoreArgs {
 
 #[derive(Args, Debug)]
 pub(super) struct ImportArgs {
-    /// The original validator's miners.
+    /// The 404-GEN validator's file of miner state.
     #[arg(long, value_name = "state.txt")]
     state: PathBuf,
-    /// The original validator's duel ratings.
+    /// The 404-GEN validator's file of duel ratings.
     #[arg(long, value_name = "ratings.json")]
     ratings: PathBuf,
     #[command(flatten)]
@@ -57,10 +57,10 @@ pub(super) struct ImportArgs {
 /// The network that receives the standings.
 #[derive(Args, Debug)]
 struct Destination {
-    /// Tell what would be restored, and change nothing.
+    /// Show what would be restored, without changing anything.
     #[arg(long)]
     dry_run: bool,
-    /// Print a JSON object, as `PUT /admin/standings` answers it.
+    /// Print JSON, in the response format of `PUT /admin/standings`.
     #[arg(long)]
     json: bool,
     #[command(flatten)]

@@ -18,7 +18,7 @@ const CAUSES_MAX: usize = 10;
 
 #[derive(Args, Debug)]
 pub(super) struct StatusArgs {
-    /// Print a JSON object, as `GET /admin/status` answers it.
+    /// Print JSON, in the response format of `GET /admin/status`.
     #[arg(long)]
     json: bool,
     #[command(flatten)]

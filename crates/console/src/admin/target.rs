@@ -14,10 +14,11 @@ use super::server::AdminClient;
 /// The network: the data folder on this machine, or a deployed network if a URL is given.
 #[derive(Args, Debug)]
 pub(crate) struct Target {
-    /// The URL that a deployed network's clients use, instead of a data folder.
+    /// Manage the network at this URL instead of a local data folder.
     #[arg(long, value_name = "URL", requires = "admin_key")]
     pub(crate) url: Option<String>,
-    /// The deployed network's admin key. Prefer the variable: other users can see command lines.
+    /// The admin key of the network at --url. Prefer the environment variable, because other users of this machine can
+    /// see command-line arguments.
     #[arg(long, env = "SN17_ADMIN_KEY", hide_env_values = true, value_name = "KEY")]
     pub(super) admin_key: Option<String>,
     #[command(flatten)]

@@ -29,12 +29,13 @@ use sums::Sums;
 
 #[derive(Args, Debug)]
 pub struct BackupArgs {
-    /// The folder to make, or an empty one. It holds the network's secrets, and only you can read them.
+    /// The folder to write the backup to, which must be new or empty. The backup contains the network's secrets, which
+    /// are readable only by your user.
     backup: PathBuf,
     /// The network's data folder.
     #[arg(long, default_value = "data", env = "SN17_DATA")]
     data: PathBuf,
-    /// Print one JSON object.
+    /// Print the report as JSON.
     #[arg(long)]
     json: bool,
 }

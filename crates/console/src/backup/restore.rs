@@ -25,15 +25,15 @@ const LEFT_BEHIND: &str = "left behind, if the network had --generator: open pai
 
 #[derive(Args, Debug)]
 pub struct RestoreArgs {
-    /// A folder that `sn17 backup` has made.
+    /// A backup folder created by `sn17 backup`.
     backup: PathBuf,
-    /// The data folder to fill, which must be empty or not exist.
+    /// The data folder to restore into, which must be new or empty.
     #[arg(long, default_value = "data", env = "SN17_DATA")]
     data: PathBuf,
-    /// Only check that the backup would restore a whole network.
+    /// Verify that the backup is complete, without restoring it.
     #[arg(long)]
     dry_run: bool,
-    /// Print one JSON object.
+    /// Print the report as JSON.
     #[arg(long)]
     json: bool,
 }

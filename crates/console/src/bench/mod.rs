@@ -39,40 +39,43 @@ use run::{Outage, Run, Until};
 
 #[derive(Args, Debug)]
 pub struct BenchArgs {
-    /// The generator, as for `sn17 miner`; or `builtin:procedural`, and with a damage such as `builtin:noise=0.3`. Several
-    /// copies of one generator share the prompts.
+    /// The generator to benchmark, in the same form as for `sn17 miner`. `builtin:procedural` builds test objects from
+    /// simple shapes, and variants such as `builtin:noise=0.3` add defects. Repeat the option to split the prompts
+    /// across several instances of the same generator.
     #[arg(long, value_name = "NAME|URL|COMMAND", required = true)]
     generator: Vec<String>,
-    /// Compare with another generator, or with the folder of an earlier report.
+    /// Compare against another generator, or against the report folder of an earlier run.
     #[arg(long, value_name = "GENERATOR|REPORT")]
     against: Option<String>,
-    /// `network` (those of synthetic tasks), `simple`, `pictures`, a list in a file, or a folder of pictures [default: those of
-    /// the earlier report; `simple` for a built-in generator; else `network`].
+    /// The prompts to use: a built-in set, a file of prompts or a folder of images. The built-in sets are `network`
+    /// (the prompts of synthetic tasks), `simple` and `pictures` [default: the prompts of the --against report, or
+    /// `simple` for a built-in generator, or else `network`].
     #[arg(long, value_name = "SET|FILE|DIR")]
     prompts: Option<PathBuf>,
-    /// Number of prompts [default: 50 built-in ones, or all of your own up to 1000].
+    /// The number of prompts to run [default: 50 from a built-in set, or all of your own prompts up to 1000].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=i64::from(prompts::COUNT_MAX)))]
     count: Option<u16>,
-    /// The seed that the generator gets [default: that of the earlier report, or 17].
+    /// The random seed for the generator [default: the seed of the --against report, or else 17].
     #[arg(long)]
     seed: Option<u32>,
     #[command(flatten)]
     generating: GeneratorArgs,
     #[command(flatten)]
     consent: ConsentArgs,
-    /// Folder for the report and the objects [default: the next number in sn17-bench].
+    /// The output folder for the report and the objects [default: a numbered subfolder of sn17-bench].
     #[arg(long, short, value_name = "DIR")]
     out: Option<PathBuf>,
     /// Print the report as JSON.
     #[arg(long)]
     json: bool,
-    /// Open the report's page in a browser.
+    /// Open the HTML report in a browser.
     #[arg(long)]
     open: bool,
-    /// The policy: `default`, `small`, `on-demand` (without rules against tricks), or a JSON file.
+    /// The policy whose scoring rules apply: `default`, `small`, `on-demand` (no anti-cheating checks) or a JSON file.
     #[arg(long, value_name = "POLICY", default_value = "default")]
     policy: PathBuf,
-    /// The models that score: `open` (the default; it is `open-4`), `open-1` to `open-3`, `original`, `synthetic`, or a folder.
+    /// The scoring models to use. Accepts a folder or a model set: `open` (currently `open-4`), `open-1` to `open-4`,
+    /// `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]

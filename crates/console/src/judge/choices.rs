@@ -26,7 +26,8 @@ const FAILURES_MAX: usize = 3;
 
 #[derive(Args, Debug)]
 pub(super) struct ChoicesArgs {
-    /// Use your team's latest choices as the pairs. They come from the network that you are logged in to, or from a folder of `sn17 votes export --objects`.
+    /// Test the judge against your team's latest votes. DIR is a folder written by `sn17 votes export --objects`.
+    /// Without DIR, the votes come from the network that you are logged in to.
     #[arg(long = "votes", alias = "choices", value_name = "DIR")]
     choices: Option<Option<PathBuf>>,
     #[command(flatten)]

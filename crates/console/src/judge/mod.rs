@@ -30,25 +30,27 @@ use report::{Asked, Report};
 
 #[derive(Debug, Subcommand)]
 pub enum JudgeCommand {
-    /// Test the built-in judge, or the model at --judge-url, on known pairs or your team's choices.
+    /// Test the built-in judge or a vision model on pairs of objects whose winner is known.
     Try(TryArgs),
 }
 
 #[derive(Args, Debug)]
 pub struct TryArgs {
-    /// Number of pairs. Without --votes, half have a wrong object and half a damaged one. Ctrl-C prints the figures so far.
+    /// The number of pairs to judge. Without --votes, the loser is a wrong object in half of the pairs and a damaged
+    /// object in the other half. Press Ctrl-C to stop early and print the results so far.
     #[arg(long, value_name = "N", default_value_t = 36, value_parser = clap::value_parser!(u16).range(1..))]
     pairs: u16,
-    /// Folder for pictures of the pairs that it does not get right.
+    /// The output folder for images of the pairs that the judge gets wrong.
     #[arg(long, short, value_name = "DIR", default_value = "sn17-judge")]
     out: PathBuf,
-    /// Print one JSON object.
+    /// Print the report as JSON.
     #[arg(long)]
     json: bool,
-    /// The policy, which defines a draw: `default`, `small`, or a JSON file.
+    /// The policy that defines when a comparison is a draw: `default`, `small` or a JSON file.
     #[arg(long, value_name = "POLICY", default_value = "default")]
     policy: PathBuf,
-    /// The models of the built-in judge: `open` (the default; it is `open-4`), `open-1` to `open-3`, `original`, `synthetic`, or a folder.
+    /// The scoring models for the built-in judge. Accepts a folder or a model set: `open` (currently `open-4`),
+    /// `open-1` to `open-4`, `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]

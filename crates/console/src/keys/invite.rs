@@ -18,16 +18,16 @@ const HOUR_SECS: u64 = 3600;
 
 #[derive(Args, Debug)]
 pub(super) struct InviteArgs {
-    /// The colleague's name, which the team sees beside their tasks.
+    /// The colleague's name, shown to the team next to the colleague's tasks.
     name: String,
-    /// The team whose tasks the colleague shares. A new name begins a team.
+    /// The team that the colleague joins. The team is created if it does not exist.
     #[arg(long, value_parser = read_team_name)]
     team: String,
-    /// Hours after which an unused link expires.
+    /// The number of hours until an unused link expires.
     #[arg(long, value_name = "N", default_value_t = 48)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=LINK_SECS_MAX / HOUR_SECS))]
     hours: u64,
-    /// Where the colleague's browser reaches the network [default: --url, the network's public address, or where it listens].
+    /// The network URL to put in the link [default: --url, the network's public URL, or its listen address].
     #[arg(long, value_name = "URL|HOST:PORT", value_parser = read_address)]
     address: Option<PublicUrl>,
     #[command(flatten)]

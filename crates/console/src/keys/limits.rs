@@ -4,10 +4,10 @@ use clap::Args;
 
 #[derive(Args, Clone, Copy, Debug)]
 pub(super) struct LimitArgs {
-    /// Tasks allowed in each clock hour; 0 for any number. Without it the policy's `tasks.new_key_hourly` holds.
+    /// The key's task limit per clock hour, or 0 for no limit [default: the policy setting `tasks.new_key_hourly`].
     #[arg(long)]
     pub(super) hourly: Option<u32>,
-    /// Tasks allowed in each UTC day; 0 for any number. Without it the policy's `tasks.new_key_daily` holds.
+    /// The key's task limit per UTC day, or 0 for no limit [default: the policy setting `tasks.new_key_daily`].
     #[arg(long)]
     pub(super) daily: Option<u32>,
 }

@@ -11,10 +11,10 @@ use crate::admin::Admin;
 
 #[derive(Args, Debug)]
 pub(super) struct ListArgs {
-    /// Print a JSON array, as `GET /admin/keys` answers it.
+    /// Print JSON, in the response format of `GET /admin/keys`.
     #[arg(long)]
     json: bool,
-    /// List only the teams and their open login links; with --json as `GET /admin/teams` answers.
+    /// List only teams and their unused login links. With --json, use the response format of `GET /admin/teams`.
     #[arg(long)]
     teams: bool,
 }

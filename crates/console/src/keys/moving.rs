@@ -15,15 +15,16 @@ const PROGRESS_TASKS: usize = 500;
 
 #[derive(Args, Debug)]
 pub(super) struct MoveArgs {
-    /// The key or its first eight characters.
+    /// The API key to move, or its first eight characters.
     key: String,
-    /// Its new team, which gets the key's private tasks for good.
+    /// The team to move the key to. The key's private tasks become the team's tasks permanently.
     #[arg(long, value_parser = read_team_name, required_unless_present = "no_team")]
     team: Option<String>,
-    /// Confirm that the key's tasks go to a new team, although the network has others.
+    /// Confirm that --team names a new team. To catch typos, this flag is required if the key has private tasks and
+    /// other teams exist.
     #[arg(long)]
     new_team: bool,
-    /// Take the key out of its team, which keeps all tasks.
+    /// Remove the key from its team. The team keeps all tasks.
     #[arg(long, conflicts_with_all = ["team", "new_team"])]
     no_team: bool,
 }

@@ -25,7 +25,7 @@ use sn17_score::{Checked, ScoreError, Scorer, ScorerOptions, verify};
 pub struct ModelsArgs {
     #[command(subcommand)]
     command: Option<ModelsCommand>,
-    /// Print one JSON object.
+    /// Print the list of model sets as JSON.
     #[arg(long)]
     json: bool,
 }
@@ -41,61 +41,64 @@ fn set_parser() -> impl TypedValueParser<Value = Named> {
 
 #[derive(Debug, Subcommand)]
 enum ModelsCommand {
-    /// Download or repair a model set in the user's cache; `original` is exported.
+    /// Download or repair a model set in your cache. The `original` set is built with `models export`.
     Get {
-        /// The set. Without a version the open one is the newest, or the one that the folder of --to has already.
+        /// The model set to download. `open` means the version already in the --to folder, or else the newest version.
         #[arg(value_parser = set_parser(), default_value = "open")]
         set: Named,
-        /// Folder to put it in, instead of the user's cache.
+        /// Store the models in this folder instead of your cache.
         #[arg(long, value_name = "DIR")]
         to: Option<PathBuf>,
     },
-    /// Check the checksums and graphs of a set or a folder, and run each model once.
+    /// Verify a model set's checksums and ONNX graphs, and run each model once.
     Check {
-        /// `open`, `open-1` to `open-4`, `original`, `synthetic`, or a folder with a `models.json`.
+        /// The models to check: `open`, `open-1` to `open-4`, `original`, `synthetic`, or a folder that contains
+        /// `models.json`.
         #[arg(value_name = "SET|DIR", default_value = "open")]
         models: PathBuf,
-        /// Print one JSON object.
+        /// Print the report as JSON.
         #[arg(long)]
         json: bool,
     },
-    /// Delete a set from the user's cache.
+    /// Delete a model set from your cache.
     Remove {
-        /// The set. Without a version, all of the open one are deleted.
+        /// The model set to delete. `open` deletes every version of the open set.
         #[arg(value_parser = set_parser())]
         set: Named,
     },
-    /// Write small made-up models, whose scores say nothing about real quality.
+    /// Write small stub models for testing, whose scores do not reflect quality.
     Synthetic {
-        /// Folder to write to; it is made if need be.
+        /// The output folder, which is created if needed.
         folder: PathBuf,
     },
-    /// Make the original's models from their public weights, with torch, and compare each with its original.
+    /// Convert 404-GEN's scoring models from `torch` to ONNX, and check that the outputs match.
     Export {
-        /// Folder to write to; it is made if need be.
+        /// The output folder, which is created if needed.
         folder: PathBuf,
-        /// Folder of downloaded weights; without it they are downloaded.
+        /// A folder that already contains the model weights [default: download the public weights].
         #[arg(long, value_name = "DIR")]
         weights: Option<PathBuf>,
-        /// Make up weights for the exact architectures; scores say nothing about real quality.
+        /// Use random weights with the real architectures, for testing. The scores do not reflect quality.
         #[arg(long, conflicts_with = "weights")]
         random: bool,
-        /// Weights and arithmetic in half precision, for GPUs.
+        /// Export in half precision (FP16), for GPUs.
         #[arg(long)]
         half: bool,
-        /// Python that has the packages; without it, an environment is made once in the user's cache.
+        /// A Python interpreter with the required packages installed [default: create a virtual environment in your
+        /// cache].
         #[arg(long, value_name = "FILE")]
         python: Option<PathBuf>,
-        /// Print a JSON object of the files at the end, as `verify` does.
+        /// Print a JSON report of the exported files, in the same format as `sn17 models verify --json`.
         #[arg(long)]
         json: bool,
     },
-    /// The same as `check`.
+    /// An alias of `sn17 models check`.
     Verify {
-        /// A folder with a `models.json`, or `open`, `open-1` to `open-4`, `original` or `synthetic`.
+        /// The models to check: `open`, `open-1` to `open-4`, `original`, `synthetic`, or a folder that contains
+        /// `models.json`.
         #[arg(value_name = "DIR|SET")]
         models: Choice,
-        /// Print one JSON object.
+        /// Print the report as JSON.
         #[arg(long)]
         json: bool,
     },

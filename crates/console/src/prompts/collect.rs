@@ -14,16 +14,16 @@ use super::collector::Collector;
 
 #[derive(Args, Debug)]
 pub(super) struct CollectArgs {
-    /// Base URL of the collector, such as that of a network.
+    /// The base URL of the prompt collector, which may be a network's URL.
     #[arg(long, value_name = "URL", env = "SN17_COLLECTOR", hide_env_values = true)]
     url: String,
-    /// Hotkey file of the validator that asks (~/.bittensor/wallets/NAME/hotkeys/NAME).
+    /// The validator's hotkey file, which signs the request (~/.bittensor/wallets/NAME/hotkeys/NAME).
     #[arg(long, value_name = "FILE")]
     hotkey: PathBuf,
-    /// File for the prompts, one a line; what it held is replaced. Without it, they are printed.
+    /// Write the prompts to this file, one per line, replacing its contents [default: standard output].
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// Write a JSON object instead of lines, as `POST /get` answers it.
+    /// Write JSON instead of plain text, in the response format of `POST /get`.
     #[arg(long)]
     json: bool,
 }

@@ -31,57 +31,57 @@ const EARLIER_BYTES_MAX: u64 = 1 << 30;
 
 #[derive(Args, Debug)]
 pub(super) struct GenerateArgs {
-    /// Base URL of an OpenAI-compatible API, up to /v1; may be given several times.
+    /// The base URL of an OpenAI-compatible API, including /v1. May be repeated.
     #[arg(long = "endpoint", value_name = "URL", required_unless_present = "bundled")]
     endpoints: Vec<String>,
-    /// A language model; may be given several times, and they take turns: one for each endpoint, or all at the one
-    /// endpoint [default: the original's three].
+    /// The language model to use. Repeat the option to rotate between models: either one model per --endpoint, or
+    /// several models on a single endpoint [default: the three models that 404-GEN uses].
     #[arg(long = "model", value_name = "MODEL", requires = "endpoints")]
     models: Vec<String>,
-    /// The key of the endpoints.
+    /// The API key for the language model endpoints.
     #[arg(long, env = "SN17_LLM_API_KEY", value_name = "KEY", hide_env_values = true)]
     api_key: Option<String>,
-    /// Allow plain http to endpoints on other machines, such as those in the same private network.
+    /// Allow unencrypted HTTP to endpoints on other machines, for example in a private network.
     #[arg(long)]
     plain_http: bool,
-    /// Timeout in seconds for one call.
+    /// The timeout for each request to a language model, in seconds.
     #[arg(long, value_name = "SECS", default_value_t = 600)]
     timeout_secs: u64,
-    /// How prompts are asked for.
+    /// The form in which the language model writes prompts.
     #[arg(long, value_enum, default_value_t = MethodChoice::Lists)]
     method: MethodChoice,
-    /// Categories that lists are asked for, a text file with one a line [default: the original's thirty].
+    /// A text file of object categories for `--method lists`, one per line [default: 404-GEN's 30 categories].
     #[arg(long, value_name = "FILE", conflicts_with = "bundled")]
     categories: Option<PathBuf>,
-    /// Take the prompts from the bundled grammar, which has 33,600 and needs no language model.
+    /// Generate prompts from the built-in grammar instead of a language model. The grammar yields 33,600 prompts.
     #[arg(long, conflicts_with_all = ["endpoints", "models", "method"])]
     bundled: bool,
-    /// Where in the grammar to begin: equal seeds give equal prompts.
+    /// The seed for --bundled. The same seed produces the same prompts.
     #[arg(long, value_name = "SEED", default_value_t = 0, requires = "bundled")]
     seed: u64,
-    /// Stop after this number of prompts; models write a few more than that.
+    /// The number of prompts to generate. A language model may produce a few extra prompts.
     #[arg(long, value_name = "N", default_value_t = 1_000, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
     count: u64,
     /// Run until interrupted (Ctrl-C).
     #[arg(long, conflicts_with_all = ["count", "bundled"])]
     forever: bool,
-    /// Stop after this number of seconds, and keep the prompts written by then.
+    /// Stop after this many seconds and keep the prompts generated so far.
     #[arg(long, value_name = "SECS", conflicts_with = "bundled")]
     within: Option<u64>,
-    /// File to append the prompts to, one a line; prompts that it already has are left out. Without it, and without a
-    /// collector, they are printed.
+    /// Append the prompts to this file, one per line, skipping duplicates. Without --out or --submit, the prompts go to
+    /// standard output.
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// File for the figures of the prompts' quality, as JSON.
+    /// Write statistics on prompt quality to this JSON file.
     #[arg(long, value_name = "FILE")]
     report: Option<PathBuf>,
-    /// Print these figures as a JSON object instead of a table.
+    /// Print the statistics on prompt quality as JSON instead of a table.
     #[arg(long)]
     json: bool,
-    /// Base URL of a collector to submit the prompts to.
+    /// Submit the prompts to the prompt collector at this base URL.
     #[arg(long, value_name = "URL", requires = "key")]
     submit: Option<String>,
-    /// The collector's API key for generators, whose owner is `prompts` or begins with `prompts:`.
+    /// The API key for --submit. The key's owner name must be `prompts` or start with `prompts:`.
     #[arg(long, env = "SN17_PROMPTS_KEY", value_name = "KEY", hide_env_values = true)]
     key: Option<String>,
 }
@@ -89,10 +89,10 @@ pub(super) struct GenerateArgs {
 /// The methods of generating prompts, by name or by the original's number.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum MethodChoice {
-    /// Numbered lists of phrases, category by category (method 1).
+    /// Numbered lists of short phrases, one category at a time (method 1).
     #[value(alias = "1")]
     Lists,
-    /// One natural sentence a call, by random initials (method 2).
+    /// One natural sentence per request, varied by random initial letters (method 2).
     #[value(alias = "2")]
     Sentences,
 }

@@ -19,13 +19,13 @@ pub struct PromptsArgs {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Write prompts, by language models or from the bundled grammar, and say how good they are.
+    /// Generate prompts with language models or the built-in grammar, and report their quality.
     Generate(generate::GenerateArgs),
-    /// Fetch the current batch of a collector, as a validator does.
+    /// Download the current batch of prompts from a prompt collector, as a validator does.
     Collect(collect::CollectArgs),
-    /// Run a standalone collector: generators submit prompts, validators fetch them.
+    /// Run a standalone prompt collector, which receives prompts and serves them to validators.
     Serve(serve::CollectorArgs),
-    /// Make a folder of pictures for image tasks, from generated splats or from a list of URLs.
+    /// Create prompt images for image-to-3D tasks, by rendering simple objects or downloading URLs.
     #[command(alias = "pictures")]
     Images(pictures::PicturesArgs),
 }

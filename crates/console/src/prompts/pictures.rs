@@ -21,19 +21,19 @@ const RADIUS: f32 = 2.5;
 
 #[derive(Args, Debug)]
 pub(super) struct PicturesArgs {
-    /// Folder for the pictures, for `serve --prompt-images`; it is made if need be.
+    /// The output folder, for use with `sn17 serve --prompt-images`. The folder is created if needed.
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
-    /// How many objects to compose and to draw.
+    /// The number of images to render.
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=33_600))]
     count: u64,
-    /// Which objects: equal seeds give equal pictures.
+    /// The seed that selects the objects. The same seed produces the same images.
     #[arg(long, value_name = "SEED", default_value_t = 0)]
     seed: u64,
-    /// Width and height in pixels.
+    /// The image width and height in pixels.
     #[arg(long, value_name = "N", default_value_t = 512, value_parser = clap::value_parser!(u32).range(64..=1024))]
     size: u32,
-    /// Fetch the pictures of a list instead, a text file with one https URL a line.
+    /// Download the images instead of rendering them. FILE is a text file with one HTTPS URL per line.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["count", "seed", "size"])]
     urls: Option<PathBuf>,
 }

@@ -12,22 +12,23 @@ use sn17_wire::ss58;
 
 #[derive(Args, Debug)]
 pub(super) struct CollectorArgs {
-    /// Address for plain HTTP and TLS, on one port: `ADDRESS:PORT`, `NAME:PORT`, or only a port.
+    /// The address to listen on: `IP:PORT`, `HOST:PORT` or a port. The same port serves both HTTP and HTTPS.
     #[arg(long, default_value = "127.0.0.1:4444", env = "SN17_LISTEN", value_parser = sn17_listen::address::collector)]
     listen: SocketAddr,
-    /// The data folder.
+    /// The folder in which the collector stores its data.
     #[arg(long, default_value = "prompts", env = "SN17_DATA")]
     data: PathBuf,
-    /// The hotkey whose collector this is (ss58): it may fetch, registered or not. Without it, one is made for the data
-    /// folder.
+    /// The SS58 address of the validator that owns this collector. This validator may fetch prompts even if it is not
+    /// registered [default: a hotkey generated for the data folder].
     #[arg(long, env = "SN17_VALIDATOR_HOTKEY", value_parser = ss58::decode)]
     validator_hotkey: Option<Hotkey>,
-    /// The registered hotkeys and their stakes, a JSON file that is read again whenever it changes [default: DATA/metagraph.json].
+    /// A JSON file that lists the registered hotkeys and their stakes. The file is reloaded when it changes
+    /// [default: DATA/metagraph.json].
     #[arg(long, env = "SN17_METAGRAPH")]
     metagraph: Option<PathBuf>,
     #[command(flatten)]
     chain: ChainArgs,
-    /// The policy of the collector and its filters, a JSON file; whatever it leaves out keeps its default.
+    /// A JSON policy file with settings for the collector and its prompt filters. Omitted settings keep their defaults.
     #[arg(long, env = "SN17_POLICY")]
     policy: Option<PathBuf>,
     #[command(flatten)]

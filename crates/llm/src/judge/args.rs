@@ -20,34 +20,36 @@ const DEFAULT_MODEL: &str = "zai-org/GLM-4.1V-9B-Thinking";
 /// Options of a vision model as the judge that compares miners' results.
 #[derive(Args, Clone, Debug)]
 pub struct JudgeArgs {
-    /// Base URL of the OpenAI-compatible API of a vision model that judges, up to /v1.
+    /// The base URL of an OpenAI-compatible API whose vision model acts as the judge. Include /v1 in the URL.
     #[arg(long, env = "SN17_JUDGE_URL", value_name = "URL")]
     pub judge_url: Option<String>,
-    /// The vision-language model that judges.
+    /// The name of the vision model to request from --judge-url.
     #[arg(long, env = "SN17_JUDGE_MODEL", value_name = "MODEL", default_value = DEFAULT_MODEL)]
     pub judge_model: String,
-    /// How the model is asked.
+    /// Whether the vision model compares two results in one request or rates each result separately.
     #[arg(long, env = "SN17_JUDGE_QUESTION", value_name = "FORM", value_enum, default_value_t)]
     pub judge_question: QuestionForm,
-    /// The judge's API key.
+    /// The API key for --judge-url.
     #[arg(long, env = "SN17_JUDGE_API_KEY", value_name = "KEY", hide_env_values = true)]
     pub judge_api_key: Option<String>,
-    /// Allow plain http to a judge on another machine, such as one in the same private network.
+    /// Allow unencrypted HTTP to a --judge-url on another machine, for example in a private network.
     #[arg(long, env = "SN17_JUDGE_PLAIN_HTTP")]
     pub judge_plain_http: bool,
-    /// Timeout in seconds for a call to the judge. A model on a CPU needs minutes.
+    /// The timeout for each request to the judge, in seconds. A model that runs on a CPU can take minutes.
     #[arg(long, env = "SN17_JUDGE_TIMEOUT_SECS", value_name = "SECS", default_value_t = Self::TIMEOUT_SECS)]
     pub judge_timeout_secs: u64,
-    /// Maximum number of calls to the judge per minute, by this process.
+    /// The maximum number of requests per minute that this process sends to the judge.
     #[arg(long, env = "SN17_JUDGE_CALLS_PER_MINUTE", value_name = "CALLS")]
     pub judge_calls_per_minute: Option<u32>,
-    /// Parameters that the judge's server does not accept. Those that it refuses by name are left out automatically.
+    /// Request parameters to omit because the judge's API does not support them. A parameter is omitted automatically
+    /// if the API names it in an error.
     #[arg(long, env = "SN17_JUDGE_OMIT", value_name = "PARAMETER", value_delimiter = ',')]
     pub judge_omit: Vec<Parameter>,
-    /// Maximum number of tokens per day (UTC) for the judge, all duelists of a network together; at least 10,000.
+    /// The maximum number of tokens that the judge may use per UTC day, across the whole network. Must be at least
+    /// 10,000.
     ///
-    /// The ledger counts them, so the count survives restarts. This is a cost limit, not a rule of the network; set the
-    /// same value for all duelists.
+    /// The token count is stored in the network's database and survives restarts. The limit is not part of the policy,
+    /// so set the same value for every process that calls the judge.
     #[arg(long, env = "SN17_JUDGE_TOKENS_PER_DAY", value_name = "TOKENS")]
     pub judge_tokens_per_day: Option<u64>,
 }
@@ -55,10 +57,11 @@ pub struct JudgeArgs {
 /// How a vision model is asked.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum QuestionForm {
-    /// Which of two results is worse. Only large models can tell.
+    /// Ask which of two results is worse. Only large models do this reliably.
     #[default]
     Pair,
-    /// Whether one result is good; the likelier yes wins. For models that cannot compare pictures.
+    /// Ask whether each result is good, and pick the result with the higher probability of "yes". Use this for models
+    /// that cannot compare images.
     Single,
 }
 

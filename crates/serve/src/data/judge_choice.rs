@@ -5,10 +5,10 @@ use clap::ValueEnum;
 /// Who compares results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum JudgeChoice {
-    /// The networks that score: agreement with the prompt first, then quality.
+    /// Compare results with the scoring models: first by how well they match the prompt, then by quality.
     BuiltIn,
-    /// The vision model at --judge-url.
+    /// Compare results with the vision model at --judge-url.
     Model,
-    /// Nobody: there are no duels, and ratings do not change.
+    /// Disable judging: no duels are held, and ratings do not change.
     None,
 }
