@@ -158,7 +158,7 @@ impl ServerHandler for Tools {
         ServerConfig::new(ServerCapabilities::builder().enable_tools().build())
             .with_server_info(Implementation::new("sn17", env!("CARGO_PKG_VERSION")))
             .with_instructions(format!(
-                "Makes 3D objects as Gaussian splats, and saves them as splats or as meshes. {files}"
+                "Generates 3D objects from text or images, and saves them as Gaussian splats or meshes. {files}"
             ))
     }
 
