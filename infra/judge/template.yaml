@@ -285,12 +285,12 @@ Resources:
       OKActions: [!Ref AlarmTopic]
 
   # A judge that fails leaves no dead letter while there are tries left, so its lines in the log are counted. Being told
-  # to come later is none: that is how limits are kept.
+  # to come later is none: that is how limits are kept. Images up to 0.6.0 log that as "wants to be left alone".
   Failed:
     Type: AWS::Logs::MetricFilter
     Properties:
       LogGroupName: !Ref Logs
-      FilterPattern: '{ $.message = "two results could not be compared*" && $.error != "the judge wants to be left alone*" }'
+      FilterPattern: '{ $.message = "two results could not be compared*" && $.error != "the judge wants to be left alone*" && $.error != "the judge is rate-limited*" }'
       MetricTransformations:
         - { MetricNamespace: !Sub "sn17/${AWS::StackName}", MetricName: JudgeFailures, MetricValue: "1", Unit: Count }
 

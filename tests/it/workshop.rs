@@ -53,7 +53,7 @@ async fn a_bench_names_each_fault_goes_on_after_a_crash_and_is_compared_later() 
     let bench = ["bench", "--json", "--policy", &policy, "--timeout", "5", "--generator"];
     let first = [&bench[..], &[&generator, "--prompts", &list, "--out", &out]].concat();
 
-    assert!(failure(&first).contains("the same command goes on"));
+    assert!(failure(&first).contains("run the command again to resume"));
     allow_to_run(path("make").as_ref());
     let report: Value = serde_json::from_str(&stdout(&first)).unwrap();
     let asked = std::fs::read_to_string(path("asked")).unwrap();

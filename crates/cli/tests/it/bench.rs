@@ -63,7 +63,7 @@ fn an_outage_ends_the_run_and_is_not_in_its_report() {
         user.is_told(
             &format!("{BENCH} {OWN}"),
             1,
-            &["has stopped working", words, "the same command goes on"],
+            &["has stopped working", words, "run the command again to resume"],
         );
         assert_eq!(asked(&user), "a once b c a");
         user.is_told(&format!("{BENCH} {OWN}"), 0, &["which has 1 of 6"]);

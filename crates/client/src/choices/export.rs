@@ -103,7 +103,9 @@ async fn gather(args: &ExportArgs) -> anyhow::Result<Dataset> {
         let Some(task) = api.task_if_any(id).await? else { continue };
         let mut task = DecidedTask::of(&task);
         if let Some(folder) = &args.objects {
-            save_files(&api, &mut task, folder).await.context("the same command goes on from here")?;
+            save_files(&api, &mut task, folder)
+                .await
+                .context("the export was interrupted; run the command again to resume")?;
         }
         tasks.push(task);
         if number.is_multiple_of(TELL_EVERY) {

@@ -78,7 +78,7 @@ impl Comparison<'_> {
             Ok(answer) => answer,
             Err(error @ JudgeError::Invalid(_)) => return Ok((None, error.to_string())),
             Err(error) => {
-                anyhow::bail!("{error}. {} The same command goes on from here", advice(error.trouble()))
+                anyhow::bail!("{error}. {} Run the command again to resume", advice(error.trouble()))
             }
         };
         let [left_depth, right_depth] =

@@ -97,7 +97,7 @@ pub fn run(args: &BenchArgs) -> anyhow::Result<()> {
     runtime()?.block_on(async {
         tokio::select! {
             ended = bench(args) => ended,
-            told = stop_signal() => told.and(Err(anyhow::anyhow!("interrupted; the same command goes on from here"))),
+            told = stop_signal() => told.and(Err(anyhow::anyhow!("interrupted; run the command again to resume"))),
         }
     })
 }

@@ -31,7 +31,7 @@ const MISSES_MAX: usize = 3;
 
 /// A generator does not work. All other errors of a run are not its fault.
 #[derive(Debug, thiserror::Error)]
-#[error("{0:#}; the same command goes on from here")]
+#[error("{0:#}; run the command again to resume")]
 pub(super) struct Outage(pub(super) anyhow::Error);
 
 /// How far a run goes.
@@ -250,8 +250,8 @@ impl Run<'_> {
             }
             Finding::Invalid { reason } => Some(reason),
             Finding::Failed { reason } => anyhow::bail!(
-                "object {} could not be scored: {reason}. After a timeout, raise --render-secs; the same command goes on \
-                 from here",
+                "object {} could not be scored: {reason}. After a timeout, raise --render-secs; run the command again \
+                 to resume",
                 row.number
             ),
         };

@@ -71,7 +71,7 @@ pub enum JudgeError {
     #[error("the judge does not answer: {0}")]
     Unavailable(String),
     /// It must not be asked for a while: it is rate-limited, over its budget, or has failed too many test questions.
-    #[error("the judge wants to be left alone for {retry_after_secs} s: {reason}")]
+    #[error("the judge is rate-limited; retry in {retry_after_secs} s: {reason}")]
     Throttled {
         /// Seconds until it may be asked again.
         retry_after_secs: u64,
