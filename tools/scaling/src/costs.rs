@@ -87,13 +87,13 @@ pub fn document(operations: &[Operation], stacks: &Stacks) -> String {
     let by_load = |what, of: &dyn Fn(Traffic) -> f64| row(what, loads.map(|traffic| whole(of(traffic))));
     let month = |stack, traffic| month(operations, stack, traffic);
     let workers = [
-        by_load("the Lambda function (the default)", &|traffic| month(lambda, traffic)),
+        by_load("Lambda (the default)", &|traffic| month(lambda, traffic)),
         by_load("containers on Fargate (`Worker=CPU`)", &|traffic| month(fargate, traffic)),
         by_load("a container on a GPU (`Worker=GPU`)", &|traffic| month(gpu, traffic)),
     ];
     let traffic = [
         by_load("results", &|traffic| traffic.results),
-        by_load("clients' tasks, of four results each", &|traffic| traffic.tasks),
+        by_load("client tasks, with four results each", &|traffic| traffic.tasks),
         by_load("duels", &|traffic| traffic.duels),
     ];
     let memory = ["Gateway", "Miner", "Dispatch", "Sweeper"]
@@ -137,7 +137,7 @@ fn bill(operations: &[Operation], stack: &Stack, loads: [Traffic; 3]) -> String 
     let bills = loads.map(|traffic| month::lines(operations, stack, traffic));
     let line = |at: usize| row(&bills[0][at].0, bills.iter().map(|bill| format!("{:.2}", bill[at].1)));
     let totals = loads.map(|traffic| format!("**{:.2}**", month(operations, stack, traffic)));
-    (0..bills[0].len()).map(line).chain([row("**together**", totals)]).collect()
+    (0..bills[0].len()).map(line).chain([row("**total**", totals)]).collect()
 }
 
 fn operation_row(operation: &Operation) -> String {

@@ -24,12 +24,12 @@ fn whole(number: f64) -> String {
 fn name(kind: Kind, report: &Report) -> String {
     let shards = report.shards;
     match kind {
-        Kind::BusiestApiKey => "`K#…` of the key with a tenth of the traffic".to_owned(),
-        Kind::ApiKey => "`K#…` of every other key".to_owned(),
-        Kind::BusiestQuota => format!("`W#…` of the key with a tenth of the traffic: quota in {PARTS} parts"),
-        Kind::Quota => format!("`W#…` of every other key: quota in {PARTS} parts"),
+        Kind::BusiestApiKey => "`K#…`: the busiest API key".to_owned(),
+        Kind::ApiKey => "`K#…`: other API keys".to_owned(),
+        Kind::BusiestQuota => format!("`W#…`: the {PARTS} quota counters of the busiest API key"),
+        Kind::Quota => format!("`W#…`: the {PARTS} quota counters of each other API key"),
         Kind::Nonce => "`N#…`: nonces".to_owned(),
-        Kind::Miner => "`M#…`: sessions".to_owned(),
+        Kind::Miner => "`M#…`: miner sessions".to_owned(),
         Kind::Task => "`T#…`: tasks".to_owned(),
         Kind::Hints => "`X#hints`: hints and their lease".to_owned(),
         Kind::OpenAnyone => format!("`o#…` of `open`: {shards} shards"),
@@ -41,7 +41,7 @@ fn name(kind: Kind, report: &Report) -> String {
 
 /// Whether a bound holds, in words.
 const fn verdict(holds: bool) -> &'static str {
-    if holds { "holds" } else { "**broken**" }
+    if holds { "met" } else { "**not met**" }
 }
 
 pub fn document(trials: &Trials) -> String {
@@ -65,38 +65,48 @@ fn head(trials: &Trials) -> String {
     let dollars = per_day.fold(0.0, f64::max) / 1000.0;
     format!(
         "\
-# Load on DynamoDB's partition keys
+# Scaling on DynamoDB
 
-* Keep the default of 4 `Shards` up to 240 tasks a second. At 420, take 16.
-* [More shards than needed](#more-shards-than-the-load-needs) make tasks wait longer, and cost more while idle.
-* 100,000 tasks a second need **{shards} shards**, and [higher quotas](#what-it-would-take) from AWS.
-* The table then costs about **${dollars:.0},000 a day**.
-* All of this is simulated; none of it has run on AWS.
+DynamoDB limits the throughput of each partition key, so sn17 splits its task queue into *shards*. This page helps you choose the
+stack's `Shards` parameter. The figures come from a simulation and an emulator, not from real AWS.
+
+* Keep the default of 4 shards for up to 240 tasks per second. Use 16 shards for 420 tasks per second.
+* [Too many shards](#more-shards-than-the-load-needs) make tasks wait longer, and raise the cost of an idle network.
+* A load of 100,000 tasks per second needs **{shards} shards** and [higher AWS quotas](#aws-quotas).
+* At that load, the table costs about **${dollars:.0},000 a day**.
 
 ## Method
 
-`SN17_WRITE_DOCS=1 cargo test -p sn17-scaling scaling -- --ignored`
-writes this page; with `SN17_FULL=1` instead, that test fails if the page is out of date. `cargo run -p sn17-scaling --release -- --full`
-simulates the same loads for longer, prints this page and writes `target/report/scaling.json`.
+`SN17_WRITE_DOCS=1 cargo test -p sn17-scaling scaling -- --ignored` generates this page. With `SN17_FULL=1` instead, the test fails
+if the page is out of date. `cargo run -p sn17-scaling --release -- --full` simulates the same loads for longer, prints the page and
+writes `target/report/scaling.json`.
 
-The figures come from a simulation in virtual time, which is the same on every machine and begins at a full hour. It runs the
-program's own code for the decision on a pull, for shards, [hints](adr/0010-sharded-queue.md) and quotas, and for the write and read
-request units (WRU, RRU) of each call. The rest is a model:
+This page uses the following terms:
 
-* A call to the table takes {CALL_MS} ms, and indexes follow after {INDEX_MS} ms. Writes conflict by revision.
-* A partition takes {PARTITION_WRITES_MAX} WRU and {PARTITION_READS_MAX} RRU a second.
-* Each process serves one request at a time, as on Lambda: {ADD_MS} ms for an add_task, {STATUS_MS} ms for a status, {PULL_MS} ms for a pull.
-  There are as many processes as the requests keep busy, and each request goes to a random one.
+* A *pull* is a miner's request for a task.
+* The [*hints*](adr/0010-sharded-queue.md) are one DynamoDB item that records the oldest queued task of each shard. A pull uses the
+  hints to choose which shards to query.
+* *WRU* and *RRU* are DynamoDB's write and read request units.
+* The `open` index holds the task queue, and the `due` index holds deadlines.
 
-Each second the load has 100,000 add_task, 400,000 status reads, and 2,000 pulls by {MINERS} miners that may take a task each time. One
-API key sends a tenth of the clients' requests, and {API_KEYS} others share the rest. The load leaves out:
+The simulation uses a virtual clock that starts on the hour, so the results are the same on every machine. It runs the production
+code for task assignment, sharding, hints, quotas and counting request units. Everything else is modelled:
 
-* submissions and their verdicts (see [costs](costs.md)), whose partition keys are tasks and miners;
-* requests with an `Idempotency-Key`, which write one more item under a partition key of its own;
-* rate limits, which are counted in memory;
-* the table's stream. It has a shard for each partition, so the same limits hold for it. Each add_task makes one record.
+* A DynamoDB call takes {CALL_MS} ms, and indexes lag {INDEX_MS} ms behind the table. A write fails if the item changed after it was read.
+* A partition supports {PARTITION_WRITES_MAX} WRU and {PARTITION_READS_MAX} RRU per second.
+* Each process serves one request at a time, as on Lambda. `add_task` takes {ADD_MS} ms, a status read {STATUS_MS} ms, and a pull {PULL_MS} ms.
+* The number of processes matches the load, and each request goes to a random process.
 
-**{shards} shards** is the least power of two with which no partition key of the indexes `open` and `due` gets too busy.
+The peak load, called *flood* below, is 100,000 `add_task` requests, 400,000 status reads and 2,000 pulls per second. The pulls come
+from {MINERS} miners with no cooldown. One API key sends a tenth of the client requests, and {API_KEYS} other keys share the rest.
+The simulation omits:
+
+* Submissions and their verdicts (see [Costs](costs.md)), which are partitioned by task and by miner.
+* Requests with an `Idempotency-Key`, which write one extra item under a separate partition key.
+* Rate limits, which are counted in memory.
+* The DynamoDB stream, which gets one record per `add_task`. The stream has one shard per partition, so the same limits apply.
+
+At peak load, **{shards} shards** is the smallest power of two that avoids throttling in the `open` and `due` indexes.
 
 "
     )
@@ -104,8 +114,9 @@ API key sends a tenth of the clients' requests, and {API_KEYS} others share the 
 
 fn search(text: &mut String, trials: &Trials) {
     text.push_str(
-        "## Shards\n\nAfter ten minutes of the load as many tasks end as arrive. Each puts one entry and deletes one in both \
-         indexes.\n\n| shards | WRU of the busiest shard in its busiest second | RRU | |\n| --- | --- | --- | --- |\n",
+        "## Shards\n\nAfter ten minutes at peak load, tasks end at the same rate as they arrive.\n\
+         Each task adds one entry to both indexes, and later deletes that entry.\n\n\
+         | shards | peak WRU/s of the busiest shard | peak RRU/s | partition limit |\n| --- | --- | --- | --- |\n",
     );
     for report in &trials.search {
         let (writes, reads) = report.shard_peaks();
@@ -118,8 +129,9 @@ fn load(text: &mut String, report: &Report) {
     let load = &report.load;
     writeln!(
         text,
-        "\n## Load: {} ({} shards)\n\n{} add_task, {} status reads and {} pulls a second; {} gateway and {} miner processes; \
-         {} s.\n\n| partition key | WRU/s of the busiest | RRU/s of the busiest | WRU/s of all | RRU/s of all | |\n\
+        "\n## Load: {} ({} shards)\n\nThe load is {} `add_task` requests, {} status reads and {} pulls per second.\n\
+         The simulation runs {} gateway processes and {} miner processes for {} s.\n\n\
+         | partition key | WRU/s, busiest key | RRU/s, busiest key | total WRU/s | total RRU/s | limit |\n\
          | --- | --- | --- | --- | --- | --- |",
         load.name,
         report.shards,
@@ -149,12 +161,12 @@ fn load(text: &mut String, report: &Report) {
     let is_allowed = writes <= TABLE_UNITS_MAX && reads <= TABLE_UNITS_MAX;
     writeln!(
         text,
-        "| **table and indexes together** | | | **{writes:.0}** | **{reads:.0}** | {} |\n\n\
-         That is ${:.0} a day.\n\n{}",
+        "| **total for table and indexes** | | | **{writes:.0}** | **{reads:.0}** | {} |\n\n\
+         At this load, the table costs ${:.0} a day.\n\n{}",
         if is_allowed {
-            "within an account's 40,000 of each"
+            "within the default quota of 40,000"
         } else {
-            "**beyond an account's 40,000 of each**"
+            "**above the default quota of 40,000**"
         },
         table_per_day(writes, reads),
         pulls(report),
@@ -177,19 +189,19 @@ fn pulls(report: &Report) -> String {
     format!(
         "| pulls and hints | result |\n\
          | --- | --- |\n\
-         | share of pulls, by their number of queries | {} |\n\
-         | most queries of one pull | {} ({}) |\n\
-         | pulls that brought a client's task | {:.1} % |\n\
-         | commits of those that lost a race | {:.1} % |\n\
-         | pulls that lost every race | {} |\n\
-         | extra age of the oldest waiting task, against one unsharded queue | {} ms ({}) |\n\
+         | share of pulls by number of index queries | {} |\n\
+         | maximum queries per pull (limit) | {} ({}) |\n\
+         | pulls that received a client task | {:.1} % |\n\
+         | assignment commits with a write conflict | {:.1} % |\n\
+         | pulls with a conflict on every attempt | {} |\n\
+         | extra wait of the oldest task, compared with an unsharded queue (limit) | {} ms ({}) |\n\
          | age of assigned tasks, median and 99th percentile | {} and {} ms |\n\
-         | the same in one unsharded queue | {} and {} ms |\n\
+         | the same ages in an unsharded queue | {} and {} ms |\n\
          | tasks assigned from each shard | {least} to {most} |\n\
-         | largest size of the hints | {} bytes |\n\
+         | maximum size of the hints item | {} bytes |\n\
          | reads and refreshes of the hints | {} and {} |\n\
-         | refused leases for a refresh, at one WRU each | {} |\n\
-         | RRU for reading the shards' heads, and for counting | {:.0} and {:.0} |",
+         | failed attempts to lock the hints for a refresh, at one WRU each | {} |\n\
+         | RRU for reading each shard's oldest task, and for counting tasks | {:.0} and {:.0} |",
         queries.join(", "),
         report.queries_max(),
         verdict(report.queries_max() <= QUERIES_MAX),
@@ -218,12 +230,13 @@ const fn count(number: u64) -> f64 {
 
 fn bursts(text: &mut String, trials: &Trials) {
     text.push_str(
-        "\n## More shards than the load needs\n\nTasks arrive in bursts, and 2,000 pulls a second can take about 480 of them, so the queues \
-         fill and empty. With many shards each holds few tasks, the hints lead many pulls to the same ones, and some come \
-         away with a synthetic task while clients' tasks wait. With few shards, miners compete for the first tasks of each. Waits are in \
-         milliseconds.\n\n\
-         | tasks a second | shards | oldest task older than unsharded by | | wait, median and 99 % | unsharded | pulls with a \
-         client's task | commits that lost a race | pulls that lost all | queries a pull | RRU/s of the busiest task |\n\
+        "\n## More shards than the load needs\n\nIn this simulation, tasks arrive in bursts, so the queue repeatedly fills and drains.\n\
+         Miners send 2,000 pulls per second, which is enough for about 480 tasks per second.\n\n\
+         With too many shards, each shard holds few tasks, and the hints direct many pulls to the same shards. Some miners then\n\
+         get a synthetic task while client tasks are still queued. With too few shards, miners compete for the first tasks of each shard.\n\n\
+         Times are in milliseconds. The *extra wait* is how much longer the oldest task waits than in an unsharded queue.\n\n\
+         | tasks per second | shards | extra wait | 2 s limit | wait (median, p99) | unsharded wait (median, p99) | pulls with a \
+         client task | commits with a conflict | pulls that ran out of retries | queries per pull | RRU/s of the busiest task |\n\
          | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |\n",
     );
     for report in &trials.bursts {
@@ -254,10 +267,12 @@ fn bursts(text: &mut String, trials: &Trials) {
 fn quotas(text: &mut String, trials: &Trials) {
     writeln!(
         text,
-        "\n## Quotas\n\nA window is counted in {PARTS} parts. A process leases what it uses in a few seconds, at most a thousandth of \
-         what is left of the window, and what it does not use is lost to the window. Here a key uses its whole hourly limit of \
-         {QUOTA_LIMIT}, evenly over the hour, at random processes, and then asks for one more minute:\n\n\
-         | processes | granted by the end of the hour | and after the minute | writes | of one part in one second, at most | |\n\
+        "\n## Quotas\n\nA large API key quota is split across {PARTS} counters, so that no counter is throttled.\n\
+         Each process reserves enough quota for a few seconds, but at most a thousandth of the remaining quota. Quota that a process\n\
+         reserves but does not use is lost until the next quota period.\n\n\
+         In this simulation, one API key uses its full hourly quota of {QUOTA_LIMIT} tasks at an even rate, through random processes.\n\
+         The key then sends requests against the same quota for one more minute.\n\n\
+         | processes | quota granted in the hour | after the extra minute | writes | peak writes/s per counter | limits |\n\
          | --- | --- | --- | --- | --- | --- |"
     )
     .expect("a string takes everything");
@@ -280,9 +295,11 @@ fn quotas(text: &mut String, trials: &Trials) {
 fn idle(text: &mut String, trials: &Trials) {
     writeln!(
         text,
-        "\n## An empty network\n\n{MINERS} miners pull and each gets a synthetic task. No pull makes a query, since the hints say that nothing waits. \
-         Each pull writes its nonce, and reads and writes its session. The other units are for refreshing the \
-         hints.\n\n| shards | a miner pulls every | queries a pull | RRU/s | of them for the hints | WRU/s | $ a day |\n\
+        "\n## A network without client tasks\n\n\
+         In this simulation, {MINERS} miners pull, and each miner gets a synthetic task. The hints show that the queue is empty, so no\n\
+         pull queries an index. Each pull writes a nonce, and reads and writes the miner's session. The remaining request units are\n\
+         spent on refreshing the hints.\n\n\
+         | shards | pull interval per miner | queries per pull | RRU/s | RRU/s for hints | WRU/s | $ per day |\n\
          | --- | --- | --- | --- | --- | --- | --- |"
     )
     .expect("a string takes everything");
@@ -311,30 +328,37 @@ fn idle(text: &mut String, trials: &Trials) {
 const RACE: &str = "
 ## Contention on an emulator
 
-This is a measurement, not a simulation. 64 miners, each with its own instance of the ledger, compete for 10,000 tasks in four
-shards of dynoxide, an emulator of DynamoDB. Each miner gives its task back at once and pulls again. A task goes to one miner, and
-to a strong one too if the first was not strong, so the number of assignments varies. The embedded store runs the same test.
+This test measures write conflicts on dynoxide, a DynamoDB emulator. 64 miners compete for 10,000 tasks in four shards. Each miner
+uses a separate instance of the storage adapter, returns its task immediately, and pulls again.
+
+Each task is assigned to one miner. If that miner is not a *strong* (top-earning) miner, the task is also assigned to a strong miner,
+so the number of assignments varies. For comparison, the test also runs on the embedded store of `sn17 serve`.
 
 ```text
 SN17_FULL=1 cargo test -p sn17-aws --test contention one_miner -- --nocapture
 ```
 
-| | DynamoDB's ledger | embedded store |
+| measurement | DynamoDB emulator | embedded store |
 | --- | --- | --- |
 | assignments | 19,988 | 19,999 |
-| tasks with too many miners, tasks lost | 0, 0 | 0, 0 |
-| commits of pulls that were refused | 40.6 % of 29,447 | none: one at a time |
-| commits repeated for each that took effect | 0.68 | |
-| commits of tasks given back that were refused | 0.0 % of 20,754 | |
-| decisions that lost all of their eight tries | 78 | |
-| queries a pull, mean and most | 1.31, 4 | |
-| calls to the table, hints included | 284,184 | |
+| tasks assigned to too many miners | 0 | 0 |
+| tasks lost | 0 | 0 |
+| conflicts when assigning a task | 40.6 % of 29,447 commits | none (commits are serialised) |
+| retries per successful commit | 0.68 | |
+| conflicts when returning a task | 0.0 % of 20,754 commits | |
+| transactions that failed all eight attempts | 78 | |
+| mean queries per pull | 1.31 | |
+| maximum queries per pull | 4 | |
+| DynamoDB calls, including hints | 284,184 | |
 ";
 
 const FOOT: &str = "
-## What it would take
+## AWS quotas
 
-Besides enough shards, this load needs higher quotas. An account allows a table 40,000 units of either kind a second, and Lambda
-1,000 concurrent executions, or [fewer while it is new](../infra/README.md#a-new-account). A new on-demand table takes 4,000 writes and
-12,000 reads a second until it has grown. The default policy would refuse the load too: it reaches a million open tasks in ten seconds.
+Even with enough shards, 100,000 tasks per second exceed these default limits:
+
+* DynamoDB allows each table 40,000 WRU and 40,000 RRU per second.
+* A new on-demand DynamoDB table supports 4,000 writes and 12,000 reads per second until it scales up.
+* Lambda allows 1,000 concurrent executions, or [fewer in a new account](../infra/README.md#a-new-account).
+* sn17's default policy allows a million open tasks. This load reaches that limit in ten seconds.
 ";

@@ -64,18 +64,18 @@ fn lines(operations: &[Operation], stack: &Stack) -> Vec<Line> {
         table("status", STATUSES),
         table("result", 1.0),
         // A timer of the deadline, one of the first result, and a score for each copy; sent, received, deleted.
-        line("SQS: six effects, each sent, received and deleted by itself", 18.0, SQS_REQUEST.of(1e6)),
+        line("SQS: six messages, each sent, received and deleted singly", 18.0, SQS_REQUEST.of(1e6)),
         line("Lambda `gateway`: add_task", 1.0, function("Gateway", ADD_MS)),
         line("Lambda `gateway`: status", STATUSES, function("Gateway", STATUS_MS)),
         line("Lambda `gateway`: result", 1.0, function("Gateway", RESULT_MS)),
         line("Lambda `miner`: PullTask", COPIES, pulls),
         line("Lambda `miner`: SubmitResults without its wait", COPIES, submissions),
         line(
-            "Lambda `dispatch`: six records, each a batch of its own",
+            "Lambda `dispatch`: six stream records, without batching",
             6.0,
             function("Dispatch", DISPATCH_MS),
         ),
-        line("Lambda `sweeper`: two timers, each a batch of its own", 2.0, function("Sweeper", TIMER_MS)),
+        line("Lambda `sweeper`: two timers, without batching", 2.0, function("Sweeper", TIMER_MS)),
     ]
 }
 
@@ -90,14 +90,14 @@ pub(super) fn table(operations: &[Operation], stack: &Stack) -> String {
     let line = |what: &str, times: f64, per_million: f64| {
         row(what, [times.to_string(), format!("{per_million:.2}"), format!("{:.2}", times * per_million)])
     };
-    let together = |what: &str, dollars: f64| format!("| **together, {what}** | | | **{dollars:.2}** |\n");
+    let together = |what: &str, dollars: f64| format!("| **total, {what}** | | | **{dollars:.2}** |\n");
     let (median, longest) = (waits(stack, VERDICT_MS), waits(stack, WAIT_MS_MAX));
     let total = million_tasks(operations, stack);
     let unwaited = total - COPIES * median;
     let mut rows: Vec<String> =
         lines(operations, stack).iter().map(|one| line(one.what, one.times, one.per_million)).collect();
     rows.extend([
-        together("if nobody waited for a verdict", unwaited),
+        together("without waiting for verdicts", unwaited),
         line(
             &format!("Lambda `miner`: the wait for the verdict, {} s each", seconds(VERDICT_MS)),
             COPIES,
@@ -109,7 +109,7 @@ pub(super) fn table(operations: &[Operation], stack: &Stack) -> String {
             COPIES,
             longest,
         ),
-        together("if every wait were the longest", unwaited + COPIES * longest),
+        together("with the longest wait", unwaited + COPIES * longest),
     ]);
     rows.concat()
 }

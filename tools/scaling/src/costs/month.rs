@@ -117,18 +117,18 @@ pub(super) fn lines(operations: &[Operation], stack: &Stack, traffic: Traffic) -
             format!("polling {polled_queues} queues"),
             SQS_REQUEST.of(polled_queues * FUNCTION_POLLS * SECS / 60.0),
         ),
-        ("schedules: the sweep each minute, the standings".to_owned(), schedules(operations, stack, traffic)),
+        ("scheduled sweeps and leaderboard updates".to_owned(), schedules(operations, stack, traffic)),
         ("metrics".to_owned(), metrics(stack, traffic)),
-        ("logs, with the lines of [traces](tracing.md)".to_owned(), logs(stack, traffic)),
+        ("logs, including [traces](tracing.md)".to_owned(), logs(stack, traffic)),
         (
             "storage: blobs and their versions, models, the table and its backup".to_owned(),
             storage(stack, traffic),
         ),
         ("CloudFront: requests, uploads and downloads".to_owned(), cloudfront(traffic)),
-        ("clients' tasks, [as below](#a-million-tasks), and their comparisons".to_owned(), tasks),
+        ("[client tasks](#a-million-tasks) and comparisons of their results".to_owned(), tasks),
         ("synthetic tasks".to_owned(), synthetic),
         ("duels".to_owned(), duels),
-        ("the search for [repeats](competition.md#repeats)".to_owned(), repeats(operations, traffic)),
+        ("[duplicate detection](competition.md#repeats)".to_owned(), repeats(operations, traffic)),
         ("scoring and judging".to_owned(), scoring(stack, traffic) + machines(stack, traffic)),
     ]
 }

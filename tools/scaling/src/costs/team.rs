@@ -62,14 +62,14 @@ pub(super) fn lines(operations: &[Operation], stack: &Stack) -> Vec<Line> {
     let line = |what, dollars| Line { what, dollars };
     vec![
         line("the idle stack", month(operations, stack, Traffic::of(0))),
-        line("three miners that ask for work", GENERATORS * idle_miner(operations, stack)),
+        line("three miners polling for tasks", GENERATORS * idle_miner(operations, stack)),
         line("the metrics of five more routes", prices::METRIC.of(ROUTE_METRICS)),
         line(
-            "keeping 10,000 objects, 100 GB",
+            "storing 10,000 objects (100 GB)",
             prices::BLOBS_KEPT.of(OBJECTS * OBJECT_GB) + prices::TABLE_KEPT.of(OBJECTS * ITEMS_GB),
         ),
-        line("1,000 new objects, scored and filed", NEW_OBJECTS * new_object),
-        line("pages of the library", person_days * PAGES * (one(PAGE) + request(SHORT_SECS, PAGE_GB))),
+        line("1,000 new objects, scored and archived", NEW_OBJECTS * new_object),
+        line("listing the library", person_days * PAGES * (one(PAGE) + request(SHORT_SECS, PAGE_GB))),
         line("searches", person_days * SEARCHES * (whole_search + request(LONG_SECS, PAGE_GB))),
         line("thumbnails", person_days * THUMBNAILS * file(SHORT_SECS, THUMBNAIL_GB)),
         line("viewing and downloading", person_days * DOWNLOADS * file(LONG_SECS, OBJECT_GB)),

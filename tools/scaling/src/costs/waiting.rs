@@ -6,10 +6,10 @@ use crate::prices;
 
 pub const TASKS: u16 = 1000;
 /// The names of the operations.
-pub const ADD: &str = "add_task on demand, a picture";
+pub const ADD: &str = "add_task on demand, an image";
 pub const SWEEP: &str = "sweep on demand, 1,000 tasks wait";
 pub const PASS: &str = "pull on demand, passing 1,000 tasks of another kind";
-pub const RENEW: &str = "renew the pictures of 1,000 tasks";
+pub const RENEW: &str = "renew the prompt images of 1,000 tasks";
 
 const DAYS: f64 = 7.0;
 const PICTURE_GB: f64 = 1e-3;
