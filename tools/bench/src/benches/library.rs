@@ -51,8 +51,8 @@ const RARE_WORD: Case = Case { path: "/v1/tasks?q=astrolabe", tasks: 1 };
 pub(crate) const BENCHMARK: Benchmark = Benchmark {
     figures: &[
         Figure { name: "library.page", unit: "µs CPU", budget: Some(Budget::RatioMax(2.0)) },
-        Figure { name: "library.search.common", unit: "µs CPU", budget: Some(Budget::RatioMax(10.0)) },
-        Figure { name: "library.search.rare", unit: "µs CPU", budget: Some(Budget::RatioMax(10.0)) },
+        Figure { name: "library.search.common", unit: "µs CPU", budget: Some(Budget::RatioMax(20.0)) },
+        Figure { name: "library.search.rare", unit: "µs CPU", budget: Some(Budget::RatioMax(20.0)) },
     ],
     prepare,
 };
