@@ -10,6 +10,8 @@
 //! A last progress in the very millisecond of the timeout is stored one millisecond earlier. Everything else round-trips.
 
 pub mod keys;
+#[cfg(test)]
+mod tests;
 
 use sn17_core::choices::can_be_chosen;
 use sn17_core::regime::Regime;

@@ -8,3 +8,4 @@ mod judging;
 mod lending;
 mod roster;
 mod standings;
+mod transactions;

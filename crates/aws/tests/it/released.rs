@@ -1,5 +1,6 @@
 //! The tables and the buckets that releases have written, served by this version.
 
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::sync::Arc;
@@ -9,11 +10,16 @@ use axum::Router;
 use axum::body::{Body, Bytes};
 use axum::http::Request;
 use serde_json::{Value, json};
+use sn17_app::ports::Ledger;
 use sn17_app::{App, Host, Ports, PromptBook, sha256};
 use sn17_aws::ledger::{DynamoLedger, LedgerOptions};
 use sn17_aws::native;
 use sn17_aws::settings::key_secret;
-use sn17_core::UnixMs;
+use sn17_core::ledger::LoadSpec;
+use sn17_core::state::Key;
+use sn17_core::{TaskId, UnixMs};
+use sn17_domain::stored;
+use sn17_domain::task::metadata::TaskMetadata;
 use sn17_http::{AdminKey, HttpOptions};
 use sn17_store::conformance::ManualClock;
 use sn17_store::{Embedded, Options};
@@ -209,6 +215,7 @@ impl Stack {
                 Embedded::memory(ManualClock::starting_at(now).clock(), Options::default()).unwrap(),
             ),
         };
+        assert_tasks_round_trip(&*ports.ledger, root).await;
         let policy = full_from_json(&fs::read_to_string(root.join("policy.json")).unwrap()).unwrap();
         let secret = key_secret(read(root, "stack.json")["ApiKeySecret"].as_str().unwrap());
         let validator = ss58::decode(release.validator).unwrap();
@@ -291,4 +298,17 @@ fn parsed(bytes: &[u8]) -> Value {
 
 fn read(root: &Path, file: &str) -> Value {
     parsed(&fs::read(root.join(file)).unwrap())
+}
+
+/// Converting a released task to the model and back changes nothing.
+async fn assert_tasks_round_trip(ledger: &dyn Ledger, root: &Path) {
+    let table = fs::read_to_string(root.join("table.jsonl")).unwrap();
+    let ids: BTreeSet<TaskId> =
+        table.split("\"T#").filter_map(|tail| tail.split('"').next()?.parse().ok()).collect();
+    let view = ledger.read(UnixMs(0), LoadSpec::keys(ids.iter().copied().map(Key::Task))).await.unwrap();
+    let tasks: Vec<_> = ids.into_iter().filter_map(|id| Some((id, view.task(id)?.1))).collect();
+    assert!(tasks.len() >= 2, "{tasks:?}");
+    for (id, task) in tasks {
+        assert_eq!(&stored::encode(stored::decode(id, task.clone(), TaskMetadata::default())), task);
+    }
 }
