@@ -1,6 +1,9 @@
 //! No files of a crate import each other in a circle. A module may use its parents.
 //!
-//! It reads the `use` lines at the top of each file, as the formatter leaves them.
+//! It reads the `use` lines at the top of each file, as the formatter leaves them. In `sn17-app` it also reads calls, and no two folders
+//! may depend on each other.
+
+mod calls;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -31,8 +34,38 @@ pub(crate) fn check(workspace: &Workspace) -> anyhow::Result<Vec<String>> {
         if package.name == "xtask" {
             faults.extend(circles(&by_top_module(&sources)).into_iter().map(fault));
         }
+        if package.name == "sn17-app" {
+            faults.extend(
+                folder_cycles(&sources).into_iter().map(|cycle| {
+                    format!("{}: these folders import or call each other: {cycle}", package.name)
+                }),
+            );
+        }
     }
     Ok(faults)
+}
+
+/// The cycles among a crate's top-level modules, counting calls of `App`'s methods and imports through the crate's root.
+fn folder_cycles(sources: &BTreeMap<Module, String>) -> BTreeSet<String> {
+    let re_exports = sources.get(&Module::new()).map(|root| imports(root)).unwrap_or_default();
+    let mut homes = BTreeMap::new();
+    for (module, source) in sources {
+        homes.extend(calls::defined_methods(source).into_iter().map(|method| (method, module.join("::"))));
+    }
+    let mut explicit = sources.clone();
+    for (module, source) in &mut explicit {
+        let mut paths: Vec<String> = calls::called_methods(source)
+            .iter()
+            .filter_map(|method| homes.get(method.as_str()).cloned())
+            .collect();
+        for path in imports(source).into_iter().chain(calls::inline_paths(source)) {
+            let Some(first) = resolved(module, &path).into_iter().next() else { continue };
+            let re_export = re_exports.iter().find(|export| export.ends_with(&format!("::{first}")));
+            paths.push(re_export.cloned().unwrap_or(first));
+        }
+        source.extend(paths.iter().map(|path| format!("\nuse crate::{path};")));
+    }
+    circles(&by_top_module(&explicit))
 }
 
 /// The sources as if each module of the crate's root were one file, with the imports of all files below it.
@@ -153,6 +186,31 @@ mod tests {
             files.iter().map(|(file, text)| (module_of(Path::new(file)), (*text).to_owned())).collect();
         assert_eq!(circles(&sources), BTreeSet::new());
         assert_eq!(circles(&by_top_module(&sources)), BTreeSet::from(["a, b".to_owned()]));
+    }
+
+    #[test]
+    fn folders_depend_on_each_other_through_calls_and_re_exports() {
+        let cases = [
+            ("fn f(app: &App) {\n    app\n        .in_a::<T>();\n}", true),
+            ("impl App {\n    fn f(&self) {\n        self.in_a();\n    }\n}", true),
+            ("fn f() {\n    apps.map(App::in_a);\n}", true),
+            ("fn f() {\n    crate::a::one::helper();\n}", true),
+            ("use crate::Thing;", true),
+            ("impl Other {\n    fn f(&self) {\n        self.in_a();\n    }\n}", false),
+            ("/// See [`App::in_a`].\nfn f(app: &App) {\n    app.in_a.len();\n}", false),
+        ];
+        for (text, has_cycle) in cases {
+            let files = [
+                ("lib.rs", "pub use a::one::Thing;"),
+                ("a/one.rs", "use crate::b::two::helper;\nimpl App {\n    pub async fn in_a<T>(&self) {}\n}"),
+                ("b/one.rs", text),
+            ];
+            let sources = files
+                .iter()
+                .map(|(file, text)| (module_of(Path::new(file)), format!("\n{text}\n")))
+                .collect();
+            assert_eq!(folder_cycles(&sources).contains("a, b"), has_cycle, "{text}");
+        }
     }
 
     #[test]
