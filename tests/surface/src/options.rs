@@ -105,7 +105,7 @@ fn row(argument: &Arg) -> String {
     let values = values.iter().filter(|value| !value.is_hide_set() && takes_values);
     let values: Vec<String> = values.map(|value| format!("`{}`", value.get_name())).collect();
     if !values.is_empty() {
-        meaning = format!("{}: {}", meaning.trim_end_matches('.'), values.join(", "));
+        meaning = format!("{}. Possible values: {}", meaning.trim_end_matches('.'), values.join(", "));
     }
     format!("| {option} | {default} | {meaning} |\n")
 }
@@ -192,7 +192,7 @@ mod tests {
              | `FILE` | required | What to draw. |\n\
              | `-o, --out A\\|B`<br>`TOOL_OUT` |  | Where to. |\n\
              | `--fast` |  | In a hurry. |\n\
-             | `--way WAY` | `ink` | How to draw: `ink` |\n\
+             | `--way WAY` | `ink` | How to draw. Possible values: `ink` |\n\
              | `--size SIZE…` |  | Sizes. |\n"
         );
     }
