@@ -1,4 +1,5 @@
-//! The prices of miners, and what tasks, miners and keys have cost. `sn17_core::spending` has the rules.
+//! Sets miners' prices, charges paid calls, and reads the costs of tasks, miners and API keys. `sn17_domain::billing` has
+//! the decisions.
 
 use std::collections::BTreeMap;
 
@@ -16,14 +17,14 @@ use crate::roster::named_miners;
 use crate::transaction::transact;
 use crate::{App, MemberError, records};
 
-/// What the operator is told of a miner that has a price or has made paid calls.
+/// The operator's view of a miner that has a price or has made paid calls.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct MinerCost {
     pub usd_per_call: Option<f64>,
     pub cost: Option<Cost>,
 }
 
-/// What a task with these charges has cost. None without a paid call.
+/// Returns `None` if the charges include no paid call.
 pub fn cost_of_task(charges: &[spending::Charge]) -> Option<Cost> {
     cost_of(spending::total(charges))
 }
@@ -36,12 +37,12 @@ fn cost_of(spending: Spending) -> Option<Cost> {
 }
 
 impl App {
-    /// What the tasks of a key and of those that it has replaced have cost. None without a paid call.
+    /// The cost of the tasks of an API key and of the keys that it replaced. `None` if there was no paid call.
     pub async fn cost_of_account(&self, account: KeyHash) -> PortResult<Option<Cost>> {
         Ok(self.record::<Spending>(&keys::account_bill(account).id).await?.and_then(cost_of))
     }
 
-    /// Sets or removes the price of a miner's calls from now on. `name` may be its address.
+    /// Sets or removes the price of a miner's future calls. `name` may also be an SS58 address.
     pub async fn set_price(&self, name: &str, price: Option<MicroUsd>) -> Result<(), MemberError> {
         let miners = named_miners(self).await?;
         let miner = find_miner(&miners, name).ok_or_else(|| MemberRejection::Unknown(name.to_owned()))?;
@@ -50,7 +51,7 @@ impl App {
     }
 }
 
-/// The same for many, in their order, with one call to the store.
+/// The cost of each account, in the order of `accounts`. Takes one call to the store.
 pub(crate) async fn costs_of_accounts(app: &App, accounts: &[KeyHash]) -> PortResult<Vec<Option<Cost>>> {
     let all = records::list::<Spending>(&*app.ports.ledger, app.now()).await?;
     Ok(accounts
@@ -59,7 +60,7 @@ pub(crate) async fn costs_of_accounts(app: &App, accounts: &[KeyHash]) -> PortRe
         .collect())
 }
 
-/// By address.
+/// The price and cost of each miner, by SS58 address.
 pub(crate) async fn miner_costs(app: &App) -> PortResult<BTreeMap<String, MinerCost>> {
     let bills = records::list::<MinerBill>(&*app.ports.ledger, app.now()).await?;
     let told = |bill: MinerBill| MinerCost {
@@ -69,7 +70,8 @@ pub(crate) async fn miner_costs(app: &App) -> PortResult<BTreeMap<String, MinerC
     Ok(bills.into_iter().map(|(address, bill)| (address, told(bill))).collect())
 }
 
-/// Charges in a commit of its own, so that no submission fails over a bill. Our miner repeats its report with the next pull.
+/// Charges in a separate commit, so that a billing error cannot fail a submission. sn17's miner repeats its report with
+/// the next pull.
 pub(crate) async fn charge_calls(app: &App, calls: PaidCalls) {
     if let Err(error) = transact(app, move |tx| billing::charge(tx, calls)).await {
         tracing::warn!(task.id = %calls.task, %error, "paid calls could not be counted, so the estimated costs may be too low");

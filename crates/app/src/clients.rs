@@ -1,4 +1,4 @@
-//! What clients do with their API keys and tasks.
+//! The use cases of clients: requesting, finding, downloading, sharing and deleting tasks.
 
 pub(crate) mod again;
 pub(crate) mod deletion;

@@ -1,4 +1,5 @@
-//! The library of a network on demand, whose tasks stay until they are deleted. `sn17_core::library` has its rules.
+//! Stores ended tasks: in the library until they are deleted, or as kept tasks until a date. `sn17_domain::library` has
+//! the decisions.
 
 pub(crate) mod adoption;
 pub(crate) mod archive;

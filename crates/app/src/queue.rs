@@ -1,4 +1,4 @@
-//! A network whose miners work only for clients: who its miners are, which tasks they get, and when those end.
+//! The queue of an on-demand network: which miners are online, which tasks they get, and when a task ends.
 
 pub(crate) mod allowed_miners;
 pub(crate) mod arrivals;
@@ -18,14 +18,14 @@ use crate::App;
 use crate::queue::arrivals::Arrivals;
 
 impl App {
-    /// With rules, miners work only for clients.
+    /// Makes the network an on-demand network if `rules` is `Some`.
     #[must_use]
     pub const fn with_on_demand(mut self, rules: Option<OnDemandRules>) -> Self {
         self.regime = Regime::new(rules);
         self
     }
 
-    /// Holds a pull open until a task arrives. For the one process of a network, which sees every commit.
+    /// Holds pulls open until a task arrives. Only for a single-process network, because the process must see every commit.
     #[must_use]
     pub fn with_held_pulls(mut self) -> Self {
         self.arrivals = Some(Arrivals::default());

@@ -23,7 +23,8 @@ pub const ID_BYTES_MAX: usize = 256;
 pub const JOINED_MAX: usize = 4;
 
 pub fn check_limits(write: &RecordWrite) -> PortResult<()> {
-    let (id, value) = (write.id.len(), write.json.as_ref().map_or(0, String::len));
+    let id = write.id.len();
+    let value = write.json.as_ref().map_or(0, String::len);
     if (1..=ID_BYTES_MAX).contains(&id) && value <= VALUE_BYTES_MAX {
         return Ok(());
     }
@@ -34,7 +35,7 @@ pub fn check_limits(write: &RecordWrite) -> PortResult<()> {
     Err(PortError::new(PortErrorKind::Corrupt, message))
 }
 
-/// The error of a commit in which the condition of this write does not hold.
+/// The error for a commit in which this write's expected revision does not match.
 pub fn conflict(write: &RecordWrite) -> PortError {
     let message = format!("write conflict: record {}/{} changed after it was read", write.kind, write.id);
     PortError::new(PortErrorKind::Conflict, message)
@@ -56,26 +57,26 @@ pub fn check_joined(writes: &[RecordWrite]) -> PortResult<()> {
     Ok(())
 }
 
-/// A request for some of the records of a kind, in the order of their ids.
+/// A query for a range of the records of one kind, ordered by id.
 #[derive(Clone, Debug)]
 pub struct RecordRange {
     pub kind: &'static str,
-    /// The ids come after this one, which is not empty.
+    /// The exclusive lower bound of the ids. Must not be empty.
     pub after: String,
-    /// The last id that belongs to the range.
+    /// The inclusive upper bound of the ids.
     pub last: String,
-    /// The JSON must contain one text of each group. A store checks that before it copies or sends a record.
+    /// The JSON must contain one string from each group. A store applies this filter before it copies or sends a record.
     pub containing: Vec<Vec<String>>,
-    /// Number of records that are looked at, whether they match or not. At least 1.
+    /// Maximum number of records to examine, including records that do not match. At least 1.
     pub examined_max: usize,
 }
 
 /// The matching records at the start of a [`RecordRange`].
 #[derive(Clone, Debug, Default)]
 pub struct RecordPage {
-    /// Their JSON, by id.
+    /// The JSON of each record, by id.
     pub found: BTreeMap<String, String>,
-    /// The `after` of the next page. None if the range has been read to its end.
+    /// The `after` of the next page. `None` if the range has been read to its end.
     pub resume: Option<String>,
 }
 
@@ -87,7 +88,7 @@ pub trait Records: Send + Sync {
     /// The JSON of all records of a kind, by id.
     async fn list_records(&self, now: UnixMs, kind: &str) -> PortResult<BTreeMap<String, String>>;
 
-    /// One page of a range. It may end before `examined_max`, but MUST advance.
+    /// Reads one page of a range. The page may end before `examined_max`, but MUST advance.
     async fn page_of_records(&self, now: UnixMs, range: &RecordRange) -> PortResult<RecordPage>;
 
     /// Returns false, and changes nothing, if the condition does not hold. MUST be durable before it returns true, and MUST
@@ -105,7 +106,7 @@ pub async fn list<T: Record>(store: &dyn Records, now: UnixMs) -> PortResult<BTr
     all.into_iter().map(|(id, json)| Ok(parse(&id, &json).map(|value| (id, value))?)).collect()
 }
 
-/// Stores a value, or deletes the record, if that has the revision `expect`. Returns whether it had.
+/// Stores a value, or deletes the record if `value` is `None`. Returns false if the record's revision is not `expect`.
 pub async fn write<T: Record>(
     store: &dyn Records,
     now: UnixMs,
@@ -116,8 +117,7 @@ pub async fn write<T: Record>(
     store.write_record(now, RecordWrite::new(id, expect, value)).await
 }
 
-/// Reads a record and stores what `change` makes of it, again after a lost race. Returns false if `change` returns none, which
-/// leaves the record as it is.
+/// Applies `change` to a record, and retries after a write conflict. If `change` returns `None`, writes nothing and returns false.
 pub async fn update<T: Record>(
     store: &dyn Records,
     now: UnixMs,
@@ -151,7 +151,7 @@ impl Record for Counter {
     }
 }
 
-/// Adds one to a counter that expires at `until`, unless it has reached `limit`. Returns whether it did.
+/// Increments a counter that expires at `until`. Returns false if the counter is already at `limit`.
 pub async fn count_up(
     store: &dyn Records,
     now: UnixMs,

@@ -14,10 +14,10 @@ use sn17_wire::ss58;
 use crate::port_error::{PortError, PortResult};
 use crate::{App, records};
 
-/// Number of sessions that a search reads first. In a busy network they are enough.
+/// Number of sessions in the first read of a search. In a busy network, the first read is enough.
 const SESSIONS_FIRST: usize = 16;
 
-/// Number of sessions that it reads together after these.
+/// Number of sessions in each later read.
 const SESSIONS_AT_ONCE: usize = 80;
 
 #[derive(Debug, thiserror::Error)]
@@ -44,7 +44,7 @@ impl App {
         Ok(names_by_hotkey(records::list(&*self.ports.ledger, self.now()).await?))
     }
 
-    /// The miners that have joined by an invitation.
+    /// The miners that joined by invitation.
     pub async fn guests(&self) -> PortResult<Vec<Hotkey>> {
         let members = records::list::<Member>(&*self.ports.ledger, self.now()).await?;
         let guests =
@@ -52,12 +52,12 @@ impl App {
         Ok(guests.filter_map(Member::hotkey).collect())
     }
 
-    /// The roster last applied.
+    /// The miners of the current roster.
     pub async fn roster(&self) -> PortResult<Vec<Neuron>> {
         Ok(self.noted_roster().await?.neurons)
     }
 
-    /// The roster last applied, with the block that it was read at if it came from the chain.
+    /// The current roster, with its block if the roster came from the chain.
     pub async fn noted_roster(&self) -> PortResult<Roster> {
         Ok(fenced_roster(self).await?.1)
     }
@@ -69,7 +69,7 @@ pub(crate) async fn fenced_roster(app: &App) -> PortResult<(Option<u64>, Roster)
     Ok(view.roster().map(|(stored, roster)| (Some(stored.rev), roster.clone())).unwrap_or_default())
 }
 
-/// The sessions of registered miners that `is_wanted` holds for. Reads no further once there are `enough`.
+/// The sessions of registered miners that satisfy `is_wanted`. Stops reading after `enough` matches.
 pub(crate) async fn find_sessions(
     app: &App,
     enough: usize,
@@ -100,7 +100,6 @@ pub(crate) async fn named_miners(app: &App) -> PortResult<Vec<Maker>> {
     Ok(roster.neurons.iter().map(|neuron| neuron.hotkey).map(named).collect())
 }
 
-/// Whether a hotkey has a session.
 pub(crate) async fn is_registered(app: &App, hotkey: Hotkey) -> PortResult<bool> {
     let view = app.ports.ledger.read(app.now(), LoadSpec::keys([Key::Session(hotkey)])).await?;
     Ok(view.session(&hotkey).is_some())

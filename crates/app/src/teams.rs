@@ -1,5 +1,4 @@
-//! Teams, and what the operator does with keys that have tasks: moving, replacing and revoking them. `sn17_core::teams` has the
-//! records.
+//! API keys, teams and login links. `sn17_domain::teams` has the decisions.
 
 pub(crate) mod api_keys;
 pub(crate) mod error;

@@ -1,4 +1,4 @@
-//! People's choices among the results of a task, and what the leaderboard makes of them.
+//! Votes on the results of a task, and the ratings that the leaderboard derives from the votes.
 
 pub(crate) mod casting;
 pub(crate) mod ranking;

@@ -7,12 +7,12 @@ use sn17_core::UnixMs;
 use sn17_core::state::{ApiKey, KeyHash, Task};
 use sn17_core::teams::{Membership, Team};
 
-/// The owner of the key that `sn17 serve` logs its user in with.
+/// The owner of the API key with which `sn17 serve` logs the operator in.
 pub const OPERATOR_OWNER: &str = "operator";
 
-/// The owner of the key that `sn17 admin smoke` makes and revokes. Nobody could ever delete its tasks.
+/// The owner of the temporary API key of `sn17 admin smoke`. Its tasks stay out of the library, because nobody could delete them.
 pub const SMOKE_OWNER: &str = "smoke";
-/// The owner of keys that may submit prompts: exactly this name, or this name, a colon and more.
+/// The owner of the API keys that may submit prompts. A colon and a suffix may follow the name.
 const GENERATOR: &str = "prompts";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,11 +21,11 @@ pub struct Caller {
     pub hash: KeyHash,
     /// The key's stored record: its owner and limits.
     pub key: Arc<ApiKey>,
-    /// The owner of the tasks that it lists and asks for: its team, or else its account.
+    /// The owner of the tasks that the caller lists and requests: its team, or its account if there is no team.
     pub task_owner: KeyHash,
     /// The hash of the first key in a chain of replacements.
     pub account: KeyHash,
-    /// The name of its team.
+    /// The name of the caller's team.
     pub team: Option<Arc<str>>,
 }
 
@@ -56,12 +56,12 @@ impl Caller {
     }
 }
 
-/// Task quotas of a new key: 0 means unlimited, none means the policy's default.
+/// The task quotas of a new key. 0 means unlimited, and `None` means the policy's default.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct KeyLimits {
-    /// In each clock hour.
+    /// Tasks per clock hour.
     pub hourly: Option<u32>,
-    /// In each UTC day.
+    /// Tasks per UTC day.
     pub daily: Option<u32>,
 }
 

@@ -10,12 +10,12 @@ use crate::report::{PARKED_MAX, Report};
 #[derive(Clone, Debug, Default)]
 pub struct PullOptions {
     pub abilities: Abilities,
-    /// A heartbeat gets no new task, and the one that is held without its prompt.
+    /// A heartbeat gets no new task. The response repeats the held task without its prompt.
     pub is_heartbeat: bool,
     pub report: Report,
-    /// How long the sender waits for the answer.
+    /// How long the miner waits for the response.
     pub timeout_secs: u64,
-    /// Whether the platform refuses large results before this host sees them, so that a task may never be answered.
+    /// Whether the platform rejects large results before this host sees them, so that a submission may never arrive.
     pub may_lose_results: bool,
 }
 
@@ -38,13 +38,13 @@ impl PullOptions {
     }
 }
 
-/// The reply to a pull, with what the miner is told of its task besides.
+/// The reply to a pull, with further details of the task.
 #[derive(Debug)]
 pub struct Pulled {
     pub reply: PullReply,
     pub seed: Option<u32>,
     pub is_withdrawn: bool,
-    /// Whether the task is withdrawn, but would still take an object.
+    /// Whether the task is withdrawn, but still accepts a late result.
     pub takes_late_object: bool,
 }
 

@@ -11,10 +11,10 @@ pub const ONLY: &str = "only";
 
 /// A type that is stored as a record. Its JSON must stay readable by later releases.
 pub trait Record: Serialize + DeserializeOwned + Send + Sync {
-    /// Lower-case letters and hyphens. The templates' permissions name it too.
+    /// Lower-case letters and hyphens. The permissions in the deployment templates also refer to the kind.
     const KIND: &'static str;
 
-    /// From when on it counts as absent.
+    /// The time from which the record counts as absent.
     fn expires(&self) -> Option<UnixMs> {
         None
     }
@@ -65,9 +65,9 @@ pub fn parse<T: Record>(id: &str, json: &str) -> Result<T, CorruptRecord> {
 pub struct RecordWrite {
     pub kind: &'static str,
     pub id: String,
-    /// The revision that it must have; none if it must be absent.
+    /// The expected revision. `None` if the record must not exist.
     pub expect: Option<u64>,
-    /// None deletes it.
+    /// `None` deletes the record.
     pub json: Option<String>,
     pub expires: Option<UnixMs>,
 }

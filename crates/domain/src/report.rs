@@ -1,4 +1,4 @@
-//! What a miner tells a network on demand besides its pull or submission. `docs/on-demand.md` describes the exchange.
+//! The report that a miner sends to an on-demand network with a pull or a submission. `docs/on-demand.md` describes the exchange.
 //!
 //! The JSON is a superset of the frozen [`sn17_wire::report::Report`].
 
@@ -26,26 +26,26 @@ const HEADER_BYTES_MAX: usize = 7900;
 /// No text is shortened below this length to fit the header.
 const SHORTENED_CHARS_MIN: usize = 16;
 
-/// A miner's report. The default says nothing.
+/// A miner's report. The default report is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Report {
-    /// Why it cannot work. It gives back a task that it holds, unless it keeps that.
+    /// Why the miner cannot work. The miner's task returns to the queue, unless `keeps` names the task.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pause: Option<Pause>,
-    /// The task that it works on or has paid for. That is not taken from it, even after the task's end.
+    /// The task that the miner is working on or has paid for. The miner keeps this task even after the task ends.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub keeps: Option<TaskId>,
-    /// The task that its generator has just failed on, with the pause's cause.
+    /// The task on which the generator has just failed. The pause's cause is the error.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub failed: Option<TaskId>,
-    /// With an empty submission: why its generator has made nothing.
+    /// With an empty submission: why the generator produced nothing.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
-    /// With each pull of a miner whose generator is rented.
+    /// Sent with each pull by a miner that uses a hosted generator.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub calls: Option<CallsPerTask>,
-    /// The paid calls for its current or its last task.
+    /// The paid calls for the miner's current or last task.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub spent: Option<Spent>,
     /// With `failed`: the generator rejected the request, as opposed to crashing or hanging.
@@ -69,15 +69,16 @@ pub struct Report {
 }
 
 impl Report {
-    /// Reads the header's value.
+    /// Parses the header's value.
     ///
     /// # Errors
-    /// If it is no JSON of this form.
+    ///
+    /// Fails if the value is not the JSON of a report.
     pub fn parse(header: &[u8]) -> serde_json::Result<Self> {
         serde_json::from_slice(header).map(Self::with_plain_texts)
     }
 
-    /// The header's value, which is ASCII. None if there is nothing to say.
+    /// The header's value, which is ASCII. `None` if the report is empty.
     #[must_use]
     pub fn to_header(&self) -> Option<String> {
         Some(ascii_json(&self.clone().with_plain_texts())).filter(|json| json != "{}")
@@ -157,7 +158,7 @@ fn one_short_line(text: &str) -> String {
     shorten(&words.join(" "), CAUSE_CHARS_MAX)
 }
 
-/// Programs say at the end why they fail, so the middle of a long text is left out.
+/// Cuts the middle of a long text, because programs print the cause of a failure last.
 fn shorten(text: &str, chars_max: usize) -> String {
     let line: Vec<char> = text.chars().collect();
     if line.len() <= chars_max {

@@ -26,7 +26,7 @@ const MESH_DELAYED_SECS: u64 = 3600;
 pub struct TaskWarning {
     pub code: String,
     pub message: String,
-    /// None if the warning applies to the whole task.
+    /// `None` if the warning applies to the whole task.
     pub hotkey: Option<Hotkey>,
 }
 
@@ -59,7 +59,6 @@ pub fn needs_generator_errors(task: &Task, metadata: &TaskMetadata) -> bool {
     unmet_request(task, metadata).is_some() && failed_miners(task).next().is_some()
 }
 
-/// All warnings of a task.
 pub fn of_task(
     task: &Task,
     metadata: &TaskMetadata,
@@ -132,7 +131,7 @@ fn shortfall_warnings(
     warnings
 }
 
-/// The number of results that the client asked for, by number or by naming miners, if the task has succeeded with fewer.
+/// The number of results that the client requested, by count or by naming miners, if the task succeeded with fewer.
 fn unmet_request(task: &Task, metadata: &TaskMetadata) -> Option<usize> {
     let requested = match metadata.allowed_miners.len() {
         0 => usize::from(metadata.requested_results?),

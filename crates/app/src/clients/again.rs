@@ -1,4 +1,4 @@
-//! The request that repeats a task with its settings.
+//! Builds a request that repeats a task with the same settings.
 
 use sn17_core::TaskId;
 use sn17_core::state::{Extras, Prompt, Task};
@@ -14,7 +14,7 @@ use crate::{AddTask, App, Caller, LoadedPrompt};
 /// The seed of a repeated task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AgainSeed {
-    /// That of the best result, or else of the first miner.
+    /// The seed of the best result, or the first miner's seed if there is no result.
     Same,
     New,
 }
@@ -33,8 +33,8 @@ pub enum AgainError {
 }
 
 impl App {
-    /// A request with the task's prompt, number of results, labels and chosen miners. Its webhook and its deliveries are left out:
-    /// they are another key's perhaps, and would overwrite the first files.
+    /// A request with the task's prompt, number of results, labels and allowed miners. The webhook and the deliveries are
+    /// omitted: they may belong to another API key, and the deliveries would overwrite the first task's files.
     pub async fn request_like(
         &self,
         caller: &Caller,

@@ -22,7 +22,7 @@ use crate::ports::BlobKey;
 use crate::transaction::{apply_rule, transact};
 
 impl App {
-    /// Ends an open task of this caller without a result. False if it has none with this id.
+    /// Ends an open task without a result. Returns false if the caller has no task with this id.
     pub async fn cancel_task(&self, caller: &Caller, id: TaskId) -> PortResult<bool> {
         if self.task_of(caller, id).await?.is_none() {
             return Ok(false);
@@ -30,19 +30,22 @@ impl App {
         cancel_any_task(self, id).await.map(|()| true)
     }
 
-    /// Deletes a task of this caller with its prompt, its pictures, splats and meshes; an open one is cancelled first. The proof
-    /// of the miners' consent stays (SB-5), without the prompt. A submission that waits for its score is left to expire.
-    /// False if the caller has no such task.
+    /// Deletes a task with its prompt, images, splats and meshes. Returns false if the caller has no task with this id.
+    ///
+    /// An open task is cancelled first. The proof of the miners' consent remains, without the prompt (SB-5). A submission
+    /// that waits for its score is left to expire.
     ///
     /// # Errors
-    /// Those of the ports. The blobs are deleted before the record, so a failed call can be repeated.
+    ///
+    /// Fails if a port fails. The blobs are deleted before the task, so a failed call can be retried.
     pub async fn delete_task(&self, caller: &Caller, id: TaskId) -> PortResult<bool> {
         Ok(self.task_of(caller, id).await?.is_some() && delete_any_task(self, id).await?)
     }
 }
 
 async fn cancel_any_task(app: &App, id: TaskId) -> PortResult<()> {
-    let (now, policy) = (app.now(), app.policy);
+    let now = app.now();
+    let policy = app.policy;
     let decide = move |view: &_| task::cancel(view, id, now, &policy);
     apply_rule(app, now, LoadSpec::keys([Key::Task(id)]), decide).await.map(drop)
 }
@@ -63,7 +66,7 @@ pub(crate) async fn delete_any_task(app: &App, id: TaskId) -> PortResult<bool> {
             .extend(transact(app, move |tx| deletion::forget_submission(tx, id, hotkey)).await?.map(BlobKey));
     }
     if Retention::of(&task).is_library() {
-        // Read after the submissions, because a concurrent filing moves these names from the submissions to the entry.
+        // Read after the submissions, because concurrent archiving moves these blob names from the submissions to the metadata.
         blobs.extend(metadata_of(app, id, &task).await?.uploads.into_iter().map(BlobKey));
     }
     blobs.extend(blobs_of(&task));
@@ -74,7 +77,7 @@ pub(crate) async fn delete_any_task(app: &App, id: TaskId) -> PortResult<bool> {
     delete_blobs(app, &blobs).await?;
     forget_messages(app, id, &task).await?;
     let deleted = transact(app, move |tx| deletion::delete(tx, id)).await?;
-    // It may have been kept or filed meanwhile.
+    // The task may have been kept or archived during the deletion.
     if let Some(kept) = deleted.filter(|deleted| Retention::of(deleted) != Retention::of(&task)) {
         delete_blobs(app, &[blobs_of(&kept), archived_blobs(id, &kept)].concat()).await?;
     }

@@ -1,5 +1,4 @@
-//! What clients can see and do with a task of theirs besides fetching its best result: every result with its score, the
-//! place in line, waiting for a change, cancelling, deleting.
+//! Loads a client's view of a task, including its results, scores and queue position, and waits for a task to change.
 
 use std::collections::BTreeMap;
 
@@ -29,32 +28,31 @@ use crate::{App, Caller};
 #[derive(Clone, Debug)]
 pub struct TaskDetails {
     pub id: TaskId,
-    /// Its revision, which each change increments.
+    /// The revision, which each change increments.
     pub rev: u64,
-    /// When its record and its files are deleted; none while it is open, and in the library.
+    /// When the task and its files are deleted. `None` if the task is open or in the library.
     pub expires: Option<UnixMs>,
-    /// The task. Its state is that of the present, see [`Task::state_at`].
+    /// The task with its state as of now. See [`Task::state_at`].
     pub task: Task,
-    /// How many tasks are ahead of it in line; none once a miner has it, or if this host cannot count them.
+    /// Number of tasks ahead in the queue. `None` once a miner has the task, or if this host cannot count the tasks.
     pub ahead: Option<u64>,
-    /// What the scores of its results were computed from, by [`TaskResult::hotkey`]. Empty in lists, which would need a read
-    /// for each task.
+    /// The verdicts behind the results' scores, by [`TaskResult::hotkey`]. Empty in lists, to save one read per task.
     pub verdicts: BTreeMap<Hotkey, Verdict>,
-    /// Whether the splats of its results cannot be fetched yet.
+    /// Whether the results' splats cannot be downloaded yet.
     pub withholds_files: bool,
-    /// Only on demand, and empty in lists.
+    /// Only for tasks of an on-demand network or in the library. Empty in lists.
     pub rejected: Vec<RejectedResult>,
-    /// Only on demand.
+    /// Empty in a competition.
     pub miner_names: BTreeMap<Hotkey, String>,
     /// Empty in lists.
     pub source_meshes: BTreeMap<Hotkey, SourceMeshOffer>,
-    /// What it waits for, while it is open on demand.
+    /// What a queued task is waiting for.
     pub waiting: Option<Waiting>,
-    /// In a competition it has nothing but choices.
+    /// A task that was created in a competition has only votes here.
     pub metadata: TaskMetadata,
-    /// The account of the key that looks at it.
+    /// The caller's account.
     pub viewer: KeyHash,
-    /// Whether the judge cannot tell its best result from another.
+    /// Whether the judge cannot separate the best result from another result.
     pub is_too_close: bool,
     pub warnings: Vec<Warning>,
 }
@@ -67,7 +65,7 @@ impl TaskDetails {
 }
 
 impl App {
-    /// A task of this caller with all that there is to know about it. None if it does not exist or belongs to another key.
+    /// Returns `None` if the task does not exist or the caller cannot see it.
     pub async fn task_details(&self, caller: &Caller, id: TaskId) -> PortResult<Option<TaskDetails>> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
         match view.get(&Key::Task(id)) {
@@ -82,8 +80,8 @@ impl App {
         }
     }
 
-    /// Waits until the task has changed since revision `rev`, and returns it then. None once the clock reaches `until`, if the
-    /// task belongs to another key, and when the host is [about to stop](Self::leave).
+    /// Waits for a revision after `rev`, and returns the changed task. Returns `None` at `until`, if the caller cannot
+    /// see the task, or if the host is [about to stop](Self::leave).
     pub async fn task_after(
         &self,
         caller: &Caller,
@@ -101,7 +99,7 @@ impl App {
         }
     }
 
-    /// Whether the caller has this task. If it has ended by the clock alone, that is written now, so that it can be changed.
+    /// Whether the caller can see this task. An overdue task is finalised first, so that the caller can change the ended task.
     pub async fn owns(&self, caller: &Caller, id: TaskId) -> PortResult<bool> {
         let Some(task) = self.task_of(caller, id).await? else { return Ok(false) };
         if task.state != task.state_at(self.now()) {
@@ -130,11 +128,10 @@ pub(crate) async fn details_of(
         Some(_) | None => None,
     };
     task.state = task.state_at(now);
-    // A task that has ended by the clock alone says already what is about to be written.
+    // An overdue task that is not finalised yet reports the expiry that it is about to get.
     let is_expiring = task.state != TaskState::Open && !Retention::of(&task).is_library();
     let expires = expires.or_else(|| is_expiring.then(|| task.expires_after(now, &app.policy)));
-    let (withholds_files, (verdicts, rejected, miner_names, source_meshes)) =
-        (withholds_files(app, &task), Default::default());
+    let withholds_files = withholds_files(app, &task);
     let is_too_close = are_results_too_close(app, &task, &metadata);
     let warnings = warnings_of(app, id, &task, &metadata).await?;
     Ok(Some(TaskDetails {
@@ -143,11 +140,11 @@ pub(crate) async fn details_of(
         expires,
         task,
         ahead,
-        verdicts,
+        verdicts: BTreeMap::new(),
         withholds_files,
-        rejected,
-        miner_names,
-        source_meshes,
+        rejected: Vec::new(),
+        miner_names: BTreeMap::new(),
+        source_meshes: BTreeMap::new(),
         waiting: None,
         metadata,
         viewer: caller.account,
@@ -183,7 +180,7 @@ async fn with_verdicts(app: &App, details: Option<TaskDetails>) -> PortResult<Op
     Ok(Some(details))
 }
 
-/// Adds the names of the tasks' miners: those of today, or else those that they had.
+/// Adds the current names of the tasks' miners, falling back to the names in the metadata.
 pub(crate) async fn name_miners(app: &App, tasks: &mut [TaskDetails]) -> PortResult<()> {
     let has_answer = |details: &TaskDetails| details.task.holders.iter().any(|holder| holder.finished);
     if !app.regime.names_miners_to_clients() || !tasks.iter().any(has_answer) {
@@ -218,7 +215,7 @@ pub(crate) async fn load_verdicts(
 }
 
 impl TaskDetails {
-    /// The miner that a client means by an address, or by a name that this task shows.
+    /// Resolves an SS58 address, or a miner name that this task shows.
     pub fn miner_called(&self, name: &str) -> Option<Hotkey> {
         let as_maker = |(hotkey, name): (&Hotkey, &String)| Maker { hotkey: *hotkey, name: name.clone() };
         let named: Vec<Maker> = self.miner_names.iter().map(as_maker).collect();

@@ -29,11 +29,11 @@ pub enum TaskStatus {
     Success {
         /// The miner of the best result.
         hotkey: Hotkey,
-        /// Its uid and its rating at that time; none if it is not registered here.
+        /// The miner's uid and rating at the time of the result. `None` if the miner is not registered in this network.
         registration: Option<(u16, f64)>,
-        /// Whether it was chosen by scores from synthetic model weights.
+        /// Whether the result was selected by scores from synthetic model weights.
         synthetic: bool,
-        /// The models that made its score.
+        /// The models that scored the result.
         models: ModelSet,
     },
     /// The task ended without a result.
@@ -44,7 +44,7 @@ pub enum TaskStatus {
 pub struct ResultFile {
     /// The SPZ file.
     pub splat: BlobRead,
-    /// Whether its score comes from synthetic model weights.
+    /// Whether the result's score comes from synthetic model weights.
     pub synthetic: bool,
 }
 
@@ -64,7 +64,7 @@ impl std::fmt::Debug for ResultLink {
 }
 
 impl App {
-    /// A task's status. Another key's task looks nonexistent.
+    /// A task that the caller cannot see has the same status as a task that does not exist.
     pub async fn status(&self, caller: &Caller, id: TaskId) -> PortResult<TaskStatus> {
         let now = self.now();
         let view = self.ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?;
@@ -87,14 +87,14 @@ impl App {
         })
     }
 
-    /// A task of this caller. None if it does not exist or belongs to another key.
+    /// Returns `None` if the task does not exist or the caller cannot see it.
     pub async fn task_of(&self, caller: &Caller, id: TaskId) -> PortResult<Option<Task>> {
         let view = self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Task(id)])).await?;
         Ok(view.task(id).map(|(_, task)| task).filter(|task| caller.sees(task)).cloned())
     }
 
-    /// The results of an ended task, best first, at most `max`. They can be read any number of times (BL-1). Only the
-    /// best one is opened now; the others are opened when they are read.
+    /// Up to `max` results of an ended task, best first. Results can be read repeatedly (BL-1). The best result's blob is
+    /// opened now, and the other blobs are opened lazily.
     pub async fn results(&self, task: &Task, max: usize) -> PortResult<Vec<ResultFile>> {
         let mut files = Vec::new();
         for result in task.readable_results(self.now()).into_iter().take(max) {
@@ -109,15 +109,15 @@ impl App {
         Ok(files)
     }
 
-    /// A picture of the best result of an ended task. None if there is no result, or no such picture was stored.
+    /// A preview image of an ended task's best result. `None` if there is no result, or the image was not stored.
     pub async fn preview(&self, id: TaskId, task: &Task, picture: Picture) -> PortResult<Option<BlobRead>> {
         let results = task.readable_results(self.now());
         let Some(best) = results.first() else { return Ok(None) };
         self.result_picture(id, best, picture).await
     }
 
-    /// A link to the best result of an ended task in the blob store, valid for `valid_secs`. None if the result has
-    /// at most `bytes_max` bytes, or the store has no URL of its own.
+    /// A presigned URL for an ended task's best result. `None` if the result has at most `bytes_max` bytes, or the blob
+    /// store cannot presign URLs.
     pub async fn result_link(
         &self,
         task: &Task,

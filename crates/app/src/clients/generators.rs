@@ -19,7 +19,7 @@ use crate::roster::named_miners;
 use crate::{App, records};
 
 impl App {
-    /// The miners that a task can name, in the order in which they get tasks.
+    /// The generators that a client can request, in the order in which they get tasks.
     pub async fn generators(&self) -> PortResult<GeneratorList> {
         let mut list = GeneratorList::default();
         list.results_max = self.policy.tasks.copies;
@@ -32,7 +32,7 @@ impl App {
             let address = ss58::encode(&miner.presence.hotkey);
             let Some(state) = states.remove(&address) else { continue };
             let bill = bills.get(&address).copied().unwrap_or_default();
-            // A large network's leaderboard is a saved one, which lacks the newest miners.
+            // A large network serves a saved leaderboard, which lacks the newest miners.
             let ranked = ranking.rows.iter().find(|ranked| ranked.row.hotkey == address);
 
             let mut generator = Generator::default();
@@ -54,7 +54,7 @@ impl App {
     }
 }
 
-/// The miners that a request names for a prompt of this kind, each once.
+/// Resolves the miner names in a request for a prompt of this kind, and removes duplicates.
 pub(crate) async fn resolve_allowed_miners(
     app: &App,
     names: &[String],
@@ -71,7 +71,7 @@ pub(crate) async fn resolve_allowed_miners(
     allowed_miners::resolve(names, kind, &miners, &statuses).map_err(AddTaskError::WrongMiners)
 }
 
-/// Whether a repeated request names the miners of its task, by their names of then or of today.
+/// Whether a repeated request names exactly the task's allowed miners, by their former or current names.
 pub(crate) async fn has_same_allowed_miners(
     app: &App,
     names: &[String],

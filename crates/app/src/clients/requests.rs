@@ -1,4 +1,4 @@
-//! What clients can do: ask for a task, look at it, fetch its results.
+//! Validates a client's request and creates its task.
 
 use futures_util::future;
 use sn17_core::library::{Asker, Fullness};
@@ -28,22 +28,22 @@ pub struct AddTask {
     pub prompt: LoadedPrompt,
     /// The program that the client uses.
     pub origin: Origin,
-    /// How many miners shall make it. None for the policy's number, which is also the largest.
+    /// The number of results to generate. `None` selects the policy's number, which is also the maximum.
     pub results: Option<u8>,
-    /// Names the request among those of its API key. A repeated request with the same name gives the task that the first one
-    /// made.
+    /// Identifies the request within its account. A repeated request with the same idempotency key returns the first
+    /// request's task.
     pub idempotency_key: Option<String>,
-    /// The URL of the client's server that is told of the task's end.
+    /// The URL to notify when the task ends.
     pub webhook: Option<String>,
     /// The seed and the deliveries.
     pub extras: Extras,
-    /// Whether `/get_result` answers with a mesh, as 404-GEN's plug-ins expect in their mesh modes.
+    /// Whether `/get_result` responds with a mesh, as the upstream plug-ins expect in their mesh modes.
     pub has_mesh_mode: bool,
     pub options: TaskOptions,
 }
 
 impl AddTask {
-    /// A request for a task as the policy makes them.
+    /// A request with the policy's defaults.
     pub fn new(prompt: LoadedPrompt, origin: Origin) -> Self {
         Self {
             prompt,
@@ -58,15 +58,12 @@ impl AddTask {
     }
 }
 
-/// Why a task is not accepted.
+/// Why a request for a task is rejected.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum AddTaskError {
     /// The maximum number of tasks is open. No quota was charged.
     #[error("Task queue is full")]
-    QueueFull {
-        /// Seconds after which to try again.
-        retry_after_secs: u64,
-    },
+    QueueFull { retry_after_secs: u64 },
     /// The key's quota is used up.
     #[error("User rate limit exceeded")]
     QuotaExceeded {
@@ -76,22 +73,22 @@ pub enum AddTaskError {
     /// The operator's rules do not allow the prompt. No quota was charged.
     #[error(transparent)]
     Prompt(#[from] PromptRefusal),
-    /// The request says how long to wait for a miner, but this network's tasks end by the clock.
+    /// The request sets a queue timeout, but this network's tasks have fixed deadlines.
     #[error("only a network on demand lets a task wait for a miner; leave it out")]
     HasClock,
-    /// The request has this field, for which a competition has no place.
+    /// The request sets this field, which a competition does not support.
     #[error("only a network on demand takes this; leave it out")]
     OnlyOnDemand(&'static str),
-    /// What is wrong with the request's choice of miners. No quota was charged.
+    /// The request's allowed miners are invalid. No quota was charged.
     #[error("{0}")]
     WrongMiners(String),
-    /// With the sentence that says so. No quota was charged.
+    /// The library has reached its storage quota. The key's quota was not charged.
     #[error("{0}")]
     LibraryFull(String),
-    /// An earlier request with the same repeat key asked for something else.
+    /// An earlier request with the same idempotency key had different parameters.
     #[error("an earlier request with this key asked for something else")]
     OtherRequest,
-    /// An earlier request with the same repeat key has made a task that the caller no longer sees.
+    /// An earlier request with the same idempotency key created a task that the caller can no longer see.
     #[error(
         "the task of this `Idempotency-Key` has stayed in the API key's former team: ask that team for it, or use a new \
          `Idempotency-Key` to have it made again"
@@ -102,10 +99,11 @@ pub enum AddTaskError {
 }
 
 impl App {
-    /// Accepts a task: it is durable when this returns (TK-1).
+    /// Creates a task. The task is durable when this function returns (TK-1).
     ///
     /// # Errors
-    /// See [`AddTaskError`]; a full queue charges no quota.
+    ///
+    /// See [`AddTaskError`]. A full queue charges no quota.
     pub async fn add_task(&self, caller: &Caller, request: AddTask) -> Result<TaskId, AddTaskError> {
         if request.options.queue_secs.is_some() && self.regime.queue_secs(&self.policy).is_none() {
             return Err(AddTaskError::HasClock);
@@ -135,7 +133,7 @@ impl App {
             review_new_task(self, id).await;
             return Ok(id);
         }
-        // The task is that of the first request, which may have asked for something else.
+        // An earlier request created the task, possibly with different parameters.
         let Some(first) = latest_task(self, made).await? else { return Ok(made) };
         if !caller.sees(&first) {
             return Err(AddTaskError::InFormerTeam);
@@ -146,14 +144,14 @@ impl App {
     }
 }
 
-/// The task that an earlier request of this name has made, if it still exists.
+/// The task that an earlier request with this idempotency key created, if the task still exists.
 async fn task_of_request(app: &App, name: RequestName, now: UnixMs) -> PortResult<Option<TaskId>> {
     let decide = move |view: &_| request::find(view, name);
     apply_rule(app, now, request::load(name), decide).await
 }
 
-/// Stores a task with its picture, if the queue, the quotas and the operator's rules allow it. If an equal request of
-/// this name was faster, its task stays the only one. Returns the id of the task that there is.
+/// Stores a task and its input image if the queue, the quotas and the operator's rules allow. Returns the new task's id,
+/// or the id of the existing task if a request with the same idempotency key committed first.
 async fn take_task(
     app: &App,
     caller: &Caller,
@@ -167,7 +165,7 @@ async fn take_task(
     if app.ports.ledger.open_tasks().await? >= rules.open_max {
         return Err(AddTaskError::QueueFull { retry_after_secs: rules.retry_after_secs });
     }
-    // Checked first, so that a client known to be over its quota causes no write and no stored picture.
+    // Checked early, so that a client that is known to be over its quota causes no write and no stored image.
     if let Some(retry_after_secs) = quota_wait(app, caller, now) {
         return Err(AddTaskError::QuotaExceeded { retry_after_secs });
     }
@@ -182,7 +180,7 @@ async fn take_task(
     if let (Prompt::Image { blob, .. }, LoadedPrompt::Image(bytes)) = (&new.prompt, prompt) {
         put(&*app.ports.blobs, &BlobKey(blob.clone()), bytes).await?;
     }
-    // Charged after the picture is stored, so that a failed upload costs no quota.
+    // Charged after the image is stored, so that a failed upload costs no quota.
     let (charged, in_turn) = future::join(charge_quota(app, caller, now), take_turn(app, caller, now)).await;
     if let Some(retry_after_secs) = charged? {
         discard(app, &new.prompt).await;
@@ -215,7 +213,7 @@ async fn take_task(
     Ok(made)
 }
 
-/// Removes the picture of a task that is not accepted.
+/// Deletes the input image of a task that was not created.
 async fn discard(app: &App, prompt: &Prompt) {
     let Prompt::Image { blob, .. } = prompt else { return };
     if let Err(error) = app.ports.blobs.delete(&BlobKey(blob.clone())).await {
@@ -224,7 +222,7 @@ async fn discard(app: &App, prompt: &Prompt) {
     }
 }
 
-/// A prompt as it is stored, its picture in the blob of this name.
+/// The stored form of a prompt. `blob` returns the blob name for an image.
 fn described(prompt: &LoadedPrompt, blob: impl FnOnce() -> String) -> Prompt {
     match prompt {
         LoadedPrompt::Text(text) => Prompt::Text(text.clone()),

@@ -1,4 +1,4 @@
-//! Lists and searches the tasks of a key or a team. A request reads a bounded part of them, and its cursor leads on.
+//! Lists and searches the tasks of an API key or a team. Each request reads a bounded number of tasks and returns a cursor.
 
 use std::collections::BTreeMap;
 
@@ -20,21 +20,21 @@ use crate::queue::miners::waiting_of;
 use crate::records::{Record as _, RecordRange};
 use crate::{App, Caller, TaskDetails};
 
-/// Number of entries that each call of one search examines. A common word fills its page from the first, and a rare one needs few
-/// calls.
+/// Number of metadata records that each successive read of a search examines. A common word fills the page in the first
+/// read, and a rare word needs only a few reads.
 const EXAMINED: [usize; 12] = [100, 400, 1500, 2000, 2000, 2000, 2000, 2000, 2000, 2000, 2000, 2000];
-/// Number of tasks after which a search reads no further ones. Only unfiled tasks can be read in vain.
+/// Maximum number of tasks that one search reads. Only an unarchived task can fail the filter after its metadata has matched.
 const TASKS_READ_MAX: usize = 1000;
-/// Number of tasks that are read together at least.
+/// Minimum batch size for reading tasks.
 const TASKS_AT_ONCE: usize = 20;
-/// The position of the time in a task's id.
+/// The bit offset of the timestamp in a task id.
 const TIME_SHIFT: u32 = 80;
 
-/// A page of tasks, the latest first. It may be short, or empty, before the end.
+/// A page of tasks, latest first. A short or empty page is not necessarily the last page.
 #[derive(Debug)]
 pub struct FoundTasks {
     pub tasks: Vec<TaskDetails>,
-    /// Where the next page begins. None at the end.
+    /// Where the next page begins. `None` at the end.
     pub next: Option<OpenPosition>,
 }
 
@@ -50,7 +50,6 @@ struct Hits {
     next: Option<OpenPosition>,
 }
 
-/// What a client has asked for.
 #[derive(Clone, Copy)]
 struct Query<'a> {
     owner: KeyHash,
@@ -69,7 +68,7 @@ impl App {
         limit: usize,
     ) -> PortResult<FoundTasks> {
         let query = Query { owner: caller.task_owner, filter, before, limit };
-        // Only in a library that keeps every task does each have an entry with its words.
+        // Every task has search text in its metadata only if the library keeps all tasks.
         let has_index =
             *filter != Filter::default() && self.active_library().await?.is_some_and(|library| library.keeps);
         let Hits { hits, next } =
@@ -86,7 +85,7 @@ impl App {
         Ok(FoundTasks { tasks, next })
     }
 
-    /// The filter for a miner's name or address.
+    /// The filter for a miner's name or SS58 address.
     pub async fn miner_filter(&self, name: &str) -> PortResult<MinerFilter> {
         let names =
             if self.regime.names_miners_to_clients() { self.miner_names().await? } else { BTreeMap::new() };
@@ -96,7 +95,7 @@ impl App {
     }
 }
 
-/// Reads one page of tasks, and leaves out those that the filter does not find.
+/// Reads one page of tasks, and returns the tasks that match the filter.
 async fn walk_tasks(app: &App, query: Query<'_>) -> PortResult<Hits> {
     let page = app.ports.ledger.tasks_of(app.now(), &query.owner, query.before, query.limit).await?;
     let next = page.last().filter(|_| page.len() == query.limit).map(|(position, _)| *position);
@@ -104,16 +103,16 @@ async fn walk_tasks(app: &App, query: Query<'_>) -> PortResult<Hits> {
         |stored: &Stored| matches!(&stored.item, Item::Task(task) if may_have_metadata(task, &app.regime));
     let labelled: Vec<TaskId> =
         page.iter().filter(|(_, stored)| has_metadata(stored)).map(|(position, _)| position.task).collect();
-    let mut entries = metadata_of_tasks(app, query.owner, &labelled).await?;
+    let mut metadata_by_task = metadata_of_tasks(app, query.owner, &labelled).await?;
     let mut hits = Vec::new();
     for (OpenPosition { task: id, .. }, stored) in page {
-        let metadata = entries.remove(&id).unwrap_or_default();
+        let metadata = metadata_by_task.remove(&id).unwrap_or_default();
         hits.extend(if_found(app, query.filter, Hit { id, stored, metadata }));
     }
     Ok(Hits { hits, next })
 }
 
-/// Lets the store pick the entries that may match, and reads only their tasks.
+/// Lets the store preselect the metadata records that may match, and reads only their tasks.
 async fn search_metadata(app: &App, query: Query<'_>) -> PortResult<Hits> {
     let mut range = query.range();
     let mut hits = Vec::new();
@@ -154,8 +153,8 @@ fn if_found(app: &App, filter: &Filter, mut hit: Hit) -> Option<Hit> {
 }
 
 impl Query<'_> {
-    /// The entries of the period, with the texts that they must contain. Of an unfiled task only the task itself tells the status
-    /// and the miners.
+    /// The metadata records in the filter's period, and the strings that they must contain. An unarchived task passes the
+    /// status and miner conditions, because its metadata may not have those fields yet.
     fn range(&self) -> RecordRange {
         let filter = self.filter;
         let first_id_at = |time: UnixMs| TaskId(u128::from(time.0) << TIME_SHIFT);
@@ -187,7 +186,7 @@ impl Query<'_> {
     }
 }
 
-/// Parses entries until `wanted` of them may be found.
+/// Parses metadata records until `wanted` of them may match the filter.
 fn take_candidates<'a>(
     unparsed: &mut impl Iterator<Item = (&'a String, &'a String)>,
     filter: &Filter,

@@ -1,8 +1,9 @@
-//! Reads a task's warnings. They are part of the task's entry, so they move and are deleted with the task.
+//! Reads a task's warnings. Warnings are stored in the task's metadata, so they move and are deleted with the task.
 
 use sn17_core::TaskId;
 use sn17_core::on_demand::GeneratorErrors;
 use sn17_core::state::Task;
+use sn17_domain::stored::keys;
 use sn17_domain::task::metadata::TaskMetadata;
 use sn17_domain::warnings::{self, TaskWarning};
 use sn17_wire::ss58;
@@ -13,7 +14,7 @@ use crate::files::source_meshes::offers_and_gaps;
 use crate::library::metadata::metadata_of;
 use crate::ports::PortResult;
 
-/// The warnings of a task whose entry has been read. They may quote generators, so only the task's team may see them.
+/// The warnings of a task whose metadata is loaded. Warnings may quote generators, so only the task's team may see them.
 pub(crate) async fn warnings_of(
     app: &App,
     id: TaskId,
@@ -21,7 +22,7 @@ pub(crate) async fn warnings_of(
     metadata: &TaskMetadata,
 ) -> PortResult<Vec<Warning>> {
     let errors: Option<GeneratorErrors> = if warnings::needs_generator_errors(task, metadata) {
-        app.record(&id.to_string()).await?
+        app.record(&keys::generator_errors(id).id).await?
     } else {
         None
     };
@@ -29,7 +30,7 @@ pub(crate) async fn warnings_of(
     Ok(all.into_iter().map(to_wire).collect())
 }
 
-/// Like [`warnings_of`], but reads the entry and the state of the source meshes.
+/// Like [`warnings_of`], but also reads the metadata and the state of the source meshes.
 pub(crate) async fn load_warnings(app: &App, id: TaskId, task: &Task) -> PortResult<Vec<Warning>> {
     if !app.takes_labels(task) {
         return Ok(Vec::new());

@@ -1,4 +1,4 @@
-//! Reads and stores whole blobs.
+//! Helpers that read, write, copy and delete blobs.
 
 use std::sync::Arc;
 
@@ -10,14 +10,14 @@ use sn17_core::library::filing;
 use crate::App;
 use crate::ports::{BlobKey, BlobRead, Blobs, PortError, PortErrorKind, PortResult};
 
-/// A blob that is opened only when its first bytes are read. A platform may allow few open responses per request, and
-/// cut off those that nobody reads (Cloudflare Workers: six).
+/// Opens a blob lazily, at the first read. A platform may limit the open responses per request (six on Cloudflare
+/// Workers), and cancel unread responses.
 pub(crate) fn later(blobs: Arc<dyn Blobs>, key: BlobKey, bytes: u64) -> BlobRead {
     let opened = async move { PortResult::Ok(blobs.get(&key).await?.stream) };
     BlobRead { bytes, stream: stream::once(opened).try_flatten().boxed() }
 }
 
-/// Stores a small blob in one go.
+/// Stores a small blob in a single part.
 pub(crate) async fn put(blobs: &dyn Blobs, key: &BlobKey, bytes: Bytes) -> PortResult<()> {
     let upload = blobs.begin(key).await?;
     blobs.part(&upload, bytes).await?;
@@ -29,7 +29,7 @@ pub(crate) async fn fetch(blobs: &dyn Blobs, key: &BlobKey, bytes_max: u64) -> P
     whole(blobs.get(key).await?, &key.0, bytes_max, |_| true).await
 }
 
-/// Reads a blob in which releases up to 0.4 kept what is a record now. None if it is missing or damaged.
+/// Reads a blob that releases up to 0.4 used instead of a record. Returns `None` if the blob is missing or corrupt.
 pub async fn former_blob(blobs: &dyn Blobs, name: &str) -> PortResult<Option<Bytes>> {
     match fetch(blobs, &BlobKey(name.to_owned()), crate::records::VALUE_BYTES_MAX as u64).await {
         Err(error) if matches!(error.kind, PortErrorKind::NotFound | PortErrorKind::Corrupt) => Ok(None),
@@ -37,8 +37,8 @@ pub async fn former_blob(blobs: &dyn Blobs, name: &str) -> PortResult<Option<Byt
     }
 }
 
-/// Like [`fetch`], for a blob that is open already. `name` is for errors. It first asks `has_room` with the blob's size, and
-/// returns `Throttled` if there is no room.
+/// Like [`fetch`], for a blob that is already open. `name` appears in errors. Fails with `Throttled` if `has_room`
+/// returns false for the blob's size.
 pub(crate) async fn whole(
     mut read: BlobRead,
     name: &str,
@@ -58,7 +58,7 @@ pub(crate) async fn whole(
     Ok(Bytes::from(whole))
 }
 
-/// Stores a blob under another name, piece by piece.
+/// Streams a blob to another key.
 pub(crate) async fn copy(blobs: &dyn Blobs, mut from: BlobRead, to: &BlobKey) -> PortResult<()> {
     let upload = blobs.begin(to).await?;
     let copied = async {
@@ -70,7 +70,7 @@ pub(crate) async fn copy(blobs: &dyn Blobs, mut from: BlobRead, to: &BlobKey) ->
     copied.await.inspect_err(|_| blobs.forget(&upload))
 }
 
-/// The blob with this ending that lies beside a kept or filed splat. None for any other splat.
+/// The blob with this suffix beside a kept or archived splat. `None` for any other splat.
 pub(crate) fn beside_kept(splat: &str, ending: &str) -> Option<BlobKey> {
     let is_kept = splat.starts_with(keeping::FOLDER) || splat.starts_with(filing::FOLDER);
     is_kept.then(|| BlobKey(format!("{splat}.{ending}")))

@@ -31,17 +31,18 @@ pub(crate) async fn input_image(
     whole(image, blob, app.policy.tasks.image_bytes_max as u64, has_room).await
 }
 
-/// Without this, every miner would be given the task in turn, and then be blamed for its failure.
+/// Fails a task whose input image is lost. Otherwise every miner would get the task in turn and be blamed for the failure.
 pub(crate) async fn fail_for_lost_image(app: &App, id: TaskId) -> PortResult<()> {
     if app.regime.presence_rules().is_none() {
         return Ok(());
     }
-    let (now, policy) = (app.now(), app.policy);
+    let now = app.now();
+    let policy = app.policy;
     change_task(app, id, move |view| task::fail(view, id, IMAGE_LOST, now, &policy)).await
 }
 
 impl App {
-    /// The picture that a task was made from. None if its prompt is a text.
+    /// The task's input image. `None` for a text prompt.
     pub async fn prompt_picture(&self, task: &Task) -> PortResult<Option<BlobRead>> {
         match &task.prompt {
             Prompt::Image { blob, .. } => blob_if_any(self, &BlobKey(blob.clone())).await,
@@ -50,7 +51,7 @@ impl App {
     }
 }
 
-/// The prompt as a string: the text, or the picture in base64.
+/// The prompt as a string: the text, or the image in base64.
 pub(crate) async fn prompt_text(app: &App, prompt: &Prompt) -> PortResult<String> {
     prompt_text_within(app, prompt, |_| true).await
 }
@@ -66,7 +67,7 @@ pub(crate) async fn prompt_text_within(
     }
 }
 
-/// The blob key of the picture that a task was asked for with.
+/// The blob of a task's input image.
 pub(crate) fn prompt_key(id: TaskId) -> BlobKey {
     BlobKey(format!("prompts/{id}"))
 }

@@ -14,14 +14,15 @@ use crate::port_error::PortResult;
 use crate::ports::BlobKey;
 use crate::transaction::apply_rule;
 
-/// Starts the lifetime of all that belongs to an open task anew (BL-1).
+/// Restarts the lifetime of an open task's files and submissions (BL-1).
 pub(crate) async fn renew(app: &App, id: TaskId, task: &Task, as_of: UnixMs) -> PortResult<()> {
     let mut blobs = Vec::new();
     if let Prompt::Image { blob, .. } = &task.prompt {
         blobs.push(BlobKey(blob.clone()));
     }
     if !task.holders.is_empty() {
-        let (now, policy) = (app.now(), app.policy);
+        let now = app.now();
+        let policy = app.policy;
         let decide = move |view: &_| clockless::renew_submissions(view, now, &policy);
         let splats = apply_rule(app, as_of, clockless::load_submissions(id, task), decide).await?;
         blobs.extend(splats.into_iter().map(BlobKey));
@@ -31,9 +32,10 @@ pub(crate) async fn renew(app: &App, id: TaskId, task: &Task, as_of: UnixMs) -> 
     renew_blobs(app, blobs).await
 }
 
-/// Renews the late results of an ended task that still await their scores. The library takes a result only with its score.
+/// Renews an ended task's late results that are not scored yet. A result can be archived only after it is scored.
 pub(crate) async fn renew_late_results(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
-    let (now, policy) = (app.now(), app.policy);
+    let now = app.now();
+    let policy = app.policy;
     let Some(ended) = task.state.ended().filter(|ended| now >= ended.plus_secs(RENEWED_FROM_SECS)) else {
         return Ok(());
     };
@@ -51,7 +53,7 @@ pub(crate) async fn renew_late_results(app: &App, id: TaskId, task: &Task) -> Po
 }
 
 async fn renew_blobs(app: &App, blobs: Vec<BlobKey>) -> PortResult<()> {
-    // A store deletes files by their age, and one that is copied onto itself is new.
+    // A store deletes files by age, and copying a file onto itself resets its age.
     for key in blobs {
         if let Some(blob) = blob_if_any(app, &key).await? {
             copy(&*app.ports.blobs, blob, &key).await?;

@@ -1,4 +1,4 @@
-//! Results that were refused or could not be scored, which their client may fetch on demand: somebody has paid for them.
+//! Reads the splats and the rejected results of a task. `sn17_domain::results` decides what a client may download.
 
 use sn17_core::TaskId;
 use sn17_core::state::{Task, TaskResult};
@@ -10,7 +10,8 @@ use crate::files::blobs::blob_if_any;
 use crate::ports::{BlobKey, BlobRead, PortResult};
 
 impl App {
-    /// None under other policies.
+    /// The results that were rejected or could not be scored. On demand, the client gets them because somebody paid for
+    /// them. Empty in a competition, unless the task is in the library.
     pub async fn rejected_results(&self, id: TaskId, task: &Task) -> PortResult<Vec<RejectedResult>> {
         let load = results::load_rejected(id, task, &self.regime);
         if load.keys.is_empty() {
@@ -19,7 +20,7 @@ impl App {
         Ok(results::rejected(&self.ports.ledger.read(self.now(), load).await?, id, task))
     }
 
-    /// The splat of one of the task's results, as the miner sent it. None while it is withheld.
+    /// A result's splat as the miner submitted it. `None` while the splat is withheld.
     pub async fn result_splat(&self, task: &Task, result: &TaskResult) -> PortResult<Option<BlobRead>> {
         if withholds_files(self, task) {
             return Ok(None);
@@ -27,14 +28,14 @@ impl App {
         blob_if_any(self, &BlobKey(result.blob.clone())).await
     }
 
-    /// The limits that accepted results are within.
+    /// The limits that every accepted splat satisfies.
     pub fn splat_limits(&self) -> Limits {
         Limits::default()
             .with_splats_max(u32::try_from(self.policy.submissions.splats_max).unwrap_or(u32::MAX))
     }
 }
 
-/// While a task is open, so that nobody submits a copy of a result.
+/// A competition withholds the files of an open task, so that no miner can submit a copy.
 pub(crate) fn withholds_files(app: &App, task: &Task) -> bool {
     results::are_withheld(task, app.now(), &app.regime)
 }

@@ -1,4 +1,4 @@
-//! Generators' own meshes as clients get them. `originals::receiving` takes them from miners.
+//! Locates, renews and serves source meshes. `miners::source_meshes` receives them from miners.
 
 use std::collections::BTreeMap;
 
@@ -16,21 +16,20 @@ use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::transaction::{transact, transact_at};
 use crate::{App, records};
 
-/// How long a request waits for an original that is on its way. With the making of our own mesh after that, it still ends
-/// within the 30 s of a CDN.
+/// How long a request waits for a pending source mesh. The wait and the fallback conversion together fit a CDN's 30 s timeout.
 const WAIT_SECS: u64 = 12;
 const POLL_MS: u64 = 400;
 
 #[derive(Clone, Copy, Debug)]
 pub struct SourceMeshOffer {
     pub bytes: u64,
-    /// Whether it has arrived and passed its check.
+    /// Whether the mesh is uploaded and has passed its check.
     pub is_ready: bool,
     pub(crate) is_kept: bool,
 }
 
 impl App {
-    /// The originals of a task's results, refused ones included, that are ready or on their way, by miner.
+    /// The ready or pending source meshes of a task, by miner. Includes the source meshes of rejected results.
     pub async fn source_meshes(
         &self,
         id: TaskId,
@@ -39,7 +38,7 @@ impl App {
         offers_and_gaps(self, id, task, &mut TaskMetadata::default()).await
     }
 
-    /// A result's original, after a short wait if it is on its way.
+    /// Opens a result's source mesh. Waits briefly if the mesh is pending.
     pub async fn result_source_mesh(
         &self,
         id: TaskId,
@@ -57,14 +56,14 @@ impl App {
             if self.now() >= until {
                 break;
             }
-            // No revision is that high: the ledger is this crate's only timer.
+            // The ledger has this crate's only timer: a watch for a revision that never comes.
             self.ports.ledger.watch(&Key::Task(id), u64::MAX, UnixMs(self.now().0 + POLL_MS)).await?;
         }
         Ok(None)
     }
 }
 
-/// Like [`App::originals`]. The same read brings the mesh gaps in `entry` up to date.
+/// Like [`App::source_meshes`], but also updates the mesh gaps in `metadata` from the same read.
 pub(crate) async fn offers_and_gaps(
     app: &App,
     id: TaskId,
@@ -97,7 +96,7 @@ pub(crate) async fn offers_and_gaps(
     Ok(offers.collect())
 }
 
-/// Stores the mesh gaps in the task's entry, which lists read and which lives as long as the task.
+/// Stores the mesh gaps in the task's metadata, which lists read and which lives as long as the task.
 pub(crate) async fn store_mesh_gaps(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
     if !stored::has_labels(task, &app.regime) {
         return Ok(());
@@ -106,20 +105,20 @@ pub(crate) async fn store_mesh_gaps(app: &App, id: TaskId, task: &Task) -> PortR
     transact(app, move |tx| source_meshes::store_gaps(tx, id, owner)).await
 }
 
-/// Starts the lifetime of a task's originals anew, and returns the blobs that they may have. `as_of` is when they still counted.
+/// Restarts the lifetime of the source meshes that had not expired by `as_of`. Returns their possible blobs.
 pub(crate) async fn renew_source_meshes(app: &App, id: TaskId, as_of: UnixMs) -> PortResult<Vec<BlobKey>> {
     let now = app.now();
     transact_at(app, as_of, move |tx| source_meshes::renew(tx, id, now)).await?;
     source_mesh_blobs(app, id).await
 }
 
-/// The blobs that a task's originals may have outside of the folder `kept`.
+/// The possible blobs of a task's source meshes, excluding kept and archived copies.
 pub(crate) async fn source_mesh_blobs(app: &App, id: TaskId) -> PortResult<Vec<BlobKey>> {
     let all = stored_source_meshes(app, id).await?;
     Ok(all.iter().flat_map(|one| [upload_key(id, one.hotkey), checked_key(id, one.hotkey)]).collect())
 }
 
-/// Where a miner writes. Nothing is served from here, since the miner could replace it after its check.
+/// The blob to which a miner uploads. This blob is never served, because the miner could replace it after the check.
 pub(crate) fn upload_key(task: TaskId, hotkey: Hotkey) -> BlobKey {
     BlobKey(format!("submissions/{task}.{}.glb", ss58::encode(&hotkey)))
 }
@@ -128,7 +127,7 @@ pub(crate) fn checked_key(task: TaskId, hotkey: Hotkey) -> BlobKey {
     BlobKey(format!("previews/{task}/{}.original.glb", ss58::encode(&hotkey)))
 }
 
-/// None unless the splat is kept or filed.
+/// Returns `None` unless the splat is kept or archived.
 pub(crate) fn kept_source_mesh_key(splat: &str) -> Option<BlobKey> {
     beside_kept(splat, "original.glb")
 }

@@ -1,4 +1,4 @@
-//! Brings the tasks that a network already has into its library, a page at a time.
+//! Adds a network's existing tasks to the library, one page at a time.
 
 use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
@@ -11,10 +11,10 @@ use crate::ports::PortResult;
 use crate::teams::finding::task_owners;
 use crate::transaction::transact;
 
-/// Number of tasks that one call looks at.
+/// Number of tasks that one call examines.
 const PAGE_TASKS: usize = 20;
 
-/// How far an adoption has come.
+/// The position at which an adoption continues.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AdoptionCursor {
     #[serde(rename = "library")]
@@ -22,17 +22,17 @@ pub struct AdoptionCursor {
     before: Option<OpenPosition>,
 }
 
-/// The answer of `POST /admin/library/adopt`.
+/// The response of `POST /admin/library/adopt`.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct Adopted {
-    /// Number of tasks that this call has admitted. Their files follow within moments.
+    /// Number of tasks that this call adopted. Their files are archived shortly afterwards.
     pub tasks: usize,
-    /// The body of the next request. None after the last page.
+    /// The body of the next request. `None` after the last page.
     pub next: Option<AdoptionCursor>,
 }
 
 impl App {
-    /// Admits the next page of the tasks that valid keys can see. It is safe to repeat.
+    /// Adopts the next page of the tasks that valid API keys can see. Safe to repeat.
     pub async fn adopt_tasks(&self, cursor: Option<AdoptionCursor>) -> PortResult<Adopted> {
         let owners = task_owners(self).await?;
         let start_of = |owner: &KeyHash| AdoptionCursor { owner: *owner, before: None };

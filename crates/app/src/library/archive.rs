@@ -1,4 +1,4 @@
-//! Copies the files of an ended task into the library. It is safe to repeat, and copies only what has come since.
+//! Archives the files of an ended task in the library. Archiving is safe to repeat, and copies only new files.
 
 use sn17_core::ledger::LoadSpec;
 use sn17_core::library::filing::{self, Filed, LooseObject, Plan};
@@ -17,7 +17,7 @@ use crate::ports::{BlobKey, PortResult};
 use crate::retry::{self, ATTEMPTS_MAX, Attempt};
 use crate::transaction::{apply_rule, latest_task, transact_at};
 
-/// Every blob that a filing of this task may have written, also one that a crash has cut off.
+/// Every blob that archiving may have written for this task, even in an attempt that a crash interrupted.
 pub(crate) fn archived_blobs(id: TaskId, task: &Task) -> Vec<BlobKey> {
     let mut blobs = Vec::new();
     if !Retention::of(task).is_library() {
@@ -30,7 +30,7 @@ pub(crate) fn archived_blobs(id: TaskId, task: &Task) -> Vec<BlobKey> {
     blobs
 }
 
-/// A kept or filed splat with its pictures and its original.
+/// The blobs of a kept or archived splat, its preview images and its source mesh.
 fn blobs_beside(splat: &str) -> Vec<BlobKey> {
     let pictures = PICTURES.into_iter().filter_map(|picture| kept_key(splat, picture));
     pictures.chain(kept_source_mesh_key(splat)).chain([BlobKey(splat.to_owned())]).collect()
@@ -45,7 +45,7 @@ async fn try_to_archive(app: &App, id: TaskId) -> PortResult<Attempt<()>> {
     let Some(ended) = latest_task(app, id).await?.and_then(|task| task.state.ended()) else {
         return Ok(Attempt::Done(()));
     };
-    // What has expired during a long outage is still stored, and is read as of the task's end.
+    // Data that expired during a long outage is still stored, so it is read as of the task's end.
     let plan = apply_rule(app, ended, LoadSpec::keys([Key::Task(id)]), move |view| Plan::of(view, id));
     let Some(plan) = plan.await? else { return Ok(Attempt::Done(())) };
     let copies = copy_into_library(app, &plan, ended).await?;
@@ -61,7 +61,7 @@ async fn try_to_archive(app: &App, id: TaskId) -> PortResult<Attempt<()>> {
     if has_grown && let Some(warning) = LibraryState::new(&app.library().await?).warning {
         tracing::warn!("{warning}");
     }
-    // One commit takes only so many results, and the rest needs a new plan.
+    // One commit holds a limited number of results. The remaining results need a new plan.
     Ok(if plan.has_more { Attempt::Outdated } else { Attempt::Done(()) })
 }
 
@@ -92,7 +92,7 @@ async fn copy_into_library(app: &App, plan: &Plan, as_of: UnixMs) -> PortResult<
     Ok(copies)
 }
 
-/// Copies a file that should be there. If it is not, the rest of its task is still worth filing.
+/// Copies a file that should exist. A missing file is only logged, because the task's other files are still worth archiving.
 async fn copy_needed(app: &App, id: TaskId, from: &str, to: Option<BlobKey>) -> PortResult<u64> {
     let file = blob_if_any(app, &BlobKey(from.to_owned())).await?;
     if file.is_none() {
@@ -101,7 +101,7 @@ async fn copy_needed(app: &App, id: TaskId, from: &str, to: Option<BlobKey>) -> 
     copy_if_any(app, file, to).await
 }
 
-/// The former files of an adopted task that had been kept. They would stay for a year, even after the task's deletion.
+/// Deletes the copies from when an adopted task was a kept task. They would otherwise stay for a year, even if the task is deleted.
 async fn delete_kept_copies(app: &App, plan: &Plan) -> PortResult<()> {
     let mut former: Vec<BlobKey> =
         plan.objects.iter().flat_map(|object| blobs_beside(&object.blob)).collect();
@@ -110,7 +110,7 @@ async fn delete_kept_copies(app: &App, plan: &Plan) -> PortResult<()> {
     delete_blobs(app, &former).await
 }
 
-/// The checked originals that are not in the library yet, and where they lie.
+/// The checked source meshes that are not in the library yet, with their current blobs.
 pub(crate) async fn unarchived_source_meshes(
     app: &App,
     plan: &Plan,
@@ -121,7 +121,7 @@ pub(crate) async fn unarchived_source_meshes(
         let moved_splat = plan.objects.iter().find(|object| object.hotkey == hotkey);
         let blob = match stage {
             MeshStage::Checked => Some(checked_key(plan.id, hotkey)),
-            // It lies beside its splat, and moves with that.
+            // A kept source mesh is stored beside its splat, and moves with the splat.
             MeshStage::Kept => moved_splat.and_then(|splat| kept_source_mesh_key(&splat.blob)),
             MeshStage::Announced | MeshStage::Uploaded | MeshStage::Refused(_) => None,
         };

@@ -1,4 +1,4 @@
-//! Files the tasks whose message was lost, or has failed too often, before their files expire.
+//! Finds the tasks whose archiving message was lost or failed too often, and archives them before their files expire.
 
 use sn17_core::TaskId;
 use sn17_core::ledger::LoadSpec;
@@ -15,16 +15,16 @@ use crate::library::metadata::as_stored;
 use crate::ports::PortResult;
 use crate::records::{self, ONLY, Record, RecordRange};
 
-/// The ids of all entries lie between these two.
+/// The ids of all metadata records sort between these two bounds.
 const BEFORE_ALL: &str = "!";
 const BEHIND_ALL: &str = "~";
-/// Number of entries that one sweep looks at, and of the unfiled tasks among them that it reads.
+/// Maximum number of metadata records that one sweep examines. The sweep reads up to `TASKS_MAX` of the unarchived tasks.
 const RECORDS_MAX: usize = 2000;
 const TASKS_MAX: usize = 100;
-/// Number of tasks that one sweep files, since an edge may make only so many calls.
+/// Maximum number of tasks that one sweep archives, because an edge platform limits the number of calls.
 const ARCHIVED_MAX: usize = 4;
 
-/// For the start of a network's only process, before it deletes old files.
+/// Runs a complete round. A single-process network calls this at startup, before it deletes old files.
 pub(crate) async fn archive_all(app: &App) -> PortResult<()> {
     let mut after = Some(BEFORE_ALL.to_owned());
     while let Some(position) = after {
@@ -33,7 +33,7 @@ pub(crate) async fn archive_all(app: &App) -> PortResult<()> {
     Ok(())
 }
 
-/// Goes on with the round that is under way, or begins one if that is due.
+/// Continues the current round, or starts a new round if one is due.
 pub(crate) async fn advance_archive_round(app: &App) -> PortResult<()> {
     let stored = records::read::<Round>(&*app.ports.ledger, app.now(), ONLY).await?;
     let revision = stored.as_ref().map(|stored| stored.rev);
@@ -43,11 +43,11 @@ pub(crate) async fn advance_archive_round(app: &App) -> PortResult<()> {
     }
     let Some(after) = round.after else { return Ok(()) };
     round.after = archive_page(app, after).await?;
-    // If another sweep has written it meanwhile, that one has done the same work.
+    // A write conflict is harmless: the other sweep has done the same work.
     records::write(&*app.ports.ledger, app.now(), ONLY, revision, Some(&round)).await.map(drop)
 }
 
-/// Returns the last entry that it has visited, or none after the last of all.
+/// Returns the id of the last visited metadata record, or `None` at the end of the round.
 async fn archive_page(app: &App, after: String) -> PortResult<Option<String>> {
     let range = RecordRange {
         kind: TaskMetadata::KIND,
@@ -73,7 +73,7 @@ async fn archive_page(app: &App, after: String) -> PortResult<Option<String>> {
             {
                 tracing::error!(task.id = %id, %error, "a late result cannot be renewed, and may expire before it is scored");
             }
-            // One damaged file must not keep the other tasks out.
+            // One damaged file must not block the other tasks.
             if let Err(error) = archive_task(app, id).await {
                 tracing::error!(task.id = %id, %error, "a task cannot be copied into the library; its files expire two days after its end");
             }

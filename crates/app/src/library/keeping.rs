@@ -1,4 +1,4 @@
-//! Keeps a task and its files beyond the usual time.
+//! Keeps a task and its files beyond their default lifetime.
 
 use sn17_core::keeping::{self, NotKept};
 use sn17_core::ledger::LoadSpec;
@@ -18,10 +18,11 @@ use crate::transaction::transact_at;
 use crate::{App, Caller};
 
 impl App {
-    /// Keeps a task that the caller [owns](App::owns), from today on.
+    /// Keeps a task that the caller [owns](App::owns). The retention period starts today.
     ///
     /// # Errors
-    /// Those of the ports; the call can be repeated.
+    ///
+    /// Fails if a port fails. The call is safe to repeat.
     pub async fn keep_task(&self, caller: &Caller, id: TaskId) -> PortResult<Result<(), NotKept>> {
         let kept = keep_files(self, caller.task_owner, id).await?;
         if kept.is_ok() {
@@ -30,7 +31,7 @@ impl App {
         Ok(kept)
     }
 
-    /// What the caller keeps, and may keep.
+    /// The size of the caller's kept tasks, and the storage quota for them.
     pub async fn storage(&self, caller: &Caller) -> PortResult<Storage> {
         let view =
             self.ports.ledger.read(self.now(), LoadSpec::keys([Key::Storage(caller.task_owner)])).await?;
@@ -41,7 +42,7 @@ impl App {
     }
 }
 
-/// Adds the originals that have passed their check since the task's files were copied, if the storage has room.
+/// Keeps the source meshes that passed their check after the task's files were copied, if the storage quota allows.
 pub(crate) async fn keep_late_source_meshes(app: &App, owner: KeyHash, id: TaskId) -> PortResult<()> {
     if !source_mesh_blobs(app, id).await?.is_empty()
         && let Err(reason) = keep_files(app, owner, id).await?
@@ -51,8 +52,7 @@ pub(crate) async fn keep_late_source_meshes(app: &App, owner: KeyHash, id: TaskI
     Ok(())
 }
 
-/// Files a task of the library. To a kept one it adds the results that have come since its files were copied, if the storage
-/// has room.
+/// Archives a task in the library. For a kept task, copies the results that arrived late, if the storage quota allows.
 pub(crate) async fn keep_late_results(app: &App, id: TaskId, task: &Task) -> PortResult<()> {
     if Retention::of(task).is_library() {
         return archive_task(app, id).await;
@@ -65,7 +65,7 @@ pub(crate) async fn keep_late_results(app: &App, id: TaskId, task: &Task) -> Por
     Ok(())
 }
 
-/// Starts anew if a late result arrives while the others are copied.
+/// Retries if a late result arrives during the copy.
 async fn keep_files(app: &App, owner: KeyHash, id: TaskId) -> PortResult<Result<(), NotKept>> {
     retry::until_done("a task", ATTEMPTS_MAX, || try_to_keep_files(app, owner, id)).await
 }
@@ -75,7 +75,8 @@ async fn try_to_keep_files(
     owner: KeyHash,
     id: TaskId,
 ) -> PortResult<Attempt<Result<(), NotKept>>> {
-    let (now, rules) = (app.now(), app.policy.tasks);
+    let now = app.now();
+    let rules = app.policy.tasks;
     let view = app.ports.ledger.read(now, LoadSpec::keys([Key::Task(id), Key::Storage(owner)])).await?;
     let Some((stored, task)) = view.task(id) else { return Ok(Attempt::Done(Err(NotKept::NoResult))) };
     if Retention::of(task).is_library() {
@@ -90,15 +91,15 @@ async fn try_to_keep_files(
         .iter()
         .map(|result| result.bytes)
         .chain(source_meshes.values().map(|source_mesh| source_mesh.bytes));
-    let (checked, until) =
-        (keeping::check(&view, task, sizes.sum(), now, &rules), keeping::until(now, &rules));
+    let checked = keeping::check(&view, task, sizes.sum(), now, &rules);
+    let until = keeping::until(now, &rules);
     let has_all_files = task.results.iter().all(|result| result.blob.starts_with(keeping::FOLDER))
         && source_meshes.values().all(|source_mesh| source_mesh.is_kept);
     let is_kept_already = stored.expires >= Some(until) && has_all_files;
     if checked.is_err() || is_kept_already {
         return Ok(Attempt::Done(checked));
     }
-    // What is kept already is copied onto itself, which makes it new for the store.
+    // A file that is already kept is copied onto itself, which resets its age in the store.
     let renamed = keeping::renamed(id, task);
     let source_meshes = Vec::from_iter(source_meshes.into_keys());
     let bytes = copy_files(app, id, task, &renamed, &source_meshes).await?;
@@ -115,7 +116,7 @@ async fn try_to_keep_files(
     }
 }
 
-/// Copies what a client can fetch of a task to the blobs that `kept` names. Returns the number of bytes.
+/// Copies a task's downloadable files to the blobs that `kept` names. Returns the number of bytes.
 async fn copy_files(
     app: &App,
     id: TaskId,
@@ -139,7 +140,7 @@ async fn copy_files(
     Ok(bytes + copy_if_any(app, app.prompt_picture(task).await?, prompt_blob(kept)).await?)
 }
 
-/// The blobs of a task's prompt and splats, and of its pictures and originals if it is kept.
+/// The blobs of a task's input image and splats. A kept or archived task also has preview images and source meshes.
 pub(crate) fn blobs_of(task: &Task) -> Vec<BlobKey> {
     let mut blobs = Vec::from_iter(prompt_blob(task));
     for result in &task.results {

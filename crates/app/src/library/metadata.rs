@@ -1,4 +1,4 @@
-//! The entries of tasks as records. Those of one team lie together, the latest first.
+//! Reads task metadata and changes labels. The metadata records of one owner are adjacent, latest first.
 
 use std::collections::BTreeMap;
 
@@ -15,21 +15,21 @@ use crate::records::{Record, RecordRange};
 use crate::transaction::transact;
 use crate::{App, Caller};
 
-/// The entries of a page of tasks lie side by side, unless some have outlived their tasks. So many of those are read over.
+/// Number of extra records that a range read allows for. Records that outlived their tasks can lie between a page's records.
 const STRANGERS_MAX: usize = 16;
 
-/// A value as it stands in an entry's JSON.
+/// A value as it appears in the JSON of a metadata record.
 pub(crate) fn as_stored(value: &impl serde::Serialize) -> String {
-    serde_json::to_string(value).expect("the parts of an entry have no maps")
+    serde_json::to_string(value).expect("the metadata has no maps")
 }
 
 impl App {
-    /// Whether a task can have a name and tags. One in the library keeps them if the network becomes a competition.
+    /// Whether a task can have a name and tags. A task in the library keeps both if the network becomes a competition.
     pub fn takes_labels(&self, task: &Task) -> bool {
         stored::has_labels(task, &self.regime)
     }
 
-    /// Changes the name or the tags of a task that [takes them](Self::takes_labels), if the caller has it.
+    /// Changes the name or tags of a task that [takes labels](Self::takes_labels). Does nothing if the caller cannot see the task.
     pub async fn relabel(&self, caller: &Caller, id: TaskId, change: &LabelChange) -> PortResult<()> {
         let caller = caller.clone();
         let change = change.clone();
@@ -37,7 +37,7 @@ impl App {
     }
 }
 
-/// An empty one if the task has none.
+/// Returns empty metadata if the task has no record.
 pub(crate) async fn metadata_of(app: &App, id: TaskId, task: &Task) -> PortResult<TaskMetadata> {
     if !stored::may_have_metadata(task, &app.regime) {
         return Ok(TaskMetadata::default());
@@ -45,7 +45,7 @@ pub(crate) async fn metadata_of(app: &App, id: TaskId, task: &Task) -> PortResul
     Ok(app.record(&keys::metadata(task.owner, id).id).await?.unwrap_or_default())
 }
 
-/// The entries of tasks that follow each other in a library, mostly with one call.
+/// The metadata of consecutive tasks of one owner. Usually takes one call to the store.
 pub(crate) async fn metadata_of_tasks(
     app: &App,
     owner: KeyHash,

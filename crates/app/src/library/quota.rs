@@ -1,4 +1,4 @@
-//! The library's settings and its size.
+//! Reads and changes the library's settings and storage quota.
 
 use sn17_core::library::Library;
 use sn17_core::on_demand::Performance;
@@ -11,11 +11,11 @@ use crate::teams::finding::task_owners;
 use crate::transaction::transact;
 use crate::{App, Caller};
 
-/// A network with more API keys than this has been in use, whether they have tasks or not.
+/// A network with more API keys than this counts as used, even if the keys have no tasks.
 const NEW_NETWORK_KEYS_MAX: usize = 32;
 
 impl App {
-    /// The library as it is, or as the first task will find it.
+    /// The library's stored settings and size, or the defaults that the first task would store.
     pub async fn library(&self) -> PortResult<Library> {
         match self.record(ONLY).await? {
             Some(library) => Ok(library),
@@ -23,7 +23,7 @@ impl App {
         }
     }
 
-    /// None in a competition, whose tasks expire whatever the settings say.
+    /// Returns `None` in a competition, where tasks expire regardless of the settings.
     pub async fn active_library(&self) -> PortResult<Option<Library>> {
         if self.regime.has_entries() { self.library().await.map(Some) } else { Ok(None) }
     }
@@ -34,20 +34,20 @@ impl App {
     }
 }
 
-/// The library that takes the caller's next task. None if that task expires.
+/// The library for the caller's next task, or `None` if that task will expire.
 pub(crate) async fn library_for_new_task(app: &App, caller: &Caller) -> PortResult<Option<Library>> {
     if !app.regime.has_entries() || caller.key.owner == SMOKE_OWNER {
         return Ok(None);
     }
     let library = match app.record::<Library>(ONLY).await? {
         Some(library) => library,
-        // After this task the network would no longer look new.
+        // Store the defaults now, because the network no longer looks unused after this task.
         None => Box::pin(app.change_library(LibraryChange::default())).await?,
     };
     Ok(library.keeps.then_some(library))
 }
 
-/// A network that an earlier release has run keeps its lifetimes: its clients may count on their prompts being deleted.
+/// Only an unused network gets a library by default. Clients of an upgraded network may rely on their prompts being deleted.
 async fn is_unused(app: &App) -> PortResult<bool> {
     let ledger = &app.ports.ledger;
     let has_had_results = !ledger.list_records(app.now(), Performance::KIND).await?.is_empty();

@@ -1,4 +1,4 @@
-//! Invites, names and removes miners.
+//! Invites, admits, renames and removes miners.
 
 use serde::{Deserialize, Serialize};
 use sn17_core::Hotkey;
@@ -12,7 +12,7 @@ use crate::queue::follow_up::transact_and_follow_up;
 use crate::roster::MemberError;
 use crate::transaction::transact;
 
-/// The answer to the operator's request for an invitation.
+/// The response to the operator's request for an invitation.
 #[derive(Clone, Serialize, Deserialize)]
 #[expect(missing_debug_implementations, reason = "it holds a secret")]
 pub struct Invitation {
@@ -20,16 +20,16 @@ pub struct Invitation {
     pub validator: String,
     /// 32 hexadecimal digits.
     pub secret: String,
-    /// The host's public address, if it knows one.
+    /// The host's public URL, if known.
     pub url: Option<String>,
-    /// Where the host listens, if it does so itself.
+    /// The host's socket address, if the host has its own listener.
     pub listen: Option<std::net::SocketAddr>,
-    /// SHA-256 of its certificate there, in hexadecimal.
+    /// The SHA-256 of the listener's certificate, in hexadecimal.
     pub certificate_sha256: Option<String>,
 }
 
 impl App {
-    /// Makes an invitation, in place of an unused one of the same name.
+    /// Creates an invitation, replacing an unused invitation for the same name.
     pub async fn invite(&self, name: &str, valid_secs: u64) -> Result<Invitation, MemberError> {
         let name = read_name(name).map_err(MemberRejection::BadName)?;
         let secret = format!("{:032x}", self.random());
@@ -40,7 +40,7 @@ impl App {
         Ok(Invitation { name, validator, secret, url: None, listen: None, certificate_sha256: None })
     }
 
-    /// Lets a guest in. The first hotkey that shows an invitation keeps it, and may show it again (AU-3).
+    /// Admits a guest. The first hotkey that presents an invitation keeps the invitation, and may present it again (AU-3).
     pub async fn join(&self, request: &JoinRequest) -> Result<(), MemberError> {
         if request.validator != ss58::encode(&self.validator) {
             return Err(MemberRejection::OtherNetwork.into());
@@ -51,20 +51,20 @@ impl App {
         Ok(transact(self, move |tx| members::join(tx, &name, hotkey, proof)).await??)
     }
 
-    /// Registers a hotkey under a name, on the operator's word.
+    /// Registers a hotkey under a name at the operator's request, without an invitation.
     pub async fn add_member(&self, name: &str, hotkey: Hotkey) -> Result<(), MemberError> {
         let name = read_name(name).map_err(MemberRejection::BadName)?;
         Ok(transact(self, move |tx| members::add(tx, &name, hotkey)).await??)
     }
 
-    /// Gives a miner another name, in place of an unused invitation of that name. It keeps its hotkey, and so all else.
+    /// Renames a miner, replacing an unused invitation for the new name. All other state is keyed by hotkey, and so is unaffected.
     pub async fn rename_member(&self, old_name: &str, new_name: &str) -> Result<(), MemberError> {
         let old_name = old_name.to_owned();
         let new_name = read_name(new_name).map_err(MemberRejection::BadName)?;
         Ok(transact(self, move |tx| members::rename(tx, &old_name, &new_name)).await??)
     }
 
-    /// Removes a miner with its rating, or takes an invitation back. Another miner gets the task that it holds.
+    /// Removes a miner with its rating, or revokes an invitation. The miner's current task goes to another miner.
     pub async fn remove_member(&self, name: &str) -> Result<(), MemberError> {
         let name = read_name(name).map_err(MemberRejection::BadName)?;
         Ok(transact_and_follow_up(self, move |tx| members::remove(tx, &name)).await??)

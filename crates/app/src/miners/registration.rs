@@ -1,4 +1,4 @@
-//! The registered miners (the roster), as set by an operator or read from the chain.
+//! Registers and deregisters miners to match a roster from the operator or the chain.
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use sn17_core::ledger::{LoadSpec, Step, View};
@@ -13,14 +13,14 @@ use crate::retry::{self, Attempt};
 use crate::roster::fenced_roster;
 use crate::transaction::apply_rule;
 
-/// Number of neurons processed concurrently. With a table some milliseconds away, all 256 take seconds.
+/// Number of neurons processed concurrently. With a store latency of a few milliseconds, all 256 neurons take seconds.
 const PARALLEL: usize = 8;
 
 /// The roster in use after a refresh.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Refreshed {
     pub miners: usize,
-    /// The block that it was read at, if it comes from the chain.
+    /// The block at which the roster was read, if the roster comes from the chain.
     pub block: Option<Block>,
 }
 
@@ -30,21 +30,23 @@ pub enum RefreshError<E> {
     /// The source has no trustworthy roster.
     #[error(transparent)]
     Source(E),
-    /// The source says that nobody is registered.
     #[error("nobody is registered")]
     Empty,
-    /// The ledger failed; whatever has been applied stays.
+    /// The ledger failed. Changes that were already applied remain.
     #[error(transparent)]
     Port(#[from] PortError),
 }
 
 impl App {
-    /// Fetches the current roster from a source and applies it. `fetch` gets the time, and the block of the roster in
-    /// use if that came from the chain: it must not return an older one. The block is stored in the ledger, so it
-    /// survives restarts and is the same for every host of a network.
+    /// Fetches the current roster from a source and applies it.
+    ///
+    /// `fetch` gets the time, and the stored roster's block if that roster came from the chain. `fetch` must not return
+    /// an older roster. The block is stored in the ledger, so it survives restarts and is the same for every host of a
+    /// network.
     ///
     /// # Errors
-    /// [`RefreshError`]; the next refresh tries again.
+    ///
+    /// See [`RefreshError`]. The next refresh retries.
     pub async fn refresh_roster<F, E>(
         &self,
         fetch: impl FnOnce(UnixMs, Option<Block>) -> F,
@@ -60,21 +62,24 @@ impl App {
         Ok(apply_until_done(self, roster).await?)
     }
 
-    /// Registers and deregisters miners to match an operator's metagraph; those with a name stay. Safe to repeat after a crash
-    /// in between.
+    /// Registers and deregisters miners to match an operator's metagraph. Named miners stay registered. Safe to repeat
+    /// after a crash.
     ///
     /// # Errors
-    /// Those of the ledger; whatever has been applied stays.
+    ///
+    /// Fails if the ledger fails. Changes that were already applied remain.
     pub async fn apply_roster(&self, neurons: Vec<Neuron>) -> PortResult<()> {
         apply_until_done(self, Roster { neurons, block: None }).await.map(drop)
     }
 }
 
-/// Applies a roster in this order: miners that left or were replaced lose session and record, the roster is
-/// saved, new miners get both. So nobody is ever registered without being in the saved roster, and after a crash
-/// in between a later roster still finds everybody to remove. A roster older than the saved one changes nothing.
+/// Applies a roster, unless the saved roster is newer.
+///
+/// First the departed and replaced miners are deregistered, then the roster is saved, and then the new miners are
+/// registered. In this order, every registered miner is always in the saved roster, so a refresh after a crash still
+/// finds every miner to remove.
 async fn apply_until_done(app: &App, new: Roster) -> PortResult<Refreshed> {
-    // Each round has a winner, so this outlasts a whole network of miners that join at once.
+    // One writer wins each conflict, so the attempts suffice even if all miners of a network join at once.
     retry::until_done("the roster", NEURONS_MAX, || try_to_apply(app, new.clone())).await
 }
 
@@ -118,7 +123,7 @@ async fn register(app: &App, neuron: Neuron, is_strong: bool, is_member: bool) -
     let policy = app.policy;
     let load = LoadSpec::keys([Key::Session(neuron.hotkey), Key::Record(neuron.hotkey)]);
     let decide = move |view: &View| match view.session(&neuron.hotkey) {
-        // It has been removed since the roster was saved.
+        // The member was removed after the roster was saved.
         None if is_member => Step::Reply(()),
         Some(_) | None => miner::register(view, &neuron, is_strong, &policy),
     };

@@ -1,4 +1,5 @@
-//! An original's way in: announced with its splat, uploaded once that has its verdict, and checked by a scoring worker.
+//! Receives source meshes. A miner announces a mesh with its splat and uploads the mesh after the verdict. A scorer then
+//! checks the mesh.
 
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
@@ -42,7 +43,7 @@ pub enum SourceMeshError {
     Port(#[from] PortError),
 }
 
-/// Frees an upload whose request is dropped.
+/// Releases an upload if its request is dropped.
 struct OpenUpload<'a>(&'a dyn Blobs, UploadId);
 
 impl Drop for OpenUpload<'_> {
@@ -51,11 +52,11 @@ impl Drop for OpenUpload<'_> {
     }
 }
 
-/// A miner's notice that its generator's own mesh will follow.
+/// A miner's notice that a source mesh follows its submission.
 #[derive(Clone, Debug)]
 pub struct Announcement {
     pub bytes: u64,
-    /// The secret that allows the upload.
+    /// The secret that authorises the upload.
     pub ticket: String,
 }
 
@@ -66,7 +67,7 @@ impl Announcement {
 }
 
 impl App {
-    /// The announcement of a mesh of so many bytes, with the ticket that its miner proposes if that is long enough.
+    /// Uses the ticket that the miner proposes if its length is valid, and a random ticket otherwise.
     pub fn announcement(&self, bytes: u64, proposed: Option<&str>) -> Announcement {
         let is_secret = |ticket: &&str| (32..=128).contains(&ticket.len());
         let ticket =
@@ -74,11 +75,12 @@ impl App {
         Announcement { bytes, ticket }
     }
 
-    /// Moves an original on as far as it can go now, and says what its miner does next. Safe to repeat.
+    /// Advances a source mesh as far as possible, and returns the miner's next step. Safe to repeat.
     pub async fn next_for_source_mesh(&self, task: TaskId, ticket: &str) -> Result<Next, SourceMeshError> {
         let (SourceMesh { hotkey, bytes, stage, check_due, is_task_deleted, .. }, view) =
             source_mesh_of_ticket(self, task, ticket).await?;
-        let (blobs, key) = (&*self.ports.blobs, upload_key(task, hotkey));
+        let blobs = &*self.ports.blobs;
+        let key = upload_key(task, hotkey);
         if source_meshes::awaits_verdict(&view, task, hotkey, &self.regime) {
             return Ok(Next::Wait);
         }
@@ -86,7 +88,7 @@ impl App {
             delete_blobs(self, &[key, checked_key(task, hotkey)]).await?;
             let reason = match view.task(task) {
                 Some(_) => "its splat is not among the task's results",
-                // A miner deletes its copy after `TaskGone`, and keeps the copy after a refusal.
+                // A miner deletes its copy after `TaskGone`, and keeps the copy after `Refused`.
                 None if self.regime.waits_for_originals() && !is_task_deleted => {
                     "its task has expired, or was deleted before the result arrived"
                 }
@@ -105,7 +107,7 @@ impl App {
                 }
                 Ok(Next::Upload { url: blobs.presign_upload(&key, WITHIN_SECS, bytes).await? })
             }
-            // It has just arrived, or the message about it is lost.
+            // The upload has just arrived, or the message that requests its check was lost.
             MeshStage::Announced | MeshStage::Uploaded => {
                 ask_for_check(self, task, hotkey).await?;
                 Ok(Next::Wait)
@@ -128,7 +130,7 @@ impl App {
         }
     }
 
-    /// Stores an upload where the blob store has no URL of its own. `reserve` takes memory once the ticket has proved valid.
+    /// Stores an upload for a blob store that cannot presign URLs. `reserve` reserves memory after the ticket is validated.
     pub async fn receive_source_mesh<E: Send, R: Send>(
         &self,
         task: TaskId,
@@ -138,7 +140,8 @@ impl App {
     ) -> Result<(), SourceMeshError> {
         let (SourceMesh { hotkey, bytes, stage, .. }, view) =
             source_mesh_of_ticket(self, task, ticket).await?;
-        let (blobs, key) = (&*self.ports.blobs, upload_key(task, hotkey));
+        let blobs = &*self.ports.blobs;
+        let key = upload_key(task, hotkey);
         if stage != MeshStage::Announced
             || !is_delivered(self, &view, task, hotkey)
             || blob_if_any(self, &key).await?.is_some()
@@ -147,7 +150,8 @@ impl App {
         }
         let _memory = reserve(hotkey)
             .ok_or_else(|| PortError::new(PortErrorKind::Throttled, "there is no memory for an upload"))?;
-        let (upload, mut left) = (OpenUpload(blobs, blobs.begin(&key).await?), bytes);
+        let upload = OpenUpload(blobs, blobs.begin(&key).await?);
+        let mut left = bytes;
         while let Some(Ok(chunk)) = body.next().await {
             left = left.checked_sub(chunk.len() as u64).ok_or(SourceMeshError::Length(bytes))?;
             blobs.part(&upload.1, chunk).await?;
@@ -156,7 +160,7 @@ impl App {
     }
 }
 
-/// Returns whether the ticket is valid, which it is not if this miner's original has been sent with another.
+/// Returns whether the ticket is valid. The ticket is invalid if the miner has already uploaded a mesh with another ticket.
 pub(crate) async fn announce_source_mesh(
     app: &App,
     task: TaskId,
@@ -171,14 +175,13 @@ fn is_delivered(app: &App, view: &View, task: TaskId, hotkey: Hotkey) -> bool {
     view.task(task).is_some_and(|(_, task)| results::is_delivered(task, hotkey, &app.regime))
 }
 
-/// Sends an upload to its check.
 async fn ask_for_check(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<()> {
-    // First the message, so that a crash between the two loses nothing.
+    // The message is sent before the commit, so that a crash in between loses nothing.
     app.ports.queue.send(Effect::Score { task, hotkey }, None).await?;
     transact(app, move |tx| source_meshes::advance(tx, task, hotkey, &MeshStage::Uploaded)).await
 }
 
-/// The miner deletes its copy after `Done`, so this first confirms that the filing has found the checked mesh.
+/// The miner deletes its copy after `Done`, so this function first confirms that archiving found the checked mesh.
 async fn archive_source_mesh(app: &App, task: TaskId, hotkey: Hotkey) -> PortResult<Next> {
     archive_task(app, task).await?;
     let all = stored_source_meshes(app, task).await?;
@@ -191,13 +194,13 @@ async fn source_mesh_of_ticket(
     task: TaskId,
     ticket: &str,
 ) -> Result<(SourceMesh, View), SourceMeshError> {
-    // After a long stop, the miner may ask before the sweep has renewed the ticket or filed the task.
+    // After a long outage, the miner's request may arrive before the sweep has renewed the ticket or archived the task.
     let as_of = if app.regime.waits_for_originals() { UnixMs(0) } else { app.now() };
     let all = source_meshes_as_of(app, task, as_of).await?;
     let found =
         all.into_iter().find(|one| one.ticket_sha256 == sha256(ticket.as_bytes()) && !one.is_expired(as_of));
     let source_mesh = found.ok_or(SourceMeshError::Ticket)?;
-    // A decision, since a plain read may show the verdict before the task's result.
+    // Read in a transaction, because a plain read may show the verdict before the task's result.
     let load = LoadSpec::keys([Key::Task(task), Key::Submission(task, source_mesh.hotkey)]);
     let view = transact(app, move |tx| tx.load(load.clone()).cloned()).await?;
     if source_mesh.is_expired(app.now())

@@ -47,7 +47,7 @@ pub struct PolicyTraces {
     competition: Option<UnixMs>,
 }
 
-/// The time in a stored [`Presence`] or [`Performance`].
+/// The time in a stored [`MinerStatus`] or [`Performance`].
 #[derive(Deserialize)]
 struct RecordTime {
     #[serde(alias = "last")]

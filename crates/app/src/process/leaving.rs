@@ -1,4 +1,4 @@
-//! Tells requests that wait for a task when the host is about to stop, so that it need not wait for them.
+//! Signals shutdown to the requests that wait for a task, so that they do not delay the shutdown.
 
 use futures_channel::oneshot;
 use futures_util::FutureExt as _;
@@ -11,7 +11,7 @@ use crate::App;
 pub(crate) struct Leaving {
     /// Dropped when the host is about to stop.
     staying: Mutex<Option<oneshot::Sender<()>>>,
-    /// Resolves then, with an error, since nothing is ever sent.
+    /// Resolves when the sender is dropped. The result is always an error, because nothing is sent.
     told: Shared<oneshot::Receiver<()>>,
 }
 
@@ -23,7 +23,7 @@ impl Default for Leaving {
 }
 
 impl Leaving {
-    /// What `wait` results in; none if the host stops before.
+    /// Returns the output of `wait`, or `None` if the shutdown starts first.
     pub(crate) async fn unless<T>(&self, wait: impl Future<Output = T> + Unpin) -> Option<T> {
         match future::select(wait, self.told.clone()).await {
             Either::Left((result, _)) => Some(result),
@@ -33,7 +33,7 @@ impl Leaving {
 }
 
 impl App {
-    /// Answers all requests that wait for a task at once. From now on, none waits any more.
+    /// Starts the shutdown. Requests that wait for a task return at once, and later requests do not wait.
     pub fn leave(&self) {
         *self.leaving.staying.lock() = None;
     }

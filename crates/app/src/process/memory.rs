@@ -8,23 +8,22 @@ use sn17_wire::status::SettledSubmission;
 
 use crate::App;
 
-/// Number of verdicts that operators are shown.
+/// Number of recent verdicts that a process retains.
 pub(crate) const VERDICTS_MAX: usize = 50;
 
-/// What a process remembers for its operators.
+/// The in-memory statistics of a process.
 #[derive(Debug)]
 pub(crate) struct Memory {
     pub(crate) started: UnixMs,
-    /// Submissions settled since then, by their verdicts.
+    /// Number of submissions settled since the start, by verdict.
     settled: Mutex<BTreeMap<String, u64>>,
-    /// Tasks of other gateways since then, by what became of them.
+    /// Number of tasks borrowed from other gateways since the start, by outcome.
     borrowed: Mutex<BTreeMap<&'static str, u64>>,
-    /// The oldest first.
+    /// Oldest first.
     verdicts: Mutex<VecDeque<SettledSubmission>>,
 }
 
 impl Memory {
-    /// The memory of a process that starts now.
     pub(crate) const fn new(started: UnixMs) -> Self {
         Self {
             started,
@@ -59,8 +58,7 @@ impl App {
         self.memory.settled.lock().clone()
     }
 
-    /// How many tasks of other gateways this process has `taken`, and how many it has `returned`, or not because they were
-    /// `refused` or `late`.
+    /// How many tasks this process has borrowed from other gateways (`taken`), and their outcomes: `returned`, `refused` or `late`.
     pub fn borrowed_tasks(&self) -> BTreeMap<&'static str, u64> {
         self.memory.borrowed.lock().clone()
     }

@@ -4,16 +4,16 @@ use std::sync::atomic::Ordering;
 
 use crate::App;
 
-/// The assumed time to score a submission before this process has scored any, in milliseconds: what a CPU needs
-/// without an accelerator. If no scorer runs at all, it lets at most five submissions wait for a verdict.
+/// The assumed scoring time before the first measurement, based on a CPU without an accelerator. If no scorer runs, this
+/// value lets at most five submissions wait for a verdict.
 pub(crate) const PACE_UNKNOWN_MS: u64 = 5_000;
 
-/// Limits the weight of one job in the average: it counts as at most this many times the average.
+/// One job counts as at most this multiple of the average.
 const PACE_JUMP: u64 = 4;
 
-/// The expected delay of a verdict per submission ahead of it, in milliseconds. Measured on the scoring in this
-/// process or, if other processes score, on the requests that waited for verdicts. [`PACE_UNKNOWN_MS`] before the
-/// first.
+/// The expected delay of a verdict for each submission ahead in the queue. The delay is measured on this process's
+/// scoring jobs or, if other processes score, on the requests that waited for verdicts. The initial value is
+/// [`PACE_UNKNOWN_MS`].
 pub(crate) fn pace_ms(app: &App) -> u64 {
     match app.pace_ms.load(Ordering::Relaxed) {
         0 => app.wait_pace_ms.load(Ordering::Relaxed),
@@ -40,9 +40,8 @@ pub(crate) fn note_pace(app: &App, took_ms: u64) {
     app.pace_ms.store(next_pace_ms(pace_ms, took_ms), Ordering::Relaxed);
 }
 
-/// A moving average of weight 1/4 that begins with the first job. A job counts as at most [`PACE_JUMP`] times the
-/// average plus one second: the host's clock may be moved during a job, and that must not make every wait look
-/// hopeless.
+/// A moving average with weight 1/4, initialised by the first job. A job counts as at most [`PACE_JUMP`] times the
+/// average plus one second, because a clock change during a job must not make every wait look hopeless.
 fn next_pace_ms(pace_ms: u64, took_ms: u64) -> u64 {
     let usual_ms = if pace_ms == 0 { PACE_UNKNOWN_MS } else { pace_ms };
     let counted_ms = took_ms.min(usual_ms.saturating_mul(PACE_JUMP).saturating_add(1000));
@@ -51,8 +50,8 @@ fn next_pace_ms(pace_ms: u64, took_ms: u64) -> u64 {
     average_ms.max(1)
 }
 
-/// Updates the average delay per submission with one wait. A wait that ended without a verdict cannot lower it, since
-/// the verdict would have taken at least as long.
+/// Adds one wait to the average delay per submission. A wait that ended without a verdict is only a lower bound, so it
+/// cannot lower the average.
 fn wait_pace_ms(known: u64, ahead: u64, waited_ms: u64, is_settled: bool) -> u64 {
     let pace = waited_ms / ahead.saturating_add(1);
     let pace = if is_settled { pace } else { pace.max(known) };

@@ -1,7 +1,7 @@
-//! The operator's own prompts and pictures in the blob store, for hosts whose processes are many and short-lived.
+//! Stores the operator's text and image prompts in the blob store, for hosts with many short-lived processes.
 //!
-//! One process checks what the operator has provided, and writes it in pages. Each of the others holds one page of texts and
-//! one of pictures, so that neither its start nor its memory grows with the operator's lists.
+//! One process validates the operator's prompts and writes them in pages. Every other process holds one page of text
+//! prompts and one page of images, so that its startup time and memory do not grow with the prompt set.
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use parking_lot::Mutex;
@@ -14,28 +14,27 @@ use crate::ports::{BlobKey, Blobs, PortErrorKind, PortResult};
 use crate::prompts::collector::{PAGE_PROMPTS, PAGE_SECS};
 use crate::{App, PromptImage};
 
-/// The file that says which pages there are.
+/// The name of the file that lists the pages.
 const INDEX: &str = "index";
-/// Maximum size of a file in bytes. The pages of usual prompts have 50 KB.
+/// Maximum size of a file. A page of typical prompts has 50 KB.
 const FILE_BYTES_MAX: u64 = 32 << 20;
 /// Number of pages written concurrently.
 const PARALLEL: usize = 16;
 
-/// The folder `library/` of a blob store, in which nothing expires.
+/// The operator's prompts in a blob store. They are stored in the folder `library/`, where nothing expires.
 #[derive(Clone, Copy)]
 pub struct PromptSet<'a>(pub &'a dyn Blobs);
 
-/// What the library has.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PromptSetIndex {
     pub texts: Pages,
     pub pictures: Pages,
 }
 
-/// The pages of one kind.
+/// The pages of one kind of prompt.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pages {
-    /// Changes with the operator's files; empty if there are none.
+    /// Changes when the operator's files change. Empty if there are no files.
     pub version: String,
     pub count: usize,
 }
@@ -47,27 +46,27 @@ impl std::fmt::Debug for PromptSet<'_> {
 }
 
 impl PromptSet<'_> {
-    /// The index; an empty one if there is none.
+    /// Returns an empty index if no index is stored.
     pub async fn index(self) -> PortResult<PromptSetIndex> {
         Ok(self.read(INDEX).await?.unwrap_or_default())
     }
 
-    /// Has every process draw from these pages, which must have been written.
+    /// Makes every process use the pages in `index`. The pages must be written first.
     pub async fn publish(self, index: &PromptSetIndex) -> PortResult<()> {
         self.write(INDEX, index).await
     }
 
-    /// Writes the pages of texts over those that there are; returns their number.
+    /// Overwrites the pages of text prompts. Returns the number of pages.
     pub async fn write_texts(self, texts: &[String]) -> PortResult<usize> {
         self.write_pages("texts", texts).await
     }
 
-    /// The same for pictures that are stored.
+    /// Overwrites the pages of image prompts, whose images must already be stored. Returns the number of pages.
     pub async fn write_pictures(self, pictures: &[PromptImage]) -> PortResult<usize> {
         self.write_pages("pictures", pictures).await
     }
 
-    /// Entries are dealt out in turn, so that no page is much shorter than another.
+    /// Distributes the entries round-robin, so that all pages have a similar length.
     async fn write_pages<T: Serialize + Sync>(self, kind: &str, entries: &[T]) -> PortResult<usize> {
         let count = entries.len().div_ceil(PAGE_PROMPTS);
         let write = |number: usize| async move {
@@ -94,7 +93,7 @@ impl PromptSet<'_> {
         Ok(page.unwrap_or_default())
     }
 
-    /// Reads a file of JSON. None if it is missing or malformed, since all can be made again.
+    /// Reads a JSON file. A missing or malformed file gives `None`, because every file can be regenerated.
     pub async fn read<T: DeserializeOwned>(self, name: &str) -> PortResult<Option<T>> {
         match fetch(self.0, &key(name), FILE_BYTES_MAX).await {
             Ok(bytes) => Ok(serde_json::from_slice(&bytes).ok()),
@@ -103,7 +102,7 @@ impl PromptSet<'_> {
         }
     }
 
-    /// Writes a file of JSON.
+    /// Writes a JSON file.
     pub async fn write<T: Serialize + Sync>(self, name: &str, value: &T) -> PortResult<()> {
         let json = serde_json::to_vec(value).expect("texts and whole numbers always serialise");
         put(self.0, &key(name), json.into()).await
@@ -114,7 +113,7 @@ fn key(name: &str) -> BlobKey {
     BlobKey(format!("library/{name}.json"))
 }
 
-/// What a process has taken from the library.
+/// Tracks which version of the prompt set a process has loaded.
 #[derive(Debug, Default)]
 pub(crate) struct Reader(Mutex<Taken>);
 
@@ -123,7 +122,7 @@ struct Taken {
     index: PromptSetIndex,
     /// When to read the index again.
     look_at: UnixMs,
-    /// When to take other pages, even if the index is the same.
+    /// When to load other pages, even if the index is unchanged.
     turn_at: UnixMs,
 }
 
@@ -136,8 +135,8 @@ impl App {
     }
 }
 
-/// Looks at the library if it is time to. Only one of many concurrent requests does so and waits for it. If it fails,
-/// the current prompts stay in use.
+/// Reloads the prompt set if a check is due. Only one of several concurrent requests does the work and waits for it.
+/// After a failure, the current prompts stay in use.
 pub(crate) async fn follow_prompt_set(app: &App) {
     let Some(Reader(taken)) = &app.prompt_set else { return };
     let now = app.now();

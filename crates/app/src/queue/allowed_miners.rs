@@ -1,4 +1,4 @@
-//! A client's choice of miners: what there is to choose from, what its names mean, and which choices waiting tasks have.
+//! Loads the miners to which clients have restricted their queued tasks.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::App;
 use crate::library::metadata::metadata_of_tasks;
 use crate::ports::PortResult;
 
-/// Adds the choices of these tasks, which are given with their owners.
+/// Adds the allowed miners of `tasks` to `allowed`. Each task is paired with its owner.
 pub(super) async fn load_allowed_miners(
     app: &App,
     tasks: Vec<(TaskId, KeyHash)>,
@@ -38,7 +38,7 @@ async fn read_metadata(
     owner: KeyHash,
     ids: Vec<TaskId>,
 ) -> PortResult<BTreeMap<TaskId, TaskMetadata>> {
-    // A scorer on AWS reviews one task at a time, and may not read a range of entries.
+    // A scorer on AWS reviews one task at a time, and has no permission to read a range of metadata records.
     let [id] = ids[..] else { return metadata_of_tasks(app, owner, &ids).await };
     let metadata = app.record::<TaskMetadata>(&keys::metadata(owner, id).id).await?;
     Ok(BTreeMap::from_iter(metadata.map(|metadata| (id, metadata))))

@@ -21,7 +21,7 @@ impl Arrivals {
         self.0.lock().get_or_insert_with(channel).1.clone()
     }
 
-    /// Tells that a task has a place.
+    /// Announces that a task has a free place.
     pub(super) fn announce(&self) {
         let channel = self.0.lock().take();
         drop(channel);

@@ -63,7 +63,7 @@ async fn end_unless_improvable(app: &App, id: TaskId, idle: &Task) -> PortResult
     Ok(())
 }
 
-/// Returns the task as it was before, if it is kept or in the library.
+/// Ends a task that is due. Returns the task's previous state if the task is kept or in the library.
 pub(crate) async fn finalise(app: &App, id: TaskId) -> PortResult<Option<Task>> {
     transact_and_follow_up(app, move |tx| {
         let retained = tx.task_item(id)?.filter(|task| Retention::of(task) != Retention::Expires);

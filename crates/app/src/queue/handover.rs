@@ -1,4 +1,4 @@
-//! Hands the tasks that were accepted on demand to a competition, after a change of policy.
+//! Hands queued tasks over to the competition after a change of policy.
 
 use sn17_core::index::OpenPosition;
 use sn17_core::on_demand::clockless;
@@ -14,9 +14,9 @@ use crate::queue::follow_up::transact_and_follow_up;
 use crate::queue::open_tasks::open_tasks_after;
 use crate::roster::find_sessions;
 
-/// Returns whether any such task was left.
+/// Returns whether any queued task was found.
 ///
-/// A competition gives a task minutes to find a miner. So it gets the next ones only while no other task waits.
+/// A competition gives a task only minutes to find a miner, so waiting tasks are handed over only while no other task waits.
 pub(super) async fn hand_over_to_competition(app: &App) -> PortResult<bool> {
     let mut left = open_tasks_after(app, None, SEARCH_MAX).await?.tasks;
     left.retain(|_, task| Schedule::of(task).is_queued());

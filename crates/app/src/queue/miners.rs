@@ -1,4 +1,4 @@
-//! The records of the miners, and what is made of them: the crowd for decisions, and the states that people are told.
+//! Loads the miners' statuses, and derives the `Crowd` for decisions and the miner states for responses.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ use crate::ports::PortResult;
 use crate::records::{self, ONLY};
 use crate::votes::load_tally;
 
-/// All miners at an instant, to tell clients and operators of.
+/// A snapshot of all miners, for responses to clients and operators.
 pub(crate) struct Lineup {
     pub(crate) miners: Vec<MinerStatus>,
     names: BTreeMap<Hotkey, String>,
@@ -32,7 +32,7 @@ pub(crate) struct Lineup {
 }
 
 impl Lineup {
-    /// By address.
+    /// The state of each miner, by SS58 address.
     pub(crate) fn states(&self, reader: Audience<'_>) -> BTreeMap<String, MinerState> {
         let state_of = |miner: &MinerStatus| {
             let Presence { hotkey, until, .. } = miner.presence;
@@ -40,7 +40,7 @@ impl Lineup {
                 self.name_of(&hotkey),
                 &miner.attendance(reader).availability(None, self.now),
             );
-            // It is ready or working, but cannot take every task.
+            // A ready or working miner can still be paused for some tasks.
             if let Some(pause) = miner.pause(reader).filter(|_| self.now < until) {
                 state.cause = Some(pause.cause);
                 state.until = pause.until.map(sn17_wire::v1::timestamp);
@@ -66,7 +66,7 @@ pub(super) async fn load_crowd(app: &App, rules: &OnDemandRules) -> PortResult<C
     Ok(if is_starting { crowd.starting() } else { crowd })
 }
 
-/// Adds people's ratings to a crowd. They are read only if one of these tasks has a place to give away.
+/// Adds the ratings from votes to a crowd. The ratings are read only if one of the tasks has a free place.
 pub(super) async fn with_vote_ratings(
     app: &App,
     crowd: Crowd,
@@ -78,7 +78,7 @@ pub(super) async fn with_vote_ratings(
     Ok(crowd.with_peoples_ratings(&Ratings::fit(&load_tally(app).await?, &app.policy.glicko)))
 }
 
-/// None unless the network keeps track of who is present.
+/// Returns `None` in a competition, which does not track whether miners are online.
 pub(crate) async fn load_lineup(app: &App) -> PortResult<Option<Lineup>> {
     if app.regime.presence_rules().is_none() {
         return Ok(None);
@@ -87,7 +87,7 @@ pub(crate) async fn load_lineup(app: &App) -> PortResult<Option<Lineup>> {
     Ok(Some(Lineup { miners, names, now: app.now() }))
 }
 
-/// What these tasks wait for, for those of them that have something to say. The reader must own all the tasks.
+/// Explains what the open tasks are waiting for. A competition explains only queued tasks. The reader must own all the tasks.
 pub(crate) async fn waiting_of(
     app: &App,
     tasks: &[(TaskId, &Task, &TaskMetadata)],
@@ -130,7 +130,7 @@ async fn errors_if_any(app: &App, id: TaskId, lineup: &Lineup) -> PortResult<Gen
     Ok(GeneratorErrors::default())
 }
 
-/// All registered miners. One that the chain has registered counts only once it has pulled, since most never will.
+/// The statuses of the registered miners. A miner from the chain counts only after its first pull, because most never pull.
 pub(crate) async fn miner_statuses(app: &App) -> PortResult<Vec<MinerStatus>> {
     let stored = records::list::<MinerStatus>(&*app.ports.ledger, app.now());
     let (roster, stored) = try_join(app.noted_roster(), stored).await?;

@@ -1,4 +1,4 @@
-//! Reads the queues of open tasks as one line.
+//! Reads the queues of open tasks as one ordered list.
 
 use std::collections::BTreeMap;
 
@@ -10,14 +10,14 @@ use sn17_core::state::Task;
 use crate::App;
 use crate::ports::PortResult;
 
-/// A page of each queue.
+/// One page of each queue, merged.
 pub(super) struct OpenTasks {
     pub(super) tasks: BTreeMap<OpenPosition, Task>,
-    /// No task is missing up to here, and the next pages begin behind it. None if all queues were read to their ends.
+    /// The list is complete up to this position, and the next pages start after it. `None` if every queue was read to its end.
     pub(super) seen_to: Option<OpenPosition>,
 }
 
-/// Each queue is read by itself, since a ledger may limit the queries of one read.
+/// Reads each queue separately, because a ledger may limit the number of queries in one read.
 pub(super) async fn open_tasks_after(
     app: &App,
     after: Option<OpenPosition>,

@@ -1,4 +1,4 @@
-//! A pull on demand.
+//! Handles a miner's pull in an on-demand network.
 
 use std::sync::Arc;
 
@@ -26,7 +26,7 @@ use crate::queue::follow_up::{rate_forfeits, transact_and_follow_up};
 use crate::queue::search::search_task;
 use crate::transaction::{transact, transact_at};
 
-/// After so many decisions that brought it no task, a miner is told to pull again.
+/// After this many decisions without a task, the miner is told to pull again.
 const DECISIONS_MAX: u32 = 8;
 
 /// The inputs that all decisions of one pull share.
@@ -191,7 +191,7 @@ async fn assign_next(
 }
 
 async fn hold(app: &App, hotkey: Hotkey, arrival: Arrival, until: UnixMs) {
-    // The ledger has the only timer here: a watch for a revision that never comes. Its failure shows at the next read.
+    // The ledger has this crate's only timer: a watch for a revision that never comes. A ledger error surfaces at the next read.
     let key = Key::Session(hotkey);
     app.leaving.unless(select(arrival, app.ports.ledger.watch(&key, u64::MAX, until))).await;
 }

@@ -1,4 +1,4 @@
-//! Looks at a task after it has changed, and ends it if no miner can add to it.
+//! Reviews a task after a change, and ends the task if no miner can add a result.
 
 use futures_util::future::try_join;
 use sn17_core::TaskId;
@@ -15,12 +15,12 @@ use crate::queue::allowed_miners::load_allowed_miners;
 use crate::queue::miners::load_crowd;
 use crate::transaction::{apply_rule, transact_at};
 
-/// For use cases that have just changed a task. Their work is done whatever happens here: the sweep looks at the task too.
+/// Reviews a task that has just changed. Errors are only logged: the change is committed, and the sweep also reviews the task.
 pub(crate) async fn review_after_commit(app: &App, id: TaskId) {
     try_to_review(app, id, false).await;
 }
 
-/// The same for a task that has just been accepted. It fails at once if no miner could ever take it.
+/// Reviews a new task. The task fails at once if no miner could ever take it.
 pub(crate) async fn review_new_task(app: &App, id: TaskId) {
     try_to_review(app, id, true).await;
 }
@@ -48,7 +48,8 @@ async fn load_and_review(app: &App, id: TaskId, is_new: bool, rules: &OnDemandRu
     load_allowed_miners(app, vec![(id, task.owner)], &mut allowed).await?;
     let crowd = crowd.with_chosen(allowed);
     if is_new && crowd.is_hopeless(id, task) {
-        let (now, policy) = (crowd.now, app.policy);
+        let now = crowd.now;
+        let policy = app.policy;
         return apply_rule(app, now, load, move |view: &View| crowd.refuse(view, id, &policy)).await;
     }
     if crowd.places(id, task) > 0 {

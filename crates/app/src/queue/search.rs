@@ -1,4 +1,4 @@
-//! The search for a free miner's next task.
+//! Searches the queue for a free miner's next task.
 
 use sn17_core::TaskId;
 use sn17_core::index::OpenPosition;
@@ -16,13 +16,13 @@ use crate::queue::allowed_miners::load_allowed_miners;
 use crate::queue::miners::{load_crowd, with_vote_ratings};
 use crate::queue::open_tasks::open_tasks_after;
 
-/// The sizes of the pages that one search reads. The miner's cursors take the next search further.
+/// The sizes of the pages that one search reads. The next search continues from the miner's cursors.
 const PAGES: [usize; 5] = [PAGE, SEARCH_MAX, SEARCH_MAX, SEARCH_MAX, SEARCH_MAX];
 
 #[derive(Default)]
 pub(super) struct Search {
     pub(super) found: Choice,
-    /// The crowd that has made the choice, if there was anything to choose from.
+    /// The crowd that the selection was based on. `None` if there was no candidate task.
     pub(super) crowd: Option<Crowd>,
     /// The miner's cursors, if they have changed.
     pub(super) cursors: Option<Cursors>,
@@ -49,7 +49,7 @@ pub(super) async fn search_task(app: &App, miner: &MinerStatus, rules: &OnDemand
     let start = cursors.start().map(|cursor| cursor.after);
     let backlog = cursors.start().map(|cursor| cursor.backlog.clone()).unwrap_or_default();
 
-    // While its generator fails, the miner tries one task after the other. That shows whether the tasks are to blame.
+    // While its generator fails, the miner rotates through the tasks, which shows whether the tasks are to blame.
     let last_failure = miner.failures.last_failure();
     if last_failure > start {
         let behind = search_after(app, last_failure, &backlog, miner, rules).await?;
@@ -81,7 +81,7 @@ async fn search_after(
     let line = &mut search.line;
     for limit in PAGES {
         let page = open_tasks_after(app, after, limit).await?;
-        // A task that comes on two pages keeps the owner by which its choice was read.
+        // A task that appears on two pages keeps the owner under which its allowed miners were read.
         for (position, task) in page.tasks {
             line.tasks.entry(position).or_insert(task);
         }
@@ -95,7 +95,7 @@ async fn search_after(
             let crowd = load_crowd(app, rules).await?.with_chosen(line.chosen.clone());
             let suiting: Vec<_> = line.suiting(miner, app.now()).collect();
             let crowd = with_vote_ratings(app, crowd, &suiting).await?;
-            // If surplus tasks came last here too, one failing task would keep the miner from all older surplus tasks.
+            // If low-priority tasks also came last in a rotation, one failing task would block all older low-priority tasks.
             let tasks = if is_rotating { line.with_ids().collect() } else { line.in_turn() };
             search.found = crowd.choose_behind(backlog, &tasks, miner);
             search.crowd = Some(crowd);

@@ -1,4 +1,4 @@
-//! What a sweep does for tasks without a clock: it makes up for stops, keeps their files, and ends those whose time has come.
+//! The sweep of queued tasks: compensates for downtime, renews files, and ends the tasks that are due.
 
 use std::sync::Arc;
 
@@ -26,15 +26,16 @@ use crate::queue::open_tasks::open_tasks_after;
 use crate::records::ONLY;
 use crate::transaction::{apply_rule, transact_at};
 
-/// Number of tasks that are worked on at the same time.
+/// Number of tasks that are processed concurrently.
 const PARALLEL: usize = 8;
-/// Number of pages of open tasks that one sweep visits. A round goes on in the next.
+/// Maximum number of pages of open tasks that one sweep visits. The next sweep continues the round.
 const PAGES_MAX: usize = 4;
 /// Number of tasks that are read together.
 const TASKS_AT_ONCE: usize = 64;
 
 impl App {
-    /// For the start of a network's only process, before it answers requests or deletes anything that has expired.
+    /// Catches up after downtime. A single-process network calls this at startup, before it serves requests or deletes
+    /// expired data.
     pub async fn resume(&self) -> PortResult<()> {
         let is_on_demand = self.regime.presence_rules().is_some();
         let now = self.now();
@@ -46,7 +47,7 @@ impl App {
         Box::pin(archive_all(self)).await
     }
 
-    /// For a paused network, whose files go on ageing.
+    /// Renews and archives the files of a paused network, because files continue to age during a pause.
     pub async fn preserve_open_tasks(&self) -> PortResult<()> {
         let now = self.now();
         if advance_uptime(self, move |old| old.renewing_if_due(now)).await?.is_some() {
@@ -56,7 +57,7 @@ impl App {
     }
 }
 
-/// Looks at up to `items_max` tasks.
+/// Sweeps the queue, and reviews up to `items_max` tasks.
 pub(crate) async fn sweep_queue(app: &App, items_max: usize) -> PortResult<()> {
     let now = app.now();
     let rules = app.regime.presence_rules();
@@ -74,15 +75,14 @@ pub(crate) async fn sweep_queue(app: &App, items_max: usize) -> PortResult<()> {
         return review_due_tasks(app, items_max, rules).await;
     }
     if !hand_over_to_competition(app).await? && !uptime.was_on_demand_lately(now) {
-        // It expires instead of being deleted, which a sweeper on AWS may not do.
+        // The record is left to expire, because a sweeper on AWS has no permission to delete it.
         let end = move |old: Option<Uptime>| old.map(|old| old.ending(now));
         app.update_record(ONLY, end).await?;
     }
     Ok(())
 }
 
-/// Stores what `change` makes of the record, and goes on with the round that is under way. None for a competition that has no
-/// tasks without a clock.
+/// Applies `change` to the uptime record, and continues the current round. Returns `None` in a competition without queued tasks.
 async fn advance_uptime(
     app: &App,
     change: impl Fn(Uptime) -> Uptime + Send + Sync + 'static,
@@ -105,7 +105,7 @@ async fn advance_uptime(
     Ok(Some(uptime))
 }
 
-/// Returns what is left of the round. A page that is visited twice only makes its tasks wait longer.
+/// Returns the remainder of the round. Visiting a page twice is harmless: its tasks only wait longer.
 async fn visit_page(app: &App, round: Round) -> PortResult<Option<Round>> {
     let page = open_tasks_after(app, round.after, SEARCH_MAX).await?;
     let mut tasks = page.tasks;
@@ -121,7 +121,7 @@ async fn visit_page(app: &App, round: Round) -> PortResult<Option<Round>> {
 async fn visit(app: &App, id: TaskId, task: Task, round: Round) -> PortResult<()> {
     let now = app.now();
     if round.renews && now >= task.created.plus_secs(RENEWED_FROM_SECS) {
-        // What has expired during a stop is still there, and is read as of the time before.
+        // Data that expired during the downtime is still stored, so it is read as of the start of the downtime.
         renew(app, id, &task, round.downtime.map_or(now, |downtime| downtime.since)).await?;
     }
     let Some(downtime) = round.downtime else { return Ok(()) };
@@ -131,7 +131,7 @@ async fn visit(app: &App, id: TaskId, task: Task, round: Round) -> PortResult<()
     .await
 }
 
-/// Reviews the tasks that miners have worked on, those whose wait is over, and those that have a clock.
+/// Reviews the tasks that have made progress, have timed out, or still have a deadline.
 async fn review_due_tasks(app: &App, items_max: usize, rules: &OnDemandRules) -> PortResult<()> {
     let due = app.ports.ledger.due(stored::queued_due_time(app.now()), items_max).await?;
     let task_of = |key: Key| if let Key::Task(id) = key { Some(id) } else { None };
@@ -142,7 +142,7 @@ async fn review_due_tasks(app: &App, items_max: usize, rules: &OnDemandRules) ->
         let owners = some.iter().filter_map(|id| view.task(*id).map(|(_, task)| (*id, task.owner))).collect();
         let mut allowed = ChosenMiners::default();
         load_allowed_miners(app, owners, &mut allowed).await?;
-        // After the tasks, so that it knows the miners that have got them.
+        // The crowd is loaded after the tasks, so that it includes the miners that hold them.
         let crowd = Arc::new(load_crowd(app, rules).await?.with_chosen(allowed));
         for id in some.iter().copied() {
             let Some((_, task)) = view.task(id).filter(|(_, task)| task.state == TaskState::Open) else {

@@ -16,7 +16,7 @@ use crate::ports::{BlobKey, Disposition};
 use crate::scoring::settling::Scorer;
 use crate::transaction::transact;
 
-/// What a scoring message for a settled submission asks for. `Effect` is frozen, so the check has no message of its own.
+/// Handles a scoring message for a settled submission. `Effect` is frozen, so the check has no message type of its own.
 pub(crate) async fn check_source_mesh(
     app: &App,
     task: TaskId,
@@ -28,7 +28,7 @@ pub(crate) async fn check_source_mesh(
     let Some(source_mesh) = all.iter().find(|one| one.hotkey == hotkey && one.is_unchecked()) else {
         return Ok(Disposition::Done);
     };
-    // A submission that has expired during a long stop is still stored.
+    // A submission that expired during a long outage is still stored.
     let as_of = source_mesh.announced.unwrap_or_default();
     let view = app.ports.ledger.read(as_of, LoadSpec::keys([Key::Submission(task, hotkey)])).await?;
     let splat = view.submission(task, &hotkey).and_then(|(_, submission)| submission.blob.clone());
@@ -48,7 +48,7 @@ pub(crate) async fn check_source_mesh(
         }
     };
     let stage = match checked.await {
-        // A repeated message about the splat, before the upload.
+        // The splat's scoring message was redelivered before the mesh was uploaded.
         Err(error) if error.kind == PortErrorKind::NotFound => return Ok(Disposition::Done),
         Err(error) if error.kind == PortErrorKind::Corrupt => {
             MeshStage::Refused("it is too large or damaged".to_owned())

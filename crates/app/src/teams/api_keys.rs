@@ -1,4 +1,4 @@
-//! API keys: who may ask for tasks, and how many.
+//! Creates and authenticates API keys, and enforces their quotas.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,12 +19,11 @@ use crate::App;
 use crate::ports::{PortError, PortErrorKind, PortResult, QuotaWindow};
 use crate::transaction::transact;
 
-/// How long a valid key is cached, in milliseconds. Other processes may accept a revoked key, or a moved one
-/// in its former team, for that long.
+/// How long a valid key is cached. For this long, other processes may accept a revoked key, or use a moved key's former team.
 pub(crate) const CACHE_MS: u64 = 5_000;
 /// Maximum number of entries in each cache of [`KeyCache`].
 const CACHE_MAX: usize = 10_000;
-/// Number of a key's first characters that are stored in plain text, to recognise it by.
+/// Number of leading characters of a key that are stored in plain text to identify the key.
 pub(crate) const PREFIX_CHARS: usize = 8;
 /// Maximum length of the name of a key's owner, in characters.
 pub const OWNER_CHARS_MAX: usize = 128;
@@ -43,7 +42,7 @@ impl std::fmt::Debug for KeySecret {
     }
 }
 
-/// A caller, and until when that holds without another look.
+/// An authenticated caller, and the time at which its key must be checked again.
 #[derive(Clone, Debug)]
 pub struct CheckedCaller {
     pub caller: Caller,
@@ -77,7 +76,7 @@ impl std::fmt::Debug for NewKey {
 /// Why a key was not created.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum AddKeyError {
-    /// The owner's name could forge a line of a list, or make a terminal show something else.
+    /// The owner's name has a character that could forge a line in a list or alter a terminal's output.
     #[error(
         "owner has U+{:04X} as its character {place}: leave out line breaks, control characters and marks that turn the \
          text's direction",
@@ -86,14 +85,13 @@ pub enum AddKeyError {
     Owner {
         /// The first such character.
         character: char,
-        /// Its place in the name, counted from 1.
+        /// The character's position in the name, from 1.
         place: usize,
     },
     #[error(transparent)]
     Port(#[from] PortError),
 }
 
-/// An entry in the list of keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyRow {
     pub hash: KeyHash,
@@ -104,7 +102,7 @@ pub struct KeyRow {
 pub(crate) struct KeyCache {
     secret: KeySecret,
     known: Mutex<BTreeMap<KeyHash, CheckedCaller>>,
-    /// Quota periods known to be used up. They stay used up until they end.
+    /// The quota periods that are known to be exhausted. A period stays exhausted until it ends.
     used_up: Mutex<BTreeSet<QuotaWindow>>,
 }
 
@@ -117,7 +115,7 @@ impl KeyCache {
         KeyHash(*blake3::keyed_hash(&self.secret.0, text.as_bytes()).as_bytes())
     }
 
-    /// What names an API key's requests with this `Idempotency-Key`: a UUID of version 8, as it has no time in it.
+    /// Derives a request's id from its account and idempotency key. The id contains no time, so it is a version 8 UUID.
     pub(crate) fn request_name(&self, owner: &KeyHash, name: &str) -> RequestName {
         let mut hasher = blake3::Hasher::new_keyed(&self.secret.0);
         hasher.update(b"task").update(&owner.0).update(name.as_bytes());
@@ -126,14 +124,14 @@ impl KeyCache {
         RequestName(uuid(u128::from_be_bytes(bits), 8))
     }
 
-    /// The secret of an API key's webhooks, in the form of the specification.
+    /// The signing secret of an API key's webhooks, in the Standard Webhooks format.
     pub(crate) fn webhook_secret(&self, owner: &KeyHash) -> String {
         let mut hasher = blake3::Hasher::new_keyed(&self.secret.0);
         hasher.update(b"webhook").update(&owner.0);
         format!("whsec_{}", STANDARD.encode(hasher.finalize().as_bytes()))
     }
 
-    /// A UUID that begins with these 32 bits, which are its stored prefix. The rest follows from them and the secret.
+    /// A UUID whose first 32 bits are the stored prefix. The other bits are derived from the prefix and the secret.
     fn recoverable_text(&self, prefix: u32) -> String {
         let mut hasher = blake3::Hasher::new_derive_key("sn17 recoverable API key");
         hasher.update(&self.secret.0).update(&prefix.to_be_bytes());
@@ -173,7 +171,7 @@ impl KeyCache {
 }
 
 impl App {
-    /// Finds the caller that an API key belongs to. None if the key is unknown or revoked.
+    /// Finds the caller that an API key belongs to. `None` if the key is unknown or revoked.
     pub async fn authenticate(&self, text: &str) -> PortResult<Option<Caller>> {
         let now = self.now();
         let is_lowercase = !text.bytes().any(|byte| byte.is_ascii_uppercase());
@@ -182,7 +180,8 @@ impl App {
         Ok(valid_key(self, hash, now).await?.map(|checked| checked.caller))
     }
 
-    /// The caller in the team that it has by now; none once its key has been revoked. For requests that take long.
+    /// Authenticates the caller again during a long request. Returns the caller with its current team, or `None` if its
+    /// key is revoked.
     pub async fn check_again(&self, caller: &Caller) -> PortResult<Option<CheckedCaller>> {
         valid_key(self, caller.hash, self.now()).await
     }
@@ -190,20 +189,21 @@ impl App {
     /// Creates a key for `owner`.
     ///
     /// # Errors
-    /// See [`AddKeyError`]. Keys of earlier releases may have names that are refused now; they stay valid.
+    ///
+    /// See [`AddKeyError`]. A key from an earlier release stays valid even if its owner's name would now be rejected.
     pub async fn add_key(&self, owner: &str, limits: KeyLimits) -> Result<NewKey, AddKeyError> {
         check_owner(owner)?;
         Ok(store_key(self, random_key(self), owner, limits, None).await?)
     }
 
-    /// Creates a key that [`App::recover_key`] can tell again, wherever the store and its secret are. Its beginning is random, so
-    /// no later call brings a revoked key back.
+    /// Creates a key that [`App::recover_key`] can reconstruct from the store and the secret. The prefix is random, so a
+    /// later call does not recreate a revoked key.
     pub async fn add_recoverable_key(&self, owner: &str, limits: KeyLimits) -> Result<NewKey, AddKeyError> {
         check_owner(owner)?;
         Ok(store_key(self, recoverable_key(self), owner, limits, None).await?)
     }
 
-    /// The text of a key that [`App::add_recoverable_key`] has made. None for any other key.
+    /// The text of a key that [`App::add_recoverable_key`] created. `None` for any other key.
     pub fn recover_key(&self, row: &KeyRow) -> Option<String> {
         let prefix = u32::from_str_radix(&row.key.prefix, 16).ok()?;
         let text = self.keys.recoverable_text(prefix);
@@ -222,7 +222,7 @@ impl App {
         Ok(keys)
     }
 
-    /// What the caller's key may do, and how much of that it has done.
+    /// The quotas of the caller's key, and their current usage.
     pub async fn usage(&self, caller: &Caller) -> PortResult<Usage> {
         let now = self.now();
         let mut limits = Vec::new();
@@ -247,7 +247,7 @@ impl App {
     }
 }
 
-/// A slow upload or a batch may outlast the move of its key. Its task would go to a library that the key has left.
+/// Fails if the key has changed its team, as can happen during a slow upload or a batch. The task would go to the former owner.
 pub(crate) async fn check_not_moved(app: &App, caller: &Caller) -> PortResult<()> {
     if app.check_again(caller).await?.is_some_and(|checked| checked.caller.task_owner != caller.task_owner) {
         return Err(PortError::new(PortErrorKind::Conflict, "a key has changed its team during a request"));
@@ -261,7 +261,7 @@ async fn valid_key(app: &App, hash: KeyHash, now: UnixMs) -> PortResult<Option<C
     }
     let Some(key) = stored_key(app, hash, now).await? else { return Ok(None) };
     let membership = app.record(&keys::membership(hash).id).await?.unwrap_or(Membership::alone(hash));
-    // It may have been revoked between the two reads.
+    // The key may have been revoked between the two reads.
     if membership.revoked.is_some() {
         return Ok(None);
     }
@@ -309,8 +309,8 @@ pub(crate) fn quota_wait(app: &App, caller: &Caller, now: UnixMs) -> Option<u64>
     used_up.map(|(window, _)| secs_left(&window, now)).max()
 }
 
-/// Counts a task towards its key's turn (TK-2). Returns false if the key has asked for too many lately: the task
-/// is then assigned only when no other one waits.
+/// Counts a task towards its key's turn (TK-2). Returns false if the key has requested too many tasks recently. The task
+/// then has low priority, and is assigned only when no other task waits.
 pub(crate) async fn take_turn(app: &App, caller: &Caller, now: UnixMs) -> PortResult<bool> {
     let rules = app.policy.tasks;
     if rules.turn_tasks == 0 {
@@ -321,11 +321,11 @@ pub(crate) async fn take_turn(app: &App, caller: &Caller, now: UnixMs) -> PortRe
     app.ports.ledger.bump(&window, now, rules.turn_tasks).await
 }
 
-/// Counts one task against the caller's quotas. Returns the seconds to wait if one of them is used up.
+/// Counts one task against the caller's quotas. Returns the seconds to wait if a quota is exhausted.
 ///
-/// The hour is counted before the day. If the day is used up, the hour has lost one unit; but that hour is over
-/// when the day is, so the caller misses nothing. In the other order, requests refused by the hourly quota would
-/// use up the day.
+/// The hourly quota is charged first. If the daily quota is exhausted, one hourly unit is wasted, but the hour ends no
+/// later than the day, so the caller loses nothing. In the opposite order, requests that the hourly quota rejects would
+/// exhaust the daily quota.
 pub(crate) async fn charge_quota(app: &App, caller: &Caller, now: UnixMs) -> PortResult<Option<u64>> {
     if let Some(secs) = quota_wait(app, caller, now) {
         return Ok(Some(secs));
@@ -346,7 +346,7 @@ pub(crate) fn check_owner(name: &str) -> Result<(), AddKeyError> {
     }
 }
 
-/// The caller's current quota periods, hourly and daily, with their limits. None for an unlimited one.
+/// The caller's current hourly and daily quota periods, with their limits. `None` for an unlimited period.
 fn quotas(caller: &Caller, now: UnixMs) -> [Option<(QuotaWindow, u32)>; 2] {
     [(3600_u32, caller.key.hourly), (86_400, caller.key.daily)].map(|(period_secs, limit)| {
         let number = now.secs() / u64::from(period_secs);
@@ -359,7 +359,7 @@ fn secs_left(window: &QuotaWindow, now: UnixMs) -> u64 {
     ends.saturating_sub(now.secs()).max(1)
 }
 
-/// A UUID of these bits and this version (RFC 9562).
+/// Sets the version and variant bits of a UUID (RFC 9562).
 fn uuid(bits: u128, version: u8) -> TaskId {
     let variant = 0b10 << 62;
     let keep = !(0xf << 76 | 0b11 << 62);

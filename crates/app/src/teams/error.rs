@@ -1,11 +1,11 @@
-//! Why the operator's change of a key is refused.
+//! Why the operator's change to an API key is rejected.
 
 use crate::AddKeyError;
 use crate::ports::PortError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
-    /// With the sentence that says what a name or a number may be.
+    /// A name or number is invalid. The message states the valid values.
     #[error("{0}")]
     Invalid(String),
     #[error("no key begins so: give a whole key, or the eight characters that `sn17 keys list` shows")]

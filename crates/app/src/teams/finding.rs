@@ -1,4 +1,4 @@
-//! Finds the key that the operator names, whole or by its prefix, valid or revoked.
+//! Looks up valid and revoked API keys by their full text or prefix, and the owners of their tasks.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use crate::teams::api_keys::{PREFIX_CHARS, key_of_membership};
 use crate::transaction::transact;
 use crate::{App, records};
 
-/// The hash of a whole key, or of the only key with this prefix.
+/// The hash of a full key, or of the only key with this prefix.
 pub(super) async fn find_hash(app: &App, named: &str) -> Result<KeyHash, KeyError> {
     let named = named.trim().to_ascii_lowercase();
     let mut hashes = hashes_named(app, &named).await?;
@@ -38,7 +38,7 @@ pub(super) async fn find_valid_key(app: &App, named: &str) -> Result<FoundKey, K
     Ok(found)
 }
 
-/// The hash of a whole key, or those of the valid keys with a prefix. `named` is in lower case.
+/// The hash of a full key, or the hashes of the valid keys with a prefix. `named` must be in lower case.
 pub(super) async fn hashes_named(app: &App, named: &str) -> PortResult<Vec<KeyHash>> {
     if named.len() > PREFIX_CHARS {
         return Ok(vec![app.keys.hash(named)]);
@@ -47,7 +47,7 @@ pub(super) async fn hashes_named(app: &App, named: &str) -> PortResult<Vec<KeyHa
     Ok(rows.iter().filter(|row| row.key.prefix == named).map(|row| row.hash).collect())
 }
 
-/// The records of valid and revoked keys.
+/// The memberships of both valid and revoked keys.
 pub(super) async fn all_memberships(app: &App) -> PortResult<BTreeMap<KeyHash, Membership>> {
     let all = records::list::<Membership>(&*app.ports.ledger, app.now()).await?;
     Ok(all.into_iter().filter_map(|(id, membership)| Some((key_of_membership(&id)?, membership))).collect())

@@ -1,4 +1,4 @@
-//! Login links. Each makes one key of a team, when it is used.
+//! Single-use login links. Using a link creates an API key in a team.
 
 use std::net::SocketAddr;
 
@@ -14,12 +14,12 @@ use crate::teams::names::find_or_make_team;
 use crate::transaction::transact;
 use crate::{App, OWNER_CHARS_MAX, records, sha256};
 
-/// The longest life of a link: 30 days.
+/// Maximum lifetime of a link: 30 days.
 pub const LINK_SECS_MAX: u64 = 30 * 24 * 3600;
-/// No API key begins so, since those are hexadecimal.
+/// No API key has this prefix, because API keys are hexadecimal.
 pub const LINK_ID_START: &str = "link-";
 
-/// What the operator lists and revokes a link by. It tells nothing of the token.
+/// The id by which the operator lists and revokes a link. The id does not reveal the token.
 pub fn link_id(token: &str) -> String {
     let [a, b, c, d, ..] = sha256(token.as_bytes());
     format!("{LINK_ID_START}{:08x}", u32::from_be_bytes([a, b, c, d]))
@@ -32,22 +32,22 @@ pub struct LinkRequest {
     pub owner: String,
     pub team: String,
     pub valid_secs: u64,
-    /// See [`KeyLimits`].
+    /// See [`KeyLimits`](crate::KeyLimits).
     pub hourly: Option<u32>,
     pub daily: Option<u32>,
 }
 
-/// Its answer.
+/// The response of `POST /admin/keys/invite`.
 #[derive(Serialize, Deserialize)]
 #[expect(missing_debug_implementations, reason = "it holds a secret")]
 pub struct NewLink {
     pub id: String,
-    /// 32 hexadecimal digits, which are stored nowhere.
+    /// 32 hexadecimal digits. Only the token's hash is stored.
     pub token: String,
     pub team: String,
-    /// The host's public address, if it knows one.
+    /// The host's public URL, if known.
     pub url: Option<String>,
-    /// Where the host listens, if it does so itself.
+    /// The host's socket address, if the host has its own listener.
     pub listen: Option<SocketAddr>,
 }
 
@@ -60,7 +60,7 @@ pub struct OpenLink {
     pub expires_in_secs: u64,
 }
 
-/// The key that a link has made.
+/// The API key that a login link created.
 #[expect(missing_debug_implementations, reason = "it holds an API key")]
 pub struct LoggedIn {
     pub key: String,
@@ -99,7 +99,7 @@ impl App {
         Ok(NewLink { id, token, team, url: None, listen: None })
     }
 
-    /// Uses a link up and makes its key, in one commit.
+    /// Marks a link as used and creates its API key, in one commit.
     pub async fn log_in(&self, token: &str) -> PortResult<Result<LoggedIn, LoginError>> {
         let key = random_key(self);
         let identity = key.identity();
@@ -114,7 +114,7 @@ impl App {
     }
 }
 
-/// False unless the link could still be used.
+/// Returns false if the link is unknown, expired or used.
 pub(super) async fn revoke_link(app: &App, id: String) -> PortResult<bool> {
     if id.len() > records::ID_BYTES_MAX {
         return Ok(false);

@@ -14,7 +14,7 @@ use crate::teams::links::open_links;
 use crate::teams::names::all_teams;
 use crate::{App, KeyRow};
 
-/// Number of revoked keys, the latest first, whose tasks a list looks for. Each takes a call to the store.
+/// Maximum number of recently revoked keys that a list checks for tasks. Each key takes one call to the store.
 const REVOKED_KEYS_MAX: usize = 100;
 
 /// A row of `GET /admin/keys`.
@@ -28,12 +28,12 @@ pub struct ListedKey {
     pub daily: Option<u32>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub team: Option<String>,
-    /// With that of the keys which it has replaced.
+    /// Includes the cost of the keys that this key replaced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cost: Option<Cost>,
 }
 
-/// The answer of `GET /admin/teams`.
+/// The response of `GET /admin/teams`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct TeamList {
     pub teams: Vec<ListedTeam>,
@@ -44,7 +44,7 @@ pub struct TeamList {
 #[derive(Debug, Serialize, Deserialize)]
 pub struct ListedTeam {
     pub name: String,
-    /// Number of its valid keys.
+    /// Number of valid keys in the team.
     pub keys: usize,
 }
 
@@ -87,7 +87,7 @@ impl App {
         }
 
         for team in all_teams(self).await? {
-            let keys = owners_of_valid_keys.iter().filter(|library| **library == team.library).count();
+            let keys = owners_of_valid_keys.iter().filter(|owner| **owner == team.library).count();
             if keys == 0 && has_tasks(self, team.library).await? {
                 list.unreachable.push(Unreachable::Team { name: team.name.clone() });
             }

@@ -1,7 +1,8 @@
-//! Moves a key into a team or out of it, and then its private tasks, a page at a time.
+//! Moves an API key into or out of a team, and then moves its private tasks one page at a time.
 //!
-//! The tasks follow only when every process knows the key's new team. A process with the old one in its cache would not find a
-//! moved task, and would add further private ones. Meanwhile the key [sees](crate::Caller::sees) both kinds.
+//! The tasks move only after every process knows the key's new team. A process with a stale cache would not find a moved
+//! task, and would create more private tasks. Meanwhile the key [sees](crate::Caller::sees) both its private tasks and
+//! the team's tasks.
 
 use serde::{Deserialize, Serialize};
 use sn17_core::index::OpenPosition;
@@ -29,26 +30,26 @@ const LAST_TASK_MS: u64 = 2_000;
 #[serde(deny_unknown_fields)]
 #[expect(missing_debug_implementations, reason = "it may hold an API key")]
 pub struct KeyMove {
-    /// Whole, or its prefix.
+    /// The full key or its prefix.
     pub key: String,
-    /// `null` takes the key out of its team. It cannot be left out.
+    /// Required. `null` removes the key from its team.
     #[serde(deserialize_with = "Option::deserialize")]
     pub team: Option<String>,
-    /// Confirms that an unknown name is no slip.
+    /// Confirms that an unknown team name is not a typo.
     #[serde(default)]
     pub new_team: bool,
 }
 
-/// Its answer.
+/// The response of `POST /admin/keys/move`.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct MovedKey {
     pub prefix: String,
     pub team: Option<String>,
     /// The team that the key has left.
     pub left: Option<String>,
-    /// What it was the last key to.
+    /// The former team's tasks, if this key was the team's last valid key.
     pub unreachable: Option<Unreachable>,
-    /// How long to wait before its private tasks are moved.
+    /// How long to wait before moving the key's private tasks.
     pub wait_ms: u64,
 }
 
@@ -58,21 +59,21 @@ pub struct MovedKey {
 #[expect(missing_debug_implementations, reason = "it may hold an API key")]
 pub struct TaskMove {
     pub key: String,
-    /// The `next` of the last answer.
+    /// The `next` field of the previous response.
     pub cursor: Option<OpenPosition>,
 }
 
-/// Its answer.
+/// The response of `POST /admin/keys/move-tasks`.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct MovedTasks {
     /// Number of tasks that this call has moved.
     pub tasks: usize,
-    /// None after the last page.
+    /// `None` after the last page.
     pub next: Option<OpenPosition>,
 }
 
 impl App {
-    /// Changes a key's team, and no task. It is safe to repeat.
+    /// Changes a key's team without moving any task. Safe to repeat.
     pub async fn move_key(&self, request: &KeyMove) -> Result<MovedKey, KeyError> {
         let found = find_valid_key(self, &request.key).await?;
         let mut team = None;
@@ -104,7 +105,7 @@ impl App {
         })
     }
 
-    /// Gives the next page of a key's private tasks to its team, if it has one. It is safe to repeat.
+    /// Moves the next page of a key's private tasks to the key's team, if there is a team. Safe to repeat.
     pub async fn move_tasks(&self, request: &TaskMove) -> Result<MovedTasks, KeyError> {
         let found = find_valid_key(self, &request.key).await?;
         let mut moved = MovedTasks::default();
@@ -123,7 +124,7 @@ impl App {
     }
 }
 
-/// A misspelt name would part the key's tasks from their real team for good.
+/// Guards against a misspelt name, which would permanently move the key's tasks to the wrong team.
 async fn check_team_is_meant(app: &App, name: &str, key: &FoundKey) -> Result<(), KeyError> {
     let name = read_team_name(name).map_err(KeyError::Invalid)?;
     let teams = all_teams(app).await?;

@@ -1,4 +1,4 @@
-//! Teams by their names. A team begins when it is first named.
+//! Validates team names and finds teams by name. A team is created when its name is first used.
 
 use sn17_core::state::KeyHash;
 use sn17_core::teams::Team;
@@ -12,7 +12,7 @@ use crate::teams::api_keys::{check_owner, random_key, store_key};
 use crate::transaction::transact;
 use crate::{App, KeyLimits, NewKey, records};
 
-/// The error says what a name may be.
+/// Parses a team name. The error describes the valid names.
 pub fn read_team_name(text: &str) -> Result<String, String> {
     read_name(text).map_err(|_| {
         format!(

@@ -1,4 +1,4 @@
-//! Revokes and replaces keys. Neither touches a task, so a new key can always reach what the old one had.
+//! Revokes and replaces API keys. Neither operation changes a task, so a new key can always access the old key's tasks.
 
 use serde::{Deserialize, Serialize};
 use sn17_core::teams::{Membership, Team};
@@ -14,27 +14,27 @@ use crate::teams::finding::{all_memberships, find_hash, has_tasks, hashes_named,
 use crate::teams::links::revoke_link;
 use crate::transaction::transact;
 
-/// Tasks that no valid key sees.
+/// Tasks that no valid key can access.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "of", rename_all = "snake_case")]
 pub enum Unreachable {
-    /// Any new key of this team reaches them.
+    /// Any new key in this team restores access.
     Team { name: String },
-    /// The replacement of this revoked key reaches them.
+    /// Replacing this revoked key restores access.
     Key { prefix: String, owner: String },
 }
 
-/// The answer of `DELETE /admin/keys/{prefix}`.
+/// The response of `DELETE /admin/keys/{prefix}`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Revoked {
     /// Number of keys or login links.
     pub revoked: usize,
-    /// What these were the last keys to.
+    /// The tasks that only the revoked keys could access.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreachable: Vec<Unreachable>,
 }
 
-/// The answer of `POST /admin/keys/replace`.
+/// The response of `POST /admin/keys/replace`.
 #[derive(Serialize, Deserialize)]
 #[expect(missing_debug_implementations, reason = "it holds an API key")]
 pub struct Replacement {
@@ -45,7 +45,7 @@ pub struct Replacement {
 }
 
 impl App {
-    /// Revokes a whole key, the keys with a prefix, or the login link with an id.
+    /// Revokes an API key by its full text, all keys with a prefix, or a login link by its id.
     pub async fn revoke_keys(&self, named: &str) -> PortResult<Revoked> {
         let named = named.to_ascii_lowercase();
         let mut answer = Revoked::default();
@@ -70,7 +70,8 @@ impl App {
         Ok(answer)
     }
 
-    /// Makes a key with the owner, limits, team and tasks of another, which is revoked in the same commit unless it was before.
+    /// Creates a key with the owner, limits, team and tasks of an old key. The same commit revokes the old key if it is
+    /// still valid.
     pub async fn replace_key(&self, named: &str) -> Result<Replacement, KeyError> {
         let hash = find_hash(self, named).await?;
         let recoverable = recoverable_key(self);
@@ -80,7 +81,7 @@ impl App {
                 Ok(old) => old,
                 Err(error) => return Ok(Err(error)),
             };
-            // `serve` must find its user's key again at the next start.
+            // `serve` must be able to recover the operator's key at the next start.
             let new = if old.key.owner == OPERATOR_OWNER { &recoverable } else { &random };
             teams::replace_key(tx, &old, &new.identity())?;
             Ok(Ok(Replacement { key: new.text.clone(), owner: old.key.owner, replaces: old.key.prefix }))
@@ -91,7 +92,7 @@ impl App {
     }
 }
 
-/// Some if the team has tasks, but no valid key.
+/// Reports a team that has tasks but no valid key.
 pub(super) async fn if_deserted(app: &App, team: &Team) -> PortResult<Option<Unreachable>> {
     let is_member = |key: &Membership| key.revoked.is_none() && key.library() == team.library;
     if all_memberships(app).await?.values().any(is_member) {

@@ -1,4 +1,4 @@
-//! Stores and withdraws a choice. The task's best result, its entry and the tally change in one commit (CH-1).
+//! Casts and withdraws votes. The task's best result, its metadata and the tally change in one commit (CH-1).
 
 use sn17_core::TaskId;
 use sn17_core::choices::{NotChosen, Opinion};
@@ -9,7 +9,7 @@ use crate::transaction::transact;
 use crate::{App, Caller};
 
 impl App {
-    /// Stores the caller's choice in a task that it [owns](App::owns). Does nothing if the task has gone since.
+    /// Stores the caller's vote on a task that the caller [owns](App::owns). Does nothing if the task no longer exists.
     pub async fn vote(
         &self,
         caller: &Caller,
@@ -23,7 +23,7 @@ impl App {
         transact(self, move |tx| votes::cast(tx, &caller, id, ballot)).await
     }
 
-    /// Removes the caller's choice from a task, if it has made one.
+    /// Removes the caller's vote, if there is one.
     pub async fn withdraw_vote(&self, caller: &Caller, id: TaskId) -> PortResult<()> {
         let caller = caller.clone();
         transact(self, move |tx| votes::withdraw(tx, &caller, id)).await

@@ -1,4 +1,4 @@
-//! The leaderboard's uncertainties, people's ratings and head-to-head table.
+//! The leaderboard's margins of error, ratings from votes and head-to-head table.
 
 use std::collections::BTreeMap;
 
@@ -15,10 +15,10 @@ use crate::App;
 use crate::ports::PortResult;
 use crate::votes::load_tally;
 
-/// Number of miners that a row names as level with its own. In a new network all are, and the answer would grow by their square.
+/// Maximum number of tied miners that a row lists. In a new network all miners are tied, so the response would grow quadratically.
 const LEVEL_MAX: usize = 32;
 
-/// What the judge and people say of today's miners. A removed one is not shown, but its games still rate the others.
+/// The ratings of the current miners, from the judge and from votes. A removed miner is hidden, but its comparisons still count.
 pub(crate) struct Opinions<'a> {
     miners: &'a [Standings],
     tally: Tally,
@@ -26,7 +26,7 @@ pub(crate) struct Opinions<'a> {
     certainty: f64,
 }
 
-/// None in a competition.
+/// `None` in a competition.
 pub(crate) async fn opinions_of<'a>(app: &App, miners: &'a [Standings]) -> PortResult<Option<Opinions<'a>>> {
     let Some(certainty) = app.regime.certainty() else { return Ok(None) };
     let tally = load_tally(app).await?;
@@ -60,7 +60,7 @@ impl Opinions<'_> {
         Some(rating)
     }
 
-    /// The order in which the miners get tasks. `performances` are by address.
+    /// The order in which the miners get tasks. `performances` is keyed by SS58 address.
     pub(crate) fn precedence(
         &self,
         performances: &BTreeMap<String, Performance>,

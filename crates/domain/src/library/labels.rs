@@ -8,9 +8,9 @@ use crate::transaction::{Decision, Transaction};
 /// A client's change of a task's labels.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LabelChange {
-    /// None leaves the name as it is, and an empty one removes it.
+    /// `None` leaves the name unchanged. An empty string removes the name.
     pub name: Option<String>,
-    /// None leaves the tags as they are.
+    /// `None` leaves the tags unchanged.
     pub tags: Option<Vec<String>>,
 }
 

@@ -6,7 +6,7 @@ use sn17_core::library::Library;
 use crate::stored::keys;
 use crate::transaction::{Decision, Transaction};
 
-/// The body of `PUT /admin/library`. What it leaves out stays as it is.
+/// The body of `PUT /admin/library`. An omitted field leaves its setting unchanged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct LibraryChange {

@@ -22,9 +22,9 @@ pub struct AcceptedRequest {
     pub task: NewTask,
     /// The hash of the request's idempotency key.
     pub idempotency_key: Option<RequestName>,
-    /// The number of results that the client asked for.
+    /// The requested number of results.
     pub results: Option<u8>,
-    /// The queue timeout that the client asked for.
+    /// The requested queue timeout.
     pub queue_secs: Option<u64>,
     pub priority: Priority,
     pub is_for_library: bool,
@@ -113,7 +113,7 @@ fn copies_for(requested: Option<u8>, policy: &Policy) -> u8 {
     requested.map_or(policy.tasks.copies, |results| results.clamp(1, policy.tasks.copies))
 }
 
-/// Whether two prompts are the same text, or the same image, though it may be in two blobs.
+/// Compares images by content, because each request stores its image in a separate blob.
 fn is_same_prompt(one: &Prompt, other: &Prompt) -> bool {
     match (one, other) {
         (Prompt::Image { sha256: one, .. }, Prompt::Image { sha256: other, .. }) => one == other,
@@ -121,7 +121,7 @@ fn is_same_prompt(one: &Prompt, other: &Prompt) -> bool {
     }
 }
 
-/// What makes two webhooks the same. Their secrets differ if the API key has been replaced.
+/// Webhooks are compared by URL, because their secrets differ after the API key is replaced.
 fn webhook_url(webhook: Option<&Webhook>) -> Option<&str> {
     Some(&webhook?.url)
 }

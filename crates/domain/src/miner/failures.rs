@@ -13,7 +13,7 @@ use sn17_core::policy::OnDemandRules;
 use sn17_core::scoring::PromptKind;
 use sn17_core::{TaskId, UnixMs};
 
-/// A run with so many different tasks is an outage, which costs no rating.
+/// A run with this many different tasks is an outage, which does not lower the rating.
 const OUTAGE_TASKS: usize = 3;
 /// A rejected request needs only one retry to rule out an outage.
 const REJECTED_TRIES_MAX: u32 = 2;
@@ -47,18 +47,17 @@ struct Suspect {
     awaits_evidence: bool,
 }
 
-/// How far a failing miner has come on its way through the queue.
+/// A failing miner's position in its rotation through the queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Rotation {
     after: OpenPosition,
-    /// The miner takes tasks from the head of the queue until the next failure, and then continues behind `after`.
+    /// The miner takes tasks from the head of the queue until the next failure, and then resumes from `after`.
     is_suspended: bool,
 }
 
 /// A task whose accepted results beat the miner, unless the miner still delivers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PendingLoss {
-    /// The task.
     pub task: TaskId,
     /// Number of the task's results that are rated. Results are only ever appended.
     pub rated_results: usize,
@@ -69,25 +68,24 @@ pub struct PendingLoss {
 /// A failure as a miner reports it.
 #[derive(Clone, Copy, Debug)]
 pub struct Failure {
-    /// The task's place in the queue.
+    /// The task's position in the queue.
     pub position: OpenPosition,
-    /// The task's kind.
     pub kind: PromptKind,
     /// Whether the generator rejected the request, as opposed to crashing or hanging.
     pub is_rejection: bool,
 }
 
-/// What becomes of a task that a generator has failed on.
+/// Whether the generator or the task is to blame for a failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Blame {
-    /// It goes back into the queue, also for this miner.
+    /// The task returns to the queue, and this miner may retry the task.
     Generator,
     /// The task is not retried on this miner.
     Task,
 }
 
 impl FailureHistory {
-    /// Notes a failure, and updates the task's `strikes`.
+    /// Records a failure, and updates the task's `strikes`.
     pub fn note_failure(&mut self, failure: Failure, strikes: &mut Strikes, rules: &OnDemandRules) -> Blame {
         let task = failure.position.task;
         self.newest_failed = self.newest_failed.max(Some(task));
@@ -117,7 +115,7 @@ impl FailureHistory {
         Blame::Task
     }
 
-    /// Notes that the miner has finished a task. Any loss is then rated as a [forfeit](sn17_core::on_demand::forfeit).
+    /// Records that the miner has finished a task. Any loss is then rated as a [forfeit](sn17_core::on_demand::forfeit).
     pub fn note_finished(&mut self, task: TaskId) {
         self.pending_losses.retain(|loss| loss.task != task);
         for suspect in self.texts.tasks.iter_mut().chain(&mut self.images.tasks) {
@@ -125,7 +123,7 @@ impl FailureHistory {
         }
     }
 
-    /// Notes that the generator has made an object for a task. The miner goes back to the head of the queue, to retry the suspects.
+    /// Records that the generator has made an object for a task. The miner returns to the head of the queue to retry the suspects.
     pub fn note_object(&mut self, kind: PromptKind) {
         let has_suspects = !self.run_mut(kind).tasks.is_empty();
         self.note_working(kind);
@@ -154,7 +152,7 @@ impl FailureHistory {
         Some(task) <= self.newest_failed
     }
 
-    /// While the generator fails, its miner first looks for a task behind this place in line.
+    /// While the generator fails, the miner first searches for a task after this queue position.
     pub fn last_failure(&self) -> Option<OpenPosition> {
         self.rotation.filter(|rotation| !rotation.is_suspended).map(|rotation| rotation.after)
     }

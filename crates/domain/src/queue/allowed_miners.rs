@@ -12,10 +12,10 @@ use sn17_wire::ss58;
 use crate::audience::Audience;
 use crate::miner::status::MinerStatus;
 
-/// Number of miners that a refusal names.
+/// Maximum number of miners that an error message suggests.
 const LISTED_MAX: usize = 20;
 
-/// The miner with this name or address. Case matters only if it tells two names apart.
+/// The miner with this name or SS58 address. Case matters only if two names differ in nothing else.
 pub fn find_miner<'a>(miners: &'a [Maker], wanted: &str) -> Option<&'a Maker> {
     if let Ok(hotkey) = ss58::decode(wanted) {
         return miners.iter().find(|miner| miner.hotkey == hotkey);

@@ -30,7 +30,7 @@ pub struct TaskMetadata {
     /// `None` while nobody has voted.
     #[serde(default, rename = "choices", skip_serializing_if = "Option::is_none")]
     pub votes: Option<Choices>,
-    /// The number of results in the request, if the client asked for more than one.
+    /// The number of results in the request, if the client requested more than one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub requested_results: Option<u8>,
     /// The warnings that miners sent with their submissions.
@@ -72,7 +72,7 @@ pub struct MinerWarning {
 pub enum MeshGap {
     /// The network has been waiting for the upload or the check since this time.
     Pending(UnixMs),
-    /// The network refused the mesh for this reason.
+    /// The network rejected the mesh for this reason.
     Refused(String),
 }
 

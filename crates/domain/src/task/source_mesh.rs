@@ -66,7 +66,7 @@ impl SourceMesh {
         self.expiry = self.expiry.max(Expiry::At(until));
     }
 
-    /// None if the mesh is available.
+    /// `None` if the mesh is available.
     pub fn gap(&self) -> Option<MeshGap> {
         match &self.stage {
             MeshStage::Announced | MeshStage::Uploaded => {

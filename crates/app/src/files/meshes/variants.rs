@@ -1,4 +1,4 @@
-//! The blobs of meshes, and the limit on those with a chosen number of triangles, size or origin.
+//! The blob keys of converted meshes, and the limit on mesh variants. A variant has a custom triangle count, size or origin.
 
 use std::collections::BTreeSet;
 
@@ -13,23 +13,23 @@ use crate::ports::{BlobKey, PortResult};
 use crate::records::{self, Record};
 use crate::transaction::transact;
 
-/// Files with choices that are made of one task for its client, and apart from those for all visitors of its shared page.
+/// Maximum number of variants per task: first for the task's client, then for all visitors of its public link together.
 const FILES_MAX: [usize; 2] = [48, 12];
-/// Longer than any store keeps a mesh.
+/// The lifetime of the `Variants` record, which is longer than any store keeps a mesh.
 const NOTED_SECS: u64 = 4 * 24 * 3600;
 
 #[derive(Clone, Copy, Debug)]
 pub struct MeshRequest {
     pub format: MeshFormat,
     pub options: MeshOptions,
-    /// Whether it comes through a shared link.
+    /// Whether the request comes through a public link.
     pub is_public: bool,
 }
 
-/// The names of a task's blobs with choices.
+/// The blob names of a task's mesh variants.
 #[derive(Default, Serialize, Deserialize)]
 struct Variants {
-    /// As in [`FILES_MAX`].
+    /// Indexed like [`FILES_MAX`].
     files: [BTreeSet<String>; 2],
     surfaces: BTreeSet<String>,
     until: Option<UnixMs>,
@@ -52,10 +52,10 @@ impl MeshRequest {
         Self { format, options: MeshOptions::DEFAULT, is_public: false }
     }
 
-    /// The blob is empty if the result has no surface, so that this is found out once.
+    /// An empty blob records that the result has no surface, so that the conversion is not repeated.
     pub fn file_key(self, task: TaskId, hotkey: Hotkey) -> BlobKey {
-        let (MeshOptions { triangles, size_mm, on_base, .. }, extension) =
-            (self.options, self.format.ending());
+        let MeshOptions { triangles, size_mm, on_base, .. } = self.options;
+        let extension = self.format.ending();
         if self.options == MeshOptions::DEFAULT {
             return key(task, hotkey, extension);
         }
@@ -67,7 +67,7 @@ impl MeshRequest {
     }
 }
 
-/// Counts a file that is about to be made. False if it is one too many.
+/// Counts a variant before it is created. Returns false if the variant would exceed the limit.
 pub(super) async fn count_variant(
     app: &App,
     task: TaskId,
@@ -93,7 +93,7 @@ pub(super) async fn count_variant(
     .await
 }
 
-/// Every blob that the meshes of these miners' results may have.
+/// All possible blobs of the meshes that were converted from these miners' results.
 pub(crate) async fn mesh_blobs(app: &App, task: TaskId, miners: &[Hotkey]) -> PortResult<Vec<BlobKey>> {
     let found = records::read::<Variants>(&*app.ports.ledger, app.now(), &task.to_string()).await?;
     let Variants { files, surfaces, .. } = found.map(|found| found.value).unwrap_or_default();

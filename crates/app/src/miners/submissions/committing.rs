@@ -15,14 +15,14 @@ use crate::ports::PortResult;
 use crate::queue::follow_up::follow_up;
 use crate::transaction::{Committed, commit};
 
-/// What a miner says with a submission.
+/// What a miner reports with a submission.
 #[derive(Clone, Debug, Default)]
 pub struct SubmitNotes {
-    /// The generator's own mesh, if that will follow.
+    /// Set if a source mesh follows the submission.
     pub source_mesh: Option<Announcement>,
     /// Why the submission is empty.
     pub error: Option<String>,
-    /// Its paid calls, if it keeps track of them.
+    /// The paid calls, if the miner counts them.
     pub spent: Option<Spent>,
     /// What was substituted, thinned or dropped.
     pub warnings: Vec<Warning>,
