@@ -15,7 +15,8 @@ use crate::fleet::PROCESSES_MAX;
 use crate::minutes;
 use crate::program::{self, Healthy, ProgramArgs};
 
-/// Run a worker that judges pairs of miners' results from an AWS queue. Environment variables select the queue.
+/// Judge pairs of miners' results for a network on AWS. The duelist reads the pairs from the SQS queue at
+/// `SN17_JUDGING_QUEUE_URL`.
 #[derive(Debug, Parser)]
 #[command(name = "duelist", version, args_conflicts_with_subcommands = true)]
 pub struct Cli {

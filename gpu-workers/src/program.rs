@@ -22,10 +22,12 @@ use crate::heartbeat::{self, Heartbeat};
 /// ([`sn17_aws::settings`]).
 #[derive(Args, Clone, Debug)]
 pub struct ProgramArgs {
-    /// The grace period after SIGTERM, in seconds. Jobs that do not finish in time return to the queue.
+    /// Seconds to wait for running jobs after this program receives SIGTERM. Jobs that do not finish in time return to
+    /// the queue.
     #[arg(long, default_value_t = DRAIN_SECS_DEFAULT, env = "SN17_DRAIN_SECS", value_name = "SECS")]
     drain_secs: u64,
-    /// A file that the worker touches periodically, for the `healthy` command to check.
+    /// A file whose modification time this program updates regularly, to show that the program is alive. The `healthy`
+    /// command checks this file.
     #[arg(long, env = "SN17_HEARTBEAT", value_name = "FILE")]
     heartbeat: Option<PathBuf>,
 }
@@ -33,9 +35,10 @@ pub struct ProgramArgs {
 /// Commands that every worker program has besides working.
 #[derive(Debug, Subcommand)]
 pub enum Healthy {
-    /// Check whether the worker on this machine is alive, and exit with status 0 if so.
+    /// Check whether the scorer or duelist on this machine is alive, and exit with status 0 if so.
     Healthy {
-        /// The worker's heartbeat file.
+        /// The file that you passed as --heartbeat when you started the scorer or duelist. The check passes if that
+        /// program has updated the file recently.
         #[arg(long, env = "SN17_HEARTBEAT", value_name = "FILE")]
         heartbeat: PathBuf,
     },

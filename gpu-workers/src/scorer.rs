@@ -24,7 +24,8 @@ use crate::timed::Timed;
 /// Maximum number of submissions in flight per process. Each stage handles one; more would only wait in memory.
 const IN_FLIGHT_MAX: u16 = 8;
 
-/// Run a worker that scores miners' submissions from an AWS queue. Environment variables select the queue.
+/// Score miners' submissions for a network on AWS. The scorer reads the submissions from the SQS queue at
+/// `SN17_SCORING_QUEUE_URL`.
 #[derive(Debug, Parser)]
 #[command(name = "scorer", version, args_conflicts_with_subcommands = true)]
 pub struct Cli {
@@ -38,14 +39,15 @@ pub struct Cli {
 enum Command {
     #[command(flatten)]
     Healthy(Healthy),
-    /// Download the open scoring models in advance, for example while building a container image.
+    /// Download the openly licensed scoring models in advance, for example while building a container image.
     GetModels {
-        /// The model version to download. The newest version is built from the files of `open-1`, so `open-1` is
-        /// installed too.
+        /// The version of the scoring models to download. `open` selects the newest version. The newest version is
+        /// built from the files of `open-1`, so the command also installs `open-1`.
         #[arg(value_parser = version_parser(), default_value = "open")]
         set: Version,
     },
-    /// Run as a Lambda function that handles the scoring and judging queues, with models from S3.
+    /// Run as an AWS Lambda function that scores submissions and judges results. The function loads the scoring models
+    /// from S3.
     Function(Box<FunctionArgs>),
     /// Score splats for the process that started this one, over standard input and output.
     #[command(hide = true)]
@@ -93,19 +95,20 @@ pub struct ScorerArgs {
         value_parser = clap::value_parser!(u16).range(1..=i64::from(PROCESSES_MAX)),
     )]
     processes: u16,
-    /// The number of submissions that each process handles concurrently, so that downloading, rendering and inference
-    /// overlap.
+    /// The number of submissions that each scoring process handles concurrently. A process can then download one
+    /// submission while it renders or scores another.
     #[arg(
         long, default_value_t = 4, env = "SN17_IN_FLIGHT",
         value_parser = clap::value_parser!(u16).range(1..=i64::from(IN_FLIGHT_MAX)),
     )]
     in_flight: u16,
-    /// The scoring models to use: `open`, `open-1` to `open-4`, `original`, `synthetic` or a folder. The open set is
-    /// downloaded unless the container image includes it [default: open].
+    /// The scoring models to use. Accepts a folder, `open-1` to `open-4` (versions of the openly licensed models),
+    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects the version set by --open-version. The
+    /// scorer downloads the openly licensed models if its container image lacks them [default: open].
     #[arg(long, env = "SN17_MODELS", value_name = "SET|DIR")]
     models: Option<Choice>,
-    /// The version that `--models open` selects. The value `open` means the version that the network already uses, or
-    /// else `open-4`.
+    /// The version of the scoring models to use with `--models open`, such as `open-3`. By default (`open`), an
+    /// existing network keeps its version, and a new network uses `open-4`.
     #[arg(long, env = "SN17_OPEN_VERSION", value_name = "SET", value_parser = version_parser(), default_value = "open")]
     open_version: Version,
     #[command(flatten)]

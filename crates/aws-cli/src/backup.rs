@@ -35,19 +35,20 @@ use crate::table::Table;
 
 #[derive(Args, Debug)]
 pub(crate) struct BackupArgs {
-    /// The folder to write the backup to, which must be new or empty. The backup contains the network's secrets, which
-    /// are readable only by your user.
+    /// The folder to write the backup to, which must be new or empty. The backup contains the network's secrets, in
+    /// files that only your user account can read.
     backup: PathBuf,
     #[command(flatten)]
     target: Target,
-    /// Back up this DynamoDB table instead of the stack's table, for example after a point-in-time recovery. Deleted
-    /// files that S3 still retains are copied too.
+    /// Back up this DynamoDB table instead of the stack's table, for example after a point-in-time recovery. The backup
+    /// then includes deleted files, if S3 still has their old versions.
     #[arg(long, value_name = "NAME")]
     table: Option<String>,
-    /// The name of the S3 bucket, to back up a stack that was already deleted.
+    /// The S3 bucket to back up, if the stack has already been deleted. Use the name that `sn17-aws delete` printed.
     #[arg(long, value_name = "NAME", requires_all = ["table", "secret"])]
     bucket: Option<String>,
-    /// The ARN of the secret for API keys, to back up a stack that was already deleted.
+    /// The Secrets Manager secret to back up, if the stack has already been deleted. The network needs this secret to
+    /// verify API keys. Use the ARN that `sn17-aws delete` printed.
     #[arg(long, value_name = "ARN", requires = "bucket")]
     secret: Option<String>,
 }

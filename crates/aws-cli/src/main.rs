@@ -33,11 +33,11 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Create or update a CloudFormation stack, then run a smoke test.
+    /// Create or update a network's CloudFormation stack, then run a smoke test.
     Deploy(DeployArgs),
     /// Print a stack's URL, hotkey and admin key as shell variables, for use with `eval`.
     Env(Target),
-    /// Upload the scoring models to a stack that was deployed manually.
+    /// Upload the scoring models to a stack that was created without `sn17-aws deploy`.
     Models(Target),
     /// Pause a stack: wait for unfinished tasks, then reject all writes and stop scheduled jobs.
     Pause(pause::PauseArgs),
@@ -45,9 +45,10 @@ enum Command {
     Resume(Target),
     /// Back up a stack to a local folder, in the same format as `sn17 backup`.
     Backup(backup::BackupArgs),
-    /// Deploy a new or empty stack and restore a backup into it.
+    /// Restore a backup into a new or empty stack. The command also deploys the stack.
     Restore(restore::RestoreArgs),
-    /// Delete a stack, its redirector and its edge IAM users, then list the resources that remain.
+    /// Delete a stack, then list the AWS resources that remain. The command also deletes the stack's redirector, and
+    /// the IAM users that were created for Cloudflare or Spin.
     Delete(delete::DeleteArgs),
 }
 

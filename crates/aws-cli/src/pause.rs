@@ -26,8 +26,8 @@ const FUNCTIONS: [&str; 2] = ["Gateway", "Miner"];
 pub(crate) struct PauseArgs {
     #[command(flatten)]
     target: Target,
-    /// Seconds to wait for unfinished tasks and duels. Tasks and duels that do not finish in time may expire during the
-    /// pause.
+    /// Seconds to wait for unfinished tasks and duels before pausing. Tasks and duels that do not finish in time may
+    /// expire during the pause.
     #[arg(long, value_name = "SECONDS", default_value_t = WAIT_SECS)]
     wait: u64,
     /// Pause immediately to stop runaway costs. Lambda then rejects every request, including downloads and admin

@@ -68,7 +68,7 @@ enum Command {
     Bench(Box<bench::BenchArgs>),
     /// Manage a network's API keys and teams.
     Keys(keys::KeysArgs),
-    /// Show or set the storage quota and object retention of an on-demand network.
+    /// Show or set an on-demand network's storage quota, and whether objects expire.
     #[command(alias = "library")]
     Storage(library::LibraryArgs),
     /// Show a network's queues, miners and latest scoring results.
@@ -81,7 +81,7 @@ enum Command {
     Restore(backup::RestoreArgs),
     /// Print a policy (a network's rules and limits) as JSON, to copy and edit.
     Policy(policy::PolicyArgs),
-    /// Run the service that signs a validator's requests for `sn17 serve --gateways`.
+    /// Run the signing service that a validator needs to pull other networks' tasks.
     Signer(signer::SignerArgs),
     /// Redirect miners' requests from a fixed IP address to a serverless deployment.
     Redirector(sn17_redirector::RedirectorArgs),

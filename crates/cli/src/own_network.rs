@@ -26,12 +26,12 @@ use identities::Wanted;
 #[derive(Args, Debug)]
 pub(crate) struct NetworkArgs {
     /// Also run a miner for this generator, such as `triposplat:URL`, `meshy` or `builtin:procedural`. May be repeated.
-    /// The network then runs on demand, unless --competition or --policy selects a competition. `sn17 make` works on
-    /// this machine without a login.
+    /// This option makes the network an on-demand network, unless --competition or --policy selects a competition. You
+    /// can then run `sn17 make` on this machine without logging in.
     #[arg(long, value_name = "NAME|URL|COMMAND", conflicts_with = "subtensor")]
     generator: Vec<String>,
-    /// The name of a generator's miner. Pass one --name per --generator, in the same order. A named miner keeps its
-    /// rating when its --generator value changes.
+    /// A name for the miner that runs a --generator. Pass one --name per --generator, in the same order. A named miner
+    /// keeps its rating when its --generator value changes.
     #[arg(long, value_name = "NAME", requires = "generator", value_parser = read_name)]
     name: Vec<String>,
     /// The price of one generator call in US dollars, or `none`. Pass one --price per --generator, in the same order.

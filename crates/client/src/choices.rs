@@ -18,7 +18,7 @@ use decision::Decision;
 pub enum ChoicesCommand {
     /// Vote on tasks interactively, with generator names and scores hidden until you vote.
     Blind(blind::BlindArgs),
-    /// Vote for one result of a task, making it your team's default download.
+    /// Vote for one result of a task. Your team then downloads that result by default.
     Prefer {
         #[command(flatten)]
         task: TaskArgs,

@@ -30,7 +30,8 @@ const OWN_LOGINS: &str = "own-networks.json";
 
 #[derive(Args, Debug, Default)]
 pub struct AccessArgs {
-    /// The network's URL [default: the URL saved by `sn17 login`, or else the network on this machine].
+    /// The network's URL. Defaults to the URL saved by `sn17 login`. If no URL is saved, the command uses the network
+    /// on this machine.
     #[arg(long, value_name = "URL", env = "SN17_URL", hide_env_values = true)]
     url: Option<String>,
     /// Your API key. Prefer `sn17 login` or the environment variable, because other users of this machine can see

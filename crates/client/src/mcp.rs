@@ -57,8 +57,9 @@ const HOW_TO_CHOOSE: &str =
 
 #[derive(Args, Debug)]
 pub struct McpArgs {
-    /// The only folder in which the assistant may read images and save objects. The folder is created if needed
-    /// [default: the current folder, or `~/sn17-objects` when started in `/` or the home folder].
+    /// The only folder in which the assistant may read images and save objects. The folder is created if needed.
+    /// Defaults to the current folder. If the current folder is `/` or your home folder, the default is
+    /// `~/sn17-objects`.
     #[arg(long, value_name = "DIR")]
     folder: Option<PathBuf>,
     #[command(flatten)]

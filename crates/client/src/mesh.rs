@@ -17,10 +17,11 @@ pub(crate) struct MeshArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(i64::from(TRIANGLES_MIN)..))]
     pub(crate) triangles: Option<u32>,
     /// Scale the mesh so that its longest side has this length in millimetres. The base of the mesh is then placed at
-    /// the origin [default: 100 for STL, 3MF and USDZ].
+    /// the origin. STL, 3MF and USDZ meshes are scaled to 100 mm by default.
     #[arg(long, value_name = "MM", value_parser = millimetres)]
     pub(crate) size: Option<f32>,
-    /// The origin (pivot point) of a GLB or OBJ mesh [default: the same origin as the splats].
+    /// The origin (pivot point) of a GLB or OBJ mesh. `base` puts the origin at the bottom centre of the mesh. By
+    /// default, the mesh has the same origin as the splats.
     #[arg(long)]
     pub(crate) origin: Option<Origin>,
 }

@@ -36,7 +36,7 @@ enum SpzCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Compress a splat file to the SPZ format that miners submit (`compression: 2`).
+    /// Compress a splat file to the SPZ format that miners submit (the protocol's `compression: 2`).
     Compress {
         /// A splat file (PLY, SPZ, .splat, .ksplat, .sog, glTF) or mesh (GLB, glTF, OBJ, PLY).
         input: PathBuf,
@@ -62,7 +62,8 @@ enum SpzCommand {
         /// The file to write, or `-` for standard output.
         #[arg(value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
         output: Output,
-        /// The output format [default: inferred from the file extension, with `v2` for .spz].
+        /// The output format. `network` is the SPZ variant that miners submit. `v2`, `v3` and `v4` are versions of
+        /// Niantic's standard SPZ format. By default, the file extension selects the format, and .spz selects `v2`.
         #[arg(long)]
         to: Option<Target>,
         /// Rotate the object 180° around the x axis. Most PLY scans need this rotation: their y axis points down, while

@@ -50,7 +50,7 @@ enum Action {
         #[command(flatten)]
         network: Target,
     },
-    /// Retry scoring the dead letters, without changing verdicts that are already final.
+    /// Queue the submissions listed by `dead-letters` for scoring again. Final verdicts do not change.
     Redrive {
         #[command(flatten)]
         network: Target,
@@ -67,9 +67,9 @@ enum Action {
     Metagraph(metagraph::MetagraphArgs),
     /// Export the standings (ratings and reward history) of all registered miners.
     Export(standings::ExportArgs),
-    /// Restore miners' standings from an export, leaving other miners unchanged.
+    /// Restore miners' ratings and reward history from an export. Miners that are not in the export are unchanged.
     Restore(standings::RestoreArgs),
-    /// Import miners' standings from the state files of a 404-GEN validator.
+    /// Import miners' ratings and reward history from a 404-GEN validator's files.
     Import(standings::ImportArgs),
     /// Smoke-test a running network by taking one task from prompt to scored result.
     Smoke(smoke::SmokeArgs),

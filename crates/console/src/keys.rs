@@ -53,9 +53,9 @@ enum Action {
     },
     /// Create a single-use login link that adds a colleague to a team.
     Invite(invite::InviteArgs),
-    /// List API keys (by prefix) with their costs, as well as teams and unused login links.
+    /// List API keys (first characters only) with their spending, plus teams and unused login links.
     List(list::ListArgs),
-    /// Move a key and its private tasks into a team, or remove the key from its team.
+    /// Move an API key into a team, or remove the key from its team.
     Move(moving::MoveArgs),
     /// Rotate a key: revoke it and create a key with the same owner, limits, team and objects.
     Replace {

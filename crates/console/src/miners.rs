@@ -45,8 +45,8 @@ pub struct InviteArgs {
     /// The number of hours until an unused link expires.
     #[arg(long, value_name = "N", default_value_t = 48, value_parser = clap::value_parser!(u64).range(1..=720))]
     hours: u64,
-    /// The host and TLS port that the invited miner connects to [default: --url, the network's public URL, or its
-    /// listen address].
+    /// The host and TLS port that the invited miner connects to. Defaults to --url. Without --url, the default is the
+    /// network's public URL. If the network has no public URL, its listen address is used.
     #[arg(long, value_name = "HOST:PORT", value_parser = read_address)]
     address: Option<String>,
     #[command(flatten)]

@@ -9,8 +9,8 @@ use sn17_input_file::policy_file::Request;
 
 #[derive(Args, Debug)]
 pub struct PolicyArgs {
-    /// The policy to print: `default`, `small` (for two to ten miners), `on-demand` (for your own generators), or a
-    /// JSON file to validate.
+    /// The policy to print: `default` (a competition), `small` (a competition for two to ten miners), `on-demand` (for
+    /// your own generators), or a JSON file to validate.
     #[arg(default_value = "default")]
     policy: PathBuf,
     /// Print only the settings that differ from the defaults.

@@ -56,7 +56,7 @@ pub struct RenderArgs {
     /// The up axis of the input file: y, -y, z, -z, x or -x [default: the file format's convention].
     #[arg(long, value_name = "AXIS", allow_hyphen_values = true, conflicts_with = "upside_down")]
     up: Option<Up>,
-    /// The rendering backend.
+    /// The rendering backend. `wgpu` uses a GPU, or a software graphics driver if there is no GPU.
     #[arg(long, value_enum, default_value_t = Backend::Cpu)]
     backend: Backend,
     /// Render the 2×2 grid of views that the judge sees in a duel.

@@ -44,8 +44,8 @@ pub struct ScoreArgs {
     /// The image that the object was generated from (PNG, JPEG, WebP).
     #[arg(long, value_name = "FILE")]
     image: Option<PathBuf>,
-    /// The scoring models to use. Accepts a folder or a model set: `open` (currently `open-4`), `open-1` to `open-4`,
-    /// `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
+    /// The scoring models to use. Accepts a folder, `open-1` to `open-4` (versions of the openly licensed models),
+    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-4` [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     /// Skip the anti-cheating checks, as an on-demand network does.

@@ -28,7 +28,8 @@ const PROMPTS: &str = "own/prompts.txt";
 pub struct DeployArgs {
     #[command(flatten)]
     pub target: Target,
-    /// CloudFormation parameters of template.yaml to set. Omitted parameters keep their current values.
+    /// Values for the stack's CloudFormation parameters, which template.yaml defines. Omitted parameters keep their
+    /// current values.
     #[arg(value_name = "NAME=VALUE", value_parser = parameters::pair)]
     parameters: Vec<(String, String)>,
     /// The validator hotkey for a new stack, as an SS58 address or a hotkey file [default: generate a hotkey].
@@ -36,30 +37,34 @@ pub struct DeployArgs {
     hotkey: Option<String>,
     /// The network's rules and limits: `on-demand`, `default`, `small` or a JSON file. `on-demand` is for your own
     /// generators. `default` runs a competition, and `small` a competition for two to ten miners. A JSON file overrides
-    /// individual settings. An on-demand network stays on demand if you pass a file or omit this option.
+    /// individual settings. Passing a file or omitting this option does not turn an existing on-demand network into a
+    /// competition.
     #[arg(long, value_name = "NAME|FILE")]
     policy: Option<OsString>,
-    /// Run an open competition, even if the network previously ran on demand. The network then creates synthetic tasks
-    /// for idle miners, which costs money with hosted (paid) generators.
+    /// Run an open competition, even if the network was previously an on-demand network. The network then creates
+    /// synthetic tasks for idle miners, which costs money with hosted (paid) generators.
     #[arg(long)]
     competition: bool,
     /// A file of prompts for synthetic tasks and duels, in the same format as for `sn17 serve --prompts`.
     #[arg(long, value_name = "FILE")]
     prompts: Option<PathBuf>,
-    /// Also create an AWS access key and configuration files for this edge platform. May be repeated.
+    /// Also create the AWS access key and configuration files needed to serve the network from an edge platform. Use
+    /// `worker` for Cloudflare Workers, or `spin` for Spin. May be repeated.
     #[arg(long = "edge", value_name = "EDGE")]
     edges: Vec<Edge>,
-    /// Also deploy the front: a redirector with a fixed IP address, which unmodified 404-GEN miners need.
+    /// Also deploy a server with a static IP address that redirects miners to the network. Unmodified 404-GEN miners
+    /// need this server, because they can only connect to an IP address.
     #[arg(long)]
     front: bool,
-    /// The IDs of two public VPC subnets for a new --front [default: subnets of the default VPC].
+    /// The IDs of two public VPC subnets for the server that --front creates [default: subnets of the default VPC].
     #[arg(long, value_name = "A,B", value_delimiter = ',', requires = "front")]
     subnets: Vec<String>,
-    /// Set the miners' weights on the Bittensor chain every hour. This option uploads the hotkey to Secrets Manager.
+    /// Publish the miners' weights (reward shares) on the Bittensor chain every hour. This option uploads the
+    /// validator's hotkey to AWS Secrets Manager.
     #[arg(long)]
     weights: bool,
-    /// Recalculate the stack's concurrency parameters from the account's Lambda quota. Use this option after a quota
-    /// increase.
+    /// Recalculate the concurrency limits of the stack's Lambda functions to fit your AWS account's quota. Use this
+    /// option after a quota increase.
     #[arg(long)]
     fit_quota: bool,
     /// The S3 bucket that AWS SAM uploads the code to [default: a bucket managed by SAM].

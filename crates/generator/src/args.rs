@@ -16,19 +16,21 @@ const PICTURE_SIZE: &str = "1024x1024";
 #[derive(Args, Clone, Debug)]
 pub struct GeneratorArgs {
     /// The up axis of the generator's output: y, -y, z, -z, x or -x. Pass the option once for all generators, or once
-    /// per generator [default: the preset's value, or else the file format's convention].
+    /// per generator. Defaults to the axis in the generator's preset (see `sn17 miner presets`). If no preset sets an
+    /// axis, the file format's convention applies.
     #[arg(long, value_name = "AXIS", allow_hyphen_values = true)]
     pub up: Vec<Up>,
     /// Rotate the generator's output around the up axis so that it faces forward: 90, 180 or 270 degrees, anticlockwise
-    /// as seen from above. Pass the option once for all generators, or once per generator [default: the preset's value,
-    /// or else 0].
+    /// as seen from above. Pass the option once for all generators, or once per generator. Defaults to the angle in the
+    /// generator's preset (see `sn17 miner presets`). If no preset sets an angle, the output is not rotated.
     #[arg(long, value_name = "DEG", allow_hyphen_values = true)]
     pub turn: Vec<Turn>,
     /// The timeout for generating one object, in seconds [default: 280, or 570 for a hosted generator].
     #[arg(long, value_name = "SECS", value_parser = clap::value_parser!(u64).range(1..=TIMEOUT_SECS_MAX))]
     pub timeout: Option<u64>,
-    /// The URL of an OpenAI-compatible text-to-image server, which lets image-only generators handle text prompts. The
-    /// server's API key, if any, is read from `SN17_PICTURE_KEY`, or from `OPENAI_API_KEY` for OpenAI itself.
+    /// The URL of an OpenAI-compatible text-to-image server, which lets image-only generators handle text prompts. If
+    /// the server needs an API key, set `SN17_PICTURE_KEY`. For OpenAI's own server, you can set `OPENAI_API_KEY`
+    /// instead.
     #[arg(
         long = "image-server",
         alias = "picture-server",
@@ -47,8 +49,8 @@ pub struct GeneratorArgs {
     /// The maximum number of paid calls per UTC day to each hosted generator or image server.
     #[arg(long, value_name = "N", env = "SN17_CALLS_PER_DAY", default_value_t = CALLS_PER_DAY)]
     pub calls_per_day: u32,
-    /// The folder that stores unfinished paid jobs and daily call counts, so that they survive a restart
-    /// [default: ~/.local/state/sn17/paid-jobs].
+    /// The folder in which sn17 records unfinished requests to hosted generators, and each day's number of paid calls.
+    /// These records survive a restart [default: ~/.local/state/sn17/paid-jobs].
     #[arg(long, value_name = "DIR", env = "SN17_PAID_JOBS")]
     pub paid_jobs: Option<PathBuf>,
 }

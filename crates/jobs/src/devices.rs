@@ -11,10 +11,11 @@ use crate::error::JobError;
 /// The devices of a scoring process.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct DeviceArgs {
-    /// The rendering backend.
+    /// The rendering backend. `auto` uses a GPU if available, or else the CPU. `wgpu` requires a GPU or a software
+    /// graphics driver.
     #[arg(long, value_enum, default_value_t, env = "SN17_RENDERER")]
     pub renderer: RendererChoice,
-    /// The device that runs the scoring models.
+    /// The device that runs the scoring models. `auto` uses a CUDA GPU if available, or else the CPU.
     #[arg(long, value_enum, default_value_t, env = "SN17_PROVIDER")]
     pub provider: ModelProvider,
     /// The timeout for rendering one object, in seconds. Increase the value if large objects time out.

@@ -46,8 +46,8 @@ pub(super) struct DoctorArgs {
     /// The text prompt that the --splat file was generated from.
     #[arg(long, requires = "splat")]
     prompt: Option<String>,
-    /// Save a rendering of the generator's test object to this PNG file. With several generators, the additional files
-    /// are numbered.
+    /// Save an image of the object generated during the check to this PNG file. With several generators, the additional
+    /// files are numbered.
     #[arg(long = "save-image", alias = "picture", value_name = "FILE", default_value = "sn17-doctor.png")]
     picture: PathBuf,
     #[command(flatten)]

@@ -75,7 +75,7 @@ pub struct MinerArgs {
 enum Action {
     /// Check a miner's set-up without pulling a task.
     Doctor(Box<doctor::DoctorArgs>),
-    /// List the generator presets, or print a preset to copy and edit.
+    /// List the presets (ready-made generator configurations), or print a preset to copy and edit.
     Presets {
         /// The preset to print, such as `meshy` or `fal:tripo3d/triposplat`.
         name: Option<String>,
@@ -208,9 +208,10 @@ impl Identity {
 struct RunArgs {
     #[command(flatten)]
     identity: Identity,
-    /// The generator to run: a preset, a server URL or a command. A preset is a name from `sn17 miner presets`, such as
-    /// `triposplat:URL` or `meshy`, or your own `preset:FILE`. A server receives prompts at `POST /generate`. A command
-    /// looks like "python make.py {prompt} {out}". Repeat the option to distribute tasks across several generators.
+    /// The generator to run: a preset, a server URL or a command. A preset is a ready-made configuration listed by
+    /// `sn17 miner presets`, such as `triposplat:URL` or `meshy`. Use `preset:FILE` for your own preset. A server must
+    /// accept prompts at `POST /generate`. A command looks like "python make.py {prompt} {out}". Repeat the option to
+    /// distribute tasks across several generators.
     #[arg(long, value_name = "NAME|URL|COMMAND", group = "source")]
     generator: Vec<String>,
     #[command(flatten)]
@@ -223,8 +224,8 @@ struct RunArgs {
     /// object gets the closest known object or a generic figure. Image tasks are skipped.
     #[arg(long, group = "source")]
     procedural: bool,
-    /// With --procedural, skip prompts for unknown kinds of object. The scoring models would reject most results for
-    /// such prompts.
+    /// With --procedural, skip prompts for objects that the built-in generator cannot build. The scoring models would
+    /// reject most results for such prompts.
     #[arg(long, conflicts_with_all = ["generator", "splats"])]
     known_only: bool,
     /// With --procedural, deliberately squash and blur the objects, for testing a judge.
@@ -233,16 +234,19 @@ struct RunArgs {
     /// Stop after this many submissions to each validator.
     #[arg(long)]
     submissions: Option<usize>,
-    /// The maximum number of tasks to work on concurrently [default: one per generator with --network, or else one per
-    /// validator].
+    /// The maximum number of tasks to work on concurrently. With --network, the default is the number of generators.
+    /// Without --network, the default is the number of validators.
     #[arg(long, value_name = "TASKS")]
     at_once: Option<NonZeroUsize>,
     /// The maximum number of attempts per task. The miner retries with a new seed until an object passes the network's
-    /// checks. On an on-demand network, the first object is always submitted [default: 3, or 1 for a paid generator].
+    /// checks. On an on-demand network, the first object is always submitted. The default is 3 attempts, or 1 attempt
+    /// for a paid generator.
     #[arg(long, value_name = "N")]
     attempts: Option<NonZeroUsize>,
-    /// The models for scoring objects locally before submission: `open`, `open-1` to `open-4`, `original` or a folder.
-    /// `open` means `open-4`, unless a validator reports an earlier version [default: `open`, if already downloaded].
+    /// The models for scoring objects locally before submission. Accepts a folder, `open-1` to `open-4` (versions of
+    /// the openly licensed models), or `original` (404-GEN's models). `open` selects `open-4`, unless a validator
+    /// reports that it uses an earlier version. Without this option, the miner uses `open` if those models are already
+    /// downloaded.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     /// Submit objects without scoring them locally first.

@@ -35,8 +35,9 @@ pub(super) struct NetworkArgs {
     /// The ID of the Bittensor subnet.
     #[arg(long, default_value_t = 17)]
     netuid: u16,
-    /// The chain runtime versions to treat as supported: a range such as 425-499, or `any`. A newer runtime is still
-    /// read, with a warning.
+    /// The versions of the Bittensor chain's software (its runtime) to accept: a range such as 425-499, or `any`. If
+    /// the chain runs an older version, sn17 reports an error. If the chain runs a newer version, sn17 warns and
+    /// continues.
     #[arg(long, default_value_t = SpecVersions::KNOWN)]
     spec_versions: SpecVersions,
 }

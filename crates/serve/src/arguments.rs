@@ -29,27 +29,29 @@ pub struct ServeArgs {
     #[arg(long, default_value = "data", env = "SN17_DATA")]
     data: PathBuf,
     /// The SS58 address of the validator hotkey, which identifies this network in miners' signed requests [default: a
-    /// hotkey generated for the data folder].
+    /// hotkey that sn17 generates once for each data folder].
     #[arg(long, env = "SN17_VALIDATOR_HOTKEY", value_parser = ss58::decode)]
     validator_hotkey: Option<Hotkey>,
-    /// A JSON file that lists the registered miners. The file is reloaded when it changes
-    /// [default: DATA/metagraph.json].
+    /// A JSON file that lists the registered miners. The file is reloaded when it changes [default: metagraph.json in
+    /// the --data folder].
     #[arg(long, env = "SN17_METAGRAPH")]
     metagraph: Option<PathBuf>,
     #[command(flatten)]
     chain: ChainArgs,
     /// The network's rules and limits: `on-demand`, `default`, `small` or a JSON file. `on-demand` is for your own
     /// generators. `default` runs a competition, and `small` a competition for two to ten miners. A JSON file overrides
-    /// individual settings. An on-demand network stays on demand if you pass a file or omit this option.
+    /// individual settings. Passing a file or omitting this option does not turn an existing on-demand network into a
+    /// competition.
     #[arg(long, env = "SN17_POLICY")]
     policy: Option<PathBuf>,
-    /// Run an open competition, even if the network previously ran on demand. The network then creates synthetic tasks
-    /// for idle miners, which costs money with hosted (paid) generators.
+    /// Run an open competition, even if the network was previously an on-demand network. The network then creates
+    /// synthetic tasks for idle miners, which costs money with hosted (paid) generators.
     #[arg(long, env = "SN17_COMPETITION")]
     competition: bool,
-    /// The scoring models to use. Accepts a folder or a model set: `open`, `open-1` to `open-4`, `original` (404-GEN's
-    /// models) or `synthetic` (test stubs). `open` means `open-4`, unless the network already uses an earlier version.
-    /// By default, an existing network keeps its models, and a new network uses `open`, which is downloaded once.
+    /// The scoring models to use. Accepts a folder, `open-1` to `open-4` (versions of the openly licensed models),
+    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-4`, unless the network already
+    /// uses an earlier version. Without this option, an existing network keeps its models. A new network defaults to
+    /// `open`, and downloads the models on first use.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]
@@ -84,11 +86,11 @@ pub struct ServeArgs {
     cluster: ClusterArgs,
     #[command(flatten)]
     judge: JudgingArgs,
-    /// For local testing, allow webhooks to private IP addresses and image downloads from this machine. Both may then
-    /// use unencrypted HTTP.
+    /// Allow webhook URLs that point to private IP addresses, and image URLs that point to this machine. These URLs may
+    /// use unencrypted HTTP. Use this option for local testing.
     #[arg(long, env = "SN17_PRIVATE_WEBHOOKS")]
     private_webhooks: bool,
-    /// Accept and queue submissions, but do not start a worker to score them.
+    /// Accept and queue submissions, but do not score them.
     #[arg(long, conflicts_with = "simulate", env = "SN17_NO_WORKER")]
     no_worker: bool,
     /// Simulate scoring, for developing clients and miners. The routes under /simulate control the scores. The server
@@ -157,7 +159,7 @@ pub struct ListenerArgs {
     /// The TLS private key, as a PEM file.
     #[arg(long, requires = "tls_certificate", env = "SN17_TLS_KEY")]
     tls_key: Option<PathBuf>,
-    /// The rate limits to apply per client IP address.
+    /// The rate limits to apply per client IP address. `original` applies the same limits as 404-GEN's gateway.
     #[arg(long, value_enum, default_value_t, env = "SN17_RATE_LIMITS")]
     rate_limits: RateLimitsChoice,
     /// The reverse proxies to trust, as comma-separated IP addresses or CIDR ranges (10.0.0.0/8). For requests from

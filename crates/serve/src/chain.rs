@@ -42,8 +42,9 @@ pub struct ChainArgs {
     /// The ID of the Bittensor subnet.
     #[arg(long, env = "SN17_NETUID", default_value_t = NETUID)]
     pub netuid: u16,
-    /// The chain runtime versions to treat as supported: a range such as 425-499, or `any`. A newer runtime is still
-    /// read, with a warning.
+    /// The versions of the Bittensor chain's software (its runtime) to accept: a range such as 425-499, or `any`. If
+    /// the chain runs an older version, sn17 reports an error. If the chain runs a newer version, sn17 warns and
+    /// continues.
     #[arg(long, env = "SN17_SPEC_VERSIONS", default_value_t = SpecVersions::KNOWN)]
     pub spec_versions: SpecVersions,
 }

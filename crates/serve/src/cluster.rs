@@ -19,7 +19,8 @@ const SILENT_AFTER: Duration = Duration::from_secs(10);
 
 #[derive(Args, Clone, Debug, Default)]
 pub struct ClusterArgs {
-    /// The comma-separated URLs of the other gateways in this cluster. Responses to validators include this list.
+    /// The comma-separated URLs of the other gateways in this cluster. This gateway advertises the URLs to validators,
+    /// so that each validator can choose a gateway.
     #[arg(
         long,
         env = "SN17_PEERS",

@@ -20,8 +20,9 @@ const AT_ONCE: u16 = 4;
 /// The judge of `serve`.
 #[derive(Args, Clone, Debug)]
 pub struct JudgingArgs {
-    /// The judge that picks the better of two miners' results [default: `model` if --judge-url is set, or else the
-    /// previous run's judge, or `built-in` for a new network].
+    /// The judge that picks the better of two miners' results. `built-in` uses the scoring models, `model` uses the
+    /// vision model at --judge-url, and `none` disables judging. If --judge-url is set, the default is `model`.
+    /// Otherwise, an existing network keeps its judge, and a new network uses `built-in`.
     #[arg(long = "judge", value_name = "JUDGE", value_enum, env = "SN17_JUDGE")]
     pub named: Option<JudgeChoice>,
     /// The maximum number of concurrent requests to --judge-url. Use 1 for a server that handles one request at a time.

@@ -34,7 +34,8 @@ pub struct SignerArgs {
     /// password when prompted.
     #[arg(long, value_name = "FILE", env = "SN17_HOTKEY_FILE")]
     hotkey: PathBuf,
-    /// The path of the Unix socket to create. The socket's owner and group may request signatures.
+    /// The path of the Unix socket to create, for use with `sn17 serve --gateways` and its --signer option. The
+    /// socket's owner and group may request signatures.
     socket: PathBuf,
 }
 

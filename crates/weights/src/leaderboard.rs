@@ -36,12 +36,12 @@ pub(crate) enum Source {
 /// How weights are derived from rewards.
 #[derive(Clone, Copy, Debug, Default, ValueEnum)]
 pub(crate) enum Scheme {
-    /// Use the weights that the network computed.
+    /// Use the weights that the leaderboard already lists.
     #[default]
     Network,
     /// Make each miner's weight proportional to its reward.
     Reward,
-    /// Derive each miner's weight from its rank, using the curve of 404-GEN's validator.
+    /// Derive each miner's weight from its rank, using the formula of 404-GEN's validator.
     RankCurve,
 }
 

@@ -35,7 +35,8 @@ struct Arguments {
     /// `SN17_WALLET_PASSWORD` or enter the password when prompted.
     #[arg(long, value_name = "FILE", env = "SN17_HOTKEY_FILE")]
     hotkey: PathBuf,
-    /// Submit the transaction if the chain's runtime validates it. Without --send, the command is a dry run.
+    /// Send the transaction to the chain, if it passes the chain's validity check. Without --send, the command is a dry
+    /// run.
     #[arg(long)]
     send: bool,
     #[command(subcommand)]
@@ -51,17 +52,20 @@ struct Chain {
     /// The ID of the Bittensor subnet.
     #[arg(long, default_value_t = 17)]
     netuid: u16,
-    /// The chain runtime versions to treat as supported: a range such as 425-499, or `any`. A newer runtime is still
-    /// read, with a warning.
+    /// The versions of the Bittensor chain's software (its runtime) to accept: a range such as 425-499, or `any`. If
+    /// the chain runs an older version, sn17 reports an error. If the chain runs a newer version, sn17 warns and
+    /// continues.
     #[arg(long, default_value_t = SpecVersions::KNOWN)]
     spec_versions: SpecVersions,
 }
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Set the miners' weights on the chain, using commit-reveal if the subnet requires it.
+    /// Publish the miners' weights (reward shares) on the chain. If the subnet requires commit-reveal, the weights are
+    /// sent encrypted, and the chain decrypts them later.
     Set(SetArgs),
-    /// Publish the hotkey's axon (its server's IP address and port) on the chain.
+    /// Publish your server's IP address and port on the chain, so that miners can find the server. Bittensor calls the
+    /// server an axon.
     ServeAxon {
         /// The public IP address to publish.
         #[arg(long)]
@@ -69,7 +73,7 @@ enum Action {
         /// The port to publish.
         #[arg(long)]
         port: u16,
-        /// The software version number to publish.
+        /// The version number of your server's software, to publish with the IP address.
         #[arg(long, default_value_t = 0)]
         software: u32,
     },

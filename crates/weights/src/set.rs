@@ -17,21 +17,26 @@ use crate::{inputs, timelock};
 /// Which weights, and how they are sent.
 #[derive(Args, Debug)]
 pub struct SetArgs {
-    /// A JSON file of weights, such as `[{"uid": 3, "weight": 0.5}]`. Only the ratios between the weights matter.
+    /// A JSON file with each miner's uid and weight, such as `[{"uid": 3, "weight": 0.5}]`. Only the ratios between the
+    /// weights matter.
     #[arg(required_unless_present = "leaderboard", conflicts_with = "leaderboard")]
     weights: Option<PathBuf>,
     /// Take the weights from a network's leaderboard. Accepts the network's URL, or a file with a saved
     /// `GET /leaderboard` response.
     #[arg(long, value_name = "URL|FILE", env = "SN17_LEADERBOARD", hide_env_values = true)]
     leaderboard: Option<Source>,
-    /// How to convert the leaderboard's rewards into weights.
+    /// How to derive the miners' weights from --leaderboard. `network` uses the weights that the leaderboard already
+    /// lists. `reward` makes each miner's weight proportional to its reward. `rank-curve` computes each miner's weight
+    /// from its rank, as 404-GEN does.
     #[arg(long, value_enum, default_value_t, requires = "leaderboard")]
     scheme: Scheme,
-    /// The `version_key` value to submit to the chain with the weights.
+    /// The validator version number to send with the weights (Bittensor's `version_key`). The chain rejects the weights
+    /// if this number is below the subnet's minimum.
     #[arg(long, default_value_t = 0)]
     version_key: u64,
-    /// The drand quicknet round at which the weights are revealed, on subnets that require timelocked weights. The
-    /// round must occur before the chain reads the weights [default: the latest round that does].
+    /// When the weights can be decrypted, on subnets that require encrypted (timelocked) weights. Give the time as a
+    /// round number of drand quicknet, a public service that releases one decryption key per round. The round must
+    /// occur before the chain reads the weights. The default is the last round before that deadline.
     #[arg(long, value_name = "ROUND")]
     reveal_round: Option<u64>,
 }

@@ -29,8 +29,8 @@ pub(crate) struct DemoArgs {
     /// The output folder. Its `data` subfolder is recreated on every run.
     #[arg(long, default_value = "sn17-demo")]
     out: PathBuf,
-    /// The scoring models to use. Accepts a folder or a model set: `open` (currently `open-4`), `open-1` to `open-4`,
-    /// `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
+    /// The scoring models to use. Accepts a folder, `open-1` to `open-4` (versions of the openly licensed models),
+    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-4` [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     /// A folder of splat files for the first miner to submit, instead of objects built from simple shapes.
@@ -39,7 +39,7 @@ pub(crate) struct DemoArgs {
     /// The prompt for the demo's text-to-3D task.
     #[arg(long, default_value = TEXT_PROMPT)]
     prompt: String,
-    /// Run the cluster demo instead, with three gateways, two validators and simulated scores.
+    /// Run a different demo, which shows a cluster of three gateways and two validators. Scores are simulated.
     #[arg(long)]
     cluster: bool,
     /// Open the demo network's web UI in a browser and keep running until Ctrl-C.

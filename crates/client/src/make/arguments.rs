@@ -28,11 +28,12 @@ pub struct MakeArgs {
     /// standard input.
     #[arg(long, value_name = "FILE", group = "wish", value_hint = ValueHint::FilePath)]
     pub(super) image: Option<OsString>,
-    /// Wait for an existing task and download its result, instead of creating a task. The command never cancels this
-    /// task.
+    /// Wait for an existing task and download its result, instead of creating a task. If the command stops early, the
+    /// task is not cancelled.
     #[arg(long, value_name = "ID", group = "wish")]
     pub(super) task: Option<String>,
-    /// Create a new task with the same prompt, settings, name and tags as this task, but with a new seed.
+    /// Repeat the task with this ID, using a new random seed. The new task has the same prompt, settings, name and
+    /// tags.
     #[arg(long, value_name = "ID", group = "wish", conflicts_with_all = ["name", "tags", "generators", "results", "seed", "webhook", "wait_for"])]
     pub(super) again: Option<String>,
     /// With --again, reuse the seed of the earlier task's best result.
@@ -49,25 +50,28 @@ pub struct MakeArgs {
     #[arg(long = "generator", value_name = "NAME", value_delimiter = ',', conflicts_with = "task")]
     pub(super) generators: Vec<String>,
     /// The output file, or the output folder for a list of prompts. The extension selects the format: .spz, .glb, .sog,
-    /// .splat or .ply for splats, and .obj, .stl, .3mf or .usdz for a mesh. Use `-` for standard output [default: a new
-    /// .spz file named after the task, or the folder props-3d for a list named props.csv].
+    /// .splat or .ply for splats, and .obj, .stl, .3mf or .usdz for a mesh. Use `-` for standard output. By default, a
+    /// single object is saved to a new .spz file named after the task. A list's default folder is named after the list,
+    /// such as props-3d for props.csv.
     #[arg(long, short, value_name = "FILE", value_parser = Output::parser(), value_hint = ValueHint::FilePath)]
     pub(super) out: Option<Output>,
-    /// The output format when --out gives no file name. `glb`, `obj`, `stl`, `3mf` and `usdz` are saved as meshes
-    /// [default: glb for a list of prompts or with --name].
+    /// The output format when --out gives no file name. `glb`, `obj`, `stl`, `3mf` and `usdz` are saved as meshes. If
+    /// you pass a list of prompts or --name, the default format is `glb`.
     #[arg(long, value_parser = FORMATS, ignore_case = true, conflicts_with = "to")]
     pub(super) format: Option<String>,
-    /// The splat format to write, overriding the file extension.
+    /// The splat format to write, overriding the file extension. `network` is the SPZ variant that miners submit. `v2`,
+    /// `v3` and `v4` are versions of Niantic's standard SPZ format.
     #[arg(long, conflicts_with_all = ["mesh", "triangles", "size", "origin"])]
     pub(super) to: Option<Target>,
     /// Save a mesh instead of splats. The mesh is a textured GLB unless the extension of --out selects another format.
-    /// A GLB is the generator's source mesh, if available.
+    /// For GLB output, sn17 saves the mesh that the generator returned, if that mesh is available.
     #[arg(long)]
     pub(super) mesh: bool,
     #[command(flatten)]
     pub(super) shape: MeshArgs,
-    /// Request results from N miners and save all of them. The files are named FILE, FILE-2 and so on. For a list of
-    /// prompts, only each task's best result is saved [default: save only the best result].
+    /// Request results from N miners and save all of them. The additional files get numbered names, such as chair-2.spz
+    /// after chair.spz. For a list of prompts, only each task's best result is saved. Without this option, only the
+    /// best result is saved.
     #[arg(long, short = 'n', value_name = "N", value_parser = clap::value_parser!(u8).range(1..))]
     pub(super) results: Option<u8>,
     /// The random seed for the generators, or -1 for any seed. Accepts a 64-bit integer, but only the low 32 bits are
@@ -78,9 +82,9 @@ pub struct MakeArgs {
     #[arg(long, value_name = "URL", conflicts_with = "task")]
     pub(super) webhook: Option<String>,
     /// Keep waiting while no miner is available or the network is unreachable. The wait ends when the task expires, by
-    /// default after a week on an on-demand network. A list of prompts also waits while the task quota or storage quota
-    /// is used up. Without --wait, the command gives up after two minutes. It then cancels a task that no miner can
-    /// run, unless the task may involve a paid call.
+    /// default after a week on an on-demand network. With a list of prompts, the command also waits while the task
+    /// quota or storage quota is used up. Without --wait, the command gives up after two minutes, and cancels the task
+    /// if no miner can run it. A task that may already have cost money is not cancelled.
     #[arg(long)]
     pub(super) wait: bool,
     /// Like --wait, but fail the task after this much time in the queue, such as 90s, 30m or 8h. The maximum is 30d.
@@ -106,8 +110,8 @@ pub struct MakeArgs {
     /// When resuming a list of prompts, regenerate objects that expired or were deleted before they were downloaded.
     #[arg(long)]
     pub(super) remake_missing: bool,
-    /// Print the task as JSON, with the extra fields `files` and `shared`. For a list of prompts, print the list's
-    /// rows.
+    /// Print the task as JSON. The extra field `files` lists the saved files, and `shared` contains the URL from
+    /// --share. For a list of prompts, the JSON has the outcome of each row.
     #[arg(long)]
     pub(super) json: bool,
     #[command(flatten)]

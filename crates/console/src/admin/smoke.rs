@@ -64,7 +64,7 @@ pub(super) struct SmokeArgs {
     /// uses the --data folder].
     #[arg(requires = "admin_key")]
     url: Option<String>,
-    /// The URL that miners connect to, always over plain HTTP [default: the network's URL].
+    /// The URL that the test's miner connects to. The miner always uses plain HTTP [default: the network's URL].
     #[arg(long, value_name = "URL")]
     miner_url: Option<String>,
     /// The network's admin key. Prefer the environment variable, because other users of this machine can see
@@ -73,10 +73,11 @@ pub(super) struct SmokeArgs {
     admin_key: Option<String>,
     #[command(flatten)]
     trust: TrustArgs,
-    /// Submit the splat file in this folder that best matches the prompt [default: an object built from simple shapes].
+    /// A folder of splat files for the test's miner. The miner submits the file that best matches the prompt [default:
+    /// an object built from simple shapes].
     #[arg(long, value_name = "DIR")]
     splats: Option<PathBuf>,
-    /// The timeout for the whole test, in seconds. Allow time for a scoring worker to start.
+    /// The timeout for the whole test, in seconds. Allow time for the network's scorer to start.
     #[arg(long, value_name = "SECONDS", default_value_t = 900)]
     within: u64,
     /// Print one line of JSON as each step finishes.

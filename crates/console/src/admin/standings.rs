@@ -27,7 +27,7 @@ use super::target::Target;
 
 #[derive(Args, Debug)]
 pub(super) struct ExportArgs {
-    /// Write the standings to this file instead of standard output.
+    /// Write the export to this file instead of standard output.
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
     #[command(flatten)]
@@ -44,7 +44,7 @@ pub(super) struct RestoreArgs {
 
 #[derive(Args, Debug)]
 pub(super) struct ImportArgs {
-    /// The 404-GEN validator's file of miner state.
+    /// The file in which the 404-GEN validator saves the state of its miners.
     #[arg(long, value_name = "state.txt")]
     state: PathBuf,
     /// The 404-GEN validator's file of duel ratings.

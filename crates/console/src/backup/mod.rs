@@ -29,8 +29,8 @@ use sums::Sums;
 
 #[derive(Args, Debug)]
 pub struct BackupArgs {
-    /// The folder to write the backup to, which must be new or empty. The backup contains the network's secrets, which
-    /// are readable only by your user.
+    /// The folder to write the backup to, which must be new or empty. The backup contains the network's secrets, in
+    /// files that only your user account can read.
     backup: PathBuf,
     /// The network's data folder.
     #[arg(long, default_value = "data", env = "SN17_DATA")]

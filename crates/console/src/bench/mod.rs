@@ -47,15 +47,18 @@ pub struct BenchArgs {
     /// Compare against another generator, or against the report folder of an earlier run.
     #[arg(long, value_name = "GENERATOR|REPORT")]
     against: Option<String>,
-    /// The prompts to use: a built-in set, a file of prompts or a folder of images. The built-in sets are `network`
-    /// (the prompts of synthetic tasks), `simple` and `pictures` [default: the prompts of the --against report, or
-    /// `simple` for a built-in generator, or else `network`].
+    /// The prompts to use: a built-in set, a file of prompts or a folder of images. The set `network` has the prompts
+    /// that a competition gives to idle miners. The set `simple` describes objects that the built-in generator can
+    /// build, and `pictures` has images of those objects. If --against names a report, the default is to reuse the
+    /// report's prompts. Otherwise, built-in generators default to `simple`, and other generators to `network`.
     #[arg(long, value_name = "SET|FILE|DIR")]
     prompts: Option<PathBuf>,
-    /// The number of prompts to run [default: 50 from a built-in set, or all of your own prompts up to 1000].
+    /// The number of prompts to run. With a built-in prompt set, the default is 50. With your own prompts, the default
+    /// is all of them, up to 1000.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=i64::from(prompts::COUNT_MAX)))]
     count: Option<u16>,
-    /// The random seed for the generator [default: the seed of the --against report, or else 17].
+    /// The random seed for the generator. If --against names a report, the default is the report's seed. Otherwise, the
+    /// default is 17.
     #[arg(long)]
     seed: Option<u32>,
     #[command(flatten)]
@@ -71,11 +74,12 @@ pub struct BenchArgs {
     /// Open the HTML report in a browser.
     #[arg(long)]
     open: bool,
-    /// The policy whose scoring rules apply: `default`, `small`, `on-demand` (no anti-cheating checks) or a JSON file.
+    /// The policy whose scoring rules apply: `default` (a competition), `small` (a small competition), `on-demand` (no
+    /// anti-cheating checks) or a JSON file.
     #[arg(long, value_name = "POLICY", default_value = "default")]
     policy: PathBuf,
-    /// The scoring models to use. Accepts a folder or a model set: `open` (currently `open-4`), `open-1` to `open-4`,
-    /// `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
+    /// The scoring models to use. Accepts a folder, `open-1` to `open-4` (versions of the openly licensed models),
+    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-4` [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]

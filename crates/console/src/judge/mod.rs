@@ -36,8 +36,9 @@ pub enum JudgeCommand {
 
 #[derive(Args, Debug)]
 pub struct TryArgs {
-    /// The number of pairs to judge. Without --votes, the loser is a wrong object in half of the pairs and a damaged
-    /// object in the other half. Press Ctrl-C to stop early and print the results so far.
+    /// The number of pairs to judge. Without --votes, each pair has one good object and one bad object. Half of the bad
+    /// objects do not match the prompt, and the other half are damaged. Press Ctrl-C to stop early and print the
+    /// results so far.
     #[arg(long, value_name = "N", default_value_t = 36, value_parser = clap::value_parser!(u16).range(1..))]
     pairs: u16,
     /// The output folder for images of the pairs that the judge gets wrong.
@@ -46,11 +47,13 @@ pub struct TryArgs {
     /// Print the report as JSON.
     #[arg(long)]
     json: bool,
-    /// The policy that defines when a comparison is a draw: `default`, `small` or a JSON file.
+    /// The policy that defines when a comparison is a draw: `default` (a competition), `small` (a small competition) or
+    /// a JSON file.
     #[arg(long, value_name = "POLICY", default_value = "default")]
     policy: PathBuf,
-    /// The scoring models for the built-in judge. Accepts a folder or a model set: `open` (currently `open-4`),
-    /// `open-1` to `open-4`, `original` (404-GEN's models) or `synthetic` (test stubs) [default: open].
+    /// The scoring models for the built-in judge. Accepts a folder, `open-1` to `open-4` (versions of the openly
+    /// licensed models), `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-4` [default:
+    /// open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
     #[command(flatten)]

@@ -27,7 +27,8 @@ pub(super) struct InviteArgs {
     #[arg(long, value_name = "N", default_value_t = 48)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=LINK_SECS_MAX / HOUR_SECS))]
     hours: u64,
-    /// The network URL to put in the link [default: --url, the network's public URL, or its listen address].
+    /// The network URL to put in the link. Defaults to --url. Without --url, the default is the network's public URL.
+    /// If the network has no public URL, its listen address is used.
     #[arg(long, value_name = "URL|HOST:PORT", value_parser = read_address)]
     address: Option<PublicUrl>,
     #[command(flatten)]

@@ -41,9 +41,11 @@ fn set_parser() -> impl TypedValueParser<Value = Named> {
 
 #[derive(Debug, Subcommand)]
 enum ModelsCommand {
-    /// Download or repair a model set in your cache. The `original` set is built with `models export`.
+    /// Download or repair a set of scoring models in your cache. For 404-GEN's models (`original`), use `models export`
+    /// instead.
     Get {
-        /// The model set to download. `open` means the version already in the --to folder, or else the newest version.
+        /// The model set to download. `open` selects the newest version of the openly licensed models. If the --to
+        /// folder already contains a version, `open` selects that version instead.
         #[arg(value_parser = set_parser(), default_value = "open")]
         set: Named,
         /// Store the models in this folder instead of your cache.
@@ -52,8 +54,9 @@ enum ModelsCommand {
     },
     /// Verify a model set's checksums and ONNX graphs, and run each model once.
     Check {
-        /// The models to check: `open`, `open-1` to `open-4`, `original`, `synthetic`, or a folder that contains
-        /// `models.json`.
+        /// The models to check, as a model set's name or a folder that contains `models.json`. The sets are `open-1` to
+        /// `open-4` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
+        /// models) and `synthetic` (test stubs).
         #[arg(value_name = "SET|DIR", default_value = "open")]
         models: PathBuf,
         /// Print the report as JSON.
@@ -62,7 +65,7 @@ enum ModelsCommand {
     },
     /// Delete a model set from your cache.
     Remove {
-        /// The model set to delete. `open` deletes every version of the open set.
+        /// The model set to delete. `open` deletes every version of the openly licensed models.
         #[arg(value_parser = set_parser())]
         set: Named,
     },
@@ -78,7 +81,8 @@ enum ModelsCommand {
         /// A folder that already contains the model weights [default: download the public weights].
         #[arg(long, value_name = "DIR")]
         weights: Option<PathBuf>,
-        /// Use random weights with the real architectures, for testing. The scores do not reflect quality.
+        /// Export the real model architectures with random model weights, for testing. The resulting scores do not
+        /// reflect quality.
         #[arg(long, conflicts_with = "weights")]
         random: bool,
         /// Export in half precision (FP16), for GPUs.
@@ -94,8 +98,9 @@ enum ModelsCommand {
     },
     /// An alias of `sn17 models check`.
     Verify {
-        /// The models to check: `open`, `open-1` to `open-4`, `original`, `synthetic`, or a folder that contains
-        /// `models.json`.
+        /// The models to check, as a model set's name or a folder that contains `models.json`. The sets are `open-1` to
+        /// `open-4` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
+        /// models) and `synthetic` (test stubs).
         #[arg(value_name = "DIR|SET")]
         models: Choice,
         /// Print the report as JSON.

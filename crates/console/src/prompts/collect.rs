@@ -14,7 +14,7 @@ use super::collector::Collector;
 
 #[derive(Args, Debug)]
 pub(super) struct CollectArgs {
-    /// The base URL of the prompt collector, which may be a network's URL.
+    /// The base URL of the prompt collector. Every network includes a collector, so you can pass a network's URL.
     #[arg(long, value_name = "URL", env = "SN17_COLLECTOR", hide_env_values = true)]
     url: String,
     /// The validator's hotkey file, which signs the request (~/.bittensor/wallets/NAME/hotkeys/NAME).

@@ -34,8 +34,9 @@ pub(super) struct GenerateArgs {
     /// The base URL of an OpenAI-compatible API, including /v1. May be repeated.
     #[arg(long = "endpoint", value_name = "URL", required_unless_present = "bundled")]
     endpoints: Vec<String>,
-    /// The language model to use. Repeat the option to rotate between models: either one model per --endpoint, or
-    /// several models on a single endpoint [default: the three models that 404-GEN uses].
+    /// The language model to use. Repeat the option to rotate between models. With a single --endpoint, you can pass
+    /// any number of models. With several endpoints, pass one model per endpoint [default: the three models that
+    /// 404-GEN uses].
     #[arg(long = "model", value_name = "MODEL", requires = "endpoints")]
     models: Vec<String>,
     /// The API key for the language model endpoints.
@@ -47,7 +48,8 @@ pub(super) struct GenerateArgs {
     /// The timeout for each request to a language model, in seconds.
     #[arg(long, value_name = "SECS", default_value_t = 600)]
     timeout_secs: u64,
-    /// The form in which the language model writes prompts.
+    /// How the language model writes prompts. `lists` requests a list of short phrases for each object category.
+    /// `sentences` requests one sentence at a time.
     #[arg(long, value_enum, default_value_t = MethodChoice::Lists)]
     method: MethodChoice,
     /// A text file of object categories for `--method lists`, one per line [default: 404-GEN's 30 categories].
@@ -81,7 +83,8 @@ pub(super) struct GenerateArgs {
     /// Submit the prompts to the prompt collector at this base URL.
     #[arg(long, value_name = "URL", requires = "key")]
     submit: Option<String>,
-    /// The API key for --submit. The key's owner name must be `prompts` or start with `prompts:`.
+    /// The API key for --submit. The key's owner, as set by `sn17 keys add --owner`, must be `prompts` or start with
+    /// `prompts:`.
     #[arg(long, env = "SN17_PROMPTS_KEY", value_name = "KEY", hide_env_values = true)]
     key: Option<String>,
 }
@@ -89,10 +92,11 @@ pub(super) struct GenerateArgs {
 /// The methods of generating prompts, by name or by the original's number.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum MethodChoice {
-    /// Numbered lists of short phrases, one category at a time (method 1).
+    /// Numbered lists of short phrases, one category at a time (404-GEN's method 1).
     #[value(alias = "1")]
     Lists,
-    /// One natural sentence per request, varied by random initial letters (method 2).
+    /// One natural sentence per request. Each request specifies random initial letters for variety (404-GEN's method
+    /// 2).
     #[value(alias = "2")]
     Sentences,
 }

@@ -19,11 +19,11 @@ pub(super) struct CollectorArgs {
     #[arg(long, default_value = "prompts", env = "SN17_DATA")]
     data: PathBuf,
     /// The SS58 address of the validator that owns this collector. This validator may fetch prompts even if it is not
-    /// registered [default: a hotkey generated for the data folder].
+    /// registered [default: a hotkey that sn17 generates once for each data folder].
     #[arg(long, env = "SN17_VALIDATOR_HOTKEY", value_parser = ss58::decode)]
     validator_hotkey: Option<Hotkey>,
-    /// A JSON file that lists the registered hotkeys and their stakes. The file is reloaded when it changes
-    /// [default: DATA/metagraph.json].
+    /// A JSON file that lists the registered hotkeys and their stakes. The file is reloaded when it changes [default:
+    /// metagraph.json in the --data folder].
     #[arg(long, env = "SN17_METAGRAPH")]
     metagraph: Option<PathBuf>,
     #[command(flatten)]

@@ -26,7 +26,8 @@ pub struct JudgeArgs {
     /// The name of the vision model to request from --judge-url.
     #[arg(long, env = "SN17_JUDGE_MODEL", value_name = "MODEL", default_value = DEFAULT_MODEL)]
     pub judge_model: String,
-    /// Whether the vision model compares two results in one request or rates each result separately.
+    /// How the vision model judges two results. `pair` compares both results in one request. `single` rates each result
+    /// separately.
     #[arg(long, env = "SN17_JUDGE_QUESTION", value_name = "FORM", value_enum, default_value_t)]
     pub judge_question: QuestionForm,
     /// The API key for --judge-url.
@@ -41,8 +42,8 @@ pub struct JudgeArgs {
     /// The maximum number of requests per minute that this process sends to the judge.
     #[arg(long, env = "SN17_JUDGE_CALLS_PER_MINUTE", value_name = "CALLS")]
     pub judge_calls_per_minute: Option<u32>,
-    /// Request parameters to omit because the judge's API does not support them. A parameter is omitted automatically
-    /// if the API names it in an error.
+    /// Request parameters to omit because the judge's API does not support them. If an error response from the API
+    /// names one of these parameters, sn17 omits that parameter automatically.
     #[arg(long, env = "SN17_JUDGE_OMIT", value_name = "PARAMETER", value_delimiter = ',')]
     pub judge_omit: Vec<Parameter>,
     /// The maximum number of tokens that the judge may use per UTC day, across the whole network. Must be at least
