@@ -166,7 +166,7 @@ fn cell(network: &Network, place: Place, file: &Path, damage: Damage) -> Result<
     }
     let is_named = if place == Place::Data { case.in_data_folder() } else { case.in_backup() };
     let is_named = is_named.map_err(|error| format!("{place:?}, {}, {damage:?}: {error}", file.display()))?;
-    Ok(if is_named { "named" } else { "whole" })
+    Ok(if is_named { "detected" } else { "harmless" })
 }
 
 #[test]
