@@ -99,12 +99,13 @@ code for task assignment, sharding, hints, quotas and counting request units. Ev
 
 The peak load, called *flood* below, is 100,000 `add_task` requests, 400,000 status reads and 2,000 pulls per second. The pulls come
 from {MINERS} miners with no cooldown. One API key sends a tenth of the client requests, and {API_KEYS} other keys share the rest.
-The simulation omits:
+The simulation omits four things:
 
-* Submissions and their verdicts (see [Costs](costs.md)), which are partitioned by task and by miner.
-* Requests with an `Idempotency-Key`, which write one extra item under a separate partition key.
-* Rate limits, which are counted in memory.
-* The DynamoDB stream, which gets one record per `add_task`. The stream has one shard per partition, so the same limits apply.
+* Submissions and their verdicts are not simulated (see [Costs](costs.md)). Their writes are partitioned by task and by miner.
+* No simulated request has an `Idempotency-Key`. Such a request writes one extra item under a separate partition key.
+* Rate limits are not simulated, because they are counted in memory.
+* The DynamoDB stream is not simulated. The stream gets one record per `add_task`. DynamoDB partitions the stream like the table,
+  so the table's throughput limits also apply to the stream.
 
 At peak load, **{shards} shards** is the smallest power of two that avoids throttling in the `open` and `due` indexes.
 
@@ -115,7 +116,7 @@ At peak load, **{shards} shards** is the smallest power of two that avoids throt
 fn search(text: &mut String, trials: &Trials) {
     text.push_str(
         "## Shards\n\nAfter ten minutes at peak load, tasks end at the same rate as they arrive.\n\
-         Each task adds one entry to both indexes, and later deletes that entry.\n\n\
+         Each task adds one entry to the `open` index and one to the `due` index. Both entries are deleted later.\n\n\
          | shards | peak WRU/s of the busiest shard | peak RRU/s | partition limit |\n| --- | --- | --- | --- |\n",
     );
     for report in &trials.search {
@@ -268,10 +269,10 @@ fn quotas(text: &mut String, trials: &Trials) {
     writeln!(
         text,
         "\n## Quotas\n\nA large API key quota is split across {PARTS} counters, so that no counter is throttled.\n\
-         Each process reserves enough quota for a few seconds, but at most a thousandth of the remaining quota. Quota that a process\n\
-         reserves but does not use is lost until the next quota period.\n\n\
+         To save writes, each process reserves a few seconds' worth of quota at once, up to a thousandth of the remaining quota.\n\
+         Quota that a process reserves but does not use is lost until the next quota period.\n\n\
          In this simulation, one API key uses its full hourly quota of {QUOTA_LIMIT} tasks at an even rate, through random processes.\n\
-         The key then sends requests against the same quota for one more minute.\n\n\
+         The key then sends requests for one more minute without a quota reset, to show how much of the quota is still usable.\n\n\
          | processes | quota granted in the hour | after the extra minute | writes | peak writes/s per counter | limits |\n\
          | --- | --- | --- | --- | --- | --- |"
     )
@@ -329,7 +330,7 @@ const RACE: &str = "
 ## Contention on an emulator
 
 This test measures write conflicts on dynoxide, a DynamoDB emulator. 64 miners compete for 10,000 tasks in four shards. Each miner
-uses a separate instance of the storage adapter, returns its task immediately, and pulls again.
+uses a separate instance of the storage adapter, gives up each task immediately, and pulls again.
 
 Each task is assigned to one miner. If that miner is not a *strong* (top-earning) miner, the task is also assigned to a strong miner,
 so the number of assignments varies. For comparison, the test also runs on the embedded store of `sn17 serve`.
