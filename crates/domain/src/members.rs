@@ -40,6 +40,15 @@ pub enum MemberRejection {
     Unknown(String),
 }
 
+/// A hotkey that asks for a name.
+#[derive(Clone, Debug)]
+pub struct Applicant {
+    pub name: String,
+    pub hotkey: Hotkey,
+    /// The name that the hotkey had when the request arrived.
+    pub known_name: Option<String>,
+}
+
 type MemberDecision = Decision<Result<(), MemberRejection>>;
 
 /// Stores an invitation, replacing an unused invitation for the same name.
@@ -55,24 +64,24 @@ pub fn invite(tx: &mut Transaction<'_>, name: &str, proof: [u8; 32], valid_secs:
 }
 
 /// Admits a guest. The first hotkey that presents an invitation keeps the invitation, and may present it again (AU-3).
-pub fn join(tx: &mut Transaction<'_>, name: &str, hotkey: Hotkey, presented: [u8; 32]) -> MemberDecision {
+pub fn join(tx: &mut Transaction<'_>, applicant: &Applicant, presented: [u8; 32]) -> MemberDecision {
+    let Applicant { ref name, hotkey, .. } = *applicant;
     let joined = Member::Joined { hotkey, proof: Some(presented) };
     match tx.get(&keys::member(name))? {
-        Some(Member::Invited { proof, .. }) if proof == presented => admit(tx, name, hotkey, joined),
-        Some(member) if member == joined => admit(tx, name, hotkey, joined),
+        Some(Member::Invited { proof, .. }) if proof == presented => admit(tx, applicant, joined),
+        Some(member) if member == joined => admit(tx, applicant, joined),
         Some(Member::Joined { proof, .. }) if proof == Some(presented) => Ok(Err(MemberRejection::Used)),
         Some(_) | None => Ok(Err(MemberRejection::NotInvited)),
     }
 }
 
 /// Admits a hotkey at the operator's request.
-pub fn add(tx: &mut Transaction<'_>, name: &str, hotkey: Hotkey) -> MemberDecision {
+pub fn add(tx: &mut Transaction<'_>, applicant: &Applicant) -> MemberDecision {
+    let Applicant { ref name, hotkey, .. } = *applicant;
     match tx.get(&keys::member(name))? {
-        None | Some(Member::Invited { .. }) => {
-            admit(tx, name, hotkey, Member::Joined { hotkey, proof: None })
-        }
+        None | Some(Member::Invited { .. }) => admit(tx, applicant, Member::Joined { hotkey, proof: None }),
         Some(member @ Member::Joined { .. }) if member.hotkey() == Some(hotkey) => {
-            admit(tx, name, hotkey, member)
+            admit(tx, applicant, member)
         }
         Some(_) => Ok(Err(MemberRejection::NameTaken(name.to_owned()))),
     }
@@ -91,17 +100,15 @@ pub fn rename(tx: &mut Transaction<'_>, old_name: &str, new_name: &str) -> Membe
     register(tx, hotkey).map(Ok)
 }
 
-/// Removes a miner with its rating, or revokes an invitation.
-pub fn remove(tx: &mut Transaction<'_>, name: &str) -> MemberDecision {
-    let Some(member) = tx.get(&keys::member(name))? else {
-        return Ok(Err(MemberRejection::Unknown(name.to_owned())));
-    };
+/// Removes a miner with its rating, or revokes an invitation. An unknown name changes nothing.
+pub fn remove(tx: &mut Transaction<'_>, name: &str) -> Decision<()> {
+    let Some(member) = tx.get(&keys::member(name))? else { return Ok(()) };
     tx.delete(&keys::member(name))?;
     if let Some(hotkey) = member.hotkey() {
         delete_records(tx, hotkey)?;
         tx.apply(members::expel(tx.load_keys([Key::Roster])?, hotkey, tx.now, tx.policy))?;
     }
-    Ok(Ok(()))
+    Ok(())
 }
 
 /// Removes a miner that has left the metagraph.
@@ -119,13 +126,23 @@ fn is_name_taken(tx: &Transaction<'_>, name: &str) -> Decision<bool> {
     Ok(tx.get(&keys::member(name))?.is_some_and(|member| member.hotkey().is_some()))
 }
 
-fn admit(tx: &mut Transaction<'_>, name: &str, hotkey: Hotkey, member: Member) -> MemberDecision {
-    let is_new = tx.get(&keys::member(name))? != Some(member);
-    let known_name = if is_new { names_by_hotkey(tx.list()?).remove(&hotkey) } else { None };
-    if let Err(rejection) = check_capacity(tx.load_keys([Key::Roster])?, Some(hotkey)) {
+fn admit(tx: &mut Transaction<'_>, applicant: &Applicant, member: Member) -> MemberDecision {
+    let Applicant { ref name, hotkey, .. } = *applicant;
+    let view = tx.load_keys([Key::Roster])?;
+    if let Err(rejection) = check_capacity(view, Some(hotkey)) {
         return Ok(Err(rejection));
     }
-    if let Some(other) = known_name.filter(|other| other != name) {
+    let is_new = tx.get(&keys::member(name))? != Some(member);
+    let is_registered =
+        view.roster().is_some_and(|(_, roster)| roster.neurons.iter().any(|neuron| neuron.hotkey == hotkey));
+    // A concurrent request may have named the hotkey, and then has also registered the hotkey. Always listing the names here
+    // would restart every other admission after each change of the roster.
+    let known_name = if is_new && is_registered {
+        names_by_hotkey(tx.list()?).remove(&hotkey)
+    } else {
+        applicant.known_name.clone()
+    };
+    if let Some(other) = known_name.filter(|other| is_new && other != name) {
         return Ok(Err(MemberRejection::HotkeyTaken(other)));
     }
     // An unchanged record is written too, so that the commit conflicts with a concurrent removal.

@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 use sn17_core::Hotkey;
-use sn17_domain::members::{self, MemberRejection};
+use sn17_domain::members::{self, Applicant, MemberRejection};
+use sn17_domain::miner::member::Member;
 use sn17_wire::members::{JoinRequest, read_name};
 use sn17_wire::ss58;
 
@@ -46,15 +47,15 @@ impl App {
             return Err(MemberRejection::OtherNetwork.into());
         }
         let hotkey = request.signer().ok_or(MemberRejection::Unsigned)?;
-        let name = read_name(&request.name).map_err(MemberRejection::BadName)?;
+        let applicant = applicant(self, &request.name, hotkey).await?;
         let proof = sha256(request.secret.as_bytes());
-        Ok(transact(self, move |tx| members::join(tx, &name, hotkey, proof)).await??)
+        Ok(transact(self, move |tx| members::join(tx, &applicant, proof)).await??)
     }
 
     /// Registers a hotkey under a name at the operator's request, without an invitation.
     pub async fn add_member(&self, name: &str, hotkey: Hotkey) -> Result<(), MemberError> {
-        let name = read_name(name).map_err(MemberRejection::BadName)?;
-        Ok(transact(self, move |tx| members::add(tx, &name, hotkey)).await??)
+        let applicant = applicant(self, name, hotkey).await?;
+        Ok(transact(self, move |tx| members::add(tx, &applicant)).await??)
     }
 
     /// Renames a miner, replacing an unused invitation for the new name. All other state is keyed by hotkey, and so is unaffected.
@@ -67,6 +68,15 @@ impl App {
     /// Removes a miner with its rating, or revokes an invitation. The miner's current task goes to another miner.
     pub async fn remove_member(&self, name: &str) -> Result<(), MemberError> {
         let name = read_name(name).map_err(MemberRejection::BadName)?;
-        Ok(transact_and_follow_up(self, move |tx| members::remove(tx, &name)).await??)
+        // Checked before the transaction, whose retry after a lost response finds the name already removed.
+        if self.record::<Member>(&name).await?.is_none() {
+            return Err(MemberRejection::Unknown(name).into());
+        }
+        Ok(transact_and_follow_up(self, move |tx| members::remove(tx, &name)).await?)
     }
+}
+
+async fn applicant(app: &App, name: &str, hotkey: Hotkey) -> Result<Applicant, MemberError> {
+    let name = read_name(name).map_err(MemberRejection::BadName)?;
+    Ok(Applicant { name, hotkey, known_name: app.miner_names().await?.remove(&hotkey) })
 }

@@ -75,6 +75,26 @@ fn a_miner_is_registered_exactly_if_it_has_a_name() {
     }
 }
 
+#[test]
+fn a_hotkey_gets_only_one_of_two_names() {
+    let hotkey = samples::hotkey(1);
+    for order in orders() {
+        let Network { app, mut writer, .. } = Network::with_old_task();
+        let (ann, bob) =
+            race(&mut writer, order, app.add_member("ann", hotkey), app.add_member("bob", hotkey));
+        assert_ne!(ann.is_ok(), bob.is_ok(), "{order:?}");
+    }
+}
+
+#[test]
+fn two_simultaneous_removals_both_succeed() {
+    let Network { app, mut writer, .. } = Network::with_old_task();
+    finish(&mut writer, app.add_member("ann", samples::hotkey(1))).unwrap();
+    let (first, second) = finish(&mut writer, join(app.remove_member("ann"), app.remove_member("ann")));
+    first.and(second).unwrap();
+    assert!(finish(&mut writer, app.remove_member("ann")).is_err());
+}
+
 struct Network {
     app: App,
     writer: Writer,
