@@ -55,7 +55,13 @@ pub(crate) async fn transact_at<R: Send + 'static>(
     now: UnixMs,
     decision: impl Fn(&mut Transaction<'_>) -> Decision<R> + Send + Sync + 'static,
 ) -> PortResult<R> {
-    Ok(commit(app, now, decision).await?.reply)
+    let Committed { reply, events } = commit(app, now, decision).await?;
+    // Any write of an idle task reports `TaskIdle` again. The decision that made the task idle has already followed up.
+    debug_assert!(
+        events.iter().all(|event| matches!(event, Event::Stage { .. } | Event::TaskIdle(..))),
+        "use `transact_and_follow_up` for {events:?}"
+    );
+    Ok(reply)
 }
 
 /// Like [`transact`], for a decision that consists of one rule of `sn17-core`.

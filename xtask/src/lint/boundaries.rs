@@ -34,8 +34,15 @@ const BOUNDARIES: [Boundary; 2] = [
     },
     Boundary {
         folders: &["crates/app", "crates/http"],
-        patterns: &["ledger.transact(", ".write_record(", "records::update("],
-        allowed: &["crates/app/src/transaction", "crates/app/src/records.rs"],
+        patterns: &["ledger.transact(", ".write_record(", "records::update(", "records::write(", "count_up("],
+        allowed: &[
+            "crates/app/src/transaction",
+            "crates/app/src/records.rs",
+            // Two checkpoints and a counter, which ADR 49 explains.
+            "crates/app/src/competition/gallery.rs",
+            "crates/app/src/library/archive_round.rs",
+            "crates/app/src/miners/submissions/waiting.rs",
+        ],
         advice: "write a decision, and run it with `transaction::transact`",
     },
 ];
