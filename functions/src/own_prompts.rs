@@ -40,7 +40,7 @@ impl OwnPrompts {
         let files: Vec<OwnFile> =
             files.into_iter().map(|ListedFile { name, tag, bytes }| OwnFile { name, tag, bytes }).collect();
         let import = Import {
-            library: PromptSet(bucket),
+            prompt_set: PromptSet(bucket),
             rules: &app.policy().tasks,
             words: &self.words,
             outbound: &self.outbound,

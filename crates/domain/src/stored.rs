@@ -4,7 +4,7 @@
 //! | --- | --- |
 //! | [`Schedule::Queued`] | `deadline` and `first_result_due` hold the timeout and the last progress, plus two years |
 //! | [`Priority::Low`] | `assignable_until` equals `deadline` |
-//! | [`Retention::Library`] | `kept.until` is one of two instants in the year 9999, one for each [`Admission`] |
+//! | [`Retention::Library`] | `kept.until` is one of two instants in the year 9999, one for each [`LibraryAdmission`] |
 //! | [`TaskMetadata`] | nothing: it is the record [`keys::metadata`] |
 //!
 //! A last progress in the very millisecond of the timeout is stored one millisecond earlier. Everything else round-trips.
@@ -21,7 +21,7 @@ use sn17_core::{TaskId, UnixMs};
 
 use crate::task::metadata::TaskMetadata;
 use crate::task::source_mesh::Expiry;
-use crate::task::{Admission, Notifications, Priority, Retention, Schedule, TaskModel, Work};
+use crate::task::{LibraryAdmission, Notifications, Priority, Retention, Schedule, TaskModel, Work};
 
 pub fn decode(id: TaskId, item: Task, metadata: TaskMetadata) -> TaskModel {
     let schedule = Schedule::of(&item);
@@ -112,10 +112,10 @@ const fn encode_retention(retention: Retention) -> Option<Kept> {
     match retention {
         Retention::Expires => None,
         Retention::Kept { until, bytes } => Some(Kept { until, bytes }),
-        Retention::Library { admission: Admission::AtCreation, bytes } => {
+        Retention::Library { admission: LibraryAdmission::AtCreation, bytes } => {
             Some(Kept { bytes, ..Kept::NEW_IN_LIBRARY })
         }
-        Retention::Library { admission: Admission::Adopted, bytes } => {
+        Retention::Library { admission: LibraryAdmission::Adopted, bytes } => {
             Some(Kept { bytes, ..Kept::ADOPTED_BY_LIBRARY })
         }
     }
@@ -140,8 +140,11 @@ impl Retention {
         if !item.is_in_library() {
             return Self::Kept { until, bytes };
         }
-        let admission =
-            if until == Kept::NEW_IN_LIBRARY.until { Admission::AtCreation } else { Admission::Adopted };
+        let admission = if until == Kept::NEW_IN_LIBRARY.until {
+            LibraryAdmission::AtCreation
+        } else {
+            LibraryAdmission::Adopted
+        };
         Self::Library { admission, bytes }
     }
 }

@@ -67,12 +67,12 @@ pub enum Retention {
     /// Until a date. The bytes count against the owner's quota.
     Kept { until: UnixMs, bytes: u64 },
     /// Until somebody deletes the task. The bytes count against the library's storage quota.
-    Library { admission: Admission, bytes: u64 },
+    Library { admission: LibraryAdmission, bytes: u64 },
 }
 
 /// When a task entered the library. Only a task that was created in the library gives its miners derived seeds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Admission {
+pub enum LibraryAdmission {
     AtCreation,
     Adopted,
 }

@@ -46,7 +46,7 @@ pub struct OwnFile {
 /// One look at the operator's files.
 #[derive(Debug)]
 pub struct Import<'a, R, L> {
-    pub library: PromptSet<'a>,
+    pub prompt_set: PromptSet<'a>,
     pub rules: &'a TaskRules,
     pub words: &'a RefusedWords,
     pub outbound: &'a Outbound,
@@ -90,13 +90,13 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
         let files = files.iter().filter(|file| !file.name.ends_with('/') && is_shown(Path::new(&file.name)));
         let (pictures, lists): (Vec<_>, Vec<_>) =
             files.partition(|file| file.name.starts_with(PICTURES) || file.name.starts_with(PICTURE_URLS));
-        let mut index = self.library.index().await?;
+        let mut index = self.prompt_set.index().await?;
 
         let texts = version(&lists, (self.rules.prompt_chars_min, self.rules.prompt_chars_max, self.words));
         if index.texts.version != texts {
             let count = self.texts(&lists).await?.unwrap_or(index.texts.count);
             index.texts = Pages { version: texts, count };
-            self.library.publish(&index).await?;
+            self.prompt_set.publish(&index).await?;
         }
 
         let version = version(&pictures, self.limits());
@@ -110,7 +110,7 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
             };
             let Some(count) = count else { return Ok(()) };
             index.pictures = Pages { version, count };
-            self.library.publish(&index).await?;
+            self.prompt_set.publish(&index).await?;
         }
         Ok(())
     }
@@ -133,7 +133,7 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
             Ok(Vec::from_iter(prompts))
         });
         let Ok(prompts) = prompts.inspect_err(|fault| log_fault(fault, "prompts")) else { return Ok(None) };
-        let count = self.library.write_texts(&prompts).await?;
+        let count = self.prompt_set.write_texts(&prompts).await?;
         tracing::info!(prompts = prompts.len(), lists = lists.len(), "the operator's prompts have changed");
         Ok(Some(count))
     }
@@ -179,7 +179,7 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
     async fn pictures(&self, sources: Vec<Source<'_>>, version: &str) -> PortResult<Option<usize>> {
         let mut sources: BTreeMap<String, Source<'_>> =
             sources.into_iter().map(|source| (source.id(), source)).collect();
-        let before: Progress = self.library.read(PROGRESS).await?.unwrap_or_default();
+        let before: Progress = self.prompt_set.read(PROGRESS).await?.unwrap_or_default();
         let mut pictures = before.pictures;
         pictures.retain(|id, picture| {
             before.limits == self.limits()
@@ -199,7 +199,7 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
             }
         }
         let progress = Progress { limits: self.limits(), version: version.to_owned(), pictures };
-        self.library.write(PROGRESS, &progress).await?;
+        self.prompt_set.write(PROGRESS, &progress).await?;
         outcome?;
         if progress.pictures.len() < all {
             tracing::info!(
@@ -212,7 +212,7 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
         let left_out = all - pictures.len();
         pictures.sort_by_key(|picture| picture.sha256);
         pictures.dedup();
-        let count = self.library.write_pictures(&pictures).await?;
+        let count = self.prompt_set.write_pictures(&pictures).await?;
         tracing::info!(pictures = pictures.len(), left_out, "the operator's pictures have changed");
         Ok(Some(count))
     }
@@ -230,7 +230,7 @@ impl<R: AsyncFn(&OwnFile) -> PortResult<Vec<u8>>, L: Fn() -> bool> Import<'_, R,
             }
         };
         match bytes.and_then(|bytes| checked(&bytes, self.rules)) {
-            Ok(upright) => Ok(Some(keep(upright, self.library.0).await?)),
+            Ok(upright) => Ok(Some(keep(upright, self.prompt_set.0).await?)),
             // Captions and the like are no fault.
             Err(fault) if matches!(source, Source::File(file) if !has_picture_name(Path::new(&file.name))) => {
                 tracing::warn!("{} is left out: {fault:#}", source.place());

@@ -76,14 +76,14 @@ enum Case {
 }
 
 /// The result of a comparison.
-struct Decision {
+struct Weighing {
     outcome: Outcome,
     ground: Ground,
     /// Why, in the judge's words or ours.
     explanation: String,
 }
 
-type Compared = Result<Decision, JudgeError>;
+type Compared = Result<Weighing, JudgeError>;
 
 impl App {
     /// Compares the two results that a delivery names: the judge does, or without one their metrics. The verdict is not
@@ -156,7 +156,7 @@ async fn weigh_duel(
         (DuelState::Awaiting { .. }, Some((outcome, why))) => {
             let is_copy = outcome == Outcome::Draw && duel.sides().iter().all(|side| is_in(&side.entry));
             let ground = if is_copy { Ground::Same } else { Ground::Missing };
-            Decision { outcome, ground, explanation: duel.explained(why) }
+            Weighing { outcome, ground, explanation: duel.explained(why) }
         }
         (DuelState::Awaiting { .. }, None) => match compare_sides(app, nonce, duel, judge).await? {
             Ok(decision) => decision,
@@ -173,7 +173,7 @@ async fn weigh_duel(
         }
         (DuelState::Open | DuelState::Void { .. }, _) => return Ok(Weighed::Over(Disposition::Done)),
     };
-    let Decision { outcome, ground, explanation } = decision;
+    let Weighing { outcome, ground, explanation } = decision;
     Ok(found(Ruling::Decided { outcome, explanation }, ground, outcome))
 }
 
@@ -189,7 +189,7 @@ async fn compare_sides(
         Entry::Awaited | Entry::Missing { .. } => 0.0,
     });
     let Some(entrants) = load_entrants(app, duel.task, pair, scores).await? else {
-        return Ok(Ok(Decision::draw(Ground::Same, "both miners made the same thing")));
+        return Ok(Ok(Weighing::draw(Ground::Same, "both miners made the same thing")));
     };
     compare(app, duel.task, &duel.prompt, entrants, nonce.0, judge).await
 }
@@ -213,7 +213,7 @@ async fn weigh_results(
         Some(entrants) => {
             let seed = task.created.secs();
             match compare(app, id, &task.prompt, entrants, seed, judge).await? {
-                Ok(Decision { outcome, ground, .. }) => (Comparison::Judged(outcome), ground, outcome),
+                Ok(Weighing { outcome, ground, .. }) => (Comparison::Judged(outcome), ground, outcome),
                 // A client does not wait for an unreachable judge: it is a draw, as in the original network.
                 Err(error) if (is_last && error.is_a_try()) || matches!(error, JudgeError::Away(_)) => {
                     tracing::warn!(task.id = %id, %error, "two results could not be compared");
@@ -288,17 +288,17 @@ async fn compare(
     Ok(ask_about(app, &prompt, &first, &second, seed, judge).await)
 }
 
-fn compare_metrics(app: &App, left: Entrant, right: Entrant) -> Decision {
+fn compare_metrics(app: &App, left: Entrant, right: Entrant) -> Weighing {
     let Some((first, second)) = left.verdict.zip(right.verdict) else {
-        return Decision::draw(Ground::Judge, "another validator has measured one of them");
+        return Weighing::draw(Ground::Judge, "another validator has measured one of them");
     };
     let rules = &app.policy.judge;
     let Answer { worst, issues } = by_metrics(&first, &second, rules);
     let outcome = worst.outcome();
     if unless_card(outcome, left.sides, right.sides, rules.sides_ratio_min) == outcome {
-        Decision { outcome, ground: Ground::Judge, explanation: issues }
+        Weighing { outcome, ground: Ground::Judge, explanation: issues }
     } else {
-        Decision::flat()
+        Weighing::flat()
     }
 }
 
@@ -315,7 +315,7 @@ async fn ask_about(
     let decided = plain.outcome;
     let [left, right] = [first.entrant, second.entrant];
     if unless_card(decided, left.sides, right.sides, rules.sides_ratio_min) != decided {
-        return Ok(Decision::flat());
+        return Ok(Weighing::flat());
     }
     let is_checked = rules.neutral && judge.kind() != JudgeKind::BuiltIn;
     let neutral = first.neutral.as_ref().zip(second.neutral.as_ref()).filter(|_| is_checked);
@@ -325,7 +325,7 @@ async fn ask_about(
     if stands == decided {
         Ok(plain)
     } else {
-        Ok(Decision::draw(Ground::Neutral, "pictures in which nothing can be read do not bear it out"))
+        Ok(Weighing::draw(Ground::Neutral, "pictures in which nothing can be read do not bear it out"))
     }
 }
 
@@ -340,14 +340,14 @@ async fn ask_both_ways(
     let forward: Answer = judge.ask(&question).await?;
     let outcome = forward.worst.outcome();
     if !app.policy.judge.both_orders || judge.kind() != JudgeKind::Pair {
-        return Ok(Decision { outcome, ground: Ground::Judge, explanation: forward.issues });
+        return Ok(Weighing { outcome, ground: Ground::Judge, explanation: forward.issues });
     }
     let swapped: Answer = judge.ask(&question.swapped()).await?;
     let agreed = agreed(outcome, swapped.worst.outcome_swapped());
     if agreed == outcome {
-        Ok(Decision { outcome, ground: Ground::Judge, explanation: forward.issues })
+        Ok(Weighing { outcome, ground: Ground::Judge, explanation: forward.issues })
     } else {
-        Ok(Decision::draw(Ground::Orders, "asked in both orders, the judge contradicts itself"))
+        Ok(Weighing::draw(Ground::Orders, "asked in both orders, the judge contradicts itself"))
     }
 }
 
@@ -361,7 +361,7 @@ async fn load_exhibit(app: &App, task: TaskId, entrant: Entrant) -> PortResult<E
     Ok(Exhibit { entrant, grid, neutral: neutral.filter(|picture| !picture.is_empty()) })
 }
 
-impl Decision {
+impl Weighing {
     fn draw(ground: Ground, why: &str) -> Self {
         Self { outcome: Outcome::Draw, ground, explanation: why.to_owned() }
     }

@@ -10,7 +10,7 @@ use sn17_core::{TaskId, request};
 use crate::event::{Event, Stage};
 use crate::stored::{self, keys};
 use crate::task::metadata::{MeshMode, TaskMetadata};
-use crate::task::{Admission, Priority, Retention, Schedule};
+use crate::task::{LibraryAdmission, Priority, Retention, Schedule};
 use crate::transaction::{Decision, Transaction, empty_commit};
 
 /// The time that outages may add to a task's wait before its idempotency key expires: 60 days.
@@ -58,7 +58,7 @@ pub fn create(tx: &mut Transaction<'_>, request: &AcceptedRequest) -> Decision<T
     }
     let latest_end = tx.now.plus_secs(rules.deadline_secs);
     if request.is_for_library {
-        task.retention = Retention::Library { admission: Admission::AtCreation, bytes: 0 };
+        task.retention = Retention::Library { admission: LibraryAdmission::AtCreation, bytes: 0 };
     } else {
         task.metadata.archival = Shelving::Expiring(latest_end.plus_secs(rules.lifetime_secs));
     }

@@ -39,7 +39,7 @@ prop_compose! {
 }
 
 fn retention() -> impl Strategy<Value = Retention> {
-    let admission = prop_oneof![Just(Admission::AtCreation), Just(Admission::Adopted)];
+    let admission = prop_oneof![Just(LibraryAdmission::AtCreation), Just(LibraryAdmission::Adopted)];
     prop_oneof![
         Just(Retention::Expires),
         (time(), any::<u64>()).prop_map(|(until, bytes)| Retention::Kept { until, bytes }),
@@ -134,7 +134,7 @@ proptest! {
 
     #[test]
     fn only_a_task_that_was_created_in_the_library_derives_seeds(model in model()) {
-        let derives_seeds = matches!(model.retention, Retention::Library { admission: Admission::AtCreation, .. });
+        let derives_seeds = matches!(model.retention, Retention::Library { admission: LibraryAdmission::AtCreation, .. });
         let item = encode(TaskModel { seed: None, ..model });
         prop_assert_eq!(item.seed_for(ID, &MINER).is_some(), derives_seeds);
     }

@@ -58,7 +58,7 @@ impl Network {
         let files: Vec<OwnFile> = self.files.borrow().iter().map(file).collect();
         let begun = Cell::new(0);
         let import = Import {
-            library: PromptSet(&*self.blobs),
+            prompt_set: PromptSet(&*self.blobs),
             rules: &TaskRules::default(),
             words: &RefusedWords::read(words).unwrap(),
             outbound: &outbound(),
