@@ -105,7 +105,7 @@ fn an_added_field_is_refused() {
 #[test]
 fn an_added_private_field_or_hidden_variant_is_refused() {
     let changes = [("pub limit: u8", "pub limit: u8, more: u8"), ("Open,", "Open, #[doc(hidden)] More,")];
-    assert_eq!(objections("private", &changes, ""), ["exhaustive Rules", "exhaustive State"]);
+    assert_eq!(objections("private", &changes, ""), ["exhaustive Rules", "exhaustive State without More"]);
 }
 
 #[test]

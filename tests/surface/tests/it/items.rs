@@ -154,10 +154,10 @@ fn is_implied(described: &Crate, item: &PublicItem) -> bool {
         Some(ItemEnum::Function(_)) => {
             matches!(item.parent_id().and_then(inner), Some(ItemEnum::Impl(parent)) if parent.trait_.is_some())
         }
-        // `StructuralPartialEq` is what `derive(PartialEq)` makes for itself.
-        Some(ItemEnum::Impl(own)) => {
-            own.trait_.as_ref().is_none_or(|path| path.path.ends_with("StructuralPartialEq"))
-        }
+        // The derives of `PartialEq` and `Clone` implement these two unstable traits for their own use.
+        Some(ItemEnum::Impl(own)) => own.trait_.as_ref().is_none_or(|path| {
+            path.path.ends_with("StructuralPartialEq") || path.path.ends_with("TrivialClone")
+        }),
         Some(ItemEnum::Use(_)) => true,
         _ => false,
     }

@@ -48,6 +48,8 @@ pub(crate) fn document(source: &Path, name: &str, build: &Build) -> PathBuf {
     let mut command = Command::new("rustdoc");
     command.arg(source).args(["--crate-name", name, "--cap-lints", "allow"]);
     command.args(["-Z", "unstable-options", "--output-format", "json"]).arg("--out-dir").arg(&output);
+    // Programs can use a hidden public item, so such an item is released like any other.
+    command.arg("--document-hidden-items");
     if !build.edition.is_empty() {
         command.args(["--edition", &build.edition]);
     }
