@@ -1,5 +1,7 @@
 //! The decisions on source meshes: announced with the splat, uploaded after the verdict, and checked by a scorer.
 
+use std::collections::BTreeMap;
+
 use sn17_core::ledger::View;
 use sn17_core::originals::{BYTES_MAX, WITHIN_SECS};
 use sn17_core::policy::Policy;
@@ -19,6 +21,60 @@ use crate::warnings::is_mesh_late;
 pub struct AnnouncedMesh {
     pub bytes: u64,
     pub ticket_sha256: [u8; 32],
+}
+
+/// A source mesh as the client sees it.
+#[derive(Clone, Copy, Debug)]
+pub struct SourceMeshOffer {
+    pub bytes: u64,
+    /// Whether the mesh is uploaded and has passed its check.
+    pub is_ready: bool,
+    /// Whether the mesh is stored beside its kept or archived splat.
+    pub is_kept: bool,
+}
+
+/// What the host does when a miner asks about its source mesh.
+#[derive(Debug)]
+pub enum UploadStep<'a> {
+    /// The verdict on the splat, or the check of the mesh, is pending.
+    Wait,
+    /// Request the upload, or the check if the upload has arrived.
+    UploadOrCheck,
+    /// The mesh has passed its check. Store the mesh for as long as this task.
+    Retain(&'a Task),
+    /// The mesh has failed its check for this reason.
+    Reject(&'a Task, &'a str),
+    /// No client can get the mesh, for this reason. The miner keeps its copy.
+    Unwanted(&'static str),
+    /// The task is gone, so the miner deletes its copy too (LB-3).
+    TaskGone,
+}
+
+/// `view` contains the task and the miner's submission.
+pub fn next_step<'a>(
+    view: &'a View,
+    id: TaskId,
+    mesh: &'a SourceMesh,
+    now: UnixMs,
+    regime: &Regime,
+) -> UploadStep<'a> {
+    if awaits_verdict(view, id, mesh.hotkey, regime) {
+        return UploadStep::Wait;
+    }
+    let task = match view.task(id) {
+        Some((_, task)) if results::is_delivered(task, mesh.hotkey, regime) => task,
+        Some(_) => return UploadStep::Unwanted("its splat is not among the task's results"),
+        None if regime.waits_for_originals() && !mesh.is_task_deleted => {
+            return UploadStep::Unwanted("its task has expired, or was deleted before the result arrived");
+        }
+        None => return UploadStep::TaskGone,
+    };
+    match &mesh.stage {
+        MeshStage::Uploaded if mesh.check_due.is_some_and(|due| now < due) => UploadStep::Wait,
+        MeshStage::Announced | MeshStage::Uploaded => UploadStep::UploadOrCheck,
+        MeshStage::Checked | MeshStage::Kept => UploadStep::Retain(task),
+        MeshStage::Refused(reason) => UploadStep::Reject(task, reason),
+    }
 }
 
 /// Returns whether the ticket is valid. The ticket is invalid if the miner has already uploaded a mesh with another ticket.
@@ -97,8 +153,30 @@ pub fn store_gaps(tx: &mut Transaction<'_>, id: TaskId, owner: KeyHash) -> Decis
     tx.put_if_changed(&keys::metadata(owner, id), &metadata)
 }
 
+/// The ready and the pending source meshes that a task's client can get, by miner.
+pub fn offers(
+    meshes: &[SourceMesh],
+    task: &Task,
+    now: UnixMs,
+    policy: &Policy,
+    regime: &Regime,
+) -> BTreeMap<Hotkey, SourceMeshOffer> {
+    let mut offers = BTreeMap::new();
+    for mesh in meshes {
+        if is_offered(mesh, task, now, policy) && results::is_delivered(task, mesh.hotkey, regime) {
+            let offer = SourceMeshOffer {
+                bytes: mesh.bytes,
+                is_ready: mesh.gap().is_none(),
+                is_kept: mesh.stage == MeshStage::Kept,
+            };
+            offers.insert(mesh.hotkey, offer);
+        }
+    }
+    offers
+}
+
 /// The library accepts a source mesh at any time, but clients and deliveries must not wait for the mesh forever.
-pub fn is_offered(mesh: &SourceMesh, task: &Task, now: UnixMs, policy: &Policy) -> bool {
+fn is_offered(mesh: &SourceMesh, task: &Task, now: UnixMs, policy: &Policy) -> bool {
     match mesh.gap() {
         None => true,
         Some(MeshGap::Pending(since)) => !is_mesh_late(task, since, policy.submissions.lifetime_secs, now),
@@ -107,7 +185,7 @@ pub fn is_offered(mesh: &SourceMesh, task: &Task, now: UnixMs, policy: &Policy) 
 }
 
 /// Whether the upload must wait for the verdict on the splat. `view` contains the task and the submission.
-pub fn awaits_verdict(view: &View, id: TaskId, hotkey: Hotkey, regime: &Regime) -> bool {
+fn awaits_verdict(view: &View, id: TaskId, hotkey: Hotkey, regime: &Regime) -> bool {
     if let Some((_, submission)) = view.submission(id, &hotkey) {
         return matches!(submission.state, SubmissionState::Submitted { .. });
     }

@@ -1,5 +1,6 @@
 //! The model of a client's task. [`crate::stored`] converts the model to and from the storage format.
 
+pub mod mesh_variants;
 pub mod metadata;
 pub mod source_mesh;
 

@@ -9,6 +9,7 @@ use sn17_core::state::{Item, Key, KeyHash, Task, TaskResult, TaskState, Verdict}
 use sn17_core::{Hotkey, TaskId, UnixMs, index};
 use sn17_domain::queue::allowed_miners::find_miner;
 use sn17_domain::results::RejectedResult;
+use sn17_domain::source_meshes::SourceMeshOffer;
 use sn17_domain::task::Retention;
 use sn17_domain::task::metadata::TaskMetadata;
 use sn17_domain::warnings::used_seed;
@@ -17,7 +18,7 @@ use sn17_wire::v1::{Waiting, Warning};
 
 use crate::clients::warnings::warnings_of;
 use crate::files::results::withholds_files;
-use crate::files::source_meshes::{SourceMeshOffer, offers_and_gaps};
+use crate::files::source_meshes::offers_and_gaps;
 use crate::library::metadata::metadata_of;
 use crate::ports::PortResult;
 use crate::queue::follow_up::finalise;

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use sn17_core::state::{Key, Task, TaskResult};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::results;
+use sn17_domain::source_meshes::{self, SourceMeshOffer};
 use sn17_domain::stored::{self, keys};
 use sn17_domain::task::metadata::TaskMetadata;
-use sn17_domain::task::source_mesh::{MeshStage, SourceMesh};
-use sn17_domain::{results, source_meshes};
+use sn17_domain::task::source_mesh::SourceMesh;
 use sn17_wire::ss58;
 
 use crate::files::blobs::{beside_kept, blob_if_any};
@@ -19,14 +20,6 @@ use crate::{App, records};
 /// How long a request waits for a pending source mesh. The wait and the fallback conversion together fit a CDN's 30 s timeout.
 const WAIT_SECS: u64 = 12;
 const POLL_MS: u64 = 400;
-
-#[derive(Clone, Copy, Debug)]
-pub struct SourceMeshOffer {
-    pub bytes: u64,
-    /// Whether the mesh is uploaded and has passed its check.
-    pub is_ready: bool,
-    pub(crate) is_kept: bool,
-}
 
 impl App {
     /// The ready or pending source meshes of a task, by miner. Includes the source meshes of rejected results.
@@ -74,26 +67,11 @@ pub(crate) async fn offers_and_gaps(
     if !has_any || withholds_files(app, task) {
         return Ok(BTreeMap::new());
     }
-    let mut all = stored_source_meshes(app, id).await?;
+    let all = stored_source_meshes(app, id).await?;
     if stored::has_labels(task, &app.regime) {
         metadata.update_mesh_gaps(&all);
     }
-    all.retain(|one| {
-        source_meshes::is_offered(one, task, app.now(), &app.policy)
-            && results::is_delivered(task, one.hotkey, &app.regime)
-    });
-    let offers = all.iter().map(|one| {
-        let is_kept = one.stage == MeshStage::Kept;
-        (
-            one.hotkey,
-            SourceMeshOffer {
-                bytes: one.bytes,
-                is_ready: is_kept || one.stage == MeshStage::Checked,
-                is_kept,
-            },
-        )
-    });
-    Ok(offers.collect())
+    Ok(source_meshes::offers(&all, task, app.now(), &app.policy, &app.regime))
 }
 
 /// Stores the mesh gaps in the task's metadata, which lists read and which lives as long as the task.

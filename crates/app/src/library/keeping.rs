@@ -76,32 +76,22 @@ async fn try_to_keep_files(
     id: TaskId,
 ) -> PortResult<Attempt<Result<(), NotKept>>> {
     let now = app.now();
-    let rules = app.policy.tasks;
+
     let view = app.ports.ledger.read(now, LoadSpec::keys([Key::Task(id), Key::Storage(owner)])).await?;
-    let Some((stored, task)) = view.task(id) else { return Ok(Attempt::Done(Err(NotKept::NoResult))) };
+    let Some((_, task)) = view.task(id) else { return Ok(Attempt::Done(Err(NotKept::NoResult))) };
     if Retention::of(task).is_library() {
         return archive_task(app, id).await.map(|()| Attempt::Done(Ok(())));
     }
     store_mesh_gaps(app, id, task).await?;
-    let mut source_meshes = app.source_meshes(id, task).await?;
-    let is_result = |hotkey: &Hotkey| task.results.iter().any(|result| result.hotkey == *hotkey);
-    source_meshes.retain(|hotkey, source_mesh| source_mesh.is_ready && is_result(hotkey));
-    let sizes = task
-        .results
-        .iter()
-        .map(|result| result.bytes)
-        .chain(source_meshes.values().map(|source_mesh| source_mesh.bytes));
-    let checked = keeping::check(&view, task, sizes.sum(), now, &rules);
-    let until = keeping::until(now, &rules);
-    let has_all_files = task.results.iter().all(|result| result.blob.starts_with(keeping::FOLDER))
-        && source_meshes.values().all(|source_mesh| source_mesh.is_kept);
-    let is_kept_already = stored.expires >= Some(until) && has_all_files;
-    if checked.is_err() || is_kept_already {
-        return Ok(Attempt::Done(checked));
-    }
+    let offers = app.source_meshes(id, task).await?;
+    let source_meshes = match retention::plan_keeping(&view, id, offers, now, &app.policy.tasks) {
+        Ok(Some(source_meshes)) => source_meshes,
+        Ok(None) => return Ok(Attempt::Done(Ok(()))),
+        Err(reason) => return Ok(Attempt::Done(Err(reason))),
+    };
     // A file that is already kept is copied onto itself, which resets its age in the store.
     let renamed = keeping::renamed(id, task);
-    let source_meshes = Vec::from_iter(source_meshes.into_keys());
+
     let bytes = copy_files(app, id, task, &renamed, &source_meshes).await?;
     let copies = KeptCopies { task: task.clone(), bytes, source_meshes };
     match transact_at(app, now, move |tx| retention::keep(tx, id, &copies)).await? {

@@ -5,10 +5,10 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
 use sn17_core::ledger::{Effect, LoadSpec, View};
 use sn17_core::originals::WITHIN_SECS;
-use sn17_core::state::{Key, TaskState};
+use sn17_core::state::{Key, Task, TaskState};
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::results;
-use sn17_domain::source_meshes::{self, AnnouncedMesh};
+use sn17_domain::source_meshes::{self, AnnouncedMesh, UploadStep};
 use sn17_domain::task::Retention;
 use sn17_domain::task::source_mesh::{MeshStage, SourceMesh};
 use sn17_wire::originals::Next;
@@ -77,57 +77,25 @@ impl App {
 
     /// Advances a source mesh as far as possible, and returns the miner's next step. Safe to repeat.
     pub async fn next_for_source_mesh(&self, task: TaskId, ticket: &str) -> Result<Next, SourceMeshError> {
-        let (SourceMesh { hotkey, bytes, stage, check_due, is_task_deleted, .. }, view) =
-            source_mesh_of_ticket(self, task, ticket).await?;
-        let blobs = &*self.ports.blobs;
-        let key = upload_key(task, hotkey);
-        if source_meshes::awaits_verdict(&view, task, hotkey, &self.regime) {
-            return Ok(Next::Wait);
-        }
-        if !is_delivered(self, &view, task, hotkey) {
-            delete_blobs(self, &[key, checked_key(task, hotkey)]).await?;
-            let reason = match view.task(task) {
-                Some(_) => "its splat is not among the task's results",
-                // A miner deletes its copy after `TaskGone`, and keeps the copy after `Refused`.
-                None if self.regime.waits_for_originals() && !is_task_deleted => {
-                    "its task has expired, or was deleted before the result arrived"
-                }
-                None => return Err(SourceMeshError::TaskGone),
-            };
-            return Err(SourceMeshError::Refused(reason.to_owned()));
-        }
-        let (_, stored) = view.task(task).ok_or(SourceMeshError::TaskGone)?;
-        match stage {
-            MeshStage::Uploaded if check_due.is_some_and(|due| self.now() < due) => Ok(Next::Wait),
-            MeshStage::Announced | MeshStage::Uploaded if blob_if_any(self, &key).await?.is_none() => {
-                if stage == MeshStage::Uploaded {
-                    // The upload has expired before its check.
-                    transact(self, move |tx| source_meshes::advance(tx, task, hotkey, &MeshStage::Announced))
-                        .await?;
-                }
-                Ok(Next::Upload { url: blobs.presign_upload(&key, WITHIN_SECS, bytes).await? })
+        let (mesh, view) = source_mesh_of_ticket(self, task, ticket).await?;
+        let upload = upload_key(task, mesh.hotkey);
+        let unwanted = match source_meshes::next_step(&view, task, &mesh, self.now(), &self.regime) {
+            UploadStep::Wait => return Ok(Next::Wait),
+            UploadStep::UploadOrCheck => return Ok(request_upload_or_check(self, task, &mesh).await?),
+            UploadStep::Retain(stored) => {
+                self.ports.blobs.delete(&upload).await?;
+                return Ok(retain(self, task, stored, mesh.hotkey).await?);
             }
-            // The upload has just arrived, or the message that requests its check was lost.
-            MeshStage::Announced | MeshStage::Uploaded => {
-                ask_for_check(self, task, hotkey).await?;
-                Ok(Next::Wait)
-            }
-            MeshStage::Checked | MeshStage::Kept => {
-                blobs.delete(&key).await?;
-                if Retention::of(stored).is_library() {
-                    return Ok(archive_source_mesh(self, task, hotkey).await?);
-                }
-                if Retention::of(stored) != Retention::Expires {
-                    keep_late_source_meshes(self, stored.owner, task).await?;
-                }
-                Ok(Next::Done)
-            }
-            MeshStage::Refused(reason) => {
-                blobs.delete(&key).await?;
+            UploadStep::Reject(stored, reason) => {
+                self.ports.blobs.delete(&upload).await?;
                 store_mesh_gaps(self, task, stored).await?;
-                Err(SourceMeshError::Refused(reason))
+                return Err(SourceMeshError::Refused(reason.to_owned()));
             }
-        }
+            UploadStep::Unwanted(reason) => SourceMeshError::Refused(reason.to_owned()),
+            UploadStep::TaskGone => SourceMeshError::TaskGone,
+        };
+        delete_blobs(self, &[upload, checked_key(task, mesh.hotkey)]).await?;
+        Err(unwanted)
     }
 
     /// Stores an upload for a blob store that cannot presign URLs. `reserve` reserves memory after the ticket is validated.
@@ -169,6 +137,29 @@ pub(crate) async fn announce_source_mesh(
 ) -> PortResult<bool> {
     let announced = new.hashed();
     transact(app, move |tx| source_meshes::announce(tx, task, hotkey, announced)).await
+}
+
+async fn request_upload_or_check(app: &App, task: TaskId, mesh: &SourceMesh) -> PortResult<Next> {
+    let hotkey = mesh.hotkey;
+    let upload = upload_key(task, hotkey);
+    if blob_if_any(app, &upload).await?.is_some() {
+        // The upload has just arrived, or the message that requests its check was lost.
+        ask_for_check(app, task, hotkey).await?;
+        return Ok(Next::Wait);
+    }
+    if mesh.stage == MeshStage::Uploaded {
+        // The upload has expired before its check.
+        transact(app, move |tx| source_meshes::advance(tx, task, hotkey, &MeshStage::Announced)).await?;
+    }
+    Ok(Next::Upload { url: app.ports.blobs.presign_upload(&upload, WITHIN_SECS, mesh.bytes).await? })
+}
+
+async fn retain(app: &App, id: TaskId, task: &Task, hotkey: Hotkey) -> PortResult<Next> {
+    match Retention::of(task) {
+        Retention::Library { .. } => archive_source_mesh(app, id, hotkey).await,
+        Retention::Kept { .. } => keep_late_source_meshes(app, task.owner, id).await.map(|()| Next::Done),
+        Retention::Expires => Ok(Next::Done),
+    }
 }
 
 fn is_delivered(app: &App, view: &View, task: TaskId, hotkey: Hotkey) -> bool {

@@ -1,10 +1,15 @@
 //! Changes the [`Retention`] of an existing task.
 
-use sn17_core::keeping::{self, NotKept};
-use sn17_core::library::{Shelving, filing};
-use sn17_core::state::{Key, Task};
-use sn17_core::{Hotkey, TaskId};
+use std::collections::BTreeMap;
 
+use sn17_core::keeping::{self, NotKept};
+use sn17_core::ledger::View;
+use sn17_core::library::{Shelving, filing};
+use sn17_core::policy::TaskRules;
+use sn17_core::state::{Key, Task};
+use sn17_core::{Hotkey, TaskId, UnixMs};
+
+use crate::source_meshes::SourceMeshOffer;
 use crate::stored::{self, keys};
 use crate::task::Retention;
 use crate::task::metadata::TaskMetadata;
@@ -31,6 +36,28 @@ pub enum KeepOutcome {
         reason: NotKept,
         was_kept: bool,
     },
+}
+
+/// The miners whose source meshes must be copied with a task's other files. Returns `None` if everything was already kept today.
+///
+/// `view` contains the task and its owner's storage.
+pub fn plan_keeping(
+    view: &View,
+    id: TaskId,
+    mut offers: BTreeMap<Hotkey, SourceMeshOffer>,
+    now: UnixMs,
+    rules: &TaskRules,
+) -> Result<Option<Vec<Hotkey>>, NotKept> {
+    let (row, task) = view.task(id).ok_or(NotKept::NoResult)?;
+    offers
+        .retain(|hotkey, offer| offer.is_ready && task.results.iter().any(|result| result.hotkey == *hotkey));
+    let splat_bytes: u64 = task.results.iter().map(|result| result.bytes).sum();
+    let mesh_bytes: u64 = offers.values().map(|offer| offer.bytes).sum();
+    keeping::check(view, task, splat_bytes + mesh_bytes, now, rules)?;
+    let is_kept_today = row.expires >= Some(keeping::until(now, rules))
+        && task.results.iter().all(|result| result.blob.starts_with(keeping::FOLDER))
+        && offers.values().all(|offer| offer.is_kept);
+    Ok((!is_kept_today).then(|| offers.into_keys().collect()))
 }
 
 /// Keeps a task, its metadata and its source meshes for the policy's `kept_days`.

@@ -15,6 +15,7 @@ use crate::access::LoginLink;
 use crate::miner::member::Member;
 use crate::miner::status::MinerStatus;
 use crate::record::{ONLY, Record, RecordKey};
+use crate::task::mesh_variants::MeshVariants;
 use crate::task::metadata::{MeshMode, TaskMetadata};
 use crate::task::source_mesh::SourceMesh;
 
@@ -58,6 +59,18 @@ impl Record for GeneratorErrors {
 
     fn expires(&self) -> Option<UnixMs> {
         Some(self.until)
+    }
+}
+
+pub fn mesh_variants(task: TaskId) -> RecordKey<MeshVariants> {
+    RecordKey::new(task.to_string())
+}
+
+impl Record for MeshVariants {
+    const KIND: &'static str = "mesh-choices";
+
+    fn expires(&self) -> Option<UnixMs> {
+        self.until
     }
 }
 
