@@ -1,13 +1,13 @@
 //! The use cases of clients: requesting, finding, downloading, sharing and deleting tasks.
 
 pub(crate) mod again;
-pub(crate) mod deletion;
+mod deletion;
 pub(crate) mod details;
 pub(crate) mod downloads;
-pub(crate) mod generators;
+mod generators;
 pub(crate) mod requests;
 pub(crate) mod search;
 pub(crate) mod sharing;
 pub(crate) mod takedown;
-pub(crate) mod warnings;
+mod warnings;
 pub(crate) mod webhooks;

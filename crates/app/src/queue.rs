@@ -3,12 +3,12 @@
 pub(crate) mod allowed_miners;
 pub(crate) mod arrivals;
 pub(crate) mod follow_up;
-pub(crate) mod handover;
+mod handover;
 pub(crate) mod miners;
-pub(crate) mod open_tasks;
+mod open_tasks;
 pub(crate) mod pull;
 pub(crate) mod review;
-pub(crate) mod search;
+mod search;
 pub(crate) mod upkeep;
 
 use sn17_core::policy::OnDemandRules;

@@ -11,7 +11,7 @@ use sn17_domain::members::{MemberRejection, names_by_hotkey};
 use sn17_domain::miner::member::Member;
 use sn17_wire::ss58;
 
-use crate::port_error::{PortError, PortResult};
+use crate::ports::{PortError, PortResult};
 use crate::{App, records};
 
 /// Number of sessions in the first read of a search. In a busy network, the first read is enough.

@@ -3,6 +3,6 @@
 pub(crate) mod canaries;
 pub(crate) mod dead_letters;
 pub(crate) mod judging;
-pub(crate) mod repeats;
+mod repeats;
 pub(crate) mod settling;
-pub(crate) mod source_meshes;
+mod source_meshes;

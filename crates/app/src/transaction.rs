@@ -1,7 +1,7 @@
 //! Runs decisions: loads the items and records that a decision reads, commits its writes, and retries after a conflict.
 
-pub(crate) mod attempt;
-pub(crate) mod trace;
+mod attempt;
+mod trace;
 
 use std::sync::Arc;
 
@@ -14,7 +14,7 @@ use sn17_domain::record::{Record, RecordKey};
 use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::App;
-use crate::port_error::PortResult;
+use crate::ports::PortResult;
 use crate::retry::{self, ATTEMPTS_MAX};
 use attempt::Decider;
 

@@ -1,6 +1,6 @@
 //! Votes on the results of a task, and the ratings that the leaderboard derives from the votes.
 
-pub(crate) mod casting;
+mod casting;
 pub(crate) mod ranking;
 
 use sn17_core::choices::Tally;

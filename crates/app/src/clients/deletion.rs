@@ -17,8 +17,7 @@ use crate::files::source_meshes::source_mesh_blobs;
 use crate::library::archive::archived_blobs;
 use crate::library::keeping::blobs_of;
 use crate::library::metadata::metadata_of;
-use crate::port_error::PortResult;
-use crate::ports::BlobKey;
+use crate::ports::{BlobKey, PortResult};
 use crate::transaction::{apply_rule, transact};
 
 impl App {

@@ -12,8 +12,7 @@ use sn17_domain::task::metadata::MeshMode;
 use crate::App;
 use crate::files::blobs::later;
 use crate::files::pictures::Picture;
-use crate::port_error::PortResult;
-use crate::ports::{BlobKey, BlobRead};
+use crate::ports::{BlobKey, BlobRead, PortResult};
 
 /// A task's status as its client sees it.
 #[derive(Clone, Debug, PartialEq)]

@@ -13,7 +13,7 @@ use sn17_wire::v1::{Generator, GeneratorList};
 
 use crate::clients::requests::AddTaskError;
 use crate::library::metadata::metadata_of;
-use crate::port_error::PortResult;
+use crate::ports::PortResult;
 use crate::queue::miners::{load_lineup, miner_statuses};
 use crate::roster::named_miners;
 use crate::{App, records};

@@ -1,6 +1,6 @@
 //! Tells clients' servers that a task has ended.
 
-pub(crate) mod delivery;
+mod delivery;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

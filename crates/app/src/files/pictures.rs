@@ -1,6 +1,6 @@
 //! The pictures of a submission: what they are, and where they are stored.
 
-pub(crate) mod bundle;
+mod bundle;
 
 use bytes::Bytes;
 use sn17_core::state::TaskResult;

@@ -10,8 +10,7 @@ use crate::App;
 use crate::files::blobs::{blob_if_any, copy};
 use crate::files::pictures::bundle_key;
 use crate::files::source_meshes::renew_source_meshes;
-use crate::port_error::PortResult;
-use crate::ports::BlobKey;
+use crate::ports::{BlobKey, PortResult};
 use crate::transaction::apply_rule;
 
 /// Restarts the lifetime of an open task's files and submissions (BL-1).

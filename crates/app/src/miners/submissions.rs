@@ -1,8 +1,8 @@
 //! Takes miners' results and waits for their verdicts.
 
 pub(crate) mod committing;
-pub(crate) mod intake;
-pub(crate) mod waiting;
+mod intake;
+mod waiting;
 
 use bytes::Bytes;
 use futures_util::Stream;

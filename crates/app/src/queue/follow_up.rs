@@ -10,7 +10,7 @@ use sn17_domain::task::Retention;
 use sn17_domain::transaction::{Decision, Transaction};
 
 use crate::App;
-use crate::port_error::PortResult;
+use crate::ports::PortResult;
 use crate::queue::review::{announce_place, review_after_commit};
 use crate::roster::find_sessions;
 use crate::transaction::{Committed, change_task, commit, transact};

@@ -1,8 +1,8 @@
 //! Has a judge compare two results, and commits the verdict.
 
-pub(crate) mod figures;
-pub(crate) mod port;
-pub(crate) mod trouble;
+mod figures;
+mod port;
+mod trouble;
 
 use bytes::Bytes;
 use sn17_core::duel::{Ruled, Ruling};

@@ -11,8 +11,7 @@ use sn17_domain::task::source_mesh::MeshStage;
 use crate::App;
 use crate::files::blobs::{fetch, put};
 use crate::files::source_meshes::{checked_key, stored_source_meshes, upload_key};
-use crate::port_error::{PortErrorKind, PortResult};
-use crate::ports::{BlobKey, Disposition};
+use crate::ports::{BlobKey, Disposition, PortErrorKind, PortResult};
 use crate::scoring::settling::Scorer;
 use crate::transaction::transact;
 

@@ -16,8 +16,7 @@ use sn17_domain::record::RecordWrite;
 use sn17_domain::transaction::{Changes, Decision, Interrupt, Snapshot, Transaction};
 
 use crate::App;
-use crate::port_error::{PortError, PortErrorKind, PortResult};
-use crate::ports::Ledger;
+use crate::ports::{Ledger, PortError, PortErrorKind, PortResult};
 use crate::retry::Attempt;
 
 type ErasedDecision = Box<dyn Fn(&mut Transaction<'_>) -> Decision<()> + Send + Sync>;
