@@ -73,7 +73,7 @@ stack's `Shards` parameter. The figures come from a simulation and an emulator, 
 * Keep the default of 4 shards for up to 240 tasks per second. Use 16 shards for 420 tasks per second.
 * [Too many shards](#more-shards-than-the-load-needs) make tasks wait longer, and raise the cost of an idle network.
 * A load of 100,000 tasks per second needs **{shards} shards** and [higher AWS quotas](#aws-quotas).
-* At that load, the table costs about **${dollars:.0},000 a day**.
+* At 100,000 tasks per second, the DynamoDB table costs about **${dollars:.0},000 a day**.
 
 ## Method
 
@@ -87,7 +87,7 @@ This page uses the following terms:
 * The [*hints*](adr/0010-sharded-queue.md) are one DynamoDB item that records the oldest queued task of each shard. A pull uses the
   hints to choose which shards to query.
 * *WRU* and *RRU* are DynamoDB's write and read request units.
-* The `open` index holds the task queue, and the `due` index holds deadlines.
+* The DynamoDB table's `open` index holds the task queue, and its `due` index holds the tasks' deadlines.
 
 The simulation uses a virtual clock that starts on the hour, so the results are the same on every machine. It runs the production
 code for task assignment, sharding, hints, quotas and counting request units. Everything else is modelled:
@@ -95,13 +95,13 @@ code for task assignment, sharding, hints, quotas and counting request units. Ev
 * A DynamoDB call takes {CALL_MS} ms, and indexes lag {INDEX_MS} ms behind the table. A write fails if the item changed after it was read.
 * A partition supports {PARTITION_WRITES_MAX} WRU and {PARTITION_READS_MAX} RRU per second.
 * Each process serves one request at a time, as on Lambda. `add_task` takes {ADD_MS} ms, a status read {STATUS_MS} ms, and a pull {PULL_MS} ms.
-* The number of processes matches the load, and each request goes to a random process.
+* The simulation runs as many processes as the load needs, and each request goes to a random process.
 
 The peak load, called *flood* below, is 100,000 `add_task` requests, 400,000 status reads and 2,000 pulls per second. The pulls come
 from {MINERS} miners with no cooldown. One API key sends a tenth of the client requests, and {API_KEYS} other keys share the rest.
 The simulation omits four things:
 
-* Submissions and their verdicts are not simulated (see [Costs](costs.md)). Their writes are partitioned by task and by miner.
+* Submissions and their verdicts are not simulated (see [Costs](costs.md)). They write to a separate partition key per task or miner.
 * No simulated request has an `Idempotency-Key`. Such a request writes one extra item under a separate partition key.
 * Rate limits are not simulated, because they are counted in memory.
 * The DynamoDB stream is not simulated. The stream gets one record per `add_task`. DynamoDB partitions the stream like the table,
@@ -163,7 +163,7 @@ fn load(text: &mut String, report: &Report) {
     writeln!(
         text,
         "| **total for table and indexes** | | | **{writes:.0}** | **{reads:.0}** | {} |\n\n\
-         At this load, the table costs ${:.0} a day.\n\n{}",
+         At the simulated request rates, the DynamoDB table costs ${:.0} a day.\n\n{}",
         if is_allowed {
             "within the default quota of 40,000"
         } else {
@@ -231,11 +231,11 @@ const fn count(number: u64) -> f64 {
 
 fn bursts(text: &mut String, trials: &Trials) {
     text.push_str(
-        "\n## More shards than the load needs\n\nIn this simulation, tasks arrive in bursts, so the queue repeatedly fills and drains.\n\
+        "\n## More shards than the load needs\n\nTo compare shard counts, a simulation sends tasks in bursts, so the queue repeatedly fills and drains.\n\
          Miners send 2,000 pulls per second, which is enough for about 480 tasks per second.\n\n\
-         With too many shards, each shard holds few tasks, and the hints direct many pulls to the same shards. Some miners then\n\
+         With too many shards, each shard holds few tasks, and the queue hints send many miners to the same few shards. Some miners then\n\
          get a synthetic task while client tasks are still queued. With too few shards, miners compete for the first tasks of each shard.\n\n\
-         Times are in milliseconds. The *extra wait* is how much longer the oldest task waits than in an unsharded queue.\n\n\
+         The table's times are in milliseconds. The *extra wait* is how much longer the oldest task waits than in an unsharded queue.\n\n\
          | tasks per second | shards | extra wait | 2 s limit | wait (median, p99) | unsharded wait (median, p99) | pulls with a \
          client task | commits with a conflict | pulls that ran out of retries | queries per pull | RRU/s of the busiest task |\n\
          | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- | --- |\n",
@@ -268,10 +268,11 @@ fn bursts(text: &mut String, trials: &Trials) {
 fn quotas(text: &mut String, trials: &Trials) {
     writeln!(
         text,
-        "\n## Quotas\n\nA large API key quota is split across {PARTS} counters, so that no counter is throttled.\n\
+        "\n## Quotas\n\nAn API key's quota limits how many tasks the key can create.\n\
+         A large quota is split across {PARTS} counters, so that DynamoDB throttles no counter.\n\
          To save writes, each process reserves a few seconds' worth of quota at once, up to a thousandth of the remaining quota.\n\
          Quota that a process reserves but does not use is lost until the next quota period.\n\n\
-         In this simulation, one API key uses its full hourly quota of {QUOTA_LIMIT} tasks at an even rate, through random processes.\n\
+         In the quota simulation, one API key uses its full hourly quota of {QUOTA_LIMIT} tasks at an even rate, through random processes.\n\
          The key then sends requests for one more minute without a quota reset, to show how much of the quota is still usable.\n\n\
          | processes | quota granted in the hour | after the extra minute | writes | peak writes/s per counter | limits |\n\
          | --- | --- | --- | --- | --- | --- |"
@@ -298,7 +299,7 @@ fn idle(text: &mut String, trials: &Trials) {
         text,
         "\n## A network without client tasks\n\n\
          In this simulation, {MINERS} miners pull, and each miner gets a synthetic task. The hints show that the queue is empty, so no\n\
-         pull queries an index. Each pull writes a nonce, and reads and writes the miner's session. The remaining request units are\n\
+         pull queries an index. Each pull writes a nonce, and reads and writes the miner's stored state. The remaining request units are\n\
          spent on refreshing the hints.\n\n\
          | shards | pull interval per miner | queries per pull | RRU/s | RRU/s for hints | WRU/s | $ per day |\n\
          | --- | --- | --- | --- | --- | --- | --- |"
@@ -329,11 +330,12 @@ fn idle(text: &mut String, trials: &Trials) {
 const RACE: &str = "
 ## Contention on an emulator
 
-This test measures write conflicts on dynoxide, a DynamoDB emulator. 64 miners compete for 10,000 tasks in four shards. Each miner
-uses a separate instance of the storage adapter, gives up each task immediately, and pulls again.
+The contention test measures write conflicts on dynoxide, a DynamoDB emulator. 64 miners compete for 10,000 tasks in four shards.
+Each miner uses a separate instance of the storage adapter, returns each task immediately, and pulls again.
 
-Each task is assigned to one miner. If that miner is not a *strong* (top-earning) miner, the task is also assigned to a strong miner,
-so the number of assignments varies. For comparison, the test also runs on the embedded store of `sn17 serve`.
+The contention test assigns each task to one miner. If that miner is not a *strong* (top-earning) miner, the task is also assigned
+to a strong miner, so the number of assignments varies.
+For comparison, the test also runs on the embedded store of `sn17 serve`.
 
 ```text
 SN17_FULL=1 cargo test -p sn17-aws --test contention one_miner -- --nocapture
@@ -361,5 +363,5 @@ Even with enough shards, 100,000 tasks per second exceed these default limits:
 * DynamoDB allows each table 40,000 WRU and 40,000 RRU per second.
 * A new on-demand DynamoDB table supports 4,000 writes and 12,000 reads per second until it scales up.
 * Lambda allows 1,000 concurrent executions, or [fewer in a new account](../infra/README.md#a-new-account).
-* sn17's default policy allows a million open tasks. This load reaches that limit in ten seconds.
+* sn17's default policy allows a million open tasks. At 100,000 tasks per second, a network reaches that limit in ten seconds.
 ";
