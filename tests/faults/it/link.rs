@@ -73,7 +73,7 @@ impl Link {
         let answer = effect.await;
         if let Err(error) = &answer {
             let is_stale_record =
-                error.kind == PortErrorKind::Conflict && error.message.starts_with("the record");
+                error.kind == PortErrorKind::Conflict && error.message.starts_with("write conflict: record");
             let is_faults_own =
                 is_stale_record || matches!(error.kind, PortErrorKind::Unavailable | PortErrorKind::NotFound);
             self.world.observer.lock().expect("the store", is_faults_own, || error.to_string());
