@@ -38,10 +38,11 @@ pub(crate) fn looks_like_file(words: &str) -> bool {
 pub(crate) fn is_sentence(text: &str) -> bool {
     let words: Vec<&str> = picture::meant(text).split_whitespace().collect();
     let Some(first) = words.first().filter(|first| !first.contains(['/', '\\'])) else { return false };
-    let has_article = ["a", "an", "the"].iter().any(|article| first.eq_ignore_ascii_case(article));
     let is_spreadsheet =
         has_extension(Path::new(picture::meant(text)), &["csv", "tsv", "xls", "xlsx", "ods"]);
-    has_article
+    // Titles of spreadsheets often begin with "The".
+    let articles: &[&str] = if is_spreadsheet { &["a", "an"] } else { &["a", "an", "the"] };
+    articles.iter().any(|article| first.eq_ignore_ascii_case(article))
         || !is_spreadsheet
             && words.iter().filter(|word| word.starts_with(char::is_alphabetic)).count() >= SENTENCE_WORDS_MIN
 }
@@ -114,6 +115,7 @@ mod tests {
         for text in [
             "a.csv",
             "props for level two.csv",
+            "The Tavern props.csv",
             "Copy of props (1).csv",
             "Props - Sheet1.csv",
             "./all of our new props.csv",

@@ -22,6 +22,12 @@ pub(super) fn named(args: &MakeArgs) -> anyhow::Result<Option<List>> {
     let Some(words) = &args.prompt else { return Ok(None) };
     // In `sn17 make chair -o chair/a.glb` the folder is not meant.
     if wants_one_object(args) && is_bare_name(words) {
+        if let Some(option) = option_for_one_object(args).filter(|_| Path::new(words).exists()) {
+            eprintln!(
+                "`{}` is the prompt and not a list, because {option} is for one object",
+                printable(words)
+            );
+        }
         return Ok(None);
     }
     if !wants_list(args)
