@@ -4,6 +4,11 @@
 
 use crate::category::Category;
 
+/// How often the miner requests a finished job's file that is missing or may have been damaged in transit.
+pub const BAD_DOWNLOADS_MAX: u32 = 30;
+/// No generated object or image is a text as short as this.
+const ERROR_TEXT_BYTES_MAX: usize = 1024;
+
 /// What a failed attempt says about the task and the generator.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Failure {
@@ -95,14 +100,16 @@ pub fn downloads_max(file: &[u8]) -> u32 {
     if is_error_page(file) {
         return u32::MAX;
     }
-    if is_complete_container(file) { 3 } else { 30 }
+    if is_complete_container(file) { 3 } else { BAD_DOWNLOADS_MAX }
 }
 
-/// Whether a download is empty or an HTML page, and so certainly not the generator's file.
+/// Whether a download is empty, a short text or an HTML page, and so certainly not the generator's file.
 pub fn is_error_page(file: &[u8]) -> bool {
     let text = file.strip_prefix(b"\xef\xbb\xbf").unwrap_or(file).trim_ascii_start();
     let starts_with = |tag: &[u8]| text.get(..tag.len()).is_some_and(|start| start.eq_ignore_ascii_case(tag));
-    text.is_empty() || starts_with(b"<!doctype html") || starts_with(b"<html")
+    let is_printable = |byte: &u8| !byte.is_ascii_control() || byte.is_ascii_whitespace();
+    let is_short_text = text.len() <= ERROR_TEXT_BYTES_MAX && text.iter().all(is_printable);
+    is_short_text || starts_with(b"<!doctype html") || starts_with(b"<html")
 }
 
 /// Whether a GLB or a ZIP archive shows by its own framing that it was not truncated.
@@ -139,5 +146,7 @@ mod tests {
     fn an_error_page_is_downloaded_more_often_than_a_damaged_file() {
         let glb = b"glTF\x02\0\0\0\x0d\0\0\0?";
         assert_eq!([glb, &glb[..12], b"\n<HTML>\xff", b""].map(downloads_max), [3, 30, u32::MAX, u32::MAX]);
+        assert!(is_error_page(br#"{"error": "temporarily unavailable"}"#));
+        assert!(!is_error_page("v 0 0 0\n".repeat(200).as_bytes()));
     }
 }

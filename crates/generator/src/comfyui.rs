@@ -21,8 +21,8 @@ use crate::key::{ApiKey, Environment};
 use crate::order::Order;
 use crate::placeholders::{Values, descendants, plain};
 use crate::preset::{Key, Request};
-use crate::prompt::{png_or_jpeg, seed_of};
-use crate::service::{Reply, Service};
+use crate::prompt::{png_or_jpeg, seed_of, short_hash};
+use crate::service::{POLL_TIMEOUT, Reply, Service};
 use crate::workflow::Workflow;
 
 /// The server answers slowly or not at all while it loads a model.
@@ -62,7 +62,9 @@ impl ComfyUi {
             let kind = if workflow.takes == PromptKind::Text { "text" } else { "picture" };
             let steps =
                 json!({ kind: [{ "request": "POST /prompt", "paid": true }, { "request": "GET /history" }] });
-            let job = Job::new(service.clone(), serde_json::from_value(steps)?, Values::default(), options)?;
+            let mut job =
+                Job::new(service.clone(), serde_json::from_value(steps)?, Values::default(), options)?;
+            job.workflow_hash = Some(short_hash(workflow.graph.to_string()));
             paid_job = Some(Box::new(job));
         }
         Ok(Self { service, workflow, partner_key, paid_job })
@@ -75,7 +77,16 @@ impl ComfyUi {
     }
 
     pub(crate) async fn check(&self) -> anyhow::Result<()> {
-        self.service.get("/queue").await.map(drop)
+        self.queue().await.map(drop)
+    }
+
+    /// A malformed queue is never quoted, since it holds other teams' prompts.
+    async fn queue(&self) -> anyhow::Result<Value> {
+        let request = self.service.request(&Request::get("/queue"))?.timeout(POLL_TIMEOUT);
+        let reply = self.service.send(request).await?;
+        self.service.check_status(&reply)?;
+        ensure!(!reply.json.is_null(), "{} answers with no JSON for its queue", self.service.name);
+        Ok(reply.json)
     }
 
     pub(crate) async fn generate(&self, task: &ProtocolTask, order: &Order<'_>) -> anyhow::Result<Vec<u8>> {
@@ -307,7 +318,7 @@ impl ComfyUi {
 
     async fn poll(&self, id: &str) -> anyhow::Result<Polled> {
         // In this order, a job that ends between the two requests is in both.
-        let queue = self.service.get("/queue").await?;
+        let queue = self.queue().await?;
         let history = self.service.get(&format!("/history/{id}")).await?;
         if history[id].is_object() {
             return Ok(Polled::Ended(history[id].clone()));

@@ -203,10 +203,12 @@ impl Endpoint {
             if !(status.is_client_error() && String::from_utf8_lossy(&body).contains("seed")) {
                 return Ok((status, body));
             }
-            self.wants_seed.store(true, Ordering::Relaxed);
         }
         let seed = Some(task.seed.unwrap_or_else(random_seed));
-        self.post(url, layout, &ProtocolTask { seed, ..task.clone() }).await
+        let (status, body) = self.post(url, layout, &ProtocolTask { seed, ..task.clone() }).await?;
+        // The error may only have quoted a prompt such as "a sunflower seed".
+        self.wants_seed.fetch_or(task.seed.is_none() && status.is_success(), Ordering::Relaxed);
+        Ok((status, body))
     }
 
     async fn post(

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, anyhow};
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_domain::category::Category;
-use sn17_domain::failure::Failure;
+use sn17_domain::failure::{Failure, is_error_page};
 use sn17_domain::miner::pause::Pause;
 use sn17_domain::warnings::SEED_UNSUPPORTED;
 use sn17_splat_file::{BadMesh, UpAxes};
@@ -248,7 +248,8 @@ impl External {
             // The reader's own quotation of a text could end within a key, where it would not be recognised.
             Diagnosis::new(no_object)
         } else {
-            Diagnosis::new(error.context(no_object))
+            let failure = if is_error_page(file) { Failure::Uncertain } else { Failure::BadOutput };
+            Diagnosis::new(error.context(no_object)).with(failure)
         };
         diagnosis.is_permanent |= service.is_some();
         diagnosis.in_category(Category::UnusableOutput).into()
@@ -321,7 +322,11 @@ impl External {
 /// Whether a server refuses a text because its model needs an image.
 fn is_about_inputs(error: &anyhow::Error) -> bool {
     let diagnosis = Diagnosis::of(error);
-    let message = diagnosis.to_string();
-    diagnosis.is_permanent
-        && ["'image", "\"image", "argument 'prompt'"].iter().any(|name| message.contains(name))
+    let message = diagnosis.to_string().replace('"', "'");
+    let rejects_field = diagnosis.failure == Failure::Rejected && message.contains("'image");
+    // A failed prediction may mention an image for any reason, so only Python's errors about the call's arguments count.
+    let rejects_call = ["argument: 'image", "arguments: 'image", "argument 'prompt'"]
+        .iter()
+        .any(|error| message.contains(error));
+    diagnosis.is_permanent && (rejects_field || rejects_call)
 }

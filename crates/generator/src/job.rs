@@ -51,6 +51,8 @@ pub(crate) struct Job {
     timeout: Duration,
     /// Whether its files are only the input of another generator, and so worthless without their tasks.
     pub(crate) is_intermediate: bool,
+    /// The ComfyUI workflows of one server share a journal, but each workflow can fail independently.
+    pub(crate) workflow_hash: Option<String>,
     /// Until when checks fail, and why.
     trouble: Mutex<Option<(Instant, String)>>,
 }
@@ -128,6 +130,7 @@ impl Job {
             journal,
             timeout: options.timeout,
             is_intermediate: false,
+            workflow_hash: None,
             trouble: Mutex::default(),
         })
     }
@@ -243,12 +246,13 @@ impl Job {
             progress.saved = Values::default();
             progress.warnings.clear();
         }
+        let kind = if task.kind == PromptKind::Text { "text" } else { "image" };
+        self.workflow_hash.as_deref().unwrap_or(kind).clone_into(&mut progress.pipeline);
         Ok(Attempt {
             service: &self.service,
             journal: self.journal.as_ref(),
             steps,
             order,
-            kind: task.kind,
             progress,
             timeout: self.timeout,
         })
@@ -294,9 +298,11 @@ impl Job {
         Diagnosis::new(message).in_category(Category::UnusableOutput).into()
     }
 
-    /// Removes the copies of earlier bad downloads, now that a download could be parsed.
+    /// Records the delivery of a file that could be parsed, and removes the copies of earlier bad downloads.
     pub(crate) fn accept_file(&self, task: &ProtocolTask) {
-        for path in self.stored(task).into_iter().flat_map(|(_, job)| job.bad_files) {
+        let Some((journal, job)) = self.stored(task) else { return };
+        journal.note_delivery(&job);
+        for path in job.bad_files {
             // The operator may have removed the copy already.
             let _ = std::fs::remove_file(path);
         }

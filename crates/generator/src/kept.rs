@@ -9,6 +9,7 @@ use sn17_program::whole_file::write_secret;
 
 use crate::prompt::short_hash;
 
+pub(crate) const LOCATION_PREFIX: &str = "the file is kept on the miner's machine as";
 const SUBFOLDER: &str = "kept";
 const SIGNATURES: [(&[u8], &str); 10] = [
     (b"glTF", "glb"),
@@ -40,7 +41,7 @@ pub(crate) fn store(state_folder: Option<&Path>, task_id: &str, file: &[u8]) -> 
 /// The part of a message that says where a file is.
 pub(crate) fn location(stored: &anyhow::Result<PathBuf>) -> String {
     match stored {
-        Ok(path) => format!("the file is kept on the miner's machine as {}", path.display()),
+        Ok(path) => format!("{LOCATION_PREFIX} {}", path.display()),
         Err(error) => format!("the file could not be kept: {error:#}"),
     }
 }

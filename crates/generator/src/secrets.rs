@@ -37,7 +37,9 @@ pub fn words_for_clients(error: &anyhow::Error, task: &ProtocolTask) -> String {
     }
     let mut cleaned = String::new();
     let mut copied = 0;
-    for (start, prompt) in words.match_indices(&task.prompt) {
+    // The path of a kept file may contain a short prompt by chance.
+    let path_start = words.rfind(crate::kept::LOCATION_PREFIX).unwrap_or(words.len());
+    for (start, prompt) in words[..path_start].match_indices(&task.prompt) {
         let end = start + prompt.len();
         let is_within_a_word = words[..start].ends_with(|letter: char| letter.is_ascii_alphanumeric())
             || words[end..].starts_with(|letter: char| letter.is_ascii_alphanumeric());
@@ -104,5 +106,7 @@ mod tests {
             ProtocolTask { seed: None, kind: PromptKind::Text, id: "1".to_owned(), prompt: "cat".to_owned() };
         let error = anyhow::anyhow!("cannot allocate for \"cat\"");
         assert_eq!(words_for_clients(&error, &task), "cannot allocate for \"<the prompt>\"");
+        let location = crate::kept::location(&Ok("/home/cat/a.glb".into()));
+        assert_eq!(words_for_clients(&anyhow::anyhow!("{location}"), &task), location);
     }
 }

@@ -245,3 +245,16 @@ async fn a_server_that_crashes_on_forms_gets_json() {
         assert_eq!(server.asked().len(), requests);
     }
 }
+
+#[tokio::test]
+async fn an_error_that_quotes_the_prompt_does_not_turn_seeds_on() {
+    let strict_json = |asked: &Asked| {
+        if asked.has("{\"prompt\"") && !asked.has("\"seed\"") {
+            splat()
+        } else {
+            answer(422, "", b"invalid input: a sunflower seed")
+        }
+    };
+    let server = Mock::start(strict_json).await;
+    assert!(at(&server.url()).make(&text()).await.unwrap().is_some());
+}

@@ -7,7 +7,6 @@ use sn17_core::on_demand::paid_job::{self, Action, Demand, JobState, Remaining};
 use sn17_domain::category::Category;
 use sn17_domain::failure::Failure;
 use sn17_domain::retry::{FAILED_JOBS_MAX, failed_job_delay};
-use sn17_wire::synapse::PromptKind;
 use sn17_wire::v1::Warning;
 use tokio::time::Instant;
 
@@ -27,7 +26,6 @@ pub(crate) struct Attempt<'a, 'o> {
     pub(super) journal: Option<&'a Journal>,
     pub(super) steps: &'a [Step],
     pub(super) order: &'a Order<'o>,
-    pub(super) kind: PromptKind,
     pub(super) progress: Progress,
     /// The value of `--timeout`.
     pub(crate) timeout: Duration,
@@ -71,9 +69,9 @@ impl Attempt<'_, '_> {
         journal.check_calls_left(u32::from(self.progress.reserved.count == 0))
     }
 
-    /// Whether the service has delivered a file for another task since this task's last job failed.
+    /// Whether the service has delivered a usable file for a job that started after this task's last job failed.
     fn has_delivered_since_failure(&self) -> bool {
-        let delivered_at = self.journal.and_then(|journal| journal.last_delivery(self.kind));
+        let delivered_at = self.journal.and_then(|journal| journal.last_delivery(&self.progress));
         self.progress.last_failure.as_ref().is_some_and(|(failed_at, _)| delivered_at > Some(*failed_at))
     }
 
@@ -128,7 +126,6 @@ impl Attempt<'_, '_> {
     pub(crate) fn store_result(&self, file: &[u8]) {
         if let Some(journal) = self.journal {
             journal.keep_result(&self.progress, file);
-            journal.note_delivery(self.kind);
         }
     }
 

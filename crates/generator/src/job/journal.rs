@@ -15,7 +15,6 @@ use sn17_core::policy::OnDemandRules;
 use sn17_domain::category::Category;
 use sn17_domain::miner::pause::Pause;
 use sn17_program::whole_file::write_secret;
-use sn17_wire::synapse::PromptKind;
 
 use super::calls::Calls;
 use super::progress::Progress;
@@ -167,20 +166,22 @@ impl Journal {
         files.into_iter().filter_map(entry).collect()
     }
 
-    /// Records that the service works for prompts of this kind.
-    pub(super) fn note_delivery(&self, kind: PromptKind) {
+    /// Records that the job's pipeline worked when the job was paid for. A late download says nothing about newer jobs.
+    pub(super) fn note_delivery(&self, job: &Progress) {
         // Without this record, a task whose jobs have failed only waits longer.
-        if let Ok(now) = serde_json::to_vec(&SystemTime::now()) {
-            let _ = fs::write(self.delivery_file(kind), now);
+        if let Some(paid_at) = job.paid_at.max(self.last_delivery(job))
+            && let Ok(json) = serde_json::to_vec(&paid_at)
+        {
+            let _ = fs::write(self.delivery_file(job), json);
         }
     }
 
-    pub(super) fn last_delivery(&self, kind: PromptKind) -> Option<SystemTime> {
-        read(&self.delivery_file(kind)).ok()?
+    pub(super) fn last_delivery(&self, job: &Progress) -> Option<SystemTime> {
+        read(&self.delivery_file(job)).ok()?
     }
 
-    fn delivery_file(&self, kind: PromptKind) -> PathBuf {
-        self.folder.join(if kind == PromptKind::Text { "last-text.json" } else { "last-image.json" })
+    fn delivery_file(&self, job: &Progress) -> PathBuf {
+        self.folder.join(format!("last-{}.json", job.pipeline))
     }
 
     /// Copies a file to where the operator finds it.

@@ -49,6 +49,9 @@ pub(super) struct Progress {
     /// The number of downloads that could not be parsed.
     #[serde(default)]
     pub(super) bad_downloads: u32,
+    /// The prompt kind or the workflow. Only a delivery from the same pipeline shows that the service works for this job.
+    #[serde(default)]
+    pub(super) pipeline: String,
     /// Where those downloads are kept.
     #[serde(default)]
     pub(super) bad_files: BTreeSet<PathBuf>,

@@ -8,7 +8,7 @@ use base64::prelude::BASE64_STANDARD;
 use reqwest::{Method, RequestBuilder, StatusCode};
 use serde_json::Value;
 use sn17_core::on_demand::paid_job::{Action, JobState};
-use sn17_domain::failure::{Failure, is_failed_status};
+use sn17_domain::failure::{BAD_DOWNLOADS_MAX, Failure, is_failed_status};
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 use tokio::time::Instant;
 
@@ -16,7 +16,7 @@ use super::attempt::Attempt;
 use crate::backoff::Backoff;
 use crate::failure::{Diagnosis, invalid_task, is_permanent, lost_response, unusable_file};
 use crate::order::seed_ignored;
-use crate::placeholders::{Values, plain};
+use crate::placeholders::{Values, descendants, plain};
 use crate::preset::{Request, Step};
 use crate::prompt::{extension_of, png_or_jpeg};
 use crate::service::{POLL_TIMEOUT, Reply, Service};
@@ -129,7 +129,22 @@ impl<'a, 'o> Run<'a, 'o> {
     fn without_file(&mut self, step: &Step, reply: &Reply, error: anyhow::Error) -> anyhow::Error {
         let error = self.classify(step, reply, error);
         let may_hold_file = Diagnosis::of(&error).failure == Failure::LostResponse && !reply.json.is_null();
-        if may_hold_file { self.keep_response(reply, &error) } else { error }
+        if may_hold_file || self.keeps_listing_other_files(reply) {
+            self.keep_response(reply, &error)
+        } else {
+            error
+        }
+    }
+
+    /// Whether a finished job has repeatedly returned URLs, but none where the preset expects the file.
+    fn keeps_listing_other_files(&mut self, reply: &Reply) -> bool {
+        let has_url = descendants(&reply.json).into_iter().filter_map(Value::as_str).any(download::is_link);
+        if !has_url || !self.attempt.can_park() || self.service.stated_error(&reply.json).is_some() {
+            return false;
+        }
+        self.attempt.progress.bad_downloads += 1;
+        self.attempt.save();
+        self.attempt.progress.bad_downloads >= BAD_DOWNLOADS_MAX
     }
 
     async fn fetch(&self, found: &str) -> anyhow::Result<Vec<u8>> {
@@ -137,7 +152,7 @@ impl<'a, 'o> Run<'a, 'o> {
         self.attempt.order.unless_gone(file).await
     }
 
-    /// Keeps a paid response in which no file was found, since it cannot be requested again.
+    /// Keeps a paid response in which no file was found, so that the operator can recover the file.
     fn keep_response(&self, reply: &Reply, error: &anyhow::Error) -> anyhow::Error {
         let journal = self.attempt.journal.context("the job has no journal");
         let stored =

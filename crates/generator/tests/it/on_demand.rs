@@ -3,7 +3,7 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
-use sn17_domain::failure::Failure;
+use sn17_domain::failure::{BAD_DOWNLOADS_MAX, Failure};
 use sn17_generator::{Diagnosis, Generator, GeneratorArgs, Order};
 use sn17_test_support::mock_server::answer;
 use sn17_wire::v1::Warning;
@@ -27,6 +27,12 @@ fn finished_with(file: &[u8]) -> Vec<u8> {
 
 fn kept_file(message: &str) -> std::io::Result<Vec<u8>> {
     std::fs::read(message.rsplit_once(" machine as ").unwrap().1)
+}
+
+fn comfyui(service: &Service) -> Generator {
+    let workflow = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&workflow, r#"{"1": {"class_type": "Text", "inputs": {"text": "{prompt}"}}}"#).unwrap();
+    service.named(&format!("comfyui:{}@{}", workflow.path().display(), service.api.url())).unwrap()
 }
 
 fn with_steps(service: &Service, steps: &Value) -> Generator {
@@ -100,10 +106,7 @@ async fn a_paid_response_without_a_recognised_file_is_kept() {
 #[tokio::test]
 async fn a_parked_comfyui_job_is_cancelled_with_its_task_and_not_before() {
     let service = Service::start().await;
-    let workflow = tempfile::NamedTempFile::new().unwrap();
-    std::fs::write(&workflow, r#"{"1": {"class_type": "Text", "inputs": {"text": "{prompt}"}}}"#).unwrap();
-    let generator =
-        service.named(&format!("comfyui:{}@{}", workflow.path().display(), service.api.url())).unwrap();
+    let generator = comfyui(&service);
     service.answers("POST /prompt", reply(200, &json!({ "prompt_id": "1" })));
     attempt(&generator).await.unwrap_err();
     generator.release_unpaid("a", None).await;
@@ -211,4 +214,79 @@ async fn a_preset_without_a_place_for_the_seed_says_so() {
             codes
         );
     }
+}
+
+#[tokio::test]
+async fn a_malformed_comfyui_queue_is_not_quoted() {
+    let service = Service::start().await;
+    service.answers("POST /prompt", reply(200, &json!({ "prompt_id": "1" })));
+    service.answers("GET /queue", answer(200, "", br#"{"queue_running": ["FALCON", NaN]}"#));
+    let message = attempt(&comfyui(&service)).await.unwrap_err().to_string();
+    assert!(message.contains("no JSON") && !message.contains("FALCON"), "{message}");
+}
+
+#[tokio::test]
+async fn an_older_job_or_an_error_page_is_no_evidence_against_a_task() {
+    let service = Service::start().await;
+    let generator = service.generator();
+    let failed = reply(200, &json!({ "state": "failed" }));
+    service.interrupt("older").await;
+    service.answers(POLL, failed.clone());
+    attempt(&generator).await.unwrap_err();
+
+    generator.make(&task("older")).await.unwrap();
+    service.answers(POLL, finished_with(b"<html>"));
+    generator.make(&task("newer")).await.unwrap_err();
+    service.answers(POLL, failed);
+    assert_eq!(attempt(&generator).await.unwrap_err().failure, Failure::JobFailed { count: 2 });
+}
+
+#[tokio::test]
+async fn a_finished_job_with_its_url_in_another_field_is_kept() {
+    let service = Service::start().await;
+    let generator = service.generator();
+    let response = json!({ "state": "done", "mesh": "/a.glb" });
+    for _ in 1..BAD_DOWNLOADS_MAX {
+        service.answers(POLL, reply(200, &response));
+        assert_eq!(attempt(&generator).await.unwrap_err().failure, Failure::Uncertain);
+    }
+    service.answers(POLL, reply(200, &response));
+    let diagnosis = attempt(&generator).await.unwrap_err();
+    assert_eq!(diagnosis.failure, Failure::UnusableFile);
+    assert_eq!(kept_file(&diagnosis.to_string()).unwrap(), response.to_string().as_bytes());
+    generator.release("a", None).await;
+    assert_eq!((service.count(START), service.count(CANCEL)), (1, 0));
+}
+
+#[tokio::test]
+async fn a_prompt_that_tripo_bans_is_not_retried() {
+    let service = Service::start().await;
+    service.answers(
+        "POST /v3/generation/text-to-model",
+        reply(200, &json!({ "code": 0, "data": { "task_id": "1" } })),
+    );
+    service.answers("GET /v3/tasks/1", reply(200, &json!({ "code": 0, "data": { "status": "banned" } })));
+    let generator = service.named(&format!("tripo@{}", service.api.url())).unwrap();
+    assert_eq!(attempt(&generator).await.unwrap_err().failure, Failure::InvalidTask);
+}
+
+#[tokio::test]
+async fn only_an_error_about_its_arguments_shows_that_cog_needs_an_image() {
+    let service = Service::start().await;
+    let generator = service.named(&format!("cog:{}", service.api.url())).unwrap();
+    for (error, failure) in [
+        ("out of memory in 'image_encoder'", Failure::Uncertain),
+        ("missing 1 required positional argument: 'image'", Failure::InvalidTask),
+    ] {
+        service.answers("POST /predictions", reply(200, &json!({ "status": "failed", "error": error })));
+        assert_eq!(attempt(&generator).await.unwrap_err().failure, failure);
+    }
+}
+
+#[tokio::test]
+async fn a_free_generators_damaged_file_is_a_bad_output() {
+    let service = Service::start().await;
+    let generator = with_steps(&service, &json!([{ "request": START, "file": ["/file"] }]));
+    service.answers(START, finished_with(b"\x1f\x8b\x08\0"));
+    assert_eq!(attempt(&generator).await.unwrap_err().failure, Failure::BadOutput);
 }
