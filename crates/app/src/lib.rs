@@ -79,7 +79,8 @@ pub use scoring::judging::{
     AWAY_SECS, DURATION_MS_MAX, Ground, Judge, JudgeError, JudgeFigures, JudgeKind, Judgement, Question,
     Reply, Weighed, advice,
 };
-pub use scoring::settling::{Conclusion, Examined, Scored, Scorer, ScoringJob};
+pub use scoring::scorer::{Scored, Scorer, ScoringJob};
+pub use scoring::settling::{Conclusion, Examined};
 pub use sn17_domain::access::{Caller, KeyLimits, OPERATOR_OWNER};
 pub use sn17_domain::library::labels::LabelChange;
 pub use sn17_domain::library::quota::LibraryChange;

@@ -4,5 +4,6 @@ pub(crate) mod canaries;
 pub(crate) mod dead_letters;
 pub(crate) mod judging;
 mod repeats;
+pub(crate) mod scorer;
 pub(crate) mod settling;
 mod source_meshes;

@@ -1,23 +1,27 @@
 //! Validates a client's request and creates its task.
 
-use futures_util::future;
-use sn17_core::library::{Asker, Fullness};
+use futures_util::future::{self, try_join};
+use sn17_core::library::{Asker, Fullness, Maker};
 use sn17_core::on_demand::attendance::kind_of;
-use sn17_core::state::{Extras, Origin, Prompt, RequestName, Webhook};
+use sn17_core::scoring::PromptKind;
+use sn17_core::state::{Extras, Origin, Prompt, RequestName, Task, Webhook};
 use sn17_core::task::NewTask;
 use sn17_core::{TaskId, UnixMs, request};
 use sn17_domain::lifecycle::creation::{self, AcceptedRequest};
+use sn17_domain::queue::allowed_miners;
 use sn17_domain::task::Priority;
 use sn17_domain::task::metadata::TaskMetadata;
 use sn17_wire::v1::{LibraryState, TaskOptions};
 
-use crate::clients::generators::{has_same_allowed_miners, resolve_allowed_miners};
 use crate::files::blobs::put;
 use crate::files::input_images::prompt_key;
+use crate::library::metadata::metadata_of;
 use crate::library::quota::library_for_new_task;
 use crate::ports::{BlobKey, PortError, PortResult};
 use crate::prompts::synthetic::sha256;
+use crate::queue::miners::miner_statuses;
 use crate::queue::review::review_new_task;
+use crate::roster::named_miners;
 use crate::teams::api_keys::{charge_quota, check_not_moved, quota_wait, take_turn};
 use crate::transaction::{apply_rule, latest_task, transact_at};
 use crate::{App, Caller, LoadedPrompt, PromptRefusal};
@@ -228,4 +232,30 @@ fn described(prompt: &LoadedPrompt, blob: impl FnOnce() -> String) -> Prompt {
         LoadedPrompt::Text(text) => Prompt::Text(text.clone()),
         LoadedPrompt::Image(bytes) => Prompt::Image { blob: blob(), sha256: sha256(bytes) },
     }
+}
+
+/// Resolves the miner names in a request for a prompt of this kind, and removes duplicates.
+async fn resolve_allowed_miners(
+    app: &App,
+    names: &[String],
+    kind: PromptKind,
+) -> Result<Vec<Maker>, AddTaskError> {
+    if names.is_empty() {
+        return Ok(Vec::new());
+    }
+    if app.policy.tasks.organic_route.has_validators() {
+        let lends = "this network lends its tasks to validators, who choose their own miners; leave it out";
+        return Err(AddTaskError::WrongMiners(lends.to_owned()));
+    }
+    let (miners, statuses) = try_join(named_miners(app), miner_statuses(app)).await?;
+    allowed_miners::resolve(names, kind, &miners, &statuses).map_err(AddTaskError::WrongMiners)
+}
+
+/// Whether a repeated request names exactly the task's allowed miners, by their former or current names.
+async fn has_same_allowed_miners(app: &App, names: &[String], id: TaskId, task: &Task) -> PortResult<bool> {
+    let first = metadata_of(app, id, task).await?.allowed_miners;
+    if names.is_empty() {
+        return Ok(first.is_empty());
+    }
+    Ok(allowed_miners::are_same(names, &first, &named_miners(app).await?))
 }

@@ -18,17 +18,13 @@ use sn17_wire::prompts::{PromptReader, PromptsReply};
 
 use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, BlobRead, Nonce, PortError, PortErrorKind, PortResult};
-use crate::prompts::prompt_set::follow_prompt_set;
+use crate::prompts::prompt_set::{PAGE_PROMPTS, PAGE_SECS, follow_prompt_set};
 use crate::transaction::apply_rule;
 use crate::{Admission, App};
 
 /// Stands for the session id in the nonces of requests for prompts. No dendrite can have this id.
 const NONCE_SESSION: &str = "prompts.get";
 
-/// Prompts on a page. Only one page is held in memory to draw from, however large the batch is.
-pub(crate) const PAGE_PROMPTS: usize = 1_000;
-/// Seconds until another page of the batch replaces the current one.
-pub(crate) const PAGE_SECS: u64 = 600;
 /// Maximum size of a page in bytes: prompts of 240 characters, each character escaped in six bytes.
 const PAGE_BYTES_MAX: u64 = 2 << 20;
 /// Maximum size of a stored submission in bytes, calculated likewise.

@@ -11,8 +11,13 @@ use sn17_core::UnixMs;
 
 use crate::files::blobs::{fetch, put};
 use crate::ports::{BlobKey, Blobs, PortErrorKind, PortResult};
-use crate::prompts::collector::{PAGE_PROMPTS, PAGE_SECS};
 use crate::{App, PromptImage};
+
+/// Prompts on a page. Only one page is held in memory to draw from, however large the batch is.
+pub(crate) const PAGE_PROMPTS: usize = 1_000;
+
+/// Seconds until another page of the batch replaces the current one.
+pub(crate) const PAGE_SECS: u64 = 600;
 
 /// The name of the file that lists the pages.
 const INDEX: &str = "index";

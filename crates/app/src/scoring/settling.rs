@@ -1,9 +1,6 @@
 //! Scores queued submissions and settles them.
 
-use async_trait::async_trait;
-use bytes::Bytes;
 use sn17_core::ledger::{Effect, LoadSpec};
-use sn17_core::scoring::MetricRules;
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{Key, Prompt, SubmissionState, TaskKind};
 use sn17_core::{Hotkey, TaskId, UnixMs};
@@ -11,72 +8,15 @@ use sn17_domain::submissions::{self, Settlement};
 
 use crate::files::blobs::fetch;
 use crate::files::input_images::input_image;
-use crate::files::pictures::{Previews, keep_previews};
+use crate::files::pictures::keep_previews;
 use crate::miners::verdicts::verdict_note;
 use crate::ports::{BlobKey, Delivery, Disposition, PortErrorKind, PortResult};
 use crate::process::pace::note_pace;
 use crate::queue::follow_up::transact_and_follow_up;
 use crate::scoring::repeats::{Received, note_profile};
+use crate::scoring::scorer::{Scored, Scorer, ScoringJob};
 use crate::scoring::source_meshes::check_source_mesh;
 use crate::{App, LoadedPrompt};
-
-/// The input of a scorer.
-#[derive(Clone, Debug, PartialEq)]
-pub struct ScoringJob {
-    /// The task, for logs.
-    pub task: TaskId,
-    /// The miner, for logs.
-    pub hotkey: Hotkey,
-    /// The SPZ file as it was submitted.
-    pub splat: Bytes,
-    /// What the splat should show.
-    pub prompt: LoadedPrompt,
-    /// How metrics are computed from what the models say of each view.
-    pub rules: MetricRules,
-    /// Whether a judge will compare the result, which takes its pictures.
-    pub wants_pictures: bool,
-    /// Whether its depth, and the fingerprints by which a copy is known, come with the pictures.
-    pub wants_likeness: bool,
-    /// As [`sn17_core::regime::Regime::looks_for_tricks`] says.
-    pub looks_for_tricks: bool,
-}
-
-/// The output of a scorer.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Scored {
-    pub finding: Finding,
-    pub remarks: Remarks,
-    /// Pictures of the splat, if it was measured and the job asks for them.
-    pub previews: Option<Previews>,
-    /// A small WebP picture for the miner's history, if the splat was measured.
-    pub thumbnail: Option<Bytes>,
-}
-
-impl From<Finding> for Scored {
-    /// A finding without pictures.
-    fn from(finding: Finding) -> Self {
-        Self { finding, remarks: Remarks::default(), previews: None, thumbnail: None }
-    }
-}
-
-/// Renders and measures one splat.
-#[async_trait]
-pub trait Scorer: Send + Sync {
-    /// Measures a splat. Whatever the job contains, the scorer MUST return. It MUST tell a bad splat
-    /// ([`Finding::Invalid`]) from a failure that the miner did not cause ([`Finding::Failed`]).
-    async fn score(&self, job: ScoringJob) -> Scored;
-
-    /// Whether a miner's file is a self-contained GLB that looks like its splat. The error is for the miner.
-    async fn check_source_mesh(&self, _glb: &[u8], _splat: &[u8]) -> Result<(), String> {
-        Err("this network's scorer checks no meshes".to_owned())
-    }
-
-    /// Gets ready for a job. If it cannot, such as for lack of models, it returns the seconds after which to ask again. The
-    /// submission then keeps all its attempts.
-    async fn get_ready(&self) -> Result<(), u64> {
-        Ok(())
-    }
-}
 
 #[derive(Clone, Debug)]
 pub enum Examined {

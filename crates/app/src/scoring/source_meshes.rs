@@ -12,7 +12,7 @@ use crate::App;
 use crate::files::blobs::{fetch, put};
 use crate::files::source_meshes::{checked_key, stored_source_meshes, upload_key};
 use crate::ports::{BlobKey, Disposition, PortErrorKind, PortResult};
-use crate::scoring::settling::Scorer;
+use crate::scoring::scorer::Scorer;
 use crate::transaction::transact;
 
 /// Handles a scoring message for a settled submission. `Effect` is frozen, so the check has no message type of its own.
