@@ -22,8 +22,8 @@ use crate::heartbeat::{self, Heartbeat};
 /// ([`sn17_aws::settings`]).
 #[derive(Args, Clone, Debug)]
 pub struct ProgramArgs {
-    /// Seconds to wait for running jobs after this program receives SIGTERM. Jobs that do not finish in time return to
-    /// the queue.
+    /// Seconds to wait for running scoring or judging jobs after this program receives SIGTERM. Jobs that do not finish
+    /// in time return to the SQS queue.
     #[arg(long, default_value_t = DRAIN_SECS_DEFAULT, env = "SN17_DRAIN_SECS", value_name = "SECS")]
     drain_secs: u64,
     /// A file whose modification time this program updates regularly, to show that the program is alive. The `healthy`

@@ -35,7 +35,8 @@ struct Arguments {
 enum Command {
     /// Create or update a network's CloudFormation stack, then run a smoke test.
     Deploy(DeployArgs),
-    /// Print a stack's URL, hotkey and admin key as shell variables, for use with `eval`.
+    /// Print a stack's URL, validator hotkey and admin key (the operator's credential) as shell variables, for use with
+    /// `eval`.
     Env(Target),
     /// Upload the scoring models to a stack that was created without `sn17-aws deploy`.
     Models(Target),

@@ -36,7 +36,7 @@ enum SpzCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Compress a splat file to the SPZ format that miners submit (the protocol's `compression: 2`).
+    /// Compress a splat file to the SPZ format that miners submit (`compression: 2` in a submission).
     Compress {
         /// A splat file (PLY, SPZ, .splat, .ksplat, .sog, glTF) or mesh (GLB, glTF, OBJ, PLY).
         input: PathBuf,

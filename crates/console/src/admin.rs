@@ -55,9 +55,9 @@ enum Action {
         #[command(flatten)]
         network: Target,
     },
-    /// Permanently delete any client's task, with its prompt, results and public page.
+    /// Permanently delete any client's task, with its prompt, results and public link.
     Remove {
-        /// The task ID, or the URL of the task's public page.
+        /// The task ID, or the task's public link, as printed by `sn17 make --share`.
         #[arg(value_name = "ID|LINK")]
         task: TaskOrPage,
         #[command(flatten)]

@@ -53,7 +53,7 @@ enum Action {
     },
     /// Create a single-use login link that adds a colleague to a team.
     Invite(invite::InviteArgs),
-    /// List API keys (first characters only) with their spending, plus teams and unused login links.
+    /// List API keys (first characters only) with their generator costs, plus teams and unused login links.
     List(list::ListArgs),
     /// Move an API key into a team, or remove the key from its team.
     Move(moving::MoveArgs),

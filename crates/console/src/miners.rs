@@ -42,11 +42,11 @@ pub struct InviteArgs {
     /// The miner's name on the leaderboard.
     #[arg(value_parser = read_name)]
     name: String,
-    /// The number of hours until an unused link expires.
+    /// The number of hours until an unused invitation expires.
     #[arg(long, value_name = "N", default_value_t = 48, value_parser = clap::value_parser!(u64).range(1..=720))]
     hours: u64,
-    /// The host and TLS port that the invited miner connects to. Defaults to --url. Without --url, the default is the
-    /// network's public URL. If the network has no public URL, its listen address is used.
+    /// The network's host and TLS port, for the invited miner to connect to. Defaults to --url. Without --url, the
+    /// default is the network's public URL. If the network has no public URL, its listen address is used.
     #[arg(long, value_name = "HOST:PORT", value_parser = read_address)]
     address: Option<String>,
     #[command(flatten)]

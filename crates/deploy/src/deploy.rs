@@ -28,8 +28,8 @@ const PROMPTS: &str = "own/prompts.txt";
 pub struct DeployArgs {
     #[command(flatten)]
     pub target: Target,
-    /// Values for the stack's CloudFormation parameters, which template.yaml defines. Omitted parameters keep their
-    /// current values.
+    /// Values for the stack's CloudFormation parameters, which sn17's infra/README.md lists. Omitted parameters keep
+    /// their current values.
     #[arg(value_name = "NAME=VALUE", value_parser = parameters::pair)]
     parameters: Vec<(String, String)>,
     /// The validator hotkey for a new stack, as an SS58 address or a hotkey file [default: generate a hotkey].
@@ -67,10 +67,10 @@ pub struct DeployArgs {
     /// option after a quota increase.
     #[arg(long)]
     fit_quota: bool,
-    /// The S3 bucket that AWS SAM uploads the code to [default: a bucket managed by SAM].
+    /// The S3 bucket that AWS SAM uploads the Lambda functions' code to [default: a bucket managed by SAM].
     #[arg(long, value_name = "NAME")]
     s3_bucket: Option<String>,
-    /// Skip the smoke test after deploying.
+    /// Skip the smoke test, which runs one task on the network after deploying.
     #[arg(long)]
     pub no_smoke: bool,
 }

@@ -16,13 +16,14 @@ const PICTURE_SIZE: &str = "1024x1024";
 #[derive(Args, Clone, Debug)]
 pub struct GeneratorArgs {
     /// The up axis of the generator's output: y, -y, z, -z, x or -x. Pass the option once for all generators, or once
-    /// per generator. Defaults to the axis in the generator's preset (see `sn17 miner presets`). If no preset sets an
-    /// axis, the file format's convention applies.
+    /// per generator. Defaults to the axis in the generator's preset (a ready-made configuration listed by
+    /// `sn17 miner presets`). If no preset sets an axis, the file format's convention applies.
     #[arg(long, value_name = "AXIS", allow_hyphen_values = true)]
     pub up: Vec<Up>,
     /// Rotate the generator's output around the up axis so that it faces forward: 90, 180 or 270 degrees, anticlockwise
     /// as seen from above. Pass the option once for all generators, or once per generator. Defaults to the angle in the
-    /// generator's preset (see `sn17 miner presets`). If no preset sets an angle, the output is not rotated.
+    /// generator's preset (a ready-made configuration listed by `sn17 miner presets`). If no preset sets an angle, the
+    /// output is not rotated.
     #[arg(long, value_name = "DEG", allow_hyphen_values = true)]
     pub turn: Vec<Turn>,
     /// The timeout for generating one object, in seconds [default: 280, or 570 for a hosted generator].
@@ -46,7 +47,8 @@ pub struct GeneratorArgs {
     /// The image size to request from --image-server, in pixels.
     #[arg(long = "image-size", alias = "picture-size", value_name = "WIDTHxHEIGHT", default_value = PICTURE_SIZE)]
     pub picture_size: String,
-    /// The maximum number of paid calls per UTC day to each hosted generator or image server.
+    /// The maximum number of paid calls per UTC day to each hosted generator. The same limit applies to the
+    /// text-to-image service at --image-server.
     #[arg(long, value_name = "N", env = "SN17_CALLS_PER_DAY", default_value_t = CALLS_PER_DAY)]
     pub calls_per_day: u32,
     /// The folder in which sn17 records unfinished requests to hosted generators, and each day's number of paid calls.

@@ -79,7 +79,7 @@ enum Action {
     Presets {
         /// The preset to print, such as `meshy` or `fal:tripo3d/triposplat`.
         name: Option<String>,
-        /// Print the list as JSON.
+        /// Print the list of presets as JSON.
         #[arg(long)]
         json: bool,
     },
@@ -254,7 +254,8 @@ struct RunArgs {
     no_score: bool,
     #[command(flatten)]
     devices: DeviceArgs,
-    /// Send alerts to this webhook URL. The JSON payload works with Slack, Discord, Mattermost and Telegram.
+    /// Send the miner's alerts to this webhook URL. Alerts report problems such as a failing generator or repeatedly
+    /// rejected results. The JSON payload works with Slack, Discord, Mattermost and Telegram.
     #[arg(long, value_name = "URL", env = "SN17_NOTIFY", hide_env_values = true)]
     notify: Option<String>,
 }

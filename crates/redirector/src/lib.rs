@@ -34,7 +34,7 @@ pub struct RedirectorArgs {
     /// on the chain (its axon).
     #[arg(long, default_value = "0.0.0.0:4443", env = "SN17_LISTEN", value_parser = sn17_listen::address::redirector)]
     listen: SocketAddr,
-    /// The base URL to redirect miners to. Each request's path is appended to this URL.
+    /// The network's base URL on AWS or an edge, to redirect miners to. Each request's path is appended to this URL.
     #[arg(long, env = "SN17_EDGE_URL")]
     edge: Edge,
     /// Serve Prometheus metrics at `GET /metrics` on this address [default: disabled].

@@ -75,7 +75,7 @@ pub struct ServeArgs {
     /// for its request].
     #[arg(long, env = "SN17_PUBLIC_URL", value_name = "URL")]
     public_url: Option<PublicUrl>,
-    /// The network name shown in the web UI and on public pages, up to 60 characters [default: sn17].
+    /// The network name shown in the web UI and on the network's public web pages, up to 60 characters [default: sn17].
     #[arg(long, env = "SN17_NETWORK_NAME", value_name = "TEXT", value_parser = NetworkInfo::read_name)]
     network_name: Option<String>,
     /// Contact details that the web UI shows to visitors who need an API key, up to 200 characters. Email addresses and
@@ -86,15 +86,15 @@ pub struct ServeArgs {
     cluster: ClusterArgs,
     #[command(flatten)]
     judge: JudgingArgs,
-    /// Allow webhook URLs that point to private IP addresses, and image URLs that point to this machine. These URLs may
-    /// use unencrypted HTTP. Use this option for local testing.
+    /// Allow clients' webhook URLs to point to private IP addresses, and prompt image URLs to point to this machine.
+    /// These URLs may use unencrypted HTTP. Use this option for local testing.
     #[arg(long, env = "SN17_PRIVATE_WEBHOOKS")]
     private_webhooks: bool,
     /// Accept and queue submissions, but do not score them.
     #[arg(long, conflicts_with = "simulate", env = "SN17_NO_WORKER")]
     no_worker: bool,
-    /// Simulate scoring, for developing clients and miners. The routes under /simulate control the scores. The server
-    /// must listen on a loopback address.
+    /// Simulate scoring, for developing clients and miners. The server's HTTP routes under /simulate control the
+    /// scores. The server must listen on a loopback address.
     #[arg(long, env = "SN17_SIMULATE")]
     simulate: bool,
 }

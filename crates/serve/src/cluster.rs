@@ -42,7 +42,7 @@ pub struct ClusterArgs {
         requires = "signer"
     )]
     pub gateways: Vec<Url>,
-    /// The Unix socket of `sn17 signer`, which signs the requests to --gateways.
+    /// The Unix socket of `sn17 signer`, which signs the requests to --gateways with the validator's hotkey.
     #[arg(long, env = "SN17_SIGNER", value_name = "SOCKET")]
     pub signer: Option<PathBuf>,
 }

@@ -31,8 +31,8 @@ const AXON_PROTOCOL: u8 = 4;
 struct Arguments {
     #[command(flatten)]
     chain: Chain,
-    /// The Bittensor hotkey file to sign with (~/.bittensor/wallets/NAME/hotkeys/NAME). If the file is encrypted, set
-    /// `SN17_WALLET_PASSWORD` or enter the password when prompted.
+    /// Your validator's hotkey file, which signs the transaction (~/.bittensor/wallets/NAME/hotkeys/NAME). If the file
+    /// is encrypted, set `SN17_WALLET_PASSWORD` or enter the password when prompted.
     #[arg(long, value_name = "FILE", env = "SN17_HOTKEY_FILE")]
     hotkey: PathBuf,
     /// Send the transaction to the chain, if it passes the chain's validity check. Without --send, the command is a dry
@@ -61,19 +61,19 @@ struct Chain {
 
 #[derive(Debug, Subcommand)]
 enum Action {
-    /// Publish the miners' weights (reward shares) on the chain. If the subnet requires commit-reveal, the weights are
-    /// sent encrypted, and the chain decrypts them later.
+    /// Publish the miners' weights (reward shares) on the chain. If the subnet keeps new weights secret for a time, the
+    /// command encrypts the weights, and the chain decrypts them later.
     Set(SetArgs),
-    /// Publish your server's IP address and port on the chain, so that miners can find the server. Bittensor calls the
-    /// server an axon.
+    /// Publish your validator's IP address and port on the Bittensor chain, so that miners can find the validator.
+    /// Bittensor calls the validator's server an axon.
     ServeAxon {
-        /// The public IP address to publish.
+        /// Your validator's public IP address, to publish on the Bittensor chain. Miners connect to this address.
         #[arg(long)]
         ip: IpAddr,
-        /// The port to publish.
+        /// The port that miners connect to at --ip, to publish on the Bittensor chain.
         #[arg(long)]
         port: u16,
-        /// The version number of your server's software, to publish with the IP address.
+        /// The version number of your validator's software, to publish on the Bittensor chain with --ip.
         #[arg(long, default_value_t = 0)]
         software: u32,
     },

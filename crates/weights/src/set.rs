@@ -34,9 +34,9 @@ pub struct SetArgs {
     /// if this number is below the subnet's minimum.
     #[arg(long, default_value_t = 0)]
     version_key: u64,
-    /// When the weights can be decrypted, on subnets that require encrypted (timelocked) weights. Give the time as a
-    /// round number of drand quicknet, a public service that releases one decryption key per round. The round must
-    /// occur before the chain reads the weights. The default is the last round before that deadline.
+    /// When the chain can decrypt the miners' weights, on subnets that keep new weights secret for a time. Give the
+    /// time as a round number of drand quicknet, a public service that releases one decryption key per round. The round
+    /// must occur before the chain reads the weights. The default is the last round before that deadline.
     #[arg(long, value_name = "ROUND")]
     reveal_round: Option<u64>,
 }

@@ -37,7 +37,7 @@ pub struct BlindArgs {
     /// each task [default: a temporary file].
     #[arg(long = "save-image", alias = "picture", value_name = "FILE")]
     picture: Option<PathBuf>,
-    /// Open each comparison image in your image viewer.
+    /// Open an image of each task's results in your image viewer.
     #[arg(long)]
     open: bool,
     #[command(flatten)]

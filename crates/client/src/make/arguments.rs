@@ -82,9 +82,10 @@ pub struct MakeArgs {
     #[arg(long, value_name = "URL", conflicts_with = "task")]
     pub(super) webhook: Option<String>,
     /// Keep waiting while no miner is available or the network is unreachable. The wait ends when the task expires, by
-    /// default after a week on an on-demand network. With a list of prompts, the command also waits while the task
-    /// quota or storage quota is used up. Without --wait, the command gives up after two minutes, and cancels the task
-    /// if no miner can run it. A task that may already have cost money is not cancelled.
+    /// default after a week on an on-demand network. With a list of prompts, the command also waits while your API
+    /// key's hourly or daily task limit is reached, or the storage quota is used up. Without --wait, the command gives
+    /// up after two minutes, and cancels the task if no miner can run it. A task that may already have cost money is
+    /// not cancelled.
     #[arg(long)]
     pub(super) wait: bool,
     /// Like --wait, but fail the task after this much time in the queue, such as 90s, 30m or 8h. The maximum is 30d.

@@ -67,8 +67,9 @@ pub(super) struct SmokeArgs {
     /// The URL that the test's miner connects to. The miner always uses plain HTTP [default: the network's URL].
     #[arg(long, value_name = "URL")]
     miner_url: Option<String>,
-    /// The network's admin key. Prefer the environment variable, because other users of this machine can see
-    /// command-line arguments.
+    /// The network's admin key. The admin key authorises the operator's commands. Find the key in the file `admin-key`
+    /// in the network's data folder, or run `sn17-aws env` for a network on AWS. Prefer the environment variable,
+    /// because other users of this machine can see command-line arguments.
     #[arg(long, env = "SN17_ADMIN_KEY", hide_env_values = true, value_name = "KEY")]
     admin_key: Option<String>,
     #[command(flatten)]

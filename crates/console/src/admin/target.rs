@@ -17,8 +17,9 @@ pub(crate) struct Target {
     /// Manage the network at this URL instead of a local data folder.
     #[arg(long, value_name = "URL", requires = "admin_key")]
     pub(crate) url: Option<String>,
-    /// The admin key of the network at --url. Prefer the environment variable, because other users of this machine can
-    /// see command-line arguments.
+    /// The admin key of the network at --url. The admin key authorises the operator's commands. Find the key in the
+    /// file `admin-key` in the network's data folder, or run `sn17-aws env` for a network on AWS. Prefer the
+    /// environment variable, because other users of this machine can see command-line arguments.
     #[arg(long, env = "SN17_ADMIN_KEY", hide_env_values = true, value_name = "KEY")]
     pub(super) admin_key: Option<String>,
     #[command(flatten)]

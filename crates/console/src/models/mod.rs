@@ -25,7 +25,7 @@ use sn17_score::{Checked, ScoreError, Scorer, ScorerOptions, verify};
 pub struct ModelsArgs {
     #[command(subcommand)]
     command: Option<ModelsCommand>,
-    /// Print the list of model sets as JSON.
+    /// List the sets of scoring models as JSON.
     #[arg(long)]
     json: bool,
 }
@@ -44,18 +44,18 @@ enum ModelsCommand {
     /// Download or repair a set of scoring models in your cache. For 404-GEN's models (`original`), use `models export`
     /// instead.
     Get {
-        /// The model set to download. `open` selects the newest version of the openly licensed models. If the --to
-        /// folder already contains a version, `open` selects that version instead.
+        /// The set of scoring models to download. `open` selects the newest version of the openly licensed models. If
+        /// the --to folder already contains a version, `open` selects that version instead.
         #[arg(value_parser = set_parser(), default_value = "open")]
         set: Named,
-        /// Store the models in this folder instead of your cache.
+        /// Store the models in this folder instead of your cache (by default, ~/.cache/sn17/models).
         #[arg(long, value_name = "DIR")]
         to: Option<PathBuf>,
     },
-    /// Verify a model set's checksums and ONNX graphs, and run each model once.
+    /// Verify the scoring models' checksums and ONNX graphs, and run each model once.
     Check {
-        /// The models to check, as a model set's name or a folder that contains `models.json`. The sets are `open-1` to
-        /// `open-4` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
+        /// The scoring models to check, as a set's name or a folder that contains `models.json`. The sets are `open-1`
+        /// to `open-4` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
         /// models) and `synthetic` (test stubs).
         #[arg(value_name = "SET|DIR", default_value = "open")]
         models: PathBuf,
@@ -63,9 +63,9 @@ enum ModelsCommand {
         #[arg(long)]
         json: bool,
     },
-    /// Delete a model set from your cache.
+    /// Delete a set of scoring models from your cache (by default, ~/.cache/sn17/models).
     Remove {
-        /// The model set to delete. `open` deletes every version of the openly licensed models.
+        /// The set of scoring models to delete. `open` deletes every version of the openly licensed models.
         #[arg(value_parser = set_parser())]
         set: Named,
     },
@@ -78,7 +78,8 @@ enum ModelsCommand {
     Export {
         /// The output folder, which is created if needed.
         folder: PathBuf,
-        /// A folder that already contains the model weights [default: download the public weights].
+        /// A folder that already contains the weights of 404-GEN's scoring models [default: download the public
+        /// weights].
         #[arg(long, value_name = "DIR")]
         weights: Option<PathBuf>,
         /// Export the real model architectures with random model weights, for testing. The resulting scores do not
@@ -88,8 +89,8 @@ enum ModelsCommand {
         /// Export in half precision (FP16), for GPUs.
         #[arg(long)]
         half: bool,
-        /// A Python interpreter with the required packages installed [default: create a virtual environment in your
-        /// cache].
+        /// A Python interpreter that has the packages for the export, such as `torch` [default: create a virtual
+        /// environment in your cache].
         #[arg(long, value_name = "FILE")]
         python: Option<PathBuf>,
         /// Print a JSON report of the exported files, in the same format as `sn17 models verify --json`.
@@ -98,8 +99,8 @@ enum ModelsCommand {
     },
     /// An alias of `sn17 models check`.
     Verify {
-        /// The models to check, as a model set's name or a folder that contains `models.json`. The sets are `open-1` to
-        /// `open-4` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
+        /// The scoring models to check, as a set's name or a folder that contains `models.json`. The sets are `open-1`
+        /// to `open-4` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
         /// models) and `synthetic` (test stubs).
         #[arg(value_name = "DIR|SET")]
         models: Choice,

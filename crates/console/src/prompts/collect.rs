@@ -23,7 +23,7 @@ pub(super) struct CollectArgs {
     /// Write the prompts to this file, one per line, replacing its contents [default: standard output].
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// Write JSON instead of plain text, in the response format of `POST /get`.
+    /// Write JSON instead of plain text, in the response format of the collector's `POST /get`.
     #[arg(long)]
     json: bool,
 }

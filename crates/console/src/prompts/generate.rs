@@ -31,7 +31,8 @@ const EARLIER_BYTES_MAX: u64 = 1 << 30;
 
 #[derive(Args, Debug)]
 pub(super) struct GenerateArgs {
-    /// The base URL of an OpenAI-compatible API, including /v1. May be repeated.
+    /// The base URL of an OpenAI-compatible API, including /v1. The API's language model writes the prompts. May be
+    /// repeated.
     #[arg(long = "endpoint", value_name = "URL", required_unless_present = "bundled")]
     endpoints: Vec<String>,
     /// The language model to use. Repeat the option to rotate between models. With a single --endpoint, you can pass
@@ -58,7 +59,7 @@ pub(super) struct GenerateArgs {
     /// Generate prompts from the built-in grammar instead of a language model. The grammar yields 33,600 prompts.
     #[arg(long, conflicts_with_all = ["endpoints", "models", "method"])]
     bundled: bool,
-    /// The seed for --bundled. The same seed produces the same prompts.
+    /// The random seed for --bundled. The same seed produces the same prompts.
     #[arg(long, value_name = "SEED", default_value_t = 0, requires = "bundled")]
     seed: u64,
     /// The number of prompts to generate. A language model may produce a few extra prompts.

@@ -27,7 +27,7 @@ pub(super) struct PicturesArgs {
     /// The number of images to render.
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u64).range(1..=33_600))]
     count: u64,
-    /// The seed that selects the objects. The same seed produces the same images.
+    /// The random seed that selects the objects to render. The same seed produces the same images.
     #[arg(long, value_name = "SEED", default_value_t = 0)]
     seed: u64,
     /// The image width and height in pixels.

@@ -19,7 +19,7 @@ pub(super) struct CollectorArgs {
     #[arg(long, default_value = "prompts", env = "SN17_DATA")]
     data: PathBuf,
     /// The SS58 address of the validator that owns this collector. This validator may fetch prompts even if it is not
-    /// registered [default: a hotkey that sn17 generates once for each data folder].
+    /// in the metagraph [default: a hotkey that sn17 generates once for each data folder].
     #[arg(long, env = "SN17_VALIDATOR_HOTKEY", value_parser = ss58::decode)]
     validator_hotkey: Option<Hotkey>,
     /// A JSON file that lists the registered hotkeys and their stakes. The file is reloaded when it changes [default:
