@@ -73,7 +73,7 @@ enum Action {
         /// The port that miners connect to at --ip, to publish on the Bittensor chain.
         #[arg(long)]
         port: u16,
-        /// The version number of your validator's software, to publish on the Bittensor chain with --ip.
+        /// A version number of your choice, which the chain stores beside your validator's address.
         #[arg(long, default_value_t = 0)]
         software: u32,
     },

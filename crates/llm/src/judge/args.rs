@@ -42,8 +42,8 @@ pub struct JudgeArgs {
     /// The maximum number of requests per minute that this process sends to the judge.
     #[arg(long, env = "SN17_JUDGE_CALLS_PER_MINUTE", value_name = "CALLS")]
     pub judge_calls_per_minute: Option<u32>,
-    /// Request parameters to omit because the judge's API does not support them. If an error response from the API
-    /// names one of these parameters, sn17 omits that parameter automatically.
+    /// Request parameters to omit because the judge's API does not support them. You need this option only if the API's
+    /// error response does not name the unsupported parameter.
     #[arg(long, env = "SN17_JUDGE_OMIT", value_name = "PARAMETER", value_delimiter = ',')]
     pub judge_omit: Vec<Parameter>,
     /// The maximum number of tokens that the judge may use per UTC day, across the whole network. Must be at least
