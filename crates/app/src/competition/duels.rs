@@ -145,7 +145,8 @@ impl App {
 }
 
 async fn make_duel(app: &App, backlog: u64, pace: Pace) -> PortResult<Option<DuelNonce>> {
-    let (now, policy) = (app.now(), app.policy);
+    let now = app.now();
+    let policy = app.policy;
     let text_share = policy.miners.text_share;
     let prompts = (0..pace.draws).map(|_| app.prompts.draw_any(app.random(), text_share, &app.prompt_check));
     let draw = Draw { task: TaskId::new(now, app.random()), prompts: prompts.collect(), backlog };
@@ -153,7 +154,8 @@ async fn make_duel(app: &App, backlog: u64, pace: Pace) -> PortResult<Option<Due
 }
 
 pub(crate) async fn look_after_duel(app: &App, nonce: DuelNonce) -> PortResult<()> {
-    let (now, policy) = (app.now(), app.policy);
+    let now = app.now();
+    let policy = app.policy;
     let decide = move |view: &_| duel::look_after(view, nonce, now, &policy);
     let load = LoadSpec::keys([Key::Duel(nonce)]);
     apply_rule(app, now, load, decide).await

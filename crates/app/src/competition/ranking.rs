@@ -116,8 +116,11 @@ impl App {
 }
 
 async fn ranking_of(app: &App, mut leaderboard: Leaderboard) -> PortResult<Ranking> {
-    let (store, now, on_demand) = (&*app.ports.ledger, app.now(), app.regime.ranks_by_rating());
-    let (mut present, mut performances) = (BTreeMap::new(), BTreeMap::new());
+    let store = &*app.ports.ledger;
+    let now = app.now();
+    let on_demand = app.regime.ranks_by_rating();
+    let mut present = BTreeMap::new();
+    let mut performances = BTreeMap::new();
     if on_demand {
         leaderboard.rows.sort_by(|a, b| b.rating.total_cmp(&a.rating));
         present = records::list::<MinerStatus>(store, now).await?;

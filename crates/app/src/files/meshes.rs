@@ -188,11 +188,17 @@ pub(crate) async fn make_mesh(
     } else {
         return Ok(Err(NoMesh::Deleted));
     };
-    let (make, encode) = (Arc::clone(&maker.surface), Arc::clone(&maker.encode));
-    let (ports, limits, now, key) = (app.ports.clone(), app.splat_limits(), app.now(), key.clone());
+    let make = Arc::clone(&maker.surface);
+    let encode = Arc::clone(&maker.encode);
+    let ports = app.ports.clone();
+    let limits = app.splat_limits();
+    let now = app.now();
+    let key = key.clone();
     // The work keeps the turn and stores its result, because it goes on if the client disconnects.
     let work = async move {
-        let (_turn, blobs, mut surface) = (turn, &*ports.blobs, source);
+        let _turn = turn;
+        let blobs = &*ports.blobs;
+        let mut surface = source;
         if !is_surface {
             surface = make(&surface, &limits, request.options)?.into();
             put(blobs, &surface_key, surface.clone()).await?;

@@ -131,7 +131,9 @@ async fn enter_once(app: &App, own: &Gateway) {
         return;
     }
     app.cluster.entered_secs.store(app.now().secs(), Ordering::Relaxed);
-    let (own, now, rules) = (own.clone(), app.now(), app.policy.gateways);
+    let own = own.clone();
+    let now = app.now();
+    let rules = app.policy.gateways;
     let decide = move |view: &_| cluster::enter(view, &own, now, &rules);
     if let Err(error) = apply_rule(app, now, cluster::load(), decide).await {
         // The next minute brings another chance, and other gateways are found without it.

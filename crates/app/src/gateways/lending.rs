@@ -170,7 +170,8 @@ async fn fill(
 ) -> PortResult<()> {
     let mut pages = 0;
     for queue in OpenQueue::ALL {
-        let (mut after, mut limit) = (app.lending.get(validator, queue), lending::LEND_MAX);
+        let mut after = app.lending.get(validator, queue);
+        let mut limit = lending::LEND_MAX;
         while pages < PAGES_MAX {
             pages += 1;
             let request = answer.request(validator);
@@ -211,7 +212,8 @@ async fn lend_pictures(
     answer: &mut Answer,
     has_room: &mut (impl FnMut(u64) -> bool + Send),
 ) -> PortResult<bool> {
-    let (mut chosen, mut bytes) = (Vec::new(), 0);
+    let mut chosen = Vec::new();
+    let mut bytes = 0;
     let mut all_fit = true;
     for (id, prompt) in tasks {
         let is_first = answer.tasks.is_empty() && chosen.is_empty();

@@ -151,7 +151,8 @@ impl App {
 /// Only one of many concurrent requests does so and waits for it. If it fails, the current prompts stay in use.
 pub(crate) async fn turn_page(app: &App) {
     follow_prompt_set(app).await;
-    let (now, rules) = (app.now(), app.policy.collector);
+    let now = app.now();
+    let rules = app.policy.collector;
     if !app.prompts.turns_now(now, now.plus_secs(PAGE_SECS)) {
         return;
     }
@@ -188,7 +189,8 @@ async fn load_collector(app: &App, shelf: &PromptShelf) -> PortResult<Collector>
 /// Writes a batch and the collector's state that it was made from. A batch too small for validators is filled up
 /// with prompts of the grammar.
 async fn write_batch(app: &App, folder: String, collector: &Collector) -> PortResult<PromptBatch> {
-    let (rules, blobs) = (&app.policy.collector, &*app.ports.blobs);
+    let rules = &app.policy.collector;
+    let blobs = &*app.ports.blobs;
     let mut prompts = collector.batch(app.random(), rules);
     let missing = rules.batch_prompts_min.saturating_sub(prompts.len());
     let known: BTreeSet<&str> = if missing > 0 { prompts.iter().copied().collect() } else { BTreeSet::new() };

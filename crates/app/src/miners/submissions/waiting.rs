@@ -16,7 +16,8 @@ pub(super) async fn may_wait(app: &App, until: UnixMs) -> Option<UnixMs> {
     let now = app.now();
     let Some(limit) = app.waiting_miners.filter(|_| now < until) else { return Some(until) };
     let number = now.secs() / PERIOD_SECS;
-    let (id, end) = (format!("waiting-miners/{number}"), UnixMs::from_secs((number + 1) * PERIOD_SECS));
+    let id = format!("waiting-miners/{number}");
+    let end = UnixMs::from_secs((number + 1) * PERIOD_SECS);
     match count_up(&*app.ports.ledger, now, &id, limit.get(), end).await {
         Ok(true) => Some(end.min(until)),
         Ok(false) => None,
