@@ -4,7 +4,7 @@ use alloc::format;
 use alloc::string::String;
 
 /// Maximum size of an original.
-pub const BYTES_MAX: u64 = 64 << 20;
+pub const BYTES_MAX: u64 = 256 << 20;
 /// Time from a submission until its original must have been sent and checked, in seconds.
 pub const WITHIN_SECS: u32 = 600;
 /// The least intersection over union of the outlines of mesh and splat.

@@ -13,6 +13,7 @@ pub mod failure;
 pub mod library;
 pub mod lifecycle;
 pub mod members;
+pub mod mesh_export;
 pub mod miner;
 pub mod pull;
 pub mod queue;

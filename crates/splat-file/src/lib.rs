@@ -2,7 +2,6 @@
 //! files beside them. Meshes become splats here, and results are made upright and small enough for a host.
 
 mod beside;
-mod embedded;
 mod fit;
 mod given;
 mod gltf;
@@ -27,7 +26,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use sn17_splat::{Dialect, ImportError, Imported, Limits, SplatError, Splats};
 
-pub use embedded::EmbeddedFile;
+pub use sn17_glb::EmbeddedFile;
 pub use fit::fit;
 pub use given::{encode_for_network, read_and_tell, read_for_network, read_upright_and_tell};
 pub use memory::limits as own_limits;

@@ -6,7 +6,6 @@
 mod buffers;
 mod label;
 mod members;
-mod unused;
 
 use std::borrow::Cow;
 
@@ -32,7 +31,7 @@ pub fn glb_without_metadata(file: &[u8]) -> anyhow::Result<Cow<'_, [u8]>> {
 
     let mut document = given.clone();
     members::remove_unknown(&mut document)?;
-    unused::remove(&mut document)?;
+    sn17_glb::remove_unused(&mut document)?;
     let binary = buffers::clean(&mut document, glb.bin.as_deref())?;
 
     // Of two members with one name the parser has seen only the last, and the text still holds the first.

@@ -11,7 +11,7 @@ use sn17_splat::Limits;
 
 use super::transform::Transform;
 use crate::beside;
-use crate::embedded::EmbeddedFile;
+use sn17_glb::EmbeddedFile;
 
 /// First bytes of the binary form.
 pub(crate) const MAGIC: &[u8] = b"glTF";

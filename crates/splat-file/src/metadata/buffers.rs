@@ -11,7 +11,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use sn17_picture::Picture;
 
-use crate::embedded::EmbeddedFile;
+use sn17_glb::EmbeddedFile;
 
 const CUT_OFF: &str = "its data end too early; export it again";
 /// The media types that a data URI keeps. The first replaces any other, whose parameters may name a file.

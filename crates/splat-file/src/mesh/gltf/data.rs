@@ -8,7 +8,7 @@ use gltf::buffer::{Source, View};
 use gltf::{Accessor, Document};
 use percent_encoding::percent_decode_str;
 
-use crate::embedded::EmbeddedFile;
+use sn17_glb::EmbeddedFile;
 use crate::mesh::triangles::Mesh;
 
 const CUT_OFF: &str = "its data end too early: fetch or export it again";

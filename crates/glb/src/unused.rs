@@ -14,7 +14,7 @@ struct List {
 const WEBP_SOURCE: &str = "/extensions/EXT_texture_webp/source";
 
 /// Each list comes after those that refer to it.
-const LISTS: [List; 4] = [
+const LISTS: [List; 3] = [
     List {
         name: "images",
         references: &["textures/*/source", "textures/*/extensions/EXT_texture_webp/source"],
@@ -40,15 +40,23 @@ const LISTS: [List; 4] = [
             "images/*/bufferView",
         ],
     },
-    List { name: "buffers", references: &["bufferViews/*/buffer"] },
 ];
+const BUFFERS: List = List { name: "buffers", references: &["bufferViews/*/buffer"] };
 
-pub(super) fn remove(document: &mut Value) -> anyhow::Result<()> {
+/// # Errors
+/// If a texture has no image, or an index is out of range.
+pub fn remove_unused(document: &mut Value) -> anyhow::Result<()> {
     // A texture that lay only in a removed extension would be lost without a word.
     for (index, texture) in document["textures"].as_array().into_iter().flatten().enumerate() {
         let has_image = texture["source"].is_u64() || texture.pointer(WEBP_SOURCE).is_some();
         ensure!(has_image, "its texture {index} has no PNG, JPEG or WebP; export it with one");
     }
+    remove_unused_views(document)?;
+    BUFFERS.remove_unused(document)
+}
+
+/// Removes unused images, accessors and views, but keeps the indices of the buffers.
+pub(crate) fn remove_unused_views(document: &mut Value) -> anyhow::Result<()> {
     LISTS.iter().try_for_each(|list| list.remove_unused(document))
 }
 

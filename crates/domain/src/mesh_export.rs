@@ -1,0 +1,114 @@
+//! The options of a mesh export, which the API, the command line and the MCP server share.
+
+use std::ops::RangeInclusive;
+use std::str::FromStr;
+
+use serde::{Deserialize, Serialize};
+
+/// The allowed triangle budgets. A budget above a mesh's triangle count changes nothing.
+pub const TRIANGLES: RangeInclusive<u32> = 100..=10_000_000;
+/// The allowed limits for a texture's longer side, in pixels.
+pub const TEXTURE_SIZES: RangeInclusive<u32> = 16..=8192;
+
+/// The warning code for a mesh that is rebuilt from splats although the result has a source mesh.
+pub const MESH_REBUILT: &str = "mesh_rebuilt";
+/// The warning code for a mesh that lacks something that its source has.
+pub const MESH_INCOMPLETE: &str = "mesh_incomplete";
+
+/// The default keeps the source mesh's geometry, scale, origin and texture sizes.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct ExportOptions {
+    /// The maximum number of triangles. Each instance of a repeated part counts.
+    pub triangles: Option<u32>,
+    pub scale: Option<Scale>,
+    /// By default, a scaled mesh stands on the origin, and any other mesh keeps its origin.
+    pub origin: Option<Origin>,
+    /// The maximum length of a texture's longer side, in pixels.
+    pub texture_size: Option<u32>,
+    pub texture_format: TextureFormat,
+    /// Whether to rebuild a closed mesh from the splats, even if the source mesh could be used.
+    pub rebuild: bool,
+}
+
+/// The length in millimetres to which a mesh is scaled uniformly.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Scale {
+    LongestSide(f32),
+    Height(f32),
+}
+
+/// The position of a mesh's origin (pivot point).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Origin {
+    /// The bottom centre of the bounding box.
+    Base,
+    /// The centre of the bounding box.
+    Center,
+    /// Wherever the generator has put the origin.
+    Source,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum TextureFormat {
+    /// PNG and JPEG textures keep their format. Other textures become PNG.
+    #[default]
+    Auto,
+    Png,
+    /// A texture whose transparency is used stays PNG.
+    Jpeg,
+}
+
+impl ExportOptions {
+    /// The origin, with its default applied.
+    pub fn effective_origin(self) -> Origin {
+        self.origin.unwrap_or(if self.scale.is_some() { Origin::Base } else { Origin::Source })
+    }
+}
+
+impl Origin {
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Base => "base",
+            Self::Center => "center",
+            Self::Source => "source",
+        }
+    }
+}
+
+impl FromStr for Origin {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        match text {
+            "base" => Ok(Self::Base),
+            "center" | "centre" => Ok(Self::Center),
+            "source" => Ok(Self::Source),
+            _ => Err("origin must be `base`, `center` or `source`"),
+        }
+    }
+}
+
+impl TextureFormat {
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Auto => "auto",
+            Self::Png => "png",
+            Self::Jpeg => "jpeg",
+        }
+    }
+}
+
+impl FromStr for TextureFormat {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        match text {
+            "auto" => Ok(Self::Auto),
+            "png" => Ok(Self::Png),
+            "jpeg" | "jpg" => Ok(Self::Jpeg),
+            _ => Err("the texture format must be `auto`, `png` or `jpeg`"),
+        }
+    }
+}

@@ -1,0 +1,1 @@
+//! Exports source meshes.

@@ -1,0 +1,15 @@
+//! Reads, edits and writes self-contained binary glTF (GLB) files.
+//!
+//! A [`Document`] keeps the JSON untyped, so that skins, animations and extensions survive an edit unchanged. Every size that a
+//! file declares is checked before memory is allocated.
+
+mod accessor;
+mod document;
+mod embedded;
+mod unused;
+mod write;
+
+pub use accessor::{Accessor, ComponentType, Layout};
+pub use document::{DECODED_BYTES_MAX, Document, Target, index_of, items};
+pub use embedded::EmbeddedFile;
+pub use unused::remove_unused;
