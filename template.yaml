@@ -1827,7 +1827,7 @@ Resources:
           - { ErrorCode: 503, ErrorCachingMinTTL: 0 }
           - { ErrorCode: 504, ErrorCachingMinTTL: 0 }
         CacheBehaviors:
-          # The page's files. Nothing of a viewer's request but its path reaches the function, so nothing private comes back.
+          # The page's files. Only the path and Accept-Encoding reach the function, so nothing private comes back.
           - PathPattern: /assets/*
             TargetOriginId: gateway
             ViewerProtocolPolicy: allow-all
@@ -1911,7 +1911,7 @@ Resources:
         DefaultTTL: 0
         MaxTTL: 31536000
         ParametersInCacheKeyAndForwardedToOrigin:
-          EnableAcceptEncodingGzip: false
+          EnableAcceptEncodingGzip: true
           CookiesConfig: { CookieBehavior: none }
           HeadersConfig: { HeaderBehavior: none }
           QueryStringsConfig: { QueryStringBehavior: none }
@@ -1926,7 +1926,7 @@ Resources:
         DefaultTTL: 0
         MaxTTL: 60
         ParametersInCacheKeyAndForwardedToOrigin:
-          EnableAcceptEncodingGzip: false
+          EnableAcceptEncodingGzip: true
           CookiesConfig: { CookieBehavior: none }
           HeadersConfig:
             HeaderBehavior: whitelist

@@ -19,6 +19,7 @@ mod endpoint;
 mod etag;
 mod fair_use;
 mod file;
+mod gzip;
 mod hygiene;
 mod limiter;
 mod linger;

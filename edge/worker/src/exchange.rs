@@ -7,7 +7,7 @@ use axum::http::{HeaderMap, HeaderName, HeaderValue};
 use axum::response::Response;
 use sn17_http::{Arriving, RemoteIp};
 use worker::send::SendFuture;
-use worker::{Delay, Headers, ResponseBody, ResponseBuilder, js_sys, web_sys};
+use worker::{Delay, EncodeBody, Headers, ResponseBody, ResponseBuilder, js_sys, web_sys};
 
 use crate::streams::{Reading, sending};
 
@@ -62,7 +62,8 @@ pub(crate) async fn answer(
         }
     };
     let builder = ResponseBuilder::new().with_status(parts.status.as_u16()).with_headers(headers);
-    Ok(builder.body(body).into())
+    // Otherwise workerd would compress a body with `Content-Encoding` a second time.
+    Ok(builder.with_encode_body(EncodeBody::Manual).body(body).into())
 }
 
 fn announced(headers: &HeaderMap) -> Option<u64> {

@@ -41,6 +41,7 @@ fn the_pages_files_are_cached_and_nothing_that_is_private_or_an_error() {
     assert_eq!([&policy["MinTTL"], &policy["DefaultTTL"]], [0, 0], "only what says so itself");
     assert!(policy["MaxTTL"].as_u64() > Some(0));
     let passed_on = &policy["ParametersInCacheKeyAndForwardedToOrigin"];
+    assert_eq!(passed_on["EnableAcceptEncodingGzip"], true, "the function compresses by this header");
     for (part, behaviour) in [("Cookies", "Cookie"), ("Headers", "Header"), ("QueryStrings", "QueryString")] {
         assert_eq!(passed_on[format!("{part}Config")], json!({ format!("{behaviour}Behavior"): "none" }));
     }
@@ -55,6 +56,10 @@ fn public_pages_are_cached_for_a_minute_by_the_host_in_their_links() {
     assert_eq!(
         key["HeadersConfig"]["Headers"],
         json!(["forwarded", "x-forwarded-host", "x-forwarded-port", "x-sn17-host"])
+    );
+    assert_eq!(
+        key["EnableAcceptEncodingGzip"], true,
+        "a compressed page reaches only clients that accept it"
     );
     assert_eq!(key["QueryStringsConfig"]["QueryStringBehavior"], "all");
 }

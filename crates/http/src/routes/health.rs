@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::http::HeaderValue;
-use axum::http::header::{CONTENT_TYPE, VARY};
+use axum::http::header::CONTENT_TYPE;
 use axum::response::Response;
 use sn17_app::PublicUrl;
 use sn17_app::ports::PortErrorKind;
@@ -16,6 +16,7 @@ use sn17_core::state::Key;
 use super::methods::get;
 use super::{Route, page};
 use crate::Server;
+use crate::gzip::add_vary;
 use crate::metrics::Gauges;
 use crate::refusal::{Refusal, TEXT};
 
@@ -61,7 +62,7 @@ async fn index(State(server): State<Arc<Server>>, request: Request) -> Response 
     } else {
         text(NAME)
     };
-    response.headers_mut().insert(VARY, HeaderValue::from_static("accept"));
+    add_vary(response.headers_mut(), "accept");
     response
 }
 

@@ -3,7 +3,7 @@
 use axum::body::Body;
 use axum::extract::{Path, Request};
 use axum::http::header::{
-    ACCEPT, CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, REFERRER_POLICY,
+    ACCEPT, CACHE_CONTROL, CONTENT_ENCODING, CONTENT_SECURITY_POLICY, ETAG, REFERRER_POLICY,
     X_CONTENT_TYPE_OPTIONS,
 };
 use axum::http::request::Parts;
@@ -15,6 +15,7 @@ use sn17_page::Kind;
 use super::Route;
 use super::methods::get;
 use crate::etag::{entity_tag, is_known};
+use crate::gzip;
 use crate::refusal::Refusal;
 
 /// Browsers ask each time whether the page is still the same.
@@ -40,14 +41,16 @@ pub(super) fn answer(parts: &Parts, network: &NetworkInfo, app: &App) -> Respons
     let kind = if app.on_demand().is_some() { Kind::OnDemand } else { Kind::Competition };
     let contact = network.contact.as_deref().unwrap_or_default();
     let page = sn17_page::index(network.shown_name(), contact, app.policy().tasks.copies, kind);
-    let tag = entity_tag(page.as_bytes());
-    let is_known = is_known(&parts.headers, &tag);
-    let mut response = Response::new(if is_known { Body::empty() } else { Body::from(page) });
-    if is_known {
+    // Each encoding is a representation with its own tag.
+    let encoding = if gzip::is_accepted(&parts.headers) { "gzip" } else { "" };
+    let tag = entity_tag([&page, encoding].concat().as_bytes());
+    let mut response = gzip::text_response(&parts.headers, gzip::HTML, &page);
+    if is_known(&parts.headers, &tag) {
         *response.status_mut() = StatusCode::NOT_MODIFIED;
+        *response.body_mut() = Body::empty();
+        response.headers_mut().remove(CONTENT_ENCODING);
     }
     let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static("text/html; charset=utf-8"));
     headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(sn17_page::CONTENT_SECURITY_POLICY));
     headers.insert(REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
     headers.insert(CACHE_CONTROL, ASKED_EACH_TIME);
@@ -58,12 +61,11 @@ pub(super) fn answer(parts: &Parts, network: &NetworkInfo, app: &App) -> Respons
 }
 
 /// `GET /assets/{hash}/{name}`: a file of the page.
-async fn asset(Path((hash, name)): Path<(String, String)>, _: Request) -> Result<Response, Refusal> {
+async fn asset(Path((hash, name)): Path<(String, String)>, request: Request) -> Result<Response, Refusal> {
     let asset = sn17_page::asset(&hash, &name)
         .ok_or_else(|| Refusal::not_found("unknown_path", "the page has been updated: load it again"))?;
-    let mut response = Response::new(Body::from(asset.content));
+    let mut response = gzip::text_response(request.headers(), asset.media_type(), asset.content);
     let headers = response.headers_mut();
-    headers.insert(CONTENT_TYPE, HeaderValue::from_static(asset.media_type()));
     headers.insert(CACHE_CONTROL, FOR_EVER);
     // The sorting worker is one of the files, and has a policy of its own.
     headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(sn17_page::CONTENT_SECURITY_POLICY));
