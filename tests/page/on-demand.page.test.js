@@ -72,17 +72,19 @@ test("a failed task quotes its generator as text, and shows what comes late", { 
     await page.route("**/v1/tasks?*", (route) => route.fulfill({ json: { tasks: [failed] } }));
     await page.route(`**${path}/events`, (route) => route.abort());
     await page.route(`**${path}`, (route) => route.fulfill({ json: task }));
-    await page.route(`**${original.glb}?direct=1`, (route) => route.fulfill({ body: "glTF" }));
+    await page.route(`**${original.glb}?direct=1&texture_format=auto`, (route) =>
+        route.fulfill({ body: "glTF" }),
+    );
 
     await page.goto(`${network.url}/#/`);
     await page.getByRole("link", { name: shown }).click();
     await page.getByRole("status").getByText(shown).waitFor();
 
     task = { ...failed, refused: [refused] };
-    await page.getByText("own mesh is being sent and checked").waitFor();
+    await page.getByText("source mesh is being sent and checked").waitFor();
     original.ready = true;
     const download = page.waitForEvent("download");
-    await page.getByRole("button", { name: "Generator's own mesh" }).click();
+    await page.getByRole("button", { name: "Source mesh" }).click();
     assert.equal((await download).suggestedFilename(), "a-lantern-refused.glb");
 
     const pictures = { front: `${path}/results/1/front.png`, grid: "/none", turntable: "/none" };

@@ -32,10 +32,13 @@ test("a user logs in, orders an object, sees it and downloads its mesh", { skip 
     await page.getByLabel("What should it be?").fill("a clay ball");
     await page.getByRole("button", { name: "Make it" }).click();
     await page.getByRole("link", { name: /a clay ball/ }).click();
-    await page.getByText(/Own mesh, \d+ triangles/).waitFor();
+    await page.getByText(/Source mesh, \d+ triangles/).waitFor();
     await until(async () => (await colors(page.locator("canvas"))) > 5000);
 
     const file = await saved(page, () => page.getByRole("button", { name: "Download GLB" }).click());
     assert.equal(file.name, "a-clay-ball.glb");
-    assert.ok(file.content.equals(await readFile(join(folder, "ball.glb"))));
+    assert.equal(String(file.content.subarray(0, 4)), "glTF");
+    await page.getByRole("button", { name: "Other formats" }).click();
+    const untouched = await saved(page, () => page.getByRole("button", { name: "untouched" }).click());
+    assert.ok(untouched.content.equals(await readFile(join(folder, "ball.glb"))));
 });

@@ -89,7 +89,7 @@ describe("the workspace", { skip }, () => {
             await button(page, "Filters").click();
             await check(MARKUP);
             await page.getByText(MARKUP).click();
-            await page.getByText("Own mesh, ").first().waitFor();
+            await page.getByText("Source mesh, ").first().waitFor();
             await button(page, "Other formats").click();
             await check("for PlayCanvas");
             await page.keyboard.press("Escape");
@@ -109,12 +109,12 @@ describe("the workspace", { skip }, () => {
 
     test("a task shows its own mesh, which is saved alone and in a ZIP", async () => {
         const page = await open(ann, `/tasks/${made.id}`);
-        await page.getByText(/Own mesh, \d+ triangles/).waitFor();
+        await page.getByText(/Source mesh, \d+ triangles/).waitFor();
         await until(async () => (await colors(page.locator("canvas"))) > 5000);
         await page.getByText("4711", { exact: true }).waitFor();
         assert.equal(await button(page, "Keep").count(), 0);
         const file = await saved(page, () => button(page, "Download GLB").click());
-        const original = await fetch(`${studio.url}${made.url}/results/1/original.glb`, {
+        const original = await fetch(`${studio.url}${made.url}/results/1/original.glb?texture_format=auto`, {
             headers: { "x-api-key": ann },
         });
         assert.equal(file.name, "img-src-x-b-ball-b.glb");
@@ -128,9 +128,9 @@ describe("the workspace", { skip }, () => {
         await page.getByRole("row", { name: "broken It has no result." }).waitFor();
         await expectNoBarriers(page, "the ZIP's dialog");
 
-        await page.route("**/original.glb*", (route) => route.fulfill({ body: "damaged" }));
+        await page.route(/(original|preview)\.glb/, (route) => route.fulfill({ body: "damaged" }));
         await page.goBack();
-        await page.getByText("Drag to turn").waitFor();
+        await page.getByText("The source mesh cannot be shown, so you see its splat.").waitFor();
         assert.equal(await page.getByRole("dialog").count(), 0);
     });
 

@@ -20,7 +20,7 @@ import { reworded } from "./network.js";
  *     pictures: Result["pictures"] | null, splats: Result["splats"], original?: Original
  * }} Refused
  */
-/** @typedef {{ glb: string, ready: boolean }} Original A generator's own mesh. */
+/** @typedef {{ glb: string, bytes: number, ready: boolean }} Original A generator's own mesh. */
 /** @typedef {{ calls: number, usd: number | null }} Cost */
 /** @typedef {{ alignment: number, iqa: number, lpips: number, ssim: number }} Metrics */
 /**
@@ -111,15 +111,15 @@ export const json = async (path, options) => (await call(path, options)).json();
 /** The HTTP status behind an error, or 0. @param {unknown} error */
 export const statusOf = (error) => (error instanceof Problem ? error.status : 0);
 
-/** Repeats a call while the network asks for a short wait. @type {<T>(ask: () => Promise<T>) => Promise<T>} */
-export async function withPatience(ask) {
+/** Repeats a call while the network asks for a short wait. @type {<T>(ask: () => Promise<T>, triesMax?: number) => Promise<T>} */
+export async function withPatience(ask, triesMax = TRIES) {
     for (let tries = 1; ; tries++) {
         try {
             return await ask();
         } catch (error) {
             const secs =
                 error instanceof Problem && error.response ? retryAfterSecs(error.response.headers) : 0;
-            if (tries === TRIES || !(secs > 0 && secs <= WAIT_SECS_MAX)) {
+            if (tries === triesMax || !(secs > 0 && secs <= WAIT_SECS_MAX)) {
                 throw error;
             }
             await new Promise((wake) => setTimeout(wake, 1000 * secs));

@@ -3,19 +3,20 @@
 import { json, Problem, withPatience } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { aside, block, button, element, field, fill } from "./dom.js";
-import { fetchFile, save, stemOf } from "./downloads.js";
+import { fetchFile, fetchSourceGlb, save, stemOf, withWarnings } from "./downloads.js";
 import { distinctNames, fileName } from "./file-name.js";
 import { count, counted, size } from "./format.js";
 import { titleOf } from "./labels.js";
 import { Listing } from "./listing.js";
 import { attempts, table, wordsOf } from "./parts.js";
+import { sourceFile } from "./source-mesh.js";
 import { warningsOf } from "./warnings.js";
 import { ZIP_BYTES_MAX, ZIP_FILES_MAX, Zip } from "./zip.js";
 
 /** @typedef {import("./api.js").Task} Task */
 
 const FORMATS = {
-    glb: "GLB meshes, the generator's own where it is ready",
+    glb: "GLB meshes",
     stl: "STL meshes, for printing",
     spz: "SPZ splats",
 };
@@ -100,7 +101,7 @@ async function pack(tasks, format, signal, report) {
                 // Lists leave out the source meshes.
                 task = await withPatience(() => json(listed.url, { signal }));
             }
-            const answer = await fetchBest(task, format, signal);
+            const { response: answer, warnings: ofFile } = await fetchBest(task, format, signal);
             const content = zip.fits(Number(answer.headers.get("content-length"))) && (await answer.blob());
             if (!content || !zip.fits(content.size)) {
                 const why = "The ZIP is full. Choose a tag or some days.";
@@ -108,10 +109,10 @@ async function pack(tasks, format, signal, report) {
                 break;
             }
             await zip.add(`${distinct(stemOf(task))}.${format}`, content, new Date(task.created_at));
-            const original = originalOf(task);
-            if (original && format !== "spz" && !(format === "glb" && original.ready)) {
-                const why = original.ready ? "is available only as GLB" : "has not arrived yet";
-                warnings.push([titleOf(task), `The mesh is rebuilt from splats: the source mesh ${why}.`]);
+            warnings.push(...ofFile.map((message) => [titleOf(task), message]));
+            if (format !== "spz" && originalOf(task)?.ready === false) {
+                const message = "The mesh is rebuilt from splats: the source mesh has not arrived yet.";
+                warnings.push([titleOf(task), message]);
             }
         } catch (error) {
             signal.throwIfAborted();
@@ -129,16 +130,18 @@ async function pack(tasks, format, signal, report) {
 /** The source mesh of the best result. @param {Task} task */
 const originalOf = (task) => task.originals?.[task.results[0]?.hotkey ?? ""];
 
-/** @type {(task: Task, format: string, signal: AbortSignal) => Promise<Response>} */
+/** @type {(task: Task, format: string, signal: AbortSignal) => Promise<import("./downloads.js").Download>} */
 async function fetchBest(task, format, signal) {
     const best = task.results[0];
     if (!best?.splats || !best.meshes) {
         throw new Problem(0, task.ended_at ? "It has no result." : "It is not made yet.");
     }
-    let path = format === "spz" ? best.splats.spz_v2 : best.meshes.stl;
-    if (format === "glb") {
-        const original = originalOf(task);
-        path = original?.ready ? original.glb : best.meshes.glb;
+    const source = originalOf(task);
+    if (format === "glb" && source?.ready) {
+        return fetchSourceGlb(task, source, signal);
     }
-    return fetchFile(task, path, {}, signal);
+    const mesh = source?.ready
+        ? sourceFile(source, "original.stl")
+        : best.meshes[format === "stl" ? "stl" : "glb"];
+    return withWarnings(await fetchFile(task, format === "spz" ? best.splats.spz_v2 : mesh, {}, signal));
 }

@@ -1,6 +1,7 @@
 // One task of a blind run with its files, which are fetched before it is shown.
 
 import { call, json, Problem, statusOf, withPatience } from "./api.js";
+import { fetchToView, filesToView } from "./source-mesh.js";
 import { CAN_DRAW, VIEWERS_MAX } from "./stage.js";
 
 /** @typedef {import("./api.js").Task} Task */
@@ -48,19 +49,22 @@ export class Round {
         const turns = CAN_DRAW && task.results.length <= VIEWERS_MAX;
         const own = task.originals?.[result.hotkey];
         const splats = result.splats?.unpacked ?? "";
-        const usual = own?.ready ? `${own.glb}?direct=1` : splats;
-        const [picture, file] = await Promise.all([
+        const usual = (own?.ready && filesToView(own)[0]) || splats;
+        const request = (/** @type {string} */ path) =>
+            path === splats ? this.#fetch(path) : fetchToView(path, this.#signal);
+        const ahead = turns ? request(usual) : undefined;
+        // If a mesh fails, the plate goes on to another file.
+        const [picture] = await Promise.all([
             this.#picture(turns ? result.pictures.front : result.pictures.grid),
-            turns && this.#fetch(usual),
+            usual === splats ? ahead : ahead?.catch(() => {}),
         ]);
-        const loader = (/** @type {string} */ path) => async () =>
-            (file && path === usual ? file : await this.#fetch(path)).arrayBuffer();
+        const load = (/** @type {string} */ path) => (ahead && path === usual ? ahead : request(path));
         const exhibit = {
             name: usual,
             words: `Candidate ${index + 1}`,
             showPicture: (/** @type {HTMLImageElement} */ image) => image.setAttribute("src", picture),
-            splats: loader(splats),
-            original: own?.ready ? loader(usual) : undefined,
+            splats: async () => (await load(splats)).arrayBuffer(),
+            original: own && { ...own, load },
             onlyPicture: turns ? "" : "These are too many to turn, so each is seen from four sides.",
         };
         return { result, picture, exhibit };

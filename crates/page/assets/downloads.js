@@ -1,37 +1,49 @@
 // A result's Download button, and the menu of its other files.
 
-import { button, element, span, toggleFor } from "./dom.js";
+import { Problem } from "./api.js";
+import { button, element, fill, span, toggleFor } from "./dom.js";
 import { fileName } from "./file-name.js";
-import { fetchMesh, MAKING } from "./mesh-file.js";
-import { meshChoices } from "./mesh-tools.js";
+import { exportWarnings, fetchMesh, MAKING } from "./mesh-file.js";
+import { meshChoices, sourceChoices } from "./mesh-tools.js";
 import { IS_ON_DEMAND } from "./network.js";
 import { attempts } from "./parts.js";
+import { sourceFile } from "./source-mesh.js";
+import { warningBox } from "./warnings.js";
 
 /** @typedef {import("./api.js").Task} Task */
-/** @typedef {"original" | "meshes" | "splats"} Group */
+/** @typedef {"source" | "original" | "meshes" | "splats"} Group */
 /** `format` is its field in the API. @typedef {{ group: Group, format: string, name: string, use: string }} Offer */
+/** @typedef {{ response: Response, warnings: string[] }} Download */
 
 export const ON_ITS_WAY = "being sent and checked";
 
 const GROUPS = {
-    original: { title: "The generator's own mesh", suffix: "" },
+    source: { title: "Source mesh", suffix: "" },
+    original: { title: "The generator's file", suffix: "original" },
     meshes: { title: "Mesh made from the splats", suffix: "mesh" },
     splats: { title: "Gaussian splats", suffix: "" },
 };
 /** @type {Offer} */
-const ORIGINAL = { group: "original", format: "glb", name: "GLB", use: "with its materials" };
+const ORIGINAL = { group: "original", format: "glb", name: "GLB", use: "untouched, without options" };
+/** @type {Offer} */
+const SOURCE = { group: "source", format: "glb", name: "GLB", use: "with its materials" };
 /** @type {Offer} */
 const MESH = { group: "meshes", format: "glb", name: "GLB", use: "for Blender and games" };
 /** @type {Offer} */
 const SPLATS = { group: "splats", format: "spz_v2", name: "SPZ", use: "small" };
+const OTHER_MESHES = [
+    { format: "zip", name: "OBJ", use: "zipped with textures" },
+    { format: "stl", name: "STL", use: "for any slicer" },
+    { format: "3mf", name: "3MF", use: "for newer slicers" },
+    { format: "usdz", name: "USDZ", use: "AR on iPhone" },
+];
 /** @type {Offer[]} */
 const OFFERS = [
+    SOURCE,
+    ...OTHER_MESHES.map((offer) => ({ ...SOURCE, ...offer })),
     ORIGINAL,
     MESH,
-    { group: "meshes", format: "zip", name: "OBJ", use: "zipped with texture" },
-    { group: "meshes", format: "stl", name: "STL", use: "for any slicer" },
-    { group: "meshes", format: "3mf", name: "3MF", use: "for newer slicers" },
-    { group: "meshes", format: "usdz", name: "USDZ", use: "AR on iPhone" },
+    ...OTHER_MESHES.map((offer) => ({ ...MESH, ...offer })),
     SPLATS,
     { group: "splats", format: "glb", name: "GLB", use: "for splat viewers" },
     { group: "splats", format: "sog", name: "SOG", use: "for PlayCanvas" },
@@ -42,8 +54,8 @@ const OFFERS = [
 /** @type {Record<string, string>} For splats whose extension another file has too. */
 const SPLAT_SUFFIXES = { glb: "splats", spz_v4: "v4" };
 
-/** One for all results and tasks, so that what was typed stays. */
-const choices = meshChoices();
+/** @type {Partial<Record<Group, ReturnType<typeof meshChoices>>>} Shared by all results and tasks, so that what was typed stays. */
+const choices = { source: sourceChoices(), meshes: meshChoices() };
 
 /** What a task's files are called. @param {Task} task */
 export const stemOf = (task) => fileName(task.name ?? task.prompt);
@@ -51,13 +63,33 @@ export const stemOf = (task) => fileName(task.name ?? task.prompt);
 /** @type {(task: Task, path: string, chosen?: Record<string, string>, signal?: AbortSignal) => Promise<Response>} */
 export function fetchFile(task, path, chosen = {}, signal = undefined) {
     const command = `sn17 make --task ${task.id} --mesh -o object.glb`;
-    return fetchMesh(path, chosen, `This address cannot make meshes: fetch it with “${command}”.`, {
-        signal,
-    });
+    // An edge redirects to the host that makes meshes, and Lambda redirects a very large file to the file store.
+    const advice = `This address cannot make or send this mesh: fetch it with “${command}”.`;
+    return fetchMesh(path, chosen, advice, { signal });
 }
 
 /** For the viewer: without the chosen size, so that it lies where its splats do. @type {(task: Task, path: string) => Promise<Response>} */
-export const meshOf = (task, path) => fetchFile(task, path, { triangles: choices.typed().triangles });
+export const meshOf = (task, path) =>
+    fetchFile(task, path, { triangles: choices.meshes?.typed().triangles ?? "" });
+
+/**
+ * Fetches a source mesh as a GLB with PNG or JPEG textures, or else untouched and with a warning: an edge converts nothing.
+ * @type {(task: Task, source: import("./api.js").Original, signal?: AbortSignal) => Promise<Download>}
+ */
+export async function fetchSourceGlb(task, source, signal) {
+    try {
+        return withWarnings(await fetchFile(task, source.glb, { texture_format: "auto" }, signal));
+    } catch (error) {
+        if (!(error instanceof Problem)) {
+            throw error;
+        }
+        const warning = `This is the generator's untouched file, which may have WebP textures. ${error.message}`;
+        return { response: await fetchFile(task, source.glb, {}, signal), warnings: [warning] };
+    }
+}
+
+/** @type {(response: Response) => Download} */
+export const withWarnings = (response) => ({ response, warnings: exportWarnings(response) });
 
 /**
  * @param {Task} task
@@ -65,17 +97,24 @@ export const meshOf = (task, path) => fetchFile(task, path, { triangles: choices
  */
 export function downloads(task, result) {
     const original = task.originals?.[result.hotkey];
-    /** @type {Record<Group, Record<string, string> | null | undefined>} */
-    const paths = {
-        original: original && { glb: original.glb },
-        meshes: result.meshes,
-        splats: result.splats,
+    const source = original?.ready ? original : undefined;
+    /** @type {(offer: Offer) => string | undefined} */
+    const pathOf = ({ group, format }) => {
+        /** @type {Record<Group, Record<string, string> | null | undefined>} */
+        const paths = {
+            source: source && { [format]: sourceFile(source, `original.${format}`) },
+            original: original && { glb: original.glb },
+            meshes: source ? null : result.meshes,
+            splats: result.splats,
+        };
+        return paths[group]?.[format];
     };
-    const withoutOriginal = IS_ON_DEMAND && result.meshes ? MESH : SPLATS;
-    const usual = original?.ready ? ORIGINAL : withoutOriginal;
-    const late = original?.ready === false ? ` The generator's own is ${ON_ITS_WAY}.` : "";
+    const withoutSource = IS_ON_DEMAND && result.meshes ? MESH : SPLATS;
+    const usual = source ? SOURCE : withoutSource;
+    const late = original?.ready === false ? ` The source mesh is ${ON_ITS_WAY}.` : "";
     const about = `${GROUPS[usual.group].title}, ${usual.use}.${late}`;
     const status = element("p", { class: "soft small", role: "status" }, about);
+    const warned = element("div", { class: "download-warnings", "aria-live": "polite" });
     const { error, attempt } = attempts();
 
     /** @type {(offer: Offer, chosen: Record<string, string>) => Promise<void>} */
@@ -87,21 +126,29 @@ export function downloads(task, result) {
             stemOf(task),
             rank > 1 && rank,
             offer !== usual && suffix,
+            chosen.rebuild && "rebuilt",
             chosen.triangles,
             chosen.size && `${chosen.size}mm`,
+            chosen.height && `${chosen.height}mm-high`,
         ];
-        status.textContent = group === "meshes" ? MAKING : "Downloading…";
+        status.textContent = choices[group] ? MAKING : "Downloading…";
+        fill(warned);
         try {
-            const answer = await fetchFile(task, paths[group]?.[format] ?? "", chosen);
-            save(await answer.blob(), `${parts.filter(Boolean).join("-")}.${format.split("_")[0]}`);
+            const { response, warnings } =
+                source && offer === SOURCE && Object.keys(chosen).length === 0
+                    ? await fetchSourceGlb(task, source)
+                    : withWarnings(await fetchFile(task, pathOf(offer) ?? "", chosen));
+            save(await response.blob(), `${parts.filter(Boolean).join("-")}.${format.split("_")[0]}`);
+            fill(warned, warningBox(warnings, "About this download"));
         } finally {
             status.textContent = about;
         }
     };
     const item = (/** @type {Offer} */ offer) => {
-        const disabled = offer === ORIGINAL && !original?.ready;
+        const disabled = offer === ORIGINAL && !source;
         const onclick = attempt(async () => {
-            const chosen = offer.group === "meshes" ? choices.read() : {};
+            const fields = choices[offer.group];
+            const chosen = fields ? fields.read() : {};
             if (chosen) {
                 close();
                 await download(offer, chosen);
@@ -111,10 +158,9 @@ export function downloads(task, result) {
         return element("button", { type: "button", onclick, disabled }, words);
     };
     const groups = Object.entries(GROUPS).flatMap(([group, { title }]) => {
-        const items = OFFERS.filter((offer) => offer.group === group && paths[offer.group]).map(item);
-        return items.length > 0
-            ? [element("h2", {}, title), group === "meshes" && choices.node, ...items]
-            : [];
+        const items = OFFERS.filter((offer) => offer.group === group && pathOf(offer)).map(item);
+        const fields = choices[/** @type {Group} */ (group)];
+        return items.length > 0 ? [element("h2", {}, title), fields?.node, ...items] : [];
     });
     const menu = element("div", { class: "downloads", tabindex: -1 }, groups);
     const toggle = toggleFor("", menu);
@@ -136,7 +182,7 @@ export function downloads(task, result) {
             toggle.setAttribute("aria-expanded", "false");
         }
     });
-    return [split, status, error];
+    return [split, status, warned, error];
 }
 
 /**

@@ -2,27 +2,73 @@
 
 import { block, element } from "./dom.js";
 
-/** Fields for the triangles and the size. */
+/** Fields for the options of a mesh that is rebuilt from splats. */
 export function meshChoices() {
-    const triangles = element("input", { type: "number", min: 100, max: 200_000, placeholder: "50000" });
-    const size = element("input", {
-        type: "number",
-        min: 1,
-        max: 1e6,
-        step: "any",
-        placeholder: "100 to print",
-    });
-    const typed = () => ({ triangles: triangles.value, size: size.value });
+    const triangles = numberField({ min: 100, max: 200_000, placeholder: "50000" });
+    const size = sizeField();
+    const fields = [labelled("Most triangles", triangles), labelled("Longest side, mm", size)];
+    return choicesOf(fields, [triangles, size], () => ({ triangles: triangles.value, size: size.value }));
+}
+
+/** Fields for the options of a source mesh's exports. */
+export function sourceChoices() {
+    const triangles = numberField({ min: 100, max: 10_000_000, placeholder: "All" });
+    const length = sizeField();
+    const side = selectField({ size: "Longest side", height: "Height" });
+    const origin = selectField({ "": "Automatic", base: "Base", center: "Centre", source: "As generated" });
+    const sizes = [4096, 2048, 1024, 512, 256].map((pixels) => new Option(`${pixels} px`, String(pixels)));
+    const textures = element("select", {}, new Option("As generated", ""), sizes);
+    const rebuild = element("input", { type: "checkbox" });
+    const fields = [
+        labelled("Most triangles", triangles),
+        labelled("Largest texture", textures),
+        labelled("Size, mm", length),
+        labelled("Size applies to", side),
+        labelled("Origin", origin),
+        element("label", { class: "tick" }, rebuild, "Rebuild a closed mesh from the splat"),
+    ];
+    return choicesOf(fields, [triangles, length], () => ({
+        triangles: triangles.value,
+        [side.value]: length.value,
+        origin: origin.value,
+        texture_size: textures.value,
+        rebuild: rebuild.checked ? "1" : "",
+    }));
+}
+
+/**
+ * @param {HTMLElement[]} fields
+ * @param {HTMLInputElement[]} numbers
+ * @param {() => Record<string, string>} values by query parameter
+ */
+function choicesOf(fields, numbers, values) {
+    const typed = () => Object.fromEntries(Object.entries(values()).filter(([, value]) => value));
     return {
         typed,
-        node: block(
-            "choices",
-            element("label", {}, "Most triangles", triangles),
-            element("label", {}, "Longest side, mm", size),
-        ),
+        node: block("choices", fields),
         /** @returns {Record<string, string> | null} null if the browser shows what is wrong */
-        read: () => (triangles.reportValidity() && size.reportValidity() ? typed() : null),
+        read: () => (numbers.every((input) => input.reportValidity()) ? typed() : null),
     };
+}
+
+/** @type {(text: string, control: HTMLElement) => HTMLElement} */
+function labelled(text, control) {
+    return element("label", {}, text, control);
+}
+
+/** @param {Record<string, string | number>} settings */
+function numberField(settings) {
+    return element("input", { type: "number", ...settings });
+}
+
+function sizeField() {
+    return numberField({ min: 1, max: 1e6, step: "any", placeholder: "100 to print" });
+}
+
+/** @param {Record<string, string>} texts by value */
+function selectField(texts) {
+    const options = Object.entries(texts).map(([value, text]) => new Option(text, value));
+    return element("select", {}, options);
 }
 
 /**

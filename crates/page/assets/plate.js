@@ -3,6 +3,7 @@
 import { Problem } from "./api.js";
 import { block, element } from "./dom.js";
 import { MAKING } from "./mesh-file.js";
+import { showSource } from "./source-mesh.js";
 
 /** @typedef {import("./viewer.js").Viewer} Viewer */
 /** @typedef {() => Promise<ArrayBuffer>} Load */
@@ -12,7 +13,7 @@ import { MAKING } from "./mesh-file.js";
  * @property {string} words what it is, for those who cannot see it
  * @property {(image: HTMLImageElement) => unknown} [showPicture]
  * @property {Load} [splats]
- * @property {Load} [original] its generator's own mesh
+ * @property {import("./api.js").Original & { load: (path: string) => Promise<Blob> }} [original] its source mesh
  * @property {Load} [mesh] the one that is made from its splats
  * @property {string} [onlyPicture] why it is not to be turned
  */
@@ -23,8 +24,10 @@ export class Plate {
     node = block("plate stage", this.#image);
     /** @type {Viewer | undefined} */
     viewer;
-    /** @type {"picture" | "splats" | "mesh" | "original"} */
+    /** @type {"picture" | "splats" | "mesh" | "original" | "preview"} */
     shows = "picture";
+    /** @type {{ cause: string } | undefined} Set while splats or their mesh stand in for a source mesh. */
+    substitution;
     isLoading = false;
     /** What it waits for, or what went wrong. */
     notice = "";
@@ -75,6 +78,7 @@ export class Plate {
         this.#queue = Promise.resolve();
         this.#splatsOf = "";
         this.shows = "picture";
+        this.substitution = undefined;
         this.isLoading = false;
         this.#report(notice);
     }
@@ -98,16 +102,18 @@ export class Plate {
 
     /** @type {(exhibit: Exhibit, form: Form, signal: AbortSignal) => Promise<void>} */
     async #draw({ name, splats, original, mesh }, form, signal) {
+        this.substitution = undefined;
         if (original && form !== "splats") {
-            this.#report("Loading…");
+            let cause = "It has not arrived yet.";
             try {
-                const file = await original();
-                return await this.#present("original", signal, (viewer) => viewer.showOriginal(file));
+                if (original.ready) {
+                    return await this.#drawSource(original, signal);
+                }
             } catch (error) {
-                // Its splats stand in for a mesh that the viewer cannot read.
                 signal.throwIfAborted();
-                console.warn(error);
+                cause = error instanceof Problem ? error.message : "The viewer cannot read it.";
             }
+            this.substitution = { cause };
         }
         if (this.#splatsOf === name) {
             await this.#present("splats", signal, (viewer) => viewer.showSplats());
@@ -124,6 +130,19 @@ export class Plate {
             const file = await mesh();
             await this.#present("mesh", signal, (viewer) => viewer.showMesh(file));
         }
+    }
+
+    /** @type {(original: NonNullable<Exhibit["original"]>, signal: AbortSignal) => Promise<void>} */
+    async #drawSource(original, signal) {
+        const show = async (/** @type {string} */ path) => {
+            const isPreview = path !== original.glb;
+            this.#report(isPreview ? "Loading a preview…" : "Loading…");
+            const file = await (await original.load(path)).arrayBuffer();
+            await this.#present(isPreview ? "preview" : "original", signal, (viewer) =>
+                viewer.showOriginal(file),
+            );
+        };
+        await showSource(original, show, signal);
     }
 
     /** @type {(shows: Plate["shows"], signal: AbortSignal, action: (viewer: Viewer) => unknown) => Promise<void>} */

@@ -1,8 +1,8 @@
 // The results that a network on demand has refused. Their client has paid for them, and may have them all the same.
 
 import { call } from "./api.js";
-import { aside, block, button, element, span } from "./dom.js";
-import { ON_ITS_WAY, save, stemOf } from "./downloads.js";
+import { aside, block, button, element, fill, span } from "./dom.js";
+import { fetchSourceGlb, ON_ITS_WAY, save, stemOf } from "./downloads.js";
 import { attempts, miner, refusal, syntheticLabel } from "./parts.js";
 
 /**
@@ -19,6 +19,13 @@ export function refusedResults(task, pictures) {
                 save(await answer.blob(), `${stemOf(task)}-refused.${ending}`);
             });
         const { original } = result;
+        const warned = element("p", { class: "soft", role: "status" });
+        const downloadSource = (/** @type {import("./api.js").Original} */ source) =>
+            attempt(async () => {
+                const { response, warnings } = await fetchSourceGlb(task, source);
+                save(await response.blob(), `${stemOf(task)}-refused.glb`);
+                fill(warned, warnings.join(" "));
+            });
         const image = element("img", { alt: "" });
         if (result.pictures) {
             void pictures.show(image, result.pictures.front);
@@ -30,8 +37,12 @@ export function refusedResults(task, pictures) {
             element("h3", {}, miner(result.hotkey, null)),
             aside(refusal(result.reason, task.results[0]?.models), " ", result.synthetic && syntheticLabel()),
             button("Download anyway", download(result.splats?.spz_v2 ?? result.file, "spz")),
-            original?.ready && button("Generator's own mesh", download(original.glb, "glb")),
-            original?.ready === false && aside(`Its generator's own mesh is ${ON_ITS_WAY}.`),
+            original?.ready && [
+                button("Source mesh", downloadSource(original)),
+                button("Untouched file", download(original.glb, "original.glb")),
+                warned,
+            ],
+            original?.ready === false && aside(`Its source mesh is ${ON_ITS_WAY}.`),
             error,
         );
     });

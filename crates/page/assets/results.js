@@ -15,6 +15,7 @@ import { aside, block, button, element, paragraph, Slot, span } from "./dom.js";
 import { meshOf } from "./downloads.js";
 import { ago } from "./format.js";
 import { attempts, makerName } from "./parts.js";
+import { fetchToView } from "./source-mesh.js";
 import { CAN_DRAW, isCalm, Stage, VIEWERS_MAX } from "./stage.js";
 
 /** @typedef {import("./api.js").Task} Task */
@@ -111,7 +112,7 @@ export class Candidates {
             words: `What ${makerName(result.hotkey, result.uid)} made`,
             showPicture: (image) => this.#pictures.show(image, isStill ? pictures.front : pictures.turntable),
             splats: splats ? loader(splats.unpacked) : undefined,
-            original: original?.ready ? loader(`${original.glb}?direct=1`) : undefined,
+            original: original && { ...original, load: (path) => fetchToView(path, this.#signal) },
             mesh: meshes ? async () => (await meshOf(task, meshes.glb)).arrayBuffer() : undefined,
             onlyPicture: splats ? crowded : "You can turn it yourself once the task has ended.",
             caption: task.results.length > 1 ? this.#caption(task, result) : undefined,

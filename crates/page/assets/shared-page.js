@@ -2,22 +2,16 @@
 
 import { Problem } from "./api.js";
 import { copyText } from "./dom.js";
-import { fetchMesh, MAKING, MadeElsewhere } from "./mesh-file.js";
-import { meshChoices, meshLooks } from "./mesh-tools.js";
-import { addTool, shown } from "./shared.js";
+import { exportWarnings, fetchMesh, MAKING, MadeElsewhere } from "./mesh-file.js";
+import { meshChoices, meshLooks, sourceChoices } from "./mesh-tools.js";
+import { addTool, shown, showSplats, showUsual } from "./shared.js";
 
 const ELSEWHERE = "This address cannot make meshes: download the GLB mesh once, and it can be shown here.";
 const status = /** @type {HTMLElement} */ (document.getElementById("meshing"));
-const choices = meshChoices();
+const stage = /** @type {HTMLElement} */ (document.querySelector("figure"));
+const hasSource = "source" in stage.dataset;
+const choices = hasSource ? sourceChoices() : meshChoices();
 document.querySelector('nav:has([rel="ar"])')?.after(choices.node);
-// Also for AR, and for a link that is copied.
-choices.node.addEventListener("input", () => {
-    for (const link of document.querySelectorAll("a")) {
-        if (link.pathname.includes("/mesh.")) {
-            link.search = String(new URLSearchParams(choices.typed()));
-        }
-    }
-});
 
 for (const time of document.querySelectorAll("time")) {
     time.textContent = new Date(time.dateTime).toLocaleString("en", {
@@ -31,52 +25,91 @@ for (const button of document.querySelectorAll(".copy button")) {
     button.addEventListener("click", () => copyText(button.previousElementSibling ?? button, button));
 }
 
-// A browser tells nobody why a download has failed, so the mesh is asked for first. Safari opens AR only at a real click.
-for (const link of document.querySelectorAll('a[download][href*="/mesh."]')) {
-    const path = link.getAttribute("href") ?? "";
-    const download = async () => {
-        await fetchMesh(path, choices.typed(), ELSEWHERE, { headers: { range: "bytes=0-0" } }).catch(
-            (error) => {
-                // A link may follow the redirect.
-                if (!(error instanceof MadeElsewhere)) {
-                    throw error;
-                }
-            },
-        );
-        Object.assign(document.createElement("a"), { href: link.getAttribute("href"), download: "" }).click();
-    };
-    link.addEventListener("click", (event) => {
-        event.preventDefault();
-        void withStatus(download);
-    });
+for (const link of document.querySelectorAll("a")) {
+    if ("export" in link.dataset) {
+        applyChoices(link);
+    }
 }
 
 const viewer = await shown;
 if (viewer) {
     const looks = document.createElement("li");
-    const toggle = async () => {
-        if (viewer.showsMesh) {
-            looks.remove();
-            return viewer.showSplats();
-        }
-        const mesh = await fetchMesh(status.dataset.mesh ?? "", { ...choices.typed(), size: "" }, ELSEWHERE);
-        await viewer.showMesh(await mesh.arrayBuffer());
-        looks.replaceChildren(...meshLooks(viewer));
-        button.parentElement?.after(looks);
-    };
-    const button = addTool("Show mesh", async () => {
+    const button = addTool("", async () => {
         button.textContent = "Loading…";
-        await withStatus(toggle);
+        await withStatus(() => switchForm(viewer), hasSource ? "" : MAKING);
+        refresh();
+    });
+    const refresh = () => {
         button.textContent = viewer.showsMesh ? "Show splats" : "Show mesh";
+        looks.remove();
+        if (viewer.showsMesh) {
+            looks.replaceChildren(...meshLooks(viewer));
+            button.parentElement?.after(looks);
+        }
+    };
+    refresh();
+}
+
+/** Makes a link to a mesh follow the options, also for AR and when it is copied. @param {HTMLAnchorElement} link */
+function applyChoices(link) {
+    const preset = Object.fromEntries(new URLSearchParams(link.search));
+    const query = () => ({ ...preset, ...choices.typed() });
+    choices.node.addEventListener("input", () => {
+        link.search = String(new URLSearchParams(query()));
+    });
+    // Safari opens AR only at a real click.
+    if (link.rel === "ar" && link.relList.supports("ar")) {
+        return;
+    }
+    link.addEventListener("click", (event) => {
+        event.preventDefault();
+        if (choices.read()) {
+            void withStatus(() => download(link, query()), MAKING);
+        }
     });
 }
 
-/** Says that a mesh is being made, and afterwards what went wrong. @param {() => Promise<void>} action */
-async function withStatus(action) {
-    status.textContent = MAKING;
+/**
+ * A browser tells nobody why a download has failed, so the first byte is requested before. Returns the file's warnings.
+ * @type {(link: HTMLAnchorElement, query: Record<string, string>) => Promise<string[]>}
+ */
+async function download(link, query) {
+    /** @type {string[]} */
+    let warnings = [];
     try {
-        await action();
-        status.textContent = "";
+        const options = { headers: { range: "bytes=0-0" } };
+        warnings = exportWarnings(await fetchMesh(link.pathname, query, ELSEWHERE, options));
+    } catch (error) {
+        // A link may follow the redirect.
+        if (!(error instanceof MadeElsewhere)) {
+            throw error;
+        }
+    }
+    Object.assign(document.createElement("a"), { href: link.href, download: "" }).click();
+    return warnings;
+}
+
+/** @param {import("./viewer.js").Viewer} viewer */
+async function switchForm(viewer) {
+    if (hasSource) {
+        await (viewer.showsMesh ? showSplats : showUsual)(viewer, stage);
+    } else if (viewer.showsMesh) {
+        viewer.showSplats();
+    } else {
+        const mesh = await fetchMesh(status.dataset.mesh ?? "", { ...choices.typed(), size: "" }, ELSEWHERE);
+        await viewer.showMesh(await mesh.arrayBuffer());
+    }
+    return [];
+}
+
+/**
+ * Shows `progress` during an action, and afterwards its warnings or what went wrong.
+ * @type {(action: () => Promise<string[]>, progress: string) => Promise<void>}
+ */
+async function withStatus(action, progress) {
+    status.textContent = progress;
+    try {
+        status.textContent = (await action()).join(" ");
     } catch (error) {
         status.textContent = error instanceof Problem ? error.message : "The mesh cannot be shown here.";
     }

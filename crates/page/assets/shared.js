@@ -6,6 +6,8 @@ import { letPageScroll } from "./viewer-scrolling.js";
 const stage = document.querySelector("figure");
 /** The place for buttons on the object. */
 const tools = document.createElement("menu");
+/** Says where the view differs from the download. */
+const caveat = document.createElement("p");
 /** The viewer, once it shows the object; nothing if it cannot. */
 export const shown = stage ? show(stage) : Promise.resolve(undefined);
 
@@ -29,10 +31,15 @@ async function show(stage) {
     const fail = () => {
         canvas.remove();
         tools.remove();
+        caveat.remove();
         stage.classList.remove("live");
         hint.textContent = "The object cannot be turned here: that needs WebGL 2.";
     };
     const onFirstFrame = () => {
+        // The viewer reports each file that it shows.
+        if (tools.isConnected) {
+            return;
+        }
         stage.classList.add("live");
         stage.append(tools);
         canvas.inert = false;
@@ -55,7 +62,9 @@ async function show(stage) {
         const viewer = new Viewer(canvas, { onFirstFrame, onLost: fail });
         // The page scrolls also while the object is loading.
         canvas.inert = true;
-        await viewer.show(await load(stage.dataset.splats ?? ""));
+        caveat.role = "status";
+        stage.append(caveat);
+        await showUsual(viewer, stage);
         return viewer;
     } catch {
         fail();
@@ -63,6 +72,32 @@ async function show(stage) {
             hint.textContent = "The object could not be loaded.";
         }
     }
+}
+
+/** Shows the source mesh if there is one, and otherwise the splats. @type {(viewer: Viewer, stage: HTMLElement) => Promise<void>} */
+export async function showUsual(viewer, stage) {
+    const { source: glb, sourceBytes } = stage.dataset;
+    if (!glb) {
+        return showSplats(viewer, stage);
+    }
+    try {
+        // Imported only here, so that the page in one file does without it.
+        const { fetchToView, showSource } = await import("./source-mesh.js");
+        await showSource({ glb, bytes: Number(sourceBytes) }, async (path) => {
+            caveat.textContent = path === glb ? "" : "Loading a preview…";
+            await viewer.showOriginal(await (await fetchToView(path)).arrayBuffer());
+            caveat.textContent = path === glb ? "" : "Simplified preview. Downloads have full detail.";
+        });
+    } catch {
+        await showSplats(viewer, stage);
+        caveat.textContent = "The source mesh cannot be shown, so you see its splat.";
+    }
+}
+
+/** @type {(viewer: Viewer, stage: HTMLElement) => Promise<void>} */
+export async function showSplats(viewer, stage) {
+    await viewer.show(await load(stage.dataset.splats ?? ""));
+    caveat.textContent = "";
 }
 
 /** The splats at an address. Those in the page itself are compressed. @param {string} address */

@@ -37,6 +37,7 @@ export class Stage {
     #isArranging = false;
     #empty = block("plate stage working");
     #hint = new Slot(element("p"));
+    #caveats = element("p", { class: "caveats", role: "note", hidden: true });
     #look = lookChoice(() => this.#refresh());
     #turn = button(
         "",
@@ -53,6 +54,7 @@ export class Stage {
         "div",
         {},
         this.lineup,
+        this.#caveats,
         block("section-head soft stage-foot", this.#hint.node, this.tools),
     );
 
@@ -121,7 +123,7 @@ export class Stage {
     #meshes() {
         return this.#places
             .map(({ plate }) => plate)
-            .filter(({ shows }) => shows === "mesh" || shows === "original");
+            .filter(({ shows }) => shows !== "picture" && shows !== "splats");
     }
 
     #switchForm() {
@@ -143,6 +145,9 @@ export class Stage {
         this.#switch.hidden = !this.#exhibits.some((exhibit) => exhibit.mesh);
         this.#switch.textContent = meshes.length > 0 ? "Show splats" : "Show mesh";
         const words = plates.find((plate) => plate.notice)?.notice ?? this.#about(meshes);
+        const caveats = this.#caveatsOf(plates);
+        this.#caveats.hidden = caveats === "";
+        this.#caveats.textContent = caveats;
         this.#hint.show([words, meshes.length > 0], () => [words, " ", meshes.length > 0 && this.#look]);
         if (plates.length > 0 && !plates.some((plate) => plate.isLoading)) {
             this.#options.onSettled?.();
@@ -154,12 +159,27 @@ export class Stage {
         if (meshes.length === 0 || this.#options.isBlind) {
             return this.tools.hidden ? "" : this.#usage;
         }
-        const own = meshes.length > 1 ? "Own meshes, " : "Own mesh, ";
-        const areOwn = meshes.every((plate) => plate.shows === "original");
-        const triangles = this.#places.map(({ plate }) =>
-            meshes.includes(plate) ? count(plate.viewer?.triangles ?? 0) : "–",
-        );
-        return `${areOwn ? own : ""}${triangles.join(" / ")} triangles`;
+        const source = meshes.length > 1 ? "Source meshes, " : "Source mesh, ";
+        const areSources = meshes.every((plate) => plate.shows !== "mesh");
+        const triangles = this.#places.map(({ plate }) => {
+            const mark = plate.shows === "preview" && this.#places.length > 1 ? " (preview)" : "";
+            return meshes.includes(plate) ? count(plate.viewer?.triangles ?? 0) + mark : "–";
+        });
+        return `${areSources ? source : ""}${triangles.join(" / ")} triangles`;
+    }
+
+    /** Says where the view differs from the download. A blind vote names no candidate and no cause. @param {Plate[]} plates */
+    #caveatsOf(plates) {
+        const which = plates.length > 1 ? "A source mesh" : "The source mesh";
+        const replaced = plates.find((plate) => plate.substitution && plate.shows !== "picture");
+        const substitute = replaced?.shows === "mesh" ? "a mesh rebuilt from its splat" : "its splat";
+        const caveats = [
+            plates.some((plate) => plate.shows === "preview") &&
+                `${which} is shown as a simplified preview. Downloads have full detail.`,
+            replaced && `${which} cannot be shown, so you see ${substitute}.`,
+            !this.#options.isBlind && replaced?.substitution?.cause,
+        ];
+        return caveats.filter(Boolean).join(" ");
     }
 
     /** @type {(place: HTMLElement, onLost: () => void) => Viewer} */

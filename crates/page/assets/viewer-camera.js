@@ -102,6 +102,6 @@ function clamp(value, low, high) {
  * @param {Vector} a
  * @param {Vector} b
  */
-function dot(a, b) {
+export function dot(a, b) {
     return a[0] * b[0] + a[1] * b[1] + a[2] * b[2];
 }

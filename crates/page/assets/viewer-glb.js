@@ -1,19 +1,20 @@
-// Reads the triangles and base colours of a GLB file. It follows no address in the file.
+// Reads the scene of a GLB file for the viewer. It follows no URL in the file.
 
-import { CORNER_FLOATS, LAYOUT } from "./viewer-mesh.js";
+import { fit, place, readGeometry, triangleCount } from "./viewer-geometry.js";
+import { readMaterial } from "./viewer-material.js";
 
-/** @typedef {import("./viewer-mesh.js").Part} Part */
-/** @typedef {import("./viewer-mesh.js").Mesh} Mesh */
-/** @typedef {(index: number, component: number) => number} Accessor */
+/** @typedef {import("./viewer-geometry.js").Geometry & { material: import("./viewer-material.js").Material }} Part */
+/** `images` has the images that the materials use, by index. @typedef {{ parts: Part[], images: Map<number, ImageBitmap>, triangles: number }} Mesh */
+/** A component that the accessor lacks, such as alpha, reads as 1. @typedef {{ count: number, read: (index: number, component: number) => number }} Accessor */
 
 export const TRIANGLES_MAX = 1_000_000;
-export const TEXTURES_MAX = 32;
-/** Every device with WebGL 2 takes this side, and phones have little memory. */
-const TEXTURE_PX_MAX = 2048;
+export const TEXTURES_MAX = 192;
+/** Every device with WebGL 2 supports this size. */
+const TEXTURE_SIDE_MAX = 2048;
+/** Phones have little memory, so the textures of a mesh are scaled down to this total. */
+export const TEXTURE_PIXELS_MAX = 12 * TEXTURE_SIDE_MAX ** 2;
 
-const TRIANGLE_LIST = 4;
-const REPEAT = 10497;
-const UNDERSTOOD = /^(KHR_materials_.*|KHR_mesh_quantization|KHR_texture_transform|EXT_texture_webp)$/;
+const SUPPORTED = /^(KHR_materials_.*|KHR_mesh_quantization|KHR_texture_transform|EXT_texture_webp)$/;
 /** @type {Record<number, { bytes: number, max: number, read: `get${"Int8" | "Uint8" | "Int16" | "Uint16" | "Uint32" | "Float32"}` }>} */
 const COMPONENTS = {
     5120: { bytes: 1, max: 127, read: "getInt8" },
@@ -23,161 +24,155 @@ const COMPONENTS = {
     5125: { bytes: 4, max: 1, read: "getUint32" },
     5126: { bytes: 4, max: 1, read: "getFloat32" },
 };
+/** @type {Record<string, number>} */
+const WIDTHS = { SCALAR: 1, VEC2: 2, VEC3: 3, VEC4: 4, MAT4: 16 };
+/** @type {ImageBitmapOptions} Normal and roughness maps hold data, which the browser must not adjust. */
+const UNCHANGED = { premultiplyAlpha: "none", colorSpaceConversion: "none" };
 
 /**
  * @param {ArrayBuffer} file
+ * @param {number | [number, number]} placing the longest side, to centre the mesh; or the placing of its splats, as in `Scene`
  * @returns {Promise<Mesh>} Throws if the file is compressed, damaged or too large.
  */
-export async function readMesh(file) {
+export async function readMesh(file, placing) {
     const glb = new Glb(file);
-    const primitives = glb.primitives();
-    const triangles = primitives.reduce((sum, { primitive }) => sum + glb.cornersOf(primitive) / 3, 0);
+    const instances = glb.instances();
+    const triangles = instances.reduce((sum, { primitive }) => sum + triangleCount(glb, primitive), 0);
     if (!(triangles > 0 && triangles <= TRIANGLES_MAX)) {
         throw new Error(`The mesh has ${triangles} triangles.`);
     }
-    const parts = [];
-    for (const { primitive, matrix } of primitives) {
-        parts.push(await glb.part(primitive, matrix));
-    }
-    return { parts, triangles };
-}
-
-/** Moves a mesh to the origin, and returns its longest side. @param {Mesh} mesh */
-export function center({ parts }) {
-    const sides = [0, 1, 2].map((axis) => {
-        let low = Infinity;
-        let high = -Infinity;
-        for (const { corners } of parts) {
-            for (let at = axis; at < corners.length; at += CORNER_FLOATS) {
-                low = Math.min(low, corners[at] ?? 0);
-                high = Math.max(high, corners[at] ?? 0);
-            }
-        }
-        for (const { corners } of parts) {
-            for (let at = axis; at < corners.length; at += CORNER_FLOATS) {
-                corners[at] = (corners[at] ?? 0) - (low + high) / 2;
-            }
-        }
-        return high - low;
+    const parts = instances.map(({ primitive, node }) => {
+        const material = readMaterial(glb.json, primitive);
+        return { ...readGeometry(glb, primitive, node, material.uvSets), material };
     });
-    return Math.max(...sides);
+    if (typeof placing === "number") {
+        fit(parts, placing);
+    } else {
+        place(parts, Array(3).fill(placing[0]), placing[1]);
+    }
+    return { parts, images: await readImages(glb, parts), triangles };
 }
 
-class Glb {
-    /** @type {Map<number, ImageBitmap>} */
-    #images = new Map();
+/** @type {(glb: Glb, parts: Part[]) => Promise<Mesh["images"]>} */
+async function readImages(glb, parts) {
+    const used = new Set(parts.flatMap(({ material }) => material.maps.flatMap((map) => map?.image ?? [])));
+    if (used.size > TEXTURES_MAX) {
+        throw new Error(`The mesh has more than ${TEXTURES_MAX} textures.`);
+    }
+    const side = Math.min(TEXTURE_SIDE_MAX, Math.floor(Math.sqrt(TEXTURE_PIXELS_MAX / used.size)));
+    const images = new Map();
+    for (const index of used) {
+        const file = new Blob([glb.view(glb.json.images[index].bufferView)]);
+        const whole = await createImageBitmap(file, UNCHANGED);
+        const fitted = await createImageBitmap(whole, {
+            ...UNCHANGED,
+            resizeWidth: Math.min(whole.width, side),
+            resizeHeight: Math.min(whole.height, side),
+            resizeQuality: "medium",
+        });
+        whole.close();
+        images.set(index, fitted);
+    }
+    return images;
+}
+
+export class Glb {
+    #file;
+    #binaryStart;
+    /** @type {Map<number, DOMMatrix>} The world matrix of each node in the scene. */
+    #matrices = new Map();
+    /** @type {Map<number, Float64Array[]>} */
+    #skins = new Map();
 
     /** @param {ArrayBuffer} file */
     constructor(file) {
         const jsonBytes = new DataView(file).getUint32(12, true);
-        this.file = file;
-        this.binaryStart = 28 + jsonBytes;
+        this.#file = file;
+        this.#binaryStart = 28 + jsonBytes;
         this.json = JSON.parse(new TextDecoder().decode(new Uint8Array(file, 20, jsonBytes)));
         for (const extension of this.json.extensionsRequired ?? []) {
-            if (!UNDERSTOOD.test(extension)) {
+            if (!SUPPORTED.test(extension)) {
                 throw new Error(`The mesh needs ${extension}.`);
             }
         }
-    }
-
-    /** Those of the scene that have a surface, each with its place. */
-    primitives() {
-        const { scenes, scene = 0, nodes, meshes } = this.json;
-        /** @type {Map<number, DOMMatrix>} The place of each node's parent. A map visits a node once, even in a cycle. */
+        const { scenes, scene = 0, nodes } = this.json;
+        /** @type {Map<number, DOMMatrix>} The matrix of each node's parent. A map visits a node once, even in a cycle. */
         const reached = new Map(
             scenes[scene].nodes.map((/** @type {number} */ root) => [root, new DOMMatrix()]),
         );
-        const found = [];
         for (const [index, parent] of reached) {
-            const node = nodes[index];
-            const matrix = parent.multiply(matrixOf(node));
-            for (const child of node.children ?? []) {
+            const matrix = parent.multiply(matrixOf(nodes[index]));
+            this.#matrices.set(index, matrix);
+            for (const child of nodes[index].children ?? []) {
                 reached.set(child, matrix);
             }
-            for (const primitive of meshes[node.mesh]?.primitives ?? []) {
-                const { mode = TRIANGLE_LIST } = primitive;
-                if (mode > TRIANGLE_LIST) {
-                    throw new Error("The mesh has strips or fans.");
-                }
-                if (mode === TRIANGLE_LIST) {
-                    // A skinned mesh is shown as it was bound, which its node does not move.
-                    found.push({ primitive, matrix: node.skin === undefined ? matrix : new DOMMatrix() });
-                }
-            }
         }
-        return found;
     }
 
-    /** @type {(primitive: any) => number} */
-    cornersOf({ indices, attributes }) {
-        return Math.max(this.json.accessors[indices ?? attributes.POSITION].count, 0);
+    /** The scene's primitives that have triangles, each with its node. @returns {{ primitive: any, node: number }[]} */
+    instances() {
+        const { nodes, meshes } = this.json;
+        return [...this.#matrices.keys()].flatMap((node) =>
+            (meshes[nodes[node].mesh]?.primitives ?? [])
+                .filter((/** @type {any} */ primitive) => triangleCount(this, primitive) > 0)
+                .map((/** @type {any} */ primitive) => ({ primitive, node })),
+        );
     }
 
-    /** @type {(primitive: any, matrix: DOMMatrix) => Promise<Part>} */
-    async part(primitive, matrix) {
-        const { attributes } = primitive;
-        const material = this.json.materials?.[primitive.material] ?? {};
-        const { baseColorTexture: map, baseColorFactor = [1, 1, 1, 1] } = material.pbrMetallicRoughness ?? {};
-        const {
-            offset = [0, 0],
-            scale = [1, 1],
-            rotation = 0,
-        } = map?.extensions?.KHR_texture_transform ?? {};
-        const uvMatrix = new DOMMatrix()
-            .translate(...offset)
-            .rotate((-rotation * 180) / Math.PI)
-            .scale(...scale);
-        const vertexAt = this.accessor(primitive.indices) ?? ((corner) => corner);
-        const position = transformed(this.accessor(attributes.POSITION), matrix, 1);
-        const uv = transformed(this.accessor(attributes[`TEXCOORD_${map?.texCoord ?? 0}`]), uvMatrix, 1);
-        const normal = transformed(this.accessor(attributes.NORMAL), matrix, 0);
-        const tint = this.accessor(attributes.COLOR_0);
-        /** @type {Accessor} */
-        const color = (vertex, channel) => baseColorFactor[channel] * (tint?.(vertex, channel) ?? 1);
+    /** @param {number} node */
+    worldMatrix(node) {
+        return this.#matrices.get(node) ?? new DOMMatrix();
+    }
 
-        const count = this.cornersOf(primitive);
-        const corners = new Float32Array(CORNER_FLOATS * count);
-        let column = 0;
-        for (const [index, read] of [position, uv, normal, color].entries()) {
-            for (let component = 0; component < (LAYOUT[index] ?? 0); component++, column++) {
-                for (let corner = 0; read && corner < count; corner++) {
-                    corners[CORNER_FLOATS * corner + column] = read(vertexAt(corner, 0), component);
-                }
-            }
+    /** The matrices that move a skin's vertices into the default pose, by joint. @param {number} skin */
+    jointMatrices(skin) {
+        if (!this.#skins.has(skin)) {
+            /** @type {{ joints: number[], inverseBindMatrices?: number }} */
+            const { joints, inverseBindMatrices } = this.json.skins[skin];
+            const bound = this.accessor(inverseBindMatrices);
+            const matrices = joints.map((node, joint) => {
+                const cells = bound && Array.from({ length: 16 }, (_, cell) => bound.read(joint, cell));
+                return this.worldMatrix(node).multiply(new DOMMatrix(cells)).toFloat64Array();
+            });
+            this.#skins.set(skin, matrices);
         }
-        const texture = this.json.textures?.[map?.index];
-        const { wrapS = REPEAT, wrapT = REPEAT } = this.json.samplers?.[texture?.sampler] ?? {};
-        // Without normals, light would show the facets of a mesh whose colours have their own shading.
-        const needsLight = normal !== undefined || !(texture || tint);
-        return {
-            corners,
-            texture:
-                texture && (await this.image(texture.extensions?.EXT_texture_webp?.source ?? texture.source)),
-            wrap: [wrapS, wrapT],
-            // Nothing is blended: what is nearly clear is cut out, and the rest is opaque.
-            cutoff: { MASK: material.alphaCutoff ?? 0.5, BLEND: 0.1 }[String(material.alphaMode)] ?? 0,
-            isLit: needsLight && !material.extensions?.KHR_materials_unlit,
-        };
+        return this.#skins.get(skin);
     }
 
-    /** A component that it lacks, such as alpha, is 1. @type {(index?: number) => Accessor | undefined} */
+    /** @type {(index?: number) => Accessor | undefined} */
     accessor(index) {
         if (index === undefined) {
             return undefined;
         }
-        const {
-            bufferView,
-            byteOffset = 0,
-            componentType,
-            type,
-            normalized,
-            sparse,
-        } = this.json.accessors[index];
-        const kind = COMPONENTS[componentType];
-        if (!kind || sparse) {
-            throw new Error("The mesh has sparse or unknown numbers.");
+        const accessor = this.json.accessors[index];
+        const { count, sparse } = accessor;
+        // Callers allocate memory for this many elements.
+        if (!(count <= this.#file.byteLength)) {
+            throw new Error(`Accessor ${index} is larger than the file.`);
         }
-        const width = type === "SCALAR" ? 1 : Number(type.at(-1));
+        const dense = accessor.bufferView === undefined ? () => 0 : this.#reader(accessor);
+        if (!sparse) {
+            return { count, read: dense };
+        }
+        const target = this.#reader({ ...sparse.indices, type: "SCALAR" });
+        const value = this.#reader({ ...accessor, byteOffset: 0, ...sparse.values });
+        const rows = new Map();
+        for (let row = 0; row < sparse.count; row++) {
+            rows.set(target(row, 0), row);
+        }
+        return {
+            count,
+            read: (at, component) => (rows.has(at) ? value(rows.get(at), component) : dense(at, component)),
+        };
+    }
+
+    /** @type {(accessor: any) => Accessor["read"]} */
+    #reader({ bufferView, byteOffset = 0, componentType, type, normalized }) {
+        const kind = COMPONENTS[componentType];
+        const width = WIDTHS[type];
+        if (!kind || !width) {
+            throw new Error("The mesh has an accessor of an unknown type.");
+        }
         const stride = this.json.bufferViews[bufferView].byteStride ?? width * kind.bytes;
         const view = this.view(bufferView);
         const read = view[kind.read].bind(view);
@@ -189,26 +184,7 @@ class Glb {
     /** @param {number} index */
     view(index) {
         const { byteOffset = 0, byteLength } = this.json.bufferViews[index];
-        return new DataView(this.file, this.binaryStart + byteOffset, byteLength);
-    }
-
-    /** @param {number} index */
-    async image(index) {
-        if (!this.#images.has(index)) {
-            if (this.#images.size === TEXTURES_MAX) {
-                throw new Error(`The mesh has more than ${TEXTURES_MAX} textures.`);
-            }
-            const file = new Blob([this.view(this.json.images[index].bufferView)]);
-            const whole = await createImageBitmap(file, { premultiplyAlpha: "none" });
-            const fitted = await createImageBitmap(whole, {
-                premultiplyAlpha: "none",
-                resizeWidth: Math.min(whole.width, TEXTURE_PX_MAX),
-                resizeHeight: Math.min(whole.height, TEXTURE_PX_MAX),
-            });
-            whole.close();
-            this.#images.set(index, fitted);
-        }
-        return this.#images.get(index);
+        return new DataView(this.#file, this.#binaryStart + byteOffset, byteLength);
     }
 }
 
@@ -220,19 +196,4 @@ function matrixOf({ matrix, translation = [0, 0, 0], rotation = [0, 0, 0, 1], sc
         .translate(...translation)
         .rotateAxisAngle(x, y, z, degrees)
         .scale(...scale);
-}
-
-/** `w` is 1 for points and 0 for directions. @type {(read: Accessor | undefined, matrix: DOMMatrix, w: number) => Accessor | undefined} */
-function transformed(read, matrix, w) {
-    if (!read || matrix.isIdentity) {
-        return read;
-    }
-    const cells = matrix.toFloat64Array();
-    return (vertex, row) => {
-        let sum = w * (cells[12 + row] ?? 0);
-        for (let axis = 0; axis < 3; axis++) {
-            sum += read(vertex, axis) * (cells[4 * axis + row] ?? 0);
-        }
-        return sum;
-    };
 }

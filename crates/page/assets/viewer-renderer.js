@@ -1,7 +1,8 @@
 // Draws splats with WebGL 2: first all of them into a texture, then that texture onto the canvas.
 
 import { FOCAL_LENGTH } from "./viewer-camera.js";
-import { MESH_FRAGMENTS, MESH_VERTICES, MeshRenderer } from "./viewer-mesh.js";
+import { MeshRenderer } from "./viewer-mesh.js";
+import { MESH_FRAGMENTS, MESH_VERTICES } from "./viewer-mesh-shaders.js";
 import { ROW_SPLATS } from "./viewer-scene.js";
 import {
     INSTANCE_SPLATS,
@@ -77,9 +78,9 @@ export class Renderer {
     }
 
     /** @type {MeshRenderer["set"]} */
-    setMesh(mesh, placing) {
+    setMesh(mesh) {
         this.#mesh ??= new MeshRenderer(this.#gl, link(this.#gl, MESH_VERTICES, MESH_FRAGMENTS));
-        this.#mesh.set(mesh, placing);
+        this.#mesh.set(mesh);
     }
 
     /** @param {Uint32Array} order the indices of the splats, the farthest first, filled up to whole rows */

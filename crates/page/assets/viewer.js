@@ -2,7 +2,7 @@
 
 import { Camera } from "./viewer-camera.js";
 import { addControls } from "./viewer-controls.js";
-import { center, readMesh } from "./viewer-glb.js";
+import { readMesh } from "./viewer-glb.js";
 import { Renderer } from "./viewer-renderer.js";
 import { OBJECT_SIZE } from "./viewer-scene.js";
 import { Sorter } from "./viewer-sorter.js";
@@ -120,27 +120,29 @@ export class Viewer {
      * @param {ArrayBuffer} file the content of their `mesh.glb`
      */
     async showMesh(file) {
-        const mesh = await readMesh(file);
-        // Its texture has the light.
-        const parts = mesh.parts.map((part) => ({ ...part, isLit: false }));
-        this.#setMesh({ ...mesh, parts }, this.#placing);
+        const mesh = await readMesh(file, this.#placing);
+        for (const { material } of mesh.parts) {
+            // Its texture has the light.
+            material.isUnlit = true;
+        }
+        this.#setMesh(mesh);
     }
 
-    /** Shows a generator's own GLB, whatever its size and place. It needs no splats. @param {ArrayBuffer} file */
+    /** Shows a source mesh, whatever its size and place. It needs no splats. @param {ArrayBuffer} file */
     async showOriginal(file) {
-        const mesh = await readMesh(file);
+        const mesh = await readMesh(file, OBJECT_SIZE);
         this.#end.signal.throwIfAborted();
-        const side = center(mesh);
         this.#camera.objectMiddle = [0, 0, 0];
         this.#hasObject = true;
-        this.#setMesh(mesh, [0, OBJECT_SIZE / side]);
+        this.#setMesh(mesh);
         this.#draw();
+        this.#events.onFirstFrame?.();
     }
 
     /** @type {Renderer["setMesh"]} */
-    #setMesh(mesh, placing) {
+    #setMesh(mesh) {
         this.triangles = mesh.triangles;
-        this.#renderer.setMesh(mesh, placing);
+        this.#renderer.setMesh(mesh);
         this.#renderer.showsMesh = true;
         this.#renderer.meshLook = 0;
         this.#drawSoon();
@@ -205,7 +207,9 @@ export class Viewer {
      * @returns {Promise<Blob>}
      */
     async toPng(width, height) {
-        await this.#sort();
+        if (!this.showsMesh) {
+            await this.#sort();
+        }
         this.#renderer.draw(this.#camera, width, height, { isOnWhite: true });
         /** @type {Promise<Blob | null>} */
         const copied = new Promise((resolve) => this.#canvas.toBlob(resolve));

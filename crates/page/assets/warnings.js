@@ -14,8 +14,8 @@ export function warningsOf({ warnings = [], miner_names }) {
 }
 
 /** @param {string[]} messages */
-export function warningBox(messages) {
-    const attributes = { class: "note warning stack", role: "note", "aria-label": "Warnings" };
+export function warningBox(messages, title = "Warnings") {
+    const attributes = { class: "note warning stack", role: "note", "aria-label": title };
     const paragraphs = messages.map((message) => paragraph(message));
-    return messages.length > 0 && element("div", attributes, element("strong", {}, "Warnings"), paragraphs);
+    return messages.length > 0 && element("div", attributes, element("strong", {}, title), paragraphs);
 }

@@ -16,9 +16,28 @@ pub const GONE: &str =
 pub const FRAME_PX: u32 = 480;
 
 const UNTITLED: &str = "An object made from a picture";
-/// The files that the page offers, by what they are for: each with its name and its use.
-const DOWNLOADS: [(&str, &[[&str; 3]]); 4] = [
-    ("Mesh, as its generator made it", &[["original.glb", "GLB", "with materials"]]),
+/// A heading, and the files under it: each with its path, its name and its use.
+type Downloads = (&'static str, &'static [[&'static str; 3]]);
+
+const SOURCE_EXPORTS: [Downloads; 2] = [
+    (
+        "Mesh for Blender and games",
+        &[
+            ["original.glb?texture_format=auto", "GLB", "with materials"],
+            ["original.zip", "OBJ", "zipped with textures"],
+            [UNTOUCHED, "GLB", "untouched, without options"],
+        ],
+    ),
+    (
+        "Mesh for printing and AR",
+        &[
+            ["original.stl", "STL", "any slicer"],
+            ["original.3mf", "3MF", "newer slicers"],
+            ["original.usdz", "USDZ", "AR on iPhone"],
+        ],
+    ),
+];
+const REBUILT_MESHES: [Downloads; 2] = [
     (
         "Mesh for Blender and games",
         &[["mesh.glb", "GLB", "with texture"], ["mesh.zip", "OBJ", "zipped with texture"]],
@@ -28,21 +47,34 @@ const DOWNLOADS: [(&str, &[[&str; 3]]); 4] = [
         &[
             ["mesh.stl", "STL", "any slicer"],
             ["mesh.3mf", "3MF", "newer slicers"],
-            [AR_FILE, "USDZ", "AR on iPhone"],
-        ],
-    ),
-    (
-        "Gaussian splats",
-        &[
-            ["splat.v2.spz", "SPZ", "small"],
-            ["splat.glb", "GLB", "for splat viewers"],
-            ["splat.sog", "SOG", "for PlayCanvas"],
-            ["splat.ply", "PLY", "for editors"],
-            ["object.html", "HTML", "works offline"],
+            ["mesh.usdz", "USDZ", "AR on iPhone"],
         ],
     ),
 ];
-const AR_FILE: &str = "mesh.usdz";
+const SPLATS: Downloads = (
+    "Gaussian splats",
+    &[
+        ["splat.v2.spz", "SPZ", "small"],
+        ["splat.glb", "GLB", "for splat viewers"],
+        ["splat.sog", "SOG", "for PlayCanvas"],
+        ["splat.ply", "PLY", "for editors"],
+        ["object.html", "HTML", "works offline"],
+    ],
+);
+const UNTOUCHED: &str = "original.glb";
+const PENDING: &str =
+    "<p>The source mesh has not arrived yet, so these meshes are rebuilt from the splat.</p>";
+
+/// The state of a result's source mesh.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SourceMesh {
+    Absent,
+    /// It is being uploaded or checked.
+    Pending,
+    Ready {
+        bytes: u64,
+    },
+}
 
 /// A public result. Its texts may be anything.
 #[derive(Clone, Copy, Debug)]
@@ -63,7 +95,7 @@ pub struct Object<'a> {
 
 impl Object<'_> {
     #[must_use]
-    pub fn page(&self, has_original: bool) -> String {
+    pub fn page(&self, source: SourceMesh) -> String {
         let url = [self.origin, self.path].concat();
         let in_query: String = form_urlencoded::byte_serialize(url.as_bytes()).collect();
         let oembed = escaped(&format!("{}/oembed?url={in_query}", self.origin));
@@ -95,17 +127,17 @@ impl Object<'_> {
 <h2>Pass it on</h2>
 <div class="copy"><code>{url}</code><button hidden>Copy link</button></div>
 <div class="copy"><code>{snippet}</code><button hidden>Copy HTML</button></div>"#,
-            self.downloads(has_original)
+            self.downloads(source)
         );
-        document(self.title(), &head, &[&header(self.network), &self.stage(), &self.about(&more)])
+        document(self.title(), &head, &[&header(self.network), &self.stage(source), &self.about(&more)])
     }
 
     /// Only the object, for a frame in another page.
     #[must_use]
-    pub fn embedded(&self) -> String {
+    pub fn embedded(&self, source: SourceMesh) -> String {
         let [title, path] = [self.title(), self.path].map(escaped);
         let caption = format!(r#"<a class="caption" dir="auto" href="{path}" target="_blank">{title}</a>"#);
-        document(self.title(), &linked("shared.js"), &[&self.stage(), &caption])
+        document(self.title(), &linked("shared.js"), &[&self.stage(source), &caption])
     }
 
     /// A page that holds the viewer and this SPZ in gzip.
@@ -124,25 +156,39 @@ impl Object<'_> {
         title(self.prompt)
     }
 
-    fn downloads(&self, has_original: bool) -> String {
-        let path = escaped(self.path);
-        let link = |[file, name, fits]: &[&str; 3]| {
-            // Safari opens a link in AR only if its first child is a picture.
-            let opening = if *file == AR_FILE { r#"rel="ar"><img alt="" hidden>"# } else { "download>" };
-            format!(r#"<a href="{path}/{file}" {opening}<b>{name}</b> {fits}</a>"#)
+    fn downloads(&self, source: SourceMesh) -> String {
+        let (note, meshes) = match source {
+            SourceMesh::Absent => ("", REBUILT_MESHES),
+            SourceMesh::Pending => (PENDING, REBUILT_MESHES),
+            SourceMesh::Ready { .. } => ("", SOURCE_EXPORTS),
         };
-        let group = |(purpose, files): (&str, &[[&str; 3]])| {
-            let links: String = files.iter().map(link).collect();
-            format!(r#"<h3>{purpose}</h3><nav aria-label="{purpose}">{links}</nav>"#)
-        };
-        DOWNLOADS.map(group)[usize::from(!has_original)..].concat()
+        let meshes = meshes.map(|group| self.links(group, true)).concat();
+        [note, &meshes, &self.links(SPLATS, false)].concat()
     }
 
-    fn stage(&self) -> String {
+    /// The script applies the page's export options to the links that have `data-export`.
+    fn links(&self, (purpose, files): Downloads, are_meshes: bool) -> String {
+        let path = escaped(self.path);
+        let mut links = Vec::new();
+        for [file, name, fits] in files {
+            let export = if are_meshes && *file != UNTOUCHED { "data-export " } else { "" };
+            // Safari opens a link in AR only if its first child is a picture.
+            let opening = if *name == "USDZ" { r#"rel="ar"><img alt="" hidden>"# } else { "download>" };
+            links.push(format!(r#"<a href="{path}/{file}" {export}{opening}<b>{name}</b> {fits}</a>"#));
+        }
+        format!(r#"<h3>{purpose}</h3><nav aria-label="{purpose}">{}</nav>"#, links.concat())
+    }
+
+    fn stage(&self, source: SourceMesh) -> String {
         let [title, path] = [self.title(), self.path].map(escaped);
-        format!(
-            r#"<figure data-splats="{path}/unpacked.spz"><img src="{path}/front.png" alt="{title}"></figure>"#
-        )
+        let source = match source {
+            SourceMesh::Ready { bytes } => {
+                format!(r#" data-source="{path}/{UNTOUCHED}" data-source-bytes="{bytes}""#)
+            }
+            SourceMesh::Absent | SourceMesh::Pending => String::new(),
+        };
+        let image = format!(r#"<img src="{path}/front.png" alt="{title}">"#);
+        format!(r#"<figure data-splats="{path}/unpacked.spz"{source}>{image}</figure>"#)
     }
 
     fn about(&self, more: &str) -> String {
@@ -240,6 +286,24 @@ pub fn escaped(text: &str) -> String {
 mod tests {
     use super::*;
 
+    const ROBOT: Object<'static> =
+        Object { prompt: Some("a robot"), maker: "a", network: "b", expires: None, origin: "", path: "/s/c" };
+
+    #[test]
+    fn every_mesh_link_uses_the_source_mesh_once_it_is_ready() {
+        let ready = SourceMesh::Ready { bytes: 7 };
+        let page = ROBOT.page(ready);
+        assert!(!page.contains(r#"href="/s/c/mesh."#), "{page}");
+        assert!(page.contains(r#"href="/s/c/original.usdz" data-export rel="ar""#), "{page}");
+        assert!(page.contains(r#"href="/s/c/original.glb" download"#), "{page}");
+        assert!(ROBOT.embedded(ready).contains(r#"data-source="/s/c/original.glb" data-source-bytes="7""#));
+        for source in [SourceMesh::Absent, SourceMesh::Pending] {
+            let page = ROBOT.page(source);
+            assert!(page.contains(r#"href="/s/c/mesh.stl""#) && !page.contains("original."), "{page}");
+            assert_eq!(page.contains(PENDING), source == SourceMesh::Pending);
+        }
+    }
+
     #[test]
     fn texts_stay_text() {
         let markup = r#""><xmp onload='x'>&lt;/../"#;
@@ -257,7 +321,10 @@ mod tests {
             crate::index(markup, "", 4, crate::Kind::OnDemand),
             crate::index("a", markup, 4, crate::Kind::OnDemand),
         ];
-        for page in [object.page(true), object.embedded(), object.one_file(b"")].into_iter().chain(others) {
+        let source = SourceMesh::Ready { bytes: 1 };
+        for page in
+            [object.page(source), object.embedded(source), object.one_file(b"")].into_iter().chain(others)
+        {
             assert!(!page.contains("<xmp") && !page.contains("'x'"), "{page}");
             assert!(page.contains("&quot;&gt;&lt;xmp onload=&#39;x&#39;&gt;&amp;lt;"), "{page}");
         }

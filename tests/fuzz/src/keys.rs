@@ -4,7 +4,7 @@ use sn17_app::GatewayName;
 use sn17_chain::{ChainName, Endpoint, SpecVersions};
 use sn17_core::state::ShareName;
 use sn17_core::{TaskId, language};
-use sn17_page::shared::Object;
+use sn17_page::shared::{Object, SourceMesh};
 use sn17_wire::members::{JoinLink, read_name};
 use sn17_wire::prompt::{self, RefusedWords};
 use sn17_wire::{sr25519, ss58, text};
@@ -64,5 +64,6 @@ fn markup_with(prompt: &str) -> String {
         origin: "https://example.org",
         path: "/s/a",
     };
-    (object.page(true) + &object.embedded()).matches(['<', '>', '"']).collect()
+    let source = SourceMesh::Ready { bytes: 1 };
+    (object.page(source) + &object.embedded(source)).matches(['<', '>', '"']).collect()
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::extract::{Path, Request, State};
-use axum::http::header::{CACHE_CONTROL, CONTENT_LOCATION, CONTENT_SECURITY_POLICY, REFERRER_POLICY, VARY};
+use axum::http::header::{CACHE_CONTROL, CONTENT_LOCATION, CONTENT_SECURITY_POLICY, REFERRER_POLICY};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{Html, IntoResponse as _, Response};
@@ -11,7 +11,7 @@ use futures_util::TryStreamExt as _;
 use sn17_app::{Picture, PublicUrl, SharedResult};
 use sn17_core::state::{Prompt, ShareName};
 use sn17_page::file_name;
-use sn17_page::shared::{self, Object};
+use sn17_page::shared::{self, Object, SourceMesh};
 use sn17_splat::Export;
 use sn17_wire::ss58;
 use sn17_wire::v1::timestamp;
@@ -24,7 +24,7 @@ use crate::conversion::Content;
 use crate::file::About;
 use crate::refusal::Refusal;
 use crate::reply::parameter;
-use crate::{Server, holder};
+use crate::{Server, gzip, holder};
 
 /// What is taken back is gone from caches within a minute.
 const BRIEFLY: HeaderValue = HeaderValue::from_static("public, max-age=50, must-revalidate");
@@ -79,18 +79,16 @@ async fn file(
     };
     Ok(public(match file.as_str() {
         "" => {
+            let page = object.page(source_mesh_of(&server, &found).await?);
+            let mut response = gzip::text_response(&parts.headers, gzip::HTML, &page);
+            gzip::add_vary(response.headers_mut(), VARIES.to_str().unwrap_or_default());
             // The task's page shows this address for passing on.
-            let location = [(CONTENT_LOCATION, [origin, &path].concat())];
-            (
-                [(VARY, VARIES)],
-                location,
-                Html(object.page(
-                    server.app.source_meshes(found.id, &found.task).await?.contains_key(&found.result.hotkey),
-                )),
-            )
-                .into_response()
+            ([(CONTENT_LOCATION, [origin, &path].concat())], response).into_response()
         }
-        "embed" => Html(object.embedded()).into_response(),
+        "embed" => {
+            let page = object.embedded(source_mesh_of(&server, &found).await?);
+            gzip::text_response(&parts.headers, gzip::HTML, &page)
+        }
         "card.jpg" => server.card(&parts, of, 2 * FRONT_PX, FRONT_PX).await?,
         "thumbnail.jpg" => {
             let side = parameter(&parts, "width")
@@ -110,6 +108,15 @@ async fn file(
 pub(super) async fn find(server: &Server, name: &str) -> Result<Option<(ShareName, SharedResult)>, Refusal> {
     let Some(name) = ShareName::parse(name.as_bytes()) else { return Ok(None) };
     Ok(server.app.shared(name).await?.map(|found| (name, found)))
+}
+
+async fn source_mesh_of(server: &Server, found: &SharedResult) -> Result<SourceMesh, Refusal> {
+    let offer = server.app.source_meshes(found.id, &found.task).await?.remove(&found.result.hotkey);
+    Ok(match offer {
+        Some(offer) if offer.is_ready => SourceMesh::Ready { bytes: offer.bytes },
+        Some(_) => SourceMesh::Pending,
+        None => SourceMesh::Absent,
+    })
 }
 
 /// None for a picture: the one that a client has sent stays private.

@@ -1,7 +1,10 @@
 //! What pages say about their network, and oEmbed.
 
+use std::io;
+
 use axum::body::Body;
 use axum::http::{Method, Request};
+use flate2::read::GzDecoder;
 use serde_json::{Value, json};
 use sn17_app::NetworkInfo;
 use sn17_core::policy::Policy;
@@ -29,6 +32,43 @@ async fn shared() -> (World, String, Value) {
 async fn visit(world: &World, address: &str) -> Answer {
     let request = Request::get(address).header("host", "net.example").header("accept", "text/html");
     world.send(request.body(Body::empty()).unwrap()).await
+}
+
+async fn visit_with(world: &World, address: &str, encodings: &str, known_tag: &str) -> Answer {
+    let request = Request::get(address).header("host", "net.example").header("accept", "text/html");
+    let request = request.header("accept-encoding", encodings).header("if-none-match", known_tag);
+    world.send(request.body(Body::empty()).unwrap()).await
+}
+
+#[tokio::test]
+async fn pages_scripts_and_styles_are_compressed_for_clients_that_accept_gzip() {
+    let (world, _, share) = shared().await;
+    let url = share["url"].as_str().unwrap();
+    let [script, style] = ["app.js", "style.css"].map(|name| format!("/assets/{}/{name}", sn17_page::hash()));
+    for address in ["/", &script, &style, url, &format!("{url}/embed")] {
+        let plain = visit(&world, address).await;
+        assert!(plain.header("vary").contains("accept-encoding"), "{address}");
+        for encodings in ["gzip", "br, GZIP ; q=0.5, zstd"] {
+            let packed = visit_with(&world, address, encodings, "").await;
+            assert_eq!(packed.header("content-encoding"), "gzip", "{address}");
+            assert_eq!(packed.header("vary"), plain.header("vary"));
+            assert_eq!(packed.header("content-type"), plain.header("content-type"));
+            assert_eq!(io::read_to_string(GzDecoder::new(&packed.body[..])).unwrap(), plain.text());
+        }
+        for encodings in ["", "br, zstd", "gzip;q=0", "gzip; q=0.000, identity"] {
+            let refused = visit_with(&world, address, encodings, "").await;
+            assert_eq!((refused.header("content-encoding"), refused.text()), ("", plain.text()));
+        }
+    }
+}
+
+#[tokio::test]
+async fn each_encoding_of_the_page_has_its_own_tag() {
+    let world = world().await;
+    let packed = visit_with(&world, "/", "gzip", "").await;
+    let again = visit_with(&world, "/", "gzip", packed.header("etag")).await;
+    assert_eq!((again.status, again.header("vary"), again.text()), (304, "accept, accept-encoding", ""));
+    assert_eq!(visit_with(&world, "/", "identity", packed.header("etag")).await.status, 200);
 }
 
 #[tokio::test]
