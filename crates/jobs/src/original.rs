@@ -32,10 +32,12 @@ fn compare(glb: &[u8], splat: &[u8], budget: &RenderBudget) -> Result<(), Box<dy
     let splat = views(&sn17_splat::decode(splat, &limits)?, budget)?;
     let Likeness { overlap, mut colour_difference } = likeness(&mesh, &splat);
     let has_the_shape = check_likeness(overlap, 0.0).is_ok();
-    if has_the_shape && check_likeness(overlap, colour_difference).is_err() {
-        // Miners up to 0.5.0, and others' converters, bake no light into pale meshes and metal.
-        let unlit = views_of_mesh(glb, Shading::BareShapesOnly)?;
-        colour_difference = colour_difference.min(likeness(&unlit, &splat).colour_difference);
+    // Released miners ignore emission. Those up to 0.5.0, and others' converters, also bake no light into pale meshes and metal.
+    for shading in [Shading::WithoutGlow, Shading::BareShapesOnly] {
+        if has_the_shape && check_likeness(overlap, colour_difference).is_err() {
+            let released = views_of_mesh(glb, shading)?;
+            colour_difference = colour_difference.min(likeness(&released, &splat).colour_difference);
+        }
     }
     Ok(check_likeness(overlap, colour_difference)?)
 }
@@ -149,6 +151,34 @@ mod tests {
             let splat = encode_for_network(&splats_of_glb(&robot, shading).unwrap()).unwrap();
             assert_eq!(check_original(&robot, &splat, &RenderBudget::default()), Ok(()), "{shading:?}");
         }
+    }
+
+    #[test]
+    #[ignore = "makes and renders meshes; `cargo xtask ci long` runs it"]
+    fn a_glowing_metal_mesh_passes_with_the_shading_of_every_release() {
+        let robot = glb_of("a yellow robot");
+        let length = u32::from_le_bytes(robot[12..16].try_into().unwrap()) as usize;
+        let mut document: serde_json::Value = serde_json::from_slice(&robot[20..20 + length]).unwrap();
+        let material = &mut document["materials"][0];
+        material["emissiveFactor"] = serde_json::json!([0, 0, 1]);
+        material["pbrMetallicRoughness"]["metallicFactor"] = 1.into();
+        material["pbrMetallicRoughness"]["roughnessFactor"] = 0.into();
+        let robot = with_json(&robot[20 + length..], &document.to_string());
+
+        let shadings = [Shading::WhereNeeded, Shading::WithoutGlow, Shading::BareShapesOnly];
+        let [current, released, _] = shadings.map(|shading| views_of_mesh(&robot, shading).unwrap());
+        assert!(check_likeness(1.0, likeness(&current, &released).colour_difference).is_err());
+        for shading in shadings {
+            let splat = encode_for_network(&splats_of_glb(&robot, shading).unwrap()).unwrap();
+            assert_eq!(check_original(&robot, &splat, &RenderBudget::default()), Ok(()), "{shading:?}");
+        }
+    }
+
+    fn with_json(binary_chunk: &[u8], json: &str) -> Vec<u8> {
+        let json = format!("{json:0$}", json.len().next_multiple_of(4));
+        let [whole, first] = [20 + json.len() + binary_chunk.len(), json.len()]
+            .map(|bytes| u32::try_from(bytes).unwrap().to_le_bytes());
+        [&b"glTF\x02\0\0\0"[..], &whole, &first, b"JSON", json.as_bytes(), binary_chunk].concat()
     }
 
     #[test]

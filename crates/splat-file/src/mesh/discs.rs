@@ -34,6 +34,8 @@ struct Paint {
     colour: Vec3,
     alpha: f32,
     metalness: f32,
+    /// Linear light.
+    emission: Vec3,
 }
 
 pub(super) fn of(
@@ -43,7 +45,8 @@ pub(super) fn of(
     step: f32,
     shading: Shading,
 ) -> Splats {
-    let mut discs: Vec<Disc> = samples.par_iter().map(|sample| disc(mesh, textures, sample, step)).collect();
+    let mut discs: Vec<Disc> =
+        samples.par_iter().map(|sample| disc(mesh, textures, sample, step, shading)).collect();
     discs.retain(|disc| disc.opacity >= OPACITY_MIN);
     let surfaces: Vec<Surface> = discs.iter().map(|disc| disc.surface).collect();
     let light = Light::for_mesh(&surfaces, shading);
@@ -61,7 +64,7 @@ pub(super) fn of(
     }
 }
 
-fn disc(mesh: &Mesh<'_>, textures: &Textures, sample: &Sample, step: f32) -> Disc {
+fn disc(mesh: &Mesh<'_>, textures: &Textures, sample: &Sample, step: f32, shading: Shading) -> Disc {
     let (position, triangle) = (sample.position, &mesh.triangles[sample.triangle as usize]);
     let [a, b, c] = mesh.positions(triangle);
     // Meshes disagree about the winding of their faces, so the visible side counts as the front.
@@ -76,12 +79,13 @@ fn disc(mesh: &Mesh<'_>, textures: &Textures, sample: &Sample, step: f32) -> Dis
         None => [WIRE_DEVIATION; 3],
     };
     let taps = TAPS.map(|[x, y]| position + (level * x + uphill * y) * step);
-    let Paint { colour, alpha, metalness } = mean_paint(mesh, textures, triangle, taps);
+    let Paint { colour, alpha, metalness, emission } = mean_paint(mesh, textures, triangle, taps);
+    let surface = Surface { normal, colour, metalness, glow: 0.0 };
     Disc {
         position,
         rotation: Quat::from_mat3(&Mat3::from_cols(level, uphill, normal)),
         log_scales: scales.map(|scale| (scale * step).ln()),
-        surface: Surface { normal, colour, metalness },
+        surface: if shading == Shading::WhereNeeded { surface.emitting(emission) } else { surface },
         // Discs overlap, so each has only a share of the surface's opacity.
         opacity: if alpha > 0.98 {
             OPACITY_MAX
@@ -100,6 +104,7 @@ fn mean_paint(mesh: &Mesh<'_>, textures: &Textures, triangle: &Triangle, taps: [
     let material = mesh.material(triangle);
     let mut sum = Vec4::ZERO;
     let mut metalness = 0.0;
+    let mut emission = Vec3::ZERO;
     for tap in taps {
         let [of_b, of_c] = gradients.map(|gradient| gradient.dot(tap - a.position));
         let weights = Vec3::new(1.0 - of_b - of_c, of_b, of_c).max(Vec3::splat(1e-3));
@@ -109,7 +114,13 @@ fn mean_paint(mesh: &Mesh<'_>, textures: &Textures, triangle: &Triangle, taps: [
         let uv = a.uv * x + b.uv * y + c.uv * z;
         let colour = material.colour(textures, uv, of_vertices);
         metalness += material.metalness(textures, uv) / TAPS.len() as f32;
+        emission += material.emission(textures, uv) * colour.w;
         sum += colour.with_w(1.0) * colour.w;
     }
-    Paint { colour: sum.truncate() / sum.w, alpha: sum.w / TAPS.len() as f32, metalness }
+    Paint {
+        colour: sum.truncate() / sum.w,
+        alpha: sum.w / TAPS.len() as f32,
+        metalness,
+        emission: emission / sum.w,
+    }
 }

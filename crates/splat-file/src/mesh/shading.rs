@@ -7,6 +7,8 @@ use std::ops::Range;
 
 use glam::{DVec3, Vec3};
 
+use crate::srgb::{from_linear, to_linear};
+
 /// A mesh whose colours all differ by less is a bare shape.
 const ONE_COLOUR_WITHIN: f32 = 0.02;
 const TOWARDS_BARE_LIGHT: Vec3 = Vec3::new(0.15, 0.8, 0.58);
@@ -31,13 +33,17 @@ const MATT_SHADOW: f32 = 0.6;
 const METAL_SHADOW: f32 = 0.4;
 /// Full light makes the mean colour no brighter than this, so that it stands out from a white background.
 const HIGHLIGHT_MAX: f32 = 0.95;
+/// The share of its shading that a glowing surface loses. The rest still shows its form.
+const GLOW_UNSHADED: f32 = 0.75;
 
 /// Which meshes get light.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shading {
-    /// Bare shapes, plain and pale meshes, and metal.
+    /// Bare shapes, plain and pale meshes, and metal. Emission is added, and colours keep their hue.
     WhereNeeded,
-    /// As miners up to 0.5.0 do it.
+    /// As miners of 0.6.0 do it: the same meshes, but emission is ignored and each channel is clamped separately.
+    WithoutGlow,
+    /// As miners up to 0.5.0 do it: like `WithoutGlow`, but only for bare shapes.
     BareShapesOnly,
 }
 
@@ -49,10 +55,29 @@ pub(super) struct Surface {
     pub(super) colour: Vec3,
     /// From 0 to 1.
     pub(super) metalness: f32,
+    /// The share of its colour that the surface emits, from 0 to 1.
+    pub(super) glow: f32,
+}
+
+impl Surface {
+    /// Adds linear light to the colour.
+    pub(super) fn emitting(self, emission: Vec3) -> Self {
+        if emission == Vec3::ZERO || !emission.is_finite() {
+            return self;
+        }
+        let light = self.colour.map(to_linear) + emission;
+        let glow = emission.max_element() / light.max_element();
+        Self { colour: dimmed(light, 1.0).map(from_linear), glow, ..self }
+    }
 }
 
 /// The light for one mesh.
-pub(super) enum Light {
+pub(super) struct Light {
+    setup: Setup,
+    keeps_hue: bool,
+}
+
+enum Setup {
     Off,
     OfBareShape,
     Lamps {
@@ -63,8 +88,8 @@ pub(super) enum Light {
     },
 }
 
-impl Light {
-    pub(super) fn for_mesh(surfaces: &[Surface], shading: Shading) -> Self {
+impl Setup {
+    fn for_mesh(surfaces: &[Surface], shading: Shading) -> Self {
         if surfaces.iter().all(|surface| surface.colour.abs_diff_eq(surfaces[0].colour, ONE_COLOUR_WITHIN)) {
             return Self::OfBareShape;
         }
@@ -82,23 +107,49 @@ impl Light {
             exposure: mean_brightness.recip().min(HIGHLIGHT_MAX / tone.max_element()),
         }
     }
+}
+
+impl Light {
+    pub(super) fn for_mesh(surfaces: &[Surface], shading: Shading) -> Self {
+        Self { setup: Setup::for_mesh(surfaces, shading), keeps_hue: shading == Shading::WhereNeeded }
+    }
 
     pub(super) fn colour_of(&self, surface: &Surface) -> Vec3 {
-        let Surface { normal, colour, metalness } = *surface;
-        match *self {
-            Self::Off => colour,
-            Self::OfBareShape => {
-                let [darkest, brightest] = BARE_RANGE.map(Vec3::splat);
+        // A white glow keeps its shading, or it would vanish against the background.
+        let unshaded = GLOW_UNSHADED * surface.glow * (1.0 - ramp(surface.colour.min_element(), PALE));
+        let shaded = self.shaded(surface);
+        shaded + (surface.colour - shaded) * unshaded
+    }
+
+    fn shaded(&self, surface: &Surface) -> Vec3 {
+        let Surface { normal, colour, metalness, .. } = *surface;
+        match self.setup {
+            Setup::Off => colour,
+            Setup::OfBareShape => {
                 let facing = f32::midpoint(1.0, normal.dot(TOWARDS_BARE_LIGHT));
-                colour.clamp(darkest, brightest) * mix(BARE_SHADOW, 1.0, facing)
+                self.within(colour, BARE_RANGE) * mix(BARE_SHADOW, 1.0, facing)
             }
-            Self::Lamps { strength, exposure } => {
+            Setup::Lamps { strength, exposure } => {
                 let as_matt = mix(1.0, exposure * brightness(normal, MATT_SHADOW), strength);
                 let as_metal = brightness(normal, METAL_SHADOW);
-                (colour * mix(as_matt, as_metal, metalness)).min(Vec3::ONE)
+                self.within(colour * mix(as_matt, as_metal, metalness), [0.0, 1.0])
             }
         }
     }
+
+    /// Brings a colour's brightness into a range.
+    fn within(&self, colour: Vec3, [darkest, brightest]: [f32; 2]) -> Vec3 {
+        if self.keeps_hue {
+            dimmed(colour, brightest) + (darkest - colour.max_element()).max(0.0)
+        } else {
+            colour.clamp(Vec3::splat(darkest), Vec3::splat(brightest))
+        }
+    }
+}
+
+/// Scales all channels together until none exceeds `brightest`.
+fn dimmed(colour: Vec3, brightest: f32) -> Vec3 {
+    colour * (brightest / colour.max_element()).min(1.0)
 }
 
 /// From `shadow` to 1.

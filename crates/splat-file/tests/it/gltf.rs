@@ -117,8 +117,7 @@ fn what_cannot_be_read_is_refused_with_its_cause() {
     let frame = huge.windows(2).position(|marker| marker == [0xff, 0xc0]).unwrap();
     huge[frame + 5..frame + 9].copy_from_slice(&[0x20, 0x01, 0x20, 0x00]);
     for (pointer, value, words) in [
-        ("/extensionsRequired", json!(["KHR_draco_mesh_compression"]), "Draco"),
-        ("/extensionsRequired", json!(["EXT_meshopt_compression"]), "meshopt"),
+        ("/extensionsRequired", json!(["EXT_texture_avif"]), "AVIF"),
         ("/meshes/0/primitives/0/mode", json!(0), "no faces"),
         ("/nodes", json!([{ "children": [1] }, { "children": [0], "mesh": 0 }]), "cycle"),
         ("/nodes/0/scale", json!([1e38, 1, 1]), "NaN or infinite"),
@@ -217,4 +216,44 @@ fn a_metal_map_that_cannot_be_read_is_left_out_with_a_warning() {
         assert_colours(&splats, [RED, GREEN, BLUE]);
         assert!(notes.contains("metal may look pale"), "{notes}");
     }
+}
+
+/// A nearly black square whose material has these further fields.
+fn dark_square(mut material: Value) -> String {
+    material["pbrMetallicRoughness"] = json!({ "baseColorFactor": [0.001, 0.001, 0.001, 1] });
+    square(&[("/materials", json!([material]))])
+}
+
+#[test]
+fn emission_is_added_with_its_map_and_strength() {
+    let mapped = json!({ "emissiveFactor": [1, 1, 1], "emissiveTexture": { "index": 0 } });
+    assert_colours(&read(dark_square(mapped)), [RED, GREEN, BLUE]);
+    for (strength, red) in [(1.0, 0.35), (10.0, 1.0), (1e300, 1.0)] {
+        let extensions = json!({ "KHR_materials_emissive_strength": { "emissiveStrength": strength } });
+        let splats = read(dark_square(json!({ "emissiveFactor": [0.1, 0.02, 0], "extensions": extensions })));
+        let found = colour_at(&splats, 0.0, 0.0).unwrap();
+        assert!(
+            (found.x - red).abs() < 0.1 && (0.4..0.5).contains(&(found.y / found.x)),
+            "{strength}: {found}"
+        );
+    }
+}
+
+#[test]
+fn a_white_glow_stands_out_from_a_white_background() {
+    let found = colour_at(&read(dark_square(json!({ "emissiveFactor": [1, 1, 1] }))), 0.0, 0.0).unwrap();
+    assert!((0.5..0.86).contains(&found.x), "{found}");
+}
+
+#[test]
+fn an_unreadable_emissive_map_costs_only_the_glow() {
+    let file = square(&[
+        ("/materials/0/emissiveFactor", json!([1, 1, 1])),
+        ("/materials/0/emissiveTexture", json!({ "index": 1 })),
+        ("/textures", json!([{ "source": 0 }, { "source": 1 }])),
+        ("/images", json!([{ "uri": uri(&texture(ImageFormat::Png)) }, { "uri": uri(b"damaged") }])),
+    ]);
+    let (splats, notes) = read_in(None, file).unwrap();
+    assert_colours(&splats, [RED, GREEN, BLUE]);
+    assert!(notes.contains("its glow is left out"), "{notes}");
 }

@@ -109,3 +109,10 @@ fn a_mesh_whose_colours_show_its_form_gets_no_light() {
     let found = top_and_bottom(&box_with_post(0.6, 0.1));
     assert!(found.iter().all(|grey| (grey - 0.6).abs() < 1e-4), "{found:?}");
 }
+
+#[test]
+fn a_mesh_of_one_bright_colour_keeps_its_hue() {
+    let gold = Vec3::new(1.0, 0.85, 0.54);
+    let found = colour(&read(cuboid(Vec3::ONE, Quat::IDENTITY, gold, 6)), 0);
+    assert!((found / found.x).abs_diff_eq(gold, 0.01), "{found}");
+}
