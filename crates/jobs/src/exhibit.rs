@@ -6,6 +6,7 @@ use sn17_app::Previews;
 use sn17_core::judging::{Likeness, Sketch};
 use sn17_render::{DUEL_VIEWS, FRONT_VIEW, Surface, Views};
 
+use crate::close_up::close_up;
 use crate::error::JobError;
 use crate::turntable::turntable;
 
@@ -57,7 +58,7 @@ impl Exhibit {
             rayon::join(|| rayon::join(neutral, || turntable(views)), likeness);
         let grid = sn17_render::duel_grid(duel.each_ref().map(|view| &view.frame)).to_png()?;
         let previews = Previews {
-            front: front.frame.to_png()?.into(),
+            front: close_up(&front, views.size_px).to_png()?.into(),
             grid: grid.into(),
             neutral: neutral.transpose()?.unwrap_or_default().into(),
             turntable: turntable?.into(),

@@ -9,6 +9,7 @@
 
 mod built_in_judge;
 mod child;
+mod close_up;
 mod devices;
 mod environment;
 mod error;

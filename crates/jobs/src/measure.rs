@@ -13,7 +13,7 @@ use sn17_core::state::ModelSet;
 use sn17_picture::Picture;
 use sn17_render::{
     BBOX_DEFAULT, FRONT_VIEW, Frame, Framed, RenderBudget, RenderError, Renderer, SCORING_SIZE_PX, Scene,
-    Surface, Views, WHITE, scoring_views,
+    Surface, View, Views, WHITE, scoring_views,
 };
 use sn17_score::language::Reading;
 use sn17_score::tricks::{Answers, Examined, Sight};
@@ -159,7 +159,7 @@ pub(crate) struct Measured {
     /// The models that the metrics come from.
     models: ModelSet,
     /// The view for the thumbnail; a grid has none.
-    front: Option<Frame>,
+    front: Option<View>,
     exhibit: Option<Receiver<Result<Exhibit, JobError>>>,
 }
 
@@ -307,7 +307,7 @@ impl Drawn {
         let refusal = refusal.as_ref().map(ToString::to_string);
         let (front, profile, exhibit) = match self {
             Self::Submission { views, sight, exhibit } => {
-                (Some(views.frame(FRONT_VIEW)), sight.as_ref().and_then(|sight| sight.1), exhibit.take())
+                (Some(views.view(FRONT_VIEW)), sight.as_ref().and_then(|sight| sight.1), exhibit.take())
             }
             Self::Grid(_) => (None, None, None),
         };

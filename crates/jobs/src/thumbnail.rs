@@ -1,18 +1,23 @@
 //! Encodes the small picture of a result that its miner's history keeps.
 
 use sn17_core::verdicts::THUMBNAIL_BYTES_MAX;
-use sn17_render::Frame;
+use sn17_render::View;
 use webp_animation::{Encoder, EncoderOptions, EncodingConfig, EncodingType, LossyEncodingConfig};
 
-/// A pixel is the mean of this many by this many of the view.
+use crate::close_up::close_up;
+
+/// A thumbnail's side is the view's side divided by this.
 const STEP: u32 = 4;
 /// `libwebp`'s lossy qualities, 0 to 100, in the order in which they are tried.
 const QUALITIES: [f32; 4] = [75.0, 45.0, 15.0, 0.0];
 
-/// A square view at a quarter of its size, as WebP of at most [`THUMBNAIL_BYTES_MAX`]. None if it cannot be made: the verdict
+/// The object of a square view at a quarter of the view's size, as WebP of at most [`THUMBNAIL_BYTES_MAX`]. None if it cannot be made: the verdict
 /// does not depend on it.
-pub(crate) fn thumbnail(view: &Frame) -> Option<Vec<u8>> {
-    let (size, rgba) = (view.width / STEP, shrunk(view));
+pub(crate) fn thumbnail(view: &View) -> Option<Vec<u8>> {
+    let size = view.frame.width / STEP;
+    let rgb = close_up(view, size).pixels;
+    let rgba: Vec<u8> =
+        rgb.as_chunks().0.iter().flat_map(|&[red, green, blue]| [red, green, blue, u8::MAX]).collect();
     let encode = |quality| -> Result<Vec<u8>, webp_animation::Error> {
         let encoding_type = EncodingType::Lossy(LossyEncodingConfig::default());
         let encoding_config = Some(EncodingConfig { encoding_type, quality, method: 2 });
@@ -28,33 +33,18 @@ pub(crate) fn thumbnail(view: &Frame) -> Option<Vec<u8>> {
         .find(|webp| webp.len() <= THUMBNAIL_BYTES_MAX)
 }
 
-/// Returns opaque RGBA.
-fn shrunk(view: &Frame) -> Vec<u8> {
-    let (width, step) = (view.width as usize, STEP as usize);
-    let size = width / step;
-    let mut rgba = Vec::with_capacity(size * size * 4);
-    for corner in (0..size * size).map(|pixel| (pixel / size * width + pixel % size) * step) {
-        for channel in 0..3 {
-            let block = (0..step * step).map(|at| corner + at / step * width + at % step);
-            let sum: usize = block.map(|pixel| usize::from(view.pixels[pixel * 3 + channel])).sum();
-            rgba.push(u8::try_from(sum / (step * step)).expect("a mean of bytes is a byte"));
-        }
-        rgba.push(u8::MAX);
-    }
-    rgba
-}
-
 #[cfg(test)]
 mod tests {
     use sn17_picture::Picture;
-    use sn17_render::SCORING_SIZE_PX;
+    use sn17_render::{Frame, SCORING_SIZE_PX, WHITE};
 
     use super::*;
 
-    fn view(colour: impl Fn(u32, u32) -> [u8; 3]) -> Frame {
+    fn view(colour: impl Fn(u32, u32) -> [u8; 3]) -> View {
         let size = SCORING_SIZE_PX;
         let pixels = (0..size * size).flat_map(|pixel| colour(pixel % size, pixel / size)).collect();
-        Frame { width: size, height: size, pixels }
+        let coverage = vec![1.0; (size * size) as usize];
+        View { frame: Frame { width: size, height: size, pixels }, coverage, background: WHITE }
     }
 
     #[test]
