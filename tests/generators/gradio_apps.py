@@ -51,11 +51,14 @@ def trellis(name: str) -> None:
     }
     image.upload(cut_out, image, image, api_name="preprocess_image")
     gr.Button().click(make, inputs[name], latent, api_name="text_to_3d" if "text" in name else "image_to_3d")
-    function, file, settings = ("extract_glb", MESH, 2) if name == "trellis2" else ("extract_gaussian", SPLATS, 0)
+    add_extraction("extract_glb", MESH, [latent, *sliders(2)])
+    if name != "trellis2":
+        add_extraction("extract_gaussian", SPLATS, [latent])
+
+
+def add_extraction(function: str, file: str, inputs: list[object]) -> None:
     outputs = [gr.Model3D(), gr.DownloadButton()]
-    gr.Button().click(
-        lambda made, *_: {"latent": (file, file)}[made], [latent, *sliders(settings)], outputs, api_name=function
-    )
+    gr.Button().click(lambda made, *_: {"latent": (file, file)}[made], inputs, outputs, api_name=function)
 
 
 def triposr(_: str) -> None:

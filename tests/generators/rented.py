@@ -131,7 +131,8 @@ class Replicate(Rented):
     def create(self, request: Request) -> Answer:
         given = request.json["input"]
         assert request.json["version"] == self.version and given["images"] == [f"{self.url}/v1/files/1"]
-        assert given["save_gaussian_ply"] is True
+        # Replicate bills by the second, so a mesh in addition to the splats would cost more.
+        assert given["save_gaussian_ply"] is True and "generate_model" not in given
         return self.start(lambda number: (201, self.prediction(number)))
 
     def prediction(self, number: str) -> dict[str, Any]:
@@ -169,7 +170,9 @@ class Meshy(Rented):
 
     def create(self, request: Request, kind: str) -> Answer:
         given = request.json
-        assert given.keys() <= {"prompt" if kind == "text" else "image_url", "texture_model", "target_formats"}
+        options = {"texture_model", "target_formats", "enable_pbr"}
+        assert given.keys() <= {"prompt" if kind == "text" else "image_url", *options}
+        assert given["enable_pbr"] is True and given["texture_model"] != "meshy-n1"
         assert given["texture_model"] in ("meshy-7", "meshy-n1", "meshy-6-lite")
         if kind == "image":
             check_data_uri(given["image_url"])
@@ -206,6 +209,7 @@ class Tripo(Rented):
 
     def create(self, request: Request, kind: str) -> Answer:
         assert request.json["model"].startswith("v") and "compress" not in request.json
+        assert request.json.get("pbr", True) is True
         assert request.json["prompt"] if kind == "text" else request.json["input"] == "file_1"
         return self.start(lambda number: self.data(task_id=number))
 

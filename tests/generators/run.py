@@ -34,6 +34,10 @@ def read(name: str) -> bytes:
     return Path(name).read_bytes()
 
 
+def read_preset(name: str) -> str:
+    return (HERE.parents[1] / "crates/generator/presets" / f"{name}.json").read_text()
+
+
 def gradio(python: str) -> None:
     port = free_port()
     url = f"http://127.0.0.1:{port}"
@@ -45,7 +49,11 @@ def gradio(python: str) -> None:
         until(Path("session-ended").exists)
         assert_fails(f"triposplat:{url}/crashing", "failed in `generate`", "see its log")
         assert_fails(f"triposplat:{url}/refusing", "no object in the picture")
-        assert_fails(f"trellis2:{url}/trellis", "no function `extract_glb`", "extract_gaussian")
+        assert_fails(f"trellis:{url}/trellis-text", "no function `image_to_3d`", "text_to_3d")
+        # The preset of release 0.6.0 takes the splats.
+        released = read_preset("trellis").replace("extract_glb", "extract_gaussian")
+        Path("released.json").write_text(released)
+        assert arrives_upright(f"preset:released.json@{url}/trellis")
 
 
 def real_gradio_4() -> None:

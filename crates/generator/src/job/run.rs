@@ -342,18 +342,22 @@ pub(super) fn check_reply(service: &Service, step: &Step, reply: &Reply) -> anyh
     Err(service.failure(&format!("reports {member} `{found}`{}", cause.unwrap_or_default())))
 }
 
-/// Removes the optional member that a refusal names first, in quotes or as a "property".
+/// Removes the optional field that a refusal names first.
 fn remove_named(body: &mut Value, step: &Step, refusal: &str) -> Option<Value> {
     let refusal = refusal.replace(['"', '`'], "'");
-    let named =
-        step.optional.iter().filter(|pointer| body.pointer(pointer).is_some()).filter_map(|pointer| {
-            let (parent, name) = pointer.rsplit_once('/')?;
-            Some((
-                refusal.find(&format!("'{name}'")).or_else(|| refusal.find(&format!("property {name} ")))?,
-                parent,
-                name,
-            ))
-        });
+    let named = step.optional.iter().filter_map(|pointer| {
+        let (parent, name) = pointer.rsplit_once('/')?;
+        Some((first_mention(&refusal, name, body.pointer(pointer)?)?, parent, name))
+    });
     let (_, parent, name) = named.min()?;
     body.pointer_mut(parent)?.as_object_mut()?.remove(name)
+}
+
+/// Where a refusal names a field, in quotes or as a "property". A switch such as `enable_pbr` needs no quotes, because its name
+/// is no ordinary word and a request is complete without it.
+fn first_mention(refusal: &str, name: &str, value: &Value) -> Option<usize> {
+    if value.is_boolean() && name.contains('_') {
+        return refusal.find(name);
+    }
+    refusal.find(&format!("'{name}'")).or_else(|| refusal.find(&format!("property {name} ")))
 }

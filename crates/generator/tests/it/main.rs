@@ -4,6 +4,7 @@
 
 mod on_demand;
 mod paid;
+mod presets;
 mod secrecy;
 mod self_hosted;
 mod service;
