@@ -202,7 +202,7 @@ impl Document<'_> {
             }
         }
         if !sparse.is_null() {
-            let changed = index_of(&sparse["count"]).context(CUT_OFF)?;
+            let changed = index_of(&sparse["count"]).filter(|changed| *changed <= count).context(CUT_OFF)?;
             let component_type = ComponentType::of(&sparse["indices"]["componentType"])?;
             let index_layout = Layout { component_type, components: 1, normalized: false };
             let indices = Accessor::in_view(self, &sparse["indices"], index_layout, changed)?.indices()?;

@@ -10,7 +10,7 @@ use crate::embedded::EmbeddedFile;
 /// The maximum size of a document's binary data after decompression, and of a written file.
 pub const DECODED_BYTES_MAX: usize = 512 << 20;
 /// Parsed JSON takes up to 32 times its size. The JSON of a generated mesh has a few kilobytes.
-const JSON_BYTES_MAX: usize = 8 << 20;
+pub(crate) const JSON_BYTES_MAX: usize = 8 << 20;
 pub(crate) const HEADER_BYTES: usize = 12;
 pub(crate) const CHUNK_HEADER_BYTES: usize = 8;
 pub(crate) const CUT_OFF: &str = "its data end too early; export it again";
@@ -21,7 +21,7 @@ pub struct Document<'a> {
     /// Always a JSON object.
     pub json: Value,
     /// Indexed like the JSON's `buffers`. A buffer without data, such as meshopt's fallback buffer, is empty.
-    buffers: Vec<Cow<'a, [u8]>>,
+    pub(crate) buffers: Vec<Cow<'a, [u8]>>,
 }
 
 /// How a renderer uses a buffer view.
@@ -56,16 +56,13 @@ impl<'a> Document<'a> {
     /// If the file is damaged, or refers to another file.
     pub fn parse(file: &'a [u8]) -> anyhow::Result<Self> {
         ensure!(file.starts_with(b"glTF"), "it is no GLB; export it as binary glTF");
-        let chunks = file.get(HEADER_BYTES..).context(CUT_OFF)?;
-        let (text, rest) = split_chunk(chunks, b"JSON").context("it is damaged; export it again")?;
+        let (text, mut binary) = split_glb(file)?;
         ensure!(
             text.len() <= JSON_BYTES_MAX,
             "its JSON has over {JSON_BYTES_MAX} bytes; export it with its data in the binary chunk"
         );
-        let json: Value = serde_json::from_slice(text).context("its JSON is damaged; export it again")?;
-        ensure!(json.is_object(), "its JSON is no glTF document; export it again");
+        let json = parse_json(text)?;
 
-        let mut binary = split_chunk(rest, b"BIN\0").map(|(binary, _)| binary);
         let mut buffers = Vec::new();
         for buffer in items(&json["buffers"]) {
             buffers.push(match buffer["uri"].as_str() {
@@ -164,6 +161,19 @@ impl<'a> Document<'a> {
             }
         }
     }
+}
+
+/// The JSON chunk and the binary chunk.
+pub(crate) fn split_glb(file: &[u8]) -> anyhow::Result<(&[u8], Option<&[u8]>)> {
+    let chunks = file.get(HEADER_BYTES..).context(CUT_OFF)?;
+    let (text, rest) = split_chunk(chunks, b"JSON").context("it is damaged; export it again")?;
+    Ok((text, split_chunk(rest, b"BIN\0").map(|(binary, _)| binary)))
+}
+
+pub(crate) fn parse_json(text: &[u8]) -> anyhow::Result<Value> {
+    let json: Value = serde_json::from_slice(text).context("its JSON is damaged; export it again")?;
+    ensure!(json.is_object(), "its JSON is no glTF document; export it again");
+    Ok(json)
 }
 
 /// The content of the first chunk if the chunk has this type, and the bytes after the chunk.

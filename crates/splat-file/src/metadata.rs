@@ -4,8 +4,6 @@
 //! Each step lists what stays rather than what goes, so that a place that nobody has thought of is cleaned too.
 
 mod buffers;
-mod label;
-mod members;
 
 use std::borrow::Cow;
 
@@ -30,7 +28,7 @@ pub fn glb_without_metadata(file: &[u8]) -> anyhow::Result<Cow<'_, [u8]>> {
     let given = read_json(&glb)?;
 
     let mut document = given.clone();
-    members::remove_unknown(&mut document)?;
+    sn17_glb::remove_unknown(&mut document)?;
     sn17_glb::remove_unused(&mut document)?;
     let binary = buffers::clean(&mut document, glb.bin.as_deref())?;
 

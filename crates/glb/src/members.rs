@@ -3,7 +3,7 @@
 use anyhow::ensure;
 use serde_json::Value;
 
-use super::label::is_label;
+use crate::label::is_label;
 
 /// The members of glTF 2.0 and of [`DRAWN_EXTENSIONS`] that hold no text of their own.
 const STRUCTURE: &str = "
@@ -51,7 +51,11 @@ const TARGET_NAMES: &str = "targetNames";
 /// These go with their last item. glTF forbids the lists to be empty.
 const CONTAINERS: [&str; 4] = ["extensions", "extensionsRequired", "extensionsUsed", "extras"];
 
-pub(super) fn remove_unknown(document: &mut Value) -> anyhow::Result<()> {
+/// Removes unknown fields and extensions, and empties the texts that may hold settings or keys.
+///
+/// # Errors
+/// If the document requires an unknown extension.
+pub fn remove_unknown(document: &mut Value) -> anyhow::Result<()> {
     let required = document["extensionsRequired"].as_array().into_iter().flatten();
     for name in required.filter_map(Value::as_str) {
         ensure!(
