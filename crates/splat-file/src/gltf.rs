@@ -25,12 +25,7 @@ const DEGREE_MAX: u8 = 4;
 /// Reads the splats of a file. `None` if it has none, but perhaps meshes of other kinds.
 pub(super) fn read(file: &[u8], folder: Option<&Path>, limits: &Limits) -> anyhow::Result<Option<Splats>> {
     let (document, chunk) = Document::open(file)?;
-    if !document
-        .meshes
-        .iter()
-        .flat_map(|mesh| &mesh.primitives)
-        .any(|primitive| primitive.splatting().is_some())
-    {
+    if !document.has_splats() {
         return Ok(None);
     }
     let buffers = Buffers::load(&document, chunk, folder, limits)?;
@@ -57,6 +52,10 @@ pub(super) fn read(file: &[u8], folder: Option<&Path>, limits: &Limits) -> anyho
     }
     ensure!(!splats.is_empty(), "no node of its scene shows its splats: export it as PLY");
     Ok(Some(splats))
+}
+
+pub(super) fn has_splats(file: &[u8]) -> anyhow::Result<bool> {
+    Ok(Document::open(file)?.0.has_splats())
 }
 
 /// Splats packed as SPZ.

@@ -11,6 +11,7 @@ mod mesh;
 mod metadata;
 mod original;
 mod sog;
+mod source_mesh;
 mod sphere;
 mod srgb;
 mod thin;
@@ -18,7 +19,7 @@ mod turn;
 mod up;
 
 use std::fs::File;
-use std::io::{BufRead, BufReader, Read as _, Seek};
+use std::io::{BufRead, BufReader, Read as _, Seek, SeekFrom};
 use std::path::Path;
 
 use anyhow::{Context as _, ensure};
@@ -26,13 +27,14 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use sn17_splat::{Dialect, ImportError, Imported, Limits, SplatError, Splats};
 
-pub use sn17_glb::EmbeddedFile;
 pub use fit::fit;
 pub use given::{encode_for_network, read_and_tell, read_for_network, read_upright_and_tell};
 pub use memory::limits as own_limits;
 pub use mesh::{BadMesh, Shading};
 pub use metadata::glb_without_metadata;
 pub use original::{splats_of_glb, upright_glb};
+pub use sn17_glb::EmbeddedFile;
+pub use source_mesh::{source_glb, source_glb_with_notes};
 pub use turn::Turn;
 pub use up::{Up, UpAxes};
 
@@ -81,20 +83,11 @@ pub fn import_upright(
     limits: &Limits,
     up: UpAxes,
 ) -> anyhow::Result<(Imported, Vec<String>)> {
-    import_shaded(source, folder, limits, up, Shading::WhereNeeded)
-}
-
-fn import_shaded(
-    source: impl BufRead + Seek,
-    folder: Option<&Path>,
-    limits: &Limits,
-    up: UpAxes,
-    shading: Shading,
-) -> anyhow::Result<(Imported, Vec<String>)> {
     let mut notes = Vec::new();
     let imported = match content(source, folder, limits)? {
         Content::Mesh(format, file) => {
-            let splats = mesh::read(format, without_mark(&file), folder, limits, up, shading, &mut notes);
+            let file = without_mark(&file);
+            let splats = mesh::read(format, file, folder, limits, up, Shading::WhereNeeded, &mut notes);
             Imported::new(splats.context(BadMesh)?, Dialect::Mesh)?
         }
         Content::Splats { mut imported, is_turned } => {
@@ -150,11 +143,20 @@ fn as_they_are(splats: Splats, dialect: Dialect) -> anyhow::Result<Content> {
     Ok(Content::Splats { imported: Imported::new(splats, dialect)?, is_turned: false })
 }
 
-fn read_whole(source: impl BufRead, limits: &Limits) -> anyhow::Result<Vec<u8>> {
-    let (mut file, limit) = (Vec::new(), limits.compressed_bytes_max);
+fn read_whole(mut source: impl BufRead + Seek, limits: &Limits) -> anyhow::Result<Vec<u8>> {
+    let limit = limits.compressed_bytes_max;
+    // A buffer that grows would take up to twice the size of a large mesh.
+    let mut file = Vec::with_capacity(remaining_bytes(&mut source).unwrap_or(0).min(limit).try_into()?);
     source.take(limit.saturating_add(1)).read_to_end(&mut file)?;
     ensure!(file.len() as u64 <= limit, SplatError::TooLarge { limit });
     Ok(file)
+}
+
+fn remaining_bytes(source: &mut impl Seek) -> std::io::Result<u64> {
+    let start = source.stream_position()?;
+    let end = source.seek(SeekFrom::End(0))?;
+    source.seek(SeekFrom::Start(start))?;
+    Ok(end.saturating_sub(start))
 }
 
 /// A text without the byte-order mark that some editors put in front.

@@ -4,6 +4,7 @@
 //! points that cannot be seen from outside, `wires` adds those of parts that fit between the lines, and `discs` makes a flat
 //! splat of each, with light from `shading`.
 
+mod details;
 mod discs;
 mod gltf;
 mod lattice;
@@ -15,15 +16,17 @@ mod texture;
 mod triangles;
 mod visibility;
 mod wires;
+mod write;
 
 use std::path::Path;
 
 use anyhow::ensure;
+use glam::Mat3;
 use sn17_splat::{Limits, Splats};
 
 use crate::up::{UpAxes, rounded_matrix};
 use lattice::Sample;
-use material::{Textures, UNREAD_METAL_MAP};
+use material::{Textures, UNREAD_EMISSIVE_MAP, UNREAD_METAL_MAP};
 pub use shading::Shading;
 use triangles::Mesh;
 
@@ -74,20 +77,60 @@ pub(crate) fn read(
         Format::Obj => obj::read(file, &mut mesh)?,
         Format::Ply => ply::read(file, &mut mesh)?,
     }
+    // The network compares the splats with the source mesh, so glTF's reader interprets emission, metal and opacity maps.
+    if mesh.details.change_splats()
+        && let Ok(converted) = through_glb(&mut mesh, limits)
+    {
+        mesh = converted;
+    }
     mesh.normalise(rounded_matrix(up.rotation_of_meshes()))?;
     let count = SPLATS.min(limits.splats_max / 4).max(1) as usize;
-    let (textures, sampled) =
-        rayon::join(|| Textures::decode(&mesh.images, &mesh.metal_maps), || sample(&mesh, count));
+    let (textures, sampled) = rayon::join(
+        || Textures::decode(&mesh.images, &mesh.metal_maps, &mesh.emissive_maps),
+        || sample(&mesh, count),
+    );
     let (mut samples, step) = sampled?;
     samples.truncate(limits.splats_max as usize);
     let textures = textures?;
     if textures.lacks_metal_maps {
         mesh.note_once(UNREAD_METAL_MAP);
     }
+    if textures.lacks_emissive_maps {
+        mesh.note_once(UNREAD_EMISSIVE_MAP);
+    }
     let splats = discs::of(&mesh, &textures, &samples, step, shading);
     ensure!(!splats.is_empty(), "all of it is transparent: check the alpha of its materials");
     notes.append(&mut mesh.notes);
     Ok(splats)
+}
+
+fn through_glb(mesh: &mut Mesh<'_>, limits: &Limits) -> anyhow::Result<Mesh<'static>> {
+    let glb = write::to_glb(mesh, Mat3::IDENTITY)?;
+    let mut converted = Mesh::new(None, limits);
+    gltf::read(&glb, &mut converted)?;
+    converted.notes.append(&mut mesh.notes);
+    Ok(converted)
+}
+
+/// A self-contained, uncompressed GLB, which may have metadata. OBJ and PLY are made upright, but glTF is not.
+pub(crate) fn to_glb(
+    format: Format,
+    file: &[u8],
+    folder: Option<&Path>,
+    limits: &Limits,
+    up: UpAxes,
+    notes: &mut Vec<String>,
+) -> anyhow::Result<Vec<u8>> {
+    let mut mesh = Mesh::new(folder, limits);
+    mesh.details.is_for_source_mesh = true;
+    match format {
+        Format::Gltf => return gltf::to_plain_glb(file, &mut mesh),
+        Format::Obj => obj::read(file, &mut mesh)?,
+        Format::Ply => ply::read(file, &mut mesh)?,
+    }
+    let glb = write::to_glb(&mut mesh, rounded_matrix(up.rotation_of_meshes()))?;
+    notes.append(&mut mesh.notes);
+    Ok(glb)
 }
 
 /// About `count` points of the visible surface, and the distance between them.

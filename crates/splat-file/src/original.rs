@@ -1,14 +1,14 @@
 //! A generator's own GLB, which goes to clients as its miner has sent it.
 
 use std::borrow::Cow;
-use std::io::Cursor;
 
 use ::gltf::Glb;
 use anyhow::{Context as _, bail, ensure};
 use serde_json::{Value, json};
-use sn17_splat::{Dialect, Limits, Splats};
+use sn17_glb::DECODED_BYTES_MAX;
+use sn17_splat::{Dialect, Imported, Limits, Splats};
 
-use crate::mesh::Shading;
+use crate::mesh::{self, BadMesh, Format, Shading};
 use crate::up::UpAxes;
 
 /// Parsed JSON takes up to 32 times its size. That of a generated mesh has some kilobytes.
@@ -16,10 +16,14 @@ const JSON_BYTES_MAX: usize = 8 << 20;
 
 /// The file with y up, and turned. It is unchanged if it needs neither.
 pub fn upright_glb(file: &[u8], up: UpAxes) -> anyhow::Result<Vec<u8>> {
-    let (glb, mut document) = self_contained(file)?;
+    into_upright(Cow::Borrowed(file), up)
+}
+
+pub(crate) fn into_upright(file: Cow<'_, [u8]>, up: UpAxes) -> anyhow::Result<Vec<u8>> {
+    let (glb, mut document) = self_contained(&file)?;
     let rotation = up.rotation_of_meshes();
     if rotation.is_near_identity() {
-        return Ok(file.to_vec());
+        return Ok(file.into_owned());
     }
     let roots = format!("/scenes/{}/nodes", document["scene"].as_u64().unwrap_or(0));
     let number = document["nodes"].as_array().map_or(0, Vec::len);
@@ -33,10 +37,10 @@ pub fn upright_glb(file: &[u8], up: UpAxes) -> anyhow::Result<Vec<u8>> {
 /// The splats of a mesh that needs no other file.
 pub fn splats_of_glb(file: &[u8], shading: Shading) -> anyhow::Result<Splats> {
     self_contained(file)?;
-    let limits = Limits { compressed_bytes_max: 256 << 20, ..Limits::default() };
-    let (imported, _) = crate::import_shaded(Cursor::new(file), None, &limits, UpAxes::default(), shading)?;
-    ensure!(imported.dialect == Dialect::Mesh, "it holds splats, not a mesh");
-    Ok(imported.splats)
+    ensure!(!crate::gltf::has_splats(file)?, "it holds splats, not a mesh");
+    let limits = Limits { compressed_bytes_max: DECODED_BYTES_MAX as u64, ..Limits::default() };
+    let splats = mesh::read(Format::Gltf, file, None, &limits, UpAxes::default(), shading, &mut Vec::new());
+    Ok(Imported::new(splats.context(BadMesh)?, Dialect::Mesh)?.splats)
 }
 
 fn self_contained(file: &[u8]) -> anyhow::Result<(Glb<'_>, Value)> {

@@ -1,16 +1,24 @@
 //! The readers of meshes, and the splats that are made of them.
 
 use std::io::Cursor;
+use std::path::Path;
 
+use sn17_glb::Document;
 use sn17_splat::{Limits, decode};
-use sn17_splat_file::{UpAxes, encode_for_network, fit, glb_without_metadata, import_upright};
+use sn17_splat_file::{UpAxes, encode_for_network, fit, glb_without_metadata, import_upright, source_glb};
 
 const LIMITS: Limits = Limits { compressed_bytes_max: 1 << 20, splats_max: 1000 };
+const KTX2_PIXELS_MAX: u64 = 1 << 16;
 
 /// Whatever is read can be submitted, and thinned. The input is also its own material library.
 pub(crate) fn mesh(input: &[u8]) -> bool {
+    if has_large_ktx2(input) {
+        return false;
+    }
     removing_metadata_twice_changes_nothing(input);
-    let read = |folder: &std::path::Path| {
+    a_decompressed_file_is_plain(input);
+    let read = |folder: &Path| {
+        a_source_mesh_is_its_own_source_mesh(input, folder);
         import_upright(Cursor::new(input), Some(folder), &LIMITS, UpAxes::default())
     };
     let Ok((file, _)) = crate::in_folder(&["m"], input, read).map_err(|error| format!("{error:#}")) else {
@@ -30,4 +38,24 @@ fn removing_metadata_twice_changes_nothing(input: &[u8]) {
         let again = glb_without_metadata(&cleaned).expect("it reads what it has written");
         assert!(again == cleaned, "the first pass has left metadata");
     }
+}
+
+fn a_decompressed_file_is_plain(input: &[u8]) {
+    let Ok(mut document) = Document::parse(input) else { return };
+    let Ok(written) = document.decompress().and_then(|_| document.to_glb()) else { return };
+    assert!(!Document::parse(&written).expect("it reads what it has written").is_compressed());
+}
+
+fn a_source_mesh_is_its_own_source_mesh(input: &[u8], folder: &Path) {
+    if let Ok(source) = source_glb(input, Some(folder), UpAxes::default()) {
+        let again = source_glb(&source, None, UpAxes::default()).expect("a source mesh is self-contained");
+        assert!(again == source, "the first pass has left compressed data or metadata");
+    }
+}
+
+/// A few bytes can describe a valid texture that takes longer to decode than the fuzzer allows.
+fn has_large_ktx2(input: &[u8]) -> bool {
+    let side = |bytes: &[u8]| u64::from(u32::from_le_bytes([bytes[0], bytes[1], bytes[2], bytes[3]]));
+    let mut headers = input.windows(28).filter(|header| header.starts_with(b"\xabKTX 20"));
+    headers.any(|header| side(&header[20..]) * side(&header[24..]) > KTX2_PIXELS_MAX)
 }

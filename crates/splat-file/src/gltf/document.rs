@@ -144,6 +144,10 @@ impl Splatting {
 }
 
 impl Document {
+    pub(super) fn has_splats(&self) -> bool {
+        self.meshes.iter().flat_map(|mesh| &mesh.primitives).any(|primitive| primitive.splatting().is_some())
+    }
+
     /// Reads the text form, or the binary form with the data in it.
     pub(super) fn open(file: &[u8]) -> anyhow::Result<(Self, &[u8])> {
         let (text, data) = if file.starts_with(MAGIC) {

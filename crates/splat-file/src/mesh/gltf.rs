@@ -36,13 +36,29 @@ struct Reader<'a> {
 }
 
 pub(super) fn read(file: &[u8], mesh: &mut Mesh<'_>) -> anyhow::Result<()> {
-    let (document, chunk) = document::open(file)?;
-    let buffers = Buffers::load(&document, &chunk, mesh)?;
-    let all = shown(&document, &buffers)?;
+    let (root, chunk) = document::parse(file)?;
+    if !document::needs_decompression(&root) {
+        return read_plain(&document::validate(root)?, &chunk, mesh);
+    }
+    let plain = to_plain_glb(file, mesh)?;
+    let (root, chunk) = document::parse(&plain)?;
+    read_plain(&document::validate(root)?, &chunk, mesh)
+}
+
+/// Embeds the files that the document refers to, and decompresses its geometry and textures.
+pub(super) fn to_plain_glb(file: &[u8], mesh: &mut Mesh<'_>) -> anyhow::Result<Vec<u8>> {
+    let mut document = sn17_glb::Document::load(file, |uri| data::read_uri(uri, mesh))?;
+    document.decompress()?;
+    document.to_glb()
+}
+
+fn read_plain(document: &Document, chunk: &[u8], mesh: &mut Mesh<'_>) -> anyhow::Result<()> {
+    let buffers = Buffers::load(document, chunk, mesh)?;
+    let all = shown(document, &buffers)?;
     check_room(&all, mesh)?;
     let mut reader = Reader {
         buffers: &buffers,
-        materials: Materials::new(&document, &buffers),
+        materials: Materials::new(document, &buffers),
         attributes: Attributes::default(),
         renumbering: Renumbering::default(),
     };

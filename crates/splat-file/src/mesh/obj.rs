@@ -13,6 +13,8 @@ use super::triangles::{Mesh, Vertex};
 use mtl::{Added, Library};
 
 const LIBRARIES_MAX: usize = 256;
+/// tobj allocates a model for each change of group. Later faces stay in the last group.
+const GROUP_CHANGES_MAX: usize = 1 << 18;
 /// Generators that bake a texture write it under this name, beside an OBJ that names no material.
 const BAKED_TEXTURE: &str = "texture.png";
 
@@ -23,6 +25,8 @@ struct Simplified<'a> {
     libraries: Vec<&'a str>,
     /// In `geometry`, a material is called by its place in this list.
     materials: Vec<&'a str>,
+    /// In `geometry`, a group is called by its place in this list. The first group has no name.
+    groups: Vec<&'a str>,
     has_colours: bool,
     has_coordinates: bool,
 }
@@ -35,7 +39,7 @@ pub(super) fn is_one(start: &[u8]) -> bool {
 
 pub(super) fn read(file: &[u8], mesh: &mut Mesh<'_>) -> anyhow::Result<()> {
     let text = with_lines_joined(String::from_utf8_lossy(file));
-    let Simplified { geometry, libraries, materials, has_colours, has_coordinates } =
+    let Simplified { geometry, libraries, materials, groups, has_colours, has_coordinates } =
         simplified(&text, mesh)?;
     let library = Library::read(&libraries, mesh)?;
     let options =
@@ -54,7 +58,7 @@ pub(super) fn read(file: &[u8], mesh: &mut Mesh<'_>) -> anyhow::Result<()> {
     // Only the materials that are used get their textures read.
     let mut added = BTreeMap::new();
     let mut missed = Vec::new();
-    for tobj::Model { mesh: part, .. } in models {
+    for tobj::Model { mesh: part, name } in models {
         if let Some(id) = part.material_id.filter(|id| !added.contains_key(id)) {
             let material = library.add(materials[id], mesh)?;
             if material.is_none() && fallback.is_none() && library.is_missed(materials[id]) {
@@ -64,7 +68,11 @@ pub(super) fn read(file: &[u8], mesh: &mut Mesh<'_>) -> anyhow::Result<()> {
         }
         let material = part.material_id.and_then(|id| added[&id]).or(fallback);
         add_part(&part, material.unwrap_or(Added::NONE), mesh)?;
+        if mesh.details.is_for_source_mesh {
+            mesh.details.parts.resize(mesh.triangles.len(), name.parse().unwrap_or(0));
+        }
     }
+    mesh.details.part_names = groups.into_iter().map(str::to_owned).collect();
     if let [first, others @ ..] = &missed[..] {
         let more = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
         let name = first.escape_debug();
@@ -110,7 +118,11 @@ fn statements(text: &str) -> impl Iterator<Item = (&str, &str)> {
 /// Checks the limits, and mends what tobj would refuse or round: comments after numbers, an alpha after a vertex's colour, colours on
 /// only some vertices, and map coordinates.
 fn simplified<'a>(text: &'a str, mesh: &mut Mesh<'_>) -> anyhow::Result<Simplified<'a>> {
-    let mut file = Simplified { geometry: Vec::with_capacity(text.len()), ..Simplified::default() };
+    let mut file =
+        Simplified { geometry: Vec::with_capacity(text.len()), groups: vec![""], ..Simplified::default() };
+    let keeps_normals = mesh.details.is_for_source_mesh && has_valid_normals(text);
+    let mut group_numbers = BTreeMap::new();
+    let mut group_changes = 0;
     file.geometry.extend(b"mtllib all\n");
     let mut material_numbers = BTreeMap::new();
     let (mut vertices, mut coordinates, mut triangles) = (0, 0, 0);
@@ -140,6 +152,15 @@ fn simplified<'a>(text: &'a str, mesh: &mut Mesh<'_>) -> anyhow::Result<Simplifi
                 coordinates += 1;
                 keep(&["vt ", numbers, " 0\n"]);
             }
+            "vn" if keeps_normals => keep(&["vn ", numbers, "\n"]),
+            "o" | "g" if mesh.details.is_for_source_mesh && group_changes < GROUP_CHANGES_MAX => {
+                group_changes += 1;
+                let number = *group_numbers.entry(rest).or_insert(file.groups.len());
+                if number == file.groups.len() {
+                    file.groups.push(rest);
+                }
+                keep(&["g ", &number.to_string(), "\n"]);
+            }
             "f" => {
                 triangles += words.count().saturating_sub(2).max(1);
                 keep(&["f ", numbers, "\n"]);
@@ -164,6 +185,29 @@ fn simplified<'a>(text: &'a str, mesh: &mut Mesh<'_>) -> anyhow::Result<Simplifi
     mesh.check_room(usize::max(vertices, coordinates), triangles)?;
     file.has_coordinates = coordinates > 0;
     Ok(file)
+}
+
+/// Whether every corner has a normal that exists. tobj would make up the missing normals, and reject invalid ones.
+fn has_valid_normals(text: &str) -> bool {
+    let mut normals = 0;
+    for (keyword, rest) in statements(text) {
+        let mut words = rest.split('#').next().unwrap_or_default().split_ascii_whitespace();
+        let is_valid = match keyword {
+            "vn" => {
+                normals += 1;
+                words.take(3).filter(|word| word.parse::<f32>().is_ok()).count() == 3
+            }
+            "f" => words.all(|corner| {
+                let index = corner.split('/').nth(2).and_then(|index| index.parse::<isize>().ok());
+                index.is_some_and(|index| (1..=normals).contains(&index.unsigned_abs()))
+            }),
+            _ => true,
+        };
+        if !is_valid {
+            return false;
+        }
+    }
+    true
 }
 
 /// A vertex's coordinates near the origin. None if they are no numbers, which tobj then reports.
@@ -195,12 +239,38 @@ fn add_part(part: &tobj::Mesh, material: Added, mesh: &mut Mesh<'_>) -> anyhow::
             mesh.vertices.push(own);
         }
     }
+    if !part.normal_indices.is_empty() {
+        add_normals(part, first, &mut corners, mesh)?;
+    }
     // tobj lists no sizes if all faces are triangles.
     let mut sizes = part.face_arities.iter();
     let mut rest = &corners[..];
     while let Some((face, others)) = rest.split_at_checked(sizes.next().map_or(3, |size| *size as usize)) {
         mesh.add_face(first, face, material.index)?;
         rest = others;
+    }
+    Ok(())
+}
+
+/// Gives a vertex on a sharp edge a copy for each further normal.
+fn add_normals(
+    part: &tobj::Mesh,
+    first: usize,
+    corners: &mut [u32],
+    mesh: &mut Mesh<'_>,
+) -> anyhow::Result<()> {
+    let normals = &mut mesh.details.normals;
+    normals.resize(mesh.vertices.len(), Vec3::NAN);
+    for (corner, index) in corners.iter_mut().zip(&part.normal_indices) {
+        let normal = Vec3::from_array(part.normals.as_chunks().0[*index as usize]);
+        let shared = first + *corner as usize;
+        if normals[shared].is_nan() {
+            normals[shared] = normal;
+        } else if normals[shared] != normal {
+            *corner = (mesh.vertices.len() - first).try_into()?;
+            mesh.vertices.push(mesh.vertices[shared]);
+            normals.push(normal);
+        }
     }
     Ok(())
 }

@@ -1,7 +1,7 @@
 //! PLY with faces: coloured by vertex, by face, or by a texture that a comment names.
 
 use anyhow::{Context as _, ensure};
-use glam::{DVec3, Vec2};
+use glam::{DVec3, Vec2, Vec3};
 use ply_rs_bw::parser::{Parser, Reader};
 use ply_rs_bw::ply::{ElementDef, Encoding, Property, PropertyAccess, PropertyAccessResult};
 
@@ -14,6 +14,7 @@ const DAMAGED: &str = "its PLY is damaged or cut off; fetch or export it again";
 struct Row {
     vertex: Vertex,
     position: DVec3,
+    normal: Vec3,
     has_colour: bool,
     corners: Vec<u32>,
     /// Two for each corner.
@@ -26,6 +27,7 @@ impl PropertyAccess for Row {
         Self {
             vertex: Vertex::WHITE,
             position: DVec3::ZERO,
+            normal: Vec3::ZERO,
             has_colour: false,
             corners: Vec::new(),
             coordinates: Vec::new(),
@@ -46,6 +48,9 @@ impl PropertyAccess for Row {
             ("x", _) => self.position.x = exact,
             ("y", _) => self.position.y = exact,
             ("z", _) => self.position.z = exact,
+            ("nx", _) => self.normal.x = number,
+            ("ny", _) => self.normal.y = number,
+            ("nz", _) => self.normal.z = number,
             ("s" | "u" | "texture_u", _) => self.vertex.uv.x = number,
             ("t" | "v" | "texture_v", _) => self.vertex.uv.y = 1.0 - number,
             ("red" | "r" | "diffuse_red", _) => (self.vertex.colour[0], self.has_colour) = (share, true),
@@ -96,6 +101,9 @@ pub(super) fn read(file: &[u8], mesh: &mut Mesh<'_>) -> anyhow::Result<()> {
         let image = mesh.optional_image(name.trim())?;
         mesh.materials.push(Material { image, ..Material::WHITE });
     }
+    let has_normals =
+        header.elements.get("vertex").is_some_and(|vertex| vertex.properties.contains_key("nx"));
+    let keeps_normals = has_normals && mesh.details.is_for_source_mesh;
     // Without a property, any number of rows would take no bytes.
     for element in header.elements.values().filter(|element| !element.properties.is_empty()) {
         for number in 1..=element.count {
@@ -105,6 +113,7 @@ pub(super) fn read(file: &[u8], mesh: &mut Mesh<'_>) -> anyhow::Result<()> {
                 "vertex" => {
                     let position = mesh.near_origin(row.position);
                     mesh.vertices.push(Vertex { position, ..row.vertex });
+                    mesh.details.normals.extend(keeps_normals.then_some(row.normal));
                 }
                 "face" => add_face(row, count("vertex"), mesh)?,
                 _ => {}
@@ -151,6 +160,8 @@ fn add_face(mut face: Row, vertices: usize, mesh: &mut Mesh<'_>) -> anyhow::Resu
             let uv =
                 face.coordinates.as_chunks().0.get(at).map_or(shared.uv, |[u, v]| Vec2::new(*u, 1.0 - v));
             let colour = if face.has_colour { face.vertex.colour } else { shared.colour };
+            let normal = mesh.details.normals.get(*corner as usize).copied();
+            mesh.details.normals.extend(normal);
             *corner = mesh.vertices.len().try_into()?;
             mesh.vertices.push(Vertex { uv, colour, ..shared });
         }

@@ -8,14 +8,14 @@ use sn17_picture::Picture;
 /// Generators give up to 4096 by 4096.
 const PIXELS_MAX: u64 = 8192 * 8192;
 /// Bounds the time for decoding all textures of a mesh.
-const ALL_PIXELS_MAX: u64 = 16 * PIXELS_MAX;
+pub(super) const ALL_PIXELS_MAX: u64 = 16 * PIXELS_MAX;
 const IMAGES_MAX: usize = 4096;
 
 /// The file of a texture, whose size was checked.
 pub(super) struct Image {
     pub(super) name: String,
-    file: Vec<u8>,
-    pixels: u64,
+    pub(super) file: Vec<u8>,
+    pub(super) pixels: u64,
 }
 
 pub(super) struct Texture {
@@ -33,8 +33,7 @@ pub(super) enum Wrap {
 }
 
 impl Image {
-    /// Returns its index.
-    pub(super) fn add(images: &mut Vec<Self>, name: &str, file: Vec<u8>) -> anyhow::Result<usize> {
+    pub(super) fn new(name: &str, file: Vec<u8>) -> anyhow::Result<Self> {
         let (width, height) =
             Picture::new(&file).and_then(|file| file.size()).with_context(|| unreadable(name))?;
         let pixels = u64::from(width) * u64::from(height);
@@ -43,12 +42,23 @@ impl Image {
             "its texture `{}` has {width} x {height} pixels: scale it to at most 8192 x 8192",
             name.escape_debug()
         );
+        Ok(Self { name: name.to_owned(), file, pixels })
+    }
+
+    /// Returns its index.
+    pub(super) fn add(images: &mut Vec<Self>, name: &str, file: Vec<u8>) -> anyhow::Result<usize> {
+        let image = Self::new(name, file)?;
         ensure!(
-            images.len() < IMAGES_MAX && all_pixels(images) + pixels <= ALL_PIXELS_MAX,
+            images.len() < IMAGES_MAX && all_pixels(images) + image.pixels <= ALL_PIXELS_MAX,
             "it has more than {IMAGES_MAX} textures or {ALL_PIXELS_MAX} pixels in them: bake them into one"
         );
-        images.push(Self { name: name.to_owned(), file, pixels });
+        images.push(image);
         Ok(images.len() - 1)
+    }
+
+    pub(super) fn decode(&self) -> anyhow::Result<DynamicImage> {
+        let decoded = Picture::new(&self.file).and_then(|file| file.decode_as_stored());
+        decoded.with_context(|| unreadable(&self.name))
     }
 }
 
@@ -64,8 +74,7 @@ fn unreadable(name: &str) -> String {
 pub(super) fn decode_all(images: &[Image], kept_pixels_max: u64) -> anyhow::Result<Vec<Texture>> {
     let divisor = u32::try_from((all_pixels(images).saturating_sub(1) / kept_pixels_max).isqrt() + 1)?;
     let decode = |image: &Image| {
-        let decoded = Picture::new(&image.file).and_then(|file| file.decode_as_stored());
-        let decoded = decoded.with_context(|| unreadable(&image.name))?;
+        let decoded = image.decode()?;
         let [width, height] = [decoded.width(), decoded.height()].map(|side| side.div_ceil(divisor));
         Ok(Texture::new(if divisor > 1 { decoded.thumbnail_exact(width, height) } else { decoded }))
     };

@@ -8,6 +8,7 @@ use earcut::utils3d::project3d_to_2d;
 use glam::{DVec3, Mat3, Vec2, Vec3};
 use sn17_splat::Limits;
 
+use super::details::Details;
 use super::material::Material;
 use super::texture::Image;
 use crate::beside;
@@ -18,6 +19,8 @@ const TRIANGLES_MAX: u32 = 10_000_000;
 const CLIPPED_CORNERS_MAX: usize = 512;
 /// A mesh whose first vertex lies within this range is in map coordinates, which 32 bits would round to a metre or so.
 const FAR_AWAY: std::ops::Range<f64> = 1e3..1e8;
+pub(super) const NO_FACES: &str =
+    "it has no faces, and points or lines have no surface: export it with faces";
 
 #[derive(Clone, Copy)]
 pub(super) struct Vertex {
@@ -34,8 +37,8 @@ impl Vertex {
 
 #[derive(Clone, Copy)]
 pub(super) struct Triangle {
-    corners: [u32; 3],
-    material: u32,
+    pub(super) corners: [u32; 3],
+    pub(super) material: u32,
 }
 
 pub(super) struct Mesh<'a> {
@@ -45,6 +48,8 @@ pub(super) struct Mesh<'a> {
     pub(super) materials: Vec<Material>,
     pub(super) images: Vec<Image>,
     pub(super) metal_maps: Vec<Image>,
+    pub(super) emissive_maps: Vec<Image>,
+    pub(super) details: Details,
     pub(super) notes: Vec<String>,
     folder: Option<&'a Path>,
     /// What is subtracted from every position. The first one decides it.
@@ -62,6 +67,8 @@ impl<'a> Mesh<'a> {
             materials: vec![Material::WHITE],
             images: Vec::new(),
             metal_maps: Vec::new(),
+            emissive_maps: Vec::new(),
+            details: Details::default(),
             notes: Vec::new(),
             folder,
             origin: None,
@@ -101,8 +108,13 @@ impl<'a> Mesh<'a> {
         (position - *origin).as_vec3()
     }
 
+    /// What was subtracted from every position.
+    pub(super) fn origin(&self) -> DVec3 {
+        self.origin.unwrap_or_default()
+    }
+
     pub(super) fn is_moved(&self) -> bool {
-        self.origin.is_some_and(|origin| origin != DVec3::ZERO)
+        self.origin() != DVec3::ZERO
     }
 
     pub(super) fn has_beside(&self, name: &str) -> bool {
@@ -131,13 +143,19 @@ impl<'a> Mesh<'a> {
         Ok(file)
     }
 
-    /// Reads a file that the mesh can do without. Exporters write paths of their own machine, so the bare name is tried too.
+    /// The name under which a file exists. Exporters write paths of their own machine, so the bare name is tried too.
+    pub(super) fn find_beside(&self, name: &str) -> Option<String> {
+        let name = with_slashes(name);
+        let candidates = [name.as_str(), name.rsplit('/').next().unwrap_or_default()];
+        candidates.into_iter().find(|name| self.has_beside(name)).map(str::to_owned)
+    }
+
+    /// Reads a file that the mesh can do without.
     pub(super) fn read_optional(&mut self, name: &str) -> anyhow::Result<Option<Vec<u8>>> {
-        let name = name.trim_matches('"').replace('\\', "/");
-        let is_here = |name: &&str| self.has_beside(name);
-        if let Some(found) = [&name, name.rsplit('/').next().unwrap_or_default()].into_iter().find(is_here) {
-            return self.read_beside(found).map(Some);
+        if let Some(found) = self.find_beside(name) {
+            return self.read_beside(&found).map(Some);
         }
+        let name = with_slashes(name);
         beside::check_name(&name)?;
         self.notes
             .push(format!("`{}` is not beside the mesh, so its colours are missing", name.escape_debug()));
@@ -194,7 +212,7 @@ impl<'a> Mesh<'a> {
     pub(super) fn normalise(&mut self, upright: Mat3) -> anyhow::Result<()> {
         let mut triangles = std::mem::take(&mut self.triangles);
         let (all, mut broken) = (triangles.len(), 0);
-        ensure!(all > 0, "it has no faces, and points or lines have no surface: export it with faces");
+        ensure!(all > 0, NO_FACES);
         let (mut low, mut high) = (Vec3::INFINITY, Vec3::NEG_INFINITY);
         triangles.retain(|triangle| {
             let [a, b, c] = self.positions(triangle);
@@ -223,6 +241,10 @@ impl<'a> Mesh<'a> {
         }
         Ok(())
     }
+}
+
+fn with_slashes(path: &str) -> String {
+    path.trim_matches('"').replace('\\', "/")
 }
 
 /// The corners of a polygon's triangles, unless a fan from its first corner covers it.

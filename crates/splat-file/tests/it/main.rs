@@ -6,5 +6,6 @@ mod fit;
 mod gltf;
 mod metadata;
 mod read;
+mod source_mesh;
 mod surfaces;
 mod texts;

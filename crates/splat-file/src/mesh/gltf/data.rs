@@ -8,8 +8,8 @@ use gltf::buffer::{Source, View};
 use gltf::{Accessor, Document};
 use percent_encoding::percent_decode_str;
 
-use sn17_glb::EmbeddedFile;
 use crate::mesh::triangles::Mesh;
+use sn17_glb::EmbeddedFile;
 
 const CUT_OFF: &str = "its data end too early: fetch or export it again";
 

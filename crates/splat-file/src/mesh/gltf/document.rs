@@ -6,19 +6,13 @@ use anyhow::{Context as _, bail, ensure};
 use gltf::json::validation::{Checked, Error, Validate as _};
 use gltf::json::{Path, Root};
 use gltf::{Document, Glb};
+use sn17_glb::COMPRESSION_EXTENSIONS;
 
 const HEADER_BYTES: u32 = 12;
-/// Extensions without which a file that requires them would look wrong, and what they are to a user.
-const UNSUPPORTED: [(&str, &str); 5] = [
-    ("KHR_draco_mesh_compression", "Draco compression"),
-    ("EXT_meshopt_compression", "meshopt compression"),
-    ("KHR_meshopt_compression", "meshopt compression"),
-    ("KHR_texture_basisu", "KTX2 textures"),
-    ("EXT_texture_avif", "AVIF textures"),
-];
+const AVIF: &str = "EXT_texture_avif";
 
-/// The document, and the binary chunk of a GLB.
-pub(super) fn open(file: &[u8]) -> anyhow::Result<(Document, Cow<'_, [u8]>)> {
+/// The JSON, and the binary chunk of a GLB.
+pub(super) fn parse(file: &[u8]) -> anyhow::Result<(Root, Cow<'_, [u8]>)> {
     let (json, chunk) = if file.starts_with(b"glTF") {
         let damaged = "its GLB is damaged or cut off; fetch or export it again";
         let length = file.get(8..).and_then(<[u8]>::first_chunk).copied().map(u32::from_le_bytes);
@@ -28,13 +22,26 @@ pub(super) fn open(file: &[u8]) -> anyhow::Result<(Document, Cow<'_, [u8]>)> {
     } else {
         (Cow::Borrowed(file), Cow::default())
     };
-    let mut root = Root::from_slice(&json).context("its JSON is no valid glTF 2.0")?;
-    // Not every file that needs a decoder says so.
-    let lacks_data = root.accessors.iter().any(|one| one.buffer_view.is_none() && one.sparse.is_none());
-    let needed = || root.extensions_required.iter().chain(root.extensions_used.iter().filter(|_| lacks_data));
-    if let Some((name, what)) = UNSUPPORTED.iter().find(|(name, _)| needed().any(|needed| needed == name)) {
-        bail!("it needs {what} ({name}), which is not supported: export it without");
-    }
+    Ok((Root::from_slice(&json).context("its JSON is no valid glTF 2.0")?, chunk))
+}
+
+/// Whether the document has compressed data without an uncompressed fallback. Not every such file requires its extension.
+pub(super) fn needs_decompression(root: &Root) -> bool {
+    let lacks_accessor = root.accessors.iter().any(|one| one.buffer_view.is_none() && one.sparse.is_none());
+    let lacks_buffer = root.buffers.iter().skip(1).any(|buffer| buffer.uri.is_none());
+    let lacks_image = root.textures.iter().any(|texture| texture.source.value() >= root.images.len());
+    let optional = root.extensions_used.iter().filter(|_| lacks_accessor || lacks_buffer || lacks_image);
+    root.extensions_required
+        .iter()
+        .chain(optional)
+        .any(|name| COMPRESSION_EXTENSIONS.contains(&name.as_str()))
+}
+
+pub(super) fn validate(mut root: Root) -> anyhow::Result<Document> {
+    ensure!(
+        !root.extensions_required.iter().any(|name| name == AVIF),
+        "it needs AVIF textures ({AVIF}), which is not supported: export it without"
+    );
     root.animations.clear();
     for primitive in root.meshes.iter_mut().flat_map(|mesh| &mut mesh.primitives) {
         primitive.attributes.remove(&Checked::Invalid);
@@ -52,5 +59,5 @@ pub(super) fn open(file: &[u8]) -> anyhow::Result<(Document, Cow<'_, [u8]>)> {
     if let Some(path) = fault {
         bail!("its `{path}` is invalid: export it again");
     }
-    Ok((Document::from_json_without_validation(root), chunk))
+    Ok(Document::from_json_without_validation(root))
 }

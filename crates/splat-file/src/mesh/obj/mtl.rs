@@ -1,10 +1,11 @@
-//! The material libraries of an OBJ. Only the base colour and its opacity are read.
+//! The material libraries of an OBJ.
 
 use std::collections::BTreeMap;
 
 use glam::{Affine2, Vec2, Vec3};
 
 use super::statements;
+use crate::mesh::details::Surface;
 use crate::mesh::material::{Alpha, Material};
 use crate::mesh::triangles::Mesh;
 
@@ -34,11 +35,13 @@ struct Definition {
     opacity: Option<f32>,
     colour_map: Option<Map>,
     opacity_map: Option<Map>,
+    surface: Surface,
 }
 
 struct Map {
     file: String,
     uv_transform: Affine2,
+    bump_multiplier: Option<f32>,
 }
 
 impl Added {
@@ -65,7 +68,8 @@ impl Library {
         if keyword == "newmtl" {
             self.exact.insert(rest.to_owned(), self.definitions.len());
             self.loose.insert(loosely(rest), self.definitions.len());
-            self.definitions.push(Definition::default());
+            let surface = Surface { name: rest.to_owned(), ..Surface::default() };
+            self.definitions.push(Definition { surface, ..Definition::default() });
         }
         let Some(definition) = self.definitions.last_mut() else { return };
         let numbers: Vec<f32> = rest.split_whitespace().map_while(number).take(3).collect();
@@ -75,7 +79,7 @@ impl Library {
             ("d", &[opacity, ..]) => definition.opacity = Some(opacity),
             ("map_kd", _) => definition.colour_map = Some(Map::parse(rest)),
             ("map_d", _) => definition.opacity_map = Some(Map::parse(rest)),
-            _ => {}
+            _ => note_surface(&mut definition.surface, keyword, &numbers, rest),
         }
     }
 
@@ -93,6 +97,8 @@ impl Library {
         let alpha = if opacity < 1.0 || texture_has_alpha { Alpha::Blend } else { Alpha::Opaque };
 
         let index = mesh.materials.len();
+        let opacity_map = opacity_file.filter(|file| Some(*file) != map.map(|map| &map.file)).cloned();
+        mesh.details.surfaces.insert(index, Surface { opacity_map, ..definition.surface.clone() });
         mesh.materials.push(Material { factor: colour.extend(opacity), image, alpha, ..Material::WHITE });
         Ok(Some(Added { index, uv_transform: map.map_or(Affine2::IDENTITY, |map| map.uv_transform) }))
     }
@@ -108,11 +114,34 @@ impl Library {
     }
 }
 
+fn note_surface(surface: &mut Surface, keyword: &str, numbers: &[f32], rest: &str) {
+    match (keyword, numbers) {
+        ("ke", &[red, green, blue]) => surface.emission = Vec3::new(red, green, blue).max(Vec3::ZERO),
+        ("pm", &[metallic, ..]) => surface.metallic = metallic,
+        ("pr", &[roughness, ..]) => surface.roughness = Some(roughness),
+        // The specular exponent ranges from 0 to 1000. `Pr` takes precedence.
+        ("ns", &[exponent, ..]) => {
+            surface.roughness = surface.roughness.or(Some(1.0 - (exponent / 1000.0).sqrt()))
+        }
+        ("map_ke", _) => surface.emission_map = Some(Map::parse(rest).file),
+        ("map_pm", _) => surface.metallic_map = Some(Map::parse(rest).file),
+        ("map_pr", _) => surface.roughness_map = Some(Map::parse(rest).file),
+        ("bump" | "map_bump", _) if surface.normal_map.is_some() => {}
+        ("norm" | "map_kn" | "bump" | "map_bump", _) => {
+            let map = Map::parse(rest);
+            surface.normal_scale = map.bump_multiplier.filter(|scale| scale.is_finite());
+            surface.normal_map = Some(map.file);
+        }
+        _ => {}
+    }
+}
+
 impl Map {
     /// Reads `-s 4 4 1 -clamp on my wood.png`.
     fn parse(mut text: &str) -> Self {
         let mut scale = Vec::new();
         let mut offset = Vec::new();
+        let mut bump_multiplier = None;
         let mut option = "";
         while let Some((word, rest)) = text.split_once([' ', '\t']) {
             match (number(word), option) {
@@ -120,6 +149,8 @@ impl Map {
                 (_, "") => break,
                 (Some(value), "-s") => scale.push(value),
                 (Some(value), "-o") => offset.push(value),
+                (Some(value), "-bm") => bump_multiplier = Some(value),
+                (None, "-imfchan") if word.len() == 1 => {}
                 (None, _) if !["on", "off"].contains(&word) => break,
                 _ => {}
             }
@@ -128,7 +159,7 @@ impl Map {
         let pair =
             |given: &[f32], usual| Vec2::from([0, 1].map(|at| given.get(at).copied().unwrap_or(usual)));
         let uv_transform = Affine2::from_scale_angle_translation(pair(&scale, 1.0), 0.0, pair(&offset, 0.0));
-        Self { file: text.to_owned(), uv_transform }
+        Self { file: text.to_owned(), uv_transform, bump_multiplier }
     }
 }
 
