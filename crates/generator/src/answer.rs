@@ -11,14 +11,12 @@ use sn17_core::originals;
 use sn17_domain::warnings::SOURCE_MESH_MISSING;
 use sn17_input_file::read_within;
 use sn17_splat::{Container, Dialect, Format, Limits};
-use sn17_splat_file::{
-    BadMesh, Turn, Up, UpAxes, encode_for_network, glb_without_metadata, import_upright, upright_glb,
-};
+use sn17_splat_file::{BadMesh, Turn, Up, UpAxes, encode_for_network, import_upright, source_glb_with_notes};
 use sn17_wire::v1::Warning;
 
 use crate::formats::ANSWER_BYTES_MAX;
 use crate::order::Order;
-use crate::{archive, bare_spz};
+use crate::{archive, bare_spz, kept};
 
 /// Number of characters that an error shows of an answer.
 const SHOWN_MAX: usize = 200;
@@ -33,7 +31,7 @@ const BEGINNINGS: [&[u8]; 6] =
 pub struct Made {
     /// In the network's format.
     pub spz: Vec<u8>,
-    /// The mesh that this was made of, if that is a self-contained GLB.
+    /// The source mesh, as a self-contained and uncompressed GLB.
     pub original: Option<Vec<u8>>,
     /// From the request to the answer's last byte.
     pub took: Duration,
@@ -75,27 +73,37 @@ impl Converted {
 #[derive(Debug)]
 pub(crate) struct Answer {
     pub(crate) file: Bytes,
-    /// Where the files that it names lie, such as textures.
-    folder: Option<PathBuf>,
-    /// Keeps that folder until the file is converted.
-    scratch: Option<Scratch>,
+    /// Where the file was read. The files that it refers to, such as textures, are in the same folder.
+    path: Option<PathBuf>,
+    /// Keeps that folder until the file is converted or kept.
+    _scratch: Option<Scratch>,
 }
 
 impl From<Vec<u8>> for Answer {
     fn from(file: Vec<u8>) -> Self {
-        Self { file: file.into(), folder: None, scratch: None }
+        Self { file: file.into(), path: None, _scratch: None }
     }
 }
 
 impl Answer {
     pub(crate) async fn read(path: PathBuf, scratch: Option<Scratch>) -> anyhow::Result<Self> {
-        let folder = path.parent().map(Path::to_owned);
-        let file = tokio::task::spawn_blocking(move || read_within(&path, ANSWER_BYTES_MAX as u64)).await??;
-        Ok(Self { file: file.into(), folder, scratch })
+        let source = path.clone();
+        let file =
+            tokio::task::spawn_blocking(move || read_within(&source, ANSWER_BYTES_MAX as u64)).await??;
+        Ok(Self { file: file.into(), path: Some(path), _scratch: scratch })
     }
 
-    pub(crate) async fn convert(self, up: UpAxes) -> anyhow::Result<Converted> {
-        let Self { file, folder, scratch } = self;
+    /// Stores the file for the miner's operator, and returns the part of a message that says where.
+    pub(crate) fn keep(&self, state_folder: Option<&Path>, task_id: &str) -> String {
+        kept::location(&match &self.path {
+            Some(path) => kept::store_with_side_files(state_folder, task_id, &self.file, path),
+            None => kept::store(state_folder, task_id, &self.file),
+        })
+    }
+
+    pub(crate) async fn convert(&self, up: UpAxes) -> anyhow::Result<Converted> {
+        let file = self.file.clone();
+        let folder = self.path.as_deref().and_then(Path::parent).map(Path::to_owned);
         let convert = move || {
             if !archive::is_to_unpack(&file) {
                 return upright_splat(&file, folder.as_deref(), up);
@@ -104,9 +112,7 @@ impl Answer {
             let object = archive::unpack(&file, unpacked.path(), ANSWER_BYTES_MAX as u64).context(BadMesh)?;
             upright_splat(&read_within(&object, ANSWER_BYTES_MAX as u64)?, object.parent(), up)
         };
-        let converted = tokio::task::spawn_blocking(convert).await??;
-        drop(scratch);
-        Ok(converted)
+        tokio::task::spawn_blocking(convert).await?
     }
 }
 
@@ -131,27 +137,33 @@ fn upright_splat(bytes: &[u8], folder: Option<&Path>, up: UpAxes) -> anyhow::Res
         });
     }
     let limits = Limits { compressed_bytes_max: ANSWER_BYTES_MAX as u64, ..Limits::default() };
-    let (imported, notes) = import_upright(Cursor::new(bytes), folder, &limits, up)?;
-    let source_mesh = (imported.dialect == Dialect::Mesh).then(|| for_clients(bytes, up));
+    let (imported, mut notes) = import_upright(Cursor::new(bytes), folder, &limits, up)?;
+    let source_mesh = (imported.dialect == Dialect::Mesh).then(|| for_clients(bytes, folder, up, &mut notes));
     Ok(Converted { spz: encode_for_network(&imported.splats)?, source_mesh, notes })
 }
 
-/// A generator's own mesh as it may be sent.
-fn for_clients(glb: &[u8], up: UpAxes) -> anyhow::Result<Vec<u8>> {
+/// The source mesh that the miner uploads. Adds to `notes` what the mesh lacks.
+fn for_clients(
+    file: &[u8],
+    folder: Option<&Path>,
+    up: UpAxes,
+    notes: &mut Vec<String>,
+) -> anyhow::Result<Vec<u8>> {
+    let (glb, mut new_notes) = source_glb_with_notes(file, folder, up)?;
+    check_size(glb.len())?;
+    new_notes.retain(|note| !notes.contains(note));
+    notes.append(&mut new_notes);
+    Ok(glb)
+}
+
+fn check_size(glb_bytes: usize) -> anyhow::Result<()> {
     anyhow::ensure!(
-        glb.starts_with(b"glTF"),
-        "only GLB files are passed on, so let the generator export GLB"
-    );
-    let cleaned =
-        glb_without_metadata(glb).context("its metadata, which may hold keys, cannot be removed")?;
-    let upright = upright_glb(&cleaned, up)?;
-    anyhow::ensure!(
-        upright.len() as u64 <= originals::BYTES_MAX,
-        "it has {} MiB, and the limit is {} MiB",
-        upright.len().div_ceil(1 << 20),
+        glb_bytes as u64 <= originals::BYTES_MAX,
+        "it has {} MiB as an uncompressed GLB, and the limit is {} MiB; use fewer triangles or smaller textures",
+        glb_bytes.div_ceil(1 << 20),
         originals::BYTES_MAX >> 20
     );
-    Ok(upright)
+    Ok(())
 }
 
 /// The file after the lines that a generator, or a library in it, has printed to the same stream. Progress bars end theirs
@@ -249,6 +261,38 @@ mod tests {
         let with_fields =
             [&gzip[..3], &name_and_comment_flags, &gzip[4..10], b"api_key\0made-up\0", &gzip[10..]];
         assert!(network_splat(&with_fields.concat()).unwrap() == network_splat(&gzip).unwrap());
+    }
+
+    #[test]
+    fn a_source_mesh_may_have_256_mib() {
+        check_size(256 << 20).unwrap();
+        assert!(check_size((256 << 20) + 1).unwrap_err().to_string().contains("it has 257 MiB"));
+    }
+
+    #[tokio::test]
+    async fn an_obj_becomes_a_source_mesh_and_is_kept_with_its_side_files() {
+        let written = tempfile::tempdir().unwrap();
+        let obj = "mtllib a.mtl\nv 0 0 0\nv 1 0 0\nv 0 1 0\nusemtl wood\nf 1 2 3\n";
+        let mtl = "newmtl wood\nKd 1 0 0\nnorm lost.png\n";
+        std::fs::create_dir(written.path().join("maps")).unwrap();
+        for (name, content) in
+            [("a.obj", obj), ("a.mtl", mtl), ("maps/b.PNG", ""), ("prompt.png", ""), ("run.log", "")]
+        {
+            std::fs::write(written.path().join(name), content).unwrap();
+        }
+        let answer = Answer::read(written.path().join("a.obj"), None).await.unwrap();
+
+        let converted = answer.convert(UpAxes::default()).await.unwrap();
+        assert!(converted.source_mesh.unwrap().unwrap().starts_with(b"glTF"));
+        assert_eq!(converted.notes, ["a map is left out: `lost.png` is not beside the mesh"]);
+
+        let state = tempfile::tempdir().unwrap();
+        let message = answer.keep(Some(state.path()), "7");
+        let kept = Path::new(message.strip_prefix(kept::LOCATION_PREFIX).unwrap().trim());
+        assert_eq!(std::fs::read_to_string(kept).unwrap(), obj);
+        let are_kept =
+            ["a.mtl", "maps/b.PNG", "prompt.png", "run.log"].map(|name| kept.with_file_name(name).exists());
+        assert_eq!(are_kept, [true, true, false, false]);
     }
 
     #[test]

@@ -23,8 +23,8 @@ use crate::failure::{Diagnosis, OtherKindOnly};
 use crate::job::{Job, JobOptions};
 use crate::key::Environment;
 use crate::order::Order;
+use crate::pictures;
 use crate::service::Service;
-use crate::{kept, pictures};
 
 /// Longest time for one task, with all attempts at it, unless a preset or the user says otherwise.
 pub const GENERATED_WITHIN: Duration = Duration::from_secs(280);
@@ -220,20 +220,15 @@ impl External {
         if answer.file.is_empty() && !(paid_job.is_some() && order.is_on_demand()) {
             return Ok(None);
         }
-        let file = answer.file.clone();
+        let file = &answer.file;
         match (answer.convert(self.up).await, paid_job) {
             (Ok(converted), _) => {
                 paid_job.inspect(|job| job.accept_file(task));
                 let folder = self.state_folder.as_deref();
-                Ok(Some(
-                    converted
-                        .into_made(took, order, || kept::location(&kept::store(folder, &task.id, &file))),
-                ))
+                Ok(Some(converted.into_made(took, order, || answer.keep(folder, &task.id))))
             }
-            (Err(error), Some(job)) => {
-                Err(job.reject_file(task, &file, order, self.unreadable(&file, error)))
-            }
-            (Err(error), None) => Err(self.unreadable(&file, error)),
+            (Err(error), Some(job)) => Err(job.reject_file(task, file, order, self.unreadable(file, error))),
+            (Err(error), None) => Err(self.unreadable(file, error)),
         }
     }
 

@@ -136,8 +136,27 @@ async fn the_url_in_a_paid_response_outlasts_a_failed_download() {
     attempt(&with_steps(&service, &steps)).await.unwrap_err();
     let warnings = attempt(&with_steps(&service, &steps)).await.unwrap();
     assert_eq!(service.count(START), 1);
+    assert!(warnings.is_empty(), "{warnings:?}");
+}
+
+#[tokio::test]
+async fn a_paid_mesh_with_an_unknown_required_extension_is_kept() {
+    let service = Service::start().await;
+    let mesh = json!({
+        "asset": { "version": "2.0" }, "extensionsRequired": ["OWN_graph"],
+        "meshes": [{ "primitives": [{ "attributes": { "POSITION": 0 } }] }],
+        "accessors": [{ "bufferView": 0, "componentType": 5121, "count": 3, "type": "VEC3" }],
+        "bufferViews": [{ "buffer": 0, "byteLength": 9 }],
+        "buffers": [{ "byteLength": 9, "uri": "data:;base64,AAAAAQAAAAEA" }],
+    });
+    let mesh = mesh.to_string().into_bytes();
+    service.answers(START, reply(200, &json!({ "file": "/a.gltf" })));
+    service.answers("GET /a.gltf", answer(200, "", &mesh));
+    let steps = json!([{ "request": START, "paid": true, "file": ["/file"] }]);
+    let warnings = attempt(&with_steps(&service, &steps)).await.unwrap();
     assert_eq!(warnings[0].code, "source_mesh_missing");
-    assert_eq!(kept_file(&warnings[0].message).unwrap(), TRIANGLE);
+    assert!(warnings[0].message.contains("`OWN_graph`"), "{warnings:?}");
+    assert_eq!(kept_file(&warnings[0].message).unwrap(), mesh);
 }
 
 #[tokio::test]
