@@ -16,6 +16,9 @@ use http_body::{Frame, SizeHint};
 const PIECE_WITHIN: Duration = Duration::from_secs(30);
 /// Maximum number of windows for a whole body: 300 s, the longest time-out that a miner's signature may name.
 const WINDOWS_MAX: u32 = 10;
+/// A body may take longer than that while its average speed is at least 64 KiB/s, so that a large source mesh can arrive over a
+/// slow connection. The route's size limit then bounds the time.
+const BYTES_PER_WINDOW_MIN: u64 = (64 << 10) * PIECE_WITHIN.as_secs();
 
 /// A request body that ends with an error if nothing arrives for too long, or if it takes too long in all. For hosts
 /// whose platform limits neither.
@@ -28,12 +31,17 @@ pub struct Arriving<B, T> {
     has_moved: bool,
     /// The number of windows that are over.
     windows: u32,
+    received_bytes: u64,
 }
 
 impl<B, T> Arriving<B, T> {
     /// Limits a body's time with the host's timer.
     pub fn new(body: B, sleep: fn(Duration) -> T) -> Self {
-        Self { body, sleep, window: sleep(PIECE_WITHIN), has_moved: false, windows: 0 }
+        Self { body, sleep, window: sleep(PIECE_WITHIN), has_moved: false, windows: 0, received_bytes: 0 }
+    }
+
+    fn is_too_slow(&self) -> bool {
+        self.windows >= WINDOWS_MAX && self.received_bytes < u64::from(self.windows) * BYTES_PER_WINDOW_MIN
     }
 }
 
@@ -51,11 +59,14 @@ where
     ) -> Poll<Option<Result<Frame<Bytes>, BoxError>>> {
         if let Poll::Ready(frame) = Pin::new(&mut self.body).poll_frame(context) {
             self.has_moved = true;
+            if let Some(Ok(frame)) = &frame {
+                self.received_bytes += frame.data_ref().map_or(0, Bytes::len) as u64;
+            }
             return Poll::Ready(frame.map(|frame| frame.map_err(Into::into)));
         }
         while Pin::new(&mut self.window).poll(context).is_ready() {
             self.windows += 1;
-            if !std::mem::take(&mut self.has_moved) || self.windows >= WINDOWS_MAX {
+            if !std::mem::take(&mut self.has_moved) || self.is_too_slow() {
                 return Poll::Ready(Some(Err(io::Error::from(io::ErrorKind::TimedOut).into())));
             }
             self.window = (self.sleep)(PIECE_WITHIN);
@@ -110,6 +121,22 @@ mod tests {
         assert_eq!(arrive(0, 29, true).await, (Some(0), 29));
         assert_eq!(arrive(0, 31, true).await, (None, 30), "nothing at all");
         assert_eq!(arrive(1, 29, false).await, (None, 60), "nothing after the first");
+    }
+
+    /// Whether a body arrives that has a piece of this size every second, for 400 seconds.
+    async fn arrives_at(bytes_per_sec: usize) -> bool {
+        let pieces = stream::unfold(0, move |sent| async move {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            (sent < 400).then(|| (Ok::<_, io::Error>(vec![0; bytes_per_sec]), sent + 1))
+        });
+        let sleep = |duration| Box::pin(tokio::time::sleep(duration));
+        to_bytes(Body::new(Arriving::new(Body::from_stream(pieces), sleep)), usize::MAX).await.is_ok()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_large_body_may_take_longer_at_the_minimum_speed() {
+        assert!(arrives_at(64 << 10).await);
+        assert!(!arrives_at((64 << 10) - 1).await);
     }
 
     #[tokio::test(start_paused = true)]

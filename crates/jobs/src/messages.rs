@@ -6,6 +6,7 @@ use std::io::{self, BufRead, Read, Write};
 
 use serde::{Deserialize, Serialize};
 use sn17_app::{Previews, Scored};
+use sn17_core::originals;
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::{Finding, Remarks};
 
@@ -99,7 +100,8 @@ pub(crate) fn read_line<T: for<'de> Deserialize<'de>>(
 
 /// Reads a payload of exactly `bytes` bytes.
 pub(crate) fn read_exactly(input: &mut impl Read, bytes: u64) -> Result<Vec<u8>, JobError> {
-    let mut payload = Vec::new();
+    // A buffer that grows would take up to twice the size of a large source mesh.
+    let mut payload = Vec::with_capacity(usize::try_from(bytes.min(originals::BYTES_MAX)).unwrap_or(0));
     if input.by_ref().take(bytes).read_to_end(&mut payload)? as u64 == bytes {
         return Ok(payload);
     }

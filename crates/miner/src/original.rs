@@ -11,7 +11,7 @@ use sn17_wire::originals::{Next, TICKET_HEADER};
 use tokio::time::Instant;
 
 use crate::events::Event;
-use crate::link::{Link, excerpt};
+use crate::link::{Link, RESPONSE_TIMEOUT, excerpt};
 use crate::outbox::{Original, Outbox};
 
 const PAUSE_FIRST: Duration = Duration::from_millis(300);
@@ -20,6 +20,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(5);
 const REFUSALS_MAX: u32 = 4;
 /// A submission that was under way when its miner was killed has arrived by then, or never will.
 const SUBMITTED_WITHIN: Duration = Duration::from_secs(120);
+/// The slowest upload that a network accepts.
+const UPLOAD_BYTES_PER_SEC_MIN: u64 = 64 << 10;
 const ANSWER_BYTES_MAX: usize = 64 << 10;
 
 /// An answer with a status of 400 to 499 that asking again at once would not change.
@@ -115,7 +117,11 @@ async fn step(link: &Link, outbox: &Outbox, original: &Original) -> anyhow::Resu
         Next::Wait | _ => return Ok(false),
     };
     let glb = outbox.read(original).map_err(impossible)?;
-    send(upload.header(IF_NONE_MATCH, "*").body(glb)).await.map(|_| false)
+    send(upload.header(IF_NONE_MATCH, "*").timeout(upload_timeout(glb.len())).body(glb)).await.map(|_| false)
+}
+
+fn upload_timeout(bytes: usize) -> Duration {
+    RESPONSE_TIMEOUT + Duration::from_secs(bytes as u64 / UPLOAD_BYTES_PER_SEC_MIN)
 }
 
 fn upload_to(link: &Link, presigned: &str) -> anyhow::Result<RequestBuilder> {
@@ -123,8 +129,7 @@ fn upload_to(link: &Link, presigned: &str) -> anyhow::Result<RequestBuilder> {
     if presigned.host_str() == Some(&link.axon.ip) {
         return Ok(link.client.put(presigned));
     }
-    let builder = Client::builder().timeout(crate::link::RESPONSE_TIMEOUT);
-    Ok(sn17_outbound::client_of_public(&presigned, builder)?.put(presigned))
+    Ok(sn17_outbound::client_of_public(&presigned, Client::builder())?.put(presigned))
 }
 
 async fn send(request: RequestBuilder) -> anyhow::Result<Vec<u8>> {

@@ -37,7 +37,7 @@ pub(crate) struct Original {
     pub(crate) name: String,
     /// The mesh, if it is not on disk.
     #[serde(skip)]
-    unsaved: Option<std::sync::Arc<[u8]>>,
+    unsaved: Option<std::sync::Arc<Vec<u8>>>,
     /// True in a competition, where most tasks are synthetic and keeping their meshes would fill the disk.
     #[serde(skip)]
     is_disposable: bool,

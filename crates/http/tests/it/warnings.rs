@@ -128,7 +128,7 @@ async fn an_ignored_seed_is_never_listed_and_warns_only_if_the_client_chose_it()
 
 #[tokio::test]
 async fn a_refused_source_mesh_warns_for_as_long_as_its_task_lives() {
-    for (bytes, reason) in [((64 << 20) + 1, "67108865 bytes"), (4, "checks no meshes")] {
+    for (bytes, reason) in [((256 << 20) + 1, "268435457 bytes"), (4, "checks no meshes")] {
         for (quality, has_library) in [(0.9, true), (0.1, true), (0.9, false)] {
             let world = present(1).await;
             world.set_library(&json!({ "keeps": has_library })).await;
