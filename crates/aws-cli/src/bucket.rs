@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
 use std::path::Path;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use anyhow::Context;
+use aws_config::timeout::TimeoutConfig;
 use aws_sdk_s3::Client;
 use aws_sdk_s3::operation::get_object::GetObjectError;
 use aws_sdk_s3::types::{ChecksumAlgorithm, ChecksumMode};
@@ -18,6 +19,10 @@ use crate::cloud::Cloud;
 const DOWNLOADS_AT_ONCE: usize = 16;
 /// Each is held in memory.
 const UPLOADS_AT_ONCE: usize = 6;
+/// Larger files, such as source meshes, are uploaded one at a time, which saves memory and gives each the whole bandwidth.
+const SMALL_BYTES_MAX: u64 = 32 << 20;
+/// For a source mesh of 256 MiB at 1 Mbit/s.
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(2400);
 /// Every deployment uploads these again.
 const MODELS: &str = "models/";
 
@@ -76,20 +81,30 @@ impl<'a> Bucket<'a> {
 
     pub(crate) fn upload(&self, folder: &Path, names: &[String]) -> anyhow::Result<()> {
         let there = self.list(false)?;
-        let missing = names.iter().filter(|name| !there.contains_key(*name)).collect();
-        self.each(missing, names.len(), UPLOADS_AT_ONCE, async |name| {
-            let put = self
-                .client
-                .put_object()
-                .bucket(&self.name)
-                .key(name)
-                .checksum_algorithm(ChecksumAlgorithm::Crc32);
-            put.body(fs::read(folder.join(name))?.into())
-                .send()
-                .await
-                .map(drop)
-                .with_context(|| format!("cannot upload {name}"))
-        })
+        let missing = names.iter().filter(|name| !there.contains_key(*name));
+        let (large, small): (Vec<&String>, Vec<&String>) = missing
+            .partition(|name| fs::metadata(folder.join(name)).is_ok_and(|file| file.len() > SMALL_BYTES_MAX));
+        self.each(small, names.len() - large.len(), UPLOADS_AT_ONCE, async |name| {
+            self.put(folder, name).await
+        })?;
+        if large.is_empty() {
+            return Ok(());
+        }
+        self.each(large, names.len(), 1, async |name| self.put(folder, name).await)
+    }
+
+    async fn put(&self, folder: &Path, name: &str) -> anyhow::Result<()> {
+        let timeouts = TimeoutConfig::builder().operation_attempt_timeout(UPLOAD_TIMEOUT).build();
+        let put = self
+            .client
+            .put_object()
+            .bucket(&self.name)
+            .key(name)
+            .checksum_algorithm(ChecksumAlgorithm::Crc32);
+        let put = put.body(fs::read(folder.join(name))?.into()).customize();
+        let sent =
+            put.config_override(aws_sdk_s3::config::Builder::new().timeout_config(timeouts)).send().await;
+        sent.map(drop).with_context(|| format!("cannot upload {name}"))
     }
 
     fn each<T>(

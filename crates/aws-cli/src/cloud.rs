@@ -24,7 +24,7 @@ use tokio::runtime::Runtime;
 /// A new table throttles until it has grown.
 const ATTEMPTS_MAX: u32 = 12;
 const FIRST_BACKOFF: Duration = Duration::from_millis(100);
-/// For 64 MiB at 1 Mbit/s.
+/// Uploads of a bucket's files have a longer timeout.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(600);
 /// The Python SDK renews credentials at least ten minutes before they expire.
 const CREDENTIALS_LIFETIME: Duration = Duration::from_secs(300);
