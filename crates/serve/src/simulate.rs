@@ -97,6 +97,15 @@ impl Scorer for Script {
         let metrics = metrics_with_score(score, &job.rules);
         Finding::Measured { metrics, synthetic: true, models: ModelSet::Synthetic, likeness: None }.into()
     }
+
+    /// Nothing is rendered, so any complete GLB file passes.
+    async fn check_source_mesh(&self, glb: &[u8], _splat: &[u8]) -> Result<(), String> {
+        let length = glb.strip_prefix(b"glTF\x02\0\0\0").and_then(<[u8]>::first_chunk);
+        if length.is_some_and(|length| u32::from_le_bytes(*length) as usize == glb.len()) {
+            return Ok(());
+        }
+        Err("it is not a complete GLB file; export it as binary glTF".to_owned())
+    }
 }
 
 #[derive(Clone)]

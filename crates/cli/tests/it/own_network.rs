@@ -267,6 +267,23 @@ fn a_generators_own_mesh_reaches_the_client_and_a_backup() {
     assert!(Some(own) == filed_original(&user.path("saved")));
 }
 
+#[test]
+fn a_simulated_network_delivers_a_generators_obj_as_a_source_mesh() {
+    let user = User::new();
+    user.write(
+        "a.obj",
+        "o pyramid\nv 0 0 0\nv 2 0 0\nv 0 2 0\nv 0 0 2\nf 1 3 2\nf 1 2 4\nf 1 4 3\nf 2 3 4\n",
+    );
+    user.write("policy.json", r#"{"on_demand": {"absent_secs": 300}}"#);
+    let _server = serve_with(
+        &user,
+        r#"--simulate --policy policy.json --generator "/bin/sh -c '/bin/cat a.obj' {prompt}""#,
+    );
+    user.is_told("make 'a pyramid' --mesh -o fetched.glb", 0, &[]);
+    let glb = String::from_utf8_lossy(&fs::read(user.path("fetched.glb")).unwrap()).into_owned();
+    assert!(glb.contains(r#""name":"pyramid""#) && glb.contains(r#""max":[2.0,2.0,2.0]"#), "{glb:.900}");
+}
+
 /// The generator's own mesh of the only task in the library of a data folder or a backup.
 fn filed_original(folder: &Path) -> Option<Vec<u8>> {
     let task = fs::read_dir(folder.join("blobs/objects")).ok()?.next()?.ok()?.path();
