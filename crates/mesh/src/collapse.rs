@@ -32,8 +32,9 @@ enum Change {
     Breaks,
 }
 
-/// Simplifies a manifold. None if no edge can collapse before it has so few triangles.
-pub(crate) fn within(surface: &mut Surface, triangles_max: usize) -> Option<()> {
+/// Simplifies a manifold. None if no edge can collapse before it has so few triangles. Vertices keep their indices, and the
+/// result lists the vertex that each added vertex is a copy of.
+pub(crate) fn within(surface: &mut Surface, triangles_max: usize) -> Option<Vec<usize>> {
     // For each vertex the sum of its planes' squared distances, weighted by area.
     let mut quadrics = vec![DMat4::ZERO; surface.vertices.len()];
     for triangle in &surface.triangles {
@@ -44,16 +45,20 @@ pub(crate) fn within(surface: &mut Surface, triangles_max: usize) -> Option<()> 
             * facing.length();
         triangle.iter().for_each(|vertex| quadrics[*vertex as usize] += quadric);
     }
+    let mut originals = Vec::new();
     while surface.triangles.len() > triangles_max {
         let before = surface.triangles.len();
         if pass(surface, &mut quadrics, triangles_max) {
-            manifold::mend(surface)?.into_iter().for_each(|original| quadrics.push(quadrics[original]));
+            for original in manifold::mend(surface)? {
+                quadrics.push(quadrics[original]);
+                originals.push(original);
+            }
         }
         if surface.triangles.len() > triangles_max.max(before - 1 - before / 1000) {
             return None;
         }
     }
-    Some(())
+    Some(originals)
 }
 
 /// Collapses the cheapest edges, each vertex once. Returns whether a hole was closed, which leaves sheets that touch.

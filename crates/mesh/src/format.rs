@@ -3,8 +3,8 @@
 mod base;
 mod glb;
 pub(crate) mod obj;
-mod printing;
-mod usdz;
+pub(crate) mod printing;
+pub(crate) mod usdz;
 
 use std::io::{self, Cursor, Write as _};
 
@@ -24,7 +24,7 @@ pub(crate) fn encode(mesh: &Mesh, format: MeshFormat) -> io::Result<Vec<u8>> {
         _ if mesh.jpeg.is_empty() => Err(io::Error::other("it was made without a texture")),
         MeshFormat::Glb => Ok(glb::encode(mesh)),
         MeshFormat::Obj => obj::encode(mesh, None),
-        MeshFormat::ObjZip => compressed(
+        MeshFormat::ObjZip => write_zip(
             obj::files(mesh, "object")?.map(|(extension, file)| (format!("object.{extension}"), file)),
         ),
         MeshFormat::ThreeMf => printing::three_mf(mesh),
@@ -79,11 +79,15 @@ fn standing(points: &[Vec3], size: f32) -> Vec<Vec3> {
     points.iter().map(|point| (*point - foot) * scale).collect()
 }
 
-fn bounds(points: &[Vec3]) -> (Vec3, Vec3) {
+pub(crate) fn bounds(points: &[Vec3]) -> (Vec3, Vec3) {
     points.iter().fold((Vec3::MAX, Vec3::MIN), |(low, high), point| (low.min(*point), high.max(*point)))
 }
 
-fn compressed(files: [(String, Vec<u8>); 3]) -> io::Result<Vec<u8>> {
+/// Writes a compressed archive of named files.
+///
+/// # Errors
+/// If the encoder fails.
+pub fn write_zip(files: impl IntoIterator<Item = (String, Vec<u8>)>) -> io::Result<Vec<u8>> {
     let options = SimpleFileOptions::default()
         .compression_method(CompressionMethod::Deflated)
         .compression_level(Some(3));

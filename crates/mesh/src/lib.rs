@@ -49,7 +49,11 @@ mod solid;
 pub mod stored;
 mod surface;
 
+pub use format::printing::{write_3mf, write_stl};
+pub use format::usdz::write_usdz;
+pub use format::write_zip;
 use glam::Vec3;
+pub use simplify::simplify_solid;
 pub use sn17_splat::MeshOptions as Options;
 use sn17_splat::{MeshFormat, SplatError, Splats};
 
@@ -128,6 +132,18 @@ impl Mesh {
     #[must_use]
     pub fn triangle_count(&self) -> usize {
         self.surface.triangles.len()
+    }
+
+    /// The sides of its bounding box, in the splats' units.
+    #[must_use]
+    pub fn extent(&self) -> Vec3 {
+        let (low, high) = format::bounds(&self.surface.vertices);
+        (high - low) * self.cell
+    }
+
+    /// Sets the longest side for the files that are encoded later.
+    pub const fn set_size_mm(&mut self, size_mm: f32) {
+        self.options.size_mm = Some(size_mm);
     }
 
     /// What its user should know.

@@ -12,6 +12,37 @@ use crate::{collapse, manifold, parts};
 const QUICK_ERROR: f32 = 0.4;
 /// It stops here, so that `collapse` still sees the object's edges.
 const QUICK_TRIANGLES_MIN: usize = 40_000;
+/// The errors of both simplifiers are in cells, so another mesh is scaled to the size of a usual grid.
+const SOLID_CELLS: f32 = 256.0;
+
+/// Simplifies a watertight mesh that was not made from splats, and keeps the mesh watertight. Returns the index of the given vertex
+/// that each vertex descends from, or `None` if the mesh is too tangled. Unused vertices stay in `vertices`.
+pub fn simplify_solid(
+    vertices: &mut Vec<Vec3>,
+    triangles: &mut Vec<[u32; 3]>,
+    triangles_max: usize,
+) -> Option<Vec<usize>> {
+    let (low, high) = crate::format::bounds(vertices);
+    let scale = SOLID_CELLS / (high - low).max_element();
+    let scaled = vertices.iter().map(|vertex| (*vertex - low) * scale).collect();
+    let mut fine = Surface { vertices: scaled, triangles: std::mem::take(triangles) };
+    let mut surface = Surface {
+        triangles: quickly(&fine, triangles_max.max(QUICK_TRIANGLES_MIN)),
+        vertices: fine.vertices.clone(),
+    };
+    let mut originals = manifold::mend(&mut surface);
+    if originals.is_none() {
+        originals = manifold::mend(&mut fine);
+        surface = fine;
+    }
+    let mut sources: Vec<usize> = (0..vertices.len()).collect();
+    for original in originals?.into_iter().chain(collapse::within(&mut surface, triangles_max)?) {
+        sources.push(sources[original]);
+    }
+    *vertices = surface.vertices.iter().map(|vertex| *vertex / scale + low).collect();
+    *triangles = surface.triangles;
+    Some(sources)
+}
 
 /// A surface of so many `parts` as a closed manifold of at most so many triangles. None if it is too tangled for that.
 pub(crate) fn within(mut fine: Surface, parts: usize, triangles_max: usize) -> Option<Surface> {

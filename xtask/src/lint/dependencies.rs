@@ -55,6 +55,8 @@ const AT_AN_EDGE: &[&str] = &[
     "fjall",
     "ort",
     "wgpu",
+    "sn17-export",
+    "sn17-glb",
 ];
 /// A server, an SDK or a second TLS library, which a crate that only makes calls has no use for.
 const SERVERS: &[&str] = &["axum", "aws-*", "openssl"];
@@ -73,6 +75,8 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-cleanup", RUNTIMES),
     ("sn17-deploy", RUNTIMES),
     ("sn17-environment", RUNTIMES),
+    ("sn17-export", RUNTIMES),
+    ("sn17-glb", RUNTIMES),
     ("sn17-input-file", RUNTIMES),
     ("sn17-installer", RUNTIMES),
     ("sn17-mesh", RUNTIMES),

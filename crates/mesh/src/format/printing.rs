@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use glam::Vec3;
 use stl_io::{Triangle, Vector};
 
-use super::{base, bounds, compressed, standing};
+use super::{base, bounds, standing, write_zip};
 use crate::Mesh;
 
 const CONTENT_TYPES: &str = r#"<?xml version="1.0" encoding="UTF-8"?>
@@ -27,8 +27,20 @@ const MODEL_END: &str =
     r#"</triangles></mesh></object></resources><build><item objectid="1"/></build></model>"#;
 
 pub(super) fn stl(mesh: &Mesh) -> io::Result<Vec<u8>> {
-    let (vertices, mut file) = (on_bed(mesh), Vec::new());
-    let triangles = mesh.surface.triangles.iter().map(|triangle| {
+    write_stl(&levelled(mesh), &mesh.surface.triangles)
+}
+
+pub(super) fn three_mf(mesh: &Mesh) -> io::Result<Vec<u8>> {
+    write_3mf(&levelled(mesh), &mesh.surface.triangles, &mesh.vertex_colours()?)
+}
+
+/// Writes a closed surface whose vertices are in millimetres, with y up.
+///
+/// # Errors
+/// If the encoder fails.
+pub fn write_stl(vertices: &[Vec3], triangles: &[[u32; 3]]) -> io::Result<Vec<u8>> {
+    let (vertices, mut file) = (on_bed(vertices), Vec::new());
+    let triangles = triangles.iter().map(|triangle| {
         let [a, b, c] = triangle.map(|vertex| vertices[vertex as usize]);
         let normal = (b - a).cross(c - a).normalize_or_zero();
         Triangle { normal: Vector(normal.into()), vertices: [a, b, c].map(|corner| Vector(corner.into())) }
@@ -37,18 +49,22 @@ pub(super) fn stl(mesh: &Mesh) -> io::Result<Vec<u8>> {
     Ok(file)
 }
 
-pub(super) fn three_mf(mesh: &Mesh) -> io::Result<Vec<u8>> {
+/// Like [`write_stl`], with an sRGB colour from 0 to 1 for each vertex.
+///
+/// # Errors
+/// If the encoder fails.
+pub fn write_3mf(vertices: &[Vec3], triangles: &[[u32; 3]], colours: &[Vec3]) -> io::Result<Vec<u8>> {
     let mut model = format!("{MODEL_START}\n").into_bytes();
-    for colour in mesh.vertex_colours()? {
+    for colour in colours {
         let [red, green, blue] = colour.to_array().map(|channel| (255.0 * channel + 0.5) as u8);
         writeln!(model, r##"<m:color color="#{red:02X}{green:02X}{blue:02X}"/>"##)?;
     }
     writeln!(model, "{OBJECT_START}")?;
-    for Vec3 { x, y, z } in on_bed(mesh) {
+    for Vec3 { x, y, z } in on_bed(vertices) {
         writeln!(model, r#"<vertex x="{x}" y="{y}" z="{z}"/>"#)?;
     }
     writeln!(model, "</vertices><triangles>")?;
-    for [a, b, c] in &mesh.surface.triangles {
+    for [a, b, c] in triangles {
         writeln!(model, r#"<triangle v1="{a}" v2="{b}" v3="{c}" pid="2" p1="{a}" p2="{b}" p3="{c}"/>"#)?;
     }
     writeln!(model, "{MODEL_END}")?;
@@ -57,13 +73,16 @@ pub(super) fn three_mf(mesh: &Mesh) -> io::Result<Vec<u8>> {
         ("_rels/.rels", RELATIONSHIPS.into()),
         ("3D/3dmodel.model", model),
     ];
-    compressed(files.map(|(name, content)| (name.to_owned(), content)))
+    write_zip(files.map(|(name, content)| (name.to_owned(), content)))
+}
+
+fn levelled(mesh: &Mesh) -> Vec<Vec3> {
+    standing(&base::levelled(&mesh.surface), mesh.size_mm())
 }
 
 /// The object's front faces -y, as in a slicer. 3MF wants no coordinate below 0.
-fn on_bed(mesh: &Mesh) -> Vec<Vec3> {
-    let vertices = standing(&base::levelled(&mesh.surface), mesh.size_mm());
-    let (low, high) = bounds(&vertices);
-    let turned = |Vec3 { x, y, z }| Vec3::new(x - low.x, high.z - z, y).max(Vec3::ZERO);
-    vertices.into_iter().map(turned).collect()
+fn on_bed(vertices: &[Vec3]) -> Vec<Vec3> {
+    let (low, high) = bounds(vertices);
+    let turned = |Vec3 { x, y, z }| Vec3::new(x - low.x, high.z - z, y - low.y).max(Vec3::ZERO);
+    vertices.iter().copied().map(turned).collect()
 }

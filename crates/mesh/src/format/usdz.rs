@@ -15,10 +15,21 @@ const ALIGNMENT: u16 = 64;
 const TEXTURE: &str = "colours.jpg";
 
 pub(super) fn encode(mesh: &Mesh) -> io::Result<Vec<u8>> {
+    write_usdz(layer(mesh), [(TEXTURE.to_owned(), mesh.jpeg.clone())])
+}
+
+/// Packs a USD layer with the textures that it names.
+///
+/// # Errors
+/// If the encoder fails.
+pub fn write_usdz(
+    layer: String,
+    textures: impl IntoIterator<Item = (String, Vec<u8>)>,
+) -> io::Result<Vec<u8>> {
     let options =
         SimpleFileOptions::default().compression_method(CompressionMethod::Stored).with_alignment(ALIGNMENT);
     let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
-    for (name, content) in [("object.usda", layer(mesh).into_bytes()), (TEXTURE, mesh.jpeg.clone())] {
+    for (name, content) in [("object.usda".to_owned(), layer.into_bytes())].into_iter().chain(textures) {
         archive.start_file(name, options)?;
         archive.write_all(&content)?;
     }

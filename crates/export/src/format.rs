@@ -1,0 +1,61 @@
+//! The file formats other than GLB.
+
+mod maps;
+mod names;
+pub(crate) mod obj;
+pub(crate) mod printing;
+mod usdz;
+
+use anyhow::bail;
+use sn17_domain::mesh_export::MESH_INCOMPLETE;
+use sn17_glb::Document;
+use sn17_splat::MeshFormat;
+use sn17_wire::v1::Warning;
+
+use crate::parts::Parts;
+use crate::placement::Placement;
+use crate::scene::Scene;
+use crate::{Export, Request};
+use maps::Maps;
+
+/// The name of the files in an OBJ's ZIP archive.
+const ZIP_STEM: &str = "object";
+
+/// Writes OBJ or USDZ.
+pub(crate) fn with_materials(
+    document: &Document<'_>,
+    scene: &Scene,
+    placement: Placement,
+    request: Request<'_>,
+) -> anyhow::Result<Export> {
+    let parts = Parts::of(document, scene, placement)?;
+    let maps_named = |stem: &str| Maps::new(document, request.options, stem);
+    let mut export = Export { triangles: parts.triangle_count(), ..Export::default() };
+    match (request.format, request.obj_name) {
+        (MeshFormat::Obj, None) => export.file = obj::with_vertex_colors(document, &parts)?,
+        (MeshFormat::Obj, Some(name)) => {
+            (export.file, export.companions) = obj::with_materials(&parts, maps_named(&obj::stem_of(name)))?;
+        }
+        (MeshFormat::ObjZip, _) => {
+            let (obj, companions) = obj::with_materials(&parts, maps_named(ZIP_STEM))?;
+            export.file =
+                sn17_mesh::write_zip([(format!("{ZIP_STEM}.obj"), obj)].into_iter().chain(companions))?;
+        }
+        (MeshFormat::Usdz, _) => export.file = usdz::write(&parts, maps_named("texture"))?,
+        (format, _) => bail!("the format {} is not supported", format.ending()),
+    }
+    export.warnings = losses(document, &parts);
+    Ok(export)
+}
+
+fn losses(document: &Document<'_>, parts: &Parts) -> Vec<Warning> {
+    let mut messages = Vec::new();
+    if !document.list("skins").is_empty() || !document.list("animations").is_empty() {
+        messages
+            .push("this format is exported without the source's rig and animations; use GLB to keep them");
+    }
+    if parts.materials.iter().any(|material| material.lacks_map) {
+        messages.push("a texture that has its own UV mapping is left out; use GLB to keep it");
+    }
+    messages.into_iter().map(|message| Warning::new(MESH_INCOMPLETE, message)).collect()
+}

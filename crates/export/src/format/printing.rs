@@ -1,0 +1,155 @@
+//! STL and 3MF. Slicers need a watertight solid, so the parts are welded first, and an open mesh is not exported.
+
+use glam::Vec3;
+use rustc_hash::FxHashMap;
+use sn17_glb::Document;
+use sn17_splat::MeshFormat;
+
+use crate::parts::{Parts, TRIANGLES_MAX};
+use crate::placement::Placement;
+use crate::reason::Reason;
+use crate::scene::{Bounds, Scene};
+use crate::{Export, Request};
+
+/// Vertices are welded on a grid with this many cells along the longest side. The two sides of a seam may differ by rounding.
+const WELD_CELLS: f64 = 1e6;
+/// A closed surface with less than this share of its bounding cube's volume is a double-sided sheet.
+const VOLUME_SHARE_MIN: f64 = 1e-7;
+
+/// Until it is scaled, a solid is centred, and its longest side is 1.
+struct Solid {
+    vertices: Vec<Vec3>,
+    triangles: Vec<[u32; 3]>,
+    /// For each vertex, the number of its part and its index in that part.
+    sources: Vec<(usize, usize)>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Weld {
+    /// For a surface that is split among several meshes.
+    AllParts,
+    /// For closed meshes that touch each other.
+    EachInstance,
+}
+
+pub(crate) const fn is_printed(format: MeshFormat) -> bool {
+    matches!(format, MeshFormat::Stl | MeshFormat::ThreeMf)
+}
+
+/// The inner error says why the mesh must be rebuilt instead.
+pub(crate) fn export(
+    document: &Document<'_>,
+    scene: &Scene,
+    bounds: Bounds,
+    request: Request<'_>,
+) -> anyhow::Result<Result<Export, Reason>> {
+    if scene.triangle_count(document)? > TRIANGLES_MAX {
+        return Ok(Err(Reason::TooLarge));
+    }
+    let scale = 1.0 / bounds.extent().max_element();
+    let parts = Parts::of(document, scene, Placement { scale, offset: -bounds.center() * scale })?;
+    let closed = |weld| Solid::welded(&parts, weld).into_closed();
+    let Some(mut solid) = closed(Weld::AllParts).or_else(|| closed(Weld::EachInstance)) else {
+        return Ok(Err(Reason::Open));
+    };
+    // The simplifier for textured meshes would pinch thin parts together, and slicers reject such edges.
+    if let Some(budget) = request.options.triangles.filter(|budget| solid.triangles.len() > *budget as usize)
+    {
+        let Some(simplified) = solid.simplified(budget as usize) else {
+            return Ok(Err(Reason::Budget(budget)));
+        };
+        solid = simplified;
+    }
+    solid.scale_to_millimetres(request)?;
+    let file = if request.format == MeshFormat::Stl {
+        sn17_mesh::write_stl(&solid.vertices, &solid.triangles)?
+    } else {
+        let colors = parts.vertex_colors(document)?;
+        let colors: Vec<Vec3> = solid.sources.iter().map(|(part, vertex)| colors[*part][*vertex]).collect();
+        sn17_mesh::write_3mf(&solid.vertices, &solid.triangles, &colors)?
+    };
+    Ok(Ok(Export { file, triangles: solid.triangles.len(), ..Export::default() }))
+}
+
+impl Solid {
+    fn welded(parts: &Parts, weld: Weld) -> Self {
+        let mut solid = Self { vertices: Vec::new(), triangles: Vec::new(), sources: Vec::new() };
+        let mut indices = FxHashMap::default();
+        for (number, part) in parts.parts.iter().enumerate() {
+            let group = if weld == Weld::EachInstance { part.instance } else { 0 };
+            let mut welded = Vec::with_capacity(part.positions.len());
+            for (vertex, position) in part.positions.iter().enumerate() {
+                let grid_point =
+                    (position.as_dvec3() * WELD_CELLS).round().to_array().map(|cells| cells as i32);
+                welded.push(*indices.entry((group, grid_point)).or_insert_with(|| {
+                    solid.vertices.push(*position);
+                    solid.sources.push((number, vertex));
+                    solid.vertices.len() as u32 - 1
+                }));
+            }
+            let triangles =
+                part.triangles.iter().map(|triangle| triangle.map(|vertex| welded[vertex as usize]));
+            solid.triangles.extend(triangles.filter(|[a, b, c]| a != b && b != c && c != a));
+        }
+        solid
+    }
+
+    fn simplified(mut self, budget: usize) -> Option<Self> {
+        let ancestors = sn17_mesh::simplify_solid(&mut self.vertices, &mut self.triangles, budget)?;
+        let mut solid = Self { vertices: Vec::new(), triangles: self.triangles, sources: Vec::new() };
+        let mut indices = FxHashMap::default();
+        for corner in solid.triangles.as_flattened_mut() {
+            let vertex = *corner as usize;
+            *corner = *indices.entry(vertex).or_insert_with(|| {
+                solid.vertices.push(self.vertices[vertex]);
+                solid.sources.push(self.sources[ancestors[vertex]]);
+                solid.vertices.len() as u32 - 1
+            });
+        }
+        solid.into_closed()
+    }
+
+    fn scale_to_millimetres(&mut self, request: Request<'_>) -> anyhow::Result<()> {
+        let bounds =
+            self.vertices.iter().map(|vertex| vertex.as_dvec3()).fold(Bounds::EMPTY, Bounds::including);
+        let scale = 1000.0 * Placement::of(bounds, request.format, request.options)?.scale;
+        for vertex in &mut self.vertices {
+            *vertex = (vertex.as_dvec3() * scale).as_vec3();
+        }
+        Ok(())
+    }
+
+    /// The solid with its triangles facing outwards, if it is watertight and has a volume.
+    fn into_closed(mut self) -> Option<Self> {
+        let volume = self.signed_volume();
+        if !self.is_watertight() || volume.abs() < VOLUME_SHARE_MIN {
+            return None;
+        }
+        if volume < 0.0 {
+            self.triangles.iter_mut().for_each(|triangle| triangle.swap(1, 2));
+        }
+        Some(self)
+    }
+
+    /// Whether exactly two triangles meet at every edge, and run along the edge in opposite directions.
+    fn is_watertight(&self) -> bool {
+        let mut forward = Vec::new();
+        let mut backward = Vec::new();
+        for &[a, b, c] in &self.triangles {
+            for (from, to) in [(a, b), (b, c), (c, a)] {
+                if from < to { forward.push((from, to)) } else { backward.push((to, from)) }
+            }
+        }
+        forward.sort_unstable();
+        backward.sort_unstable();
+        forward == backward && forward.windows(2).all(|pair| pair[0] != pair[1])
+    }
+
+    fn signed_volume(&self) -> f64 {
+        let tetrahedron = |triangle: &[u32; 3]| {
+            let [a, b, c] = triangle.map(|vertex| self.vertices[vertex as usize].as_dvec3());
+            a.dot(b.cross(c)) / 6.0
+        };
+        self.triangles.iter().map(tetrahedron).sum()
+    }
+}
