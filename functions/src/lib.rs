@@ -26,7 +26,7 @@ mod variables;
 
 use std::sync::Arc;
 
-use sn17_app::{App, Host, KeySecret};
+use sn17_app::{App, Exporter, Host, KeySecret};
 use sn17_aws::clients::Clients;
 use sn17_aws::native;
 use sn17_aws::settings::{Role, Settings};
@@ -84,6 +84,10 @@ impl Started {
     /// If the function's role runs no use cases.
     pub fn app_for_clients(&self, key_secret: Option<KeySecret>) -> anyhow::Result<App> {
         let app = native::app(&self.settings, &self.clients, &self.host, key_secret)?;
+        let app = app.with_exporter(Exporter {
+            export: sn17_export::stored::export,
+            preview: sn17_export::stored::preview,
+        });
         let app = app.with_meshes(sn17_mesh::stored::surface, sn17_mesh::stored::file, |work| {
             tokio::task::spawn_blocking(|| tokio::runtime::Handle::current().block_on(work));
         });

@@ -74,6 +74,7 @@ mod sdk;
 mod server;
 mod simulation;
 mod smoke;
+mod source_meshes;
 #[cfg(feature = "hosts")]
 mod spin_manifest;
 mod standings;

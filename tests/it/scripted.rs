@@ -55,4 +55,8 @@ impl Scorer for Script {
         let metrics = metrics_with_score(verdict.score, &job.rules);
         Finding::Measured { metrics, synthetic: true, models: ModelSet::Synthetic, likeness: None }.into()
     }
+
+    async fn check_source_mesh(&self, _glb: &[u8], _splat: &[u8]) -> Result<(), String> {
+        Ok(())
+    }
 }

@@ -2,6 +2,7 @@
 
 pub(crate) mod blobs;
 pub(crate) mod expiry;
+pub(crate) mod exports;
 pub(crate) mod input_images;
 pub(crate) mod meshes;
 pub(crate) mod names;

@@ -47,6 +47,7 @@ pub use competition::ranking::{MinerList, RankedMiner, Ranking, WorkFigures};
 pub use competition::standings::{RestoreMode, STANDINGS_PAGE_MAX, is_really_scored};
 pub use files::blobs::former_blob;
 pub use files::expiry::ExpiryClock;
+pub use files::exports::{ExportKind, ExportRequest, ExportResult, ExportedMesh, Exporter, NoExport};
 pub use files::meshes::{MeshRequest, NoMesh};
 pub use files::names::FileKind;
 pub use files::pictures::{Picture, Previews};
@@ -157,6 +158,7 @@ pub struct App {
     switches: Option<operations::switches::Cache>,
     outbox: clients::webhooks::Outbox,
     meshes: Option<files::meshes::Maker>,
+    exporter: Option<Exporter>,
     /// Average time to score a submission in this process, in milliseconds; 0 before the first one.
     pace_ms: AtomicU64,
     /// Average wait per submission ahead in the queue, in milliseconds, from requests that waited for a verdict.
@@ -199,6 +201,7 @@ impl App {
             worker_notes: None,
             switches: None,
             meshes: None,
+            exporter: None,
             pace_ms: AtomicU64::new(0),
             wait_pace_ms: AtomicU64::new(process::pace::PACE_UNKNOWN_MS),
         }

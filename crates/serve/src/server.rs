@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context as _;
-use sn17_app::{App, KeySecret, PolicyKind, Ports, PromptBook};
+use sn17_app::{App, Exporter, KeySecret, PolicyKind, Ports, PromptBook};
 use sn17_core::policy::FullPolicy;
 use sn17_core::state::ModelSet;
 use sn17_http::{AdminKey, Blocking, Fetch, HttpOptions, RosterSource, Routes};
@@ -331,6 +331,10 @@ async fn app(
     let prompts = PromptBook::new(prompts, images);
     let webhooks = if config.private_webhooks { WebhookSender::anywhere() } else { WebhookSender::new() };
     let app = App::new(ports, host::host(clock), policy, validator, secret, prompts);
+    let app = app.with_exporter(Exporter {
+        export: sn17_export::stored::export,
+        preview: sn17_export::stored::preview,
+    });
     let app = app.with_meshes(sn17_mesh::stored::surface, sn17_mesh::stored::file, |work| {
         tokio::task::spawn_blocking(|| tokio::runtime::Handle::current().block_on(work));
     });

@@ -10,22 +10,23 @@ use std::sync::Arc;
 
 use futures_channel::oneshot;
 use futures_util::future::BoxFuture;
+use futures_util::lock::OwnedMutexGuard;
 use parking_lot::Mutex;
-use sn17_core::TaskId;
 use sn17_core::fairness::may_take;
 use sn17_core::ledger::LoadSpec;
 use sn17_core::state::{Key, KeyHash, Task, TaskResult};
+use sn17_core::{TaskId, UnixMs};
 use sn17_splat::{Limits, MeshFormat, MeshOptions};
 
-use crate::App;
 use crate::files::blobs::{blob_if_any, put, whole};
 use crate::files::meshes::variants::count_variant;
 use crate::files::results::withholds_files;
 use crate::ports::{BlobKey, BlobRead, PortError, PortErrorKind, PortResult};
+use crate::{App, Ports};
 
 pub use variants::MeshRequest;
 
-/// Meshes that a process makes or has waiting. It makes one at a time, in some 300 MB.
+/// Meshes that a process makes or has waiting. It makes one at a time, which bounds the memory.
 const WANTED_MAX: usize = 8;
 /// A surface of 200,000 triangles has about 10 MB.
 const SURFACE_BYTES_MAX: u64 = 64 << 20;
@@ -60,7 +61,7 @@ impl NoMesh {
             }
             Self::Deleted => "the task has been deleted",
             Self::TooManyVariants => {
-                "too many variants of this mesh have been made: leave out `triangles`, `size` and `origin`, or fetch splat.spz and run `sn17 spz mesh`"
+                "too many variants of this mesh have been made: leave out the options, or download original.glb or splat.spz and run `sn17 spz mesh`"
             }
             Self::Busy => "too many meshes are being made",
             Self::NoSurface => {
@@ -88,11 +89,11 @@ impl std::fmt::Debug for Maker {
 }
 
 /// One request that waits for a mesh.
-struct Waiting<'a>(&'a Maker, &'a BlobKey);
+pub(crate) struct Waiting<'a>(&'a Maker, &'a BlobKey);
 
 impl Maker {
     /// None if there is no place, or if one API key's meshes would leave too few for others.
-    fn enter<'a>(&'a self, key: &'a BlobKey, owner: KeyHash) -> Option<Waiting<'a>> {
+    pub(crate) fn enter<'a>(&'a self, key: &'a BlobKey, owner: KeyHash) -> Option<Waiting<'a>> {
         let mut wanted = self.wanted.lock();
         let (own, free) = (wanted.values().filter(|(of, _)| *of == owner).count(), WANTED_MAX - wanted.len());
         if !wanted.contains_key(key) && (free == 0 || !may_take(own, 1, free)) {
@@ -100,6 +101,25 @@ impl Maker {
         }
         wanted.entry(key.clone()).or_insert((owner, 0)).1 += 1;
         Some(Waiting(self, key))
+    }
+
+    pub(crate) async fn take_turn(&self) -> OwnedMutexGuard<()> {
+        Arc::clone(&self.turn).lock_owned().await
+    }
+
+    /// Runs `work` on the maker's thread. The work keeps the turn, because it goes on if the client disconnects.
+    pub(crate) async fn run<T: Send + 'static>(
+        &self,
+        turn: OwnedMutexGuard<()>,
+        work: impl Future<Output = PortResult<T>> + Send + 'static,
+    ) -> PortResult<T> {
+        let (sender, receiver) = oneshot::channel();
+        (self.spawn)(Box::pin(async move {
+            let outcome = work.await;
+            drop(turn);
+            drop(sender.send(outcome));
+        }));
+        receiver.await.map_err(|_| failed("its thread has panicked"))?
     }
 }
 
@@ -172,7 +192,7 @@ pub(crate) async fn make_mesh(
     let key = request.file_key(id, result.hotkey);
     let Some(maker) = &app.meshes else { return Ok(Err(NoMesh::NotMadeHere)) };
     let Some(_waiting) = maker.enter(&key, owner) else { return Ok(Err(NoMesh::Busy)) };
-    let turn = Arc::clone(&maker.turn).lock_owned().await;
+    let turn = maker.take_turn().await;
     if blob_if_any(app, &key).await?.is_some() {
         return Ok(Ok(()));
     }
@@ -194,9 +214,7 @@ pub(crate) async fn make_mesh(
     let limits = app.splat_limits();
     let now = app.now();
     let key = key.clone();
-    // The work keeps the turn and stores its result, because it goes on if the client disconnects.
     let work = async move {
-        let _turn = turn;
         let blobs = &*ports.blobs;
         let mut surface = source;
         if !is_surface {
@@ -206,16 +224,25 @@ pub(crate) async fn make_mesh(
         let file =
             if surface.is_empty() { Vec::new() } else { encode(&surface, request.format, request.options)? };
         put(blobs, &key, file.into()).await?;
-        if ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?.task(id).is_none() {
-            blobs.delete(&key).await?;
-            blobs.delete(&surface_key).await?;
-            return Ok(Err(NoMesh::Deleted));
-        }
-        Ok(Ok(()))
+        delete_if_task_is_gone(&ports, id, now, &[key, surface_key]).await
     };
-    let (sender, receiver) = oneshot::channel();
-    (maker.spawn)(Box::pin(async move { drop(sender.send(work.await)) }));
-    receiver.await.map_err(|_| failed("its thread has panicked"))?
+    maker.run(turn, work).await
+}
+
+/// A task may be deleted while its mesh is being made, and then nothing else would delete the new blobs.
+pub(crate) async fn delete_if_task_is_gone(
+    ports: &Ports,
+    id: TaskId,
+    now: UnixMs,
+    blobs: &[BlobKey],
+) -> PortResult<Result<(), NoMesh>> {
+    if ports.ledger.read(now, LoadSpec::keys([Key::Task(id)])).await?.task(id).is_some() {
+        return Ok(Ok(()));
+    }
+    for blob in blobs {
+        ports.blobs.delete(blob).await?;
+    }
+    Ok(Err(NoMesh::Deleted))
 }
 
 #[cfg(test)]

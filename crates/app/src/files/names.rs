@@ -11,12 +11,14 @@ pub enum FileKind {
     /// Its splats in a format.
     Splat(Export),
     Mesh(MeshFormat),
-    /// Its generator's own mesh.
-    SourceMesh,
+    /// Its source mesh, as stored or exported.
+    SourceMesh(MeshFormat),
+    /// A light copy of its source mesh.
+    Preview,
 }
 
 impl FileKind {
-    const ALL: [(&str, Self); 18] = [
+    const ALL: [(&str, Self); 24] = [
         ("splat.v2.spz", Self::Splat(Export::SpzV2)),
         ("splat.v4.spz", Self::Splat(Export::SpzV4)),
         ("splat.glb", Self::Splat(Export::Glb)),
@@ -31,7 +33,13 @@ impl FileKind {
         ("mesh.3mf", Self::Mesh(MeshFormat::ThreeMf)),
         ("mesh.usdz", Self::Mesh(MeshFormat::Usdz)),
         ("mesh.zip", Self::Mesh(MeshFormat::ObjZip)),
-        ("original.glb", Self::SourceMesh),
+        ("original.glb", Self::SourceMesh(MeshFormat::Glb)),
+        ("original.obj", Self::SourceMesh(MeshFormat::Obj)),
+        ("original.stl", Self::SourceMesh(MeshFormat::Stl)),
+        ("original.3mf", Self::SourceMesh(MeshFormat::ThreeMf)),
+        ("original.usdz", Self::SourceMesh(MeshFormat::Usdz)),
+        ("original.zip", Self::SourceMesh(MeshFormat::ObjZip)),
+        ("preview.glb", Self::Preview),
         ("front.png", Self::Picture(Picture::Front)),
         ("grid.png", Self::Picture(Picture::Grid)),
         ("turntable.webp", Self::Picture(Picture::Turntable)),

@@ -1,4 +1,4 @@
-//! Limits the meshes that are rebuilt from a task's results with custom options.
+//! Limits the meshes that are rebuilt or exported from a task's results with custom options.
 
 use std::collections::BTreeSet;
 
@@ -16,6 +16,7 @@ const NOTED_SECS: u64 = 4 * 24 * 3600;
 pub struct MeshVariants {
     /// Indexed like [`FILES_MAX`].
     files: [BTreeSet<String>; 2],
+    /// The blobs that do not count towards a limit, but must be deleted with the task.
     surfaces: BTreeSet<String>,
     pub(crate) until: Option<UnixMs>,
 }
@@ -28,6 +29,14 @@ impl MeshVariants {
         self.files[audience].insert(file);
         self.surfaces.insert(surface);
         (self.files[audience].len() <= FILES_MAX[audience]).then_some(self)
+    }
+
+    /// Adds the blobs of an export that has no custom options.
+    #[must_use]
+    pub fn with_uncounted(mut self, blobs: [String; 2], now: UnixMs) -> Self {
+        self.until = Some(now.plus_secs(NOTED_SECS));
+        self.surfaces.extend(blobs);
+        self
     }
 
     pub fn into_blobs(self) -> impl Iterator<Item = String> {

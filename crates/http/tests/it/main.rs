@@ -10,6 +10,7 @@ mod collector;
 mod conversions;
 mod deliveries;
 mod ended;
+mod exports;
 mod faults;
 mod floods;
 mod gallery;

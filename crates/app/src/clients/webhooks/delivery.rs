@@ -3,13 +3,15 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use sn17_core::TaskId;
-use sn17_core::state::{Delivery, Task};
-use sn17_splat::Export;
+use sn17_core::state::{Delivery, Task, TaskResult};
+use sn17_domain::mesh_export::ExportOptions;
+use sn17_splat::{Export, MeshFormat};
 
 use super::{WebhookOutcome, Webhooks};
 use crate::files::blobs::{blob_if_any, whole};
+use crate::files::exports::{ExportKind, ExportRequest, MeshExport, NoExport};
 use crate::files::meshes::{MeshRequest, NoMesh, make_mesh};
-use crate::ports::{BlobKey, PortErrorKind, PortResult};
+use crate::ports::{BlobKey, BlobRead, PortErrorKind, PortResult};
 use crate::{App, FileKind};
 
 /// Memory for all deliveries of a process: enough to convert two million splats, within a function of 512 MB.
@@ -50,16 +52,16 @@ pub(super) async fn deliver(
             let opened = blob_if_any(app, &BlobKey(best.blob.clone())).await;
             (opened, (format != Export::Network).then_some(format))
         }
-        Some((best, FileKind::SourceMesh)) => {
-            if app
-                .source_meshes(id, task)
-                .await?
-                .get(&best.hotkey)
-                .is_some_and(|source_mesh| !source_mesh.is_ready)
-            {
-                return Ok(None);
+        Some((best, kind @ (FileKind::SourceMesh(_) | FileKind::Preview))) => {
+            match open_source_mesh(app, id, task, best, kind).await? {
+                Ok(Some(blob)) => (Ok(Some(blob)), None),
+                Ok(None) => return Ok(None),
+                Err(NoExport::NoSource) => (Ok(None), None),
+                Err(NoExport::Failed(reason)) => {
+                    return failed(&format!("the source mesh cannot be exported: {reason}"));
+                }
+                Err(NoExport::Unavailable(reason)) => return failed(reason.words()),
             }
-            (Ok(app.result_source_mesh(id, task, best).await?.map(|(_, blob)| blob)), None)
         }
         Some((best, FileKind::Mesh(format))) => {
             let request = MeshRequest::default_as(format);
@@ -104,4 +106,35 @@ pub(super) async fn deliver(
         None => Ok(file),
     };
     Ok(Some(sender.upload(&delivery.url, Box::new(make)).await))
+}
+
+/// Opens the stored source mesh, or an export with default options. Returns `None` if the delivery has to wait.
+async fn open_source_mesh(
+    app: &App,
+    id: TaskId,
+    task: &Task,
+    result: &TaskResult,
+    file: FileKind,
+) -> PortResult<Result<Option<BlobRead>, NoExport>> {
+    if app.source_meshes(id, task).await?.get(&result.hotkey).is_some_and(|offer| !offer.is_ready) {
+        return Ok(Ok(None));
+    }
+    if file == FileKind::SourceMesh(MeshFormat::Glb) {
+        let source = app.result_source_mesh(id, task, result).await?;
+        return Ok(source.map(|(_, blob)| Some(blob)).ok_or(NoExport::NoSource));
+    }
+    let kind = if let FileKind::SourceMesh(format) = file {
+        ExportKind::File(format, ExportOptions::default())
+    } else {
+        ExportKind::Preview
+    };
+    let export = MeshExport { id, task, result, request: ExportRequest { kind, is_public: false } };
+    if let Some(cached) = export.cached(app).await? {
+        return Ok(cached.map(|mesh| Some(mesh.blob)));
+    }
+    // As for a rebuilt mesh, the upload is left to the next message.
+    Ok(match export.make(app).await? {
+        Ok(()) | Err(NoExport::Unavailable(NoMesh::Busy)) => Ok(None),
+        Err(reason) => Err(reason),
+    })
 }

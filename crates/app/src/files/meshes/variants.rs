@@ -18,7 +18,7 @@ pub struct MeshRequest {
     pub is_public: bool,
 }
 
-fn key(task: TaskId, hotkey: Hotkey, rest: &str) -> BlobKey {
+pub(crate) fn mesh_key(task: TaskId, hotkey: Hotkey, rest: &str) -> BlobKey {
     BlobKey(format!("previews/meshes/{task}.{}.{rest}", ss58::encode(&hotkey)))
 }
 
@@ -32,13 +32,13 @@ impl MeshRequest {
         let MeshOptions { triangles, size_mm, on_base, .. } = self.options;
         let extension = self.format.ending();
         if self.options == MeshOptions::DEFAULT {
-            return key(task, hotkey, extension);
+            return mesh_key(task, hotkey, extension);
         }
-        key(task, hotkey, &format!("{triangles}-{}-{on_base}.{extension}", size_mm.unwrap_or(0.0)))
+        mesh_key(task, hotkey, &format!("{triangles}-{}-{on_base}.{extension}", size_mm.unwrap_or(0.0)))
     }
 
     pub(super) fn surface_key(self, task: TaskId, hotkey: Hotkey) -> BlobKey {
-        key(task, hotkey, &format!("{}.surface", self.options.triangles))
+        mesh_key(task, hotkey, &format!("{}.surface", self.options.triangles))
     }
 }
 

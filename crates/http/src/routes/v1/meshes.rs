@@ -1,79 +1,34 @@
-//! The meshes of a result: its generator's own, and ours, which is made first if need be or left to the host that makes it.
+//! The meshes of a result: the source mesh, its exports, and the mesh that is rebuilt from splats. A host that cannot make a file
+//! redirects to the host that can.
 
 use axum::body::Body;
 use axum::http::request::Parts;
-use axum::http::{Method, StatusCode};
+use axum::http::{HeaderName, Method, StatusCode};
 use axum::response::Response;
-use sn17_app::{MeshRequest, NoMesh};
+use sn17_app::ports::{BlobKey, BlobRead};
+use sn17_app::{ExportKind, ExportRequest, ExportedMesh, MeshRequest, NoExport, NoMesh};
 use sn17_core::TaskId;
 use sn17_core::state::{Task, TaskResult};
+use sn17_domain::mesh_export::{MESH_REBUILT, Scale};
 use sn17_splat::{MeshFormat, MeshOptions};
-use sn17_wire::v1::WrongField;
+use sn17_wire::v1::Warning;
 
+use super::mesh_query::{export_options, has_export_options, rebuild_options};
 use super::results::FileOf;
 use crate::conversion::Content;
 use crate::file::About;
 use crate::refusal::Refusal;
-use crate::reply::{parameter, parameter_names};
+use crate::reply::parameter;
 use crate::routes::client::{SYNTHETIC, YES};
 use crate::store_link::{NOT_KEPT, header, redirect};
 use crate::{Holder, Server};
 
 /// About the time that a usual mesh takes, twice.
 const RETRY_SECS: u64 = 4;
-const CHOICES: [&str; 3] = ["triangles", "size", "origin"];
-/// What other services call them.
-const SYNONYMS: [[&str; 2]; 8] = [
-    ["faces", "triangles"],
-    ["face_count", "triangles"],
-    ["polycount", "triangles"],
-    ["polygons", "triangles"],
-    ["triangle", "triangles"],
-    ["tris", "triangles"],
-    ["scale", "size"],
-    ["size_mm", "size"],
-];
-
-fn chosen_options(parts: &Parts) -> Result<MeshOptions, Refusal> {
-    let wrong = |name: &str, rule: String| Refusal::field(WrongField::new(name, rule));
-    for name in parameter_names(parts) {
-        if let Some([_, meant]) = SYNONYMS.iter().find(|[synonym, _]| *synonym == name) {
-            return Err(wrong(&name, format!("there is no such parameter: did you mean `{meant}`?")));
-        }
-    }
-    let [triangles, size, origin] =
-        CHOICES.map(|name| parameter(parts, name).filter(|text| !text.is_empty()));
-    let (mut options, counts, sizes) = (MeshOptions::DEFAULT, MeshOptions::TRIANGLES, MeshOptions::SIZES_MM);
-    if let Some(text) = triangles {
-        let rule = || {
-            wrong(
-                "triangles",
-                format!("triangles must be a whole number from {} to {}", counts.start(), counts.end()),
-            )
-        };
-        options.triangles = text.parse().ok().filter(|count| counts.contains(count)).ok_or_else(rule)?;
-    }
-    if let Some(text) = size {
-        let rule = || {
-            wrong(
-                "size",
-                format!("size is the longest side in millimetres, from {} to {}", sizes.start(), sizes.end()),
-            )
-        };
-        options.size_mm = Some(
-            text.trim_end_matches("mm").parse().ok().filter(|size| sizes.contains(size)).ok_or_else(rule)?,
-        );
-    }
-    options.on_base = match origin.as_deref() {
-        None => false,
-        Some("base") => true,
-        Some(_) => return Err(wrong("origin", "origin must be `base`, or left out".to_owned())),
-    };
-    Ok(options)
-}
+const WARNING: HeaderName = HeaderName::from_static("x-sn17-warning");
 
 impl Server {
-    /// For the task's client: the generator's own mesh, or else ours.
+    /// The GLB for an engine's plug-in: the source mesh with textures that engines open, or else the rebuilt mesh.
     pub(in crate::routes) async fn best_glb(
         &self,
         parts: &Parts,
@@ -82,8 +37,16 @@ impl Server {
         result: &TaskResult,
     ) -> Result<Response, Refusal> {
         let of = FileOf { id, task, result, name: "result", holder: Holder::Key(task.owner) };
-        let mut response = match self.result_source_mesh(parts, of).await? {
-            Some(original) => original,
+        let kind = ExportKind::File(MeshFormat::Glb, export_options(parts)?);
+        let from_source = match self.app.result_export(id, task, result, request_of(of, kind)).await? {
+            Ok(mesh) => Some(self.send_export(parts, of, kind, mesh).await?),
+            Err(NoExport::NoSource) => None,
+            // Plug-ins neither retry nor follow a redirect with their key, and most source meshes need no conversion.
+            Err(_) if !has_export_options(parts) => self.stored_source_mesh(parts, of).await?,
+            Err(reason) => Some(self.explain_missing_export(parts, reason)?),
+        };
+        let mut response = match from_source {
+            Some(response) => response,
             None => self.result_mesh(parts, of, MeshFormat::Glb).await?,
         };
         response.headers_mut().extend(result.synthetic.then_some((SYNTHETIC, YES)));
@@ -96,27 +59,124 @@ impl Server {
         of: FileOf<'_>,
         format: MeshFormat,
     ) -> Result<Response, Refusal> {
-        let request = MeshRequest {
-            format,
-            options: chosen_options(parts)?,
-            is_public: !matches!(of.holder, Holder::Key(_)),
+        let request = MeshRequest { format, options: rebuild_options(parts)?, is_public: is_public(of) };
+        let mesh = match self.app.result_mesh(of.id, of.task, of.result, request).await? {
+            Ok(mesh) => mesh,
+            Err(reason) => return self.explain_missing_mesh(parts, reason),
         };
-        let reason = match self.app.result_mesh(of.id, of.task, of.result, request).await? {
-            Ok(mesh) => {
-                // A later version may make it again, and differently.
-                let tag =
-                    of.tag(&request.file_key(of.id, of.result.hotkey).0, &format!("mesh {}", mesh.bytes));
-                let MeshOptions { triangles, size_mm, .. } = request.options;
-                let count = (triangles != MeshOptions::DEFAULT.triangles).then(|| format!("-{triangles}"));
-                let choices: String =
-                    count.into_iter().chain(size_mm.map(|size| format!("-{size}mm"))).collect();
-                // `splat.glb` is saved under the plain name.
-                let filename = Some(format!("{}-mesh{choices}.{}", of.name, format.ending()));
-                let about = About { media_type: format.media_type(), tag, filename };
-                return self.send_file(parts, Content::Blob(mesh), about, of.holder);
+        // A later version may make it again, and differently.
+        let tag = of.tag(&request.file_key(of.id, of.result.hotkey).0, &format!("mesh {}", mesh.bytes));
+        let MeshOptions { triangles, size_mm, .. } = request.options;
+        let count = (triangles != MeshOptions::DEFAULT.triangles).then_some(triangles);
+        // `splat.glb` is saved under the plain name.
+        let suffix = name_suffix(count, size_mm.map(Scale::LongestSide));
+        let filename = Some(format!("{}-mesh{suffix}.{}", of.name, format.ending()));
+        let about = About { media_type: format.media_type(), tag, filename };
+        self.send_file(parts, Content::Blob(mesh), about, of.holder)
+    }
+
+    /// `original.*`.
+    pub(super) async fn result_source_mesh(
+        &self,
+        parts: &Parts,
+        of: FileOf<'_>,
+        format: MeshFormat,
+    ) -> Result<Response, Refusal> {
+        let options = export_options(parts)?;
+        if format == MeshFormat::Glb && !has_export_options(parts) {
+            return self.stored_source_mesh(parts, of).await?.ok_or_else(no_source_mesh);
+        }
+        self.result_export(parts, of, ExportKind::File(format, options)).await
+    }
+
+    pub(super) async fn result_export(
+        &self,
+        parts: &Parts,
+        of: FileOf<'_>,
+        kind: ExportKind,
+    ) -> Result<Response, Refusal> {
+        match self.app.result_export(of.id, of.task, of.result, request_of(of, kind)).await? {
+            Ok(mesh) => self.send_export(parts, of, kind, mesh).await,
+            Err(reason) => self.explain_missing_export(parts, reason),
+        }
+    }
+
+    async fn stored_source_mesh(&self, parts: &Parts, of: FileOf<'_>) -> Result<Option<Response>, Refusal> {
+        let Some((key, blob)) = self.app.result_source_mesh(of.id, of.task, of.result).await? else {
+            return Ok(None);
+        };
+        let about = About {
+            media_type: MeshFormat::Glb.media_type(),
+            tag: of.tag("original.glb", ""),
+            filename: Some(format!("{}-original.glb", of.name)),
+        };
+        self.send_or_link(parts, of, &key, blob, about).await.map(Some)
+    }
+
+    async fn send_export(
+        &self,
+        parts: &Parts,
+        of: FileOf<'_>,
+        kind: ExportKind,
+        ExportedMesh { key, blob, warnings }: ExportedMesh,
+    ) -> Result<Response, Refusal> {
+        let is_rebuilt = warnings.iter().any(|warning| warning.code == MESH_REBUILT);
+        let label = match kind {
+            ExportKind::Preview => "preview".to_owned(),
+            ExportKind::File(_, options) => {
+                let origin = if is_rebuilt { "rebuilt" } else { "original" };
+                format!("{origin}{}", name_suffix(options.triangles, options.scale))
             }
-            Err(reason) => reason,
         };
+        let about = About {
+            media_type: kind.format().media_type(),
+            tag: of.tag(&key.0, &format!("export {}", blob.bytes)),
+            filename: Some(format!("{}-{label}.{}", of.name, kind.format().ending())),
+        };
+        let mut response = self.send_or_link(parts, of, &key, blob, about).await?;
+        for Warning { code, message, .. } in warnings {
+            response.headers_mut().append(WARNING, header(format!("{code}: {message}"))?);
+        }
+        Ok(response)
+    }
+
+    async fn send_or_link(
+        &self,
+        parts: &Parts,
+        of: FileOf<'_>,
+        key: &BlobKey,
+        blob: BlobRead,
+        about: About,
+    ) -> Result<Response, Refusal> {
+        // A link would outlive a public page that is withdrawn. Still, a link is better than a response that the platform cuts off.
+        let prefers_link = !is_public(of) && parameter(parts, "direct").is_none_or(|direct| direct != "1");
+        let needs_link = self.options.answer_bytes_max.is_some_and(|bytes_max| blob.bytes > bytes_max);
+        let is_linked = prefers_link || needs_link;
+        if is_linked
+            && parts.method == Method::GET
+            && let Some(link) =
+                self.link(key, blob.bytes, about.filename.as_deref().unwrap_or_default()).await?
+        {
+            return Ok(redirect(StatusCode::FOUND, link, NOT_KEPT));
+        }
+        self.send_file(parts, Content::Blob(blob), about, of.holder)
+    }
+
+    fn explain_missing_export(&self, parts: &Parts, reason: NoExport) -> Result<Response, Refusal> {
+        match reason {
+            NoExport::NoSource => Err(no_source_mesh()),
+            NoExport::Unavailable(reason) => self.explain_missing_mesh(parts, reason),
+            NoExport::Failed(cause) => {
+                let message = format!(
+                    "the source mesh cannot be exported: {cause}. original.glb without options is the stored file, and mesh.glb is rebuilt from splats"
+                );
+                Err(Refusal::new(StatusCode::UNPROCESSABLE_ENTITY, "export_failed", message))
+            }
+        }
+    }
+
+    /// An error, or a redirect to the host that makes meshes.
+    fn explain_missing_mesh(&self, parts: &Parts, reason: NoMesh) -> Result<Response, Refusal> {
         let words = reason.words();
         Err(match reason {
             NoMesh::NotMadeHere => return self.to_mesh_host(parts),
@@ -126,33 +186,6 @@ impl Server {
             NoMesh::Deleted => Refusal::not_found("unknown_task", words),
             NoMesh::NoSurface => Refusal::not_found("no_surface", words),
         })
-    }
-
-    /// None if the result has none, or if the query has choices, which only our mesh can meet.
-    pub(in crate::routes) async fn result_source_mesh(
-        &self,
-        parts: &Parts,
-        of: FileOf<'_>,
-    ) -> Result<Option<Response>, Refusal> {
-        if chosen_options(parts)? != MeshOptions::DEFAULT {
-            return Ok(None);
-        }
-        let Some((key, blob)) = self.app.result_source_mesh(of.id, of.task, of.result).await? else {
-            return Ok(None);
-        };
-        let filename = format!("{}-original.glb", of.name);
-        let may_link = matches!(of.holder, Holder::Key(_))
-            && parts.method == Method::GET
-            && parameter(parts, "direct").is_none_or(|direct| direct != "1");
-        if may_link && let Some(link) = self.link(&key, blob.bytes, &filename).await? {
-            return Ok(Some(redirect(StatusCode::FOUND, link, NOT_KEPT)));
-        }
-        let about = About {
-            media_type: MeshFormat::Glb.media_type(),
-            tag: of.tag("original.glb", ""),
-            filename: Some(filename),
-        };
-        self.send_file(parts, Content::Blob(blob), about, of.holder).map(Some)
     }
 
     pub(in crate::routes) fn to_mesh_host(&self, parts: &Parts) -> Result<Response, Refusal> {
@@ -166,4 +199,26 @@ impl Server {
         let body = Body::from(format!("This mesh is made at {link}. Send the same request there.\n"));
         Ok(redirect(StatusCode::TEMPORARY_REDIRECT, header(link)?, NOT_KEPT).map(|_| body))
     }
+}
+
+const fn is_public(of: FileOf<'_>) -> bool {
+    !matches!(of.holder, Holder::Key(_))
+}
+
+const fn request_of(of: FileOf<'_>, kind: ExportKind) -> ExportRequest {
+    ExportRequest { kind, is_public: is_public(of) }
+}
+
+fn no_source_mesh() -> Refusal {
+    let message = "this result has no source mesh, or the mesh has not arrived yet; mesh.glb is rebuilt from its splats";
+    Refusal::not_found("no_original", message)
+}
+
+/// Such as `-2000-60mm`.
+fn name_suffix(triangles: Option<u32>, scale: Option<Scale>) -> String {
+    let scale = scale.map(|scale| match scale {
+        Scale::LongestSide(millimetres) => format!("-{millimetres}mm"),
+        Scale::Height(millimetres) => format!("-{millimetres}mm-high"),
+    });
+    triangles.map(|count| format!("-{count}")).into_iter().chain(scale).collect()
 }

@@ -18,6 +18,7 @@ mod later_members;
 mod list;
 mod login;
 mod manage;
+mod mesh_query;
 mod meshes;
 mod miners;
 mod openapi;

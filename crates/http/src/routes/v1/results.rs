@@ -8,11 +8,12 @@ use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use sn17_app::ports::BlobKey;
-use sn17_app::{Caller, FileKind, Picture};
+use sn17_app::{Caller, ExportKind, FileKind, Picture};
 use sn17_core::TaskId;
 use sn17_core::state::{Task, TaskResult};
-use sn17_splat::{Export, Unpacker, is_unpacked_by_browsers};
+use sn17_splat::{Export, MeshFormat, Unpacker, is_unpacked_by_browsers};
 
+use super::mesh_query::has_export_options;
 use super::{read_id, unknown_task};
 use crate::access::Known;
 use crate::body::peek;
@@ -66,15 +67,19 @@ pub(super) async fn image(
 /// Fetch a picture, a splat or a mesh of a result
 ///
 /// The addresses are in the task. Results are numbered as they came. Splats and meshes can be fetched once the task has ended, or at once from a network on demand;
-/// the first request for a mesh takes a few seconds. With `direct=1` the file comes from here also where the network would send the client on to its file store.
+/// the first request for a mesh takes a few seconds. `original.*` is exported from the source mesh, and `mesh.*` is rebuilt from the splats. An export that had to be rebuilt, or lacks something, has the header `x-sn17-warning`. With `direct=1` the file comes from here also where the network would send the client on to its file store.
 #[cfg_attr(feature = "openapi", utoipa::path(
     get, path = super::paths::FILE, tag = "files", operation_id = "file",
     params(
         ("number" = u64, Path, description = "The result's number", example = 1),
-        ("file" = String, Path, description = "`front.png`, `grid.png`, `turntable.webp`, `splat.v2.spz`, `splat.v4.spz`, `splat.glb`, `splat.sog`, `splat.spz`, `splat.ply`, `splat.splat`, `unpacked.spz`, `mesh.glb`, `mesh.obj`, `mesh.stl`, `mesh.3mf`, `mesh.usdz`, `mesh.zip` or `original.glb`", example = "splat.spz"),
-        ("triangles" = Option<u32>, Query, description = "For `mesh.*`: the most triangles, 50,000 by default", minimum = 100, maximum = 200_000),
-        ("size" = Option<f32>, Query, description = "For `mesh.*`: the longest side in millimetres", minimum = 1, maximum = 1_000_000),
-        ("origin" = Option<String>, Query, description = "For `mesh.*`: `base` puts the origin under the object", pattern = "^base$"),
+        ("file" = String, Path, description = "`front.png`, `grid.png`, `turntable.webp`, `splat.v2.spz`, `splat.v4.spz`, `splat.glb`, `splat.sog`, `splat.spz`, `splat.ply`, `splat.splat`, `unpacked.spz`, `mesh.glb`, `mesh.obj`, `mesh.stl`, `mesh.3mf`, `mesh.usdz`, `mesh.zip`, `original.glb`, `original.obj`, `original.stl`, `original.3mf`, `original.usdz`, `original.zip` or `preview.glb`", example = "splat.spz"),
+        ("triangles" = Option<u32>, Query, description = "The maximum number of triangles. For `mesh.*`, 50,000 by default and at most 200,000", minimum = 100, maximum = 10_000_000),
+        ("size" = Option<f32>, Query, description = "For `mesh.*` and `original.*`: the longest side in millimetres", minimum = 1, maximum = 1_000_000),
+        ("height" = Option<f32>, Query, description = "For `original.*`, instead of `size`: the height in millimetres", minimum = 1, maximum = 1_000_000),
+        ("origin" = Option<String>, Query, description = "`base` puts the origin under the object. `center` and `source` are for `original.*` only", pattern = "^(base|center|source)$"),
+        ("texture_size" = Option<u32>, Query, description = "For `original.*`: the maximum side of a texture in pixels", minimum = 16, maximum = 8192),
+        ("texture_format" = Option<String>, Query, description = "For `original.*`: `auto` converts every texture that is neither PNG nor JPEG to PNG", pattern = "^(auto|png|jpeg)$"),
+        ("rebuild" = Option<String>, Query, description = "For `original.*`: `1` rebuilds a closed mesh from the splats, at the source mesh's scale", pattern = "^[01]$"),
         ("direct" = Option<String>, Query, description = "`1` for no redirect"),
         ("range" = Option<String>, Header, description = "A part of the file", example = "bytes=0-99"),
     ),
@@ -134,8 +139,8 @@ pub(super) async fn refused(
     let refused =
         refused.ok_or_else(|| Refusal::not_found("no_result", "the task has no such refused result"))?;
     // Only the scoring process opens a file that has not passed its checks.
-    let is_sent_as_it_is =
-        matches!(FileKind::named(&file), Ok(FileKind::Splat(Export::Network) | FileKind::SourceMesh));
+    let is_sent_as_it_is = FileKind::named(&file)
+        .is_ok_and(|kind| kind == FileKind::Splat(Export::Network) || is_stored_source_mesh(kind, &parts));
     if refused.verdict.is_none() && !is_sent_as_it_is {
         return Err(Refusal::not_found(
             "no_result",
@@ -148,6 +153,10 @@ pub(super) async fn refused(
     let mut response = server.result_file(&parts, of, &file).await?;
     response.headers_mut().insert("x-sn17-refused", HeaderValue::from_static("true"));
     Ok(response)
+}
+
+fn is_stored_source_mesh(kind: FileKind, parts: &Parts) -> bool {
+    kind == FileKind::SourceMesh(MeshFormat::Glb) && !has_export_options(parts)
 }
 
 /// The result that a file is asked for of.
@@ -181,17 +190,18 @@ impl Server {
             file,
             if kind == FileKind::Splat(Export::Unpacked) && self.sends_zstd(parts) { "zstd" } else { "" },
         );
-        if let Some(answer) = unchanged(parts, &tag).filter(|_| !matches!(kind, FileKind::Mesh(_))) {
+        // The tag of a mesh that is made on request depends on its options.
+        let has_fixed_tag =
+            matches!(kind, FileKind::Picture(_) | FileKind::Splat(_)) || is_stored_source_mesh(kind, parts);
+        if let Some(answer) = unchanged(parts, &tag).filter(|_| has_fixed_tag) {
             return Ok(answer);
         }
         let mut response = match kind {
             FileKind::Picture(picture) => self.result_picture(parts, of, picture, tag).await?,
             FileKind::Splat(format) => self.result_splat(parts, of, format, tag).await?,
             FileKind::Mesh(format) => self.result_mesh(parts, of, format).await?,
-            FileKind::SourceMesh => self.result_source_mesh(parts, of).await?.ok_or_else(|| {
-                let message = "the generator's own mesh has not arrived, and takes no `triangles`, `size` or `origin`: fetch mesh.glb";
-                Refusal::not_found("no_original", message)
-            })?,
+            FileKind::SourceMesh(format) => self.result_source_mesh(parts, of, format).await?,
+            FileKind::Preview => self.result_export(parts, of, ExportKind::Preview).await?,
         };
         if of.result.synthetic {
             response.headers_mut().insert(SYNTHETIC, YES);
