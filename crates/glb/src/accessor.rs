@@ -252,8 +252,10 @@ impl Document<'_> {
     /// Adds a primitive's indices in the smallest type that engines support, and returns the accessor's index.
     pub fn add_indices(&mut self, indices: &[u32]) -> usize {
         // The largest value of a type is reserved for primitive restart.
-        let short: Option<Vec<u16>> =
-            indices.iter().map(|index| u16::try_from(*index).ok().filter(|index| *index < u16::MAX)).collect();
+        let short: Option<Vec<u16>> = indices
+            .iter()
+            .map(|index| u16::try_from(*index).ok().filter(|index| *index < u16::MAX))
+            .collect();
         let (component_type, bytes) = match short {
             Some(short) => (ComponentType::U16, short.into_iter().flat_map(u16::to_le_bytes).collect()),
             None => (ComponentType::U32, indices.iter().flat_map(|index| index.to_le_bytes()).collect()),

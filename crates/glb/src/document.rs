@@ -27,7 +27,9 @@ pub struct Document<'a> {
 /// How a renderer uses a buffer view.
 #[derive(Clone, Copy, Debug)]
 pub enum Target {
-    Vertices { stride: usize },
+    Vertices {
+        stride: usize,
+    },
     Indices,
     /// Images, animations and inverse bind matrices.
     Other,

@@ -145,7 +145,7 @@ fn apply_filter(bytes: &mut [u8], name: &str, stride: usize) -> anyhow::Result<(
         ("NONE", _) => {}
         ("OCTAHEDRAL", 4) => filter(bytes, i8::from_le_bytes, filters::decode_filter_oct8, i8::to_le_bytes),
         ("OCTAHEDRAL", 8) => {
-            filter(bytes, i16::from_le_bytes, filters::decode_filter_oct16, i16::to_le_bytes)
+            filter(bytes, i16::from_le_bytes, filters::decode_filter_oct16, i16::to_le_bytes);
         }
         ("QUATERNION", 8) => filter(bytes, i16::from_le_bytes, filters::decode_filter_quat, i16::to_le_bytes),
         ("EXPONENTIAL", _) => filter(bytes, u32::from_le_bytes, filters::decode_filter_exp, u32::to_le_bytes),
