@@ -1833,9 +1833,11 @@ Resources:
             ViewerProtocolPolicy: allow-all
             AllowedMethods: [GET, HEAD, OPTIONS]
             CachePolicyId: !Ref PageFiles
+            Compress: true
           # Shared pages, the gallery and the standings, which are the same for everybody.
           - PathPattern: /s/*
             TargetOriginId: gateway
+            Compress: true
             ViewerProtocolPolicy: allow-all
             AllowedMethods: [GET, HEAD, OPTIONS, PUT, PATCH, POST, DELETE]
             CachePolicyId: !Ref PublicPages

@@ -36,7 +36,10 @@ pub async fn serve(router: Router) -> Result<(), Error> {
 
 /// Serves HTTP events with streamed answers, until the platform ends the process.
 pub async fn serve_streaming(router: Router) -> Result<(), Error> {
-    let service = StreamAdapter::from(service_fn(move |event: lambda_http::Request| {
+    let service = StreamAdapter::from(service_fn(move |mut event: lambda_http::Request| {
+        // A streaming function URL is reported to decode a compressed response, and then to cause 502 errors behind CloudFront.
+        // CloudFront compresses the web UI instead.
+        event.headers_mut().remove(header::ACCEPT_ENCODING);
         let is_head = event.method() == Method::HEAD;
         let answer = respond(router.clone(), event);
         async move {

@@ -41,7 +41,11 @@ fn the_pages_files_are_cached_and_nothing_that_is_private_or_an_error() {
     assert_eq!([&policy["MinTTL"], &policy["DefaultTTL"]], [0, 0], "only what says so itself");
     assert!(policy["MaxTTL"].as_u64() > Some(0));
     let passed_on = &policy["ParametersInCacheKeyAndForwardedToOrigin"];
-    assert_eq!(passed_on["EnableAcceptEncodingGzip"], true, "the function compresses by this header");
+    assert_eq!(
+        [&files["Compress"], &passed_on["EnableAcceptEncodingGzip"]],
+        [true, true],
+        "CloudFront compresses"
+    );
     for (part, behaviour) in [("Cookies", "Cookie"), ("Headers", "Header"), ("QueryStrings", "QueryString")] {
         assert_eq!(passed_on[format!("{part}Config")], json!({ format!("{behaviour}Behavior"): "none" }));
     }
