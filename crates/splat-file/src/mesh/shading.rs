@@ -35,6 +35,9 @@ const METAL_SHADOW: f32 = 0.4;
 const HIGHLIGHT_MAX: f32 = 0.95;
 /// The share of its shading that a glowing surface loses. The rest still shows its form.
 const GLOW_UNSHADED: f32 = 0.75;
+/// Some generators emit a copy of the base colour, so that a mesh looks lit in any viewer. The sum would wash its colours out, so
+/// the base colour counts only as its relative difference from the emission rises over this range.
+const SELF_LIT_DIFFERENCE: Range<f32> = 0.1..0.5;
 
 /// Which meshes get light.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -65,7 +68,9 @@ impl Surface {
         if emission == Vec3::ZERO || !emission.is_finite() {
             return self;
         }
-        let light = self.colour.map(to_linear) + emission;
+        let base = self.colour.map(to_linear);
+        let difference = (base - emission).abs().max_element() / base.max(emission).max_element();
+        let light = emission + base * ramp(difference, SELF_LIT_DIFFERENCE);
         let glow = emission.max_element() / light.max_element();
         Self { colour: dimmed(light, 1.0).map(from_linear), glow, ..self }
     }

@@ -257,3 +257,13 @@ fn an_unreadable_emissive_map_costs_only_the_glow() {
     assert_colours(&splats, [RED, GREEN, BLUE]);
     assert!(notes.contains("its glow is left out"), "{notes}");
 }
+
+#[test]
+fn a_material_that_emits_its_base_colour_keeps_that_colour() {
+    let self_lit = square(&[
+        ("/materials/0/pbrMetallicRoughness/baseColorFactor", json!([0.214, 0.214, 0.214, 1])),
+        ("/materials/0/emissiveFactor", json!([0.214, 0.214, 0.214])),
+        ("/materials/0/emissiveTexture", json!({ "index": 0 })),
+    ]);
+    assert_colours(&read(self_lit), [RED / 2.0, GREEN / 2.0, BLUE / 2.0]);
+}
