@@ -116,6 +116,19 @@ test("an ending or --mesh asks for a mesh", options, async () => {
     const { files } = JSON.parse(await works(["make", "--task", network.task, "--mesh", "--json"]));
     assert.match(await readFile(join(work, files[0].mesh), "latin1"), /^glTF.*baseColorTexture/s);
     await refuses(["a red robot", "--mesh", "-o", "a.ply"], /unsupported extension/);
+    await works([
+        "make",
+        "--task",
+        network.task,
+        "--triangles",
+        "500",
+        "--texture-format",
+        "png",
+        "-o",
+        "b.obj",
+    ]);
+    // The preview image is b.obj.png.
+    assert.match(await readFile(join(work, "b.obj.mtl"), "utf8"), /^map_Kd b.obj.color.png$/m);
     await works(["make", "--task", network.task, "--size", "50", "--triangles", "500", "-o", "my toy.obj"]);
     assert.match(await readFile(join(work, "my toy.obj"), "utf8"), /^mtllib my_toy.obj.mtl$/m);
     assert.match(await readFile(join(work, "my_toy.obj.mtl"), "utf8"), /^map_Kd my_toy.obj.jpg$/m);

@@ -165,6 +165,25 @@ test("on demand an assistant makes several objects, and finds, labels and repeat
     assert.match(await call("make_object", { prompt: "a cup", generators: ["other"] }), /^error: .*other/);
 });
 
+test("a source mesh is exported with the mesh options, alone and in a list", options, async () => {
+    const obj = "v 0 0 0\\nv 2 0 0\\nv 0 1 0\\nv 0 0 1\\nf 1 3 2\\nf 1 2 4\\nf 1 4 3\\nf 2 3 4\\n";
+    const generator = ["--simulate", "--generator", `sh -c 'printf "${obj}"' {prompt}`];
+    const { url, key } = await startNetwork({ on_demand: { absent_secs: 900 } }, generator);
+    const { home, call } = await assistant(["--folder", "~/objects"], { SN17_URL: url, SN17_KEY: key });
+    const shape = { height: 3000, origin: "source" };
+    const several = { folder: "props", objects: ["a wedge"], format: "obj", ...shape };
+    await until(async () => /^All are saved/.test(await call("make_objects", several)));
+    const task = (await call("find_objects", {})).split("\n")[1]?.split(" ")[0];
+    assert.doesNotMatch(await call("save_object", { task, file: "one.obj", ...shape }), /warning|error/);
+    for (const file of ["props/a-wedge.obj", "one.obj"]) {
+        const saved = await readFile(join(home, "objects", file), "utf8");
+        assert.equal(saved.match(/^f /gm)?.length, 4);
+        assert.match(saved, /^v 6(\.0+)? 0/m);
+    }
+    assert.match(await call("save_object", { task, file: "two.obj", size: 5, ...shape }), /not both/);
+    assert.match(await call("save_object", { task, file: "splats.glb" }), /not a mesh; set `mesh`/);
+});
+
 test("a server that cannot work lists its tools, says what to do, and spends no task", options, async () => {
     /** @type {[string[], object, RegExp][]} */
     const troubles = [

@@ -3,11 +3,12 @@
 mod choices;
 pub(crate) mod error;
 pub(crate) mod library;
+mod source_mesh;
 
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
-use reqwest::{Client, Method, RequestBuilder, Url, redirect};
+use reqwest::{Client, Method, RequestBuilder, Response, Url, redirect};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use sn17_core::TaskId;
@@ -47,6 +48,7 @@ pub struct Api {
     shown: String,
     key: String,
     client: Client,
+    trust: Trust,
 }
 
 /// What a new task asks for.
@@ -80,17 +82,31 @@ struct Failure {
     retry_secs: Option<u64>,
 }
 
+impl Failure {
+    /// A request without a complete response.
+    fn lost(error: reqwest::Error, words: String) -> Self {
+        let retry_secs = (!trust::is_untrusted(&error)).then_some(0);
+        let call = CallError { words, retry_secs, ..CallError::default() };
+        Self { error: trust::with_advice(error.without_url()).context(call), retry_secs }
+    }
+}
+
+/// A client without redirects, so that a key goes to this host alone.
+fn client_for(url: &str, trust: &Trust) -> anyhow::Result<Client> {
+    sn17_outbound::check_secrecy(url)?;
+    let host = Url::parse(url)?.host_str().unwrap_or_default().trim_matches(['[', ']']).to_owned();
+    let client = proxy::client_for(&host, Proxy::of(url).as_ref()).redirect(redirect::Policy::none());
+    Ok(trust.add_to(client)?.read_timeout(SILENCE_MAX).build()?)
+}
+
 impl Api {
     pub fn new(url: &str, key: &str, trust: &Trust) -> anyhow::Result<Self> {
-        sn17_outbound::check_secrecy(url)?;
-        let host = Url::parse(url)?.host_str().unwrap_or_default().trim_matches(['[', ']']).to_owned();
-        // Without redirects the key goes to this host alone.
-        let client = proxy::client_for(&host, Proxy::of(url).as_ref()).redirect(redirect::Policy::none());
         Ok(Self {
+            client: client_for(url, trust)?,
             url: url.to_owned(),
             shown: sn17_outbound::address::shown(url),
             key: key.to_owned(),
-            client: trust.add_to(client)?.read_timeout(SILENCE_MAX).build()?,
+            trust: trust.clone(),
         })
     }
 
@@ -244,21 +260,22 @@ impl Api {
     }
 
     async fn send(&self, request: RequestBuilder) -> Result<Vec<u8>, Failure> {
-        let lost = |error: reqwest::Error| {
-            let retry_secs = (!trust::is_untrusted(&error)).then_some(0);
-            let words = format!("{} cannot be reached (--url)", self.shown);
-            let call = CallError { words, retry_secs, ..CallError::default() };
-            let error = trust::with_advice(error.without_url()).context(call);
-            Failure { error, retry_secs }
-        };
-        let mut answer = request.send().await.map_err(lost)?;
+        self.read(request.send().await.map_err(|error| self.lost(error))?).await
+    }
+
+    fn lost(&self, error: reqwest::Error) -> Failure {
+        Failure::lost(error, format!("{} cannot be reached (--url)", self.shown))
+    }
+
+    async fn read(&self, mut answer: Response) -> Result<Vec<u8>, Failure> {
         let status = answer.status();
         let target = answer.headers().get("location").and_then(|link| Url::parse(link.to_str().ok()?).ok());
         let target = target
             .map(|link| format!(" and points to {}", link.origin().ascii_serialization()))
             .unwrap_or_default();
         let mut kind = String::new();
-        let words = match sn17_outbound::read_within(&mut answer, ANSWER_BYTES_MAX).await.map_err(lost)? {
+        let body = sn17_outbound::read_within(&mut answer, ANSWER_BYTES_MAX).await;
+        let words = match body.map_err(|error| self.lost(error))? {
             None => format!("the answer has more than {ANSWER_BYTES_MAX} bytes"),
             Some(body) if status.is_success() => return Ok(body),
             Some(body) => match serde_json::from_slice::<Problem>(&body) {

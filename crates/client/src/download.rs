@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use sn17_program::terminal::printable;
-use sn17_wire::v1::{Original, RefusedResult, TaskReply, TaskResult, Warning};
+use sn17_wire::v1::{Original, RefusedResult, TaskReply, TaskResult};
 use tokio::time::Instant;
 
 use crate::api::Api;
+use crate::export::{Fallback, MeshFile};
 use crate::mesh::Files;
 use crate::saved::Saved;
-use crate::warnings::{MESH_REBUILT, lacks_source_mesh};
+use crate::warnings::lacks_source_mesh;
 
 /// How long a generator's own mesh is waited for without `--wait`. Its check may stand behind a long scoring queue, but a miner
 /// that has gone never sends it.
@@ -20,6 +21,16 @@ pub(crate) const ORIGINAL_WITHIN: Duration = Duration::from_secs(30 * 60);
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 /// The pause between the lines that say that it is still waited for.
 const SAY_EVERY: Duration = Duration::from_secs(300);
+
+/// What a client has of a result's source mesh.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum SourceMesh {
+    /// The generator has made splats, or only splats are wanted.
+    None,
+    Downloaded(Vec<u8>),
+    /// The message of the warning about the mesh that is rebuilt instead.
+    Missing(String),
+}
 
 /// How a task's objects are fetched.
 #[derive(Clone, Copy, Debug)]
@@ -43,43 +54,38 @@ impl Download<'_> {
     }
 
     async fn object(self, hotkey: &str, spz: &str, path: Option<&Path>) -> anyhow::Result<Files> {
-        let wants_original = self.format.prefers_original() && original_of(self.task, hotkey).is_some();
-        if !wants_original {
-            let mut files = self.converted(spz, path).await?;
-            files.warnings.extend(rebuild_warning(self.task, hotkey, self.format));
-            return Ok(files);
-        }
-        let missing = match self.original(hotkey).await {
-            Ok(main) => {
-                let note = "this is the generator's own mesh; choose triangles or a size for a closed one";
-                return Ok(Files { main, note: Some(note.to_owned()), ..Files::default() });
+        let source = if self.format.is_mesh() && original_of(self.task, hotkey).is_some() {
+            match self.original(hotkey).await {
+                Ok(glb) => SourceMesh::Downloaded(glb),
+                Err(error) => SourceMesh::Missing(format!(
+                    "making a mesh of the splats: {}",
+                    printable(&error.to_string())
+                )),
             }
-            Err(error) => format!("making a mesh of the splats: {}", printable(&error.to_string())),
+        } else {
+            SourceMesh::not_downloaded(self.task, hotkey)
         };
-        let mut files = self.converted(spz, path).await.with_context(|| missing.clone())?;
-        files.warnings.push(mesh_rebuilt(hotkey, missing));
+        let mut files = export(self.api, self.format, Object { hotkey, spz, source }, path).await?;
+        files.note = files.is_source.then(|| "this is the generator's own mesh, unchanged".to_owned());
         Ok(files)
-    }
-
-    /// Splats are converted here: the download is smaller, and every version of the network has it.
-    async fn converted(self, spz: &str, path: Option<&Path>) -> anyhow::Result<Files> {
-        self.format.encode(self.api.file(spz).await?, path)
     }
 
     /// A generator's own mesh, which its miner sends after the task may have ended.
     async fn original(self, hotkey: &str) -> anyhow::Result<Vec<u8>> {
         let late = || {
-            let again = format!("`sn17 make --task {} --mesh` asks again", self.task.id);
-            let is_refused = !self.task.originals.contains_key(hotkey);
-            let flag = if is_refused { ", with --refused" } else { "" };
-            format!("the generator's own mesh has not arrived; {again}{flag}")
+            let flag = if self.task.originals.contains_key(hotkey) { "" } else { " --refused" };
+            format!(
+                "the generator's own mesh has not arrived; to fetch it later, run `sn17 make --task {}{flag}` with the \
+                 same output options",
+                self.task.id
+            )
         };
         let ready = self.ready_original(hotkey);
         let original = match self.original_within {
             Some(limit) => tokio::time::timeout(limit, ready).await.ok().with_context(late)?,
             None => ready.await,
         };
-        self.api.file(&original?.glb).await
+        self.api.source_mesh(&original?.glb).await
     }
 
     async fn ready_original(self, hotkey: &str) -> anyhow::Result<Original> {
@@ -112,7 +118,8 @@ impl Download<'_> {
         let limit = minutes.map(|minutes| format!(", {minutes} min at most")).unwrap_or_default();
         format!(
             "waiting for the generator's own mesh{limit}: its miner must send it, and the network checks it after the \
-             objects that wait for a score; --triangles makes a mesh of the splats at once"
+             objects that wait for a score; the splats can be saved at once, with `sn17 make --task {}`",
+            self.task.id
         )
     }
 }
@@ -123,24 +130,65 @@ pub(crate) fn best_refused(task: &TaskReply) -> Option<&RefusedResult> {
     task.refused.iter().max_by(|a, b| score(a).total_cmp(&score(b)))
 }
 
-/// The warning for a mesh that is rebuilt from splats. None if the generator made no source mesh, or if splats are saved.
-pub(crate) fn rebuild_warning(task: &TaskReply, hotkey: &str, format: Saved) -> Option<Warning> {
-    let reason = match original_of(task, hotkey) {
-        _ if matches!(format, Saved::Splats(_)) => return None,
-        None if lacks_source_mesh(task, hotkey) => "the network does not have the source mesh",
-        None => return None,
-        Some(_) if format.prefers_original() => {
-            "the source mesh had not arrived; delete the file and fetch it again later"
-        }
-        Some(_) => "the source mesh is available only as GLB, without the options triangles, size and origin",
-    };
-    Some(mesh_rebuilt(hotkey, format!("the saved mesh is rebuilt from splats because {reason}")))
+impl SourceMesh {
+    /// For a result whose source mesh is not ready, or is not wanted.
+    pub(crate) fn not_downloaded(task: &TaskReply, hotkey: &str) -> Self {
+        let reason = match original_of(task, hotkey) {
+            Some(_) => "the source mesh had not arrived; delete the file and fetch it again later",
+            None if lacks_source_mesh(task, hotkey) => "the network does not have the source mesh",
+            None => return Self::None,
+        };
+        Self::Missing(format!("the saved mesh is rebuilt from splats because {reason}"))
+    }
 }
 
-fn mesh_rebuilt(hotkey: &str, message: String) -> Warning {
-    let mut warning = Warning::new(MESH_REBUILT, message);
-    warning.hotkey = Some(hotkey.to_owned());
-    warning
+/// One miner's result.
+pub(crate) struct Object<'a> {
+    pub(crate) hotkey: &'a str,
+    /// The path of its splats on the network.
+    pub(crate) spz: &'a str,
+    pub(crate) source: SourceMesh,
+}
+
+/// The files to save under `path`. The splats are downloaded only if they are needed.
+pub(crate) async fn export(
+    api: &Api,
+    format: Saved,
+    Object { hotkey, spz, source }: Object<'_>,
+    path: Option<&Path>,
+) -> anyhow::Result<Files> {
+    let mesh = match format {
+        Saved::Mesh(format, shape) => MeshFile { format, shape, path },
+        Saved::Splats(format) => {
+            let main = format.convert(api.file(spz).await?, &sn17_splat_file::own_limits())?;
+            return Ok(Files { main, ..Files::default() });
+        }
+    };
+    let exported = match source {
+        SourceMesh::None => return rebuild(api, mesh, spz, None).await,
+        SourceMesh::Downloaded(glb) => mesh.export_source(glb),
+        SourceMesh::Missing(message) => Err(Fallback::NoSource(message)),
+    };
+    let mut files = match exported {
+        Ok(files) => files,
+        Err(fallback) => {
+            rebuild(api, mesh, spz, Some(&fallback)).await.map_err(|error| fallback.explain(error))?
+        }
+    };
+    for warning in &mut files.warnings {
+        warning.hotkey = Some(hotkey.to_owned());
+    }
+    Ok(files)
+}
+
+async fn rebuild(
+    api: &Api,
+    mesh: MeshFile<'_>,
+    spz: &str,
+    fallback: Option<&Fallback>,
+) -> anyhow::Result<Files> {
+    let splats = sn17_splat::decode(&api.file(spz).await?, &sn17_splat_file::own_limits())?;
+    mesh.rebuild(splats, fallback)
 }
 
 fn original_of<'a>(task: &'a TaskReply, hotkey: &str) -> Option<&'a Original> {
@@ -153,10 +201,11 @@ mod tests {
     use serde_json::{Value, json};
     use sn17_program::trust::Trust;
     use sn17_splat::MeshFormat;
+    use sn17_splat::procedural::{Quality, object};
     use sn17_test_support::mock_server::{Mock, answer};
 
     use super::*;
-    use crate::examples::{task, with_source_mesh};
+    use crate::examples::{task, tetrahedron, with_source_mesh};
     use crate::mesh::MeshArgs;
 
     fn with_refused(original: Value) -> TaskReply {
@@ -174,7 +223,7 @@ mod tests {
     async fn mesh(later: Value, original_within: Option<Duration>) -> Result<Vec<u8>, String> {
         let later = serde_json::to_vec(&with_refused(later)).unwrap();
         let server = Mock::start(move |asked| match asked.line.as_str() {
-            "GET /original.glb?direct=1" => answer(200, "", b"glTF"),
+            "GET /original.glb" => answer(200, "", b"glTF"),
             "GET /splat.spz?direct=1" => answer(200, "", b"no splats"),
             _ => answer(200, "", &later),
         })
@@ -196,24 +245,47 @@ mod tests {
         let withdrawn = mesh(Value::Null, None).await.unwrap_err();
         assert!(withdrawn.starts_with("making a mesh of the splats") && withdrawn.contains("was refused"));
         let late = mesh(original(false), Some(Duration::ZERO)).await.unwrap_err();
-        assert!(late.ends_with("--mesh` asks again, with --refused"), "{late}");
+        assert!(late.contains("has not arrived") && late.contains(" --refused`"), "{late}");
     }
 
     #[test]
-    fn a_rebuilt_mesh_has_a_warning_only_if_it_replaces_a_source_mesh() {
-        let [glb, stl] =
-            [MeshFormat::Glb, MeshFormat::Stl].map(|format| Saved::Mesh(format, MeshArgs::default()));
-        let missing =
+    fn a_source_mesh_is_missing_only_if_the_generator_has_made_one() {
+        let refused =
             json!({ "warnings": [{ "code": "source_mesh_missing", "message": "", "hotkey": "5F" }] });
-        for (fields, format, reason) in [
-            (with_source_mesh(true), stl, "only as GLB"),
-            (with_source_mesh(false), glb, "had not arrived"),
-            (missing, glb, "does not have"),
-        ] {
+        for (fields, reason) in [(with_source_mesh(false), "had not arrived"), (refused, "does not have")] {
             let task = task(fields);
-            assert!(rebuild_warning(&task, "5F", format).unwrap().message.contains(reason));
-            assert_eq!(rebuild_warning(&task, "5G", format), None);
-            assert_eq!(rebuild_warning(&task, "5F", Saved::Splats(sn17_splat::Export::Ply)), None);
+            let source = SourceMesh::not_downloaded(&task, "5F");
+            assert!(
+                matches!(&source, SourceMesh::Missing(message) if message.contains(reason)),
+                "{source:?}"
+            );
+            assert_eq!(SourceMesh::not_downloaded(&task, "5G"), SourceMesh::None);
         }
+    }
+
+    async fn exported(glb: &[u8], format: MeshFormat) -> Files {
+        let ball = object("a red ball", Quality::Intact, 1);
+        let spz = sn17_splat_file::encode_for_network(&ball).unwrap();
+        let server = Mock::start(move |_| answer(200, "", &spz)).await;
+        let api = Api::new(&server.url(), "key", &Trust::default()).unwrap();
+        let object = Object { hotkey: "5F", spz: "/splat.spz", source: SourceMesh::Downloaded(glb.to_vec()) };
+        let shape = MeshArgs { triangles: (format == MeshFormat::Stl).then_some(200), ..MeshArgs::default() };
+        export(&api, Saved::Mesh(format, shape), object, None).await.unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_closed_source_mesh_is_exported_without_a_warning() {
+        let stl = exported(&tetrahedron(), MeshFormat::Stl).await;
+        assert_eq!((stl.triangles, stl.warnings), (4, Vec::new()));
+    }
+
+    #[tokio::test]
+    async fn a_source_mesh_that_cannot_be_exported_is_saved_or_rebuilt_with_a_warning() {
+        let glb = exported(b"glTF", MeshFormat::Glb).await;
+        assert_eq!((&glb.main[..], glb.warnings[0].code.as_str()), (&b"glTF"[..], "export_failed"));
+        let stl = exported(b"glTF", MeshFormat::Stl).await;
+        let warning = stl.warnings.last().unwrap();
+        assert!(stl.triangles > 100 && warning.message.contains("cannot be exported: "), "{warning:?}");
+        assert_eq!((warning.code.as_str(), warning.hotkey.as_deref()), ("mesh_rebuilt", Some("5F")));
     }
 }

@@ -57,6 +57,8 @@ impl TakenNames {
         for entry in entries {
             let name = folded(&entry?.file_name().to_string_lossy());
             self.0.extend(COMPANIONS.iter().find_map(|ending| name.strip_suffix(ending)).map(str::to_owned));
+            // An OBJ may have any number of maps, whose names all begin with its own.
+            self.0.extend(name.split_once(".obj.").map(|(stem, _)| format!("{stem}.obj")));
             self.0.insert(name);
         }
         Ok(())
@@ -104,12 +106,12 @@ mod tests {
     #[test]
     fn a_name_is_taken_in_any_case_and_by_the_files_beside_it() {
         let folder = tempfile::tempdir().unwrap();
-        for name in ["Chair.OBJ", "chair-2.obj.jpg", "chair-3.jpg"] {
+        for name in ["Chair.OBJ", "chair-2.obj.jpg", "chair-3.jpg", "chair-4.obj.normal.png"] {
             std::fs::write(folder.path().join(name), "").unwrap();
         }
         let mut taken = TakenNames::default();
         taken.read(folder.path()).unwrap();
         assert_eq!(taken.take("chair", "obj"), "chair-3.obj");
-        assert_eq!(taken.take("chair", "obj"), "chair-4.obj");
+        assert_eq!(taken.take("chair", "obj"), "chair-5.obj");
     }
 }

@@ -11,6 +11,7 @@ pub mod choices;
 mod download;
 #[cfg(test)]
 mod examples;
+mod export;
 mod extension;
 mod file_name;
 mod follow;

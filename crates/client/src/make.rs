@@ -11,6 +11,7 @@ use sn17_core::library::{Labels, labels};
 use sn17_program::output::{Output, check_file, check_folder};
 use sn17_program::terminal::{print_json, printable};
 use sn17_program::{runtime, stop_signal};
+use sn17_splat::Export;
 use sn17_wire::v1::{Status, TaskReply, TaskResult, Warning};
 
 use super::api::{Api, Order, Ordered, describe, is_open, progress, remark};
@@ -47,6 +48,13 @@ pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
         let task = &ordered.task;
         warnings::print(task, &ordered.warnings);
         let format = format_for(args, name_for_file(args, task))?;
+        if format == Saved::Splats(Export::Glb) && args.to.is_none() {
+            eprintln!(
+                "the GLB will contain Gaussian splats, not a mesh; add --mesh for a mesh, or save this object's mesh with \
+                 `sn17 make --task {} --mesh`",
+                printable(&task.id)
+            );
+        }
         let again = format!("`sn17 make --task {}` goes on", printable(&task.id));
         tokio::select! {
             delivered = deliver(args, &api, ordered, format, &again) => delivered,
@@ -291,7 +299,7 @@ async fn save(
             Err(error) => eprintln!("no picture: {}", printable(&error.to_string())),
         }
     }
-    let kind = if matches!(format, Saved::Mesh(..)) { "mesh" } else { "splat" };
+    let kind = if format.is_mesh() { "mesh" } else { "splat" };
     Ok(json!({ kind: file.to_string(), "picture": written }))
 }
 

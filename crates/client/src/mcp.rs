@@ -26,6 +26,7 @@ use sn17_picture::{Frame, Picture};
 use sn17_program::output::check_file;
 use sn17_program::runtime;
 use sn17_program::terminal::printable;
+use sn17_splat::Export;
 use sn17_wire::v1::{TaskReply, TaskResult};
 
 use super::api::{Api, Order, Ordered, blocked, describe, is_open, progress, remark, warning};
@@ -307,11 +308,11 @@ impl Tools {
         file.parent().map(std::fs::create_dir_all).transpose().with_context(taken)?;
         check_file(&file).context("`file`")?;
         let download = Download { api, task: &task, format, original_within: Some(ORIGINAL_WITHIN) };
-        let Files { main, beside, note, warnings: own_warnings } =
+        let Files { main, beside, note, warnings: own_warnings, .. } =
             download.result(result, Some(&file)).await?;
         anyhow::ensure!(
             beside.iter().all(|(path, _)| !path.exists()),
-            "{}: its material or texture exists",
+            "{}: one of its material or texture files exists",
             taken()
         );
         let mut lines = Vec::new();
@@ -324,6 +325,11 @@ impl Tools {
             lines.push(format!("saved {}, {} bytes", file.display(), bytes.len()));
         }
         lines.extend(note);
+        if format == Saved::Splats(Export::Glb) {
+            lines.push(
+                "the GLB contains Gaussian splats, not a mesh; set `mesh` to true for a mesh".to_owned(),
+            );
+        }
         let network_warnings = warnings::latest(api, &task).await;
         lines.extend(warnings::lines(&task, network_warnings.iter().chain(&own_warnings)));
         lines.extend(about_best(&task, HOW_TO_CHOOSE));

@@ -3,27 +3,44 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use sn17_mesh::{Mesh, Options, TRIANGLES_DEFAULT, TRIANGLES_MIN};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
+use sn17_domain::mesh_export::{self, ExportOptions, Scale, TEXTURE_SIZES, TRIANGLES, TextureFormat};
+use sn17_mesh::Options;
 use sn17_program::output::Output;
-use sn17_splat::{MeshFormat, Splats};
+use sn17_splat::MeshFormat;
 use sn17_wire::v1::Warning;
 
-use crate::warnings::{self, MESH_INCOMPLETE};
+use crate::warnings;
 
 /// What a mesh is to be like.
 #[derive(Clone, Copy, Debug, Default, PartialEq, clap::Args, serde::Deserialize)]
 pub(crate) struct MeshArgs {
-    /// The maximum number of triangles in the mesh, at least 100 [default: 50000].
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(i64::from(TRIANGLES_MIN)..))]
+    /// The maximum number of triangles in the mesh, at least 100. By default, a source mesh keeps all its triangles,
+    /// and a mesh that is rebuilt from splats has 50000.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(i64::from(*TRIANGLES.start())..))]
     pub(crate) triangles: Option<u32>,
-    /// Scale the mesh so that its longest side has this length in millimetres. The base of the mesh is then placed at
-    /// the origin. STL, 3MF and USDZ meshes are scaled to 100 mm by default.
+    /// Scale the mesh so that its longest side has this length in millimetres. STL, 3MF and USDZ meshes are scaled to
+    /// 100 mm by default.
     #[arg(long, value_name = "MM", value_parser = millimetres)]
     pub(crate) size: Option<f32>,
-    /// The origin (pivot point) of a GLB or OBJ mesh. `base` puts the origin at the bottom centre of the mesh. By
-    /// default, the mesh has the same origin as the splats.
+    /// Scale the mesh to this height in millimetres.
+    #[arg(long, value_name = "MM", value_parser = millimetres, conflicts_with = "size")]
+    pub(crate) height: Option<f32>,
+    /// The origin (pivot point) of the mesh. The default is `base` for a scaled mesh, and `source` otherwise.
     #[arg(long)]
     pub(crate) origin: Option<Origin>,
+    /// Scale textures down so that no side is longer than this many pixels, from 16 to 8192.
+    #[arg(long, value_name = "PX", value_parser = texture_sizes())]
+    pub(crate) texture_size: Option<u32>,
+    /// The image format of the textures. `auto` keeps PNG and JPEG textures, and converts other textures to PNG. With
+    /// `jpeg`, a texture whose transparency is used stays PNG [default: auto].
+    #[arg(long, value_name = "FORMAT", value_parser = texture_formats())]
+    pub(crate) texture_format: Option<TextureFormat>,
+    /// Rebuild a watertight mesh from splats, even if there is a source mesh. The rebuilt mesh has no separate parts,
+    /// rig or PBR maps.
+    #[arg(long)]
+    #[serde(default)]
+    pub(crate) rebuild: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, clap::ValueEnum, serde::Deserialize)]
@@ -31,13 +48,23 @@ pub(crate) struct MeshArgs {
 pub(crate) enum Origin {
     /// The bottom centre, so that the mesh stands on the ground plane.
     Base,
+    /// The centre of the bounding box.
+    #[value(alias = "centre")]
+    #[serde(alias = "centre")]
+    Center,
+    /// The origin that the generator or the input file has set.
+    Source,
 }
 
 /// A file to save, and what goes with it.
 #[derive(Debug, Default)]
 pub(crate) struct Files {
     pub(crate) main: Vec<u8>,
-    /// An OBJ's material and texture.
+    /// Whether `main` is the source mesh, byte for byte.
+    pub(crate) is_source: bool,
+    /// Zero for splats and for an unchanged source mesh.
+    pub(crate) triangles: usize,
+    /// An OBJ's materials and textures.
     pub(crate) beside: Vec<(PathBuf, Vec<u8>)>,
     /// What the user should know.
     pub(crate) note: Option<String>,
@@ -61,11 +88,45 @@ impl Files {
 }
 
 impl MeshArgs {
-    pub(crate) fn options(self) -> Options {
-        let mut options = Options::default().with_triangles_max(self.triangles.unwrap_or(TRIANGLES_DEFAULT));
-        (options.size_mm, options.on_base) = (self.size, self.origin.is_some());
-        options
+    pub(crate) fn options(self) -> ExportOptions {
+        ExportOptions {
+            // Released versions accept any larger budget.
+            triangles: self.triangles.map(|budget| budget.min(*TRIANGLES.end())),
+            scale: self.size.map(Scale::LongestSide).or(self.height.map(Scale::Height)),
+            origin: self.origin.map(|origin| match origin {
+                Origin::Base => mesh_export::Origin::Base,
+                Origin::Center => mesh_export::Origin::Center,
+                Origin::Source => mesh_export::Origin::Source,
+            }),
+            texture_size: self.texture_size,
+            texture_format: self.texture_format.unwrap_or_default(),
+            rebuild: self.rebuild,
+        }
     }
+
+    /// Identifies the options in a list's journal. Options that 0.6.0 has are written as that release writes them.
+    pub(crate) fn description(self) -> String {
+        let Self { triangles, size, height, origin, texture_size, texture_format, rebuild } = self;
+        let other_origin = self.options().origin.filter(|origin| *origin != mesh_export::Origin::Base);
+        let texture_format = texture_format.filter(|format| *format != TextureFormat::Auto);
+        let mut parts = vec![serde_json::json!([triangles, size, origin == Some(Origin::Base)]).to_string()];
+        parts.extend(height.map(|height| format!("height={height}")));
+        parts.extend(other_origin.map(|origin| format!("origin={}", origin.name())));
+        parts.extend(texture_size.map(|side| format!("texture_size={side}")));
+        parts.extend(texture_format.map(|format| format!("texture_format={}", format.name())));
+        parts.extend(rebuild.then(|| "rebuild".to_owned()));
+        parts.join(" ")
+    }
+}
+
+fn texture_sizes() -> impl TypedValueParser<Value = u32> {
+    clap::value_parser!(u32).range(i64::from(*TEXTURE_SIZES.start())..=i64::from(*TEXTURE_SIZES.end()))
+}
+
+fn texture_formats() -> impl TypedValueParser<Value = TextureFormat> {
+    let jpeg = clap::builder::PossibleValue::new("jpeg").alias("jpg");
+    PossibleValuesParser::new(["auto".into(), "png".into(), jpeg])
+        .try_map(|name| name.parse::<TextureFormat>())
 }
 
 pub(crate) fn millimetres(text: &str) -> Result<f32, String> {
@@ -92,45 +153,45 @@ pub(crate) fn by_ending(file: &Path) -> Option<MeshFormat> {
     MeshFormat::of_ending(file.extension()?.to_str()?)
 }
 
-/// The mesh of some splats as a file, and its triangles.
-pub(crate) fn encode(
-    splats: Splats,
-    format: MeshFormat,
-    options: Options,
-    file: Option<&Path>,
-) -> anyhow::Result<(Files, usize)> {
-    let mesh = Mesh::for_format(splats, options, format).context("cannot make a mesh")?;
-    let (main, beside) = match file.filter(|_| format == MeshFormat::Obj) {
-        Some(file) => {
-            // `robot.obj.jpg`, since `robot.jpg` may be the user's own. In an OBJ, a space or `#` would end the name.
-            let stem = file
-                .file_name()
-                .unwrap_or_default()
-                .to_string_lossy()
-                .replace(|letter: char| letter.is_whitespace() || letter == '#', "_");
-            let [(_, obj), beside @ ..] = mesh.obj_files(&stem)?;
-            (
-                obj,
-                beside
-                    .map(|(extension, bytes)| (file.with_file_name(format!("{stem}.{extension}")), bytes))
-                    .into(),
-            )
-        }
-        None => (mesh.encode(format)?, Vec::new()),
-    };
-    let warnings = Vec::from_iter(mesh.warning().map(|message| Warning::new(MESH_INCOMPLETE, message)));
-    Ok((Files { main, beside, note: None, warnings }, mesh.triangle_count()))
-}
-
 #[cfg(test)]
 mod tests {
+    use clap::{Args as _, FromArgMatches as _};
+
     use super::*;
 
+    fn parsed(line: &str) -> Option<MeshArgs> {
+        let command = MeshArgs::augment_args(clap::Command::new("mesh").no_binary_name(true));
+        MeshArgs::from_arg_matches(&command.try_get_matches_from(line.split_whitespace()).ok()?).ok()
+    }
+
     #[test]
-    fn a_mesh_may_have_as_few_as_a_hundred_triangles() {
-        let command = <MeshArgs as clap::Args>::augment_args(clap::Command::new("mesh"));
-        let is_taken = |count| command.clone().try_get_matches_from(["mesh", "--triangles", count]).is_ok();
-        assert_eq!(["99", "100"].map(is_taken), [false, true]);
+    fn options_are_checked_at_their_limits() {
+        for (accepted, rejected) in [
+            ("--triangles 100", "--triangles 99"),
+            ("--texture-size 16", "--texture-size 15"),
+            ("--texture-size 8192", "--texture-size 8193"),
+            ("--texture-format jpg", "--texture-format webp"),
+            ("--height 5", "--height 5 --size 5"),
+        ] {
+            assert!(parsed(accepted).is_some() && parsed(rejected).is_none(), "{accepted}, {rejected}");
+        }
+        assert_eq!(parsed("--triangles 4000000000").unwrap().options().triangles, Some(10_000_000));
+    }
+
+    #[test]
+    fn released_options_keep_their_description_and_new_options_have_their_own() {
+        for (line, description) in [
+            ("", "[null,null,false]"),
+            ("--triangles 20000000 --size 80 --origin base", "[20000000,80.0,true]"),
+            ("--texture-format auto", "[null,null,false]"),
+            ("--height 80 --origin center", "[null,null,false] height=80 origin=center"),
+            (
+                "--texture-size 512 --texture-format png --rebuild",
+                "[null,null,false] texture_size=512 texture_format=png rebuild",
+            ),
+        ] {
+            assert_eq!(parsed(line).unwrap().description(), description);
+        }
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use sn17_splat::{Export, MeshFormat};
 
-use crate::mesh::{Files, MeshArgs, by_ending, encode, mesh_format_of};
+use crate::mesh::{MeshArgs, by_ending, mesh_format_of};
 use crate::spz::{Target, format_of};
 
 /// What a result is saved as.
@@ -22,6 +22,7 @@ impl Saved {
         is_mesh: bool,
         mesh: MeshArgs,
     ) -> anyhow::Result<Self> {
+        anyhow::ensure!(mesh.size.is_none() || mesh.height.is_none(), "give `size` or `height`, not both");
         let has_mesh_ending = file.and_then(by_ending).is_some_and(|format| format != MeshFormat::Glb);
         if named.is_none() && (is_mesh || has_mesh_ending || mesh != MeshArgs::default()) {
             let format = mesh_format_of(file)?;
@@ -49,32 +50,18 @@ impl Saved {
     pub(crate) fn description(self) -> String {
         match self {
             Self::Splats(format) => format!("splats {format:?}"),
-            Self::Mesh(format, MeshArgs { triangles, size, origin }) => {
-                format!("mesh {} {}", format.ending(), serde_json::json!([triangles, size, origin.is_some()]))
-            }
+            Self::Mesh(format, shape) => format!("mesh {} {}", format.ending(), shape.description()),
         }
     }
 
-    /// Whether a generator's own mesh meets the wish.
-    pub(crate) fn prefers_original(self) -> bool {
-        self == Self::Mesh(MeshFormat::Glb, MeshArgs::default())
+    pub(crate) const fn is_mesh(self) -> bool {
+        matches!(self, Self::Mesh(..))
     }
 
     pub(crate) fn ending(self) -> &'static str {
         match self {
             Self::Splats(format) => format.ending(),
             Self::Mesh(format, _) => format.ending(),
-        }
-    }
-
-    /// The file, from a result as its miner sent it. Making it here works with every host, and for every size.
-    pub(crate) fn encode(self, spz: Vec<u8>, file: Option<&Path>) -> anyhow::Result<Files> {
-        let limits = sn17_splat_file::own_limits();
-        match self {
-            Self::Splats(format) => Ok(Files { main: format.convert(spz, &limits)?, ..Files::default() }),
-            Self::Mesh(format, shape) => {
-                Ok(encode(sn17_splat::decode(&spz, &limits)?, format, shape.options(), file)?.0)
-            }
         }
     }
 }
@@ -101,7 +88,8 @@ mod tests {
         );
         assert!(saved("a.ply", true, plain).unwrap_err().contains("unsupported extension .ply; use .glb"));
         assert!(saved("a.fbx", false, plain).unwrap_err().contains(".usdz"));
-        assert!(saved("a.glb", true, plain).unwrap().prefers_original());
-        assert!(!saved("a.glb", true, few).unwrap().prefers_original());
+        assert_eq!(saved("a.glb", true, plain).unwrap().description(), "mesh glb [null,null,false]");
+        let both = MeshArgs { size: Some(1.0), height: Some(1.0), ..plain };
+        assert!(saved("a.glb", true, both).unwrap_err().contains("not both"));
     }
 }

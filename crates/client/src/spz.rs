@@ -1,5 +1,7 @@
 //! `sn17 spz`: describes splat files, converts them between formats, and makes meshes of them.
 
+mod to_mesh;
+
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -14,6 +16,7 @@ use sn17_splat::{
 };
 use sn17_splat_file::Up;
 
+use crate::export::MeshFile;
 use crate::mesh::{self, MeshArgs};
 
 /// Bytes of a file that are enough for its header, whatever its format.
@@ -74,7 +77,7 @@ enum SpzCommand {
         #[arg(long, value_name = "AXIS", allow_hyphen_values = true, conflicts_with = "upside_down")]
         up: Option<Up>,
     },
-    /// Convert splats to a watertight, coloured mesh for Blender, games, 3D printing or AR.
+    /// Export a mesh, or convert splats to a watertight, coloured mesh, for Blender, games, 3D printing or AR.
     Mesh {
         /// A splat file (PLY, SPZ, .splat, .ksplat, .sog, glTF) or mesh (GLB, glTF, OBJ, PLY).
         input: PathBuf,
@@ -166,10 +169,10 @@ pub fn run(args: &SpzArgs) -> anyhow::Result<()> {
         }
         SpzCommand::Mesh { input, output, shape, upside_down, up } => {
             let format = mesh::mesh_format_of(output.file())?;
-            let (files, triangles) =
-                mesh::encode(read_turned(input, *upside_down, *up)?, format, shape.options(), output.file())?;
+            let mesh = MeshFile { format, shape: *shape, path: output.file() };
+            let files = to_mesh::export(input, mesh, *upside_down, *up)?;
             files.write(output)?;
-            output.say(&format!("{output}: {triangles} triangles, {} bytes", files.main.len()))
+            output.say(&format!("{output}: {} triangles, {} bytes", files.triangles, files.main.len()))
         }
     }
 }

@@ -7,8 +7,7 @@ use sn17_wire::v1::{Original, TaskReply, Warning};
 use crate::api::Api;
 use crate::wording::maker;
 
-pub(crate) const MESH_REBUILT: &str = "mesh_rebuilt";
-pub(crate) const MESH_INCOMPLETE: &str = "mesh_incomplete";
+pub(crate) const EXPORT_FAILED: &str = "export_failed";
 pub(crate) const INPUT_IGNORED: &str = "input_ignored";
 
 /// The message, after the name of the generator that it concerns.

@@ -52,7 +52,7 @@ pub(super) const TOPICS: [(&str, &str); 18] = [
     ("Web UI", "network-name contact"),
     ("Cluster", "peers gateways signer"),
     ("Development", "private-webhooks simulate"),
-    ("Mesh", "triangles size origin"),
+    ("Mesh", "triangles size height origin texture-* rebuild"),
     ("Task", "task again same-seed tag wait-for webhook refused keep"),
     ("Lists of prompts", "dry-run remake-missing"),
     ("Generation", "seed attempts at-once"),

@@ -20,6 +20,8 @@ mod paths;
 #[cfg(unix)]
 mod service_manager;
 #[cfg(unix)]
+mod source_meshes;
+#[cfg(unix)]
 mod teams;
 #[cfg(unix)]
 mod trusted;

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::sync::Arc;
 
 use sn17_core::library::labels::{TAG_CHARS_MAX, read_tags};
 use sn17_domain::warnings::RESULT_PENDING;
 use sn17_wire::v1::{GeneratorList, TaskReply, UsageReply, Warning};
+use tokio::sync::Mutex;
 
 use super::choices::changed_tasks;
 use super::estimate::{self, Estimate};
@@ -37,6 +39,8 @@ pub(crate) struct Settings {
     pub(crate) remakes_missing: bool,
     /// Not to try again what has failed in an earlier run.
     pub(crate) leaves_failures: bool,
+    /// Locked while an object is downloaded and written, so that a caller with a deadline can let that finish.
+    pub(crate) saving: Arc<Mutex<()>>,
 }
 
 pub(crate) struct Batch<'a> {

@@ -1,22 +1,25 @@
 //! Fetches the object of a row whose task has ended, and writes its files.
 
 use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use sn17_domain::mesh_export::MESH_INCOMPLETE;
 use sn17_picture::Picture;
 use sn17_wire::v1::{Original, Pictures, TaskReply, Warning};
 use tokio::time::Instant;
 
 use super::batch::Batch;
+use super::folder::Folder;
 use super::item::{Seen, State};
 use super::journal::{Choice, Object, SavedFile};
 use super::sheet::THUMBNAIL_PX;
 use crate::api::error::CallError;
-use crate::download::{ORIGINAL_WITHIN, best_refused, rebuild_warning};
+use crate::download::{self, ORIGINAL_WITHIN, SourceMesh, best_refused};
+use crate::file_name::TakenNames;
 use crate::mesh::Files;
-use crate::warnings::{self, MESH_INCOMPLETE};
-use crate::wording;
+use crate::{warnings, wording};
 
 /// The result that is saved, accepted or refused.
 struct Pick<'a> {
@@ -62,7 +65,7 @@ impl Batch<'_> {
     /// network or the disk, and so not this row's alone.
     pub(super) async fn save(&mut self, place: usize, task: &TaskReply) -> anyhow::Result<State> {
         let mut pick = Pick::of(task).with_context(|| format!("task {} names no file", task.id))?;
-        pick.original = pick.original.filter(|_| self.format.prefers_original());
+        pick.original = pick.original.filter(|_| self.format.is_mesh());
         let item = &mut self.items[place];
         // A choice has confirmed the saved result, or returned to an earlier one.
         if let Some(file) = item.saved_file(&pick.object.choice, &self.format.description(), &self.folder) {
@@ -80,11 +83,12 @@ impl Batch<'_> {
             }
         }
         // The name may be that of another result, or the user may have saved something under it since the run began.
-        if self.folder.has(&item.file) {
+        if is_taken(&self.folder, &item.file)? {
             self.names.read(&self.folder.path)?;
             item.file = self.names.take(&item.stem, self.format.ending());
         }
         let name = item.file.clone();
+        let _saving = Arc::clone(&self.settings.saving).lock_owned().await;
         // A file that the network has lost gives 500, and must not hold up the other rows.
         let is_lost = |error: &anyhow::Error| CallError::of(error).is_some_and(|call| call.is("internal"));
         let files = match self.fetch(task, &pick, &name).await {
@@ -108,15 +112,16 @@ impl Batch<'_> {
     }
 
     async fn fetch(&self, task: &TaskReply, pick: &Pick<'_>, name: &str) -> anyhow::Result<Files> {
-        if let Some(original) = pick.original.filter(|original| original.ready) {
-            return Ok(Files { main: self.api.file(&original.glb).await?, ..Files::default() });
-        }
-        let mut files = self.format.encode(self.api.file(pick.spz).await?, Some(Path::new(name)))?;
-        files.warnings.extend(rebuild_warning(task, pick.hotkey, self.format));
+        let source = match pick.original.filter(|original| original.ready) {
+            Some(original) => SourceMesh::Downloaded(self.api.source_mesh(&original.glb).await?),
+            None => SourceMesh::not_downloaded(task, pick.hotkey),
+        };
+        let object = download::Object { hotkey: pick.hotkey, spz: pick.spz, source };
+        let mut files = download::export(self.api, self.format, object, Some(Path::new(name))).await?;
         // Scripts for 0.6.0 read these two cases from the `note` column.
         let incomplete = files.warnings.iter().find(|warning| warning.code == MESH_INCOMPLETE);
         files.note = incomplete.map(|warning| warnings::line(&warning.message));
-        if pick.original.is_some() {
+        if pick.original.is_some_and(|original| !original.ready) {
             files.note =
                 Some("made of the splats, since the generator's own mesh has not arrived".to_owned());
         }
@@ -151,4 +156,12 @@ impl Batch<'_> {
         item.job.has_failed = false;
         item.job.write(&self.folder)
     }
+}
+
+/// Whether a file of this name, or one of an OBJ's companions, exists.
+fn is_taken(folder: &Folder, name: &str) -> anyhow::Result<bool> {
+    let Some(stem) = name.strip_suffix(".obj") else { return Ok(folder.has(name)) };
+    let mut present = TakenNames::default();
+    present.read(&folder.path)?;
+    Ok(!present.is_free(stem, "obj"))
 }

@@ -61,10 +61,10 @@ pub struct MakeArgs {
     pub(super) format: Option<String>,
     /// The splat format to write, overriding the file extension. `network` is the SPZ variant that miners submit. `v2`,
     /// `v3` and `v4` are versions of Niantic's standard SPZ format.
-    #[arg(long, conflicts_with_all = ["mesh", "triangles", "size", "origin"])]
+    #[arg(long, conflicts_with_all = ["mesh", "triangles", "size", "height", "origin", "texture_size", "texture_format", "rebuild"])]
     pub(super) to: Option<Target>,
     /// Save a mesh instead of splats. The mesh is a textured GLB unless the extension of --out selects another format.
-    /// For GLB output, sn17 saves the mesh that the generator returned, if that mesh is available.
+    /// Every mesh is exported from the generator's source mesh if there is one, and rebuilt from the splats otherwise.
     #[arg(long)]
     pub(super) mesh: bool,
     #[command(flatten)]

@@ -101,7 +101,7 @@ pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
         waits: args.terms().waits,
         takes_refused: args.refused,
         remakes_missing: args.remake_missing,
-        leaves_failures: false,
+        ..Settings::default()
     };
     runtime()?.block_on(async {
         let api = args.access.api()?;

@@ -55,6 +55,15 @@ fn typed(name: &str, property: &Value, value: &Value) -> Result<Value, String> {
         return typed_object(schema, value);
     }
     let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+    if let Some(allowed) = property["enum"].as_array() {
+        let value = Value::from(text.trim().to_ascii_lowercase());
+        let names: Vec<&str> = allowed.iter().filter_map(Value::as_str).collect();
+        return if allowed.contains(&value) {
+            Ok(value)
+        } else {
+            Err(format!("must be one of {}", names.join(", ")))
+        };
+    }
     if property["type"] == "string" {
         return if value.is_string() || value.is_number() {
             Ok(text.into())
@@ -176,6 +185,12 @@ mod tests {
             ("look_at_object", json!({ "task": "a", "rank": 0 }), "`rank` must be a whole number from 1"),
             ("look_at_object", json!({ "task": "a", "rnak": 2 }), "did you mean `rank`?"),
             ("save_object", json!({ "task": "a", "file": "" }), "`file` is missing"),
+            ("save_object", json!({ "origin": "top" }), "`origin` must be one of base, center, source"),
+            (
+                "make_objects",
+                json!({ "texture_size": 15 }),
+                "`texture_size` must be a whole number from 16 to 8192",
+            ),
         ] {
             let error = taken(tool, given).unwrap_err();
             assert!(error.contains(words), "{error}");

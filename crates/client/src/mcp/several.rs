@@ -1,6 +1,7 @@
 //! The tool `make_objects`: a list, of which each call does as much as fits into its time.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -17,7 +18,7 @@ use crate::mesh::MeshArgs;
 use crate::picture::path_of;
 use crate::saved::Saved;
 
-/// How long a call works. A mesh that is being made then is finished, and many assistants give up after a minute.
+/// How long a call works. An object that is being saved then is finished, and many assistants give up after a minute.
 const WORK: Duration = Duration::from_secs(35);
 
 #[derive(Debug, Deserialize)]
@@ -27,6 +28,8 @@ pub(super) struct Several {
     objects: Vec<Wanted>,
     list: Option<PathBuf>,
     format: Option<String>,
+    #[serde(flatten)]
+    shape: MeshArgs,
     results: Option<u8>,
     #[serde(default)]
     generators: Vec<String>,
@@ -57,8 +60,7 @@ impl Several {
         let deadline = Instant::now() + WORK;
         let out = path_of(&self.folder).and_then(|path| allowed.inside(&path)).context("`folder`")?;
         let list = self.read_list(allowed, &out)?;
-        let format =
-            Saved::of_named(self.format.as_deref(), None, false, MeshArgs::default()).context("`format`")?;
+        let format = Saved::of_named(self.format.as_deref(), None, false, self.shape).context("`format`")?;
         let settings = Settings {
             results: self.results,
             generators: self.generators,
@@ -66,6 +68,7 @@ impl Several {
             leaves_failures: !self.retry,
             ..Settings::default()
         };
+        let saving = Arc::clone(&settings.saving);
         let locate = |file: &Path| allowed.existing(file);
         let mut batch = Batch::plan(api, list, &locate, &out, format, settings).await?;
         let announcement = batch.announcement().join("\n");
@@ -75,10 +78,14 @@ impl Several {
             "nothing was asked for. If the user agrees to the cost, call again with `paid_calls`: {calls}.\n{announcement}"
         );
         run::begin(&mut batch)?;
+        let stopped = async {
+            let _ = tokio::time::timeout_at(deadline, cancelled).await;
+            // On a slow link, a large mesh would otherwise start again in every call, and never be saved.
+            saving.lock().await
+        };
         let ended = tokio::select! {
             worked = run::work(&mut batch) => Some(worked),
-            () = tokio::time::sleep_until(deadline) => None,
-            () = cancelled => None,
+            _ = stopped => None,
         };
         let later = "Tell the user, and call again with the same arguments only when they ask.";
         let next = match (ended, &batch.blocked_by) {

@@ -12,7 +12,7 @@ use sn17_test_support::mock_server::{Mock, answer};
 
 use super::*;
 use crate::api::Api;
-use crate::examples::{paused, task, with_source_mesh};
+use crate::examples::{paused, task, tetrahedron, with_source_mesh};
 use crate::list::batch::Settings;
 use crate::list::row::Cells;
 use crate::list::source::List;
@@ -40,7 +40,7 @@ impl Network {
                 (_, Some((_, row))) => row.parse().unwrap(),
                 ("POST /v1/tasks", _) => created.fetch_add(1, Ordering::SeqCst),
                 ("GET /v1/usage", _) => return answer(200, "", usage().to_string().as_bytes()),
-                ("GET /original.glb?direct=1", _) => return answer(200, "", b"glTF"),
+                ("GET /original.glb", _) => return answer(200, "", &tetrahedron()),
                 (line, _) if line.starts_with("GET /v1/tasks?") => {
                     return answer(200, "", br#"{"tasks": []}"#);
                 }
@@ -60,10 +60,14 @@ impl Network {
     }
 
     async fn batch(&self) -> Batch<'_> {
+        self.batch_of(MeshFormat::Glb).await
+    }
+
+    async fn batch_of(&self, format: MeshFormat) -> Batch<'_> {
         let count = self.tasks.lock().unwrap().len();
         let rows = (1..=count).map(|line| Cells { line, prompt: format!("pot {line}"), ..Cells::default() });
         let list = List { name: "props".to_owned(), rows: rows.collect(), ..List::default() };
-        let format = Saved::Mesh(MeshFormat::Glb, MeshArgs::default());
+        let format = Saved::Mesh(format, MeshArgs::default());
         let settings = Settings { waits: true, ..Settings::default() };
         let anywhere = |file: &Path| anyhow::Ok(file.to_owned());
         let mut batch =
@@ -151,4 +155,25 @@ async fn a_failed_row_is_not_ordered_again_while_its_paid_job_may_deliver() {
     network.set(1..2, json!({ "status": "failed" }));
     Run::new(&mut network.batch().await).round(false).await.unwrap();
     assert_eq!(network.batch().await.places(&State::ToMake), [1]);
+}
+
+#[tokio::test]
+async fn every_mesh_format_waits_for_the_source_mesh() {
+    let network = Network::start(1).await;
+    network.set(0..1, with_source_mesh(false));
+    let mut batch = network.batch_of(MeshFormat::Stl).await;
+    Run::new(&mut batch).round(false).await.unwrap();
+    assert_eq!(batch.items[0].seen, Seen::AwaitingMesh);
+}
+
+#[tokio::test]
+async fn an_obj_gets_another_name_if_the_user_has_taken_that_of_a_companion() {
+    let network = Network::start(1).await;
+    network.set(0..1, with_source_mesh(true));
+    let mut batch = network.batch_of(MeshFormat::Obj).await;
+    let own = network.folder.path().join("pot-1.obj.mtl");
+    std::fs::write(&own, "mine").unwrap();
+    work(&mut batch).await.unwrap();
+    assert_eq!((batch.items[0].file.as_str(), &batch.items[0].state), ("pot-1-2.obj", &State::Saved));
+    assert_eq!(std::fs::read(own).unwrap(), b"mine");
 }

@@ -1,0 +1,119 @@
+//! `make`, lists and `spz mesh` export a source mesh itself, and announce every rebuild.
+
+#![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
+
+use std::fs;
+
+use serde_json::Value;
+
+use crate::own_network::{Running, printed_json, serve_with};
+use crate::user::User;
+
+/// A pyramid that is 2 m wide and 1 m high, without its base.
+const OPEN: &str = "v 0 0 0\nv 2 0 0\nv 2 0 2\nv 0 0 2\nv 1 1 1\nf 2 1 5\nf 3 2 5\nf 4 3 5\nf 1 4 5\n";
+const BASE: &str = "f 1 2 3\nf 1 3 4\n";
+const REBUILT: &str = "rebuilt from";
+
+fn user_with_pyramid() -> User {
+    let user = User::new();
+    user.write("pyramid.obj", [OPEN, BASE].concat());
+    user
+}
+
+/// A network whose generator returns the pyramid, and appends a line to `calls` each time.
+fn serve_pyramid(user: &User) -> Running {
+    user.write("policy.json", r#"{"on_demand": {"absent_secs": 300}, "submissions": {"threshold": 0}}"#);
+    let generator = "/bin/sh -c 'echo >> calls; /bin/cat pyramid.obj' {prompt}";
+    serve_with(user, &format!(r#"--simulate --policy policy.json --generator "{generator}""#)).0
+}
+
+/// Runs a command that must succeed, and returns its standard error.
+fn stderr_of(user: &User, line: &str) -> String {
+    let output = user.run(line);
+    assert!(output.status.success(), "sn17 {line}: {output:?}");
+    String::from_utf8(output.stderr).unwrap()
+}
+
+fn stl_triangles(user: &User, name: &str) -> usize {
+    (fs::read(user.path(name)).unwrap().len() - 84) / 50
+}
+
+/// Checks the lowest and the highest corner of an OBJ's bounding box, in metres.
+#[track_caller]
+fn assert_bounds(user: &User, name: &str, expected: [[f32; 3]; 2], tolerance: f32) {
+    let mut found = [[f32::MAX; 3], [f32::MIN; 3]];
+    for vertex in
+        fs::read_to_string(user.path(name)).unwrap().lines().filter_map(|line| line.strip_prefix("v "))
+    {
+        for (axis, number) in vertex.split(' ').take(3).enumerate() {
+            found[0][axis] = found[0][axis].min(number.parse().unwrap());
+            found[1][axis] = found[1][axis].max(number.parse().unwrap());
+        }
+    }
+    let mut pairs = found.as_flattened().iter().zip(expected.as_flattened());
+    assert!(pairs.all(|(found, expected)| (found - expected).abs() <= tolerance), "{name}: {found:?}");
+}
+
+#[test]
+fn spz_mesh_transforms_a_mesh_and_keeps_its_triangles() {
+    let user = user_with_pyramid();
+    for (options, bounds) in [
+        ("", [[0.0, 0.0, 0.0], [2.0, 1.0, 2.0]]),
+        ("--triangles 20000000 --origin base", [[-1.0, 0.0, -1.0], [1.0, 1.0, 1.0]]),
+        ("--height 3000 --origin center", [[-3.0, -1.5, -3.0], [3.0, 1.5, 3.0]]),
+        ("--size 1000", [[-0.5, 0.0, -0.5], [0.5, 0.5, 0.5]]),
+        ("--upside-down", [[0.0, -1.0, -2.0], [2.0, 0.0, 0.0]]),
+    ] {
+        user.is_told(&format!("spz mesh pyramid.obj out.obj {options}"), 0, &[": 6 triangles"]);
+        assert_bounds(&user, "out.obj", bounds, 1e-4);
+    }
+    user.is_told("spz mesh pyramid.obj out.glb", 0, &[": 6 triangles"]);
+    assert_eq!(stderr_of(&user, "spz mesh out.glb out.stl"), "");
+    assert_eq!(stl_triangles(&user, "out.stl"), 6);
+}
+
+#[test]
+#[ignore = "rebuilds meshes; `cargo xtask ci long` runs it"]
+fn spz_mesh_announces_a_rebuild_and_keeps_the_scale() {
+    let user = user_with_pyramid();
+    user.is_told("spz mesh pyramid.obj out.obj --rebuild --triangles 500", 0, &[REBUILT]);
+    assert_bounds(&user, "out.obj", [[0.0, 0.0, 0.0], [2.0, 1.0, 2.0]], 0.1);
+    user.write("open.obj", OPEN);
+    user.is_told("spz mesh open.obj out.stl --triangles 500", 0, &[REBUILT]);
+    user.is_told("spz convert pyramid.obj splats.spz", 0, &[]);
+    assert_eq!(stderr_of(&user, "spz mesh splats.spz out.stl --triangles 500"), "");
+}
+
+#[test]
+fn make_exports_the_source_mesh_and_says_when_a_glb_has_splats() {
+    let user = user_with_pyramid();
+    let _server = serve_pyramid(&user);
+    let task = printed_json(&user, "make 'a pyramid' --height 500 -o small.obj --json");
+    assert_eq!(task["warnings"].as_array().map_or(0, Vec::len), 0, "{task}");
+    assert_bounds(&user, "small.obj", [[-0.5, 0.0, -0.5], [0.5, 0.5, 0.5]], 1e-4);
+
+    let make = format!("make --task {}", task["id"].as_str().unwrap());
+    assert!(!stderr_of(&user, &format!("{make} -o print.stl")).contains("warning"));
+    assert_eq!(stl_triangles(&user, "print.stl"), 6);
+    assert!(stderr_of(&user, &format!("{make} -o splats.glb")).contains("not a mesh; add --mesh"));
+    assert!(!stderr_of(&user, &format!("{make} -o splats.glb --to glb")).contains("--mesh"));
+}
+
+#[test]
+#[ignore = "rebuilds meshes; `cargo xtask ci long` runs it"]
+fn a_list_exports_the_source_mesh_and_reports_a_rebuild_in_every_run() {
+    let user = user_with_pyramid();
+    let _server = serve_pyramid(&user);
+    user.write("props.txt", "a pyramid\n");
+    let row = |options: &str| -> Value {
+        printed_json(&user, &format!("make props.txt --format stl --json {options}"))["rows"][0].take()
+    };
+    assert_eq!(row("")["warnings"], Value::Array(Vec::new()));
+    assert_eq!(stl_triangles(&user, "props-3d/a-pyramid.stl"), 6);
+    for _run in 0..2 {
+        let rebuilt = row("--rebuild --triangles 500");
+        assert_eq!(rebuilt["file"], "a-pyramid-2.stl");
+        assert_eq!(rebuilt["warnings"][0]["code"], "mesh_rebuilt");
+    }
+    assert_eq!(fs::read(user.path("calls")).unwrap(), b"\n");
+}
