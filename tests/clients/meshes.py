@@ -23,7 +23,7 @@ def by_usd(file: str) -> Found:
     stage = Usd.Stage.Open(file)
     validators = UsdValidation.ValidationRegistry().GetOrLoadAllValidators()
     faults = UsdValidation.ValidationContext(validators).Validate(stage)
-    mesh = UsdGeom.Mesh(stage.GetPrimAtPath("/Object/Mesh"))
+    [mesh] = [UsdGeom.Mesh(prim) for prim in stage.Traverse() if prim.IsA(UsdGeom.Mesh)]
     return {
         "triangles": mesh.GetFaceCount(),
         "bounds": [list(corner) for corner in mesh.ComputeExtent(mesh.GetPointsAttr().Get())],

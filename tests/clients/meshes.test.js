@@ -11,8 +11,11 @@ import { openPage, startBrowser } from "../page/browser.js";
 import { PROGRAM, skip } from "../page/two-miners.js";
 
 /** @typedef {{ triangles: number, bounds: number[][] }} Found */
+/** @typedef {{ file: string, triangles: number }} Made */
 
-const TRIANGLES = 4000;
+/** A splat is rebuilt. The GLB of that rebuild is the source mesh, which is simplified further. */
+const INPUTS = /** @type {const} */ (["splat", "source mesh"]);
+const BUDGETS = { splat: 4000, "source mesh": 1500 };
 /** The object is an egg with these radii, red at its top and blue at its bottom. */
 const RADII = [0.5, 1, 0.25];
 /** Its box in each format, along the format's own axes. */
@@ -29,67 +32,73 @@ const withReaders = { skip: skip || (!readers && "SN17_MESH_READERS is not set")
 
 const folder = mkdtempSync(join(tmpdir(), "sn17-meshes-"));
 after(() => rmSync(folder, { recursive: true }));
-/** @type {Map<string, { file: string, triangles: number }>} */
+/** @type {Map<string, Made>} */
 const files = new Map();
 
-test("Khronos' validator finds nothing in the GLB", { skip }, async () => {
-    const { validateBytes } = createRequire(new URL("../page/", import.meta.url))("gltf-validator");
-    const { issues, info } = await validateBytes(new Uint8Array(readFileSync(made("glb").file)));
-    assert.deepEqual([issues.numErrors, issues.numWarnings], [0, 0], JSON.stringify(issues.messages));
-    assert.equal(info.totalTriangleCount, made("glb").triangles);
-});
-
-for (const format of FORMATS.filter((format) => format !== "usdz")) {
-    test(`trimesh finds the ${format} closed`, withReaders, () => {
-        const found = read(readers, "trimesh", format);
-        check(found, format, BOUNDS[format]);
-        assert.ok(found.closed);
+for (const input of INPUTS) {
+    test(`Khronos' validator finds nothing in the GLB from a ${input}`, { skip }, async () => {
+        const { validateBytes } = createRequire(new URL("../page/", import.meta.url))("gltf-validator");
+        const { issues, info } = await validateBytes(new Uint8Array(readFileSync(made("glb", input).file)));
+        assert.deepEqual([issues.numErrors, issues.numWarnings], [0, 0], JSON.stringify(issues.messages));
+        assert.equal(info.totalTriangleCount, made("glb", input).triangles);
     });
-}
 
-test("USD's checkers find nothing in the USDZ", withReaders, () => {
-    const found = read(readers, "usd", "usdz");
-    check(found, "usdz", BOUNDS.usdz);
-    assert.deepEqual(found.faults, []);
-});
-
-for (const format of FORMATS.filter((format) => format !== "3mf")) {
-    const options = { skip: skip || (!blender && "Blender is large; --full does it") };
-    test(`Blender shows the ${format} upright`, options, () => {
-        const found = read(blender, "blender", format);
-        const [left = 0, bottom = 0, back = 0, right = 0, top = 0, front = 0] = BOUNDS[format];
-        // In Blender z is up.
-        check(found, format, format === "stl" ? BOUNDS.stl : [left, -front, bottom, right, -back, top]);
-        assert.equal(found.coloured, format !== "stl");
-    });
-}
-
-test("three.js draws each format, with its colours the right way up", { skip }, async (context) => {
-    const browser = await startBrowser();
-    context.after(() => browser.close());
-    const page = await openPage(browser);
-    const three = new URL("../page/node_modules/three", import.meta.url).pathname;
-    const imports = '{"imports": {"three": "/build/three.module.js"}}';
-    await page.route("http://localhost/**", (route) => {
-        const { pathname } = new URL(route.request().url());
-        const body = `<script type="importmap">${imports}</script>`;
-        return route.fulfill(
-            pathname === "/" ? { contentType: "text/html", body } : { path: three + pathname },
-        );
-    });
-    await page.goto("http://localhost/");
-    for (const format of FORMATS) {
-        const found = await page.evaluate(draw, {
-            format,
-            bytes: new Uint8Array(readFileSync(made(format).file)),
+    for (const format of FORMATS.filter((format) => format !== "usdz")) {
+        test(`trimesh finds the ${format} from a ${input} closed`, withReaders, () => {
+            const found = read(readers, "trimesh", made(format, input).file);
+            check(found, made(format, input), BOUNDS[format]);
+            assert.ok(found.closed);
         });
-        check(found, format, BOUNDS[format]);
-        if (format !== "stl" && format !== "3mf") {
-            const { top, bottom } = found;
-            assert.ok(top > 100 && bottom < -100, `${format}: ${top} above ${bottom}`);
-        }
     }
-});
+
+    test(`USD's checkers find nothing in the USDZ from a ${input}`, withReaders, () => {
+        const found = read(readers, "usd", made("usdz", input).file);
+        check(found, made("usdz", input), BOUNDS.usdz);
+        assert.deepEqual(found.faults, []);
+    });
+
+    for (const format of FORMATS.filter((format) => format !== "3mf")) {
+        const options = { skip: skip || (!blender && "Blender is large; --full does it") };
+        test(`Blender shows the ${format} from a ${input} upright`, options, () => {
+            const found = read(blender, "blender", made(format, input).file);
+            const [left = 0, bottom = 0, back = 0, right = 0, top = 0, front = 0] = BOUNDS[format];
+            // In Blender z is up.
+            check(
+                found,
+                made(format, input),
+                format === "stl" ? BOUNDS.stl : [left, -front, bottom, right, -back, top],
+            );
+            assert.equal(found.coloured, format !== "stl");
+        });
+    }
+
+    test(`three.js draws each format from a ${input}, the right way up`, { skip }, async (context) => {
+        const browser = await startBrowser();
+        context.after(() => browser.close());
+        const page = await openPage(browser);
+        const three = new URL("../page/node_modules/three", import.meta.url).pathname;
+        const imports = '{"imports": {"three": "/build/three.module.js"}}';
+        await page.route("http://localhost/**", (route) => {
+            const { pathname } = new URL(route.request().url());
+            const body = `<script type="importmap">${imports}</script>`;
+            return route.fulfill(
+                pathname === "/" ? { contentType: "text/html", body } : { path: three + pathname },
+            );
+        });
+        await page.goto("http://localhost/");
+        for (const format of FORMATS) {
+            const found = await page.evaluate(draw, {
+                format,
+                bytes: new Uint8Array(readFileSync(made(format, input).file)),
+            });
+            check(found, made(format, input), BOUNDS[format]);
+            if (format !== "stl" && format !== "3mf") {
+                const { top, bottom } = found;
+                assert.ok(top > 100 && bottom < -100, `${format}: ${top} above ${bottom}`);
+            }
+        }
+    });
+}
 
 /**
  * Runs in the page: loads a file, and looks at it from the front.
@@ -119,35 +128,38 @@ async function draw({ format, bytes }) {
     return { triangles: renderer.info.render.triangles, bounds: [min.toArray(), max.toArray()], top, bottom };
 }
 
-/** @type {(found: Found, format: string, bounds: number[]) => void} */
-function check(found, format, bounds) {
-    assert.equal(found.triangles, made(format).triangles, format);
+/** @type {(found: Found, made: Made, bounds: number[]) => void} */
+function check(found, { file, triangles }, bounds) {
+    assert.equal(found.triangles, triangles, file);
     const within = 0.04 * Math.max(...bounds);
     const isClose = found.bounds.flat().every((end, index) => Math.abs(end - Number(bounds[index])) < within);
-    assert.ok(isClose, `${format}: ${found.bounds} for ${bounds}`);
+    assert.ok(isClose, `${file}: ${found.bounds} for ${bounds}`);
 }
 
-/** @type {(python: string | undefined, reader: string, format: string) => any} */
-function read(python, reader, format) {
-    const printed = execFileSync(python ?? "", ["meshes.py", reader, made(format).file], {
-        encoding: "utf8",
-    });
+/** @type {(python: string | undefined, reader: string, file: string) => any} */
+function read(python, reader, file) {
+    const printed = execFileSync(python ?? "", ["meshes.py", reader, file], { encoding: "utf8" });
     return JSON.parse(printed.match(/^found: (.*)$/m)?.[1] ?? printed);
 }
 
-/** The file that sn17 makes of the egg, and the triangles that it reports. @param {string} format */
-function made(format) {
-    const known = files.get(format);
+/**
+ * The file that sn17 makes of the egg, and the triangles that it reports.
+ * @type {(format: string, input: (typeof INPUTS)[number]) => Made}
+ */
+function made(format, input) {
+    const file = join(folder, `egg-from-${input.replace(" ", "-")}.${format}`);
+    const known = files.get(file);
     if (known) return known;
-    const [source, file] = [join(folder, "egg.ply"), join(folder, `egg.${format}`)];
-    writeFileSync(source, egg(20_000));
+    const source = input === "splat" ? join(folder, "egg.ply") : made("glb", "splat").file;
+    if (input === "splat") writeFileSync(source, egg(20_000));
+    const budget = BUDGETS[input];
     const size = ["glb", "obj"].includes(format) ? [] : ["--size", "80"];
-    const words = ["spz", "mesh", source, file, "--triangles", `${TRIANGLES}`, ...size];
+    const words = ["spz", "mesh", source, file, "--triangles", `${budget}`, ...size];
     const triangles = Number(
         execFileSync(PROGRAM, words, { encoding: "utf8" }).match(/(\d+) triangles/)?.[1],
     );
-    assert.ok(triangles > TRIANGLES / 2 && triangles <= TRIANGLES, `${triangles}`);
-    files.set(format, { file, triangles });
+    assert.ok(triangles > budget / 2 && triangles <= budget, `${triangles}`);
+    files.set(file, { file, triangles });
     return { file, triangles };
 }
 
