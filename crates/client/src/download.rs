@@ -166,7 +166,7 @@ pub(crate) async fn export(
     };
     let exported = match source {
         SourceMesh::None => return rebuild(api, mesh, spz, None).await,
-        SourceMesh::Downloaded(glb) => mesh.export_source(glb),
+        SourceMesh::Downloaded(glb) => mesh.export_source(glb)?,
         SourceMesh::Missing(message) => Err(Fallback::NoSource(message)),
     };
     let mut files = match exported {
@@ -277,6 +277,15 @@ mod tests {
     async fn a_closed_source_mesh_is_exported_without_a_warning() {
         let stl = exported(&tetrahedron(), MeshFormat::Stl).await;
         assert_eq!((stl.triangles, stl.warnings), (4, Vec::new()));
+    }
+
+    #[test]
+    fn a_height_for_a_flat_source_mesh_is_an_error_and_no_rebuild() {
+        let rug =
+            sn17_splat_file::source_glb(b"v 0 0 0\nv 1 0 0\nv 0 0 1\nf 1 2 3\n", None, None.into()).unwrap();
+        let shape = MeshArgs { height: Some(10.0), ..MeshArgs::default() };
+        let error = MeshFile { format: MeshFormat::Glb, shape, path: None }.export_source(rug).unwrap_err();
+        assert!(error.to_string().contains("set its size instead"));
     }
 
     #[tokio::test]

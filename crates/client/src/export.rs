@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use sn17_domain::mesh_export::{ExportOptions, MESH_REBUILT};
-use sn17_export::{Export, Outcome, Rebuild, Request};
+use sn17_export::{Export, HasNoHeight, Outcome, Rebuild, Request};
 use sn17_splat::{MeshFormat, Splats};
 use sn17_wire::v1::Warning;
 
@@ -45,12 +45,14 @@ impl Fallback {
 }
 
 impl MeshFile<'_> {
-    pub(crate) fn export_source(self, glb: Vec<u8>) -> Result<Files, Fallback> {
+    /// Fails only for a request that makes no sense for this mesh. Released versions saved a rebuilt mesh in every other case.
+    pub(crate) fn export_source(self, glb: Vec<u8>) -> anyhow::Result<Result<Files, Fallback>> {
         let obj_name = self.obj_name();
-        match sn17_export::from_source(&glb, self.request(obj_name.as_deref())) {
+        Ok(match sn17_export::from_source(&glb, self.request(obj_name.as_deref())) {
             Ok(Outcome::Unchanged) => Ok(Files { main: glb, is_source: true, ..Files::default() }),
             Ok(Outcome::Exported(export)) => Ok(self.files(export)),
             Ok(Outcome::NeedsRebuild(rebuild)) => Err(Fallback::Required(rebuild)),
+            Err(error) if error.is::<HasNoHeight>() => return Err(error),
             // Only its textures might have changed, so the source itself is closer to the request than a rebuild.
             Err(error)
                 if self.format == MeshFormat::Glb && self.shape.options() == ExportOptions::default() =>
@@ -61,7 +63,7 @@ impl MeshFile<'_> {
                 Ok(Files { main: glb, is_source: true, warnings, ..Files::default() })
             }
             Err(error) => Err(Fallback::after_error(&error)),
-        }
+        })
     }
 
     /// `fallback` is None for an object that has never had a source mesh.

@@ -2,8 +2,13 @@
 
 use anyhow::{Context as _, ensure};
 use serde_json::Value;
-use sn17_glb::{Accessor, Document, index_of};
+use sn17_glb::{Accessor, Document, Layout, index_of};
 
+/// Bounds the memory for one attribute, which a sparse accessor can declare in a few bytes.
+const VERTICES_MAX: usize = 16_000_000;
+const USUAL_VALENCE_MAX: u32 = 32;
+/// Enough for a dozen fans of 2,000 triangles each.
+const SQUARED_VALENCES_MAX: u64 = 50_000_000;
 const TRIANGLES: u64 = 4;
 const TRIANGLE_STRIP: u64 = 5;
 const TRIANGLE_FAN: u64 = 6;
@@ -31,6 +36,7 @@ pub(crate) fn primitives<'a>(document: &'a Document<'a>, mesh: usize) -> anyhow:
             continue;
         }
         let vertex_count = declared_count(document, positions)?;
+        ensure!(vertex_count <= VERTICES_MAX, "one of its primitives has over {VERTICES_MAX} vertices");
         let indices = &json["indices"];
         let corner_count = if indices.is_null() { vertex_count } else { declared_count(document, indices)? };
         if corner_count >= 3 {
@@ -88,6 +94,8 @@ impl<'a> Primitive<'a> {
             declared_count(self.document, index)? == self.vertex_count,
             "one of its attributes does not have a value for each vertex; export it again"
         );
+        let layout = Layout::of(self.document.item("accessors", index)?)?;
+        ensure!(layout.components <= 4, "one of its vertex attributes is a matrix; export it again");
         self.document.accessor(index)
     }
 
@@ -95,4 +103,13 @@ impl<'a> Primitive<'a> {
     pub(crate) fn material(self) -> &'a Value {
         &self.json["material"]
     }
+}
+
+/// Whether too many triangles meet at single points. Both simplifiers take time in proportion to the square of that number.
+/// `points` has a number below `point_count` for each corner of each triangle.
+pub(crate) fn is_too_tangled(points: impl Iterator<Item = u32>, point_count: usize) -> bool {
+    let mut valences = vec![0_u32; point_count];
+    points.for_each(|point| valences[point as usize] += 1);
+    let excess = valences.into_iter().filter(|valence| *valence > USUAL_VALENCE_MAX);
+    excess.map(|valence| u64::from(valence).pow(2)).sum::<u64>() > SQUARED_VALENCES_MAX
 }

@@ -32,6 +32,7 @@ use sn17_splat::{MeshFormat, Splats};
 use sn17_wire::v1::Warning;
 
 use format::printing::is_printed;
+pub use placement::HasNoHeight;
 use placement::Placement;
 use reason::Reason;
 pub use rebuild::Rebuild;

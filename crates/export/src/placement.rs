@@ -12,6 +12,11 @@ use crate::scene::{Bounds, roots};
 /// Below this share of its longest side, an object's height is rounding noise.
 const FLAT_SHARE: f64 = 1e-6;
 
+/// An error in the request, which a rebuild would not cure.
+#[derive(Debug, thiserror::Error)]
+#[error("the mesh is flat, so it cannot be scaled to a height; set its size instead")]
+pub struct HasNoHeight;
+
 /// A uniform scale, followed by a translation. The result is in metres.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(crate) struct Placement {
@@ -30,10 +35,7 @@ pub(crate) fn scale_factor(extent: DVec3, scale: Scale) -> anyhow::Result<f64> {
     match scale {
         Scale::LongestSide(millimetres) => Ok(f64::from(millimetres) / 1000.0 / extent.max_element()),
         Scale::Height(millimetres) => {
-            ensure!(
-                extent.y > FLAT_SHARE * extent.max_element(),
-                "it is flat, so it cannot be scaled to a height; set its size instead"
-            );
+            ensure!(extent.y > FLAT_SHARE * extent.max_element(), HasNoHeight);
             Ok(f64::from(millimetres) / 1000.0 / extent.y)
         }
     }

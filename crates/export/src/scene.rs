@@ -8,7 +8,7 @@ use sn17_glb::{Accessor, Document, index_of, items};
 use crate::geometry::{Primitive, declared_count, primitives};
 
 /// A small file can repeat a mesh any number of times, so these limits bound the work for a whole scene.
-const INSTANCES_MAX: usize = 100_000;
+const INSTANCES_MAX: usize = 1_000_000;
 const POSED_VALUES_MAX: usize = 200_000_000;
 const JOINTS_MAX: usize = 1_000_000;
 /// With four influences each. glTF allows more sets, but engines read at most two.
@@ -40,7 +40,8 @@ pub(crate) struct Pose<'a> {
     matrix: DMat4,
     joints: &'a [DMat4],
     positions: Accessor<'a>,
-    morphs: Vec<(f32, Accessor<'a>)>,
+    /// The sum of the weighted morph targets. Empty if no target has a weight.
+    offsets: Vec<Vec3>,
     influences: Vec<(Accessor<'a>, Accessor<'a>)>,
 }
 
@@ -61,12 +62,22 @@ impl Bounds {
     }
 }
 
+impl Instance {
+    /// The factor by which the instance enlarges a typical area of its mesh, up to a constant.
+    pub(crate) fn magnification(&self) -> f64 {
+        let [x, y, z] =
+            [self.matrix.x_axis, self.matrix.y_axis, self.matrix.z_axis].map(glam::DVec4::truncate);
+        x.cross(y).length() + y.cross(z).length() + z.cross(x).length()
+    }
+}
+
 impl Scene {
     pub(crate) fn of(document: &Document<'_>) -> anyhow::Result<Self> {
         let matrices = world_matrices(document)?;
         let skins = skins(document, &matrices)?;
+        let is_hidden = hidden_nodes(document);
         let mut instances = Vec::new();
-        for (node, json) in document.list("nodes").iter().enumerate() {
+        for (node, json) in document.list("nodes").iter().enumerate().filter(|(node, _)| !is_hidden[*node]) {
             let Some((mesh, matrix)) = index_of(&json["mesh"]).zip(matrices[node]) else { continue };
             let skin = index_of(&json["skin"]).filter(|skin| *skin < skins.len());
             let matrix = skin.and_then(|skin| skins[skin].first().copied()).unwrap_or(matrix);
@@ -138,11 +149,16 @@ impl Scene {
         let of_node = &document.list("nodes")[instance.node]["weights"];
         let weights =
             if of_node.is_null() { &document.list("meshes")[instance.mesh]["weights"] } else { of_node };
-        let mut morphs = Vec::new();
+        // Each target is expanded and added on its own, because all of them together may not fit into memory.
+        let mut offsets = Vec::new();
         for (weight, target) in items(weights).iter().zip(items(&primitive.json["targets"])) {
             let weight = weight.as_f64().unwrap_or(0.0) as f32;
             if weight != 0.0 && !target["POSITION"].is_null() {
-                morphs.push((weight, primitive.per_vertex(&target["POSITION"])?));
+                let target = primitive.per_vertex(&target["POSITION"])?;
+                offsets.resize(primitive.vertex_count, Vec3::ZERO);
+                for (vertex, offset) in offsets.iter_mut().enumerate() {
+                    *offset += weight * Vec3::from(target.get(vertex));
+                }
             }
         }
         let joints = instance.skin.map_or(&[][..], |skin| &self.skins[skin]);
@@ -150,16 +166,13 @@ impl Scene {
         for [joint_set, weight_set] in JOINT_SETS.into_iter().filter(|_| !joints.is_empty()) {
             influences.extend(primitive.attribute(joint_set)?.zip(primitive.attribute(weight_set)?));
         }
-        Ok(Pose { matrix: instance.matrix, joints, positions: primitive.positions()?, morphs, influences })
+        Ok(Pose { matrix: instance.matrix, joints, positions: primitive.positions()?, offsets, influences })
     }
 }
 
 impl Pose<'_> {
     pub(crate) fn position(&self, vertex: usize) -> DVec3 {
-        let mut local = Vec3::from(self.positions.get(vertex));
-        for (weight, offsets) in &self.morphs {
-            local += *weight * Vec3::from(offsets.get(vertex));
-        }
+        let local = Vec3::from(self.positions.get(vertex)) + self.offsets.get(vertex).unwrap_or(&Vec3::ZERO);
         self.matrix(vertex).transform_point3(local.as_dvec3())
     }
 
@@ -225,6 +238,21 @@ fn world_matrices(document: &Document<'_>) -> anyhow::Result<Vec<Option<DMat4>>>
         pending.extend(items(&json["children"]).iter().filter_map(index_of).map(|child| (child, matrix)));
     }
     Ok(matrices)
+}
+
+/// For each node, whether `KHR_node_visibility` hides the node or one of its ancestors.
+fn hidden_nodes(document: &Document<'_>) -> Vec<bool> {
+    let nodes = document.list("nodes");
+    let is_switched_off =
+        |node: &usize| nodes[*node]["extensions"]["KHR_node_visibility"]["visible"] == false;
+    let mut pending: Vec<usize> = (0..nodes.len()).filter(is_switched_off).collect();
+    let mut is_hidden = vec![false; nodes.len()];
+    while let Some(node) = pending.pop() {
+        if node < nodes.len() && !std::mem::replace(&mut is_hidden[node], true) {
+            pending.extend(items(&nodes[node]["children"]).iter().filter_map(index_of));
+        }
+    }
+    is_hidden
 }
 
 fn local_matrix(node: &Value) -> DMat4 {

@@ -6,6 +6,7 @@
 mod islands;
 mod rewrite;
 mod surface;
+mod weld;
 
 use optimesh::simplifier::{
     Attributes, SIMPLIFY_ERROR_ABSOLUTE, SIMPLIFY_PERMISSIVE, SIMPLIFY_PRUNE, SIMPLIFY_REGULARIZE_LIGHT,
@@ -13,6 +14,7 @@ use optimesh::simplifier::{
 };
 use sn17_glb::Document;
 
+use crate::geometry::is_too_tangled;
 use crate::reason::Reason;
 use crate::scene::Scene;
 use islands::Islands;
@@ -23,6 +25,8 @@ use surface::Surface;
 const ERROR_WITHIN_SEAMS_MAX: f32 = 0.01;
 /// Beyond this error, the rebuilt mesh is closer to the source.
 const ERROR_MAX: f32 = 0.25;
+/// A mesh of many small parts can stay within the error limit while its parts fall apart into loose triangles.
+const KEPT_AREA_MIN: f64 = 0.4;
 /// Texture coordinates are scaled to distances on the surface, so sliding the texture counts like moving the surface.
 const UV_WEIGHT: f32 = 1.0;
 /// A part that would vanish keeps at most this many triangles, which is enough for a box.
@@ -63,6 +67,11 @@ pub(crate) fn to_budget(
         return Ok(Simplified::Unreachable(Reason::Parts { parts, budget }));
     }
     let seams = surface.seams();
+    let points =
+        surface.triangles.as_flattened().iter().map(|corner| seams.first_at_position[*corner as usize]);
+    if is_too_tangled(points, surface.positions.len()) {
+        return Ok(Simplified::Unreachable(Reason::Budget(budget)));
+    }
     let within_seams = Attempt {
         surface: &surface,
         protected: &seams.of_uvs,
@@ -100,7 +109,9 @@ impl Attempt<'_> {
             let allowed = budget.checked_sub(surface.drawn(&rescued))?;
             let drawn = surface.drawn(current);
             if drawn <= allowed {
-                return Some([current, &rescued].concat());
+                let all = [current, &rescued].concat();
+                let area_min = KEPT_AREA_MIN * surface.drawn_area(&surface.triangles);
+                return (surface.drawn_area(&all) >= area_min).then_some(all);
             }
             let target = (current.len() as u64 * allowed as u64 / drawn as u64) as usize;
             let reduced =

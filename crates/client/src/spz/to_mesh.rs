@@ -23,7 +23,7 @@ pub(super) fn export(
     up: Option<Up>,
 ) -> anyhow::Result<Files> {
     let fallback = match read_mesh(input, if is_upside_down { Some(Up::MinusY) } else { up }) {
-        Ok((glb, notes)) => match mesh.export_source(glb) {
+        Ok((glb, notes)) => match mesh.export_source(glb)? {
             Ok(mut files) => {
                 if files.is_source {
                     files.triangles = sn17_export::triangle_count(&files.main)?;

@@ -1,10 +1,12 @@
 //! STL and 3MF. Slicers need a watertight solid, so the parts are welded first, and an open mesh is not exported.
 
+use std::collections::HashMap;
+
 use glam::Vec3;
-use rustc_hash::FxHashMap;
 use sn17_glb::Document;
 use sn17_splat::MeshFormat;
 
+use crate::geometry::is_too_tangled;
 use crate::parts::{Parts, TRIANGLES_MAX};
 use crate::placement::Placement;
 use crate::reason::Reason;
@@ -74,7 +76,7 @@ pub(crate) fn export(
 impl Solid {
     fn welded(parts: &Parts, weld: Weld) -> Self {
         let mut solid = Self { vertices: Vec::new(), triangles: Vec::new(), sources: Vec::new() };
-        let mut indices = FxHashMap::default();
+        let mut indices = HashMap::new();
         for (number, part) in parts.parts.iter().enumerate() {
             let group = if weld == Weld::EachInstance { part.instance } else { 0 };
             let mut welded = Vec::with_capacity(part.positions.len());
@@ -95,9 +97,12 @@ impl Solid {
     }
 
     fn simplified(mut self, budget: usize) -> Option<Self> {
+        if is_too_tangled(self.triangles.as_flattened().iter().copied(), self.vertices.len()) {
+            return None;
+        }
         let ancestors = sn17_mesh::simplify_solid(&mut self.vertices, &mut self.triangles, budget)?;
         let mut solid = Self { vertices: Vec::new(), triangles: self.triangles, sources: Vec::new() };
-        let mut indices = FxHashMap::default();
+        let mut indices = HashMap::new();
         for corner in solid.triangles.as_flattened_mut() {
             let vertex = *corner as usize;
             *corner = *indices.entry(vertex).or_insert_with(|| {

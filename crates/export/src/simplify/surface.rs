@@ -1,25 +1,18 @@
 //! Joins a scene's primitives into the single vertex and index buffer that meshoptimizer simplifies.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 use glam::{DVec3, Vec2, Vec3};
-use optimesh::indexgenerator::{generate_position_remap, generate_vertex_remap_custom};
+use optimesh::indexgenerator::generate_position_remap;
 use optimesh::simplifier::SIMPLIFY_VERTEX_PROTECT;
-use serde_json::Value;
-use sn17_glb::{Accessor, Document, items};
+use sn17_glb::{Accessor, Document};
 
-use crate::geometry::{Primitive, primitives};
+use super::weld::{Welded, welded_primitives};
 use crate::material::Material;
-use crate::scene::{Instance, Scene};
+use crate::scene::Scene;
 
-/// These limits keep simplification within about 1.2 GB of memory.
-const TRIANGLES_MAX: usize = 5_000_000;
-const VERTICES_MAX: usize = 3_000_000;
 /// Beyond this number of vertices, only positions are weighed, because attributes triple the memory.
 const WEIGHED_VERTICES_MAX: usize = 1_500_000;
-/// The number of vertices times the number of attributes and morph targets. This bounds what sparse accessors expand to.
-const VALUES_MAX: usize = 40_000_000;
 /// How much an error in each attribute counts, compared with moving the surface by the object's longest side.
 const NORMAL_WEIGHT: f32 = 0.5;
 const COLOR_WEIGHT: f32 = 1.0;
@@ -74,17 +67,6 @@ pub(super) struct Channels {
     has_colors: bool,
 }
 
-/// A primitive with its identical vertices merged. Some exporters write three vertices for every triangle.
-struct Welded<'a> {
-    primitive: Primitive<'a>,
-    instance: &'a Instance,
-    copies: usize,
-    /// Indices into the primitive's attributes.
-    vertices: Vec<u32>,
-    /// Indices into `vertices`.
-    triangles: Vec<[u32; 3]>,
-}
-
 impl Surface {
     /// Returns `None` if the scene exceeds the limits.
     pub(super) fn of(document: &Document<'_>, scene: &Scene) -> anyhow::Result<Option<Self>> {
@@ -122,7 +104,7 @@ impl Surface {
         let first_vertex = self.positions.len();
         for &vertex in &welded.vertices {
             let local = Vec3::from(positions.get(vertex as usize)).as_dvec3();
-            let position = normalize(welded.instance.matrix.transform_point3(local)).as_vec3();
+            let position = normalize(welded.matrix.transform_point3(local)).as_vec3();
             self.positions.push(finite_or_zero(position.into()));
             self.uvs
                 .push(finite_or_zero(uvs.as_ref().map_or([0.0; 2], |all| all.get(vertex as usize))).into());
@@ -151,7 +133,7 @@ impl Surface {
                 self.attributes.extend(read(&colors));
             }
         }
-        let mesh = welded.instance.mesh;
+        let mesh = welded.mesh;
         self.pieces.push(Piece { mesh, primitive: primitive.number, triangles, copies: welded.copies });
         Ok(())
     }
@@ -197,6 +179,14 @@ impl Surface {
         triangles.iter().map(|triangle| self.pieces[self.piece_of(*triangle)].copies).sum()
     }
 
+    /// The area that the scene would draw, if all instances of a primitive had the same size.
+    pub(super) fn drawn_area(&self, triangles: &[[u32; 3]]) -> f64 {
+        let area = |triangle: &[u32; 3]| {
+            f64::from(self.area(*triangle)) * self.pieces[self.piece_of(*triangle)].copies as f64
+        };
+        triangles.iter().map(area).sum()
+    }
+
     pub(super) fn seams(&self) -> Seams {
         let count = self.positions.len();
         let mut first_at_position = vec![0; count];
@@ -237,71 +227,4 @@ impl Channels {
 
 fn finite_or_zero<const N: usize>(values: [f32; N]) -> [f32; N] {
     if values.iter().all(|value| value.is_finite()) { values } else { [0.0; N] }
-}
-
-/// Each primitive once, placed like its first instance. Returns `None` if the primitives exceed the limits.
-fn welded_primitives<'a>(
-    document: &'a Document<'a>,
-    scene: &'a Scene,
-) -> anyhow::Result<Option<Vec<Welded<'a>>>> {
-    let mut meshes = BTreeMap::new();
-    for instance in &scene.instances {
-        meshes.entry(instance.mesh).or_insert((instance, 0)).1 += 1;
-    }
-    let mut all = Vec::new();
-    let mut triangle_count = 0;
-    let mut vertex_count = 0;
-    let mut value_count = 0;
-    for (instance, copies) in meshes.into_values() {
-        for primitive in primitives(document, instance.mesh)? {
-            triangle_count += primitive.triangle_count();
-            value_count += primitive.vertex_count * stream_indices(primitive.json).len();
-            if triangle_count > TRIANGLES_MAX || value_count > VALUES_MAX {
-                return Ok(None);
-            }
-            let welded = Welded::of(primitive, instance, copies)?;
-            vertex_count += welded.vertices.len();
-            if vertex_count > VERTICES_MAX {
-                return Ok(None);
-            }
-            all.push(welded);
-        }
-    }
-    Ok(Some(all))
-}
-
-impl<'a> Welded<'a> {
-    fn of(primitive: Primitive<'a>, instance: &'a Instance, copies: usize) -> anyhow::Result<Self> {
-        let mut triangles = primitive.triangles()?;
-        let accessor = primitive.positions()?;
-        let positions: Vec<[f32; 3]> =
-            (0..primitive.vertex_count).map(|vertex| accessor.get(vertex)).collect();
-        let streams = stream_indices(primitive.json).into_iter().map(|index| primitive.per_vertex(index));
-        let streams = streams.collect::<anyhow::Result<Vec<_>>>()?;
-        let is_same = |one: u32, other: u32| {
-            let is_equal =
-                |stream: &Accessor<'_>| stream.element(one as usize) == stream.element(other as usize);
-            streams.iter().all(is_equal)
-        };
-        let mut remap = vec![0; positions.len()];
-        let count = generate_vertex_remap_custom(
-            &mut remap,
-            Some(triangles.as_flattened()),
-            positions.as_flattened(),
-            size_of::<[f32; 3]>(),
-            Some(&is_same),
-        );
-        let mut vertices = vec![0; count];
-        for corner in triangles.as_flattened_mut() {
-            vertices[remap[*corner as usize] as usize] = *corner;
-            *corner = remap[*corner as usize];
-        }
-        Ok(Self { primitive, instance, copies, vertices, triangles })
-    }
-}
-
-/// The accessors of a primitive's attributes and morph targets.
-fn stream_indices(primitive: &Value) -> Vec<&Value> {
-    let sets = [&primitive["attributes"]].into_iter().chain(items(&primitive["targets"]));
-    sets.filter_map(Value::as_object).flat_map(serde_json::Map::values).collect()
 }

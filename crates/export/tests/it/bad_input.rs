@@ -7,7 +7,7 @@ use sn17_export::{Request, from_source};
 use sn17_glb::Document;
 use sn17_splat::MeshFormat::{self, Glb, Obj};
 
-use crate::meshes::{PLAIN, Source, cuboid, encoded, sphere};
+use crate::meshes::{PLAIN, Shape, Source, cuboid, encoded, sphere};
 
 const MOVED: ExportOptions = ExportOptions { origin: Some(Origin::Base), ..PLAIN };
 
@@ -34,8 +34,8 @@ fn repeated(mut source: Source, copies: usize) -> Source {
 #[test]
 fn a_small_file_cannot_describe_unlimited_work() {
     let crates = |copies| repeated(Source::of(&cuboid([1.0; 3])), copies);
-    assert_eq!(crates(100_000).export(Glb, MOVED).triangles, 1_200_000);
-    assert!(crates(100_001).error(Glb, MOVED).contains("over 100000 parts"));
+    assert_eq!(crates(1000).export(Glb, MOVED).triangles, 12_000);
+    assert!(crates(1_000_001).error(Glb, MOVED).contains("over 1000000 parts"));
     assert!(repeated(Source::of(&sphere(40)), 50_000).error(Glb, MOVED).contains("counting every instance"));
     assert!(repeated(Source::of(&sphere(40)), 938).error(Obj, PLAIN).contains("over 3000000 triangles"));
 }
@@ -95,4 +95,24 @@ fn no_wrong_value_in_the_json_causes_a_panic() {
         }
     }
     assert!((places.len()..places.len() * wrong_values.len()).contains(&errors), "{errors} errors");
+}
+
+#[test]
+fn many_vertices_at_one_point_are_not_simplified() {
+    let uvs: Vec<[f32; 2]> = (0..30_000_u16).map(|number| [number.into(), 0.0]).collect();
+    let mut source =
+        Source::of(&Shape { positions: vec![[0.5; 3]; 30_000], uvs, indices: (0..30_000).collect() });
+    source.add_part("Crate", &cuboid([1.0; 3]), json!({}));
+    let options = ExportOptions { triangles: Some(100), ..PLAIN };
+    assert!(format!("{:?}", source.rebuild(Glb, options)).contains("Budget(100)"));
+}
+
+#[test]
+fn a_vertex_attribute_cannot_be_a_matrix_or_declare_any_length() {
+    for (shape, count, cause) in [("MAT4", 8, "is a matrix"), ("VEC3", 16_000_001, "over 16000000 vertices")]
+    {
+        let mut source = Source::of(&cuboid([1.0; 3]));
+        source.0.json["accessors"][0] = json!({ "componentType": 5126, "type": shape, "count": count });
+        assert!(source.error(Glb, MOVED).contains(cause), "{cause}");
+    }
 }

@@ -139,3 +139,23 @@ fn a_preview_reduces_only_a_large_mesh() {
     let Outcome::Exported(light) = preview(&source.0.to_glb().unwrap()).unwrap() else { panic!() };
     assert!((290_000..=300_000).contains(&light.triangles));
 }
+
+#[test]
+fn a_mesh_is_measured_by_its_largest_instance_or_unscaled() {
+    let mut source = Source::empty();
+    source.add_part("Vanished", &sphere(30), json!({ "scale": [0, 0, 0] }));
+    source.add_root(json!({ "mesh": 0, "translation": [3, 0, 0] }));
+    source.add_part("Growing", &sphere(30), json!({ "scale": [0, 0, 0] }));
+    source.add_part("Plain", &sphere(30), json!({ "translation": [6, 0, 0] }));
+    let counts = triangles_per_mesh(&Document::parse(&source.export(Glb, budget(2000)).file).unwrap());
+    assert!(counts.iter().all(|count| (400..=600).contains(count)), "{counts:?}");
+}
+
+#[test]
+fn parts_do_not_fall_apart_into_loose_triangles() {
+    let mut source = Source::empty();
+    for x in 0..64 {
+        source.add_part("Link", &cuboid([0.9; 3]), json!({ "translation": [x % 8, x / 8, 0] }));
+    }
+    assert!(format!("{:?}", source.rebuild(Glb, budget(100))).contains("Budget(100)"));
+}

@@ -58,7 +58,7 @@ fn an_obj_has_its_parts_and_a_file_for_every_map() {
         let (_, file) = export.companions.iter().find(|(other, _)| other == name).expect(name);
         assert_eq!(image::load_from_memory(file).unwrap().to_rgb8().get_pixel(1, 1).0, texel, "{name}");
     }
-    assert!(mtl.contains("map_Kd my_prop.obj.png\n"));
+    assert!(mtl.contains("map_Kd my_prop.obj.color.png\n"));
     assert_eq!(unzip(&with_all_maps().export(ObjZip, PLAIN).file).len(), 2 + 6);
 }
 

@@ -79,7 +79,7 @@ fn scenes_that_share_a_node_share_its_new_parent() {
 #[test]
 fn a_flat_mesh_has_a_size_but_no_height() {
     let source = Source::of(&cuboid([1.0, 0.0, 1.0]));
-    assert!(source.error(Glb, placed(Some(Scale::Height(10.0)), None)).contains("it is flat"));
+    assert!(source.error(Glb, placed(Some(Scale::Height(10.0)), None)).contains("is flat"));
     assert_eq!(source.export(Glb, placed(Some(Scale::LongestSide(10.0)), None)).triangles, 12);
 }
 
@@ -94,4 +94,17 @@ fn a_requested_rebuild_keeps_the_scale_of_the_source_and_is_announced() {
     assert!(export.triangles <= 300);
     assert_bounds(&export.file, [[0.0; 3], [2.0; 3]], 0.15);
     assert_eq!(export.warnings[0].code, "mesh_rebuilt");
+}
+
+#[test]
+fn morph_weights_count_towards_the_size_and_hidden_nodes_do_not() {
+    let shape = cuboid([1.0; 3]);
+    let mut source = Source::of(&shape);
+    let swelling = json!({ "POSITION": source.0.add_floats(&shape.positions) });
+    source.first_primitive()["targets"] = json!([swelling, swelling]);
+    source.0.json["meshes"][0]["weights"] = json!([1, 2]);
+    let hidden =
+        json!({ "translation": [50, 0, 0], "extensions": { "KHR_node_visibility": { "visible": false } } });
+    source.add_part("Spare", &shape, hidden);
+    assert_bounds(&source.0.to_glb().unwrap(), [[0.0; 3], [4.0; 3]], 1e-6);
 }
