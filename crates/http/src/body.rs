@@ -8,9 +8,8 @@ use axum::http::HeaderMap;
 use axum::http::header::CONTENT_LENGTH;
 use axum::http::request::Parts;
 use bytes::Bytes;
-use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use futures_util::{StreamExt as _, stream};
 use serde::de::DeserializeOwned;
-use sn17_app::ports::BlobRead;
 use sn17_wire::text;
 
 use crate::endpoint::Endpoint;
@@ -178,17 +177,4 @@ impl Iterator for Pieces {
         let piece = self.bytes.split_to(self.bytes.len().min(PIECE_BYTES));
         (!piece.is_empty()).then_some(piece)
     }
-}
-
-/// A blob with at least its first `count` bytes, if it has so many.
-pub(crate) async fn peek(blob: BlobRead, count: usize) -> Result<(BlobRead, Bytes), Refusal> {
-    let (bytes, mut rest) = (blob.bytes, blob.stream.fuse());
-    let mut start = Bytes::new();
-    while start.len() < count
-        && let Some(piece) = rest.try_next().await?
-    {
-        start = if start.is_empty() { piece } else { [start, piece].concat().into() };
-    }
-    let whole = stream::iter([Ok(start.clone())]).chain(rest).boxed();
-    Ok((BlobRead { bytes, stream: whole }, start))
 }

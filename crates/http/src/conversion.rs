@@ -4,10 +4,10 @@ use axum::body::Body;
 use bytes::{Buf as _, Bytes};
 use futures_util::stream::{self, BoxStream};
 use futures_util::{StreamExt as _, TryStreamExt as _};
+use sn17_app::peek;
 use sn17_app::ports::{BlobRead, PortError, PortErrorKind, PortResult};
 use sn17_splat::{Conversion, Converted, Export, SplatError, Unpacker};
 
-use crate::body::peek;
 use crate::fair_use::Shortage;
 use crate::refusal::Refusal;
 use crate::{Holder, Reserved, Server};

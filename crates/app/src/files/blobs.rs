@@ -93,3 +93,16 @@ pub(crate) async fn copy_if_any(app: &App, from: Option<BlobRead>, to: Option<Bl
     let bytes = from.bytes;
     copy(&*app.ports.blobs, from, &to).await.map(|()| bytes)
 }
+
+/// A blob with at least its first `count` bytes, if it has so many.
+pub async fn peek(blob: BlobRead, count: usize) -> PortResult<(BlobRead, Bytes)> {
+    let (bytes, mut rest) = (blob.bytes, blob.stream.fuse());
+    let mut start = Bytes::new();
+    while start.len() < count
+        && let Some(piece) = rest.try_next().await?
+    {
+        start = if start.is_empty() { piece } else { [start, piece].concat().into() };
+    }
+    let whole = stream::iter([Ok(start.clone())]).chain(rest).boxed();
+    Ok((BlobRead { bytes, stream: whole }, start))
+}

@@ -14,13 +14,17 @@ use sn17_splat::{Limits, MeshFormat};
 use sn17_wire::v1::Warning;
 
 use crate::App;
-use crate::files::blobs::{blob_if_any, put, whole};
+use crate::files::blobs::{blob_if_any, peek, put, whole};
 use crate::files::meshes::variants::mesh_key;
 use crate::files::meshes::{NoMesh, delete_if_task_is_gone};
 use crate::ports::{BlobKey, BlobRead, PortResult};
 use crate::transaction::transact;
 
 const REPORT_BYTES_MAX: u64 = 64 << 10;
+/// A GLB file with longer JSON is left to the pipeline.
+const JSON_SEARCH_BYTES: usize = 256 << 10;
+/// Parts of the names of the extensions and media types that an export converts.
+const CONVERTED_FORMATS: [&str; 5] = ["basisu", "draco", "ktx2", "meshopt", "webp"];
 /// An error may quote the file.
 const REASON_CHARS_MAX: usize = 300;
 
@@ -98,6 +102,16 @@ impl App {
         result: &TaskResult,
         request: ExportRequest,
     ) -> PortResult<Result<ExportedMesh, NoExport>> {
+        if request.kind == ExportKind::File(MeshFormat::Glb, ExportOptions::default()) {
+            // Most source meshes need no conversion, and their download must depend neither on the queue nor on free space.
+            let Some((key, blob)) = self.result_source_mesh(id, task, result).await? else {
+                return Ok(Err(NoExport::NoSource));
+            };
+            let (blob, start) = peek(blob, JSON_SEARCH_BYTES).await?;
+            if is_portable(&start) {
+                return Ok(Ok(ExportedMesh { key, blob, warnings: Vec::new() }));
+            }
+        }
         let export = MeshExport { id, task, result, request };
         if let Some(cached) = export.cached(self).await? {
             return Ok(cached);
@@ -242,6 +256,16 @@ impl MeshExport<'_> {
         })
         .await
     }
+}
+
+/// Whether the start of a GLB file shows that its geometry is uncompressed, and that its textures are PNG or JPEG.
+fn is_portable(start: &[u8]) -> bool {
+    const LENGTH_AT: usize = 12;
+    const JSON_AT: usize = 20;
+    let length = start.get(LENGTH_AT..).and_then(<[u8]>::first_chunk).copied().map(u32::from_le_bytes);
+    let json = length.and_then(|length| start.get(JSON_AT..)?.get(..length as usize));
+    let json = json.and_then(|json| str::from_utf8(json).ok());
+    json.is_some_and(|json| !CONVERTED_FORMATS.iter().any(|name| json.contains(name)))
 }
 
 async fn read_if_any(app: &App, key: &BlobKey, bytes_max: u64) -> PortResult<Option<Bytes>> {

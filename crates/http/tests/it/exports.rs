@@ -36,7 +36,9 @@ fn export(glb: &[u8], splat: &[u8], _: &Limits, format: MeshFormat, options: Exp
         MeshFormat::Glb if options == ExportOptions::default() => Ok(None),
         MeshFormat::Usdz => Err("its image 3 is damaged".to_owned()),
         MeshFormat::Stl => Ok(Some(("solid".into(), vec![Warning::new("mesh_rebuilt", "it is open")]))),
-        _ => Ok(Some((format!("{} {options:?}", format.ending()).into(), Vec::new()))),
+        MeshFormat::Glb | MeshFormat::Obj | MeshFormat::ObjZip | MeshFormat::ThreeMf | _ => {
+            Ok(Some((format!("{} {options:?}", format.ending()).into(), Vec::new())))
+        }
     }
 }
 
@@ -63,13 +65,13 @@ impl Scorer for Lenient {
 }
 
 /// An ended task whose result has a source mesh.
-async fn task_with_source(world: &World, request: Value) -> String {
+async fn task_with_source(world: &World, request: Value, source: &'static str) -> String {
     world.create(&request, &[]).await;
     let (id, prompt) = world.pull(&miner(1)).await;
     let mut submission = world.submit_request(&miner(1), &id, &prompt, &spz(1.0));
-    submission.headers.push((BYTES_HEADER, SOURCE.len().to_string()));
+    submission.headers.push((BYTES_HEADER, source.len().to_string()));
     let (answer, ()) = join(world.send_synapse(submission), world.settle_next(measured(0.9, false).0)).await;
-    for (method, body) in [(Method::PUT, SOURCE), (Method::POST, "")] {
+    for (method, body) in [(Method::PUT, source), (Method::POST, "")] {
         let upload = Request::builder().method(method).uri(format!("/originals/{id}"));
         world
             .send(upload.header(TICKET_HEADER, answer.header(TICKET_HEADER)).body(Body::from(body)).unwrap())
@@ -84,7 +86,7 @@ async fn task_with_source(world: &World, request: Value) -> String {
 
 async fn with_a_source() -> (World, String) {
     let world = world_of_app(with_pipeline).await;
-    let id = task_with_source(&world, json!({ "prompt": "a robot", "results": 1 })).await;
+    let id = task_with_source(&world, json!({ "prompt": "a robot", "results": 1 }), SOURCE).await;
     (world, id)
 }
 
@@ -153,6 +155,16 @@ async fn warnings_failures_and_unchanged_files_are_cached_too() {
         assert_eq!(file(&world, &id, "original.glb?texture_format=auto").await.text(), SOURCE);
     }
     assert_eq!(EXPORTS.get(), 3);
+}
+
+#[tokio::test]
+async fn a_host_without_the_pipeline_serves_a_file_that_needs_no_conversion() {
+    for (source, status) in [("glTF........\x04\0\0\0JSON png", 200), ("glTF........\x04\0\0\0JSONwebp", 400)]
+    {
+        let world = world_of_app(|app| app).await;
+        let id = task_with_source(&world, json!({ "prompt": "a robot", "results": 1 }), source).await;
+        assert_eq!(file(&world, &id, "original.glb?texture_format=auto").await.status, status);
+    }
 }
 
 #[tokio::test]
@@ -239,7 +251,7 @@ async fn an_export_can_be_delivered() {
     let bucket = Arc::new(Bucket::default());
     let world = world_of_app(|app| with_pipeline(app).with_webhooks(Arc::clone(&bucket) as _)).await;
     let deliver = json!({ "original.stl": "https://bucket.example/robot.stl" });
-    task_with_source(&world, json!({ "prompt": "a robot", "results": 1, "deliver": deliver })).await;
+    task_with_source(&world, json!({ "prompt": "a robot", "results": 1, "deliver": deliver }), SOURCE).await;
     for _ in 0..20 {
         world.advance(30);
         world.fire_timers().await;

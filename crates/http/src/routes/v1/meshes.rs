@@ -38,12 +38,13 @@ impl Server {
     ) -> Result<Response, Refusal> {
         let of = FileOf { id, task, result, name: "result", holder: Holder::Key(task.owner) };
         let kind = ExportKind::File(MeshFormat::Glb, export_options(parts)?);
-        let from_source = match self.app.result_export(id, task, result, request_of(of, kind)).await? {
-            Ok(mesh) => Some(self.send_export(parts, of, kind, mesh).await?),
-            Err(NoExport::NoSource) => None,
-            // Plug-ins neither retry nor follow a redirect with their key, and most source meshes need no conversion.
-            Err(_) if !has_export_options(parts) => self.stored_source_mesh(parts, of).await?,
-            Err(reason) => Some(self.explain_missing_export(parts, reason)?),
+        let from_source = match self.app.result_export(id, task, result, request_of(of, kind)).await {
+            Ok(Ok(mesh)) => Some(self.send_export(parts, of, kind, mesh).await?),
+            Ok(Err(NoExport::NoSource)) => None,
+            // Plug-ins neither retry nor follow a redirect with their key, so an unconverted file is better than an error.
+            Ok(Err(_)) | Err(_) if !has_export_options(parts) => self.stored_source_mesh(parts, of).await?,
+            Ok(Err(reason)) => Some(self.explain_missing_export(parts, reason)?),
+            Err(error) => return Err(error.into()),
         };
         let mut response = match from_source {
             Some(response) => response,

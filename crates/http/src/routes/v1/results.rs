@@ -8,7 +8,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, StatusCode};
 use axum::response::Response;
 use sn17_app::ports::BlobKey;
-use sn17_app::{Caller, ExportKind, FileKind, Picture};
+use sn17_app::{Caller, ExportKind, FileKind, Picture, peek};
 use sn17_core::TaskId;
 use sn17_core::state::{Task, TaskResult};
 use sn17_splat::{Export, MeshFormat, Unpacker, is_unpacked_by_browsers};
@@ -16,7 +16,6 @@ use sn17_splat::{Export, MeshFormat, Unpacker, is_unpacked_by_browsers};
 use super::mesh_query::has_export_options;
 use super::{read_id, unknown_task};
 use crate::access::Known;
-use crate::body::peek;
 use crate::conversion::Content;
 use crate::etag::entity_tag;
 use crate::file::{About, unchanged};
@@ -76,7 +75,7 @@ pub(super) async fn image(
         ("triangles" = Option<u32>, Query, description = "The maximum number of triangles. For `mesh.*`, 50,000 by default and at most 200,000", minimum = 100, maximum = 10_000_000),
         ("size" = Option<f32>, Query, description = "For `mesh.*` and `original.*`: the longest side in millimetres", minimum = 1, maximum = 1_000_000),
         ("height" = Option<f32>, Query, description = "For `original.*`, instead of `size`: the height in millimetres", minimum = 1, maximum = 1_000_000),
-        ("origin" = Option<String>, Query, description = "`base` puts the origin under the object. `center` and `source` are for `original.*` only", pattern = "^(base|center|source)$"),
+        ("origin" = Option<String>, Query, description = "`base` puts the origin under the object. `center` and `source` are for `original.*` only"),
         ("texture_size" = Option<u32>, Query, description = "For `original.*`: the maximum side of a texture in pixels", minimum = 16, maximum = 8192),
         ("texture_format" = Option<String>, Query, description = "For `original.*`: `auto` converts every texture that is neither PNG nor JPEG to PNG", pattern = "^(auto|png|jpeg)$"),
         ("rebuild" = Option<String>, Query, description = "For `original.*`: `1` rebuilds a closed mesh from the splats, at the source mesh's scale", pattern = "^[01]$"),
