@@ -40,7 +40,9 @@ const GLIBC: &str = "2.34";
 const WHEEL_PLATFORM: &str = "manylinux_2_28_x86_64";
 /// Budgets for the archives, in bytes.
 const ZIP_BYTES_MAX: u64 = 8_000_000;
-const SCORER_ZIP_BYTES_MAX: u64 = 50_000_000;
+const LARGE_ZIP_BYTES_MAX: u64 = 50_000_000;
+/// The functions that score objects or export meshes.
+const LARGE_FUNCTIONS: [&str; 3] = [SCORER, "gateway", "sweeper"];
 const ZIP_LIMIT: Duration = Duration::from_secs(300);
 
 #[derive(Args, Debug)]
@@ -189,7 +191,7 @@ impl Function {
     }
 
     pub(super) fn zip_bytes_max(&self) -> u64 {
-        if self.name == SCORER { SCORER_ZIP_BYTES_MAX } else { ZIP_BYTES_MAX }
+        if LARGE_FUNCTIONS.contains(&self.name) { LARGE_ZIP_BYTES_MAX } else { ZIP_BYTES_MAX }
     }
 
     /// Its name, and the size of its archive beside the budget.
