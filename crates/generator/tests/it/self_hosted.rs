@@ -21,8 +21,7 @@ async fn made_by(name: &str, key: Option<&str>) -> Result<Made, String> {
 /// TRELLIS's app below `/gen`, which wants a login and takes itself to be at another address.
 fn gradio(asked: &Asked) -> Vec<u8> {
     let Some((_, route)) = asked.line.split_once(" /gen/") else { return answer(404, "", b"") };
-    let functions =
-        ["start_session", "text_to_3d", "extract_glb"].map(|name| json!({ "api_name": name }));
+    let functions = ["start_session", "text_to_3d", "extract_glb"].map(|name| json!({ "api_name": name }));
     let file = json!({ "url": "http://inner.invalid:7860/gradio_api/file=/tmp/a.obj" });
     let ended = json!({ "msg": "process_completed", "success": true, "output": { "data": [file, file] } });
     match route {

@@ -121,7 +121,7 @@ fn note_surface(surface: &mut Surface, keyword: &str, numbers: &[f32], rest: &st
         ("pr", &[roughness, ..]) => surface.roughness = Some(roughness),
         // The specular exponent ranges from 0 to 1000. `Pr` takes precedence.
         ("ns", &[exponent, ..]) => {
-            surface.roughness = surface.roughness.or(Some(1.0 - (exponent / 1000.0).sqrt()))
+            surface.roughness = surface.roughness.or(Some(1.0 - (exponent / 1000.0).sqrt()));
         }
         ("map_ke", _) => surface.emission_map = Some(Map::parse(rest).file),
         ("map_pm", _) => surface.metallic_map = Some(Map::parse(rest).file),
