@@ -5,7 +5,7 @@ import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { after, test } from "node:test";
 import { openPage, startBrowser } from "../page/browser.js";
 import { PROGRAM, skip } from "../page/two-miners.js";
@@ -81,6 +81,7 @@ for (const input of INPUTS) {
         await page.route("http://localhost/**", (route) => {
             const { pathname } = new URL(route.request().url());
             const body = `<script type="importmap">${imports}</script>`;
+            if (pathname.startsWith("/egg")) return route.fulfill({ path: folder + pathname });
             return route.fulfill(
                 pathname === "/" ? { contentType: "text/html", body } : { path: three + pathname },
             );
@@ -89,6 +90,9 @@ for (const input of INPUTS) {
         for (const format of FORMATS) {
             const found = await page.evaluate(draw, {
                 format,
+                // Only a rebuilt OBJ has vertex colours, which viewers would multiply with a source's texture.
+                mtl:
+                    format === "obj" && input !== "splat" ? `/${basename(made(format, input).file)}.mtl` : "",
                 bytes: new Uint8Array(readFileSync(made(format, input).file)),
             });
             check(found, made(format, input), BOUNDS[format]);
@@ -102,14 +106,24 @@ for (const input of INPUTS) {
 
 /**
  * Runs in the page: loads a file, and looks at it from the front.
- * @param {{ format: string, bytes: Uint8Array }} file
+ * @param {{ format: string, mtl: string, bytes: Uint8Array }} file
  */
-async function draw({ format, bytes }) {
+async function draw({ format, mtl, bytes }) {
     const load = (/** @type {string} */ module) => import(module);
     const THREE = await load("three");
     const name = { glb: "GLTF", obj: "OBJ", stl: "STL", "3mf": "3MF", usdz: "USD" }[format];
     const module = await load(`/examples/jsm/loaders/${name}Loader.js`);
     const loader = new module[`${name === "3MF" ? "ThreeMF" : name}Loader`]();
+    if (mtl) {
+        const { MTLLoader } = await load("/examples/jsm/loaders/MTLLoader.js");
+        const manager = new THREE.LoadingManager();
+        const materials = await new MTLLoader(manager).loadAsync(mtl);
+        await new Promise((resolve) => {
+            manager.onLoad = resolve;
+            materials.preload();
+        });
+        loader.setMaterials(materials);
+    }
     const loaded = await loader.loadAsync(URL.createObjectURL(new Blob([bytes.slice()])));
     const object = format === "stl" ? new THREE.Mesh(loaded) : (loaded.scene ?? loaded);
     const { min, max } = new THREE.Box3().setFromObject(object);
