@@ -17,6 +17,7 @@ from corrections import (
     arm64,
     bulk_calls,
     chains,
+    change_sets,
     generated_secrets,
     groups,
     image_layers,
@@ -31,6 +32,7 @@ from corrections import (
     templates,
     throttling,
     transform,
+    whole_checksums,
 )
 
 if __name__ == "__main__":
@@ -39,6 +41,7 @@ if __name__ == "__main__":
         arm64,
         bulk_calls,
         chains,
+        change_sets,
         generated_secrets,
         groups,
         image_layers,
@@ -53,6 +56,7 @@ if __name__ == "__main__":
         throttling,
         stream_failures,
         transform,
+        whole_checksums,
     ):
         correction.install()
     app.main()
