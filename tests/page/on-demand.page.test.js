@@ -72,7 +72,7 @@ test("a failed task quotes its generator as text, and shows what comes late", { 
     await page.route("**/v1/tasks?*", (route) => route.fulfill({ json: { tasks: [failed] } }));
     await page.route(`**${path}/events`, (route) => route.abort());
     await page.route(`**${path}`, (route) => route.fulfill({ json: task }));
-    await page.route(`**${original.glb}?direct=1&texture_format=auto`, (route) =>
+    await page.route(`**${original.glb}?direct=1&link=1&texture_format=auto`, (route) =>
         route.fulfill({ body: "glTF" }),
     );
 

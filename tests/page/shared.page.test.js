@@ -171,13 +171,13 @@ describe("a shared object", { skip, timeout: 4 * READY_WITHIN_MS }, () => {
         const answers = [
             { status: 503, headers: { "retry-after": "1" } },
             { status: 404, json: { message: "the splats have no surface" } },
-            { status: 307, headers: { location: `${blog}/mesh.glb` } },
+            { status: 429, json: { message: "too many variants" } },
         ];
         await page.route(/\/mesh\./, (route) => route.fulfill(answers.shift()));
         await page.getByRole("link", { name: "STL" }).click();
         await page.getByText("The splats have no surface.").waitFor();
         await page.getByRole("button", { name: "Show mesh" }).click();
-        await page.getByText("This address cannot make meshes").waitFor();
+        await page.getByText("Too many variants.").waitFor();
         await page.close();
     });
 

@@ -19,7 +19,7 @@ const PREVIEW_ABOVE_BYTES = 16 << 20;
 const VIEWED_BYTES_MAX = 64 << 20;
 const GOLD = glbOf([sphere(paint([1, 0.7, 0.25, 1], 1, 0.2))]);
 const MATTE = glbOf([sphere(paint([1, 0.7, 0.25, 1]))]);
-const ELSEWHERE = { status: 307, headers: { location: "http://127.0.0.1/elsewhere" } };
+const FAILED = { status: 422, json: { detail: "the mesh cannot be exported" } };
 const WARNED = {
     body: "solid",
     headers: {
@@ -103,9 +103,9 @@ describe("a source mesh", { skip }, () => {
         const { page, requested } = await open(`/tasks/${task.id}`);
         await page.getByText("Source meshes, 960 / 960 triangles").waitFor();
         await saved(page, () => page.getByRole("button", { name: "Download GLB" }).click());
-        assert.equal(requested.at(-1), "original.glb?direct=1&texture_format=auto");
+        assert.equal(requested.at(-1), "original.glb?direct=1&link=1&texture_format=auto");
         assert.equal((await saveFromMenu(page, /untouched/)).name, "a-ball-original.glb");
-        assert.equal(requested.at(-1), "original.glb?direct=1");
+        assert.equal(requested.at(-1), "original.glb?direct=1&link=1");
         assert.equal((await saveFromMenu(page, /^STL/)).content.readUInt32LE(80), 960);
 
         await page.getByRole("button", { name: "Other formats" }).click();
@@ -118,14 +118,17 @@ describe("a source mesh", { skip }, () => {
         await expectSoundView(page, "the download menu");
         const file = await saved(page, () => page.getByRole("button", { name: /^STL/ }).click());
         assert.equal(file.name, "a-ball-rebuilt-500-60mm-high.stl");
-        const query = "direct=1&triangles=500&height=60&origin=center&texture_size=512&rebuild=1";
+        const query = "direct=1&link=1&triangles=500&height=60&origin=center&texture_size=512&rebuild=1";
         assert.equal(requested.at(-1), `original.stl?${query}`);
         assert.ok(file.content.readUInt32LE(80) <= 500);
         await page.close();
     });
 
-    test("is downloaded with its warnings, and untouched from an edge", async () => {
-        const mocks = { "original.stl": [WARNED, WARNED], "original.glb?direct=1&texture": [ELSEWHERE] };
+    test("is downloaded with its warnings, and untouched if it cannot be exported", async () => {
+        const mocks = {
+            "original.stl": [WARNED, WARNED],
+            "original.glb?direct=1&link=1&texture": [FAILED],
+        };
         const { page } = await open(`/tasks/${task.id}`, { mocks });
         const box = page.getByRole("note", { name: "About this download" });
         await saveFromMenu(page, /^STL/);
@@ -164,14 +167,14 @@ describe("a source mesh", { skip }, () => {
         },
         {
             bytes: VIEWED_BYTES_MAX,
-            preview: [ELSEWHERE, ELSEWHERE],
+            preview: [FAILED, FAILED],
             words: /960 \/ 960 triangles/,
             files: ["preview", "original"],
         },
         {
             bytes: VIEWED_BYTES_MAX + 1,
-            preview: [ELSEWHERE, ELSEWHERE],
-            words: /you see its splat. This address cannot/,
+            preview: [FAILED, FAILED],
+            words: /you see its splat. The mesh cannot be exported/,
             files: ["preview"],
         },
     ]) {
@@ -206,7 +209,7 @@ describe("a source mesh", { skip }, () => {
         assert.equal(ar, `${address}${sharedPath}/original.usdz?size=60`);
         const file = await saved(page, () => page.getByRole("link", { name: "STL" }).click());
         assert.equal(file.content.readUInt32LE(80), 960);
-        assert.ok(requested.includes("original.stl?direct=1&size=60"));
+        assert.ok(requested.includes("original.stl?direct=1&link=1&size=60"));
         await page.getByText("It is open, so it was rebuilt. It has no rig.").waitFor();
         await page.getByRole("button", { name: "Show splats" }).click();
         await page.getByRole("button", { name: "Show mesh" }).click();
@@ -219,7 +222,7 @@ describe("a source mesh", { skip }, () => {
         const first = await open(`${sharedPath}/embed`, { mocks: { original: unreadable() } });
         await first.page.getByText("Simplified preview.").waitFor();
         const second = await open(`${sharedPath}/embed`, {
-            mocks: { original: unreadable(), preview: [ELSEWHERE] },
+            mocks: { original: unreadable(), preview: [FAILED] },
         });
         await second.page.getByText("you see its splat").waitFor();
     });

@@ -1,6 +1,7 @@
 //! The files of results.
 
 pub(crate) mod blobs;
+pub(crate) mod converted_splats;
 pub(crate) mod expiry;
 pub(crate) mod exports;
 pub(crate) mod input_images;

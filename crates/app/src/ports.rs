@@ -209,8 +209,13 @@ pub trait Blobs: Send + Sync {
         Ok(())
     }
 
+    /// The CRC-32 of a whole blob, for clients that download it from the store. None if the store has none.
+    async fn crc32(&self, _key: &BlobKey) -> PortResult<Option<u32>> {
+        Ok(None)
+    }
+
     /// A link with which anybody can download the blob as `filename` for `valid_secs`. None if the store has no URL
-    /// of its own. The adapter need not check that the blob exists.
+    /// of its own. The adapter need not check that the blob exists. The link's path MUST end with the blob's name.
     async fn presign(&self, _key: &BlobKey, _valid_secs: u32, _filename: &str) -> PortResult<Option<String>> {
         Ok(None)
     }

@@ -7,6 +7,7 @@
 //! | `finish` | one `PutObject` up to 5 MiB, else one `UploadPart` and one `CompleteMultipartUpload` |
 //! | `abort` | one `AbortMultipartUpload` if there were parts |
 //! | `get`, `delete` | one `GetObject`, one `DeleteObject` |
+//! | `crc32` | one `HeadObject` |
 //! | `presign`, `presign_upload` | none: the link is signed here |
 //!
 //! The role must be allowed `s3:ListBucket` beside the objects: without it S3 answers 403 for an object that does
@@ -24,6 +25,7 @@
 //! passed on.
 
 mod files;
+mod headers;
 mod objects;
 mod upload;
 
@@ -44,6 +46,7 @@ use sn17_core::UnixMs;
 
 use crate::error::{chain, port_error};
 pub use files::ListedFile;
+use headers::{attachment, media_type, whole_crc32};
 use objects::Objects;
 use upload::{Orphans, Upload};
 
@@ -242,6 +245,14 @@ impl Blobs for S3Blobs {
         }
     }
 
+    async fn crc32(&self, key: &BlobKey) -> PortResult<Option<u32>> {
+        let name = object_key(key)?;
+        let doing = format!("read the checksum of blob `{name}`");
+        let request = self.objects.client.head_object().bucket(&self.objects.bucket).key(name);
+        let response = request.checksum_mode(aws_sdk_s3::types::ChecksumMode::Enabled).send().await;
+        Ok(response.map_err(|error| port_error(&doing, &error))?.checksum_crc32().and_then(whole_crc32))
+    }
+
     /// The link also expires with the credentials that sign it. Those of a function's role last some hours at most.
     async fn presign(&self, key: &BlobKey, valid_secs: u32, filename: &str) -> PortResult<Option<String>> {
         let name = object_key(key)?;
@@ -249,6 +260,7 @@ impl Blobs for S3Blobs {
         let config = self.presigning(valid_secs, &doing)?;
         let request = self.objects.client.get_object().bucket(&self.objects.bucket).key(name);
         let request = request.response_content_disposition(attachment(filename));
+        let request = request.set_response_content_type(media_type(filename).map(str::to_owned));
         let signed = request.presigned(config).await.map_err(|error| port_error(&doing, &error))?;
         Ok(Some(signed.uri().to_owned()))
     }
@@ -276,14 +288,6 @@ impl S3Blobs {
 /// The key of a blob's object.
 fn object_key(key: &BlobKey) -> PortResult<String> {
     Ok(key.parts()?.join("/"))
-}
-
-/// The `Content-Disposition` value that makes a browser save the download as `filename`. Characters other than
-/// letters, digits, `-`, `_` and `.` become `_`.
-fn attachment(filename: &str) -> String {
-    let plain = |char: char| char.is_ascii_alphanumeric() || matches!(char, '-' | '_' | '.');
-    let name: String = filename.chars().map(|char| if plain(char) { char } else { '_' }).collect();
-    format!("attachment; filename=\"{name}\"")
 }
 
 fn broken(kind: PortErrorKind, doing: &str, reason: &str) -> PortError {
@@ -339,16 +343,5 @@ impl Reading {
 
     fn error(&self, kind: PortErrorKind, reason: &str) -> PortError {
         broken(kind, &self.doing, reason)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn file_names_cannot_leave_their_header() {
-        assert_eq!(attachment("a-b_c.ply"), "attachment; filename=\"a-b_c.ply\"");
-        assert_eq!(attachment("a\"\r\nb: ä/c"), "attachment; filename=\"a___b____c\"");
     }
 }

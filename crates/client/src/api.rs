@@ -2,13 +2,13 @@
 
 mod choices;
 pub(crate) mod error;
+mod files;
 pub(crate) mod library;
-mod source_mesh;
 
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
-use reqwest::{Client, Method, RequestBuilder, Response, Url, redirect};
+use reqwest::{Client, ClientBuilder, Method, RequestBuilder, Response, Url, redirect};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use sn17_core::TaskId;
@@ -20,6 +20,7 @@ use sn17_program::trust::{self, Trust};
 use sn17_wire::v1::{
     Problem, ShareBody, Status, TaskBody, TaskReply, TaskResult, UsageReply, Waiting, Warning,
 };
+use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::picture::Source;
@@ -49,6 +50,8 @@ pub struct Api {
     key: String,
     client: Client,
     trust: Trust,
+    /// When the network last sent a file that its file store did not.
+    store_failed_at: Mutex<Option<Instant>>,
 }
 
 /// What a new task asks for.
@@ -92,21 +95,22 @@ impl Failure {
 }
 
 /// A client without redirects, so that a key goes to this host alone.
-fn client_for(url: &str, trust: &Trust) -> anyhow::Result<Client> {
+fn client_for(url: &str, trust: &Trust) -> anyhow::Result<ClientBuilder> {
     sn17_outbound::check_secrecy(url)?;
     let host = Url::parse(url)?.host_str().unwrap_or_default().trim_matches(['[', ']']).to_owned();
     let client = proxy::client_for(&host, Proxy::of(url).as_ref()).redirect(redirect::Policy::none());
-    Ok(trust.add_to(client)?.read_timeout(SILENCE_MAX).build()?)
+    Ok(trust.add_to(client)?.read_timeout(SILENCE_MAX))
 }
 
 impl Api {
     pub fn new(url: &str, key: &str, trust: &Trust) -> anyhow::Result<Self> {
         Ok(Self {
-            client: client_for(url, trust)?,
+            client: client_for(url, trust)?.build()?,
             url: url.to_owned(),
             shown: sn17_outbound::address::shown(url),
             key: key.to_owned(),
             trust: trust.clone(),
+            store_failed_at: Mutex::default(),
         })
     }
 
@@ -211,11 +215,6 @@ impl Api {
 
     pub(super) async fn share(&self, id: &str) -> anyhow::Result<ShareBody> {
         self.call(self.about(Method::POST, id, "/share")?.json(&Value::Null)).await
-    }
-
-    /// A file at an address that a task names.
-    pub async fn file(&self, path: &str) -> anyhow::Result<Vec<u8>> {
-        self.send_often(self.request(Method::GET, &format!("{path}?direct=1"))?, 0).await
     }
 
     fn task_request(&self, id: &str) -> anyhow::Result<RequestBuilder> {

@@ -223,8 +223,8 @@ mod tests {
     async fn mesh(later: Value, original_within: Option<Duration>) -> Result<Vec<u8>, String> {
         let later = serde_json::to_vec(&with_refused(later)).unwrap();
         let server = Mock::start(move |asked| match asked.line.as_str() {
-            "GET /original.glb" => answer(200, "", b"glTF"),
-            "GET /splat.spz?direct=1" => answer(200, "", b"no splats"),
+            "GET /original.glb?link=1" => answer(200, "", b"glTF"),
+            "GET /splat.spz?direct=1&link=1" => answer(200, "", b"no splats"),
             _ => answer(200, "", &later),
         })
         .await;

@@ -25,6 +25,18 @@ impl Server {
     /// Converts an SPZ. It is read whole first, so whatever is wrong is said before the first byte.
     pub(crate) async fn convert(
         &self,
+        splat: BlobRead,
+        target: Export,
+        holder: Holder,
+    ) -> Result<Held, Refusal> {
+        let held = self.convert_for_store(splat, target, holder).await?;
+        self.check_sendable(held.file.bytes())?;
+        Ok(held)
+    }
+
+    /// Like [`Self::convert`], but the file may be too large for a response.
+    pub(crate) async fn convert_for_store(
+        &self,
         mut splat: BlobRead,
         target: Export,
         holder: Holder,
@@ -43,9 +55,7 @@ impl Server {
         let limits = self.app.splat_limits();
         // The work keeps its share of memory, because it goes on even if the client disconnects.
         let convert = move || conversion.run(&limits).map(|file| Held { file, share });
-        let held = self.options.blocking.run(convert).await?.map_err(broken)?;
-        self.check_sendable(held.file.bytes())?;
-        Ok(held)
+        self.options.blocking.run(convert).await?.map_err(broken)
     }
 
     /// The content of an SPZ, unpacked while it is read from the store. Only its header is checked before the first byte:
@@ -98,18 +108,24 @@ impl Server {
 impl Held {
     /// The bytes from `start` up to `end` as a body, made while it is sent. Memory that only the reading needed is freed
     /// now, the rest with the body.
-    pub(crate) fn into_body(mut self, mut start: u64, end: u64) -> Body {
+    pub(crate) fn into_body(self, start: u64, end: u64) -> Body {
+        Body::from_stream(self.into_blob(start, end).stream)
+    }
+
+    fn into_blob(mut self, mut start: u64, end: u64) -> BlobRead {
         self.share.shrink(saturated(self.file.memory_bytes()));
-        Body::from_stream(stream::iter(std::iter::from_fn(move || {
+        let bytes = end.saturating_sub(start);
+        let pieces = std::iter::from_fn(move || {
             // All of it, or the closure would leave the share behind.
             let held = &self;
             let left = saturated(end.checked_sub(start).filter(|left| *left > 0)?);
-            Some(held.file.piece_at(start).map(|mut piece| {
+            Some(held.file.piece_at(start).map_err(corrupt).map(|mut piece| {
                 piece.truncate(left);
                 start += piece.len() as u64;
-                piece
+                Bytes::from(piece)
             }))
-        })))
+        });
+        BlobRead { bytes, stream: stream::iter(pieces).boxed() }
     }
 
     /// The whole file, with all the memory that was reserved for making it.
@@ -144,9 +160,6 @@ impl Unpacking {
     }
 
     async fn read(&mut self) -> PortResult<Option<Vec<u8>>> {
-        let corrupt = |error| {
-            PortError::new(PortErrorKind::Corrupt, format!("cannot unpack an accepted splat: {error}"))
-        };
         loop {
             let mut rest = &self.input[..];
             let piece = self.unpacker.unpack(&mut rest).map_err(corrupt)?;
@@ -161,6 +174,10 @@ impl Unpacking {
             }
         }
     }
+}
+
+fn corrupt(error: SplatError) -> PortError {
+    PortError::new(PortErrorKind::Corrupt, format!("cannot unpack an accepted splat: {error}"))
 }
 
 fn saturated(bytes: u64) -> usize {
@@ -190,4 +207,29 @@ pub(crate) enum Content {
     Converted(Held),
     /// Bytes in memory that is reserved for them.
     Memory(Bytes, Reserved),
+}
+
+impl Content {
+    pub(crate) fn bytes(&self) -> u64 {
+        match self {
+            Self::Blob(blob) => blob.bytes,
+            Self::Converted(held) => held.file.bytes(),
+            Self::Memory(bytes, _) => bytes.len() as u64,
+        }
+    }
+
+    /// The whole content as a stream, which holds the reserved memory.
+    pub(crate) fn into_blob(self) -> BlobRead {
+        let bytes = self.bytes();
+        match self {
+            Self::Blob(blob) => blob,
+            Self::Converted(held) => held.into_blob(0, bytes),
+            Self::Memory(content, share) => {
+                let stream = stream::iter([Ok(content)]).inspect(move |_| {
+                    let _held = &share;
+                });
+                BlobRead { bytes, stream: stream.boxed() }
+            }
+        }
+    }
 }

@@ -56,11 +56,7 @@ impl Server {
         if is_known(&parts.headers, &about.tag) {
             return Ok(not_modified(&about.tag));
         }
-        let whole = match &content {
-            Content::Blob(blob) => blob.bytes,
-            Content::Converted(held) => held.file.bytes(),
-            Content::Memory(bytes, _) => bytes.len() as u64,
-        };
+        let whole = content.bytes();
         let part = match wanted(parts, &about.tag, whole) {
             Wanted::Whole => None,
             Wanted::Part(part) => Some(part),

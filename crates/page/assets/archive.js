@@ -3,8 +3,9 @@
 import { json, Problem, withPatience } from "./api.js";
 import { openDialog } from "./dialog.js";
 import { aside, block, button, element, field, fill } from "./dom.js";
-import { fetchFile, fetchSourceGlb, save, stemOf, withWarnings } from "./downloads.js";
+import { fetchSourceGlb, save, stemOf, withWarnings } from "./downloads.js";
 import { distinctNames, fileName } from "./file-name.js";
+import { transferFile } from "./file-transfer.js";
 import { count, counted, size } from "./format.js";
 import { titleOf } from "./labels.js";
 import { Listing } from "./listing.js";
@@ -138,10 +139,10 @@ async function fetchBest(task, format, signal) {
     }
     const source = originalOf(task);
     if (format === "glb" && source?.ready) {
-        return fetchSourceGlb(task, source, signal);
+        return fetchSourceGlb(source, signal);
     }
     const mesh = source?.ready
         ? sourceFile(source, "original.stl")
         : best.meshes[format === "stl" ? "stl" : "glb"];
-    return withWarnings(await fetchFile(task, format === "spz" ? best.splats.spz_v2 : mesh, {}, signal));
+    return withWarnings(await transferFile(format === "spz" ? best.splats.spz_v2 : mesh, {}, signal));
 }

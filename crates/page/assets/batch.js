@@ -7,6 +7,7 @@ import { paragraph, span } from "./dom.js";
 import { count, counted } from "./format.js";
 import { key } from "./key.js";
 import { table, wordsOf } from "./parts.js";
+import { uploadOf } from "./photo.js";
 
 /** @typedef {import("./list.js").Row} Row */
 /** @typedef {import("./api.js").Task} Task */
@@ -44,14 +45,14 @@ export function fieldsOf({ prompt, name }, settings) {
 }
 
 /** @type {(row: Row, settings: Settings) => Promise<Task>} */
-export function sendRow(row, settings) {
+export async function sendRow(row, settings) {
     const fields = fieldsOf(row, settings);
     const { picture } = row;
     if (!picture) {
         return postOnce("/v1/tasks", fields);
     }
     const form = new FormData();
-    form.set("image", picture);
+    form.set("image", await uploadOf(picture), picture.name);
     for (const [name, value] of Object.entries(fields)) {
         form.set(name, String(value));
     }

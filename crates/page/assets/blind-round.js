@@ -1,6 +1,7 @@
 // One task of a blind run with its files, which are fetched before it is shown.
 
 import { call, json, Problem, statusOf, withPatience } from "./api.js";
+import { transferFile } from "./file-transfer.js";
 import { fetchToView, filesToView } from "./source-mesh.js";
 import { CAN_DRAW, VIEWERS_MAX } from "./stage.js";
 
@@ -51,7 +52,9 @@ export class Round {
         const splats = result.splats?.unpacked ?? "";
         const usual = (own?.ready && filesToView(own)[0]) || splats;
         const request = (/** @type {string} */ path) =>
-            path === splats ? this.#fetch(path) : fetchToView(path, this.#signal);
+            path === splats
+                ? this.#fetch(() => transferFile(path, {}, this.#signal))
+                : fetchToView(path, this.#signal);
         const ahead = turns ? request(usual) : undefined;
         // If a mesh fails, the plate goes on to another file.
         const [picture] = await Promise.all([
@@ -70,10 +73,10 @@ export class Round {
         return { result, picture, exhibit };
     }
 
-    /** @param {string} path */
-    async #fetch(path) {
+    /** @param {() => Promise<Response>} request */
+    async #fetch(request) {
         try {
-            return await withPatience(async () => (await call(path, { signal: this.#signal })).blob());
+            return await (await request()).blob();
         } catch (error) {
             // Only the task's own 404 means that it was deleted.
             throw statusOf(error) === 404 ? new Problem(0, "One of its files is missing.") : error;
@@ -82,7 +85,8 @@ export class Round {
 
     /** @param {string} path */
     async #picture(path) {
-        const address = URL.createObjectURL(await this.#fetch(path));
+        const file = await this.#fetch(() => withPatience(() => call(path, { signal: this.#signal })));
+        const address = URL.createObjectURL(file);
         this.#signal.addEventListener("abort", () => URL.revokeObjectURL(address));
         return address;
     }

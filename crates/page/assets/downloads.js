@@ -3,7 +3,8 @@
 import { Problem } from "./api.js";
 import { button, element, fill, span, toggleFor } from "./dom.js";
 import { fileName } from "./file-name.js";
-import { exportWarnings, fetchMesh, MAKING } from "./mesh-file.js";
+import { transferFile } from "./file-transfer.js";
+import { exportWarnings, MAKING } from "./mesh-file.js";
 import { meshChoices, sourceChoices } from "./mesh-tools.js";
 import { IS_ON_DEMAND } from "./network.js";
 import { attempts } from "./parts.js";
@@ -60,31 +61,22 @@ const choices = { source: sourceChoices(), meshes: meshChoices() };
 /** What a task's files are called. @param {Task} task */
 export const stemOf = (task) => fileName(task.name ?? task.prompt);
 
-/** @type {(task: Task, path: string, chosen?: Record<string, string>, signal?: AbortSignal) => Promise<Response>} */
-export function fetchFile(task, path, chosen = {}, signal = undefined) {
-    const command = `sn17 make --task ${task.id} --mesh -o object.glb`;
-    // An edge redirects to the host that makes meshes, and Lambda redirects a very large file to the file store.
-    const advice = `This address cannot make or send this mesh: fetch it with “${command}”.`;
-    return fetchMesh(path, chosen, advice, { signal });
-}
-
-/** For the viewer: without the chosen size, so that it lies where its splats do. @type {(task: Task, path: string) => Promise<Response>} */
-export const meshOf = (task, path) =>
-    fetchFile(task, path, { triangles: choices.meshes?.typed().triangles ?? "" });
+/** For the viewer: without the chosen size, so that it lies where its splats do. @type {(path: string) => Promise<Response>} */
+export const meshOf = (path) => transferFile(path, { triangles: choices.meshes?.typed().triangles ?? "" });
 
 /**
- * Fetches a source mesh as a GLB with PNG or JPEG textures, or else untouched and with a warning: an edge converts nothing.
- * @type {(task: Task, source: import("./api.js").Original, signal?: AbortSignal) => Promise<Download>}
+ * Fetches a source mesh as a GLB with PNG or JPEG textures, or else untouched and with a warning.
+ * @type {(source: import("./api.js").Original, signal?: AbortSignal) => Promise<Download>}
  */
-export async function fetchSourceGlb(task, source, signal) {
+export async function fetchSourceGlb(source, signal) {
     try {
-        return withWarnings(await fetchFile(task, source.glb, { texture_format: "auto" }, signal));
+        return withWarnings(await transferFile(source.glb, { texture_format: "auto" }, signal));
     } catch (error) {
         if (!(error instanceof Problem)) {
             throw error;
         }
         const warning = `This is the generator's untouched file, which may have WebP textures. ${error.message}`;
-        return { response: await fetchFile(task, source.glb, {}, signal), warnings: [warning] };
+        return { response: await transferFile(source.glb, {}, signal), warnings: [warning] };
     }
 }
 
@@ -136,8 +128,8 @@ export function downloads(task, result) {
         try {
             const { response, warnings } =
                 source && offer === SOURCE && Object.keys(chosen).length === 0
-                    ? await fetchSourceGlb(task, source)
-                    : withWarnings(await fetchFile(task, pathOf(offer) ?? "", chosen));
+                    ? await fetchSourceGlb(source)
+                    : withWarnings(await transferFile(pathOf(offer) ?? "", chosen));
             save(await response.blob(), `${parts.filter(Boolean).join("-")}.${format.split("_")[0]}`);
             fill(warned, warningBox(warnings, "About this download"));
         } finally {

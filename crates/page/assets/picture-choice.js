@@ -4,8 +4,8 @@ import { button, element, fill, span } from "./dom.js";
 import { size } from "./format.js";
 
 const TYPES = ["image/png", "image/jpeg", "image/webp"];
-/** The network's limit for a picture. Some hosts have a lower one, and say so. */
-const BYTES_MAX = 20 * 2 ** 20;
+/** As for `sn17 make`. A photo that is too large for the host is scaled down when it is sent. */
+const BYTES_MAX = 64 * 2 ** 20;
 
 export class PictureChoice {
     /** @type {Map<File, HTMLElement>} */

@@ -1,8 +1,8 @@
 // The results that a network on demand has refused. Their client has paid for them, and may have them all the same.
 
-import { call } from "./api.js";
 import { aside, block, button, element, fill, span } from "./dom.js";
 import { fetchSourceGlb, ON_ITS_WAY, save, stemOf } from "./downloads.js";
+import { transferFile } from "./file-transfer.js";
 import { attempts, miner, refusal, syntheticLabel } from "./parts.js";
 
 /**
@@ -15,14 +15,14 @@ export function refusedResults(task, pictures) {
         /** @type {(path: string, ending: string) => (event: Event) => void} */
         const download = (path, ending) =>
             attempt(async () => {
-                const answer = await call(`${path}?direct=1`);
+                const answer = await transferFile(path);
                 save(await answer.blob(), `${stemOf(task)}-refused.${ending}`);
             });
         const { original } = result;
         const warned = element("p", { class: "soft", role: "status" });
         const downloadSource = (/** @type {import("./api.js").Original} */ source) =>
             attempt(async () => {
-                const { response, warnings } = await fetchSourceGlb(task, source);
+                const { response, warnings } = await fetchSourceGlb(source);
                 save(await response.blob(), `${stemOf(task)}-refused.glb`);
                 fill(warned, warnings.join(" "));
             });

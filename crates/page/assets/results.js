@@ -1,6 +1,5 @@
 // The candidates of a task side by side, and the choice among them.
 
-import { call } from "./api.js";
 import {
     canChoose,
     choiceInWords,
@@ -13,6 +12,7 @@ import {
 } from "./choice.js";
 import { aside, block, button, element, paragraph, Slot, span } from "./dom.js";
 import { meshOf } from "./downloads.js";
+import { transferFile } from "./file-transfer.js";
 import { ago } from "./format.js";
 import { attempts, makerName } from "./parts.js";
 import { fetchToView } from "./source-mesh.js";
@@ -104,7 +104,7 @@ export class Candidates {
         const { splats, meshes, pictures } = result;
         const original = task.originals?.[result.hotkey];
         const loader = (/** @type {string} */ path) => async () =>
-            (await call(path, { signal: this.#signal })).arrayBuffer();
+            (await transferFile(path, {}, this.#signal)).arrayBuffer();
         const isStill = isCalm || (CAN_DRAW && splats);
         const crowded = hasViewer ? "" : `${VIEWERS_MAX} turn at once. Select another one to turn it.`;
         return {
@@ -113,7 +113,7 @@ export class Candidates {
             showPicture: (image) => this.#pictures.show(image, isStill ? pictures.front : pictures.turntable),
             splats: splats ? loader(splats.unpacked) : undefined,
             original: original && { ...original, load: (path) => fetchToView(path, this.#signal) },
-            mesh: meshes ? async () => (await meshOf(task, meshes.glb)).arrayBuffer() : undefined,
+            mesh: meshes ? async () => (await meshOf(meshes.glb)).arrayBuffer() : undefined,
             onlyPicture: splats ? crowded : "You can turn it yourself once the task has ended.",
             caption: task.results.length > 1 ? this.#caption(task, result) : undefined,
         };

@@ -2,11 +2,14 @@
 
 import { Problem } from "./api.js";
 import { copyText } from "./dom.js";
-import { exportWarnings, fetchMesh, MAKING, MadeElsewhere } from "./mesh-file.js";
+import { requestFile, STORE_SILENCE_MS, transferFile } from "./file-transfer.js";
+import { exportWarnings, MAKING } from "./mesh-file.js";
 import { meshChoices, meshLooks, sourceChoices } from "./mesh-tools.js";
 import { addTool, shown, showSplats, showUsual } from "./shared.js";
 
-const ELSEWHERE = "This address cannot make meshes: download the GLB mesh once, and it can be shown here.";
+/** A link to the file store can expire, so a second one is tried. */
+const LINKS_MAX = 2;
+const FIRST_BYTE = { range: "bytes=0-0" };
 const status = /** @type {HTMLElement} */ (document.getElementById("meshing"));
 const stage = /** @type {HTMLElement} */ (document.querySelector("figure"));
 const hasSource = "source" in stage.dataset;
@@ -28,6 +31,11 @@ for (const button of document.querySelectorAll(".copy button")) {
 for (const link of document.querySelectorAll("a")) {
     if ("export" in link.dataset) {
         applyChoices(link);
+    } else if ("store" in status.dataset && link.hasAttribute("download") && !link.href.endsWith(".html")) {
+        link.addEventListener("click", (event) => {
+            event.preventDefault();
+            void withStatus(() => download(link, {}), "Preparing the download…");
+        });
     }
 }
 
@@ -76,17 +84,28 @@ function applyChoices(link) {
 async function download(link, query) {
     /** @type {string[]} */
     let warnings = [];
-    try {
-        const options = { headers: { range: "bytes=0-0" } };
-        warnings = exportWarnings(await fetchMesh(link.pathname, query, ELSEWHERE, options));
-    } catch (error) {
-        // A link may follow the redirect.
-        if (!(error instanceof MadeElsewhere)) {
-            throw error;
+    const ownUrl = new URL(link.href);
+    let storeUrl = "";
+    for (let links = 0; links < LINKS_MAX && !storeUrl; links++) {
+        const reply = await requestFile(link.pathname, query, { headers: FIRST_BYTE });
+        warnings = exportWarnings(reply.response);
+        if (!reply.link) {
+            break;
         }
+        ownUrl.searchParams.set("direct", "1");
+        storeUrl = (await isReachable(reply.link.url)) ? reply.link.url : "";
     }
-    Object.assign(document.createElement("a"), { href: link.href, download: "" }).click();
+    Object.assign(document.createElement("a"), { href: storeUrl || ownUrl.href, download: "" }).click();
     return warnings;
+}
+
+/** @param {string} url */
+async function isReachable(url) {
+    const signal = AbortSignal.timeout(STORE_SILENCE_MS);
+    const response = await fetch(url, { headers: FIRST_BYTE, cache: "no-store", signal }).catch(
+        () => undefined,
+    );
+    return response?.status === 206;
 }
 
 /** @param {import("./viewer.js").Viewer} viewer */
@@ -96,7 +115,7 @@ async function switchForm(viewer) {
     } else if (viewer.showsMesh) {
         viewer.showSplats();
     } else {
-        const mesh = await fetchMesh(status.dataset.mesh ?? "", { ...choices.typed(), size: "" }, ELSEWHERE);
+        const mesh = await transferFile(status.dataset.mesh ?? "", { ...choices.typed(), size: "" });
         await viewer.showMesh(await mesh.arrayBuffer());
     }
     return [];

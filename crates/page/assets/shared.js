@@ -102,7 +102,11 @@ export async function showSplats(viewer, stage) {
 
 /** The splats at an address. Those in the page itself are compressed. @param {string} address */
 async function load(address) {
+    if (!address.startsWith("data:")) {
+        // Imported only here, so that the page in one file does without it.
+        const { transferFile } = await import("./file-transfer.js");
+        return (await transferFile(address)).arrayBuffer();
+    }
     const { body } = await fetch(address);
-    const plain = address.startsWith("data:") ? body?.pipeThrough(new DecompressionStream("gzip")) : body;
-    return new Response(plain).arrayBuffer();
+    return new Response(body?.pipeThrough(new DecompressionStream("gzip"))).arrayBuffer();
 }

@@ -1,15 +1,13 @@
 // Chooses between a source mesh and its simplified preview for the viewer.
 
-import { fetchMesh } from "./mesh-file.js";
+import { transferFile } from "./file-transfer.js";
 
 /** @typedef {Pick<import("./api.js").Original, "glb" | "bytes">} Source */
 
 /** A larger source mesh is shown by its preview. */
 const PREVIEW_ABOVE_BYTES = 16 << 20;
-/** A larger source mesh is not loaded even if there is no preview, as on an edge that has none yet. */
+/** A larger source mesh is not loaded even if there is no preview. */
 const VIEWED_BYTES_MAX = 64 << 20;
-
-const NO_PREVIEW = "This address cannot make a preview: open the object at the network's main address.";
 
 /** The path of another file of a source mesh, such as `original.stl`. @type {(source: Source, name: string) => string} */
 export const sourceFile = ({ glb }, name) => glb.replace(/[^/]*$/, name);
@@ -25,7 +23,7 @@ export function filesToView(source) {
 
 /** @type {(path: string, signal?: AbortSignal) => Promise<Blob>} */
 export async function fetchToView(path, signal) {
-    return (await fetchMesh(path, {}, NO_PREVIEW, { signal })).blob();
+    return (await transferFile(path, {}, signal)).blob();
 }
 
 /**

@@ -1,5 +1,7 @@
 // Writes a ZIP archive of stored entries. Textures and splats are compressed already.
 
+import { crc32 } from "./crc32.js";
+
 /** The browser holds the whole archive. Both limits are far below those that need ZIP64. */
 export const ZIP_BYTES_MAX = 1e9;
 export const ZIP_FILES_MAX = 1000;
@@ -11,14 +13,6 @@ const STORED = 0;
 /** Info-ZIP's unzip garbles the names in archives that claim to be from DOS. */
 const FROM_UNIX = 3 << 8;
 const FILE_MODE = 0o100644;
-
-const CRC_TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
-    let crc = byte;
-    for (let bit = 0; bit < 8; bit++) {
-        crc = (crc >>> 1) ^ (crc & 1 ? 0xedb88320 : 0);
-    }
-    return crc;
-});
 
 export class Zip {
     /** @type {Blob[]} */
@@ -69,8 +63,3 @@ export class Zip {
 // ZIP is little-endian, as are the devices that run browsers.
 const u16 = (/** @type {number[]} */ ...values) => Uint16Array.from(values);
 const u32 = (/** @type {number[]} */ ...values) => Uint32Array.from(values);
-
-/** @param {Uint8Array} bytes */
-function crc32(bytes) {
-    return ~bytes.reduce((crc, byte) => (crc >>> 8) ^ (CRC_TABLE[(crc ^ byte) & 255] ?? 0), -1);
-}

@@ -14,6 +14,13 @@ use sha2::{Digest as _, Sha256};
 pub const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob:; \
      connect-src 'self'; worker-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
+/// A content security policy that also lets scripts fetch files from below the blob store's URL.
+#[must_use]
+pub fn with_store(policy: &str, store_url: Option<&str>) -> String {
+    const OWN: &str = "connect-src 'self'";
+    store_url.map_or_else(|| policy.to_owned(), |url| policy.replace(OWN, &format!("{OWN} {url}")))
+}
+
 /// What stands for the hash in `index.html`.
 const PLACEHOLDER: &str = "/assets/HASH/";
 const INDEX: &str = include_str!("../assets/index.html");
@@ -59,6 +66,7 @@ const ASSETS: &[Asset] = assets![
     "choice.js",
     "choices.css",
     "contact.js",
+    "crc32.js",
     "create.js",
     "dialog.js",
     "dom.js",
@@ -66,6 +74,7 @@ const ASSETS: &[Asset] = assets![
     "duels.js",
     "example.js",
     "file-name.js",
+    "file-transfer.js",
     "filters.js",
     "format.js",
     "gallery.js",
@@ -86,6 +95,8 @@ const ASSETS: &[Asset] = assets![
     "network.js",
     "operator.js",
     "parts.js",
+    "photo-orientation.js",
+    "photo.js",
     "picture-choice.js",
     "plate.js",
     "progress.js",
@@ -130,9 +141,18 @@ pub enum Kind {
     OnDemand,
 }
 
+/// Tells the web UI when and how far to scale a photo down.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ImageLimits {
+    /// The largest image file that this host accepts.
+    pub upload_bytes_max: u64,
+    /// The width and height in pixels to which the server scales every larger image.
+    pub side_max: u32,
+}
+
 /// The page itself, which names the others. Its scripts read these settings from its head.
 #[must_use]
-pub fn index(network: &str, contact: &str, results_max: u8, kind: Kind) -> String {
+pub fn index(network: &str, contact: &str, results_max: u8, kind: Kind, images: ImageLimits) -> String {
     let kind = match kind {
         Kind::Competition => "competition",
         Kind::OnDemand => "on-demand",
@@ -143,6 +163,8 @@ pub fn index(network: &str, contact: &str, results_max: u8, kind: Kind) -> Strin
         .replace(PLACEHOLDER, &format!("/assets/{}/", hash()))
         .replace(r#"name="results" content="4""#, &format!(r#"name="results" content="{results_max}""#))
         .replace(r#"name="kind" content="competition""#, &format!(r#"name="kind" content="{kind}""#))
+        .replace("IMAGE_BYTES", &images.upload_bytes_max.to_string())
+        .replace("IMAGE_SIDE", &images.side_max.to_string())
         .replace(">sn17<", &format!(">{network}<"))
         .replace(r#"name="contact" content="""#, &format!(r#"name="contact" content="{contact}""#))
 }
@@ -197,13 +219,13 @@ mod tests {
     fn the_page_names_files_that_there_are() {
         let folder = format!("/assets/{}/", hash());
         let mut named = 0;
-        for part in index("a", "", 4, Kind::OnDemand).split(&folder).skip(1) {
+        for part in index("a", "", 4, Kind::OnDemand, ImageLimits::default()).split(&folder).skip(1) {
             let name = part.split('"').next().expect("there is a first part");
             assert!(asset(hash(), name).is_some(), "{name} is missing");
             named += 1;
         }
         assert!(named >= 2, "the page names {named} files");
-        assert!(!index("a", "", 4, Kind::OnDemand).contains("HASH"));
+        assert!(!index("a", "", 4, Kind::OnDemand, ImageLimits::default()).contains("HASH"));
         assert_eq!(asset("0123456789abcdef", "app.js"), None);
     }
 

@@ -94,8 +94,9 @@ pub struct Object<'a> {
 }
 
 impl Object<'_> {
+    /// `has_store` says whether large files can be downloaded from the blob store.
     #[must_use]
-    pub fn page(&self, source: SourceMesh) -> String {
+    pub fn page(&self, source: SourceMesh, has_store: bool) -> String {
         let url = [self.origin, self.path].concat();
         let in_query: String = form_urlencoded::byte_serialize(url.as_bytes()).collect();
         let oembed = escaped(&format!("{}/oembed?url={in_query}", self.origin));
@@ -121,9 +122,10 @@ impl Object<'_> {
         });
         let expiry = expiry.unwrap_or_default();
         let path = escaped(self.path);
+        let store = if has_store { " data-store" } else { "" };
         let more = format!(
             r#"{expiry}
-<h2>Download</h2>{}<p id="meshing" role="status" data-mesh="{path}/mesh.glb"></p>
+<h2>Download</h2>{}<p id="meshing" role="status" data-mesh="{path}/mesh.glb"{store}></p>
 <h2>Pass it on</h2>
 <div class="copy"><code>{url}</code><button hidden>Copy link</button></div>
 <div class="copy"><code>{snippet}</code><button hidden>Copy HTML</button></div>"#,
@@ -292,13 +294,13 @@ mod tests {
     #[test]
     fn every_mesh_link_uses_the_source_mesh_once_it_is_ready() {
         let ready = SourceMesh::Ready { bytes: 7 };
-        let page = ROBOT.page(ready);
+        let page = ROBOT.page(ready, false);
         assert!(!page.contains(r#"href="/s/c/mesh."#), "{page}");
         assert!(page.contains(r#"href="/s/c/original.usdz" data-export rel="ar""#), "{page}");
         assert!(page.contains(r#"href="/s/c/original.glb" download"#), "{page}");
         assert!(ROBOT.embedded(ready).contains(r#"data-source="/s/c/original.glb" data-source-bytes="7""#));
         for source in [SourceMesh::Absent, SourceMesh::Pending] {
-            let page = ROBOT.page(source);
+            let page = ROBOT.page(source, false);
             assert!(page.contains(r#"href="/s/c/mesh.stl""#) && !page.contains("original."), "{page}");
             assert_eq!(page.contains(PENDING), source == SourceMesh::Pending);
         }
@@ -318,12 +320,13 @@ mod tests {
         let others = [
             snippet(markup, Some(markup)),
             gone(markup),
-            crate::index(markup, "", 4, crate::Kind::OnDemand),
-            crate::index("a", markup, 4, crate::Kind::OnDemand),
+            crate::index(markup, "", 4, crate::Kind::OnDemand, crate::ImageLimits::default()),
+            crate::index("a", markup, 4, crate::Kind::OnDemand, crate::ImageLimits::default()),
         ];
         let source = SourceMesh::Ready { bytes: 1 };
-        for page in
-            [object.page(source), object.embedded(source), object.one_file(b"")].into_iter().chain(others)
+        for page in [object.page(source, false), object.embedded(source), object.one_file(b"")]
+            .into_iter()
+            .chain(others)
         {
             assert!(!page.contains("<xmp") && !page.contains("'x'"), "{page}");
             assert!(page.contains("&quot;&gt;&lt;xmp onload=&#39;x&#39;&gt;&amp;lt;"), "{page}");

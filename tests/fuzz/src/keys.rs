@@ -65,5 +65,5 @@ fn markup_with(prompt: &str) -> String {
         path: "/s/a",
     };
     let source = SourceMesh::Ready { bytes: 1 };
-    (object.page(source) + &object.embedded(source)).matches(['<', '>', '"']).collect()
+    (object.page(source, true) + &object.embedded(source)).matches(['<', '>', '"']).collect()
 }

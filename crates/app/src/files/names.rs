@@ -45,6 +45,14 @@ impl FileKind {
         ("turntable.webp", Self::Picture(Picture::Turntable)),
     ];
 
+    /// The names and formats of the splat files that are converted on request.
+    pub(crate) fn converted_splats() -> impl Iterator<Item = (&'static str, Export)> {
+        Self::ALL.into_iter().filter_map(|(name, kind)| {
+            let Self::Splat(format) = kind else { return None };
+            (format != Export::Network).then_some((name, format))
+        })
+    }
+
     /// The file of this name.
     ///
     /// # Errors

@@ -343,6 +343,14 @@ async fn check_links(blobs: &S3Blobs, client: Client, bucket: &str) {
     assert_eq!((status, &body[..]), (200, &b"content"[..]), "{link} {head}");
     assert!(head.contains("content-disposition: attachment; filename=\"my_chair.ply\""), "{head}");
 
+    // An upload of more than 5 MiB has parts, and still a checksum of the whole.
+    for (content, crc32) in [(b"123456789".to_vec(), 0xcbf4_3926), (vec![0; 6 << 20], 0x383f_104c)] {
+        let id = blobs.begin(&key("results/c.usdz")).await.unwrap();
+        blobs.part(&id, content.into()).await.unwrap();
+        blobs.finish(&id).await.unwrap();
+        assert_eq!(blobs.crc32(&key("results/c.usdz")).await.unwrap(), Some(crc32));
+    }
+
     let (status, ..) = download(&link.replace("my_chair", "malware")).await;
     assert_eq!(status, 403);
     let (status, ..) = download(&link.replace("a.ply?", "b.ply?")).await;

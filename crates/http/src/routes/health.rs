@@ -52,10 +52,7 @@ async fn index(State(server): State<Arc<Server>>, request: Request) -> Response 
     let (parts, _) = request.into_parts();
     let has_page = server.options.routes.has_clients();
     let mut response = if has_page && page::is_wanted(&parts.headers) {
-        server
-            .page_elsewhere(&parts)
-            .await
-            .unwrap_or_else(|| page::answer(&parts, &server.options.network, &server.app))
+        page::answer(&parts, &server).await
     } else if has_page {
         let url = server.public_url(&parts);
         text(FOR_PEOPLE.replace("HOST", url.as_ref().map_or("HOST", PublicUrl::as_str)))

@@ -9,19 +9,24 @@ use axum::http::header::{
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
-use sn17_app::{App, NetworkInfo};
-use sn17_page::Kind;
+use sn17_page::{ImageLimits, Kind};
 
 use super::Route;
+use super::client::prompt;
 use super::methods::get;
 use crate::etag::{entity_tag, is_known};
-use crate::gzip;
 use crate::refusal::Refusal;
+use crate::{Routes, Server, gzip};
 
 /// Browsers ask each time whether the page is still the same.
 const ASKED_EACH_TIME: HeaderValue = HeaderValue::from_static("no-cache");
 /// The files' addresses have the hash of their contents.
 const FOR_EVER: HeaderValue = HeaderValue::from_static("public, max-age=31536000, immutable");
+
+/// The largest body that the stack's functions accept. An edge forwards photos to them.
+const STACK_BODY_BYTES_MAX: u64 = (6 << 20) - (64 << 10);
+/// What a form may need besides its image.
+const FORM_FIELDS_BYTES: u64 = 64 << 10;
 
 /// The routes of the page's files; the page itself is at `/`.
 pub(super) fn routes() -> Vec<Route> {
@@ -37,10 +42,14 @@ pub(super) fn is_wanted(headers: &HeaderMap) -> bool {
 }
 
 /// The page, or 304 if the browser has it.
-pub(super) fn answer(parts: &Parts, network: &NetworkInfo, app: &App) -> Response {
+pub(super) async fn answer(parts: &Parts, server: &Server) -> Response {
+    let Server { app, options, .. } = server;
     let kind = if app.on_demand().is_some() { Kind::OnDemand } else { Kind::Competition };
-    let contact = network.contact.as_deref().unwrap_or_default();
-    let page = sn17_page::index(network.shown_name(), contact, app.policy().tasks.copies, kind);
+    let contact = options.network.contact.as_deref().unwrap_or_default();
+    let rules = &app.policy().tasks;
+    let page =
+        sn17_page::index(options.network.shown_name(), contact, rules.copies, kind, image_limits(server));
+    let store_url = server.store_url().await;
     // Each encoding is a representation with its own tag.
     let encoding = if gzip::is_accepted(&parts.headers) { "gzip" } else { "" };
     let tag = entity_tag([&page, encoding].concat().as_bytes());
@@ -50,14 +59,36 @@ pub(super) fn answer(parts: &Parts, network: &NetworkInfo, app: &App) -> Respons
         *response.body_mut() = Body::empty();
         response.headers_mut().remove(CONTENT_ENCODING);
     }
+    set_policy(&mut response, sn17_page::CONTENT_SECURITY_POLICY, store_url.as_deref());
     let headers = response.headers_mut();
-    headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(sn17_page::CONTENT_SECURITY_POLICY));
     headers.insert(REFERRER_POLICY, HeaderValue::from_static("no-referrer"));
     headers.insert(CACHE_CONTROL, ASKED_EACH_TIME);
     if let Ok(tag) = HeaderValue::try_from(tag) {
         headers.insert(ETAG, tag);
     }
     safe(response)
+}
+
+/// Sets a content security policy that allows downloads from the blob store.
+pub(super) fn set_policy(response: &mut Response, policy: &'static str, store_url: Option<&str>) {
+    let value = HeaderValue::try_from(sn17_page::with_store(policy, store_url));
+    let value = value.unwrap_or_else(|_| HeaderValue::from_static(policy));
+    response.headers_mut().insert(CONTENT_SECURITY_POLICY, value);
+}
+
+fn image_limits(server: &Server) -> ImageLimits {
+    let rules = &server.app.policy().tasks;
+    let platform_bytes_max = match &server.options.body_limit {
+        Some(limit) => Some(limit.bytes_max),
+        None => (server.options.routes == Routes::Edge).then_some(STACK_BODY_BYTES_MAX),
+    };
+    // Lambda counts a form in base64.
+    let form_bytes_max = platform_bytes_max.map_or(u64::MAX, |bytes| bytes / 4 * 3);
+    let form_bytes_max = form_bytes_max.min(prompt::body_bytes_max(rules));
+    ImageLimits {
+        upload_bytes_max: form_bytes_max.saturating_sub(FORM_FIELDS_BYTES),
+        side_max: rules.image_pixels_max,
+    }
 }
 
 /// `GET /assets/{hash}/{name}`: a file of the page.

@@ -24,6 +24,7 @@ use crate::conversion::Content;
 use crate::file::About;
 use crate::refusal::Refusal;
 use crate::reply::parameter;
+use crate::store_link::NOT_KEPT;
 use crate::{Server, gzip, holder};
 
 /// What is taken back is gone from caches within a minute.
@@ -77,9 +78,11 @@ async fn file(
         name: &file_name::of_prompt(prompt.unwrap_or_default()),
         holder: holder(&parts.extensions),
     };
-    Ok(public(match file.as_str() {
+    let is_page = matches!(file.as_str(), "" | "embed");
+    let store_url = if is_page { server.store_url().await } else { None };
+    let mut response = public(match file.as_str() {
         "" => {
-            let page = object.page(source_mesh_of(&server, &found).await?);
+            let page = object.page(source_mesh_of(&server, &found).await?, store_url.is_some());
             let mut response = gzip::text_response(&parts.headers, gzip::HTML, &page);
             gzip::add_vary(response.headers_mut(), VARIES.to_str().unwrap_or_default());
             // The task's page shows this address for passing on.
@@ -101,7 +104,9 @@ async fn file(
         }
         "object.html" => server.one_file(&parts, of, &object).await?,
         file => server.result_file(&parts, of, file).await?,
-    }))
+    });
+    page::set_policy(&mut response, shared::CONTENT_SECURITY_POLICY, store_url.as_deref());
+    Ok(response)
 }
 
 /// The public result that a name in an address stands for.
@@ -144,7 +149,10 @@ pub(super) fn gone() -> Refusal {
 
 pub(super) fn public(mut response: Response) -> Response {
     let headers = response.headers_mut();
-    headers.insert(CACHE_CONTROL, BRIEFLY);
+    // A cached link to the blob store would expire in the cache, or outlive a page that is taken down.
+    if headers.get(CACHE_CONTROL) != Some(&NOT_KEPT) {
+        headers.insert(CACHE_CONTROL, BRIEFLY);
+    }
     headers.insert(CONTENT_SECURITY_POLICY, HeaderValue::from_static(shared::CONTENT_SECURITY_POLICY));
     // The address is the permission, so neither other sites nor search engines learn it from here.
     headers.insert(REFERRER_POLICY, HeaderValue::from_static("no-referrer"));

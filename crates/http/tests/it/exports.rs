@@ -42,7 +42,7 @@ fn export(glb: &[u8], splat: &[u8], _: &Limits, format: MeshFormat, options: Exp
     }
 }
 
-fn with_pipeline(app: App) -> App {
+pub(crate) fn with_pipeline(app: App) -> App {
     let app = app.with_exporter(Exporter { export, preview: |_| Ok(Some(("light".into(), Vec::new()))) });
     app.with_meshes(
         |_, _, _| Ok::<_, String>("surface".into()),
@@ -65,7 +65,7 @@ impl Scorer for Lenient {
 }
 
 /// An ended task whose result has a source mesh.
-async fn task_with_source(world: &World, request: Value, source: &'static str) -> String {
+pub(crate) async fn task_with_source(world: &World, request: Value, source: &'static str) -> String {
     world.create(&request, &[]).await;
     let (id, prompt) = world.pull(&miner(1)).await;
     let mut submission = world.submit_request(&miner(1), &id, &prompt, &spz(1.0));

@@ -7,6 +7,7 @@ use sn17_splat::{MeshFormat, MeshOptions};
 use sn17_wire::ss58;
 
 use crate::App;
+use crate::files::names::FileKind;
 use crate::ports::{BlobKey, PortResult};
 use crate::transaction::transact;
 
@@ -63,11 +64,12 @@ pub(super) async fn count_variant(
     .await
 }
 
-/// All possible blobs of the meshes that were converted from these miners' results.
+/// All possible blobs of the meshes and splats that were converted from these miners' results.
 pub(crate) async fn mesh_blobs(app: &App, task: TaskId, miners: &[Hotkey]) -> PortResult<Vec<BlobKey>> {
     let variants: MeshVariants = app.record(&keys::mesh_variants(task).id).await?.unwrap_or_default();
     let mut blobs: Vec<BlobKey> = variants.into_blobs().map(BlobKey).collect();
     for &hotkey in miners {
+        blobs.extend(FileKind::converted_splats().map(|(name, _)| mesh_key(task, hotkey, name)));
         blobs.push(MeshRequest::default_as(MeshFormat::Glb).surface_key(task, hotkey));
         blobs.extend(
             MeshFormat::ALL.iter().map(|format| MeshRequest::default_as(*format).file_key(task, hotkey)),

@@ -40,7 +40,7 @@ impl Network {
                 (_, Some((_, row))) => row.parse().unwrap(),
                 ("POST /v1/tasks", _) => created.fetch_add(1, Ordering::SeqCst),
                 ("GET /v1/usage", _) => return answer(200, "", usage().to_string().as_bytes()),
-                ("GET /original.glb", _) => return answer(200, "", &tetrahedron()),
+                ("GET /original.glb?link=1", _) => return answer(200, "", &tetrahedron()),
                 (line, _) if line.starts_with("GET /v1/tasks?") => {
                     return answer(200, "", br#"{"tasks": []}"#);
                 }

@@ -1,9 +1,7 @@
-//! The meshes of a result: the source mesh, its exports, and the mesh that is rebuilt from splats. A host that cannot make a file
-//! redirects to the host that can.
+//! The meshes of a result: the source mesh, its exports, and the mesh that is rebuilt from splats.
 
-use axum::body::Body;
 use axum::http::request::Parts;
-use axum::http::{HeaderName, Method, StatusCode};
+use axum::http::{HeaderName, StatusCode};
 use axum::response::Response;
 use sn17_app::ports::{BlobKey, BlobRead};
 use sn17_app::{ExportKind, ExportRequest, ExportedMesh, MeshRequest, NoExport, NoMesh};
@@ -18,9 +16,8 @@ use super::results::FileOf;
 use crate::conversion::Content;
 use crate::file::About;
 use crate::refusal::Refusal;
-use crate::reply::parameter;
 use crate::routes::client::{SYNTHETIC, YES};
-use crate::store_link::{NOT_KEPT, header, redirect};
+use crate::store_link::{StoredFile, header};
 use crate::{Holder, Server};
 
 /// About the time that a usual mesh takes, twice.
@@ -41,9 +38,12 @@ impl Server {
         let from_source = match self.app.result_export(id, task, result, request_of(of, kind)).await {
             Ok(Ok(mesh)) => Some(self.send_export(parts, of, kind, mesh).await?),
             Ok(Err(NoExport::NoSource)) => None,
+            Ok(Err(NoExport::Unavailable(NoMesh::NotMadeHere))) if self.options.upstream.is_some() => {
+                return Err(missing_mesh(NoMesh::NotMadeHere));
+            }
             // Plug-ins neither retry nor follow a redirect with their key, so an unconverted file is better than an error.
             Ok(Err(_)) | Err(_) if !has_export_options(parts) => self.stored_source_mesh(parts, of).await?,
-            Ok(Err(reason)) => Some(self.explain_missing_export(parts, reason)?),
+            Ok(Err(reason)) => return Err(missing_export(reason)),
             Err(error) => return Err(error.into()),
         };
         let mut response = match from_source {
@@ -63,16 +63,21 @@ impl Server {
         let request = MeshRequest { format, options: rebuild_options(parts)?, is_public: is_public(of) };
         let mesh = match self.app.result_mesh(of.id, of.task, of.result, request).await? {
             Ok(mesh) => mesh,
-            Err(reason) => return self.explain_missing_mesh(parts, reason),
+            Err(reason) => return Err(missing_mesh(reason)),
         };
         // A later version may make it again, and differently.
-        let tag = of.tag(&request.file_key(of.id, of.result.hotkey).0, &format!("mesh {}", mesh.bytes));
+        let key = request.file_key(of.id, of.result.hotkey);
+        let tag = of.tag(&key.0, &format!("mesh {}", mesh.bytes));
         let MeshOptions { triangles, size_mm, .. } = request.options;
         let count = (triangles != MeshOptions::DEFAULT.triangles).then_some(triangles);
         // `splat.glb` is saved under the plain name.
         let suffix = name_suffix(count, size_mm.map(Scale::LongestSide));
-        let filename = Some(format!("{}-mesh{suffix}.{}", of.name, format.ending()));
-        let about = About { media_type: format.media_type(), tag, filename };
+        let filename = format!("{}-mesh{suffix}.{}", of.name, format.ending());
+        let file = StoredFile { key: &key, bytes: mesh.bytes, filename: &filename };
+        if let Some(response) = self.link_response(parts, file, of.holder).await? {
+            return Ok(response);
+        }
+        let about = About { media_type: format.media_type(), tag, filename: Some(filename) };
         self.send_file(parts, Content::Blob(mesh), about, of.holder)
     }
 
@@ -98,7 +103,7 @@ impl Server {
     ) -> Result<Response, Refusal> {
         match self.app.result_export(of.id, of.task, of.result, request_of(of, kind)).await? {
             Ok(mesh) => self.send_export(parts, of, kind, mesh).await,
-            Err(reason) => self.explain_missing_export(parts, reason),
+            Err(reason) => Err(missing_export(reason)),
         }
     }
 
@@ -141,7 +146,7 @@ impl Server {
         Ok(response)
     }
 
-    async fn send_or_link(
+    pub(super) async fn send_or_link(
         &self,
         parts: &Parts,
         of: FileOf<'_>,
@@ -149,56 +154,37 @@ impl Server {
         blob: BlobRead,
         about: About,
     ) -> Result<Response, Refusal> {
-        // A link would outlive a public page that is withdrawn. Still, a link is better than a response that the platform cuts off.
-        let prefers_link = !is_public(of) && parameter(parts, "direct").is_none_or(|direct| direct != "1");
-        let needs_link = self.options.answer_bytes_max.is_some_and(|bytes_max| blob.bytes > bytes_max);
-        let is_linked = prefers_link || needs_link;
-        if is_linked
-            && parts.method == Method::GET
-            && let Some(link) =
-                self.link(key, blob.bytes, about.filename.as_deref().unwrap_or_default()).await?
-        {
-            return Ok(redirect(StatusCode::FOUND, link, NOT_KEPT));
+        let file =
+            StoredFile { key, bytes: blob.bytes, filename: about.filename.as_deref().unwrap_or_default() };
+        if let Some(response) = self.link_or_redirect(parts, file, of.holder).await? {
+            return Ok(response);
         }
         self.send_file(parts, Content::Blob(blob), about, of.holder)
     }
+}
 
-    fn explain_missing_export(&self, parts: &Parts, reason: NoExport) -> Result<Response, Refusal> {
-        match reason {
-            NoExport::NoSource => Err(no_source_mesh()),
-            NoExport::Unavailable(reason) => self.explain_missing_mesh(parts, reason),
-            NoExport::Failed(cause) => {
-                let message = format!(
-                    "the source mesh cannot be exported: {cause}. original.glb without options is the stored file, and mesh.glb is rebuilt from splats"
-                );
-                Err(Refusal::new(StatusCode::UNPROCESSABLE_ENTITY, "export_failed", message))
-            }
+fn missing_export(reason: NoExport) -> Refusal {
+    match reason {
+        NoExport::NoSource => no_source_mesh(),
+        NoExport::Unavailable(reason) => missing_mesh(reason),
+        NoExport::Failed(cause) => {
+            let message = format!(
+                "the source mesh cannot be exported: {cause}. original.glb without options is the stored file, and mesh.glb is rebuilt from splats"
+            );
+            Refusal::new(StatusCode::UNPROCESSABLE_ENTITY, "export_failed", message)
         }
     }
+}
 
-    /// An error, or a redirect to the host that makes meshes.
-    fn explain_missing_mesh(&self, parts: &Parts, reason: NoMesh) -> Result<Response, Refusal> {
-        let words = reason.words();
-        Err(match reason {
-            NoMesh::NotMadeHere => return self.to_mesh_host(parts),
-            NoMesh::NotEnded => Refusal::new(StatusCode::CONFLICT, "not_ended", words),
-            NoMesh::Busy => Refusal::busy("meshes", words, RETRY_SECS).upholding("IN-1"),
-            NoMesh::TooManyVariants => Refusal::new(StatusCode::TOO_MANY_REQUESTS, "mesh_choices", words),
-            NoMesh::Deleted => Refusal::not_found("unknown_task", words),
-            NoMesh::NoSurface => Refusal::not_found("no_surface", words),
-        })
-    }
-
-    pub(in crate::routes) fn to_mesh_host(&self, parts: &Parts) -> Result<Response, Refusal> {
-        let host = self
-            .options
-            .meshes_at
-            .as_ref()
-            .ok_or_else(|| Refusal::bad_request("no_meshes", NoMesh::NotMadeHere.words()))?;
-        let link = format!("{host}{}", parts.uri.path_and_query().map_or("/", |path| path.as_str()));
-        // For clients that do not follow it, or that leave their key behind.
-        let body = Body::from(format!("This mesh is made at {link}. Send the same request there.\n"));
-        Ok(redirect(StatusCode::TEMPORARY_REDIRECT, header(link)?, NOT_KEPT).map(|_| body))
+fn missing_mesh(reason: NoMesh) -> Refusal {
+    let words = reason.words();
+    match reason {
+        NoMesh::NotMadeHere => Refusal::bad_request("no_meshes", words),
+        NoMesh::NotEnded => Refusal::new(StatusCode::CONFLICT, "not_ended", words),
+        NoMesh::Busy => Refusal::busy("meshes", words, RETRY_SECS).upholding("IN-1"),
+        NoMesh::TooManyVariants => Refusal::new(StatusCode::TOO_MANY_REQUESTS, "mesh_choices", words),
+        NoMesh::Deleted => Refusal::not_found("unknown_task", words),
+        NoMesh::NoSurface => Refusal::not_found("no_surface", words),
     }
 }
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use axum::extract::{Path, Request, State};
 use axum::http::header::{ACCEPT_ENCODING, CONTENT_ENCODING, VARY};
 use axum::http::request::Parts;
-use axum::http::{HeaderValue, Method, StatusCode};
+use axum::http::{HeaderValue, StatusCode};
 use axum::response::Response;
-use sn17_app::ports::BlobKey;
+use sn17_app::ports::{BlobKey, BlobRead};
 use sn17_app::{Caller, ExportKind, FileKind, Picture, peek};
 use sn17_core::TaskId;
 use sn17_core::state::{Task, TaskResult};
@@ -20,9 +20,8 @@ use crate::conversion::Content;
 use crate::etag::entity_tag;
 use crate::file::{About, unchanged};
 use crate::refusal::Refusal;
-use crate::reply::parameter;
 use crate::routes::client::{SYNTHETIC, YES};
-use crate::store_link::{NOT_KEPT, redirect};
+use crate::store_link::{StoredFile, accepts_link};
 use crate::{Holder, Server};
 
 const SPLAT: &str = "application/octet-stream";
@@ -80,6 +79,7 @@ pub(super) async fn image(
         ("texture_format" = Option<String>, Query, description = "For `original.*`: `auto` converts every texture that is neither PNG nor JPEG to PNG", pattern = "^(auto|png|jpeg)$"),
         ("rebuild" = Option<String>, Query, description = "For `original.*`: `1` rebuilds a closed mesh from the splats, at the source mesh's scale", pattern = "^[01]$"),
         ("direct" = Option<String>, Query, description = "`1` for no redirect"),
+        ("link" = Option<String>, Query, description = "`1` to get a link to the file store instead of a large file, as `application/vnd.sn17.link+json` with `url`, `valid_secs`, `filename`, `bytes` and `crc32`. It takes precedence over `direct`"),
         ("range" = Option<String>, Header, description = "A part of the file", example = "bytes=0-99"),
     ),
     responses(
@@ -116,6 +116,7 @@ pub(super) async fn file(
         ("number" = u64, Path, description = "The number of the result's miner in this task", example = 1),
         ("file" = String, Path, description = "As for an accepted result; only `splat.spz` and `original.glb` if it could not be rendered", example = "splat.spz"),
         ("direct" = Option<String>, Query, description = "`1` for no redirect"),
+        ("link" = Option<String>, Query, description = "`1` to get a link to the file store instead of a large file, as `application/vnd.sn17.link+json` with `url`, `valid_secs`, `filename`, `bytes` and `crc32`. It takes precedence over `direct`"),
     ),
     responses(
         (status = 200, description = "The file", content(("application/octet-stream"), ("model/gltf-binary"), ("model/obj"), ("model/stl"), ("model/3mf"), ("model/vnd.usdz+zip"), ("application/zip"), ("image/png"), ("image/webp"))),
@@ -176,6 +177,12 @@ impl FileOf<'_> {
     }
 }
 
+/// How a converted splat reaches a client that accepts a link.
+enum Conversion {
+    Linked(Response),
+    Direct(Content),
+}
+
 impl Server {
     pub(in crate::routes) async fn result_file(
         &self,
@@ -229,21 +236,12 @@ impl Server {
         format: Export,
         tag: String,
     ) -> Result<Response, Refusal> {
-        let FileOf { task, result, name, holder, .. } = of;
-        let splat = self.app.result_splat(task, result).await?.ok_or_else(|| {
-            let message = "splats can be fetched once the task has ended, so that nobody submits a copy";
-            Refusal::new(StatusCode::CONFLICT, "not_ended", message)
-        })?;
-        let filename = format!("{name}.{}", format.ending());
-        // A link would outlive a public result that is taken back, so only the task's client gets one.
-        let may_link = matches!(holder, Holder::Key(_))
-            && parts.method == Method::GET
-            && parameter(parts, "direct").is_none_or(|direct| direct != "1");
-        if format == Export::Network
-            && may_link
-            && let Some(link) = self.link(&BlobKey(result.blob.clone()), splat.bytes, &filename).await?
-        {
-            return Ok(redirect(StatusCode::FOUND, link, NOT_KEPT));
+        let holder = of.holder;
+        let splat = self.open_splat(of).await?;
+        let filename = format!("{}.{}", of.name, format.ending());
+        if format == Export::Network {
+            let about = About { media_type: SPLAT, tag, filename: Some(filename) };
+            return self.send_or_link(parts, of, &BlobKey(of.result.blob.clone()), splat, about).await;
         }
         let is_unpacked = format == Export::Unpacked;
         let (splat, is_encoded) = if is_unpacked && self.sends_zstd(parts) {
@@ -252,12 +250,15 @@ impl Server {
         } else {
             (splat, false)
         };
-        let content = if format == Export::Network || is_encoded {
+        let content = if is_encoded {
             Content::Blob(splat)
-        } else if is_unpacked {
-            self.unpack(splat, holder).await?
+        } else if accepts_link(parts) && self.store_url().await.is_some() {
+            match Box::pin(self.link_to_conversion(parts, of, splat, format, &filename)).await? {
+                Conversion::Linked(response) => return Ok(response),
+                Conversion::Direct(content) => content,
+            }
         } else {
-            Content::Converted(self.convert(splat, format, holder).await?)
+            self.converted(splat, format, holder).await?
         };
         let media_type = if format == Export::Glb { "model/gltf-binary" } else { SPLAT };
         let about = About { media_type, tag, filename: (!is_unpacked).then_some(filename) };
@@ -269,6 +270,56 @@ impl Server {
             response.headers_mut().insert(VARY, HeaderValue::from_static("accept-encoding"));
         }
         Ok(response)
+    }
+
+    async fn open_splat(&self, of: FileOf<'_>) -> Result<BlobRead, Refusal> {
+        self.app.result_splat(of.task, of.result).await?.ok_or_else(|| {
+            let message = "splats can be fetched once the task has ended, so that nobody submits a copy";
+            Refusal::new(StatusCode::CONFLICT, "not_ended", message)
+        })
+    }
+
+    async fn converted(&self, splat: BlobRead, format: Export, holder: Holder) -> Result<Content, Refusal> {
+        if format == Export::Unpacked {
+            return self.unpack(splat, holder).await;
+        }
+        self.convert(splat, format, holder).await.map(Content::Converted)
+    }
+
+    /// Links to the cached conversion, after storing it if necessary. A small conversion is sent directly.
+    async fn link_to_conversion(
+        &self,
+        parts: &Parts,
+        of: FileOf<'_>,
+        splat: BlobRead,
+        format: Export,
+        filename: &str,
+    ) -> Result<Conversion, Refusal> {
+        let mut stored = self.app.converted_splat(of.id, of.result, format).await?;
+        if stored.is_none() {
+            let content = if format == Export::Unpacked {
+                self.unpack(splat, of.holder).await?
+            } else {
+                Content::Converted(self.convert_for_store(splat, format, of.holder).await?)
+            };
+            let bytes = content.bytes();
+            if !self.is_worth_a_link(bytes) {
+                return Ok(Conversion::Direct(content));
+            }
+            match self.app.store_converted_splat(of.id, of.result, format, content.into_blob()).await {
+                Ok(key) => stored = key.map(|key| (key, bytes)),
+                Err(error) => {
+                    tracing::warn!(%error, "a converted splat cannot be stored, so it is sent directly")
+                }
+            }
+        }
+        if let Some((key, bytes)) = stored
+            && let Some(response) =
+                self.link_response(parts, StoredFile { key: &key, bytes, filename }, of.holder).await?
+        {
+            return Ok(Conversion::Linked(response));
+        }
+        self.converted(self.open_splat(of).await?, format, of.holder).await.map(Conversion::Direct)
     }
 
     /// Whether the client undoes zstd by itself, and the host's platform lets it get there.
