@@ -5,7 +5,7 @@ pub(crate) mod arrivals;
 pub(crate) mod follow_up;
 mod handover;
 pub(crate) mod miners;
-mod open_tasks;
+pub(crate) mod open_tasks;
 pub(crate) mod pull;
 pub(crate) mod review;
 mod search;

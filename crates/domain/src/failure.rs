@@ -2,6 +2,8 @@
 //!
 //! Nothing here depends on the wording of an error. An unknown failure ends neither a task nor a paid job.
 
+use serde::{Deserialize, Serialize};
+
 use crate::category::Category;
 
 /// How often the miner requests a finished job's file that is missing or may have been damaged in transit.
@@ -10,7 +12,8 @@ pub const BAD_DOWNLOADS_MAX: u32 = 30;
 const ERROR_TEXT_BYTES_MAX: usize = 1024;
 
 /// What a failed attempt says about the task and the generator.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Failure {
     /// Nobody wants the object any more.
     Withdrawn,

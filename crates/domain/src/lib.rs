@@ -23,6 +23,7 @@ pub mod report;
 pub mod results;
 pub mod retry;
 pub mod source_meshes;
+pub mod stack_generator;
 pub mod stored;
 pub mod submissions;
 pub mod task;

@@ -84,7 +84,9 @@ impl Report {
         Some(ascii_json(&self.clone().with_plain_texts())).filter(|json| json != "{}")
     }
 
-    fn with_plain_texts(mut self) -> Self {
+    /// The report with its texts cleaned and shortened, as the network stores them.
+    #[must_use]
+    pub fn with_plain_texts(mut self) -> Self {
         let cause = self.pause.as_mut().map(|pause| &mut pause.cause);
         for text in cause.into_iter().chain(&mut self.error).chain(&mut self.parked_because) {
             *text = one_short_line(text);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
 
 use crate::failure::Failure;
@@ -21,10 +22,13 @@ const FREE_BACKOFF_MAX: Duration = Duration::from_secs(120);
 const PAID_BACKOFF_MAX: Duration = Duration::from_secs(3600);
 
 /// A generator's failures since its last object.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
 pub struct FailureStreak {
     free_failures: u32,
-    /// The failures of each task since the last control request.
+    /// The failures of each task since the last control request. Not stored, because only hosted generators store their
+    /// streak, and they get no control requests.
+    #[serde(skip)]
     by_task: BTreeMap<TaskId, u32>,
     unavailable: u32,
     bad_outputs: u32,

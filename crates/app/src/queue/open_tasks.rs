@@ -11,14 +11,14 @@ use crate::App;
 use crate::ports::PortResult;
 
 /// One page of each queue, merged.
-pub(super) struct OpenTasks {
-    pub(super) tasks: BTreeMap<OpenPosition, Task>,
+pub(crate) struct OpenTasks {
+    pub(crate) tasks: BTreeMap<OpenPosition, Task>,
     /// The list is complete up to this position, and the next pages start after it. `None` if every queue was read to its end.
-    pub(super) seen_to: Option<OpenPosition>,
+    pub(crate) seen_to: Option<OpenPosition>,
 }
 
 /// Reads each queue separately, because a ledger may limit the number of queries in one read.
-pub(super) async fn open_tasks_after(
+pub(crate) async fn open_tasks_after(
     app: &App,
     after: Option<OpenPosition>,
     limit: usize,

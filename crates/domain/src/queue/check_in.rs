@@ -1,10 +1,10 @@
 //! Records what a miner reports with a pull.
 
-use sn17_core::Hotkey;
 use sn17_core::on_demand::Presence;
 use sn17_core::policy::OnDemandRules;
 use sn17_core::scoring::PromptKind;
 use sn17_core::state::Key;
+use sn17_core::{Hotkey, UnixMs};
 
 use crate::miner::MinerModel;
 use crate::miner::status::MinerStatus;
@@ -48,6 +48,18 @@ pub fn note_verified(tx: &mut Transaction<'_>, hotkey: Hotkey, kind: PromptKind)
     let Some(mut status) = tx.get(&keys::miner_status(hotkey))? else { return Ok(()) };
     status.failures.note_working(kind);
     tx.put(&keys::miner_status(hotkey), &status)
+}
+
+/// Changes the time at which a miner goes offline. `until` gets the current time limit.
+pub fn set_online_until(
+    tx: &mut Transaction<'_>,
+    hotkey: Hotkey,
+    until: impl FnOnce(UnixMs) -> UnixMs,
+) -> Decision<()> {
+    let Some(mut status) = tx.get(&keys::miner_status(hotkey))? else { return Ok(()) };
+    let old = status.presence.until;
+    status.presence.until = until(old);
+    if status.presence.until == old { Ok(()) } else { tx.put(&keys::miner_status(hotkey), &status) }
 }
 
 pub(super) fn status_of(tx: &Transaction<'_>, hotkey: Hotkey) -> Decision<MinerStatus> {
