@@ -56,7 +56,10 @@ impl Adapter {
         let service = Service::new(name, &preset, environment)?;
         let constants = preset.constants();
         let Some(steps) = preset.job else { return Ok(None) };
-        if !options.journal_folder(&service, &steps, &constants).is_some_and(|folder| folder.exists()) {
+        if !options
+            .journal_folder(&service, &steps, &constants)
+            .is_some_and(|folder| !folder.files().is_empty())
+        {
             return Ok(None);
         }
         let job = Job::new(service, steps, constants, options)?;

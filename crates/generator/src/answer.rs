@@ -16,6 +16,7 @@ use sn17_wire::v1::Warning;
 
 use crate::formats::ANSWER_BYTES_MAX;
 use crate::order::Order;
+use crate::storage::StateFolder;
 use crate::{archive, bare_spz, kept};
 
 /// Number of characters that an error shows of an answer.
@@ -94,7 +95,7 @@ impl Answer {
     }
 
     /// Stores the file for the miner's operator, and returns the part of a message that says where.
-    pub(crate) fn keep(&self, state_folder: Option<&Path>, task_id: &str) -> String {
+    pub(crate) fn keep(&self, state_folder: Option<&StateFolder>, task_id: &str) -> String {
         kept::location(&match &self.path {
             Some(path) => kept::store_with_side_files(state_folder, task_id, &self.file, path),
             None => kept::store(state_folder, task_id, &self.file),
@@ -287,8 +288,8 @@ mod tests {
         assert_eq!(converted.notes, ["a map is left out: `lost.png` is not beside the mesh"]);
 
         let state = tempfile::tempdir().unwrap();
-        let message = answer.keep(Some(state.path()), "7");
-        let kept = Path::new(message.strip_prefix(kept::LOCATION_PREFIX).unwrap().trim());
+        let message = answer.keep(Some(&StateFolder::on_disk(state.path())), "7");
+        let kept = Path::new(message.strip_prefix("the file is kept on the miner's machine as ").unwrap());
         assert_eq!(std::fs::read_to_string(kept).unwrap(), obj);
         let are_kept =
             ["a.mtl", "maps/b.PNG", "prompt.png", "run.log"].map(|name| kept.with_file_name(name).exists());

@@ -8,6 +8,7 @@ use sn17_splat_file::{Turn, Up, UpAxes};
 
 use crate::key::Environment;
 use crate::preset::TIMEOUT_SECS_MAX;
+use crate::storage::StateFolder;
 
 /// A dollar a day at $0.05 a call.
 const CALLS_PER_DAY: u32 = 20;
@@ -55,6 +56,9 @@ pub struct GeneratorArgs {
     /// These records survive a restart [default: ~/.local/state/sn17/paid-jobs].
     #[arg(long, value_name = "DIR", env = "SN17_PAID_JOBS")]
     pub paid_jobs: Option<PathBuf>,
+    /// Replaces `paid_jobs` on a host without a disk.
+    #[arg(skip)]
+    pub state_folder: Option<StateFolder>,
 }
 
 impl Default for GeneratorArgs {
@@ -68,6 +72,7 @@ impl Default for GeneratorArgs {
             picture_size: PICTURE_SIZE.to_owned(),
             calls_per_day: CALLS_PER_DAY,
             paid_jobs: None,
+            state_folder: None,
         }
     }
 }
@@ -86,11 +91,12 @@ impl GeneratorArgs {
         UpAxes { turn: self.turn.first().copied().unwrap_or(preset.turn), ..axes }
     }
 
-    pub(crate) fn journals(&self, environment: Environment<'_>) -> Option<PathBuf> {
+    pub(crate) fn journals(&self, environment: Environment<'_>) -> Option<StateFolder> {
         let folder =
             |variable| environment(variable).map(PathBuf::from).filter(|folder| Path::is_absolute(folder));
         let state = || folder("XDG_STATE_HOME").or_else(|| Some(folder("HOME")?.join(".local/state")));
-        self.paid_jobs.clone().or_else(|| Some(state()?.join("sn17/paid-jobs")))
+        let on_disk = self.paid_jobs.clone().or_else(|| Some(state()?.join("sn17/paid-jobs")));
+        self.state_folder.clone().or(on_disk.as_deref().map(StateFolder::on_disk))
     }
 }
 

@@ -1,6 +1,5 @@
 //! A generator outside this program, with what comes before and after it: the picture server, and the turn upright.
 
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow};
@@ -25,6 +24,7 @@ use crate::key::Environment;
 use crate::order::Order;
 use crate::pictures;
 use crate::service::Service;
+use crate::storage::StateFolder;
 
 /// Longest time for one task, with all attempts at it, unless a preset or the user says otherwise.
 pub const GENERATED_WITHIN: Duration = Duration::from_secs(280);
@@ -52,7 +52,7 @@ pub struct External {
     pub(crate) up: UpAxes,
     pub(crate) timeout: Duration,
     /// Where its miner keeps what must outlast a restart.
-    pub(crate) state_folder: Option<PathBuf>,
+    pub(crate) state_folder: Option<StateFolder>,
     /// Added to a failed check, if the name may have been meant as a preset's.
     advice: Option<String>,
     /// What the doctor tells its user.
@@ -198,10 +198,7 @@ impl External {
         for secs in PAID_RETRY_SECS {
             let retry_at = tokio::time::Instant::now() + Duration::from_secs(secs);
             let Err(error) = &made else { break };
-            let may_pass = matches!(
-                Diagnosis::of(error).failure,
-                Failure::Uncertain | Failure::Rejected | Failure::Unavailable
-            );
+            let may_pass = Diagnosis::of(error).may_pass() && !order.is_stepwise;
             if !may_pass || retry_at > retries_end || self.paid_tasks(&task.id).is_empty() {
                 break;
             }
@@ -224,7 +221,7 @@ impl External {
         match (answer.convert(self.up).await, paid_job) {
             (Ok(converted), _) => {
                 paid_job.inspect(|job| job.accept_file(task));
-                let folder = self.state_folder.as_deref();
+                let folder = self.state_folder.as_ref();
                 Ok(Some(converted.into_made(took, order, || answer.keep(folder, &task.id))))
             }
             (Err(error), Some(job)) => Err(job.reject_file(task, file, order, self.unreadable(file, error))),

@@ -1,6 +1,7 @@
 //! Attaches to an adapter's error what is known about its cause. `sn17_domain::failure` decides what follows.
 
 use std::fmt;
+use std::time::Duration;
 
 use reqwest::StatusCode;
 use sn17_domain::category::Category;
@@ -26,6 +27,14 @@ impl fmt::Display for OtherKindOnly {
 #[derive(Debug, thiserror::Error)]
 #[error("{0} cannot be reached; start it, or correct its address")]
 pub(crate) struct Unreachable(pub(crate) String);
+
+/// Not a failure: the service is working on the job, and a [stepwise](crate::Order::is_stepwise) attempt does not wait.
+#[derive(Debug, thiserror::Error)]
+#[error("the job is still running")]
+pub struct StillRunning {
+    /// The time since the job was paid for.
+    pub age: Duration,
+}
 
 /// A classified error of a generator.
 #[derive(Debug, Default, thiserror::Error)]
@@ -54,6 +63,11 @@ impl Diagnosis {
             Some(_) | None => Category::GeneratorError,
         };
         Self::new(message).in_category(category)
+    }
+
+    /// Whether an open job is worth another try within seconds.
+    pub const fn may_pass(&self) -> bool {
+        matches!(self.failure, Failure::Uncertain | Failure::Rejected | Failure::Unavailable)
     }
 
     pub(crate) fn new(message: impl fmt::Display) -> Self {

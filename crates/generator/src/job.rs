@@ -3,12 +3,12 @@
 mod attempt;
 mod calls;
 mod cancellation;
+mod handover;
 mod journal;
 mod progress;
 mod run;
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
@@ -28,12 +28,14 @@ use crate::placeholders::{Values, plain};
 use crate::preset::{Request, Step, Steps};
 use crate::prompt::short_hash;
 use crate::service::{POLL_TIMEOUT, Service, host_of};
+use crate::storage::StateFolder;
 use attempt::paid_calls;
 use journal::{Entry, Journal};
 use progress::Progress;
 use run::{Run, check_reply};
 
 pub(crate) use attempt::Attempt;
+pub use handover::JobOwner;
 
 /// After a wrong key or an empty account, a miner in a competition waits so long. Otherwise it would take one task after the
 /// other, and skip each.
@@ -59,7 +61,7 @@ pub(crate) struct Job {
 
 /// The options that all jobs of a generator share.
 pub(crate) struct JobOptions {
-    journals: Option<PathBuf>,
+    journals: Option<StateFolder>,
     calls_per_day: u32,
     timeout: Duration,
 }
@@ -75,11 +77,15 @@ impl JobOptions {
         service: &Service,
         steps: &Steps<Step>,
         constants: &Values,
-    ) -> Option<PathBuf> {
+    ) -> Option<StateFolder> {
         let first_requests = [&steps.text, &steps.picture].map(|steps| Some(&steps.first()?.request));
         let base = &service.base;
         let identity = serde_json::json!([base.port(), base.path(), constants, first_requests]);
-        Some(self.journals.as_ref()?.join(format!("{}-{}", host_of(base), short_hash(identity.to_string()))))
+        Some(self.journals.as_ref()?.subfolder(format!(
+            "{}-{}",
+            host_of(base),
+            short_hash(identity.to_string())
+        )))
     }
 }
 
@@ -95,7 +101,7 @@ impl SentCalls {
     pub(crate) fn of(jobs: &[&Job], task_id: &str) -> Self {
         // Generators of a pool may share a journal, as that of their picture server.
         let journals = jobs.iter().filter_map(|job| job.journal.as_ref());
-        let journals: BTreeMap<_, _> = journals.map(|journal| (&journal.folder, journal)).collect();
+        let journals: BTreeMap<_, _> = journals.map(|journal| (&journal.folder.path, journal)).collect();
         let mut calls = Self::default();
         for Entry { job, .. } in journals.into_values().flat_map(Journal::entries) {
             if job.task == task_id {
@@ -164,6 +170,10 @@ impl Job {
 
     pub(crate) fn has_open_task(&self, prefix: &str) -> bool {
         !self.open_tasks(prefix).is_empty()
+    }
+
+    pub(crate) fn is_cancelling(&self) -> bool {
+        self.journal.iter().flat_map(Journal::entries).any(|entry| entry.job.state == JobState::Cancelling)
     }
 
     /// The service's IDs of the running jobs that [`Generator::release`](crate::Generator::release) is about to forget.
@@ -304,7 +314,7 @@ impl Job {
         journal.note_delivery(&job);
         for path in job.bad_files {
             // The operator may have removed the copy already.
-            let _ = std::fs::remove_file(path);
+            journal.folder.storage.remove(&path);
         }
     }
 
@@ -325,13 +335,15 @@ impl Job {
         }
     }
 
-    pub(crate) fn keep_fetched_file(&self, task_id: &str) {
-        let Some(journal) = &self.journal else { return };
-        for entry in
-            journal.entries().iter().filter(|entry| entry.job.task == task_id && !self.is_intermediate)
-        {
-            journal.rescue_result(&entry.job);
-        }
+    pub(crate) fn keep_fetched_file(&self, task_id: &str) -> Vec<String> {
+        let Some(journal) = self.journal.as_ref().filter(|_| !self.is_intermediate) else {
+            return Vec::new();
+        };
+        let entries = journal.entries().into_iter().filter(|entry| entry.job.task == task_id);
+        entries
+            .filter_map(|entry| journal.rescue_result(&entry.job))
+            .map(|stored| kept::location(&stored))
+            .collect()
     }
 
     fn stored(&self, task: &ProtocolTask) -> Option<(&Journal, Progress)> {
@@ -373,7 +385,7 @@ impl Job {
             if current == Some(&job.task) || !is_abandoned && !is_gone(&job.task, is_paid_for) {
                 continue;
             }
-            if is_abandoned && !self.is_intermediate && !journal.rescue_result(&job) {
+            if is_abandoned && !self.is_intermediate && matches!(journal.rescue_result(&job), Some(Err(_))) {
                 continue;
             }
             let request = job.cancel.clone().filter(|_| !is_abandoned && job.state != JobState::Fetched);

@@ -1,18 +1,18 @@
 //! The folder for generated files that the network does not get. Only the miner's operator deletes files there.
 
 use std::fs;
-use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
-use sn17_program::whole_file::write_secret;
 use walkdir::WalkDir;
 
 use crate::formats::ANSWER_BYTES_MAX;
 use crate::prompt::short_hash;
+use crate::storage::StateFolder;
 
-pub(crate) const LOCATION_PREFIX: &str = "the file is kept on the miner's machine as";
-const SUBFOLDER: &str = "kept";
+pub(crate) const LOCATION_PREFIX: &str = "the file is kept ";
+/// The subfolder of the state folder.
+pub const KEPT_FOLDER: &str = "kept";
 /// The formats of materials, textures and buffers.
 const SIDE_FILE_EXTENSIONS: [&str; 9] = ["bin", "bmp", "jpeg", "jpg", "ktx2", "mtl", "png", "tga", "webp"];
 /// A command may write many other images, such as the frames of a video.
@@ -33,16 +33,21 @@ const SIGNATURES: [(&[u8], &str); 10] = [
 ];
 
 /// Writes a task's file, and returns its absolute path. The same content gets the same path.
-pub(crate) fn store(state_folder: Option<&Path>, task_id: &str, file: &[u8]) -> anyhow::Result<PathBuf> {
-    let path = path_for(state_folder, task_id, file)?;
-    write(&path, file)?;
+pub(crate) fn store(
+    state_folder: Option<&StateFolder>,
+    task_id: &str,
+    file: &[u8],
+) -> anyhow::Result<PathBuf> {
+    let state_folder = required(state_folder)?;
+    let path = path_for(state_folder, task_id, file);
+    state_folder.storage.write(&path, file)?;
     Ok(path)
 }
 
 /// Like [`store`] for a file that was read from `source`. A text or PLY mesh with side files gets a folder of its own, in which
 /// all files keep their names.
 pub(crate) fn store_with_side_files(
-    state_folder: Option<&Path>,
+    state_folder: Option<&StateFolder>,
     task_id: &str,
     file: &[u8],
     source: &Path,
@@ -53,12 +58,13 @@ pub(crate) fn store_with_side_files(
     let Some(name) = source.file_name().filter(|_| !side_files.is_empty()) else {
         return store(state_folder, task_id, file);
     };
-    let folder = path_for(state_folder, task_id, file)?.with_extension("");
+    let state_folder = required(state_folder)?;
+    let folder = path_for(state_folder, task_id, file).with_extension("");
     let path = folder.join(name);
-    write(&path, file)?;
+    state_folder.storage.write(&path, file)?;
     for side_file in side_files {
         let content = fs::read(&side_file).with_context(|| format!("cannot read {}", side_file.display()))?;
-        write(&folder.join(side_file.strip_prefix(source_folder)?), &content)?;
+        state_folder.storage.write(&folder.join(side_file.strip_prefix(source_folder)?), &content)?;
     }
     Ok(path)
 }
@@ -85,26 +91,25 @@ fn is_side_file(path: &Path) -> bool {
         && path.file_stem().is_none_or(|stem| stem != PROMPT_STEM)
 }
 
-fn path_for(state_folder: Option<&Path>, task_id: &str, file: &[u8]) -> anyhow::Result<PathBuf> {
-    let state_folder = state_folder.context("the miner has no state folder; name one with --paid-jobs")?;
-    let folder = std::path::absolute(state_folder.join(SUBFOLDER))?;
+fn required(state_folder: Option<&StateFolder>) -> anyhow::Result<&StateFolder> {
+    state_folder.context("the miner has no state folder; name one with --paid-jobs")
+}
+
+fn path_for(state_folder: &StateFolder, task_id: &str, file: &[u8]) -> PathBuf {
+    let folder = state_folder.path.join(KEPT_FOLDER);
     // The ID comes from the network, and must not name a path.
     let id = task_id.trim_end_matches('/').rsplit('/').next().unwrap_or_default();
     let id: String = id.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').take(64).collect();
-    Ok(folder.join(format!("{id}-{}.{}", &short_hash(file)[..8], extension_of(file))))
-}
-
-fn write(path: &Path, content: &[u8]) -> anyhow::Result<()> {
-    let folder = path.parent().unwrap_or(path);
-    let created = fs::DirBuilder::new().recursive(true).mode(0o700).create(folder);
-    created.with_context(|| format!("cannot create {}", folder.display()))?;
-    write_secret(path, content)
+    folder.join(format!("{id}-{}.{}", &short_hash(file)[..8], extension_of(file)))
 }
 
 /// The part of a message that says where a file is.
 pub(crate) fn location(stored: &anyhow::Result<PathBuf>) -> String {
     match stored {
-        Ok(path) => format!("{LOCATION_PREFIX} {}", path.display()),
+        Ok(path) if path.starts_with("s3:") => {
+            format!("{LOCATION_PREFIX}in the stack's bucket as {}", path.display())
+        }
+        Ok(path) => format!("{LOCATION_PREFIX}on the miner's machine as {}", path.display()),
         Err(error) => format!("the file could not be kept: {error:#}"),
     }
 }

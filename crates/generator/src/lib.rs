@@ -26,6 +26,7 @@ mod failure;
 mod folder;
 mod formats;
 mod gradio;
+pub mod hosted;
 mod job;
 mod kept;
 mod key;
@@ -41,6 +42,7 @@ mod prompt;
 mod retirement;
 mod secrets;
 mod service;
+mod storage;
 mod workflow;
 mod written;
 
@@ -50,6 +52,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use sn17_core::Hotkey;
+use sn17_core::on_demand::paid_job::JobState;
 use sn17_core::spending::CallsPerTask;
 use sn17_domain::miner::pause::Pause;
 use sn17_splat::procedural::Quality;
@@ -69,14 +72,16 @@ pub use args::GeneratorArgs;
 pub use catalogue::{Listed, list_presets, preset_text};
 pub use consent::ConsentArgs;
 pub use external::GENERATED_WITHIN;
-pub use failure::{Diagnosis, OtherKindOnly};
-pub use job::SentCalls;
+pub use failure::{Diagnosis, OtherKindOnly, StillRunning};
+pub use job::{JobOwner, SentCalls};
+pub use kept::KEPT_FOLDER;
 pub use key::Environment;
 pub use naming::{PublicName, plain_spelling};
 pub use order::{Ask, Order};
 pub use preset::Checked;
 pub use prompt::random_seed;
 pub use secrets::{without_public_addresses, words_for_clients};
+pub use storage::{StateFolder, Storage};
 
 #[derive(Debug)]
 pub enum Generator {
@@ -228,11 +233,10 @@ impl Generator {
         }
     }
 
-    /// Copies the paid files of a task that is about to be released to where the operator finds them.
-    pub fn keep_fetched_files(&self, task_id: &str) {
-        for job in self.jobs() {
-            job.keep_fetched_file(task_id);
-        }
+    /// Copies the paid files of a task that is about to be released to where the operator finds them. Returns the parts of a
+    /// message that say where the files are.
+    pub fn keep_fetched_files(&self, task_id: &str) -> Vec<String> {
+        self.jobs().into_iter().flat_map(|job| job.keep_fetched_file(task_id)).collect()
     }
 
     /// Whether the 3D generator itself costs money, as opposed to only its picture server.
@@ -329,8 +333,30 @@ impl Generator {
     }
 
     /// Where its miner keeps what must outlast a restart. None for a folder and the built-in generators.
-    pub fn state_folder(&self) -> Option<&Path> {
-        self.externals().into_iter().find_map(|external| external.state_folder.as_deref())
+    pub fn state_folder(&self) -> Option<&StateFolder> {
+        self.externals().into_iter().find_map(|external| external.state_folder.as_ref())
+    }
+
+    /// The IDs, beginning with `prefix`, of the tasks whose paid file is still at the service.
+    pub fn unfetched_tasks(&self, prefix: &str) -> BTreeSet<String> {
+        let jobs = self.jobs().into_iter().flat_map(|job| job.open_tasks(prefix));
+        jobs.filter(|(_, state)| *state == JobState::Running).map(|(task, _)| task).collect()
+    }
+
+    /// Whether a service has yet to confirm the cancellation of a job.
+    pub fn is_cancelling(&self) -> bool {
+        self.jobs().into_iter().any(Job::is_cancelling)
+    }
+
+    /// One text for each open job whose task's ID begins with `prefix`. The text changes whenever the job advances.
+    pub fn job_stages(&self, prefix: &str) -> BTreeSet<String> {
+        self.jobs().into_iter().flat_map(|job| job.stages(prefix)).collect()
+    }
+
+    /// Copies the open jobs of one miner to the journals of another miner that has the same generator. With `replaces`, the
+    /// other miner's further jobs are removed. Without it, the other miner's own version of a job stays.
+    pub fn copy_jobs(&self, from: JobOwner<'_>, to: JobOwner<'_>, replaces: bool) -> anyhow::Result<()> {
+        self.jobs().into_iter().try_for_each(|job| job.copy_jobs(from, to, replaces))
     }
 
     /// Makes an object for a task that stays wanted. `None` if it has nothing to offer.

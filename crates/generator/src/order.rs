@@ -1,5 +1,7 @@
 //! The context of one attempt at a task: whether the object is still wanted, and the warnings for its client.
 
+use std::time::Duration;
+
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 use sn17_core::on_demand::paid_job::Demand;
@@ -25,6 +27,11 @@ pub struct Order<'a> {
     /// Set on demand, where `--timeout` does not end a paid job. From this instant on, the attempt stops waiting for the job,
     /// and a later attempt resumes it.
     pub parks_at: Option<Instant>,
+    /// Set on a host that pays for waiting. The attempt never sleeps: it ends with [`StillRunning`](crate::StillRunning) or
+    /// with the first error, and the caller schedules the next attempt.
+    pub is_stepwise: bool,
+    /// The `Retry-After` of the response that has ended a stepwise attempt.
+    pub retry_after: Mutex<Duration>,
     pub warnings: Mutex<Vec<Warning>>,
 }
 

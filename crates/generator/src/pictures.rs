@@ -2,6 +2,7 @@
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
+use reqwest::Url;
 use serde_json::json;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
 
@@ -28,15 +29,9 @@ pub(crate) fn server(
     environment: Environment<'_>,
 ) -> anyhow::Result<Job> {
     let url = parse_url(url)?;
-    anyhow::ensure!(
-        host_of(&url) != OPENAI.0 || args.picture_model.is_some(),
-        "OpenAI has no default model for images: name one with --image-model, such as gpt-image-2.6-flare"
-    );
     // As in OpenAI's clients, a base URL with a path has the version in it.
     let route = if url.path() == "/" { "POST /v1/images/generations" } else { "POST /images/generations" };
-    let own = environment(KEY_VARIABLE).filter(|key| !key.trim().is_empty()).map(|_| KEY_VARIABLE);
-    let variable = own.or((host_of(&url) == OPENAI.0).then_some(OPENAI.1));
-    let key = variable.map(|name| Key {
+    let key = key_variable(&url, args, environment)?.map(|name| Key {
         variable: name.into(),
         header: "Authorization".into(),
         prefix: "Bearer ".into(),
@@ -58,6 +53,20 @@ pub(crate) fn server(
     let mut job = Job::new(service, steps, Values::default(), options)?;
     job.is_intermediate = true;
     Ok(job)
+}
+
+/// The variable that holds the server's key. `None` if the server needs no key.
+pub(crate) fn key_variable(
+    url: &Url,
+    args: &GeneratorArgs,
+    environment: Environment<'_>,
+) -> anyhow::Result<Option<&'static str>> {
+    anyhow::ensure!(
+        host_of(url) != OPENAI.0 || args.picture_model.is_some(),
+        "OpenAI has no default model for images: name one with --image-model, such as gpt-image-2.6-flare"
+    );
+    let own = environment(KEY_VARIABLE).filter(|key| !key.trim().is_empty()).map(|_| KEY_VARIABLE);
+    Ok(own.or((host_of(url) == OPENAI.0).then_some(OPENAI.1)))
 }
 
 /// The same task with a picture in place of its text.

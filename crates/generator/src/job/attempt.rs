@@ -14,7 +14,8 @@ use super::journal::Journal;
 use super::progress::Progress;
 use crate::download::RETRY_SECS;
 use crate::failure::{
-    Diagnosis, Unreachable, earlier_lost_response, invalid_task, lost_response, not_started, withdrawn,
+    Diagnosis, StillRunning, Unreachable, earlier_lost_response, invalid_task, lost_response, not_started,
+    withdrawn,
 };
 use crate::order::Order;
 use crate::placeholders::Values;
@@ -41,10 +42,14 @@ impl Attempt<'_, '_> {
         for warning in &self.progress.warnings {
             self.order.warn(warning.clone());
         }
-        self.journal
-            .filter(|_| action == Action::HandIn)
-            .map(|journal| journal.result(&self.progress))
-            .transpose()
+        let Some(journal) = self.journal.filter(|_| action == Action::HandIn) else { return Ok(None) };
+        // A backup may have the job without its file. The next attempt then downloads the file again.
+        let download_again = |_: &anyhow::Error| {
+            if self.remaining() == Remaining::Free && journal.lacks_result(&self.progress) {
+                journal.discard_result(&self.progress);
+            }
+        };
+        journal.result(&self.progress).inspect_err(download_again).map(Some)
     }
 
     /// Fails if it is too early to buy another job for a task whose jobs have failed.
@@ -153,6 +158,11 @@ impl Attempt<'_, '_> {
         }
         let message = format!("{} is still working on the job", self.service.name);
         Err(Diagnosis::new(message).in_category(Category::Timeout).into())
+    }
+
+    pub(super) fn still_running(&self) -> anyhow::Error {
+        let age = self.progress.paid_at.and_then(|paid_at| paid_at.elapsed().ok());
+        StillRunning { age: age.unwrap_or_default() }.into()
     }
 
     /// Sends the current step's paid request, which counts unless it has certainly started nothing.

@@ -1,9 +1,8 @@
 //! What must survive a restart so that nobody pays twice: a generator's open jobs, and its paid calls of the day.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::ErrorKind;
-use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
@@ -14,13 +13,13 @@ use sn17_core::on_demand::paid_job::JobState;
 use sn17_core::policy::OnDemandRules;
 use sn17_domain::category::Category;
 use sn17_domain::miner::pause::Pause;
-use sn17_program::whole_file::write_secret;
 
 use super::calls::Calls;
 use super::progress::Progress;
 use crate::failure::{Diagnosis, earlier_lost_response, not_started};
 use crate::kept;
 use crate::prompt::short_hash;
+use crate::storage::StateFolder;
 
 /// No task waits for an older job.
 const ABANDONED_AFTER: Duration = Duration::from_secs(OnDemandRules::QUEUE_SECS_MAX);
@@ -31,7 +30,7 @@ const CALLS: &str = "calls.json";
 /// A folder, which all processes with the same generator share.
 #[derive(Debug)]
 pub(crate) struct Journal {
-    pub(super) folder: PathBuf,
+    pub(super) folder: StateFolder,
     pub(super) calls_per_day: u32,
     /// The jobs that could not be written, by their files. A full disk must not lose what is paid for.
     unsaved: Mutex<BTreeMap<PathBuf, Progress>>,
@@ -44,13 +43,12 @@ pub(super) struct Entry {
 }
 
 impl Journal {
-    pub(super) fn open(folder: PathBuf, calls_per_day: u32) -> anyhow::Result<Self> {
+    pub(super) fn open(folder: StateFolder, calls_per_day: u32) -> anyhow::Result<Self> {
         let journal = Self { folder, calls_per_day, unsaved: Mutex::default() };
-        let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(&journal.folder);
-        made.and_then(|()| journal.lock()).with_context(|| {
+        journal.lock().with_context(|| {
             format!(
                 "cannot keep track of paid jobs in {}; name another folder with --paid-jobs",
-                journal.folder.display()
+                journal.folder.path.display()
             )
         })?;
         Ok(journal)
@@ -142,25 +140,40 @@ impl Journal {
 
     pub(super) fn result(&self, job: &Progress) -> anyhow::Result<Vec<u8>> {
         let file = self.file(job, RESULT);
-        fs::read(&file).with_context(|| format!("cannot read {}", file.display())).map_err(unreadable)
+        let content = self.folder.storage.read(&file);
+        content.with_context(|| format!("cannot read {}", file.display())).map_err(unreadable)
+    }
+
+    pub(super) fn lacks_result(&self, job: &Progress) -> bool {
+        self.folder
+            .storage
+            .read(&self.file(job, RESULT))
+            .is_err_and(|error| error.kind() == ErrorKind::NotFound)
+    }
+
+    /// Writes a job that comes from another journal, with its file if the file was fetched.
+    pub(super) fn import(&self, job: &Progress, result: Option<&[u8]>) -> anyhow::Result<()> {
+        if let Some(result) = result {
+            self.folder.storage.write(&self.file(job, RESULT), result)?;
+        }
+        self.save(job)
     }
 
     /// A job whose file cannot be written stays as it is, so that the file is fetched again if need be.
     pub(super) fn keep_result(&self, job: &Progress, result: &[u8]) {
-        match write_secret(&self.file(job, RESULT), result) {
+        match self.folder.storage.write(&self.file(job, RESULT), result) {
             Ok(()) => self.keep(&Progress { state: JobState::Fetched, cancel: None, ..job.clone() }),
             Err(error) => tracing::warn!("an object would not outlast a restart: {error:#}"),
         }
     }
 
     pub(super) fn entries(&self) -> Vec<Entry> {
-        let files = fs::read_dir(&self.folder).into_iter().flatten().flatten().map(|entry| entry.path());
-        let mut files: Vec<_> =
-            files.filter(|file| file.extension().is_some_and(|ending| ending == JOB)).collect();
-        files.extend(self.unsaved.lock().keys().filter(|file| !file.exists()).cloned());
+        let storage = &self.folder.storage;
+        let mut files = self.folder.files();
+        files.retain(|file| file.extension().is_some_and(|ending| ending == JOB));
+        files.extend(self.unsaved.lock().keys().filter(|file| !storage.exists(file)).cloned());
         let entry = |file: PathBuf| {
-            let age =
-                file.metadata().and_then(|about| about.modified()).ok().and_then(|time| time.elapsed().ok());
+            let age = storage.written_at(&file).and_then(|time| time.elapsed().ok());
             Some(Entry { job: self.load_file(&file).ok()??, is_abandoned: age > Some(ABANDONED_AFTER) })
         };
         files.into_iter().filter_map(entry).collect()
@@ -172,36 +185,39 @@ impl Journal {
         if let Some(paid_at) = job.paid_at.max(self.last_delivery(job))
             && let Ok(json) = serde_json::to_vec(&paid_at)
         {
-            let _ = fs::write(self.delivery_file(job), json);
+            let _ = self.folder.storage.write(&self.delivery_file(job), &json);
         }
     }
 
     pub(super) fn last_delivery(&self, job: &Progress) -> Option<SystemTime> {
-        read(&self.delivery_file(job)).ok()?
+        self.read(&self.delivery_file(job)).ok()?
     }
 
     fn delivery_file(&self, job: &Progress) -> PathBuf {
-        self.folder.join(format!("last-{}.json", job.pipeline))
+        self.folder.path.join(format!("last-{}.json", job.pipeline))
     }
 
     /// Copies a file to where the operator finds it.
     pub(super) fn keep_for_operator(&self, job: &Progress, file: &[u8]) -> anyhow::Result<PathBuf> {
-        kept::store(self.folder.parent(), &job.task, file)
+        let state_folder = StateFolder { path: self.folder.path.with_file_name(""), ..self.folder.clone() };
+        kept::store(Some(&state_folder), &job.task, file)
     }
 
-    /// Keeps the file of a job that no task wants, if there is a file. Returns false if the file could not be copied.
-    pub(super) fn rescue_result(&self, job: &Progress) -> bool {
-        let Ok(file) = self.result(job) else { return true };
-        let stored = self.keep_for_operator(job, &file);
+    /// Keeps the file of a job that no task wants. Returns `None` if the job has no file.
+    pub(super) fn rescue_result(&self, job: &Progress) -> Option<anyhow::Result<PathBuf>> {
+        if self.lacks_result(job) {
+            return None;
+        }
+        let stored = self.result(job).and_then(|file| self.keep_for_operator(job, &file));
         tracing::warn!("no task has claimed a paid file; {}", kept::location(&stored));
-        stored.is_ok()
+        Some(stored)
     }
 
     /// Makes the next attempt download the job's file again.
     pub(super) fn discard_result(&self, job: &Progress) {
         // In this order, a kill in between leaves a job that counts as fetched and has its file.
         self.keep(&Progress { state: JobState::Running, ..job.clone() });
-        let _ = fs::remove_file(self.file(job, RESULT));
+        self.folder.storage.remove(&self.file(job, RESULT));
     }
 
     pub(super) fn cancel(&self, job: &mut Progress) {
@@ -224,7 +240,7 @@ impl Journal {
         self.unsaved.lock().remove(&self.file(job, JOB));
         for extension in [JOB, RESULT] {
             // A job that stays is cancelled again.
-            let _ = fs::remove_file(self.file(job, extension));
+            self.folder.storage.remove(&self.file(job, extension));
         }
     }
 
@@ -237,22 +253,21 @@ impl Journal {
         self.write_calls(Calls { count: today.count.saturating_sub(reserved.count), ..today })
     }
 
-    fn lock(&self) -> std::io::Result<File> {
-        let file = File::create(self.folder.join("lock"))?;
-        file.lock().map(|()| file)
+    fn lock(&self) -> std::io::Result<Option<File>> {
+        self.folder.storage.lock(&self.folder.path)
     }
 
     fn calls(&self) -> anyhow::Result<Calls> {
-        Ok(read::<Calls>(&self.folder.join(CALLS))?.unwrap_or_default().of_today())
+        Ok(self.read::<Calls>(&self.folder.path.join(CALLS))?.unwrap_or_default().of_today())
     }
 
     fn write_calls(&self, calls: Calls) -> anyhow::Result<()> {
-        write_secret(&self.folder.join(CALLS), &serde_json::to_vec(&calls)?)
+        self.folder.storage.write(&self.folder.path.join(CALLS), &serde_json::to_vec(&calls)?)
     }
 
     fn save(&self, job: &Progress) -> anyhow::Result<()> {
         let file = self.file(job, JOB);
-        write_secret(&file, &serde_json::to_vec(job)?)?;
+        self.folder.storage.write(&file, &serde_json::to_vec(job)?)?;
         self.unsaved.lock().remove(&file);
         Ok(())
     }
@@ -261,14 +276,28 @@ impl Journal {
         if let Some(unsaved) = self.unsaved.lock().get(file) {
             return Ok(Some(unsaved.clone()));
         }
-        let Some(stored) = read::<Progress>(file)? else { return Ok(None) };
-        let has_result = stored.state != JobState::Cancelling && file.with_extension(RESULT).exists();
+        let Some(stored) = self.read::<Progress>(file)? else { return Ok(None) };
+        let has_result =
+            stored.state != JobState::Cancelling && self.folder.storage.exists(&file.with_extension(RESULT));
         Ok(Some(stored.upgraded(has_result)))
+    }
+
+    /// A damaged file is an error: taking it for a missing one could pay again.
+    fn read<T: DeserializeOwned>(&self, file: &Path) -> anyhow::Result<Option<T>> {
+        match self.folder.storage.read(file) {
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            bytes => bytes.and_then(|bytes| Ok(Some(serde_json::from_slice(&bytes)?))).with_context(|| {
+                format!(
+                    "cannot read {}, which keeps track of paid calls; delete it to start anew",
+                    file.display()
+                )
+            }),
+        }
     }
 
     fn file(&self, job: &Progress, extension: &str) -> PathBuf {
         let name = short_hash(serde_json::json!([job.task, job.seed]).to_string());
-        self.folder.join(name).with_extension(extension)
+        self.folder.path.join(name).with_extension(extension)
     }
 }
 
@@ -280,19 +309,6 @@ fn unusable(error: impl std::fmt::Display) -> anyhow::Error {
 /// One damaged job must not stop the other tasks, so the miner treats it like a failure on that task.
 fn unreadable(error: anyhow::Error) -> anyhow::Error {
     Diagnosis::of(&error).in_category(Category::LocalStorage).permanent().into()
-}
-
-/// A damaged file is an error: taking it for a missing one could pay again.
-fn read<T: DeserializeOwned>(file: &Path) -> anyhow::Result<Option<T>> {
-    match fs::read(file) {
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-        bytes => bytes.and_then(|bytes| Ok(Some(serde_json::from_slice(&bytes)?))).with_context(|| {
-            format!(
-                "cannot read {}, which keeps track of paid calls; delete it to start anew",
-                file.display()
-            )
-        }),
-    }
 }
 
 #[cfg(test)]

@@ -183,7 +183,9 @@ impl<'a, 'o> Run<'a, 'o> {
                 return Err(retired);
             }
             let is_busy = matches!(reply.status.as_u16(), 409 | 429) || !reply.retry_after.is_zero();
-            if reply.is_transient() && is_busy && tries < BUSY_TRIES && !self.attempt.is_out_of_time() {
+            *self.attempt.order.retry_after.lock() = reply.retry_after;
+            let may_wait = !self.attempt.order.is_stepwise && !self.attempt.is_out_of_time();
+            if reply.is_transient() && is_busy && tries < BUSY_TRIES && may_wait {
                 tries += 1;
                 backoff.wait(reply.retry_after).await;
                 continue;
@@ -278,6 +280,12 @@ impl<'a, 'o> Run<'a, 'o> {
                 Ok(reply) => return Ok(reply),
                 Err(error) => Some(error),
             };
+            if attempt.order.is_stepwise {
+                *attempt.order.retry_after.lock() = asked;
+                return Err(error
+                    .or_else(|| attempt.check_time().err())
+                    .unwrap_or_else(|| attempt.still_running()));
+            }
             let has_lasted = lost_since.is_some_and(|since| since.elapsed() >= patience);
             match error {
                 Some(error) if has_lasted || attempt.is_out_of_time() || is_permanent(&error) => {

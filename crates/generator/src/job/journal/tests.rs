@@ -1,3 +1,5 @@
+use std::fs;
+
 use serde_json::json;
 use sn17_domain::failure::Failure;
 use sn17_wire::synapse::{PromptKind, ProtocolTask};
@@ -14,7 +16,7 @@ fn job(seed: u32) -> Progress {
 }
 
 fn journal(folder: &tempfile::TempDir) -> Journal {
-    Journal::open(folder.path().to_owned(), 3).unwrap()
+    Journal::open(StateFolder::on_disk(folder.path()), 3).unwrap()
 }
 
 fn reserved(journal: &Journal, seed: u32, calls: u32) -> anyhow::Result<Progress> {
