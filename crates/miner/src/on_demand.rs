@@ -1,6 +1,7 @@
 //! A miner's rounds in a network on demand. It says why it cannot work, and hands back a task that it cannot begin.
 
 mod attempt;
+pub(crate) mod network;
 mod readiness;
 mod shift;
 
@@ -16,11 +17,13 @@ use tokio::time::Instant;
 use crate::ending::Ending;
 use crate::events::Event;
 use crate::link::{LinkError, Pulled, SubmitNotes, now_secs};
-use crate::requests::{pull_in_turn, submit, tell};
+use crate::moment::Moment;
+use crate::requests::tell;
 use crate::rules::Rules;
 use crate::thinning::FullObject;
 use crate::{precheck, troubles};
 use attempt::Outcome;
+use network::{Delivery, Network};
 use shift::assigned_task;
 
 pub(crate) use shift::{Memory, Shift};
@@ -33,14 +36,23 @@ const PAUSED_PULL_GAP: Duration = Duration::from_secs(4);
 const CANCEL_AGAIN_AFTER: Duration = Duration::from_secs(30);
 
 /// What a round has come to.
-#[derive(Default)]
 pub(crate) struct Round {
     /// The time until the next one.
     pub(crate) rest: Duration,
     pub(crate) has_submitted: bool,
+    /// Whether the miner has worked on a task, as opposed to waiting for a task or for the end of a pause.
+    pub(crate) had_task: bool,
 }
 
-impl Shift<'_> {
+impl Round {
+    const AFTER_WORK: Self = Self { rest: Duration::ZERO, has_submitted: false, had_task: true };
+
+    const fn idle(rest: Duration) -> Self {
+        Self { rest, has_submitted: false, had_task: false }
+    }
+}
+
+impl<N: Network> Shift<'_, N> {
     /// Pulls with this report. The result is for [`Self::act_on`].
     pub(crate) async fn pull(
         &self,
@@ -48,7 +60,7 @@ impl Shift<'_> {
     ) -> Result<(Option<tokio::sync::SemaphorePermit<'_>>, Pulled), LinkError> {
         // A heartbeat neither parks nor resumes a job.
         let is_heartbeat = is_stopped(report) && report.keeps.is_none();
-        pull_in_turn(self.turns, self.link, self.generator, is_heartbeat, report, &self.report).await
+        self.link.pull_in_turn(self.turns, self.generator, is_heartbeat, report, self.report).await
     }
 
     /// `began` is when the pull began. `turn` is dropped once the generator is free.
@@ -79,7 +91,7 @@ impl Shift<'_> {
             self.withdraw(id, memory).await;
         }
         if demand == Demand::Gone || report.parked.contains(&id) || is_stopped(report) && !is_resumed {
-            return Ok(Round { rest: self.paused_rest(memory, began), has_submitted: false });
+            return Ok(Round::idle(self.paused_rest(memory, began)));
         }
         self.generator.release_unpaid(self.prefix, Some(&self.own_id(id))).await;
 
@@ -90,20 +102,21 @@ impl Shift<'_> {
             && let Some(pause) = self.check(memory).await
         {
             memory.setbacks.note(id, Failure::NotStarted, pause);
-            return Ok(Round::default());
+            return Ok(Round::AFTER_WORK);
         }
         match self.attempt(id, task, demand, memory).await {
             Outcome::Submit(ending, notes) => {
                 drop(turn);
                 return self.hand_in(id, task, ending, notes, memory, rules).await;
             }
+            Outcome::Running(rest) => return Ok(Round { rest, ..Round::AFTER_WORK }),
             Outcome::Unfinished => {
                 memory.unreported = self.spent_on(id).filter(|spent| spent.calls > 0);
                 self.generator.release_unpaid(&self.own_id(id), None).await;
             }
             Outcome::Withdrawn => self.withdraw(id, memory).await,
         }
-        Ok(Round::default())
+        Ok(Round::AFTER_WORK)
     }
 
     /// Cancels and forgets the job of a task that takes no object.
@@ -124,7 +137,7 @@ impl Shift<'_> {
         let was_cleared_lately = memory.idle_since.is_some_and(|since| since.elapsed() < CANCEL_AGAIN_AFTER);
         if !was_cleared_lately {
             self.generator.release_unpaid(self.prefix, None).await;
-            memory.idle_since = Some(Instant::now());
+            memory.idle_since = Some(Moment::now());
         }
         let asked = Duration::from_secs(pulled.reply.cooldown_until.saturating_sub(now_secs()));
         let rest = if is_stopped {
@@ -133,7 +146,7 @@ impl Shift<'_> {
         } else {
             IDLE_PULL_GAP.saturating_sub(began.elapsed())
         };
-        Round { rest: rest.max(asked), has_submitted: false }
+        Round::idle(rest.max(asked))
     }
 
     fn paused_rest(&self, memory: &Memory, began: Instant) -> Duration {
@@ -154,6 +167,13 @@ impl Shift<'_> {
         rules: &Rules,
     ) -> Result<Round, LinkError> {
         let original = ending.take_original().map(|glb| self.outbox.store(&task.id, glb));
+        if N::IS_STEPWISE
+            && let Some(original) = original.as_ref().filter(|original| !original.is_saved())
+        {
+            // The journal keeps the paid file, so that a later step can store the mesh.
+            self.outbox.remove(original);
+            return Ok(Round { rest: PAUSED_PULL_GAP, ..Round::AFTER_WORK });
+        }
         notes.source_mesh = original.as_ref().map(|original| original.announcement());
         notes.spent = self.spent_on(id);
         // The next pull says it again, since the network takes a submission even if it cannot count its calls.
@@ -166,8 +186,8 @@ impl Shift<'_> {
         let has_source_mesh = original.is_some();
         let full =
             FullObject { generator: self.generator, task_id: &task.id, spz: &full_spz, has_source_mesh };
-        let submission =
-            submit(self.link, task, &mut ending, notes, Some(&full), &rules.submissions, &self.report);
+        let delivery = Delivery { task, ending: &mut ending, notes, full: &full, rules: &rules.submissions };
+        let submission = self.link.deliver(delivery, self.report);
         let answer = self.with_heartbeats(&self.report_keeping(Some(id)), Box::pin(submission)).await;
         if let Some(original) = original {
             self.outbox.submitted(original, answer.as_ref().ok().and_then(|answer| answer.ticket.clone()));
@@ -181,7 +201,7 @@ impl Shift<'_> {
         let cooldown = Duration::from_secs(answer.cooldown_until.saturating_sub(now_secs()));
         // The next pull tells of a longer cooldown, and lifts one that comes of a clock that was set back.
         let rest = if answer.is_ignored() { PAUSED_PULL_GAP } else { cooldown.min(PAUSED_PULL_GAP) };
-        Ok(Round { rest, has_submitted: true })
+        Ok(Round { rest, has_submitted: true, had_task: true })
     }
 }
 

@@ -19,7 +19,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(5);
 /// After so many refusals a mesh is given up. One alone may be a race, or come from a proxy.
 const REFUSALS_MAX: u32 = 4;
 /// A submission that was under way when its miner was killed has arrived by then, or never will.
-const SUBMITTED_WITHIN: Duration = Duration::from_secs(120);
+pub(crate) const SUBMITTED_WITHIN: Duration = Duration::from_secs(120);
 /// The slowest upload that a network accepts.
 const UPLOAD_BYTES_PER_SEC_MIN: u64 = 64 << 10;
 const ANSWER_BYTES_MAX: usize = 64 << 10;

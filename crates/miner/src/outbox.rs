@@ -1,26 +1,25 @@
 //! Keeps generators' own meshes until the network has confirmed them, also over a restart.
 
-use std::fs;
-use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::Context as _;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use sn17_core::on_demand::paid_job::JobState;
+use sn17_generator::StateFolder;
 use sn17_program::host;
-use sn17_program::whole_file::write_secret;
 use tokio::sync::Notify;
 
 /// A miner takes no task while so many wait.
 const WAITING_MAX: usize = 16;
 /// The subfolder of the meshes that the network has not taken. They may be the only copies, so only the operator deletes them.
-const REFUSED: &str = "refused";
+pub(crate) const REFUSED: &str = "refused";
 
 /// The meshes of one miner for one network.
 pub(crate) struct Outbox {
     /// Without one they wait in memory.
-    folder: Option<PathBuf>,
+    folder: Option<StateFolder>,
     waiting: Mutex<Vec<Original>>,
     pub(crate) arrived: Notify,
 }
@@ -64,6 +63,11 @@ impl Original {
         }
     }
 
+    /// Whether the mesh would survive the end of the process.
+    pub(crate) const fn is_saved(&self) -> bool {
+        self.unsaved.is_none()
+    }
+
     pub(crate) fn announcement(&self) -> Announcement {
         Announcement { bytes: self.bytes, ticket: self.ticket.clone() }
     }
@@ -71,16 +75,16 @@ impl Original {
 
 impl Outbox {
     /// Finds what an earlier run has left. The folder is made when it is first needed.
-    pub(crate) fn open(folder: Option<PathBuf>) -> Self {
+    pub(crate) fn open(folder: Option<StateFolder>) -> Self {
         let mut waiting = Vec::new();
         if let Some(folder) = &folder {
-            let files = files_in(folder);
+            let files = folder.files();
             let notes = files.iter().filter(|file| file.extension().is_some_and(|ending| ending == "json"));
-            waiting.extend(
-                notes.filter_map(|note| serde_json::from_slice::<Original>(&fs::read(note).ok()?).ok()),
-            );
-            for file in files.iter().filter(|file| file.is_file()) {
-                if !file.with_extension("json").exists() {
+            waiting.extend(notes.filter_map(|note| {
+                serde_json::from_slice::<Original>(&folder.storage.read(note).ok()?).ok()
+            }));
+            for file in &files {
+                if !folder.storage.exists(&file.with_extension("json")) {
                     clean_up_after_kill(folder, file);
                 }
             }
@@ -107,21 +111,21 @@ impl Outbox {
         let Some((folder, glb)) = self.folder_for(&original).zip(original.unsaved.as_deref()) else {
             return original;
         };
-        let written = create_folder(folder)
-            .and_then(|()| write_secret(&file_of(folder, &original, "glb"), glb))
+        let written = folder
+            .storage
+            .write(&file_of(folder, &original, "glb"), glb)
             .and_then(|()| write_note(folder, &original));
         match written {
             Ok(()) => Original { unsaved: None, ..original },
             Err(error) => {
                 tracing::warn!("a generator's own mesh would not outlast a restart: {error:#}");
-                let _ = fs::remove_file(file_of(folder, &original, "new"));
                 original
             }
         }
     }
 
-    fn folder_for(&self, original: &Original) -> Option<&Path> {
-        self.folder.as_deref().filter(|_| !original.is_disposable)
+    fn folder_for(&self, original: &Original) -> Option<&StateFolder> {
+        self.folder.as_ref().filter(|_| !original.is_disposable)
     }
 
     /// Queues a mesh for its upload. Without a ticket, the response may have been lost after the network accepted the
@@ -156,19 +160,23 @@ impl Outbox {
         if let Some(glb) = &original.unsaved {
             return Ok(glb.to_vec());
         }
-        let file = file_of(self.folder.as_ref().context("it has no file")?, original, "glb");
-        fs::read(&file).with_context(|| format!("cannot read {}", file.display()))
+        let folder = self.folder.as_ref().context("it has no file")?;
+        let file = file_of(folder, original, "glb");
+        folder.storage.read(&file).with_context(|| format!("cannot read {}", file.display()))
+    }
+
+    /// The time since the mesh was stored.
+    pub(crate) fn age(&self, original: &Original) -> Option<Duration> {
+        let folder = self.folder.as_ref()?;
+        folder.storage.written_at(&file_of(folder, original, "glb"))?.elapsed().ok()
     }
 
     pub(crate) fn remove(&self, original: &Original) {
         self.waiting.lock().retain(|other| other.name != original.name);
-        for file in self
-            .folder
-            .iter()
-            .flat_map(|folder| ["json", "glb", "new"].map(|ending| file_of(folder, original, ending)))
-        {
+        let Some(folder) = &self.folder else { return };
+        for ending in ["json", "glb", "new"] {
             // What stays is offered again at the next start, and removed then.
-            let _ = fs::remove_file(file);
+            folder.storage.remove(&file_of(folder, original, ending));
         }
     }
 
@@ -192,6 +200,11 @@ impl Outbox {
     }
 }
 
+/// The outbox of the miner whose task IDs begin with `prefix`.
+pub(crate) fn folder_of(state_folder: &StateFolder, prefix: &str) -> StateFolder {
+    state_folder.subfolder("originals").subfolder(hex::encode(&sn17_app::sha256(prefix.as_bytes())[..8]))
+}
+
 impl Drop for Outbox {
     /// The disk may have space again for the meshes that are only in memory.
     fn drop(&mut self) {
@@ -202,55 +215,45 @@ impl Drop for Outbox {
 }
 
 /// Returns none if the mesh no longer exists.
-fn move_to_refused(folder: &Path, original: &Original) -> anyhow::Result<Option<PathBuf>> {
+fn move_to_refused(folder: &StateFolder, original: &Original) -> anyhow::Result<Option<PathBuf>> {
     let source = file_of(folder, original, "glb");
-    if original.unsaved.is_none() && !source.try_exists()? {
+    if original.unsaved.is_none() && !folder.storage.exists(&source) {
         return Ok(None);
     }
     // The task's id is the network's word, and must not name a path.
     let id: String =
         original.task.chars().filter(|letter| letter.is_ascii_alphanumeric() || *letter == '-').collect();
-    let refused = folder.join(REFUSED);
-    create_folder(&refused)?;
+    let refused = folder.path.join(REFUSED);
     let mut file = refused.join(format!("{id}.glb"));
-    if file.exists() {
+    if folder.storage.exists(&file) {
         file = refused.join(format!("{id}-{}.glb", original.name));
     }
     match &original.unsaved {
-        Some(glb) => write_secret(&file, glb)?,
-        None => fs::rename(source, &file).with_context(|| format!("cannot write {}", file.display()))?,
+        Some(glb) => folder.storage.write(&file, glb)?,
+        None => folder.storage.rename(&source, &file)?,
     }
     Ok(Some(file))
 }
 
 /// Handles a file without a note: a draft is removed, and a complete mesh is set aside. A failure is retried at the next start.
-fn clean_up_after_kill(folder: &Path, file: &Path) {
+fn clean_up_after_kill(folder: &StateFolder, file: &Path) {
     if file.extension().is_none_or(|ending| ending != "glb") {
-        let _ = fs::remove_file(file);
+        folder.storage.remove(file);
         return;
     }
-    let refused = folder.join(REFUSED);
+    let refused = folder.path.join(REFUSED);
     let kept = refused.join(file.file_name().unwrap_or_default());
-    if create_folder(&refused).is_ok() && fs::rename(file, &kept).is_ok() {
+    if folder.storage.rename(file, &kept).is_ok() {
         tracing::warn!("a source mesh from an interrupted run is kept as {}", kept.display());
     }
 }
 
-fn create_folder(folder: &Path) -> anyhow::Result<()> {
-    let created = fs::DirBuilder::new().recursive(true).mode(0o700).create(folder);
-    created.with_context(|| format!("cannot create {}", folder.display()))
+fn file_of(folder: &StateFolder, original: &Original, ending: &str) -> PathBuf {
+    folder.path.join(&original.name).with_extension(ending)
 }
 
-fn file_of(folder: &Path, original: &Original, ending: &str) -> PathBuf {
-    folder.join(&original.name).with_extension(ending)
-}
-
-fn write_note(folder: &Path, original: &Original) -> anyhow::Result<()> {
-    write_secret(&file_of(folder, original, "json"), &serde_json::to_vec(original)?)
-}
-
-fn files_in(folder: &Path) -> Vec<PathBuf> {
-    fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
+fn write_note(folder: &StateFolder, original: &Original) -> anyhow::Result<()> {
+    folder.storage.write(&file_of(folder, original, "json"), &serde_json::to_vec(original)?)
 }
 
 #[cfg(test)]

@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
 use sn17_domain::report::Report;
 use sn17_domain::retry::parked_delay;
-use tokio::time::Instant;
 
-#[derive(Debug, Default)]
+use crate::moment::Moment;
+
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct ParkedJobs {
     /// A job without a schedule, as after a restart, is due at once.
     schedules: BTreeMap<TaskId, Schedule>,
@@ -18,16 +20,20 @@ pub(crate) struct ParkedJobs {
     yields_to_queue: bool,
 }
 
-#[derive(Debug)]
+#[derive(Debug, Serialize, Deserialize)]
 struct Schedule {
-    since: Instant,
-    due: Instant,
+    since: Moment,
+    due: Moment,
     cause: Option<String>,
 }
 
 impl ParkedJobs {
     pub(crate) fn contains(&self, task: TaskId) -> bool {
         self.schedules.contains_key(&task)
+    }
+
+    pub(crate) fn next_due_in(&self) -> Option<Duration> {
+        self.schedules.values().map(|schedule| schedule.due.remaining()).min()
     }
 
     /// Parks the task that the miner holds, for at least `delay`.
@@ -42,7 +48,7 @@ impl ParkedJobs {
         self.schedules.retain(|task, _| open.contains(task));
         self.held = self.held.filter(|task| open.contains(task));
         let earliest = open.iter().map(|task| (self.schedules.get(task).map(|job| job.due), *task)).min();
-        let due = earliest.filter(|(due, _)| *due <= Some(Instant::now()) && !self.yields_to_queue);
+        let due = earliest.filter(|(due, _)| *due <= Some(Moment::now()) && !self.yields_to_queue);
         let resumes = due.map(|(_, task)| task);
         open.retain(|task| Some(*task) != resumes);
         let newly_parked = self.held.filter(|task| open.contains(task));
@@ -65,9 +71,9 @@ impl ParkedJobs {
     }
 
     fn postpone(&mut self, task: TaskId, delay: Duration) -> &mut Schedule {
-        let now = Instant::now();
+        let now = Moment::now();
         let schedule = self.schedules.entry(task).or_insert(Schedule { since: now, due: now, cause: None });
-        schedule.due = now + parked_delay(now - schedule.since).max(delay);
+        schedule.due = now + parked_delay(schedule.since.elapsed()).max(delay);
         schedule
     }
 }

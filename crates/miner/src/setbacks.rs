@@ -2,26 +2,29 @@
 
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
 use sn17_domain::category::Category;
 use sn17_domain::failure::Failure;
 use sn17_domain::miner::pause::Pause;
 use sn17_domain::retry::{Backoff, FailureStreak, UNUSABLE_FILES_MAX};
 use sn17_wire::synapse::PromptKind;
-use tokio::time::Instant;
+
+use crate::moment::Moment;
 
 /// The failures since the generator's last object.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Setbacks {
     pub(crate) streak: FailureStreak,
-    since: Option<Instant>,
+    since: Option<Moment>,
     /// The last pause, and its end.
-    pause: Option<(Pause, Instant)>,
+    pause: Option<(Pause, Moment)>,
     /// Whether the network has yet to learn of the pause. Reporting a pause returns the miner's task to the queue.
     is_unreported: bool,
     /// The task that the generator has failed on, until the network is told.
     pub(crate) failed: Option<(TaskId, Failure)>,
     /// The control request that follows the pause.
+    #[serde(skip)]
     pub(crate) control: Option<Control>,
 }
 
@@ -37,7 +40,7 @@ pub(crate) struct Control {
 
 impl Setbacks {
     pub(crate) fn note(&mut self, task: TaskId, failure: Failure, pause: Pause) -> Backoff {
-        let age = self.since.get_or_insert_with(Instant::now).elapsed();
+        let age = self.since.get_or_insert_with(Moment::now).elapsed();
         let backoff = self.streak.record(task, failure, age);
         self.pause_for(pause, backoff.delay);
         backoff
@@ -64,12 +67,19 @@ impl Setbacks {
 
     pub(crate) fn time_left(&self) -> Option<Duration> {
         let (_, until) = self.pause.as_ref()?;
-        until.checked_duration_since(Instant::now()).filter(|left| !left.is_zero())
+        Some(until.remaining()).filter(|left| !left.is_zero())
+    }
+
+    /// Makes a pause that has just begun last for at least `delay`.
+    pub(crate) fn prolong_pause(&mut self, delay: Duration) {
+        if let Some((_, until)) = self.pause.as_mut().filter(|_| self.is_unreported) {
+            *until = (*until).max(Moment::now() + delay);
+        }
     }
 
     fn pause_for(&mut self, pause: Pause, delay: Duration) {
         if !delay.is_zero() {
-            let until = Instant::now() + delay.max(self.time_left().unwrap_or_default());
+            let until = Moment::now() + delay.max(self.time_left().unwrap_or_default());
             self.pause = Some((pause, until));
             self.is_unreported = true;
         }

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use super::attempts::Attempts;
 use super::link::{Link, LinkError, SubmitNotes, now_secs};
 use super::on_demand::{Memory, Shift};
-use super::outbox::{Original, Outbox};
+use super::outbox::{self, Original, Outbox};
 use super::requests::{RETRY_MAX, pull_in_turn, submit, tell};
 use super::rules::Rules;
 use super::troubles::{Outage, Trouble, Unregistered};
@@ -90,9 +90,7 @@ pub(super) async fn mine_when_checked(place: &Place, link: &Link, generator: &Ge
 pub(super) async fn mine_at(place: &Place, link: &Link, generator: &Generator, options: &Options) {
     let report = |event: Event<'_>| (options.report)(link, event);
     let prefix = task_prefix(link);
-    let folder_name = hex::encode(&sn17_app::sha256(prefix.as_bytes())[..8]);
-    let outbox =
-        Outbox::open(generator.state_folder().map(|folder| folder.join("originals").join(folder_name)));
+    let outbox = Outbox::open(generator.state_folder().map(|folder| outbox::folder_of(folder, &prefix)));
     let shift = Shift {
         link,
         generator,
@@ -101,6 +99,7 @@ pub(super) async fn mine_at(place: &Place, link: &Link, generator: &Generator, o
         within: place.attempts.within,
         prefix: &prefix,
         report: &report,
+        hold: None,
     };
     let uploads = async {
         loop {
@@ -303,8 +302,8 @@ async fn make(
 }
 
 /// Keeps the paid jobs of this loop apart from those of other miners and validators. It has no address, which may change.
-fn task_prefix(link: &Link) -> String {
-    format!("{}/{}/", ss58::encode(&link.keypair.hotkey()), ss58::encode(&link.axon.hotkey))
+pub(crate) fn task_prefix(link: &Link) -> String {
+    format!("{}/{}/", ss58::encode(&link.identity()), ss58::encode(&link.axon.hotkey))
 }
 
 /// Reads the validator's rules if that is due: before every pull, and seldom of a validator that has not published them.

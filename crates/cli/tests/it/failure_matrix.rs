@@ -1,5 +1,7 @@
 //! The real miner against every adapter, at every step of a job, with every kind of failure.
 //!
+//! The cases of hosted generators also run against the code of a stack's generator function, as `function/CASE`.
+//!
 //! By default this runs the scenarios, and a seeded sample of the table that has each step of each adapter, and each fault.
 //!
 //! | variable | effect |
@@ -13,6 +15,8 @@
 mod adapters;
 mod backend;
 mod fault;
+mod function;
+mod function_scenarios;
 mod http;
 mod network;
 mod outage;
@@ -27,6 +31,7 @@ mod table;
 use std::env;
 use std::ops::Range;
 
+use rig::Host;
 use runner::Case;
 
 #[test]
@@ -47,9 +52,14 @@ fn a_failing_generator_loses_no_task_and_no_paid_job() {
 fn selected_cases() -> Vec<Case> {
     let patterns = env::var("SN17_CASES").ok();
     let is_sampled = patterns.is_none() && env::var_os("SN17_FULL").is_none();
-    let rows = if is_sampled { seeds().flat_map(table::sample).collect() } else { table::rows() };
-    let mut cases = scenarios::all();
-    cases.extend(rows.into_iter().map(table::Row::into_case));
+    // The function's cases come first, because the slowest of them wait for a lease to end.
+    let mut cases = function_scenarios::all();
+    for host in [Host::Function, Host::Miner] {
+        let sample = |seed| table::sample(host, seed);
+        let rows = if is_sampled { seeds().flat_map(sample).collect() } else { table::rows(host) };
+        cases.extend(scenarios::all(host));
+        cases.extend(rows.into_iter().map(table::Row::into_case));
+    }
     if let Some(patterns) = patterns {
         cases.retain(|case| patterns.split(',').any(|pattern| case.name.contains(pattern)));
     }

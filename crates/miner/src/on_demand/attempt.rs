@@ -9,33 +9,42 @@ use sn17_core::TaskId;
 use sn17_core::alerts::Alert;
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_core::spending::Spent;
+use sn17_domain::category::Category;
 use sn17_domain::failure::{Failure, Reaction, react};
 use sn17_domain::miner::pause::Pause;
 use sn17_domain::report::Report;
-use sn17_generator::{Diagnosis, Made, Order, without_public_addresses, words_for_clients};
+use sn17_domain::stack_generator::schedule::poll_delay;
+use sn17_generator::{Diagnosis, Made, Order, StillRunning, without_public_addresses, words_for_clients};
 use sn17_wire::synapse::ProtocolTask;
 use sn17_wire::v1::Warning;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
+use super::network::Network;
 use super::shift::{Memory, Shift, assigned_task};
 use crate::ending::Ending;
 use crate::events::Event;
 use crate::link::SubmitNotes;
+use crate::moment::Moment;
 use crate::requests::tell;
 use crate::setbacks::{Control, Setbacks, pause_of};
 
 /// The backoff is this long only after several failures in a row.
 const ALERT_FROM_BACKOFF: Duration = Duration::from_secs(8);
+/// A stepwise miner parks a paid job once its requests have failed for this long. Other miners retry within one attempt.
+const STEPS_FAIL_FOR: Duration = Duration::from_secs(15);
+const FAILED_STEP_DELAY: Duration = Duration::from_secs(2);
 
 pub(super) enum Outcome {
     Submit(Ending, SubmitNotes),
+    /// The miner keeps the task, and continues its paid job after this time.
+    Running(Duration),
     /// The next pull returns the task to the queue, or parks it.
     Unfinished,
     Withdrawn,
 }
 
-impl Shift<'_> {
+impl<N: Network> Shift<'_, N> {
     /// One attempt at a task, with heartbeats beside it.
     pub(super) async fn attempt(
         &self,
@@ -45,11 +54,19 @@ impl Shift<'_> {
         memory: &mut Memory,
     ) -> Outcome {
         let task = ProtocolTask { id: self.own_id(id), ..task.clone() };
+        if memory.unconvertible.take_if(|unconvertible| *unconvertible == id).is_some() {
+            let cause = format!(
+                "the function ran out of memory or time whenever it converted the paid file; {}",
+                self.generator.keep_fetched_files(&task.id).join("; ")
+            );
+            let pause = Pause { task: Some(id), ..pause_of(Category::UnusableOutput, cause) };
+            return self.give_up(id, Failure::UnusableFile, pause, &mut memory.setbacks);
+        }
         let (latest, receiver) = watch::channel(demand);
         let is_assigned = AtomicBool::new(true);
         let ask = || -> BoxFuture<'_, Option<Demand>> {
             async {
-                let pulled = self.link.pull_for(self.generator, true, &self.report_at_work(id)).await.ok()?;
+                let pulled = self.link.send_heartbeat(self.generator, &self.report_at_work(id)).await.ok()?;
                 is_assigned.fetch_and(assigned_task(&pulled) == Some(id), Ordering::Relaxed);
                 let demand = self.demand_of(&pulled, id);
                 latest.send_replace(demand);
@@ -67,11 +84,18 @@ impl Shift<'_> {
         // A parked job is polled once, since other tasks are waiting.
         let patience = if memory.parked.contains(id) { Duration::ZERO } else { self.within };
         let parks_at = Some(Instant::now() + patience);
-        let order = Order { latest: Some(receiver), ask: Some(&ask), parks_at, ..Order::default() };
+        let order = Order {
+            latest: Some(receiver),
+            ask: Some(&ask),
+            parks_at,
+            is_stepwise: N::IS_STEPWISE,
+            ..Order::default()
+        };
         let made = tokio::select! {
             made = self.generator.make_for(&task, &order) => made,
             never = heartbeats => never,
         };
+        let failing_since = memory.failing_since.take().unwrap_or_else(Moment::now);
         let error = match made {
             Ok(Some(Made { spz, original, .. })) => {
                 memory.setbacks = Setbacks::default();
@@ -82,10 +106,24 @@ impl Shift<'_> {
             Ok(None) => anyhow::anyhow!(self.generator.why_nothing(task.kind)),
             Err(error) => error,
         };
-        match self.after_failure(id, &task, &error, memory) {
+        let retry_after = *order.retry_after.lock();
+        if let Some(StillRunning { age }) = error.downcast_ref() {
+            return Outcome::Running(poll_delay(*age).max(retry_after));
+        }
+        let may_retry =
+            N::IS_STEPWISE && !memory.parked.contains(id) && failing_since.elapsed() < STEPS_FAIL_FOR;
+        if may_retry && Diagnosis::of(&error).may_pass() && self.has_paid_job(id) {
+            memory.failing_since = Some(failing_since);
+            return Outcome::Running(FAILED_STEP_DELAY.max(retry_after));
+        }
+        let outcome = self.after_failure(id, &task, &error, memory);
+        if N::IS_STEPWISE {
+            memory.setbacks.prolong_pause(retry_after);
+        }
+        match outcome {
             // Losing the assignment, as in a restore from a backup, is not a cancellation. The next pull asks for the task.
             Outcome::Withdrawn if !is_assigned.load(Ordering::Relaxed) => Outcome::Unfinished,
-            outcome @ (Outcome::Submit(..) | Outcome::Unfinished | Outcome::Withdrawn) => outcome,
+            Outcome::Submit(..) | Outcome::Running(_) | Outcome::Unfinished | Outcome::Withdrawn => outcome,
         }
     }
 

@@ -11,13 +11,14 @@ use sn17_generator::{Diagnosis, Order, without_public_addresses};
 use sn17_wire::synapse::PromptKind;
 use tokio::time::Instant;
 
+use super::network::Network;
 use super::shift::{Memory, Shift};
 use crate::events::Event;
 use crate::requests::tell;
 use crate::sample;
 use crate::setbacks::pause_of;
 
-impl Shift<'_> {
+impl<N: Network> Shift<'_, N> {
     /// What the miner says with its next pull.
     pub(crate) async fn prepare(&self, memory: &mut Memory) -> Report {
         let mut report = memory.parked.report(self.paid_tasks());
@@ -49,6 +50,9 @@ impl Shift<'_> {
     /// What keeps the miner from new tasks, or from one kind of task.
     async fn obstacle(&self, memory: &mut Memory, report: &Report) -> Option<Pause> {
         let backoff = memory.setbacks.take_pause();
+        if self.hold.is_some() && report.failed.is_none() {
+            return self.hold.clone();
+        }
         let shortage = self.shortage();
         if shortage.as_ref().is_some_and(|pause| pause.only.is_none()) && report.failed.is_none() {
             return shortage;

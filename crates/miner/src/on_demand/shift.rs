@@ -4,17 +4,19 @@ use std::collections::BTreeSet;
 use std::convert::Infallible;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use sn17_core::TaskId;
 use sn17_core::alerts::Watch;
 use sn17_core::on_demand::paid_job::Demand;
 use sn17_core::spending::Spent;
+use sn17_domain::miner::pause::Pause;
 use sn17_domain::report::Report;
 use sn17_generator::Generator;
 use tokio::sync::Semaphore;
-use tokio::time::Instant;
 
-use crate::events::Event;
+use super::network::{Network, Reporter};
 use crate::link::{Link, Pulled};
+use crate::moment::Moment;
 use crate::outbox::Outbox;
 use crate::parked::ParkedJobs;
 use crate::setbacks::Setbacks;
@@ -23,8 +25,8 @@ use crate::setbacks::Setbacks;
 const HEARTBEAT_USUAL: Duration = Duration::from_secs(5);
 
 /// One miner's work for one network.
-pub(crate) struct Shift<'a> {
-    pub(crate) link: &'a Link,
+pub(crate) struct Shift<'a, N = Link> {
+    pub(crate) link: &'a N,
     pub(crate) generator: &'a Generator,
     pub(crate) outbox: &'a Outbox,
     pub(crate) turns: &'a Semaphore,
@@ -32,21 +34,29 @@ pub(crate) struct Shift<'a> {
     pub(crate) within: Duration,
     /// Keeps this miner's paid jobs apart from those of others.
     pub(crate) prefix: &'a str,
-    pub(crate) report: &'a (dyn Fn(Event<'_>) + Sync),
+    pub(crate) report: Reporter<'a>,
+    /// Set if the miner only finishes its paid jobs, and takes no new task.
+    pub(crate) hold: Option<Pause>,
 }
 
 /// What a miner remembers from one round to the next.
-#[derive(Default)]
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(crate) struct Memory {
     /// Since when its pulls have brought no task, though it could work. It calls no generator then.
-    pub(super) idle_since: Option<Instant>,
+    pub(super) idle_since: Option<Moment>,
+    /// Since when the stepwise attempts at the current paid job have been failing.
+    pub(super) failing_since: Option<Moment>,
     pub(super) setbacks: Setbacks,
     pub(super) parked: ParkedJobs,
     /// The last task that the miner asked for because its image is paid for.
     pub(super) last_image_task: Option<TaskId>,
+    /// The task whose paid file has killed the process several times.
+    pub(crate) unconvertible: Option<TaskId>,
     pub(super) failed_checks: u32,
     /// The cause of its pause, as last logged.
     pub(super) logged: Option<String>,
+    #[serde(skip)]
     pub(super) watch: Watch,
     /// The paid calls of the last task, until a pull has reported them.
     pub(super) unreported: Option<Spent>,
@@ -56,15 +66,25 @@ impl Memory {
     pub(crate) const fn is_waiting(&self) -> bool {
         self.idle_since.is_some() || self.logged.is_some()
     }
+
+    /// The time until a parked job is due or a backoff ends.
+    pub(crate) fn next_retry_in(&self) -> Option<Duration> {
+        self.parked.next_due_in().into_iter().chain(self.setbacks.time_left()).min()
+    }
+
+    /// Forgets the failures, as a restart does.
+    pub(crate) fn restart(&mut self) {
+        *self = Self { unreported: self.unreported, ..Self::default() };
+    }
 }
 
-impl Shift<'_> {
+impl<N: Network> Shift<'_, N> {
     /// The tasks that have an open paid job.
     pub(crate) fn paid_tasks(&self) -> Vec<TaskId> {
         self.task_ids(&self.generator.paid_tasks(self.prefix))
     }
 
-    pub(super) fn task_ids(&self, own_ids: &BTreeSet<String>) -> Vec<TaskId> {
+    pub(crate) fn task_ids(&self, own_ids: &BTreeSet<String>) -> Vec<TaskId> {
         own_ids
             .iter()
             .filter_map(|id| id.strip_prefix(self.prefix)?.trim_end_matches('/').parse().ok())
@@ -76,7 +96,7 @@ impl Shift<'_> {
     }
 
     /// What the generator calls a task.
-    pub(super) fn own_id(&self, task: TaskId) -> String {
+    pub(crate) fn own_id(&self, task: TaskId) -> String {
         format!("{}{task}/", self.prefix)
     }
 
@@ -121,7 +141,7 @@ impl Shift<'_> {
         while let Some(interval) = self.link.heartbeat_interval() {
             tokio::time::sleep(interval).await;
             // The next pull reports a network that does not respond.
-            let _ = self.link.pull_for(self.generator, true, report).await;
+            let _ = self.link.send_heartbeat(self.generator, report).await;
         }
         std::future::pending().await
     }

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
-use sn17_generator::{Generator, GeneratorArgs};
+use sn17_generator::{Generator, GeneratorArgs, StateFolder};
 use sn17_test_support::mock_server::{Asked, Mock, answer};
 use sn17_wire::originals::BYTES_HEADER;
 use sn17_wire::sr25519::Keypair;
@@ -116,7 +116,7 @@ async fn a_mesh_is_deleted_only_if_the_network_reports_its_task_as_deleted() {
         let axon = Axon { ip: "127.0.0.1".to_owned(), port: server.address.port(), hotkey: keypair.hotkey() };
         let link = Link::new(axon, Arc::new(keypair)).unwrap();
         let folder = tempfile::tempdir().unwrap();
-        let outbox = Outbox::open(Some(folder.path().to_owned()));
+        let outbox = Outbox::open(Some(StateFolder::on_disk(folder.path())));
         let original = outbox.store("1", b"mesh".to_vec());
         outbox.submitted(original.clone(), None);
 

@@ -1,11 +1,16 @@
 //! The outbox deletes no mesh that the network lacks.
 
+use std::fs;
 use std::time::SystemTime;
 
 use super::*;
 
 fn open(folder: &Path) -> Outbox {
-    Outbox::open(Some(folder.to_owned()))
+    Outbox::open(Some(StateFolder::on_disk(folder)))
+}
+
+fn files_in(folder: &Path) -> Vec<PathBuf> {
+    fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
 }
 
 fn refused_meshes(folder: &Path) -> Vec<String> {

@@ -1,11 +1,15 @@
 //! `sn17 serve --simulate`, and a client of its API.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use bytes::Bytes;
+use clap::Parser;
 use reqwest::{Client, RequestBuilder};
 use serde_json::{Value, json};
+use sn17_app::App;
+use sn17_serve::{ServeArgs, Server};
 use sn17_wire::{sr25519, ss58};
 use tokio::runtime::Handle;
 
@@ -14,6 +18,22 @@ use crate::user::User;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
 
+const OPTIONS: &str = "--simulate --policy on-demand --rate-limits none";
+
+#[derive(Parser)]
+struct ServeLine {
+    #[command(flatten)]
+    serve: ServeArgs,
+}
+
+/// What serves the API.
+enum Serving {
+    Process(#[expect(dead_code, reason = "dropping it ends the process")] Running),
+    /// A function needs the server's store, which only one process can open.
+    Here(Server),
+    Stopped,
+}
+
 pub(super) struct Network {
     /// The options with which `sn17 miner` works for this network.
     pub(super) miner_options: String,
@@ -21,19 +41,16 @@ pub(super) struct Network {
     key: String,
     client: Client,
     runtime: Handle,
-    _server: Running,
+    server: Serving,
 }
 
 impl Network {
     /// Starts a network with one API key and one registered miner. The admin API costs less CPU time than `sn17` commands.
-    pub(super) fn start(operator: &User, runtime: Handle) -> Self {
-        let (server, summary) = serve_with(operator, "--simulate --policy on-demand --rate-limits none");
-        let (url, validator) = (summary_value(&summary, "http"), summary_value(&summary, "validator"));
-        let address = url.trim_start_matches("http://");
+    pub(super) fn start(operator: &User, runtime: Handle, is_in_process: bool) -> Self {
         sn17_program::choose_tls_library();
         let mut network = Self {
-            miner_options: format!("--hotkey hotkey.json --validator {validator}@{address}"),
-            url: url.to_owned(),
+            miner_options: String::new(),
+            url: String::new(),
             key: String::new(),
             client: Client::builder()
                 .no_proxy()
@@ -42,8 +59,13 @@ impl Network {
                 .build()
                 .unwrap(),
             runtime,
-            _server: server,
+            server: Serving::Stopped,
         };
+        if is_in_process {
+            network.serve_here(operator);
+        } else {
+            network.serve_in_child(operator, "");
+        }
         let created = network.administer(operator, "keys", &json!({ "owner": "client" }));
         network.key = created["key"].as_str().unwrap().to_owned();
 
@@ -51,6 +73,40 @@ impl Network {
         let hotkey = ss58::encode(&sr25519::Keypair::from_mini_secret(&[0x17; 32]).hotkey());
         network.administer(operator, "miners", &json!({ "name": "studio", "hotkey": hotkey }));
         network
+    }
+
+    /// Replaces the server with `sn17 serve` and these further options.
+    pub(super) fn serve_in_child(&mut self, operator: &User, options: &str) {
+        self.stop();
+        let (server, summary) = serve_with(operator, &format!("{OPTIONS} {options}"));
+        let (url, validator) = (summary_value(&summary, "http"), summary_value(&summary, "validator"));
+        let address = url.trim_start_matches("http://");
+        self.miner_options = format!("--hotkey hotkey.json --validator {validator}@{address}");
+        url.clone_into(&mut self.url);
+        self.server = Serving::Process(server);
+    }
+
+    /// Replaces the server with one in this process.
+    pub(super) fn serve_here(&mut self, operator: &User) {
+        self.stop();
+        let data = operator.path("data").display().to_string();
+        let words =
+            ["serve", "--listen", "127.0.0.1:0", "--data", &data].into_iter().chain(OPTIONS.split(' '));
+        let config = ServeLine::parse_from(words).serve.into_config().unwrap();
+        let server = self.runtime.block_on(Box::pin(Server::start(&config))).unwrap();
+        self.url = format!("http://{}", server.local_address());
+        self.server = Serving::Here(server);
+    }
+
+    fn stop(&mut self) {
+        if let Serving::Here(server) = std::mem::replace(&mut self.server, Serving::Stopped) {
+            self.runtime.block_on(server.stop());
+        }
+    }
+
+    pub(super) fn app(&self) -> Arc<App> {
+        let Serving::Here(server) = &self.server else { panic!("the server is not in this process") };
+        Arc::clone(&server.app)
     }
 
     fn administer(&self, operator: &User, route: &str, body: &Value) -> Value {
@@ -78,6 +134,12 @@ impl Network {
             ensure!(status.is_success(), "the network responds with {status}: {body:?}");
             Ok(body)
         })
+    }
+}
+
+impl Drop for Network {
+    fn drop(&mut self) {
+        self.stop();
     }
 }
 

@@ -10,8 +10,11 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use parking_lot::{Mutex, MutexGuard};
 use serde_json::{Value, json};
+use sn17_app::ports::BlobKey;
+use sn17_domain::stack_generator::{FILES_FOLDER, PRESETS_FOLDER};
 use tokio::runtime::Runtime;
 
+use super::function::{self, Deployment, Function};
 use super::network::Network;
 use super::route::{Adapter, KEY, paid_calls};
 use super::service::{self, Service};
@@ -27,24 +30,53 @@ const SMALL_PROCESSES: [(&str, &str); 3] =
 const MINER_LOG: &str = "miner.log";
 const REPORT_LINES: usize = 40;
 
+const PAID_JOBS: &str = ".local/state/sn17/paid-jobs";
+/// The adapters that a stack's function can run.
+const HOSTED: [&str; 5] = ["meshy", "two-stage", "tripo", "fal", "replicate"];
+
+/// What runs the generator.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Host {
+    Miner,
+    Function,
+}
+
+impl Host {
+    pub(super) fn runs(self, adapter: &Adapter) -> bool {
+        self == Self::Miner || HOSTED.contains(&adapter.name)
+    }
+
+    /// The start of the names of this host's cases.
+    pub(super) const fn prefix(self) -> &'static str {
+        match self {
+            Self::Miner => "",
+            Self::Function => "function/",
+        }
+    }
+}
+
 /// Fields are dropped in this order, so the processes end before their folder is removed.
 pub(super) struct Rig {
     /// The miner's `--timeout`. By default no case reaches it.
     pub(super) timeout: Duration,
+    /// Further fields of the function's definition of the generator.
+    pub(super) definition: Value,
+    host: Host,
     miner: Option<Running>,
+    function: Option<Function>,
     network: Network,
     adapter: &'static Adapter,
     service: Arc<Mutex<Service>>,
-    service_url: String,
+    pub(super) service_url: String,
     /// The URL path of each task.
     tasks: BTreeMap<Subject, String>,
-    _runtime: Runtime,
+    runtime: Runtime,
     pub(super) user: User,
 }
 
 impl Rig {
     /// Starts the network and the service, and registers a miner that does not run yet.
-    pub(super) fn new(adapter: &'static Adapter) -> Self {
+    pub(super) fn new(adapter: &'static Adapter, host: Host) -> Self {
         let mut user = User::new();
         user.variables.extend(SMALL_PROCESSES.map(|(name, value)| (name, value.to_owned())));
         user.variables.extend(adapter.key_variable.map(|name| (name, KEY.to_owned())));
@@ -53,19 +85,22 @@ impl Rig {
         }
         let runtime =
             tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
-        let network = Network::start(&user, runtime.handle().clone());
+        let network = Network::start(&user, runtime.handle().clone(), host == Host::Function);
         // Otherwise each HTTP client of the miner parses all of the system's certificates.
         user.variables.push(("SSL_CERT_FILE", "data/tls/certificate.pem".to_owned()));
         let service = Arc::new(Mutex::new(Service::new(adapter.routes)));
         Self {
             timeout: 2 * PATIENCE,
+            definition: json!({}),
+            host,
             miner: None,
+            function: None,
             network,
             adapter,
             service_url: runtime.block_on(service::listen(Arc::clone(&service))),
             service,
             tasks: BTreeMap::new(),
-            _runtime: runtime,
+            runtime,
             user,
         }
     }
@@ -74,8 +109,90 @@ impl Rig {
         self.service.lock()
     }
 
+    pub(super) fn function(&self) -> &Function {
+        self.function.as_ref().expect("the function runs")
+    }
+
+    fn options(&self) -> String {
+        self.adapter.options.replace("{url}", &self.service_url)
+    }
+
+    fn start_function(&mut self) -> Result<()> {
+        let app = self.network.app();
+        let mut definition = self.definition.clone();
+        // The name of a preset in the bucket has no extension.
+        definition["generator"] =
+            self.options().trim_start_matches("--generator ").replace(".json", "").into();
+        definition["name"] = function::NAME.into();
+        definition["timeout"] = self.timeout.as_secs().into();
+        if let Some((name, content)) = self.adapter.file {
+            let blobs = &app.ports().blobs;
+            self.runtime.block_on(async {
+                let upload = blobs.begin(&BlobKey(format!("{PRESETS_FOLDER}/{name}"))).await?;
+                blobs.part(&upload, content.into()).await?;
+                blobs.finish(&upload).await
+            })?;
+        }
+        let keys =
+            self.adapter.key_variable.iter().map(|name| ((*name).to_owned(), KEY.to_owned())).collect();
+        let deployment = Deployment { generators: vec![definition], keys, version: 1 };
+        self.function = Some(Function::start(&app, self.runtime.handle().clone(), deployment));
+        Ok(())
+    }
+
+    /// Restarts the network as `sn17 serve --generator`.
+    pub(super) fn move_to_serve(&mut self) {
+        self.function = None;
+        self.host = Host::Miner;
+        let options = format!("{} --name {}", self.options(), function::NAME);
+        self.network.serve_in_child(&self.user, &options);
+    }
+
+    pub(super) fn move_to_function(&mut self) -> Result<()> {
+        self.host = Host::Function;
+        self.network.serve_here(&self.user);
+        self.start_function()
+    }
+
+    pub(super) fn remove_miner(&self) -> Result<()> {
+        let output = self.user.run(&format!("miners remove {}", function::NAME));
+        ensure!(output.status.success(), "the miner cannot be removed: {output:?}");
+        Ok(())
+    }
+
+    /// The generator as clients see it.
+    pub(super) fn generator(&self) -> Result<Value> {
+        Ok(self.network.get("/v1/generators")?["generators"][0].clone())
+    }
+
+    /// The journal and the kept files, by the path that messages show.
+    pub(super) fn miner_files(&self) -> BTreeMap<String, Vec<u8>> {
+        let Some(function) = &self.function else {
+            return self
+                .user
+                .files(PAID_JOBS)
+                .into_iter()
+                .map(|(path, file)| (path.display().to_string(), file))
+                .collect();
+        };
+        let folder = self.user.path("data/blobs");
+        let blobs = self.user.files(folder.join(FILES_FOLDER)).into_iter();
+        let blobs = blobs.map(|(path, file)| {
+            (format!("s3://bucket/{}", path.strip_prefix(&folder).unwrap().display()), file)
+        });
+        let texts = function
+            .state()
+            .files
+            .into_iter()
+            .filter_map(|(path, file)| Some((path, file.text?.into_bytes())));
+        blobs.chain(texts).collect()
+    }
+
     pub(super) fn start_miner(&mut self) -> Result<()> {
-        let options = self.adapter.options.replace("{url}", &self.service_url);
+        if self.host == Host::Function {
+            return self.start_function();
+        }
+        let options = self.options();
         let (identity, timeout) = (&self.network.miner_options, self.timeout.as_secs());
         let line = format!("miner {identity} {options} --timeout {timeout} --no-score");
         let log = File::options().create(true).append(true).open(self.user.path(MINER_LOG))?;
@@ -84,6 +201,10 @@ impl Rig {
     }
 
     pub(super) fn kill_and_restart_miner(&mut self) -> Result<()> {
+        if let Some(function) = &self.function {
+            function.time_out();
+            return Ok(());
+        }
         self.miner = None;
         self.start_miner()
     }
@@ -98,6 +219,7 @@ impl Rig {
         let task = self.network.post("/v1/tasks", &body)?;
         self.tasks
             .insert(subject, format!("/v1/tasks/{}", task["id"].as_str().context("the task has no id")?));
+        self.function.iter().for_each(Function::wake);
         Ok(subject)
     }
 
@@ -116,7 +238,7 @@ impl Rig {
     ) -> Result<()> {
         let start = Instant::now();
         while !has_happened(self)? {
-            let exit = self.miner.as_mut().context("the miner was not started")?.0.try_wait()?;
+            let exit = self.miner.as_mut().map(|miner| miner.0.try_wait()).transpose()?.flatten();
             ensure!(exit.is_none(), "the miner has exited: {exit:?}");
             ensure!(start.elapsed() < PATIENCE, "timed out waiting until {event}");
             std::thread::sleep(Duration::from_millis(200));
@@ -180,7 +302,10 @@ impl Rig {
     /// The tasks, the jobs and the logs, for a case that has failed.
     pub(super) fn report(&self) -> String {
         let tasks = self.tasks.keys().map(|subject| self.describe_task(*subject)).collect();
-        let miner_log = fs::read_to_string(self.user.path(MINER_LOG)).unwrap_or_default();
+        let miner_log = match &self.function {
+            Some(function) => format!("{:?}\n{}", function.state(), function.log().join("\n")),
+            None => fs::read_to_string(self.user.path(MINER_LOG)).unwrap_or_default(),
+        };
         let service = self.service();
         [
             section("tasks", tasks),

@@ -8,7 +8,7 @@ use std::time::Instant;
 
 use parking_lot::Mutex;
 
-use super::rig::Rig;
+use super::rig::{Host, Rig};
 use super::route::Adapter;
 
 /// A case mostly waits for the miner's backoffs, so memory is the limit: each case has two processes.
@@ -19,6 +19,7 @@ type Script = dyn Fn(&mut Rig) -> anyhow::Result<()> + Sync;
 pub(super) struct Case {
     pub(super) name: String,
     pub(super) adapter: &'static Adapter,
+    pub(super) host: Host,
     pub(super) script: Box<Script>,
 }
 
@@ -40,7 +41,7 @@ pub(super) fn run_all(cases: &[Case]) -> Vec<&str> {
 }
 
 fn passes(case: &Case) -> bool {
-    let mut rig = start_rig(case.adapter);
+    let mut rig = start_rig(case);
     let start = Instant::now();
     let outcome = (case.script)(&mut rig).and_then(|()| rig.check_invariants());
     match &outcome {
@@ -51,8 +52,8 @@ fn passes(case: &Case) -> bool {
 }
 
 /// Starts one rig at a time, so that a slow machine runs fewer cases at once instead of starving their miners.
-fn start_rig(adapter: &'static Adapter) -> Rig {
+fn start_rig(case: &Case) -> Rig {
     static STARTING: Mutex<()> = Mutex::new(());
     let _turn = STARTING.lock();
-    Rig::new(adapter)
+    Rig::new(case.adapter, case.host)
 }

@@ -7,15 +7,19 @@ use anyhow::{Context as _, Result, ensure};
 use super::adapters::meshy::MESHY;
 use super::adapters::synchronous::{ENDPOINT, PAID_IMAGE};
 use super::fault::UNKNOWN_ERROR;
-use super::rig::Rig;
+use super::rig::{Host, Rig};
 use super::route::Adapter;
 use super::runner::Case;
 use super::subject::Subject;
 
-const PAID_JOBS: &str = ".local/state/sn17/paid-jobs";
-
-pub(super) fn all() -> Vec<Case> {
-    vec![
+pub(super) fn all(host: Host) -> Vec<Case> {
+    let scenario = |name: &str, adapter: &'static Adapter, script: fn(&mut Rig) -> Result<()>| Case {
+        name: format!("{}scenario/{name}", host.prefix()),
+        adapter,
+        host,
+        script: Box::new(script),
+    };
+    let all = [
         scenario("poison-prompt", &ENDPOINT, a_poison_prompt_fails_while_others_succeed),
         scenario("poison-prompt-alone", &ENDPOINT, a_poison_prompt_fails_without_other_tasks),
         scenario("poison-paid-image", &PAID_IMAGE, a_poison_prompt_fails_while_others_succeed),
@@ -28,11 +32,8 @@ pub(super) fn all() -> Vec<Case> {
         scenario("cancel-while-parked", &MESHY, cancelling_a_parked_task_deletes_no_finished_job),
         scenario("unusable-files", &MESHY, unusable_files_are_kept_and_stop_the_payments),
         scenario("refused-seed", &ENDPOINT, a_server_that_refuses_a_seed_works),
-    ]
-}
-
-fn scenario(name: &str, adapter: &'static Adapter, script: fn(&mut Rig) -> Result<()>) -> Case {
-    Case { name: format!("scenario/{name}"), adapter, script: Box::new(script) }
+    ];
+    all.into_iter().filter(|case| host.runs(case.adapter)).collect()
 }
 
 fn a_poison_prompt_fails_while_others_succeed(rig: &mut Rig) -> Result<()> {
@@ -120,11 +121,11 @@ fn unusable_files_are_kept_and_stop_the_payments(rig: &mut Rig) -> Result<()> {
         Ok(rig.task(unpaid[0])?["waiting"]["miners"][0]["state"] == "paused")
     })?;
 
-    let files = rig.user.files(PAID_JOBS);
+    let files = rig.miner_files();
     for &subject in paid {
-        let kept = files.iter().find(|(_, content)| **content == subject.unusable_file());
+        let kept = files.iter().find(|(_, content)| content.starts_with(&subject.unusable_file()));
         let (path, _) = kept.with_context(|| format!("the file of {subject:?} was not kept"))?;
-        rig.expect_failure(subject, &path.to_string_lossy())?;
+        rig.expect_failure(subject, path)?;
         rig.expect_paid_once(subject)?;
     }
     for &subject in unpaid {
@@ -161,7 +162,7 @@ fn downloads_of_first_job(rig: &Rig) -> u32 {
     rig.service().backend.jobs.first().map_or(0, |job| job.downloads)
 }
 
-fn deliver_another_task(rig: &mut Rig) -> Result<()> {
+pub(super) fn deliver_another_task(rig: &mut Rig) -> Result<()> {
     let subject = rig.add_task()?;
     rig.expect_delivery(subject)
 }
@@ -177,5 +178,5 @@ fn cancel_and_continue(rig: &mut Rig, subject: Subject) -> Result<()> {
 
 fn is_first_job_in_journal(rig: &Rig) -> bool {
     let id = rig.service().backend.jobs[0].id.clone();
-    rig.user.files(PAID_JOBS).values().any(|content| String::from_utf8_lossy(content).contains(&id))
+    rig.miner_files().values().any(|content| String::from_utf8_lossy(content).contains(&id))
 }

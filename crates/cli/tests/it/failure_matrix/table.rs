@@ -8,7 +8,7 @@ use sn17_core::random::SplitMix;
 use super::adapters;
 use super::fault::Fault;
 use super::outage::Outage;
-use super::rig::Rig;
+use super::rig::{Host, Rig};
 use super::route::{Adapter, Role, paid_calls};
 use super::runner::Case;
 
@@ -18,27 +18,28 @@ const HANG_TIMEOUT: Duration = Duration::from_secs(10);
 #[derive(Clone, Copy)]
 pub(super) struct Row {
     adapter: &'static Adapter,
+    host: Host,
     /// The index of the failing route.
     step: usize,
     fault: Fault,
 }
 
-pub(super) fn rows() -> Vec<Row> {
+pub(super) fn rows(host: Host) -> Vec<Row> {
     let mut rows = Vec::new();
-    for adapter in adapters::ALL {
+    for adapter in adapters::ALL.iter().filter(|adapter| host.runs(adapter)) {
         for (step, route) in
             adapter.routes.iter().enumerate().filter(|(_, route)| route.role != Role::Auxiliary)
         {
             let faults = Fault::all().filter(|fault| *fault != Fault::JobFailed || route.reports_failure);
-            rows.extend(faults.map(|fault| Row { adapter, step, fault }));
+            rows.extend(faults.map(|fault| Row { adapter, host, step, fault }));
         }
     }
     rows
 }
 
 /// Random rows that cover every step of every adapter, and every fault.
-pub(super) fn sample(seed: u64) -> Vec<Row> {
-    let (mut shuffled, mut random) = (rows(), SplitMix(seed));
+pub(super) fn sample(host: Host, seed: u64) -> Vec<Row> {
+    let (mut shuffled, mut random) = (rows(host), SplitMix(seed));
     shuffled.sort_by_cached_key(|_| random.bits());
     let mut sample: Vec<Row> = Vec::new();
     for row in shuffled {
@@ -54,13 +55,13 @@ pub(super) fn sample(seed: u64) -> Vec<Row> {
 
 impl Row {
     pub(super) fn into_case(self) -> Case {
-        let Self { adapter, step, fault } = self;
-        let name = format!("{}/{}/{fault}", adapter.name, adapter.routes[step].name);
-        Case { name, adapter, script: Box::new(move |rig| self.run(rig)) }
+        let Self { adapter, host, step, fault } = self;
+        let name = format!("{}{}/{}/{fault}", host.prefix(), adapter.name, adapter.routes[step].name);
+        Case { name, adapter, host, script: Box::new(move |rig| self.run(rig)) }
     }
 
     fn run(self, rig: &mut Rig) -> Result<()> {
-        let Self { adapter: Adapter { routes, .. }, step, fault } = self;
+        let Self { adapter: Adapter { routes, .. }, step, fault, .. } = self;
         let role = routes[step].role;
         rig.service().outage = Some(Outage::new(routes, step, fault));
         if fault == Fault::Hang && matches!(role, Role::Free | Role::Paid) {

@@ -1,0 +1,167 @@
+//! What can happen only to a generator in a stack's function.
+
+use anyhow::{Result, ensure};
+use serde_json::json;
+use sn17_app::Mode;
+use sn17_domain::stack_generator::Phase;
+
+use super::adapters::meshy::MESHY;
+use super::rig::{Host, Rig};
+use super::route::KEY;
+use super::runner::Case;
+use super::scenarios::deliver_another_task;
+use super::subject::Subject;
+
+const KEY_VARIABLE: &str = "MESHY_API_KEY";
+
+pub(super) fn all() -> Vec<Case> {
+    vec![
+        scenario("idle", an_idle_generator_is_ready_without_requests),
+        scenario("missing-key", a_job_outlasts_a_missing_key),
+        scenario("limit-and-price", the_daily_limit_and_the_price_apply),
+        scenario("removed", a_removed_generator_finishes_its_job),
+        scenario("changed", a_changed_generator_finishes_its_job_first),
+        scenario("pause", a_paused_network_fetches_its_file_and_pays_nothing),
+        scenario("move-to-serve", serve_continues_the_job_of_a_function),
+        Case { host: Host::Miner, ..scenario("move-from-serve", a_function_continues_the_job_of_serve) },
+    ]
+}
+
+fn scenario(name: &str, script: fn(&mut Rig) -> Result<()>) -> Case {
+    Case {
+        name: format!("function/scenario/{name}"),
+        adapter: &MESHY,
+        host: Host::Function,
+        script: Box::new(script),
+    }
+}
+
+fn an_idle_generator_is_ready_without_requests(rig: &mut Rig) -> Result<()> {
+    rig.start_miner()?;
+    deliver_another_task(rig)?;
+    rig.wait_until("the generator is in standby", |rig| {
+        Ok(rig.function().state().phase == Phase::Standby { until: None })
+    })?;
+    ensure!(rig.function().overdue().is_empty(), "the sweep wakes an idle generator");
+    ensure!(rig.generator()?["state"] == "ready", "the idle generator is not ready: {}", rig.generator()?);
+    let state = rig.function().state();
+    ensure!(
+        !state.has_jobs() && !serde_json::to_string(&state)?.contains(KEY),
+        "{state:?} has a job or the key"
+    );
+    deliver_another_task(rig)
+}
+
+fn a_job_outlasts_a_missing_key(rig: &mut Rig) -> Result<()> {
+    let slow = start_slow_job(rig)?;
+    let waiting = rig.add_task()?;
+    rig.function().redeploy(|deployment| deployment.keys.clear());
+    rig.wait_until("the generator pauses", |rig| Ok(rig.generator()?["state"] == "paused"))?;
+    let listed = String::from_utf8(rig.user.run("miners list").stdout)?;
+    ensure!(listed.contains(KEY_VARIABLE), "the operator is not told which key is missing: {listed}");
+    rig.service().backend.quirks.slow = None;
+    rig.function()
+        .redeploy(|deployment| drop(deployment.keys.insert(KEY_VARIABLE.to_owned(), KEY.to_owned())));
+    rig.expect_delivery(slow)?;
+    rig.expect_delivery(waiting)
+}
+
+fn the_daily_limit_and_the_price_apply(rig: &mut Rig) -> Result<()> {
+    rig.definition = json!({ "calls_per_day": 1, "price": 0.4 });
+    let (first, second) = (rig.add_task()?, rig.add_task()?);
+    rig.start_miner()?;
+    rig.expect_delivery(first)?;
+    ensure!(rig.task(first)?["cost"] == json!({ "calls": 1, "usd": 0.4 }), "wrong cost");
+    rig.wait_until("the task names the limit", |rig| {
+        Ok(rig.task(second)?.to_string().contains("1 of 1 paid calls"))
+    })?;
+    rig.expect_bill(second, 0)?;
+    rig.function().redeploy(|deployment| deployment.generators[0]["calls_per_day"] = 2.into());
+    rig.expect_delivery(second)
+}
+
+fn a_removed_generator_finishes_its_job(rig: &mut Rig) -> Result<()> {
+    let slow = start_slow_job(rig)?;
+    rig.function().redeploy(|deployment| deployment.generators.clear());
+    let waiting = rig.add_task()?;
+    wait_for_polls(rig)?;
+    rig.service().backend.quirks.slow = None;
+    rig.expect_delivery(slow)?;
+    rig.wait_until("the generator stops", |rig| Ok(rig.function().state().phase == Phase::Stopped))?;
+    ensure!(rig.generator()?["state"] == "away", "the removed generator is online: {}", rig.generator()?);
+    rig.expect_bill(waiting, 0)
+}
+
+fn a_changed_generator_finishes_its_job_first(rig: &mut Rig) -> Result<()> {
+    let slow = start_slow_job(rig)?;
+    // The same service under another path has another journal.
+    let changed = format!("meshy@{}/openapi", rig.service_url);
+    rig.function().redeploy(|deployment| deployment.generators[0]["generator"] = changed.clone().into());
+    let waiting = rig.add_task()?;
+    wait_for_polls(rig)?;
+    rig.service().backend.quirks.slow = None;
+    rig.expect_delivery(slow)?;
+    rig.expect_delivery(waiting)?;
+    let in_use = rig.function().state().definition.map(|definition| definition.generator);
+    ensure!(in_use == Some(changed), "the function uses {in_use:?}");
+    Ok(())
+}
+
+fn a_paused_network_fetches_its_file_and_pays_nothing(rig: &mut Rig) -> Result<()> {
+    let slow = start_slow_job(rig)?;
+    let waiting = rig.add_task()?;
+    rig.function().set_mode(Mode::Paused);
+    rig.wait_until("the function sees the pause", |rig| Ok(rig.function().mode() == Mode::Paused))?;
+    wait_for_polls(rig)?;
+    rig.service().backend.quirks.slow = None;
+    let has_file = |rig: &Rig| Ok(rig.function().state().files.keys().any(|path| path.ends_with(".result")));
+    rig.wait_until("the file is stored", has_file)?;
+    // From now on, the service no longer has the file.
+    rig.service().backend.quirks.unreachable = Some(slow);
+    let turn = rig.function().state().turn;
+    rig.wait_until("two more steps have run", |rig| Ok(rig.function().state().turn > turn + 2))?;
+    ensure!(rig.task(slow)?["status"] == "running", "a paused network has taken a submission");
+    rig.expect_bill(waiting, 0)?;
+    rig.function().set_mode(Mode::Running);
+    rig.expect_delivery(slow)?;
+    rig.expect_delivery(waiting)
+}
+
+fn serve_continues_the_job_of_a_function(rig: &mut Rig) -> Result<()> {
+    let slow = start_slow_job(rig)?;
+    rig.move_to_serve();
+    rig.service().backend.quirks.slow = None;
+    rig.expect_delivery(slow)
+}
+
+fn a_function_continues_the_job_of_serve(rig: &mut Rig) -> Result<()> {
+    // The other cases' miner is a guest, whose name `serve` would not take.
+    rig.remove_miner()?;
+    rig.move_to_serve();
+    let slow = rig.add_task()?;
+    rig.service().backend.quirks.slow = Some(slow);
+    rig.wait_until("the job starts", |rig| Ok(rig.service().backend.bill(slow) > 0))?;
+    let has_job = |rig: &Rig| {
+        let is_stored = |content: &Vec<u8>| content.windows(8).any(|bytes| bytes == b"job-0000");
+        Ok(rig.user.files("data/ledger").values().any(is_stored))
+    };
+    rig.wait_until("the store has the job", has_job)?;
+    wait_for_polls(rig)?;
+    rig.move_to_function()?;
+    rig.service().backend.quirks.slow = None;
+    rig.expect_delivery(slow)
+}
+
+fn start_slow_job(rig: &mut Rig) -> Result<Subject> {
+    let slow = rig.add_task()?;
+    rig.service().backend.quirks.slow = Some(slow);
+    rig.start_miner()?;
+    rig.wait_until("the job starts", |rig| Ok(rig.service().backend.bill(slow) > 0))?;
+    wait_for_polls(rig).map(|()| slow)
+}
+
+/// Returns once a whole step has passed.
+fn wait_for_polls(rig: &mut Rig) -> Result<()> {
+    let polls = rig.service().backend.jobs[0].polls;
+    rig.wait_until("the job is polled twice", |rig| Ok(rig.service().backend.jobs[0].polls > polls + 1))
+}

@@ -1,0 +1,365 @@
+//! One step of a stack's generator: everything that can be done without waiting.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::FutureExt as _;
+use futures_util::future::BoxFuture;
+use parking_lot::Mutex;
+use serde::{Deserialize, Serialize};
+use sn17_app::{App, Mode};
+use sn17_core::on_demand::paid_job::Demand;
+use sn17_core::spending::MicroUsd;
+use sn17_core::{Hotkey, TaskId};
+use sn17_domain::category::Category;
+use sn17_domain::miner::pause::Pause;
+use sn17_domain::report::Report;
+use sn17_domain::stack_generator::schedule::{INTERRUPTIONS_MAX, Message, Outlook, next_phase};
+use sn17_domain::stack_generator::{Definition, GeneratorState, Phase};
+use sn17_generator::{Generator, Order, StateFolder, without_public_addresses, words_for_clients};
+use sn17_program::terminal::printable;
+use sn17_wire::synapse::ProtocolTask;
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+
+use super::lease::Lease;
+use super::local_network::{LocalNetwork, protocol_task};
+use super::{Keys, StackGenerators, TASK_PREFIX, files, setup, uploads};
+use crate::events::Event;
+use crate::moment::Moment;
+use crate::on_demand::{Memory, Round, Shift};
+use crate::outbox::{self, Outbox};
+use crate::rules::Rules;
+use crate::setbacks::pause_of;
+
+/// A step starts no further round after this time, so that every paid request has most of the function's timeout left.
+const ROUNDS_WITHIN: Duration = Duration::from_secs(20);
+/// The delay after an error of the table or the bucket.
+const RETRY_AFTER: Duration = Duration::from_secs(5);
+/// The delay between the tries of a cancellation that the service has not confirmed.
+const CANCEL_AGAIN_AFTER: Duration = Duration::from_secs(60);
+
+/// The part of a generator's record that only this crate reads.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct Remembered {
+    miner: Memory,
+    /// When the generator last made progress or heard of a new task.
+    active_at: Option<Moment>,
+}
+
+pub(super) struct Step<'a> {
+    pub(super) stack: &'a StackGenerators,
+    pub(super) name: &'a str,
+    pub(super) lease: &'a Arc<Lease>,
+    /// `None` if the generator has been removed from the stack.
+    pub(super) wanted: Option<&'a Definition>,
+    pub(super) keys: &'a Keys,
+    pub(super) message: &'a Message,
+}
+
+/// The generator that a step works with.
+struct Chosen {
+    definition: Definition,
+    generator: Result<Generator, Pause>,
+    /// Set if the definition is no longer wanted.
+    hold: Option<Pause>,
+}
+
+/// How the rounds of a step have ended.
+#[derive(Default)]
+struct Ended {
+    work_in: Option<Duration>,
+    has_task: bool,
+    is_paused: bool,
+    has_waiting_meshes: bool,
+    open_jobs: Vec<TaskId>,
+}
+
+impl Step<'_> {
+    fn app(&self) -> &App {
+        &self.stack.app
+    }
+
+    /// Runs the step, and ends the lease. Returns the stored state.
+    pub(super) async fn run(&self, mode: Mode) -> anyhow::Result<GeneratorState> {
+        let folder = files::state_folder(self.lease, &self.stack.bucket);
+        let error = match self.try_run(mode, &folder).await {
+            Ok(state) => return Ok(state),
+            Err(error) => error,
+        };
+        tracing::error!(generator = self.name, "the step has failed, and is tried again: {error:#}");
+        let phase = Phase::Standby { until: Some(self.app().now()) };
+        self.lease.update(|state| state.release(phase)).await?;
+        Err(error)
+    }
+
+    async fn try_run(&self, mode: Mode, folder: &StateFolder) -> anyhow::Result<GeneratorState> {
+        let before = self.lease.read(GeneratorState::clone);
+        let Some(chosen) = self.choose(&before, folder).await else { return self.stop(before.hotkey).await };
+        if mode == Mode::Paused {
+            if let Ok(generator) = &chosen.generator {
+                Box::pin(fetch_paid_files(self.app(), generator)).await?;
+            }
+            // The sweep also runs during a pause, and wakes the generator every minute.
+            let phase = Phase::Standby { until: Some(self.app().now()) };
+            return self.lease.update(|state| state.release(phase)).await;
+        }
+        // A memory in another format costs only the current backoffs.
+        let mut remembered: Remembered = serde_json::from_value(before.memory.clone()).unwrap_or_default();
+        let Some(hotkey) = self.register(&before, &chosen.definition, &mut remembered).await? else {
+            return self.stop(None).await;
+        };
+        if self.message.announces_task() {
+            remembered.active_at = Some(Moment::now());
+        }
+        let network = LocalNetwork { app: self.app(), hotkey };
+        let ended = match &chosen.generator {
+            Ok(generator) => {
+                Box::pin(self.work(&network, generator, chosen.hold, folder, &mut remembered)).await
+            }
+            Err(pause) => self.report_misconfiguration(&network, pause, &before).await?,
+        };
+        if self.wanted.is_none() && ended.open_jobs.is_empty() && !ended.has_waiting_meshes && !ended.has_task
+        {
+            self.lease.update(|state| state.open_jobs.clear()).await?;
+            return self.stop(Some(hotkey)).await;
+        }
+        self.schedule(hotkey, ended, &remembered).await
+    }
+
+    /// Keeps the previous definition for as long as only that definition can finish the open jobs.
+    async fn choose(&self, state: &GeneratorState, folder: &StateFolder) -> Option<Chosen> {
+        let is_outdated =
+            |previous: &&Definition| self.wanted.is_none_or(|wanted| !wanted.has_same_services(previous));
+        if let Some(previous) = state.definition.as_ref().filter(is_outdated) {
+            let generator = setup::build(self.app(), previous, self.keys, folder).await;
+            let has_open_jobs = match &generator {
+                Ok(generator) => !generator.paid_tasks(TASK_PREFIX).is_empty(),
+                Err(_) => !state.open_jobs.is_empty(),
+            };
+            if has_open_jobs || self.wanted.is_none() {
+                let change = if self.wanted.is_none() { "removed" } else { "changed" };
+                let cause = format!(
+                    "the generator has been {change}, and first finishes its paid jobs; wait for them, or delete their tasks"
+                );
+                return Some(Chosen {
+                    definition: previous.clone(),
+                    generator,
+                    hold: Some(pause_of(Category::Busy, cause)),
+                });
+            }
+        }
+        let definition = self.wanted?.clone();
+        let generator = setup::build(self.app(), &definition, self.keys, folder).await;
+        Some(Chosen { definition, generator, hold: None })
+    }
+
+    /// Applies a new deployment, definition or key. Returns the miner's identity, or `None` if the operator has since removed
+    /// the miner or given the miner to another machine.
+    async fn register(
+        &self,
+        before: &GeneratorState,
+        definition: &Definition,
+        remembered: &mut Remembered,
+    ) -> anyhow::Result<Option<Hotkey>> {
+        let setup = match self.keys {
+            Ok(keys) => setup::fingerprint(&self.stack.deployment, definition, keys),
+            Err(_) => before.setup.clone(),
+        };
+        let is_new = before.hotkey.is_none() || setup != before.setup;
+        let hotkey = if is_new && self.wanted.is_some() {
+            self.app().adopt_keyless_member(self.name).await?
+        } else if let Some(hotkey) = self.app().keyless_member(self.name).await? {
+            hotkey
+        } else {
+            tracing::warn!(
+                generator = self.name,
+                "the generator is stopped until the next deployment, because its miner was removed or runs elsewhere"
+            );
+            return Ok(None);
+        };
+        if !is_new {
+            return Ok(Some(hotkey));
+        }
+        // A price that `sn17 miners price` has set stays until the definition's price changes.
+        let applied_price =
+            before.definition.as_ref().filter(|_| before.hotkey == Some(hotkey)).and_then(|old| old.price);
+        let price = definition.price.and_then(|usd| MicroUsd::price(usd).ok());
+        if price != applied_price.and_then(|usd| MicroUsd::price(usd).ok()) {
+            self.app().set_price(self.name, price).await?;
+        }
+        remembered.miner.restart();
+        remembered.active_at = Some(Moment::now());
+        let memory = serde_json::to_value(&*remembered)?;
+        let definition = Some(definition.clone());
+        let apply = |state: &mut GeneratorState| {
+            *state = GeneratorState { definition, hotkey: Some(hotkey), setup, memory, ..state.clone() };
+        };
+        self.lease.update(apply).await?;
+        Ok(Some(hotkey))
+    }
+
+    async fn work(
+        &self,
+        network: &LocalNetwork<'_>,
+        generator: &Generator,
+        hold: Option<Pause>,
+        folder: &StateFolder,
+        remembered: &mut Remembered,
+    ) -> Ended {
+        let outbox = Outbox::open(Some(outbox::folder_of(folder, TASK_PREFIX)));
+        let log = StepLog { generator: self.name, task: Mutex::default() };
+        let shift = Shift {
+            link: network,
+            generator,
+            outbox: &outbox,
+            turns: &Semaphore::new(1),
+            within: generator.timeout(),
+            prefix: TASK_PREFIX,
+            report: &|event| log.write(event),
+            hold,
+        };
+        if self.lease.read(|state| state.interruptions) >= INTERRUPTIONS_MAX {
+            let fetched = &generator.paid_tasks(TASK_PREFIX) - &generator.unfetched_tasks(TASK_PREFIX);
+            remembered.miner.unconvertible = shift.task_ids(&fetched).first().copied();
+        }
+        uploads::advance(self.app(), &outbox).await;
+        let mut ended = Box::pin(self.run_rounds(&shift, remembered)).await;
+        let cancellation = generator.is_cancelling().then_some(CANCEL_AGAIN_AFTER);
+        let others = [remembered.miner.next_retry_in(), uploads::next_due_in(&outbox), cancellation];
+        // A parked job has to wait for the task in hand.
+        let others = others.into_iter().flatten().filter(|_| !ended.has_task);
+        ended.work_in = others.chain(ended.work_in).min();
+        ended.has_waiting_meshes = !outbox.waiting().is_empty();
+        ended.open_jobs = shift.paid_tasks();
+        ended
+    }
+
+    async fn run_rounds(&self, shift: &Shift<'_, LocalNetwork<'_>>, remembered: &mut Remembered) -> Ended {
+        let started = Instant::now();
+        let mut rules = Rules::default();
+        rules.submissions = self.app().policy().submissions;
+        loop {
+            let began = Instant::now();
+            let report = shift.prepare(&mut remembered.miner).await;
+            let round = match shift.pull(&report).await {
+                Ok((turn, pulled)) => {
+                    shift.act_on(pulled, turn, &report, began, &mut remembered.miner, &rules).await
+                }
+                Err(error) => Err(error),
+            };
+            let Round { rest, had_task, has_submitted } = match round {
+                Ok(round) => round,
+                Err(error) => {
+                    tracing::warn!(generator = self.name, "trying again: {error}");
+                    return Ended { work_in: Some(RETRY_AFTER), ..Ended::default() };
+                }
+            };
+            // Retries during an outage are no progress, so that the steps become rare.
+            if has_submitted || had_task && !rest.is_zero() {
+                remembered.active_at = Some(Moment::now());
+            }
+            if !had_task {
+                return self.after_idle_round(&report, rest);
+            }
+            if !rest.is_zero() || started.elapsed() >= ROUNDS_WITHIN {
+                return Ended { work_in: Some(rest), has_task: true, ..Ended::default() };
+            }
+        }
+    }
+
+    fn after_idle_round(&self, report: &Report, rest: Duration) -> Ended {
+        // A longer rest than an idle miner's is the network's backoff after rejected results.
+        let idle_secs = self.app().on_demand().map_or(0, |rules| rules.idle_secs);
+        let backoff = Some(rest).filter(|rest| report.pause.is_none() && rest.as_secs() > idle_secs);
+        let pause_ends = report.pause.as_ref().and_then(|pause| pause.until);
+        let pause = pause_ends.map(|until| Duration::from_millis(until.ms_since(self.app().now())));
+        Ended { work_in: backoff.or(pause), is_paused: report.pause.is_some(), ..Ended::default() }
+    }
+
+    /// Pauses the miner, and parks its paid jobs until the generator can be built again.
+    async fn report_misconfiguration(
+        &self,
+        network: &LocalNetwork<'_>,
+        pause: &Pause,
+        state: &GeneratorState,
+    ) -> anyhow::Result<Ended> {
+        tracing::error!(generator = self.name, "paused: {}", printable(&pause.cause));
+        let pause = Pause { cause: without_public_addresses(&pause.cause), ..pause.clone() };
+        let report = Report { pause: Some(pause), parked: state.open_jobs.clone(), ..Report::default() };
+        network.pull(None, false, &report).await?;
+        Ok(Ended { is_paused: true, open_jobs: state.open_jobs.clone(), ..Ended::default() })
+    }
+
+    async fn schedule(
+        &self,
+        hotkey: Hotkey,
+        ended: Ended,
+        remembered: &Remembered,
+    ) -> anyhow::Result<GeneratorState> {
+        let Ended { work_in, has_task, is_paused, open_jobs, .. } = ended;
+        let quiet_for = remembered.active_at.map_or(Duration::MAX, Moment::elapsed);
+        let has_open_tasks = is_paused && !has_task && self.app().has_open_tasks().await?;
+        let phase =
+            next_phase(Outlook { work_in, has_task, quiet_for, is_paused, has_open_tasks }, self.app().now());
+        if let Phase::Standby { .. } = phase {
+            self.app().enter_standby(hotkey).await?;
+        }
+        let memory = serde_json::to_value(remembered)?;
+        let release = |state: &mut GeneratorState| {
+            *state = GeneratorState { has_task, open_jobs, memory, ..state.clone() };
+            state.release(phase);
+        };
+        self.lease.update(release).await
+    }
+
+    /// Takes the miner offline, if it is still this generator's.
+    async fn stop(&self, hotkey: Option<Hotkey>) -> anyhow::Result<GeneratorState> {
+        if let Some(hotkey) = hotkey {
+            self.app().end_standby(hotkey, self.app().now()).await?;
+        }
+        self.lease.update(|state| state.release(Phase::Stopped)).await
+    }
+}
+
+/// Downloads the files of finished jobs while the network is paused, because a service deletes its files after a while.
+async fn fetch_paid_files(app: &App, generator: &Generator) -> anyhow::Result<()> {
+    for own_id in generator.unfetched_tasks(TASK_PREFIX) {
+        let Ok(id) = own_id.trim_start_matches(TASK_PREFIX).trim_end_matches('/').parse() else { continue };
+        let Some(task) = app.task_without_pull(id).await? else { continue };
+        let task = ProtocolTask { id: own_id, ..protocol_task(task) };
+        // A paid request needs the network's confirmation, which this never gives.
+        let never_confirms = || -> BoxFuture<'_, Option<Demand>> { std::future::ready(None).boxed() };
+        let parks_at = Some(Instant::now());
+        let order = Order { ask: Some(&never_confirms), parks_at, is_stepwise: true, ..Order::default() };
+        // The journal has the file or the failure, for the first step after the pause.
+        let _ = generator.make_for(&task, &order).await;
+    }
+    Ok(())
+}
+
+/// Writes a miner's events without prompts, which could not be removed from the log if a task is taken down.
+struct StepLog<'a> {
+    generator: &'a str,
+    task: Mutex<Option<ProtocolTask>>,
+}
+
+impl StepLog<'_> {
+    fn write(&self, event: Event<'_>) {
+        let generator = self.generator;
+        match event {
+            Event::Pulled(task) => *self.task.lock() = Some(task.clone()),
+            Event::Answered(task, answer) => {
+                tracing::info!(generator, task.id, answer = answer.message, "submitted")
+            }
+            Event::Failed(mut reason) | Event::Refused(mut reason) => {
+                if let Some(task) = &*self.task.lock() {
+                    reason = words_for_clients(&anyhow::anyhow!(reason), task);
+                }
+                tracing::warn!(generator, "{}", printable(&reason));
+            }
+            Event::Waiting(_) | Event::Alert(_) => {}
+        }
+    }
+}
