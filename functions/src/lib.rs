@@ -6,6 +6,7 @@
 //! | `miner` | its function URL | `PullTask`, `SubmitResults`, `GetVersion` |
 //! | `dispatch` | the table's stream | sends effects to their queues |
 //! | `sweeper` | the timers' queue, and every minute | ends what is due, repairs what was lost, makes duels, imports the operator's prompts |
+//! | `generator` | its queue, if the stack has hosted generators | runs their jobs; the package is in `functions/generator` |
 //! | `chain` | every ten minutes, if nodes of the chain are configured | asks the chain who is registered |
 //! | `weights` | every hour, if it has the hotkey | sets the leaderboard's weights on the chain |
 //!
@@ -23,6 +24,7 @@ mod own_prompts;
 mod sweeper;
 mod telemetry;
 mod variables;
+mod waking;
 
 use std::sync::Arc;
 
@@ -42,6 +44,7 @@ pub use outside::Outside;
 pub use own_prompts::OwnPrompts;
 pub use sweeper::Sweeper;
 pub use telemetry::init as init_telemetry;
+pub use waking::announce_new_tasks;
 
 /// What every function sets up when it starts.
 #[derive(Clone, Debug)]

@@ -11,10 +11,13 @@ use sn17_app::records::ONLY;
 use sn17_app::{App, DeadLetterSweep, Mode, Switches};
 use sn17_aws::backlog::{Snapshot, Snapshots};
 use sn17_aws::blobs::{S3Blobs, UPLOAD_STALE_SECS};
+use sn17_aws::queue::generators::GeneratorQueue;
 use sn17_aws::queue::{SqsQueue, effect_in};
+use sn17_aws::stack_settings::{SettingsRow, StackSettings};
 use sn17_core::ledger::QueueName;
 
 use crate::OwnPrompts;
+use crate::waking::GeneratorSweep;
 
 /// Minutes between two computations of the standings, counted from the Unix epoch. Reading every miner's record costs
 /// some 300 read units.
@@ -29,6 +32,8 @@ pub struct Sweeper {
     snapshots: Snapshots,
     own_prompts: OwnPrompts,
     is_moderated: bool,
+    generators: GeneratorSweep,
+    edge_settings: Option<(SettingsRow, StackSettings)>,
 }
 
 impl Sweeper {
@@ -40,7 +45,27 @@ impl Sweeper {
         snapshots: Snapshots,
         own_prompts: OwnPrompts,
     ) -> Self {
-        Self { app, queue, blobs, snapshots, own_prompts, is_moderated: false }
+        Self {
+            app,
+            queue,
+            blobs,
+            snapshots,
+            own_prompts,
+            is_moderated: false,
+            generators: GeneratorSweep::new(None),
+            edge_settings: None,
+        }
+    }
+
+    /// Publishes the settings that the edges follow.
+    #[must_use]
+    pub fn with_edge_settings(self, row: SettingsRow, settings: StackSettings) -> Self {
+        Self { edge_settings: Some((row, settings)), ..self }
+    }
+
+    #[must_use]
+    pub fn with_generators(self, queue: Option<GeneratorQueue>) -> Self {
+        Self { generators: GeneratorSweep::new(queue), ..self }
     }
 
     /// Tells the edges whether the gateway asks a moderation service.
@@ -102,9 +127,20 @@ impl Sweeper {
     /// time does not prevent the others.
     async fn sweep(&self) -> Result<(), Error> {
         let mut failed = Vec::new();
+        if let Some((row, settings)) = &self.edge_settings
+            && let Err(error) = row.publish(settings).await
+        {
+            failed.push(format!("the edges' settings: {error}"));
+        }
         // The duties that need no table go on while that fails.
         let mode =
             self.mode().await.map_err(|error| failed.push(format!("switches: {error}"))).unwrap_or_default();
+        // Paid files are also fetched during a pause.
+        if mode != Mode::Restoring
+            && let Err(error) = Box::pin(self.generators.run(&self.app)).await
+        {
+            failed.push(format!("generators: {error}"));
+        }
         if mode >= Mode::Paused {
             tracing::info!("not swept: the network is {}", mode.name());
             if mode == Mode::Paused {

@@ -8,7 +8,9 @@ use lambda_runtime::{Error, LambdaEvent, service_fn};
 use serde_json::Value;
 use sn17_aws::backlog::Snapshots;
 use sn17_aws::native;
+use sn17_aws::queue::generators::GeneratorQueue;
 use sn17_aws::settings::Role;
+use sn17_aws::stack_settings::{SettingsRow, StackSettings};
 use sn17_functions::{OwnPrompts, Started, Sweeper, init_telemetry};
 
 #[tokio::main]
@@ -22,6 +24,10 @@ async fn main() -> Result<(), Error> {
         Snapshots::new(started.clients.dynamodb(), &started.settings.table),
         OwnPrompts::new(started.settings.deployment()?.refused_words.clone(), started.outside.outbound()?),
     );
+    let sweeper = sweeper.with_generators(GeneratorQueue::from_env(&started.clients));
+    let row = SettingsRow::new(started.clients.dynamodb(), &started.settings.table);
+    let sweeper =
+        sweeper.with_edge_settings(row, StackSettings::from_lookup(|name| std::env::var(name).ok()));
     let sweeper = Arc::new(sweeper.with_moderation(std::env::var_os("SN17_MODERATED").is_some()));
     lambda_runtime::run(service_fn(move |event: LambdaEvent<Value>| {
         let sweeper = Arc::clone(&sweeper);

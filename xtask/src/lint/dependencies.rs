@@ -113,6 +113,7 @@ const BANS: &[(&str, &[&str])] = &[
     // --precise 2.6.0` and `-p idna_adapter --precise 1.1.0` leave them out.
     ("sn17-cli", &["aws-*", "worker", "wasmtime", "zerocopy", "icu_*"]),
     ("sn17-functions", &["fjall", "ort", "wgpu", "aws-lc-rs", "sn17-splat-file"]),
+    ("sn17-generator-function", &["fjall", "aws-lc-rs", "sn17-serve"]),
     ("sn17-gpu-workers", &["fjall", "sn17-http", "worker"]),
     // The tests of the scoring use it, so it knows nothing of the scoring.
     ("sn17-specimens", &["sn17-score"]),

@@ -10,12 +10,13 @@ use crate::workspace::Workspace;
 
 const HACK: &str = "sn17-workspace-hack";
 /// The packages of the release archive, the zips, the images and the edges.
-const SHIPPED: [&str; 8] = [
+const SHIPPED: [&str; 9] = [
     "sn17-aws-cli",
     "sn17-cli",
     "sn17-edge-spin",
     "sn17-edge-worker",
     "sn17-functions",
+    "sn17-generator-function",
     "sn17-gpu-workers",
     "sn17-redirector",
     "sn17-weights",
