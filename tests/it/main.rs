@@ -51,9 +51,11 @@ mod http3;
 mod in_process;
 mod judges;
 mod large_files;
+mod large_splats;
 mod memory;
 mod meshes;
 mod miner;
+mod miner_identity;
 mod mining;
 mod operators;
 #[cfg(feature = "hosts")]

@@ -9,6 +9,8 @@ use sn17_core::library::Maker;
 use sn17_core::state::{Key, Neuron, Roster, Session};
 use sn17_domain::members::{MemberRejection, names_by_hotkey};
 use sn17_domain::miner::member::Member;
+use sn17_domain::miner::signers::Signers;
+use sn17_domain::stored::sessions::Registration;
 use sn17_wire::ss58;
 
 use crate::ports::{PortError, PortResult};
@@ -47,9 +49,8 @@ impl App {
     /// The miners that joined by invitation.
     pub async fn guests(&self) -> PortResult<Vec<Hotkey>> {
         let members = records::list::<Member>(&*self.ports.ledger, self.now()).await?;
-        let guests =
-            members.values().filter(|member| matches!(member, Member::Joined { proof: Some(_), .. }));
-        Ok(guests.filter_map(Member::hotkey).collect())
+        let guests = members.values().filter_map(Member::joined).filter(|member| member.proof.is_some());
+        Ok(guests.map(|member| member.hotkey).collect())
     }
 
     /// The miners of the current roster.
@@ -101,6 +102,22 @@ pub(crate) async fn named_miners(app: &App) -> PortResult<Vec<Maker>> {
 }
 
 pub(crate) async fn is_registered(app: &App, hotkey: Hotkey) -> PortResult<bool> {
+    Ok(registration(app, hotkey).await? != Registration::Unregistered)
+}
+
+/// The registered miner that a key signs for. A miner that signs with its first key costs one read.
+pub(crate) async fn identity_of(app: &App, key: Hotkey) -> PortResult<Option<Hotkey>> {
+    match registration(app, key).await? {
+        Registration::OwnKey => return Ok(Some(key)),
+        Registration::ReplacedKey => return Ok(None),
+        Registration::Unregistered => {}
+    }
+    let signers = app.record::<Signers>(records::ONLY).await?.unwrap_or_default();
+    let Some(identity) = signers.identity_of(key) else { return Ok(None) };
+    Ok((registration(app, identity).await? == Registration::ReplacedKey).then_some(identity))
+}
+
+async fn registration(app: &App, hotkey: Hotkey) -> PortResult<Registration> {
     let view = app.ports.ledger.read(app.now(), LoadSpec::keys([Key::Session(hotkey)])).await?;
-    Ok(view.session(&hotkey).is_some())
+    Ok(Registration::of(&view, hotkey))
 }

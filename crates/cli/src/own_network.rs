@@ -7,21 +7,22 @@ mod restarts;
 
 use std::sync::Arc;
 
+use anyhow::Context as _;
 use clap::Args;
 use sn17_client::login;
 use sn17_console::price::Price;
 use sn17_generator::{Generator, GeneratorArgs};
 use sn17_miner::link::Link;
+use sn17_miner::stack::handover::Handover;
 use sn17_miner::{events, work};
 use sn17_serve::data::DataFolder;
 use sn17_serve::{ServeArgs, Server};
 use sn17_wire::members::read_name;
-use sn17_wire::sr25519::Keypair;
 use sn17_wire::ss58;
 use sn17_wire::synapse::Axon;
 use tracing::Instrument as _;
 
-use identities::Wanted;
+use identities::{OwnMiner, Wanted};
 
 #[derive(Args, Debug)]
 pub(crate) struct NetworkArgs {
@@ -99,8 +100,8 @@ async fn start_miners(
     for (name, Price(price)) in names.iter().zip(prices) {
         server.app.set_price(name, *price).await?;
     }
-    for ((keypair, generator), name) in own.started.into_iter().zip(generators).zip(&names) {
-        start_miner(server, name, keypair, generator)?;
+    for ((miner, generator), name) in own.started.into_iter().zip(generators).zip(&names) {
+        start_miner(server, name, miner, generator).await?;
     }
 
     let mut lines = String::new();
@@ -121,15 +122,25 @@ async fn start_miners(
 }
 
 /// It mines until the runtime ends.
-fn start_miner(server: &Server, name: &str, keypair: Keypair, generator: Generator) -> anyhow::Result<()> {
+async fn start_miner(
+    server: &Server,
+    name: &str,
+    miner: OwnMiner,
+    generator: Generator,
+) -> anyhow::Result<()> {
     let address = server.local_address();
     let ip = if address.is_ipv6() { format!("[{}]", address.ip()) } else { address.ip().to_string() };
     let axon = Axon { ip, port: address.port(), hotkey: server.app.validator() };
-    let keypair = Arc::new(keypair);
+    let (identity, keypair) = (miner.identity, Arc::new(miner.keypair));
     let generator = Arc::new(generator);
-    let new_link = move || Link::new(axon.clone(), Arc::clone(&keypair));
+    let new_link =
+        move || Link::new(axon.clone(), Arc::clone(&keypair)).map(|link| link.with_identity(identity));
     // What keeps a miner from ever starting is an error of `serve`.
-    new_link()?;
+    let link = new_link()?;
+    if let Some(handover) = Handover::new(&server.app, name, &link, &generator) {
+        handover.import().await.with_context(|| format!("cannot take over the open paid jobs of {name}"))?;
+        tokio::spawn(handover.keep_exporting());
+    }
 
     let mine = move || {
         let link = new_link();

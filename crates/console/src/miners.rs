@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use hex::FromHex;
-use sn17_app::{MinerCost, MinerList, PublicUrl, RankedMiner, Ranking};
+use sn17_app::{MinerCost, MinerList, PaidJobs, PublicUrl, RankedMiner, Ranking};
 use sn17_client::ratings::{Rated, Ratings, with_margin};
 use sn17_core::Hotkey;
 use sn17_core::spending::MicroUsd;
@@ -42,6 +42,10 @@ pub struct InviteArgs {
     /// The miner's name on the leaderboard.
     #[arg(value_parser = read_name)]
     name: String,
+    /// Invite an existing miner again, for a new machine or after its hotkey was lost. The miner keeps its ratings, price
+    /// and queued tasks. Its old key stops working when the link is used.
+    #[arg(long)]
+    again: bool,
     /// The number of hours until an unused invitation expires.
     #[arg(long, value_name = "N", default_value_t = 48, value_parser = clap::value_parser!(u64).range(1..=720))]
     hours: u64,
@@ -85,6 +89,10 @@ enum Action {
         /// The SS58 address of the miner's hotkey.
         #[arg(value_parser = ss58::decode)]
         hotkey: Hotkey,
+        /// Replace the key of an existing miner. The miner keeps its ratings, price and queued tasks. Its old key stops
+        /// working at once.
+        #[arg(long)]
+        again: bool,
         #[command(flatten)]
         network: NetworkArgs,
     },
@@ -119,9 +127,10 @@ fn read_address(text: &str) -> Result<String, &'static str> {
         .ok_or("give a name or an IP address with its port, such as studio.example:4443")
 }
 
-async fn invite(InviteArgs { name, hours, address, network }: InviteArgs) -> anyhow::Result<()> {
+async fn invite(InviteArgs { name, again, hours, address, network }: InviteArgs) -> anyhow::Result<()> {
     let named = address.or_else(|| network.target.url.as_deref().map(network_url));
     let invitation = match network.open()? {
+        Admin::Server(server) if again => server.invite_again(&name, hours * 3600).await?,
         Admin::Server(server) => server.invite(&name, hours * 3600).await?,
         Admin::Store(_) => anyhow::bail!("a link needs the network's address: start `sn17 serve` first"),
     };
@@ -139,7 +148,40 @@ async fn invite(InviteArgs { name, hours, address, network }: InviteArgs) -> any
         invitation.certificate_sha256.map(FromHex::from_hex).transpose().map_err(anyhow::Error::msg)?;
     println!("sn17 miner --join {link}");
     eprintln!("Send this to {}, who adds --generator. It admits one miner, within {hours} hours.", link.name);
+    if again {
+        eprintln!(
+            "The miner keeps its ratings, price and queued tasks. Its old key works until the link is used."
+        );
+    }
+    warn_of_paid_jobs(&link.name, invitation.paid_jobs);
     Ok(())
+}
+
+async fn replace_key(name: &str, hotkey: Hotkey, network: NetworkArgs) -> anyhow::Result<()> {
+    let address = ss58::encode(&hotkey);
+    let paid_jobs = match network.open()? {
+        Admin::Server(server) => server.replace_miner_key(name, &address).await?,
+        Admin::Store(app) => app.replace_member_key(name, hotkey).await?,
+    };
+    println!("only {address} signs for {name} from now on");
+    warn_of_paid_jobs(name, paid_jobs);
+    Ok(())
+}
+
+fn warn_of_paid_jobs(name: &str, paid_jobs: Option<PaidJobs>) {
+    let Some(PaidJobs { tasks, in_stack }) = paid_jobs else { return };
+    let tasks: Vec<String> = tasks.iter().map(ToString::to_string).collect();
+    eprintln!("{name} has open paid jobs for these tasks: {}.", tasks.join(", "));
+    if in_stack {
+        eprintln!(
+            "Only the stack's function can finish them. Let the tasks end before the new miner starts, or they are paid for again."
+        );
+    } else {
+        eprintln!(
+            "The paid-jobs folder must move with the miner, or these tasks are paid for again: stop the old miner, and copy its \
+             --paid-jobs folder (by default ~/.local/state/sn17/paid-jobs) before the new miner starts."
+        );
+    }
 }
 
 fn own_url(listen: SocketAddr) -> Option<String> {
@@ -175,7 +217,8 @@ pub fn run(args: MinersArgs) -> anyhow::Result<()> {
                 }
                 println!("{}", list_lines(&list).join("\n"));
             }
-            Action::Add { name, hotkey, network } => {
+            Action::Add { name, hotkey, again: true, network } => replace_key(&name, hotkey, network).await?,
+            Action::Add { name, hotkey, again: false, network } => {
                 match network.open()? {
                     Admin::Server(server) => server.add_miner(&name, &ss58::encode(&hotkey)).await?,
                     Admin::Store(app) => app.add_member(&name, hotkey).await?,

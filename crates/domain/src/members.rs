@@ -1,15 +1,16 @@
-//! Invites, admits, renames and removes miners. A miner's name and its registration change in one commit.
+//! Invites, admits, renames and removes miners, and replaces their keys. A miner's name, key and registration change in one commit.
 
 use std::collections::BTreeMap;
 
-use sn17_core::ledger::View;
+use sn17_core::ledger::{Step, View};
 use sn17_core::state::Key;
-use sn17_core::{Hotkey, members, miner};
+use sn17_core::{Hotkey, TaskId, members, miner};
 use sn17_wire::metagraph::NEURONS_MAX;
+use sn17_wire::ss58;
 
 use crate::event::Event;
-use crate::miner::member::Member;
-use crate::stored::keys;
+use crate::miner::member::{JoinedMember, Member, NewLink};
+use crate::stored::{keys, sessions};
 use crate::transaction::{Decision, Transaction};
 
 #[derive(Debug, thiserror::Error)]
@@ -21,7 +22,7 @@ pub enum MemberRejection {
     #[error("this network has {NEURONS_MAX} miners, and takes no more: `sn17 miners remove NAME` makes room")]
     Full,
     #[error(
-        "a miner is called {0} already: choose another name, or remove that one with `sn17 miners remove`"
+        "a miner is called {0} already: choose another name, or add `--again` to give that miner a new key, with its ratings and price"
     )]
     NameTaken(String),
     #[error("this hotkey is the miner {0} already: use another one")]
@@ -63,14 +64,46 @@ pub fn invite(tx: &mut Transaction<'_>, name: &str, proof: [u8; 32], valid_secs:
     tx.put(&keys::member(name), &Member::Invited { proof, until: tx.now.plus_secs(valid_secs) }).map(Ok)
 }
 
+/// Stores an invitation that replaces a member's key when it is used. Until then, the current key keeps working.
+pub fn invite_again(
+    tx: &mut Transaction<'_>,
+    name: &str,
+    proof: [u8; 32],
+    valid_secs: u64,
+) -> MemberDecision {
+    match tx.get(&keys::member(name))? {
+        Some(Member::Joined(member)) => {
+            if let Err(rejection) = check_capacity(tx.load_keys([Key::Roster])?, Some(member.hotkey)) {
+                return Ok(Err(rejection));
+            }
+            let new_link = Some(NewLink { proof, until: tx.now.plus_secs(valid_secs) });
+            tx.put(&keys::member(name), &Member::Joined(JoinedMember { new_link, ..member })).map(Ok)
+        }
+        Some(Member::Invited { .. }) => invite(tx, name, proof, valid_secs),
+        Some(Member::Leaving { .. }) | None => Ok(Err(MemberRejection::Unknown(name.to_owned()))),
+    }
+}
+
 /// Admits a guest. The first hotkey that presents an invitation keeps the invitation, and may present it again (AU-3).
 pub fn join(tx: &mut Transaction<'_>, applicant: &Applicant, presented: [u8; 32]) -> MemberDecision {
     let Applicant { ref name, hotkey, .. } = *applicant;
-    let joined = Member::Joined { hotkey, proof: Some(presented) };
+    let now = tx.now;
     match tx.get(&keys::member(name))? {
-        Some(Member::Invited { proof, .. }) if proof == presented => admit(tx, applicant, joined),
-        Some(member) if member == joined => admit(tx, applicant, joined),
-        Some(Member::Joined { proof, .. }) if proof == Some(presented) => Ok(Err(MemberRejection::Used)),
+        Some(Member::Invited { proof, .. }) if proof == presented => {
+            admit(tx, applicant, JoinedMember::new(hotkey, Some(presented)))
+        }
+        Some(Member::Joined(member)) if member.proof == Some(presented) => {
+            if member.signing_key() == Some(hotkey) {
+                admit(tx, applicant, member)
+            } else {
+                Ok(Err(MemberRejection::Used))
+            }
+        }
+        Some(Member::Joined(member))
+            if member.new_link.is_some_and(|link| link.proof == presented && now < link.until) =>
+        {
+            hand_over(tx, applicant, member, Some(presented))
+        }
         Some(_) | None => Ok(Err(MemberRejection::NotInvited)),
     }
 }
@@ -79,25 +112,54 @@ pub fn join(tx: &mut Transaction<'_>, applicant: &Applicant, presented: [u8; 32]
 pub fn add(tx: &mut Transaction<'_>, applicant: &Applicant) -> MemberDecision {
     let Applicant { ref name, hotkey, .. } = *applicant;
     match tx.get(&keys::member(name))? {
-        None | Some(Member::Invited { .. }) => admit(tx, applicant, Member::Joined { hotkey, proof: None }),
-        Some(member @ Member::Joined { .. }) if member.hotkey() == Some(hotkey) => {
-            admit(tx, applicant, member)
-        }
+        None | Some(Member::Invited { .. }) => admit(tx, applicant, JoinedMember::new(hotkey, None)),
+        Some(Member::Joined(member)) if member.signing_key() == Some(hotkey) => admit(tx, applicant, member),
         Some(_) => Ok(Err(MemberRejection::NameTaken(name.to_owned()))),
     }
 }
 
+/// Makes the applicant's hotkey the only key that signs for an existing member.
+pub fn replace_key(tx: &mut Transaction<'_>, applicant: &Applicant) -> MemberDecision {
+    let Some(Member::Joined(member)) = tx.get(&keys::member(&applicant.name))? else {
+        return Ok(Err(MemberRejection::Unknown(applicant.name.clone())));
+    };
+    hand_over(tx, applicant, member, None)
+}
+
+/// Revokes a member's key and returns the member's identity. An unknown name becomes a member with the identity `fresh`.
+pub fn adopt_keyless(
+    tx: &mut Transaction<'_>,
+    name: &str,
+    fresh: Hotkey,
+) -> Decision<Result<Hotkey, MemberRejection>> {
+    let member = match tx.get(&keys::member(name))? {
+        Some(Member::Joined(member)) if member.signing_key().is_none() => return Ok(Ok(member.hotkey)),
+        Some(Member::Joined(member)) => member.signed_by(None, None),
+        Some(Member::Leaving { .. }) => return Ok(Err(MemberRejection::NameTaken(name.to_owned()))),
+        Some(Member::Invited { .. }) | None => JoinedMember::keyless(fresh),
+    };
+    let identity = member.hotkey;
+    Ok(store_signer(tx, name, member)?.map(|()| identity))
+}
+
+/// The tasks for which a member may have an open paid job: the task that it holds, and those that it has parked.
+pub fn paid_tasks(tx: &Transaction<'_>, identity: Hotkey) -> Decision<Vec<TaskId>> {
+    let Some(status) = tx.get(&keys::miner_status(identity))? else { return Ok(Vec::new()) };
+    let session = tx.load_keys([Key::Session(identity)])?.session(&identity);
+    let held = session.and_then(|(_, session)| session.assignment.as_ref()).map(|held| held.task);
+    Ok(held.filter(|_| status.calls.is_some()).into_iter().chain(status.parked).collect())
+}
+
 /// Renames a miner, replacing an unused invitation for the new name.
 pub fn rename(tx: &mut Transaction<'_>, old_name: &str, new_name: &str) -> MemberDecision {
-    let Some(member @ Member::Joined { hotkey, .. }) = tx.get(&keys::member(old_name))? else {
+    let Some(Member::Joined(member)) = tx.get(&keys::member(old_name))? else {
         return Ok(Err(MemberRejection::Unknown(old_name.to_owned())));
     };
     if is_name_taken(tx, new_name)? {
         return Ok(Err(MemberRejection::NameTaken(new_name.to_owned())));
     }
     tx.delete(&keys::member(old_name))?;
-    tx.put(&keys::member(new_name), &member)?;
-    register(tx, hotkey).map(Ok)
+    register(tx, new_name, member).map(Ok)
 }
 
 /// Removes a miner with its rating, or revokes an invitation. An unknown name changes nothing.
@@ -122,23 +184,31 @@ pub fn names_by_hotkey(members: BTreeMap<String, Member>) -> BTreeMap<Hotkey, St
     members.into_iter().filter_map(|(name, member)| Some((member.hotkey()?, name))).collect()
 }
 
+/// The name of the member that has this hotkey as its identity or as its signing key.
+pub fn name_of_key(members: BTreeMap<String, Member>, key: Hotkey) -> Option<String> {
+    for (name, member) in members {
+        if member.hotkey() == Some(key) || member.joined().and_then(JoinedMember::signing_key) == Some(key) {
+            return Some(name);
+        }
+    }
+    None
+}
+
 fn is_name_taken(tx: &Transaction<'_>, name: &str) -> Decision<bool> {
     Ok(tx.get(&keys::member(name))?.is_some_and(|member| member.hotkey().is_some()))
 }
 
-fn admit(tx: &mut Transaction<'_>, applicant: &Applicant, member: Member) -> MemberDecision {
-    let Applicant { ref name, hotkey, .. } = *applicant;
+fn admit(tx: &mut Transaction<'_>, applicant: &Applicant, member: JoinedMember) -> MemberDecision {
+    let name = &applicant.name;
     let view = tx.load_keys([Key::Roster])?;
-    if let Err(rejection) = check_capacity(view, Some(hotkey)) {
+    if let Err(rejection) = check_capacity(view, Some(member.hotkey)) {
         return Ok(Err(rejection));
     }
-    let is_new = tx.get(&keys::member(name))? != Some(member);
-    let is_registered =
-        view.roster().is_some_and(|(_, roster)| roster.neurons.iter().any(|neuron| neuron.hotkey == hotkey));
+    let is_new = tx.get(&keys::member(name))?.as_ref().and_then(Member::joined) != Some(&member);
     // A concurrent request may have named the hotkey, and then has also registered the hotkey. Always listing the names here
     // would restart every other admission after each change of the roster.
-    let known_name = if is_new && is_registered {
-        names_by_hotkey(tx.list()?).remove(&hotkey)
+    let known_name = if is_new && is_in_roster(view, member.hotkey) {
+        name_of_key(tx.list()?, member.hotkey)
     } else {
         applicant.known_name.clone()
     };
@@ -146,14 +216,52 @@ fn admit(tx: &mut Transaction<'_>, applicant: &Applicant, member: Member) -> Mem
         return Ok(Err(MemberRejection::HotkeyTaken(other)));
     }
     // An unchanged record is written too, so that the commit conflicts with a concurrent removal.
-    tx.put(&keys::member(name), &member)?;
-    register(tx, hotkey).map(Ok)
+    register(tx, name, member).map(Ok)
 }
 
-fn register(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {
+/// Makes the applicant's hotkey the member's signing key, unless that hotkey belongs to another miner.
+fn hand_over(
+    tx: &mut Transaction<'_>,
+    applicant: &Applicant,
+    member: JoinedMember,
+    proof: Option<[u8; 32]>,
+) -> MemberDecision {
+    let Applicant { ref name, hotkey: key, .. } = *applicant;
+    let view = tx.load_keys([Key::Roster])?;
+    // Listed after the roster, which every change of a key writes, so that a concurrent change restarts this decision.
+    let other_member = name_of_key(tx.list()?, key).filter(|other| other != name);
+    let other_neuron = (key != member.hotkey && is_in_roster(view, key)).then(|| ss58::encode(&key));
+    if let Some(other) = other_member.or(other_neuron) {
+        return Ok(Err(MemberRejection::HotkeyTaken(other)));
+    }
+    store_signer(tx, name, member.signed_by(Some(key), proof))
+}
+
+fn store_signer(tx: &mut Transaction<'_>, name: &str, member: JoinedMember) -> MemberDecision {
+    let view = tx.load_keys([Key::Roster])?;
+    if let Err(rejection) = check_capacity(view, Some(member.hotkey)) {
+        return Ok(Err(rejection));
+    }
+    let signers = tx.get(&keys::signers())?.unwrap_or_default().with(&member, view);
+    tx.put_if_changed(&keys::signers(), &signers)?;
+    register(tx, name, member).map(Ok)
+}
+
+/// Stores a member under a name, and registers its identity.
+fn register(tx: &mut Transaction<'_>, name: &str, member: JoinedMember) -> Decision<()> {
+    let (hotkey, is_key_replaced) = (member.hotkey, !member.signer.is_identity());
+    tx.put(&keys::member(name), &Member::Joined(member))?;
     let view = tx.load_keys([Key::Roster])?;
     let revision = view.get(&Key::Roster).map(|roster| roster.rev);
-    tx.apply(members::admit(view, hotkey, revision, tx.policy)).map(drop)
+    let mut step = members::admit(view, hotkey, revision, tx.policy);
+    if let Step::Commit { writes, .. } = &mut step {
+        sessions::set_key_replaced(writes, view, hotkey, is_key_replaced);
+    }
+    tx.apply(step).map(drop)
+}
+
+fn is_in_roster(view: &View, hotkey: Hotkey) -> bool {
+    view.roster().is_some_and(|(_, roster)| roster.neurons.iter().any(|neuron| neuron.hotkey == hotkey))
 }
 
 fn delete_records(tx: &mut Transaction<'_>, hotkey: Hotkey) -> Decision<()> {

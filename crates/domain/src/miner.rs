@@ -3,6 +3,8 @@
 pub mod failures;
 pub mod member;
 pub mod pause;
+pub mod signers;
+pub mod staged_splat;
 pub mod status;
 
 use sn17_core::on_demand::Performance;
@@ -10,6 +12,9 @@ use sn17_core::state::Session;
 use sn17_core::{Hotkey, TaskId};
 
 use crate::miner::status::MinerStatus;
+
+/// In the response to a submission: the sender's identity, if another key has signed for it.
+pub const IDENTITY_HEADER: &str = "x-sn17-identity";
 
 /// A registered miner of an on-demand network, as of its current pull.
 ///

@@ -10,6 +10,7 @@
 //! A last progress in the very millisecond of the timeout is stored one millisecond earlier. Everything else round-trips.
 
 pub mod keys;
+pub mod sessions;
 #[cfg(test)]
 mod tests;
 

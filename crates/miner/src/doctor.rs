@@ -298,9 +298,10 @@ async fn registration(link: &Link) -> (anyhow::Result<String>, anyhow::Result<St
         {
             (accepted(), Ok("registered, no task is assigned".to_owned()))
         }
-        Err(LinkError::Answer(AnswerError::Refused { status: 403, .. })) if link.is_invited => {
-            (accepted(), Err(Unregistered("the operator has removed this miner".to_owned()).into()))
-        }
+        Err(LinkError::Answer(AnswerError::Refused { status: 403, .. })) if link.is_invited => (
+            accepted(),
+            Err(Unregistered("the operator has removed this miner or replaced its key".to_owned()).into()),
+        ),
         Err(LinkError::Answer(AnswerError::Refused { status: 403, message })) => {
             let hotkey = address(&link.keypair);
             let advice = format!(
@@ -339,10 +340,14 @@ async fn large_result(link: &Link, bytes: usize) -> anyhow::Result<String> {
     if let Ok(Some(published)) = link.rules().await {
         rules.note_published(&published.rules);
     }
-    let sent = bytes.min(rules.submissions.splat_bytes_max.try_into()?);
+    let inline_max = link.inline_bytes_max();
+    let sent = bytes.min(inline_max.unwrap_or(rules.submissions.splat_bytes_max).try_into()?);
     let size = format!("{:.1} MB", sent as f64 / 1e6);
-    let note =
-        if sent < bytes { "; the validator takes no more, so the miner thins larger ones" } else { "" };
+    let note = match inline_max {
+        _ if sent == bytes => "",
+        Some(_) => "; the miner uploads larger ones to the validator's bucket",
+        None => "; the validator takes no more, so the miner thins larger ones",
+    };
     let error = match link.submit(NO_TASK, "", &vec![0; sent]).await {
         Ok(_) | Err(LinkError::Answer(AnswerError::Refused { status: 403, .. })) => {
             return Ok(format!("one of {size} arrives{note}"));

@@ -11,6 +11,7 @@ pub mod events;
 mod facing;
 mod guest;
 pub mod link;
+mod moment;
 mod network;
 mod notify;
 mod on_demand;
@@ -22,8 +23,10 @@ mod requests;
 mod rules;
 mod sample;
 mod setbacks;
+pub mod stack;
 mod thinning;
 mod troubles;
+mod validator_option;
 pub mod wallet;
 mod wanted;
 pub mod work;
@@ -47,8 +50,8 @@ use sn17_models::open::Edition;
 use sn17_program::terminal::{print, print_json};
 use sn17_program::{runtime, stop_signal};
 use sn17_wire::members::JoinLink;
+use sn17_wire::sr25519;
 use sn17_wire::synapse::Axon;
-use sn17_wire::{sr25519, ss58};
 use tokio::sync::{Notify, Semaphore, mpsc};
 
 use attempts::Attempts;
@@ -57,6 +60,7 @@ use crew::Crew;
 use link::Link;
 use network::{NetworkArgs, Subnet, Validator};
 use notify::Notifier;
+use validator_option::NamedValidator;
 use wallet::WalletArgs;
 
 /// How long a miner that has done its submissions still tries to send its alerts.
@@ -108,7 +112,7 @@ pub(crate) struct Identity {
     hotkey: Option<PathBuf>,
     #[command(flatten)]
     wallet: WalletArgs,
-    /// A validator to pull tasks from. May be repeated.
+    /// A validator to pull tasks from. A URL, as in `HOTKEY@https://HOST`, may replace HOST:PORT. May be repeated.
     #[arg(long = "validator", value_name = "HOTKEY@HOST:PORT")]
     validators: Vec<String>,
     /// Join a network with an invitation link. The operator creates the link with `sn17 miners invite`. A hotkey is
@@ -130,6 +134,8 @@ struct Opened {
     keypair: Arc<sr25519::Keypair>,
     /// Those that the user has named.
     validators: Vec<Axon>,
+    /// The URLs of those that were named by a URL.
+    urls: Vec<(Axon, String)>,
     /// Where the others are found.
     subnet: Option<Subnet>,
     /// With it there is no other validator.
@@ -139,9 +145,10 @@ struct Opened {
 impl Opened {
     fn link(&self, axon: Axon) -> anyhow::Result<Link> {
         let keypair = Arc::clone(&self.keypair);
-        match &self.invitation {
-            Some(invitation) => Link::invited(invitation, keypair),
-            None => Link::new(axon, keypair),
+        match (&self.invitation, self.urls.iter().find(|(named, _)| *named == axon)) {
+            (Some(invitation), _) => Link::invited(invitation, keypair),
+            (None, Some((_, url))) => Link::at_url(url.clone(), axon, keypair),
+            (None, None) => Link::new(axon, keypair),
         }
     }
 
@@ -172,11 +179,15 @@ impl Identity {
         }
         let file = self.wallet.file(self.hotkey.as_deref())?;
         // Before the password of the hotkey is asked for.
-        let validators =
-            self.validators.iter().map(|text| parse_axon(text)).collect::<anyhow::Result<Vec<_>>>()?;
+        let (mut validators, mut urls) = (Vec::new(), Vec::new());
+        for text in &self.validators {
+            let NamedValidator { axon, url } = NamedValidator::parse(text)?;
+            urls.extend(url.map(|url| (axon.clone(), url)));
+            validators.push(axon);
+        }
         let keypair = Arc::new(sn17_wallet::hotkey(&file)?);
         let subnet = self.network.subnet(keypair.hotkey(), &file)?;
-        Ok(Opened { keypair, validators, subnet, invitation: None })
+        Ok(Opened { keypair, validators, urls, subnet, invitation: None })
     }
 
     fn open_invitation(&self, link: &str) -> anyhow::Result<Opened> {
@@ -193,7 +204,7 @@ impl Identity {
         };
         let keypair = Arc::new(sn17_wallet::hotkey(&file)?);
         let validators = vec![Link::invited(&invitation, Arc::clone(&keypair))?.axon];
-        Ok(Opened { keypair, validators, subnet: None, invitation: Some(invitation) })
+        Ok(Opened { keypair, validators, urls: Vec::new(), subnet: None, invitation: Some(invitation) })
     }
 
     /// What a miner cannot do without and was not given.
@@ -442,7 +453,7 @@ async fn mine_for_all(
             }
             Some(ended) = crew.ended() => ended?,
             () = unregistered.notified(), if opened.invitation.is_some() => {
-                anyhow::bail!("the operator has removed this miner: ask for a new invitation");
+                anyhow::bail!("the operator has removed this miner or replaced its key: ask for a new invitation");
             }
             else => break,
         }
@@ -455,16 +466,6 @@ fn together(named: &[Axon], found: Vec<Validator>) -> Vec<Axon> {
     let found = found.into_iter().map(|validator| validator.axon);
     let others = found.filter(|axon| !named.iter().any(|named| named.hotkey == axon.hotkey));
     named.iter().cloned().chain(others).collect()
-}
-
-fn parse_axon(text: &str) -> anyhow::Result<Axon> {
-    let parts = text.split_once('@').and_then(|(hotkey, rest)| Some((hotkey, rest.rsplit_once(':')?)));
-    let (hotkey, (host, port)) = parts.with_context(|| format!("{text} is not HOTKEY@HOST:PORT"))?;
-    Ok(Axon {
-        ip: host.to_owned(),
-        port: port.parse().with_context(|| format!("{port} is not a port"))?,
-        hotkey: ss58::decode(hotkey).with_context(|| format!("{hotkey} is not an ss58 address"))?,
-    })
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ mod error;
 mod pull;
 mod setup;
 mod signing;
+mod staging;
 mod submit;
 #[cfg(test)]
 mod tests;

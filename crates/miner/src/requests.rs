@@ -23,6 +23,8 @@ pub(crate) const RETRY_MAX: Duration = Duration::from_secs(60);
 /// A proxy may close the connection on a large request before its 413 is read. So many such uploads in a row, to a validator
 /// that answers small requests, count as one.
 const CUT_OFF_MAX: u32 = 4;
+/// After so many failed uploads to the bucket, the splat is thinned to fit a request.
+const STAGING_ATTEMPTS_MAX: u32 = 5;
 
 /// Pulls when it is this validator's turn. The turn lasts until the permit is dropped.
 pub(crate) async fn pull_in_turn<'a>(
@@ -61,15 +63,19 @@ pub(crate) async fn submit(
         if let Some(full) = full {
             full.warn_if_thinned(results, &mut notes.warnings);
         }
-        let error = match send(link, task, results, &notes, report).await {
-            Err(error) if !results.is_empty() && (error.is_too_large() || error.is_cut_off()) => error,
+        let three_quarters = results.len() as u64 * 3 / 4;
+        let (error, splat_bytes_max) = match send(link, task, results, &notes, report).await {
+            Err(error @ LinkError::Staging(_)) => (error, link.inline_bytes_max().unwrap_or(three_quarters)),
+            Err(error) if !results.is_empty() && (error.is_too_large() || error.is_cut_off()) => {
+                (error, three_quarters)
+            }
             answer => return answer.inspect(|verdict| report(Event::Answered(task, verdict))),
         };
         let reason = format!(
             "a result of {} bytes is too large for the validator or its proxy: {error}",
             results.len()
         );
-        let smaller = SubmissionRules { splat_bytes_max: results.len() as u64 * 3 / 4, ..*rules };
+        let smaller = SubmissionRules { splat_bytes_max, ..*rules };
         let thinned = precheck::fitted(results.to_vec(), &smaller).await;
         let is_smaller = thinned.len() < results.len();
         report(Event::Failed(format!(
@@ -90,8 +96,14 @@ async fn send(
     report: &impl Fn(Event<'_>),
 ) -> Result<MinerFeedback, LinkError> {
     let cut_off = AtomicU32::new(0);
+    let failed_uploads = AtomicU32::new(0);
     let once = || async {
         let answer = link.submit_with(&task.id, &task.prompt, results, notes).await;
+        if matches!(answer, Err(LinkError::Staging(_)))
+            && failed_uploads.fetch_add(1, Ordering::Relaxed) + 1 >= STAGING_ATTEMPTS_MAX
+        {
+            return Ok(answer);
+        }
         let is_cut_off = !results.is_empty() && answer.as_ref().is_err_and(LinkError::is_cut_off);
         if !(is_cut_off && link.clock_skew_secs().await.is_ok()) {
             cut_off.store(0, Ordering::Relaxed);
@@ -134,7 +146,7 @@ pub(crate) async fn retry<T, F: Future<Output = Result<T, LinkError>>>(
 /// other refusal (no such task, not registered, a bad signature, too large) would be the same again.
 pub(crate) fn may_pass(error: &LinkError) -> bool {
     match error {
-        LinkError::Unreachable(..) => true,
+        LinkError::Unreachable(..) | LinkError::Staging(_) => true,
         LinkError::Answer(AnswerError::Refused { status, .. }) | LinkError::Foreign { status, .. } => {
             *status == 429 || *status >= 500
         }

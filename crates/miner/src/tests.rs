@@ -19,6 +19,7 @@ async fn a_miner_works_for_the_validators_on_the_chain_and_the_named_ones() {
     let opened = Opened {
         keypair: Arc::new(keypair()),
         validators: vec![axon],
+        urls: Vec::new(),
         invitation: None,
         subnet: Some(subnet(&node, |_| true)),
     };

@@ -3,7 +3,7 @@
 use bytes::Bytes;
 use futures_util::future::join;
 use futures_util::stream;
-use sn17_app::{Admission, App, AssignedTask, PullAnswer, SubmitError, SubmitNotes, SubmitOutcome};
+use sn17_app::{App, AssignedTask, PullAnswer, Sender, SubmitError, SubmitNotes, SubmitOutcome};
 use sn17_wire::dendrite::{DendriteHeaders, NonceWindow, VerifiedDendrite};
 use sn17_wire::sr25519::Keypair;
 use sn17_wire::synapse::{self, Axon, DendriteRequest, Signing, Submission};
@@ -82,9 +82,9 @@ impl Miner<'_> {
         let caller = verified(&process.app, request)?;
         pause(held_ms).await;
         match process.run(process.app.admit(&caller)).await?.ok()? {
-            Admission::Fresh => self.world.observer.lock().admitted(&caller),
-            Admission::Stranger => return None,
-            Admission::Replayed => {
+            Sender::Miner(_) => self.world.observer.lock().admitted(&caller),
+            Sender::Stranger => return None,
+            Sender::Replay => {
                 self.world.count("refused replays");
                 return None;
             }

@@ -8,8 +8,8 @@ use bytes::Bytes;
 use futures_util::stream;
 use sn17_app::ports::{Delivery, Receipt};
 use sn17_app::{
-    AddTask, Admission, AssignedTask, Caller, Disposition, KeyLimits, LoadedPrompt, Previews, PullAnswer,
-    Scored, Scorer, ScoringJob, SubmitOutcome,
+    AddTask, AssignedTask, Caller, Disposition, KeyLimits, LoadedPrompt, Previews, PullAnswer, Scored,
+    Scorer, ScoringJob, Sender, SubmitOutcome,
 };
 use sn17_core::TaskId;
 use sn17_core::index::OpenQueue;
@@ -64,7 +64,7 @@ async fn add(network: &Network, caller: &Caller) -> TaskId {
 /// All that a pull costs, from its verified headers to its answer.
 async fn ask(network: &Network, miner: usize) -> PullAnswer {
     let caller = network.pull(miner);
-    assert_eq!(network.app.admit(&caller).await.expect("it is looked up"), Admission::Fresh);
+    assert_eq!(network.app.admit(&caller).await.expect("it is looked up"), Sender::Miner(caller.hotkey()));
     network.app.pull(caller.hotkey()).await.expect("a pull is answered")
 }
 

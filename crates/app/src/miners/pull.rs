@@ -12,7 +12,7 @@ use crate::files::input_images::{fail_for_lost_image, prompt_text_within};
 use crate::ports::{Nonce, PortErrorKind, PortResult};
 use crate::prompts::collector::turn_page;
 use crate::queue::pull::pull_on_demand;
-use crate::roster::{Admission, is_registered};
+use crate::roster::identity_of;
 use crate::transaction::transact_at;
 
 /// A task as a miner sees it.
@@ -46,13 +46,28 @@ pub enum PullAnswer {
     Task(AssignedTask),
 }
 
+/// Who has sent a verified request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Sender {
+    /// The registered miner with this identity, whose request is seen for the first time.
+    Miner(Hotkey),
+    /// The request's nonce was used before (AU-2).
+    Replay,
+    /// The key signs for no registered miner. Its nonce is not stored, because a replay could gain nothing.
+    Stranger,
+}
+
 impl App {
-    /// Checks that the sender of a verified request is registered, and records the request's nonce as used.
-    pub async fn admit(&self, caller: &VerifiedDendrite) -> PortResult<Admission> {
-        if !is_registered(self, caller.hotkey()).await? {
-            return Ok(Admission::Stranger);
-        }
-        Ok(if claim_nonce(self, caller).await? { Admission::Fresh } else { Admission::Replayed })
+    /// Finds the miner that has sent a verified request, and records the request's nonce as used.
+    pub async fn admit(&self, caller: &VerifiedDendrite) -> PortResult<Sender> {
+        let Some(identity) = identity_of(self, caller.hotkey()).await? else { return Ok(Sender::Stranger) };
+        Ok(if claim_nonce(self, caller).await? { Sender::Miner(identity) } else { Sender::Replay })
+    }
+
+    /// The response to a stranger's pull.
+    pub fn turn_away(&self) -> PullAnswer {
+        let cooldown_until = self.now().plus_secs(self.policy.miners.unregistered_secs).secs();
+        PullAnswer::Wait { cooldown_until, violations: 0, is_withdrawn: false }
     }
 
     /// Answers a miner's pull. The request must have been [admitted](Self::admit).

@@ -2,6 +2,7 @@
 
 pub(crate) mod committing;
 mod intake;
+mod staging;
 mod waiting;
 
 use bytes::Bytes;
@@ -11,6 +12,7 @@ use sn17_core::miner::Figures;
 use sn17_core::state::{Item, Key, Submission, SubmissionState};
 use sn17_core::submit::{self, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::miner::staged_splat::{self, StagedSplat};
 use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
 use sn17_wire::submission::{ScanError, SubmissionFields};
 
@@ -21,8 +23,8 @@ use crate::miners::submissions::committing::SubmitNotes;
 use crate::miners::submissions::waiting::may_wait;
 use crate::ports::{PortError, PortResult};
 use crate::process::pace::{note_hopeless, note_wait, pace_ms};
-use crate::roster::is_registered;
-use intake::Intake;
+use crate::roster::identity_of;
+use intake::{Intake, Received};
 
 /// Why a submission is refused without feedback.
 #[derive(Clone, Debug, thiserror::Error)]
@@ -45,6 +47,10 @@ pub enum SubmitError {
     /// The body did not arrive completely.
     #[error("the body ended early")]
     BodyBroken,
+    #[error("a submission with a staged splat must have empty `results`")]
+    TwoSplats,
+    #[error("this host has no bucket to stage a splat in: send the splat in `results`")]
+    NoBucket,
     /// The body is not a submission.
     #[error(transparent)]
     Malformed(#[from] ScanError),
@@ -81,9 +87,12 @@ pub struct SubmitAnswer {
 pub struct TakenSubmission<'a> {
     app: &'a App,
     caller: VerifiedDendrite,
+    /// The sender's identity.
+    hotkey: Hotkey,
     arrived: UnixMs,
     fields: SubmissionFields,
     reply: SubmitReply,
+    upload_url: Option<String>,
 }
 
 impl App {
@@ -103,18 +112,36 @@ impl App {
         body: impl Stream<Item = Result<Bytes, E>> + Send + Unpin,
         reserve: impl FnOnce() -> Option<Room> + Send,
     ) -> Result<TakenSubmission<'_>, SubmitError> {
-        let hotkey = caller.hotkey();
+        self.submit_staged(caller, notes, None, body, reserve).await
+    }
+
+    /// Like [`Self::submit`], but takes the splat from the bucket if `staged` is set. If the bucket does not have that splat,
+    /// nothing is decided, and the result has an [upload URL](TakenSubmission::upload_url).
+    ///
+    /// # Errors
+    /// See [`SubmitError`].
+    pub async fn submit_staged<Room: Send, E: Send>(
+        &self,
+        caller: VerifiedDendrite,
+        notes: &SubmitNotes,
+        staged: Option<StagedSplat>,
+        body: impl Stream<Item = Result<Bytes, E>> + Send + Unpin,
+        reserve: impl FnOnce() -> Option<Room> + Send,
+    ) -> Result<TakenSubmission<'_>, SubmitError> {
         let arrived = self.now();
-        if !is_registered(self, hotkey).await? {
-            return Err(SubmitError::Unregistered);
-        }
+        let hotkey = identity_of(self, caller.hotkey()).await?.ok_or(SubmitError::Unregistered)?;
         let _slot = self.uploads.enter(hotkey).await.ok_or(SubmitError::TooMany)?;
         if !claim_nonce(self, &caller).await? {
             return Err(SubmitError::Replayed);
         }
         let _room = reserve().ok_or(SubmitError::NoRoom)?;
-        let (fields, reply) = Intake::new(self, &caller, notes).run(body).await?;
-        Ok(TakenSubmission { app: self, caller, arrived, fields, reply })
+        let bytes_max = staged_splat::splat_bytes_max(&self.policy.submissions);
+        if staged.is_some_and(|staged| staged.bytes.get() > bytes_max) {
+            return Err(ScanError::ResultsTooLarge { bytes_max }.into());
+        }
+        let Received { fields, reply, upload_url } =
+            Intake::new(self, &caller, hotkey, notes, staged).run(body).await?;
+        Ok(TakenSubmission { app: self, caller, hotkey, arrived, fields, reply, upload_url })
     }
 
     /// A miner's current figures. None if it is not registered.
@@ -130,6 +157,16 @@ impl App {
 }
 
 impl TakenSubmission<'_> {
+    /// The identity of the miner that the request's key signs for.
+    pub const fn identity(&self) -> Hotkey {
+        self.hotkey
+    }
+
+    /// Where the miner must upload its staged splat before it submits again.
+    pub fn upload_url(&self) -> Option<&str> {
+        self.upload_url.as_deref()
+    }
+
     /// Notes that the generator's own mesh will follow, and returns the ticket for it. That is before the verdict, which may end
     /// the task, so that its client knows to wait. None unless the task is a client's.
     pub async fn ticket_for(&self, source_mesh: Announcement) -> Option<String> {
@@ -138,7 +175,7 @@ impl TakenSubmission<'_> {
             return None;
         }
         let task = self.fields.task_id.parse().ok()?;
-        let announced = announce_source_mesh(self.app, task, self.caller.hotkey(), &source_mesh).await;
+        let announced = announce_source_mesh(self.app, task, self.hotkey, &source_mesh).await;
         match announced {
             Ok(is_expected) => is_expected.then_some(source_mesh.ticket),
             Err(error) => {
@@ -181,7 +218,7 @@ impl TakenSubmission<'_> {
     /// timeout. Does not wait at all if the backlog is too long for a verdict in time, or if too many others wait.
     async fn wait(&self, task: TaskId, mut submission: Submission, mut rev: u64) -> Submission {
         let rules = &self.app.policy.submissions;
-        let key = Key::Submission(task, self.caller.hotkey());
+        let key = Key::Submission(task, self.hotkey);
         #[expect(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
@@ -232,7 +269,7 @@ impl TakenSubmission<'_> {
 
     /// The sender's figures. Retried once, because without them the answer would be a refusal.
     async fn figures(&self) -> PortResult<Option<Figures>> {
-        let hotkey = self.caller.hotkey();
+        let hotkey = self.hotkey;
         match self.app.figures(hotkey).await {
             Err(error) => {
                 tracing::warn!(%error, "figures could not be read, trying again");
@@ -243,7 +280,7 @@ impl TakenSubmission<'_> {
     }
 
     async fn uid(&self) -> PortResult<u16> {
-        let hotkey = self.caller.hotkey();
+        let hotkey = self.hotkey;
         let view = self.app.ports.ledger.read(self.app.now(), LoadSpec::keys([Key::Session(hotkey)])).await?;
         Ok(view.session(&hotkey).map_or(0, |(_, session)| session.uid))
     }

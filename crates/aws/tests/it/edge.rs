@@ -1,5 +1,7 @@
 //! Two hosts at the edge over one table and one bucket, with nothing of the machine but what their platform gives.
 
+mod following;
+
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -16,7 +18,7 @@ use bytes::Bytes;
 use futures_util::{FutureExt as _, StreamExt as _, stream};
 use serde_json::Value;
 use sn17_app::ports::{BlobKey, PortErrorKind, Receipt};
-use sn17_app::{AddTask, Admission, Caller, KeyLimits, LoadedPrompt, PullAnswer, SubmitOutcome, TaskStatus};
+use sn17_app::{AddTask, Caller, KeyLimits, LoadedPrompt, PullAnswer, Sender, SubmitOutcome, TaskStatus};
 use sn17_aws::backlog::{Snapshot, Snapshots};
 use sn17_aws::edge::{Edge, Platform};
 use sn17_core::ledger::{Effect, QueueName};
@@ -37,9 +39,6 @@ use crate::intermediary::{behind, operation};
 
 const API_KEY_SECRET: &str = "what API keys are hashed with, in the tests";
 const ADMIN_KEY: &str = "what the operators of the tests show at the door";
-/// What is left of a bucket's list of unfinished uploads when there is none.
-const NO_UPLOADS: &str =
-    "<ListMultipartUploadsResult><IsTruncated>false</IsTruncated></ListMultipartUploadsResult>";
 
 /// A table, a bucket, and everything that was asked of them.
 struct World {
@@ -78,14 +77,17 @@ impl World {
 
     /// A host that knows nothing of the others.
     fn edge(&self) -> Edge {
+        Edge::new(self.platform(), |name| self.variable(name)).unwrap()
+    }
+
+    fn platform(&self) -> Platform {
         let clock = self.clock.clone();
-        let platform = Platform {
+        Platform {
             http: self.http(),
             time: SharedTimeSource::new(StaticTimeSource::new(self.signed_at)),
             sleep: SharedAsyncSleep::new(TokioSleep::new()),
             host: host(move || clock.now()),
-        };
-        Edge::new(platform, |name| self.variable(name)).unwrap()
+        }
     }
 
     fn variable(&self, name: &str) -> Option<String> {
@@ -116,8 +118,6 @@ impl World {
             });
             if !operation.is_empty() {
                 request.set_uri(format!("{engine}/")).unwrap();
-            } else if request.uri().contains("?uploads") && request.method() == "GET" {
-                return answer(200, NO_UPLOADS);
             }
             let answered = connector.call(request);
             HttpConnectorFuture::new(async move {
@@ -198,11 +198,11 @@ async fn two_edges_serve_one_task_from_its_prompt_to_its_result() {
     // Older than half a second, what the first edge has left about the queues is looked up anew.
     world.clock.advance(1);
     let pull = world.pull(&miner(), 1);
-    assert_eq!(second.app().admit(&pull).await.unwrap(), Admission::Fresh);
+    assert_eq!(second.app().admit(&pull).await.unwrap(), Sender::Miner(pull.hotkey()));
     let pulled = second.app().pull(pull.hotkey()).await.unwrap();
     let PullAnswer::Task(task) = pulled else { panic!("no task but {pulled:?}") };
     assert_eq!((task.id, task.prompt.as_str()), (id, "a robot"));
-    assert_eq!(first.app().admit(&pull).await.unwrap(), Admission::Replayed, "AU-2");
+    assert_eq!(first.app().admit(&pull).await.unwrap(), Sender::Replay, "AU-2");
 
     // Two parts of a multipart upload.
     let splat: Vec<u8> = (0..6_u32 << 20).map(|byte| byte.to_le_bytes()[1] ^ byte.to_le_bytes()[0]).collect();
@@ -268,28 +268,6 @@ fn check_requests(world: &World) {
 }
 
 #[tokio::test]
-async fn an_edge_sweeps_what_needs_no_queue() {
-    let world = World::new().await;
-    let edge = world.edge();
-    let (_, caller) = opened(&edge).await;
-    let id = add_task(&edge, &caller).await;
-    assert_eq!(edge.sweep().await.unwrap().tasks_ended, 0);
-    world.clock.advance(edge.app().policy().tasks.deadline_secs);
-    assert_eq!(edge.sweep().await.unwrap().tasks_ended, 1);
-    let status = edge.app().status(&caller, id).await.unwrap();
-    assert!(matches!(status, TaskStatus::Failure { .. }), "{status:?}");
-    for _ in 0..3 {
-        add_task(&edge, &caller).await;
-    }
-    world.clock.advance(edge.app().policy().tasks.deadline_secs);
-    for ended in [2, 1, 0] {
-        assert_eq!(edge.app().sweep_at_most(2).await.unwrap().tasks_ended, ended);
-    }
-    let lists = world.take("");
-    assert_eq!(lists.len(), 2, "the bucket was asked for unfinished uploads each time");
-}
-
-#[tokio::test]
 async fn an_edge_knows_of_the_queue_what_the_sweeper_left() {
     let world = World::new().await;
     let edge = world.edge();
@@ -349,8 +327,8 @@ async fn every_fault_of_an_edges_variables_is_said_at_once() {
         host: host(|| UnixMs(0)),
     };
     let faults = |lookup: &dyn Fn(&str) -> Option<String>| Edge::new(platform(), lookup).unwrap_err().0;
-    assert_eq!(faults(&|_| None).len(), 8);
-    assert_eq!(faults(&|_| Some("\u{0}".to_owned())).len(), 18, "and ten that need not be there");
+    assert_eq!(faults(&|_| None).len(), 7);
+    assert_eq!(faults(&|_| Some("\u{0}".to_owned())).len(), 18, "and eleven that need not be there");
     let short = |name: &str| match name {
         "SN17_API_KEY_SECRET" | "SN17_ADMIN_KEY" => Some("hunter2".to_owned()),
         name => world.variable(name),

@@ -1,10 +1,10 @@
-//! Finds each generator's miner among those of earlier starts, so that it keeps its hotkey, and with that its rating.
+//! Finds each generator's miner among those of earlier starts, or of a stack, so that it keeps its identity and its rating.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use sn17_app::records::{ONLY, Record};
-use sn17_app::{App, sha256};
+use sn17_app::{App, KeylessMember, sha256};
 use sn17_core::Hotkey;
 use sn17_generator::{PublicName, plain_spelling};
 use sn17_serve::data::DataFolder;
@@ -20,21 +20,32 @@ pub(super) struct Wanted {
 impl Wanted {
     /// A hash, since a generator's address or command may hold a key.
     fn fingerprint(&self) -> [u8; 32] {
-        sha256(plain_spelling(&self.generator).as_bytes())
+        fingerprint(&self.generator)
     }
+}
+
+fn fingerprint(generator: &str) -> [u8; 32] {
+    sha256(plain_spelling(generator).as_bytes())
 }
 
 /// The miners that `serve` runs or has run.
 pub(super) struct OwnMiners {
     /// One for each that is wanted, in that order.
-    pub(super) started: Vec<Keypair>,
+    pub(super) started: Vec<OwnMiner>,
     /// Those that are still registered, and not wanted now.
     pub(super) idle: Vec<Hotkey>,
+}
+
+pub(super) struct OwnMiner {
+    /// Differs from the key's hotkey if the miner was first registered by a stack.
+    pub(super) identity: Hotkey,
+    pub(super) keypair: Keypair,
 }
 
 /// A miner as it was last started.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Note {
+    /// The identity.
     hotkey: Hotkey,
     /// What its key follows from, with the folder's secret.
     seed: [u8; 32],
@@ -61,21 +72,27 @@ enum Sign {
     GivenName,
     /// Release 0.5.0 noted nothing, and derived a hotkey from the name if there was one.
     HotkeyOfName,
+    /// A stack's function ran a generator of this name.
+    NameInStack,
     Generator,
     /// Otherwise it derived it from the generator, as that was written.
     HotkeyOfGenerator,
     /// `--name` repeats a name that was chosen for the operator.
     DefaultName,
+    /// A stack's function ran this generator.
+    GeneratorInStack,
 }
 
 /// The surest first. A name outweighs the generator, which may change under it.
-const SIGNS: [Sign; 6] = [
+const SIGNS: [Sign; 8] = [
     Sign::NameAndGenerator,
     Sign::GivenName,
     Sign::HotkeyOfName,
+    Sign::NameInStack,
     Sign::Generator,
     Sign::HotkeyOfGenerator,
     Sign::DefaultName,
+    Sign::GeneratorInStack,
 ];
 
 /// Chooses the keys of this start's miners, and notes them for the next.
@@ -86,7 +103,14 @@ pub(super) async fn settle(app: &App, folder: &DataFolder, wanted: &[Wanted]) ->
     // A miner that was removed has lost its rating.
     earlier.retain(|note| names.contains_key(&note.hotkey));
 
-    let mut search = Search { folder, names: &names, earlier: &earlier, found: vec![None; wanted.len()] };
+    let keyless = app.keyless_members().await?;
+    let mut search = Search {
+        folder,
+        names: &names,
+        earlier: &earlier,
+        keyless: &keyless,
+        found: vec![None; wanted.len()],
+    };
     search.find_all(wanted)?;
     let started: Vec<Note> = search.found.into_iter().flatten().collect();
     let is_started = |hotkey: &Hotkey| started.iter().any(|note| note.hotkey == *hotkey);
@@ -95,7 +119,8 @@ pub(super) async fn settle(app: &App, folder: &DataFolder, wanted: &[Wanted]) ->
     let mut idle = Vec::new();
     for (hotkey, name) in names.iter().filter(|(hotkey, _)| !is_started(hotkey) && !guests.contains(hotkey)) {
         let is_noted = earlier.iter().any(|note| note.hotkey == *hotkey);
-        if is_noted || is_of_release_0_5(folder, *hotkey, name)? {
+        let is_of_stack = keyless.iter().any(|member| member.identity == *hotkey);
+        if is_noted || is_of_stack || is_of_release_0_5(folder, *hotkey, name)? {
             idle.push(*hotkey);
         }
     }
@@ -105,8 +130,11 @@ pub(super) async fn settle(app: &App, folder: &DataFolder, wanted: &[Wanted]) ->
     if notes.miners != stored {
         app.update_record(ONLY, move |_| Some(notes.clone())).await?;
     }
-    let started = started.iter().map(|note| folder.miner_keypair(&note.seed)).collect::<Result<_, _>>()?;
-    Ok(OwnMiners { started, idle })
+    let mut own = OwnMiners { started: Vec::new(), idle };
+    for note in started {
+        own.started.push(OwnMiner { identity: note.hotkey, keypair: folder.miner_keypair(&note.seed)? });
+    }
+    Ok(own)
 }
 
 struct Search<'a> {
@@ -114,6 +142,7 @@ struct Search<'a> {
     /// Of all registered miners.
     names: &'a BTreeMap<Hotkey, String>,
     earlier: &'a [Note],
+    keyless: &'a [KeylessMember],
     /// For each wanted miner.
     found: Vec<Option<Note>>,
 }
@@ -152,7 +181,21 @@ impl Search<'_> {
             Sign::Generator => noted(&|note| note.generator == generator),
             Sign::HotkeyOfGenerator => self.not_noted(wanted, &spellings(&wanted.generator))?,
             Sign::DefaultName => noted(&|note| is_called_so(self.names.get(&note.hotkey))),
+            Sign::NameInStack => self.of_stack(wanted, |member| is_called_so(Some(&member.name)))?,
+            Sign::GeneratorInStack => self
+                .of_stack(wanted, |member| member.generator.as_deref().map(fingerprint) == Some(generator))?,
         })
+    }
+
+    /// A miner of a stack's function, with a key from this folder.
+    fn of_stack(
+        &self,
+        wanted: &Wanted,
+        fits: impl Fn(&KeylessMember) -> bool,
+    ) -> anyhow::Result<Option<Note>> {
+        let member = self.keyless.iter().find(|member| self.is_free(member.identity) && fits(member));
+        let Some(member) = member else { return Ok(None) };
+        Ok(Some(Note { hotkey: member.identity, ..self.new_miner(wanted)? }))
     }
 
     /// A registered miner without a note, whose hotkey follows from one of these labels.
@@ -178,7 +221,9 @@ impl Search<'_> {
         let mut twin = 0;
         loop {
             let note = self.derived(wanted, twin, label)?;
-            if !self.names.contains_key(&note.hotkey) && self.is_free(note.hotkey) {
+            let is_key_used =
+                self.earlier.iter().chain(self.found.iter().flatten()).any(|other| other.seed == note.seed);
+            if !self.names.contains_key(&note.hotkey) && !is_key_used {
                 return Ok(note);
             }
             twin += 1;

@@ -7,7 +7,7 @@ use sn17_core::Hotkey;
 use sn17_generator::PublicName;
 use sn17_wire::members::NAME_CHARS_MAX;
 
-use super::identities::{OwnMiners, Wanted};
+use super::identities::{OwnMiner, OwnMiners, Wanted};
 
 /// The names of all registered miners.
 type Names = BTreeMap<Hotkey, String>;
@@ -15,8 +15,8 @@ type Names = BTreeMap<Hotkey, String>;
 /// Returns the names, in the order of `all`.
 pub(super) async fn register(app: &App, all: &[Wanted], own: &OwnMiners) -> anyhow::Result<Vec<String>> {
     let mut chosen = Vec::new();
-    for (wanted, keypair) in all.iter().zip(&own.started) {
-        let hotkey = keypair.hotkey();
+    for (wanted, miner) in all.iter().zip(&own.started) {
+        let hotkey = miner.identity;
         if let Some(given) = &wanted.name {
             vacate(app, given, all, own).await?;
         }
@@ -30,20 +30,50 @@ pub(super) async fn register(app: &App, all: &[Wanted], own: &OwnMiners) -> anyh
         if let Some(given) = wanted.name.as_ref().filter(|given| **given != name) {
             tracing::warn!("another miner is called {given}, so this one is {name}: choose another --name");
         }
-        if let Some(present) = present.filter(|present| *present != name) {
-            app.rename_member(&present, &name).await?;
+        if let Some(present) = present.as_ref().filter(|present| **present != name) {
+            app.rename_member(present, &name).await?;
         }
-        app.add_member(&name, hotkey).await?;
+        if present.is_some() {
+            reclaim(app, &name, miner).await?;
+        }
+        app.add_member(&name, miner.keypair.hotkey()).await?;
         chosen.push(name);
     }
     Ok(chosen)
+}
+
+/// Makes this folder's key sign for a miner that a stack's function or another machine has run.
+async fn reclaim(app: &App, name: &str, miner: &OwnMiner) -> anyhow::Result<()> {
+    let key = miner.keypair.hotkey();
+    let current = app.signing_key(name).await?;
+    if current == Some(key) {
+        return Ok(());
+    }
+    let paid_jobs = app.replace_member_key(name, key).await?;
+    if current.is_some() {
+        tracing::warn!("{name} runs here again, so its key on the other machine no longer works");
+    } else {
+        tracing::info!("{name} ran in a stack's function, and now runs here with the same ratings and price");
+    }
+    if let Some(jobs) = paid_jobs {
+        let condition = if jobs.in_stack {
+            "its --generator and --name are the same as in the stack"
+        } else {
+            "its paid-jobs folder has moved here"
+        };
+        tracing::warn!(
+            "{name} has open paid jobs for {} tasks, which are paid for again unless {condition}",
+            jobs.tasks.len()
+        );
+    }
+    Ok(())
 }
 
 /// Takes a name from an own miner that is not to have it now. A guest keeps its name.
 async fn vacate(app: &App, name: &str, all: &[Wanted], own: &OwnMiners) -> anyhow::Result<()> {
     let names = app.miner_names().await?;
     let Some((holder, _)) = names.iter().find(|(_, other)| *other == name) else { return Ok(()) };
-    let started_as = own.started.iter().position(|keypair| keypair.hotkey() == *holder).map(|at| &all[at]);
+    let started_as = own.started.iter().position(|miner| miner.identity == *holder).map(|at| &all[at]);
     let gets_another = started_as.is_some_and(|wanted| wanted.name.as_deref() != Some(name));
     if gets_another || own.idle.contains(holder) {
         app.rename_member(name, &first_free(name, &names)).await?;

@@ -139,6 +139,42 @@ fn the_operator_reaches_the_same_objects_after_a_move() {
 }
 
 #[test]
+fn an_own_miner_moves_to_a_guests_machine_and_back_with_its_identity() {
+    let (operator, guest) = (User::new(), User::new());
+    let options = "--generator builtin:procedural --name files --price 0.40";
+    let before = miners_with(&operator, options);
+
+    // Without a generator, only `--open` logs the operator in.
+    let server = serve_with(&operator, "--simulate --open");
+    operator.is_told("invite files", 1, &["409", "--again"]);
+    let line = String::from_utf8(operator.run("invite files --again").stdout).unwrap();
+    let join = format!("{} --procedural", line.trim().strip_prefix("sn17 ").unwrap());
+    let miner = Running(guest.command(&join).stderr(Stdio::null()).spawn().unwrap());
+    operator.is_told("make 'a chair' --generator files", 0, &["by miner files"]);
+    drop((miner, server));
+
+    let _server = serve_with(&operator, "--simulate --generator builtin:procedural");
+    operator.is_told("make 'a lamp'", 0, &["by miner files"]);
+    operator.is_told("miners list", 0, &["100 % of 2", "$0.80"]);
+    assert_eq!(miners(&operator), before);
+}
+
+#[test]
+fn a_generator_takes_over_the_miner_that_a_stacks_function_ran() {
+    let operator = User::new();
+    start_once(&operator, "");
+    let identity = add_keyless_miner(&operator, "files");
+    assert!(start_once(&operator, "--generator builtin:procedural").contains("  away       files: "));
+    operator.is_told("miners remove procedural", 0, &["removed"]);
+
+    for options in ["--name files", ""] {
+        let _server = serve_with(&operator, &format!("--simulate --generator builtin:procedural {options}"));
+        operator.is_told("make 'a lamp'", 0, &["by miner files"]);
+        assert_eq!(miners(&operator), rows([("files", &identity)]));
+    }
+}
+
+#[test]
 fn the_random_key_of_release_0_5_moves_once_it_was_used_and_is_missed_aloud_before() {
     let operator = User::new();
     start_once(&operator, "");
@@ -289,4 +325,11 @@ fn filed_original(folder: &Path) -> Option<Vec<u8>> {
     let task = fs::read_dir(folder.join("blobs/objects")).ok()?.next()?.ok()?.path();
     let mut files = fs::read_dir(task).ok()?.flatten().map(|file| file.path());
     fs::read(files.find(|file| file.extension().is_some_and(|extension| extension == "glb"))?).ok()
+}
+
+/// Registers a miner as a stack's function does. Returns its identity.
+fn add_keyless_miner(operator: &User, name: &str) -> String {
+    let app = sn17_serve::app_over(&sn17_serve::data::DataFolder::at(&operator.path("data"))).unwrap();
+    let identity = sn17_program::runtime().unwrap().block_on(app.adopt_keyless_member(name)).unwrap();
+    ss58::encode(&identity)
 }

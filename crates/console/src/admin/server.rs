@@ -9,8 +9,8 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use serde::{Deserialize, Serialize};
 use sn17_app::{
     Adopted, AdoptionCursor, Invitation, KeyLimits, KeyMove, LibraryChange, LinkRequest, ListedKey,
-    MinerList, MovedKey, MovedTasks, NewLink, Replacement, RestoreMode, Revoked, TakenDown, TaskMove,
-    TaskOrPage, TeamList,
+    MinerList, MovedKey, MovedTasks, NewLink, PaidJobs, Replacement, RestoreMode, Revoked, TakenDown,
+    TaskMove, TaskOrPage, TeamList,
 };
 use sn17_core::standings::Snapshot;
 use sn17_outbound::address;
@@ -45,6 +45,11 @@ pub struct Roster {
 #[derive(Deserialize)]
 struct Made {
     key: String,
+}
+
+#[derive(Deserialize)]
+struct KeyReplaced {
+    paid_jobs: Option<PaidJobs>,
 }
 
 #[derive(Deserialize)]
@@ -145,6 +150,35 @@ impl AdminClient {
     pub(crate) async fn invite(&self, name: &str, valid_secs: u64) -> anyhow::Result<Invitation> {
         let body = serde_json::json!({ "name": name, "valid_secs": valid_secs });
         self.send(self.client.post(self.url("invitations")).json(&body)).await
+    }
+
+    pub(crate) async fn invite_again(&self, name: &str, valid_secs: u64) -> anyhow::Result<Invitation> {
+        self.post_again("invitations", serde_json::json!({ "name": name, "valid_secs": valid_secs })).await
+    }
+
+    pub(crate) async fn replace_miner_key(
+        &self,
+        name: &str,
+        hotkey: &str,
+    ) -> anyhow::Result<Option<PaidJobs>> {
+        let body = serde_json::json!({ "name": name, "hotkey": hotkey });
+        Ok(self.post_again::<KeyReplaced>("miners", body).await?.paid_jobs)
+    }
+
+    async fn post_again<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        mut body: serde_json::Value,
+    ) -> anyhow::Result<T> {
+        body["again"] = true.into();
+        match self.send(self.client.post(self.url(path)).json(&body)).await {
+            Err(error) if error.to_string().contains("unknown field `again`") => {
+                anyhow::bail!(
+                    "the network runs a release that cannot replace a miner's key: upgrade it first"
+                )
+            }
+            result => result,
+        }
     }
 
     pub(crate) async fn miners(&self) -> anyhow::Result<MinerList> {

@@ -13,6 +13,7 @@ use sn17_wire::ss58;
 
 use crate::access::LoginLink;
 use crate::miner::member::Member;
+use crate::miner::signers::Signers;
 use crate::miner::status::MinerStatus;
 use crate::record::{ONLY, Record, RecordKey};
 use crate::task::mesh_variants::MeshVariants;
@@ -120,6 +121,14 @@ impl Record for Member {
     fn expires(&self) -> Option<UnixMs> {
         if let Self::Invited { until, .. } = self { Some(*until) } else { None }
     }
+}
+
+pub fn signers() -> RecordKey<Signers> {
+    RecordKey::new(ONLY)
+}
+
+impl Record for Signers {
+    const KIND: &'static str = "signers";
 }
 
 pub fn account_bill(account: KeyHash) -> RecordKey<Spending> {

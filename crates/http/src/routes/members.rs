@@ -27,6 +27,9 @@ const VALID_SECS_MAX: u64 = 30 * 24 * 3600;
 struct InviteRequest {
     name: String,
     valid_secs: u64,
+    /// Whether the invitation is for the existing miner of this name.
+    #[serde(default)]
+    again: bool,
 }
 
 #[derive(Deserialize)]
@@ -34,6 +37,9 @@ struct InviteRequest {
 struct AddRequest {
     name: String,
     hotkey: String,
+    /// Whether the hotkey replaces the key of the existing miner of this name.
+    #[serde(default)]
+    again: bool,
 }
 
 #[derive(Deserialize)]
@@ -58,13 +64,18 @@ pub(super) fn guest_routes() -> Vec<Route> {
 
 /// `POST /admin/invitations`: its secret is in this answer and nowhere else.
 async fn invite(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
-    let InviteRequest { name, valid_secs } = server.read_admission(request).await?;
+    let InviteRequest { name, valid_secs, again } = server.read_admission(request).await?;
     if !(1..=VALID_SECS_MAX).contains(&valid_secs) {
         return Err(Refusal::bad_request("malformed_body", "an invitation is valid for a second to 30 days"));
     }
     let url = server.options.public_url.as_ref().map(|url| url.as_str().to_owned());
     let (listen, certificate_sha256) = server.options.listener.get().cloned().unzip();
-    Ok(json(&Invitation { url, listen, certificate_sha256, ..server.app.invite(&name, valid_secs).await? }))
+    let invitation = if again {
+        server.app.invite_again(&name, valid_secs).await?
+    } else {
+        server.app.invite(&name, valid_secs).await?
+    };
+    Ok(json(&Invitation { url, listen, certificate_sha256, ..invitation }))
 }
 
 /// `POST /join`.
@@ -77,9 +88,13 @@ async fn join(State(server): State<Arc<Server>>, request: Request) -> Result<Res
 
 /// `POST /admin/miners`: registers a hotkey under a name.
 async fn add(State(server): State<Arc<Server>>, request: Request) -> Result<Response, Refusal> {
-    let AddRequest { name, hotkey } = server.read_admission(request).await?;
+    let AddRequest { name, hotkey, again } = server.read_admission(request).await?;
     let hotkey = ss58::decode(&hotkey)
         .map_err(|error| Refusal::bad_request("hotkey", format!("not a hotkey's address: {error}")))?;
+    if again {
+        let paid_jobs = server.app.replace_member_key(&name, hotkey).await?;
+        return Ok(json(&serde_json::json!({ "name": name, "paid_jobs": paid_jobs })));
+    }
     server.app.add_member(&name, hotkey).await?;
     Ok(named(&name))
 }

@@ -1,5 +1,7 @@
 //! Invitations, and miners with names.
 
+mod keys;
+
 use axum::body::Body;
 use axum::http::Request;
 use sn17_app::{MemberError, MemberRejection};

@@ -22,7 +22,10 @@ async fn the_limits_are_those_that_the_host_takes() {
     for (bytes_max, expected) in [(6_225_920, (6_225_920, 4_657_152)), (100 << 20, (48 << 20, 32 << 20))] {
         let options = HttpOptions { body_limit: Some(PlatformLimit { bytes_max, edge: None }), ..options() };
         let world = world_with(Policy::default(), options).await;
-        let rules: RulesReply = serde_json::from_slice(&world.get("/v1/rules").await.body).unwrap();
+        let response = world.get("/v1/rules").await;
+        let staged_bytes_max = if expected.1 < 32 << 20 { "33554432" } else { "" };
+        assert_eq!(response.header("x-sn17-staged-bytes-max"), staged_bytes_max);
+        let rules: RulesReply = serde_json::from_slice(&response.body).unwrap();
         assert_eq!((rules.submissions.body_bytes_max, rules.submissions.splat_bytes_max), expected);
     }
 }

@@ -1,11 +1,12 @@
 //! The HTTP client for one validator, and the state that its requests share.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use reqwest::header::HeaderMap;
 use reqwest::{Client, Response};
+use sn17_core::Hotkey;
 use sn17_program::asked_pause::AskedPause;
 use sn17_program::host;
 use sn17_program::proxy::{self, Proxy};
@@ -32,6 +33,10 @@ const ON_DEMAND_BACKOFF_MAX: Duration = Duration::from_secs(4);
 pub struct Link {
     pub(crate) axon: Axon,
     pub(crate) keypair: Arc<Keypair>,
+    /// Set if the key signs for a miner that was registered with another hotkey.
+    pub(super) identity: OnceLock<Hotkey>,
+    /// A larger splat is staged in the validator's bucket. `u64::MAX` if the validator does not offer that.
+    pub(super) inline_bytes_max: AtomicU64,
     /// The validator's URL, without a path.
     pub(crate) base: String,
     pub(crate) is_invited: bool,
@@ -53,6 +58,23 @@ pub(super) type BufferedResponse = (u16, HeaderMap, Vec<u8>);
 impl Link {
     pub fn new(axon: Axon, keypair: Arc<Keypair>) -> anyhow::Result<Self> {
         Self::at(format!("http://{}:{}", axon.ip, axon.port), None, axon, keypair)
+    }
+
+    /// Creates a connection to a validator that is given by its URL.
+    pub(crate) fn at_url(url: String, axon: Axon, keypair: Arc<Keypair>) -> anyhow::Result<Self> {
+        Self::at(url, None, axon, keypair)
+    }
+
+    /// Sets the identity that the key signs for.
+    #[must_use]
+    pub fn with_identity(self, identity: Hotkey) -> Self {
+        Self { identity: identity.into(), ..self }
+    }
+
+    /// The hotkey under which the validator knows this miner. It stays the same when the miner gets a new key. The validator
+    /// reports the identity in its response to a submission, such as the one that checks the registration.
+    pub(crate) fn identity(&self) -> Hotkey {
+        self.identity.get().copied().unwrap_or_else(|| self.keypair.hotkey())
     }
 
     /// Creates a connection from an invitation, and trusts the certificate that the invitation pins.
@@ -80,6 +102,8 @@ impl Link {
         Ok(Self {
             axon,
             keypair,
+            identity: OnceLock::new(),
+            inline_bytes_max: AtomicU64::new(u64::MAX),
             base,
             is_invited: false,
             offline_after_secs,

@@ -32,6 +32,9 @@ pub enum LinkError {
         /// The miner's outbound proxy, which may have sent the response.
         proxy: Option<Proxy>,
     },
+    /// A splat that is too large for a request did not reach the validator's bucket.
+    #[error("the upload to the validator's bucket failed: {0}")]
+    Staging(String),
     /// The validator rejected the request, or the response cannot be parsed.
     #[error(transparent)]
     Answer(#[from] AnswerError),

@@ -63,8 +63,11 @@ impl Link {
         }
         let version = response.headers().get("x-sn17-models-version");
         let edition = version.and_then(|version| Edition::named(version.to_str().ok()?));
-        let (status, _, body) = self.read_response(&mut response).await?;
-        let rules = serde_json::from_slice(&body).ok().filter(|_| status == 200);
+        let (status, headers, body) = self.read_response(&mut response).await?;
+        let mut rules = serde_json::from_slice(&body).ok().filter(|_| status == 200);
+        if let Some(rules) = &mut rules {
+            self.apply_staging_limit(&headers, rules);
+        }
         Ok(rules.map(|rules| Published { rules, edition }))
     }
 }

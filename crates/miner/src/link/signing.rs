@@ -4,8 +4,10 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use reqwest::header::CONTENT_TYPE;
+use sn17_domain::miner::IDENTITY_HEADER;
 use sn17_program::host;
 use sn17_wire::dendrite::proof_to_query;
+use sn17_wire::ss58;
 use sn17_wire::synapse::{DendriteRequest, Signing};
 
 use super::connection::{BufferedResponse, Link, RETRY_AFTER_MAX};
@@ -71,6 +73,10 @@ impl Link {
         let media_type = headers.get(CONTENT_TYPE).and_then(|value| value.to_str().ok()).unwrap_or_default();
         if !media_type.contains("json") {
             return Err(self.foreign_response_error(status, &body));
+        }
+        let identity = headers.get(IDENTITY_HEADER).and_then(|value| ss58::decode(value.to_str().ok()?).ok());
+        if let Some(identity) = identity {
+            self.identity.get_or_init(|| identity);
         }
         Ok((status, headers, body))
     }

@@ -1,7 +1,9 @@
 //! Submits results.
 
 use reqwest::header::HeaderValue;
+use sn17_core::TaskId;
 use sn17_core::spending::Spent;
+use sn17_domain::miner::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, UPLOAD_HEADER};
 use sn17_domain::report::Report;
 use sn17_program::host;
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
@@ -71,9 +73,50 @@ impl Link {
             timeout_secs: SUBMIT_TIMEOUT_SECS,
             randomness: host::random_secret(),
         };
+        if self.inline_bytes_max().is_some_and(|max| results.len() as u64 > max) {
+            return Box::pin(self.submit_staged(submission, notes)).await;
+        }
+        Ok(self.send_submission(submission, None, notes).await?.0)
+    }
+
+    /// Submits a splat by its hash, and uploads the splat if the validator asks for it.
+    async fn submit_staged(
+        &self,
+        full: Submission<'_>,
+        notes: &SubmitNotes,
+    ) -> Result<MinerFeedback, LinkError> {
+        let Submission { task_id, results: splat, .. } = full;
+        let header = format!("{task_id} {} {}", splat.len(), hex::encode(sn17_app::sha256(splat)));
+        // During an upgrade, a server may ignore the header. It must not take the empty result as skipping the task.
+        let no_task = TaskId(0).to_string();
+        let submission = Submission { task_id: &no_task, results: &[], ..full };
+        let mut is_uploaded = false;
+        loop {
+            let (feedback, upload) = self.send_submission(submission, Some(&header), notes).await?;
+            match upload.as_deref() {
+                Some(NO_UPLOAD) => return Ok(feedback),
+                Some(url) if !is_uploaded => self.stage(url, splat).await?,
+                Some(_) => {
+                    return Err(LinkError::Staging("the validator did not find the upload".to_owned()));
+                }
+                None => return Err(LinkError::Staging("the validator did not offer an upload".to_owned())),
+            }
+            is_uploaded = true;
+        }
+    }
+
+    /// Returns the feedback, and the response's instruction for a staged splat.
+    async fn send_submission(
+        &self,
+        submission: Submission<'_>,
+        staged: Option<&str>,
+        notes: &SubmitNotes,
+    ) -> Result<(MinerFeedback, Option<String>), LinkError> {
+        let has_splat = staged.is_some() || !submission.results.is_empty();
         let build = |signing: &Signing<'_>| {
             let mut request = synapse::submit_results(&self.axon, signing, &submission);
-            if let Some(source_mesh) = notes.source_mesh.as_ref().filter(|_| !results.is_empty()) {
+            request.headers.extend(staged.map(|staged| (STAGED_SPLAT_HEADER, staged.to_owned())));
+            if let Some(source_mesh) = notes.source_mesh.as_ref().filter(|_| has_splat) {
                 request.headers.push((BYTES_HEADER, source_mesh.bytes.to_string()));
                 request.headers.push((TICKET_HEADER, source_mesh.ticket.clone()));
             }
@@ -89,7 +132,8 @@ impl Link {
         let (status, headers, body) = self.send_signed(build, RESPONSE_TIMEOUT).await?;
         let lookup = |name: &str| headers.get(name).map(HeaderValue::as_bytes);
         let (feedback, cooldown_until, message) = synapse::parse_submit_results(status, lookup, &body)?;
-        let ticket = headers.get(TICKET_HEADER).and_then(|ticket| ticket.to_str().ok()).map(str::to_owned);
-        Ok(MinerFeedback { feedback, cooldown_until, message, ticket })
+        let [ticket, upload] =
+            [TICKET_HEADER, UPLOAD_HEADER].map(|name| Some(headers.get(name)?.to_str().ok()?.to_owned()));
+        Ok((MinerFeedback { feedback, cooldown_until, message, ticket }, upload))
     }
 }

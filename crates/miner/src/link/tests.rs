@@ -1,12 +1,16 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use sn17_core::policy::SubmissionRules;
+use sn17_splat::procedural::{Quality, object};
 use sn17_test_support::mock_server::{Asked, Mock, answer, nowhere};
 use sn17_wire::sr25519::Keypair;
-use sn17_wire::synapse::Axon;
+use sn17_wire::synapse::{Axon, PromptKind, ProtocolTask};
 
-use super::Link;
 use super::error::{EXCERPT_CHARS_MAX, excerpt};
+use super::{Link, SubmitNotes};
+use crate::ending::Ending;
+use crate::requests::submit;
 
 const JSON: &str = "content-type: application/json\r\n";
 
@@ -80,4 +84,45 @@ async fn an_error_never_shows_the_signature() {
     link.is_signed_in_url.store(true, Ordering::Relaxed);
     let words = link.pull().await.unwrap_err().to_string();
     assert!(words.contains("/PullTask") && !words.contains("signature"), "{words}");
+}
+
+/// The fallback takes five attempts, so the clock is simulated.
+#[tokio::test]
+async fn a_splat_is_thinned_to_fit_a_request_if_the_server_cannot_stage_it() {
+    sn17_test_support::steady_clock::start();
+    let lamp = sn17_splat_file::encode_for_network(&object("a lamp", Quality::Intact, 1)).unwrap();
+    let inline_max = lamp.len() / 2;
+    let (server, link) = link(move |asked| {
+        if asked.line == "GET /v1/rules" {
+            let rules = format!(r#"{{"submissions": {{"splat_bytes_max": {inline_max}}}}}"#);
+            return answer(200, "x-sn17-staged-bytes-max: 33554432\r\n", rules.as_bytes());
+        }
+        let headers = format!("{JSON}bt_header_axon_status_code: 200\r\n");
+        answer(200, &headers, br#"{"results": "", "signature": "", "submit_time": 1}"#)
+    })
+    .await;
+    assert_eq!(link.rules().await.unwrap().unwrap().rules["submissions"]["splat_bytes_max"], 32 << 20);
+    let task =
+        ProtocolTask { seed: None, kind: PromptKind::Text, id: "the task".into(), prompt: "a lamp".into() };
+    let mut ending = Ending::Object(lamp, None);
+    let (notes, rules) = (SubmitNotes::default(), SubmissionRules::default());
+    submit(&link, &task, &mut ending, notes, None, &rules, &|_| ()).await.unwrap();
+
+    assert!(matches!(ending, Ending::Object(spz, _) if spz.len() <= inline_max));
+    let names_task: Vec<bool> = server.asked()[1..].iter().map(|asked| asked.has("the task")).collect();
+    assert_eq!(
+        names_task,
+        [false, false, false, false, false, true],
+        "an old server must not see a skipped task"
+    );
+}
+
+#[tokio::test]
+async fn a_refusal_tells_the_identity_that_the_key_signs_for() {
+    let identity = sn17_core::Hotkey([9; 32]);
+    let headers = format!("{JSON}x-sn17-identity: {}\r\n", sn17_wire::ss58::encode(&identity));
+    let (_server, link) = link(move |_| answer(403, &headers, br#"{"message": "no task"}"#)).await;
+    assert_eq!(link.identity(), link.keypair.hotkey());
+    link.submit("", "", &[]).await.unwrap_err();
+    assert_eq!(link.identity(), identity);
 }

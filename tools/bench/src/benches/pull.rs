@@ -6,9 +6,7 @@ use std::time::SystemTime;
 
 use cpu_time::ProcessTime;
 use sn17_app::ports::{Ledger, Queue};
-use sn17_app::{
-    AddTask, Admission, App, Caller, Host, KeySecret, LoadedPrompt, Ports, PromptBook, PullAnswer,
-};
+use sn17_app::{AddTask, App, Caller, Host, KeySecret, LoadedPrompt, Ports, PromptBook, PullAnswer, Sender};
 use sn17_core::ledger::LoadSpec;
 use sn17_core::policy::Policy;
 use sn17_core::random::mix;
@@ -170,7 +168,10 @@ async fn call(app: Arc<App>, requests: Vec<DendriteHeaders>, work: Work) -> anyh
         match work {
             Work::Verify => tokio::task::yield_now().await,
             Work::Pull => {
-                anyhow::ensure!(app.admit(&caller).await? == Admission::Fresh, "a pull is not admitted");
+                anyhow::ensure!(
+                    app.admit(&caller).await? == Sender::Miner(caller.hotkey()),
+                    "a pull is not admitted"
+                );
                 let answer = app.pull(caller.hotkey()).await?;
                 anyhow::ensure!(matches!(answer, PullAnswer::Task(_)), "a pull got no task: {answer:?}");
             }

@@ -3,14 +3,16 @@
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _};
 use sha2::{Digest as _, Sha256};
-use sn17_core::TaskId;
 use sn17_core::state::Prompt;
 use sn17_core::submit::{self, Payload, Submit, SubmitReply};
+use sn17_core::{Hotkey, TaskId};
+use sn17_domain::miner::staged_splat::StagedSplat;
 use sn17_wire::consent;
 use sn17_wire::dendrite::VerifiedDendrite;
 use sn17_wire::submission::{ScanLimits, SubmissionFields, SubmissionScanner};
 
 use super::SubmitError;
+use super::staging::Stage;
 use crate::App;
 use crate::files::input_images::prompt_text;
 use crate::files::upload::SplatUpload;
@@ -22,24 +24,42 @@ const COMPRESSION: i64 = 2;
 /// The only supported data format.
 const DATA_FORMAT: &str = "ply";
 
+pub(super) struct Received {
+    pub(super) fields: SubmissionFields,
+    pub(super) reply: SubmitReply,
+    /// Set if a staged splat must be uploaded first.
+    pub(super) upload_url: Option<String>,
+}
+
 pub(super) struct Intake<'a> {
     app: &'a App,
     caller: &'a VerifiedDendrite,
+    /// The sender's identity.
+    hotkey: Hotkey,
     notes: &'a SubmitNotes,
+    staged: Option<StagedSplat>,
     scanner: SubmissionScanner,
     decoded: Vec<u8>,
     upload: Option<SplatUpload>,
 }
 
 impl<'a> Intake<'a> {
-    pub(super) fn new(app: &'a App, caller: &'a VerifiedDendrite, notes: &'a SubmitNotes) -> Self {
+    pub(super) fn new(
+        app: &'a App,
+        caller: &'a VerifiedDendrite,
+        hotkey: Hotkey,
+        notes: &'a SubmitNotes,
+        staged: Option<StagedSplat>,
+    ) -> Self {
         let rules = &app.policy.submissions;
         let limits =
             ScanLimits { body_bytes_max: rules.body_bytes_max, results_bytes_max: rules.splat_bytes_max };
         Self {
             app,
             caller,
+            hotkey,
             notes,
+            staged,
             scanner: SubmissionScanner::new(limits),
             decoded: Vec::new(),
             upload: None,
@@ -51,7 +71,7 @@ impl<'a> Intake<'a> {
     pub(super) async fn run<E>(
         mut self,
         mut body: impl Stream<Item = Result<Bytes, E>> + Unpin,
-    ) -> Result<(SubmissionFields, SubmitReply), SubmitError> {
+    ) -> Result<Received, SubmitError> {
         let taken = async {
             while let Some(chunk) = body.next().await {
                 self.push(&chunk.map_err(|_| SubmitError::BodyBroken)?).await?;
@@ -71,6 +91,9 @@ impl<'a> Intake<'a> {
         if self.decoded.is_empty() {
             return Ok(());
         }
+        if self.staged.is_some() {
+            return Err(SubmitError::TwoSplats);
+        }
         if self.upload.is_none() {
             self.upload = Some(SplatUpload::begin(self.app).await?);
         }
@@ -80,11 +103,14 @@ impl<'a> Intake<'a> {
         Ok(())
     }
 
-    async fn take(&mut self) -> Result<(SubmissionFields, SubmitReply), SubmitError> {
+    async fn take(&mut self) -> Result<Received, SubmitError> {
         let used_up = SubmissionScanner::new(ScanLimits::default());
-        let fields = std::mem::replace(&mut self.scanner, used_up).finish()?;
+        let mut fields = std::mem::replace(&mut self.scanner, used_up).finish()?;
         fields.check_hotkey(self.caller)?;
-        let hotkey = self.caller.hotkey();
+        if let Some(staged) = self.staged {
+            fields.task_id = staged.task.to_string();
+        }
+        let hotkey = self.hotkey;
         let now = self.app.now();
         // A malformed id is handled like an unknown one: no task has the id 0.
         let task = fields.task_id.parse().unwrap_or(TaskId(0));
@@ -98,14 +124,27 @@ impl<'a> Intake<'a> {
                 Err(error) if error.kind == PortErrorKind::NotFound => {
                     let reply = SubmitReply::Ignored { reason: "the task's picture has expired" };
                     self.discard_unless_kept(&reply).await;
-                    return Ok((fields, reply));
+                    return Ok(Received { fields, reply, upload_url: None });
                 }
                 Err(error) => return Err(error.into()),
             },
             None => (false, [0; 32]),
         };
-        let payload = self.keep(held.is_some() && signature_is_valid).await?;
-        let request = Submit {
+        let is_needed = held.is_some() && signature_is_valid;
+        let is_repeat = view.submission(task, &hotkey).is_some();
+        let stage = self
+            .staged
+            .filter(|_| is_needed && !is_repeat)
+            .map(|staged| Stage::new(self.app, hotkey, staged));
+        if let Some(stage) = &stage {
+            self.upload = Box::pin(stage.copy()).await?;
+            if self.upload.is_none() {
+                let url = stage.upload_url().await?.ok_or(SubmitError::NoBucket)?;
+                let reply = SubmitReply::Ignored { reason: "upload the splat, and then submit again" };
+                return Ok(Received { fields, reply, upload_url: Some(url) });
+            }
+        }
+        let mut request = Submit {
             hotkey,
             task,
             signature_is_valid,
@@ -113,11 +152,19 @@ impl<'a> Intake<'a> {
             submit_time: fields.submit_time,
             prompt_sha256,
             refusal: refusal(&fields),
-            payload,
+            payload: self.keep(is_needed).await?,
         };
+        if let Some(StagedSplat { bytes, sha256, .. }) = self.staged.filter(|_| is_repeat || held.is_none()) {
+            // The declared hash only identifies an earlier submission. Without a valid signature, nothing can be scored.
+            request.payload = Some(Payload { blob: String::new(), bytes: bytes.get(), sha256 });
+            request.signature_is_valid = false;
+        }
         let reply = commit_submission(self.app, request, self.notes, now).await?;
         self.discard_unless_kept(&reply).await;
-        Ok((fields, reply))
+        if let Some(stage) = stage {
+            stage.clear().await;
+        }
+        Ok(Received { fields, reply, upload_url: None })
     }
 
     async fn check_signature(
@@ -126,6 +173,7 @@ impl<'a> Intake<'a> {
         prompt: &Prompt,
     ) -> PortResult<(bool, [u8; 32])> {
         let prompt = prompt_text(self.app, prompt).await?;
+        // The consent names the key that signs it, which need not be the miner's identity.
         let (validator, miner) = (self.app.validator, self.caller.hotkey());
         let is_valid =
             consent::verify_submission(&prompt, fields.submit_time, &fields.signature, &validator, &miner);

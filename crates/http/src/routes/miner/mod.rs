@@ -9,7 +9,7 @@ use axum::extract::{Request, State};
 use axum::http::header::CONTENT_LENGTH;
 use axum::http::{HeaderMap, HeaderValue};
 use axum::response::Response;
-use sn17_app::{Admission, PullAnswer, PullOptions};
+use sn17_app::{PullAnswer, PullOptions, Sender};
 use sn17_core::Hotkey;
 use sn17_core::policy::Policy;
 use sn17_domain::report::Report;
@@ -53,15 +53,19 @@ async fn pull_task(
 ) -> Result<Response, Refusal> {
     let may_lose_results = server.options.body_limit.is_some();
     let options = PullOptions { may_lose_results, ..pull_options(&caller, request.headers())? };
-    server.admit(&caller, request).await?;
+    let identity = server.admit(&caller, request).await?;
     let policy = server.app.policy();
     let mut room = None;
-    let has_room = |bytes: u64| {
-        let needed = usize::try_from(bytes.saturating_mul(PICTURE_COPIES)).unwrap_or(usize::MAX);
-        let taken = server.prompts.take(Holder::Miner(caller.hotkey()), needed);
-        room.insert(taken).is_ok()
+    let answer = match identity {
+        Some(identity) => {
+            let has_room = |bytes: u64| {
+                let needed = usize::try_from(bytes.saturating_mul(PICTURE_COPIES)).unwrap_or(usize::MAX);
+                room.insert(server.prompts.take(Holder::Miner(identity), needed)).is_ok()
+            };
+            server.app.pull_within(identity, options, has_room).await
+        }
+        None => Ok(server.app.turn_away()),
     };
-    let answer = server.app.pull_within(caller.hotkey(), options, has_room).await;
     let share = room.transpose().map_err(|shortage| {
         let message = "too many pictures are being handed out";
         Refusal::short_of(shortage, "prompt_memory", message, PICTURE_RETRY_SECS)
@@ -158,19 +162,21 @@ impl Server {
 
     /// Admits a request without results: its nonce must be new (AU-2), and its body must name no other hotkey (AU-1). The
     /// body is held in memory only if the sender is a registered miner: anybody can make hotkeys, and send slowly in the
-    /// name of each.
-    async fn admit(&self, caller: &VerifiedDendrite, request: Request) -> Result<(), Refusal> {
+    /// name of each. Returns the miner's identity, or `None` for a stranger.
+    async fn admit(&self, caller: &VerifiedDendrite, request: Request) -> Result<Option<Hotkey>, Refusal> {
         let (parts, body) = request.into_parts();
-        let admission = self.app.admit(caller).await?;
-        if admission == Admission::Replayed {
+        let sender = self.app.admit(caller).await?;
+        if sender == Sender::Replay {
             return Err(HeaderError::Replayed.into());
         }
         self.count_synapse(caller.hotkey());
-        if admission == Admission::Stranger {
-            return Ok(body::discard(&parts, body).await?);
-        }
-        let body = body::read(&parts, body, &self.bodies, Holder::Miner(caller.hotkey())).await?;
-        Ok(check_body(&body.bytes, caller)?)
+        let Sender::Miner(identity) = sender else {
+            body::discard(&parts, body).await?;
+            return Ok(None);
+        };
+        let body = body::read(&parts, body, &self.bodies, Holder::Miner(identity)).await?;
+        check_body(&body.bytes, caller)?;
+        Ok(Some(identity))
     }
 }
 

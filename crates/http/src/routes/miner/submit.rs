@@ -5,10 +5,12 @@ use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
-use axum::response::Response;
-use sn17_app::{SubmitAnswer, SubmitError, SubmitNotes, SubmitOutcome};
+use axum::response::{IntoResponse as _, Response};
+use sn17_app::{SubmitAnswer, SubmitError, SubmitNotes, SubmitOutcome, TakenSubmission};
 use sn17_core::Hotkey;
 use sn17_core::state::{SubmissionState, Verdict};
+use sn17_domain::miner::IDENTITY_HEADER;
+use sn17_domain::miner::staged_splat::{NO_UPLOAD, STAGED_SPLAT_HEADER, StagedSplat, UPLOAD_HEADER};
 use sn17_wire::dendrite::{HeaderError, VerifiedDendrite};
 use sn17_wire::originals::{BYTES_HEADER, TICKET_HEADER};
 use sn17_wire::ss58;
@@ -37,6 +39,7 @@ pub(super) async fn submit_results(
     let ip = remote_ip(request.extensions());
     let hotkey = caller.hotkey();
     let notes = notes_of(&server, request.headers())?;
+    let staged = staged_splat(request.headers())?;
     let mut shortage = None;
     let reserve = || {
         server.count_synapse(hotkey);
@@ -45,8 +48,8 @@ pub(super) async fn submit_results(
         let room = server.uploads.take(Holder::Unknown, UPLOAD_MEMORY_BYTES);
         room.map_err(|found| shortage = Some(found)).ok()
     };
-    let taken =
-        server.app.submit(caller.clone(), &notes, request.into_body().into_data_stream(), reserve).await;
+    let body = request.into_body().into_data_stream();
+    let taken = server.app.submit_staged(caller.clone(), &notes, staged, body, reserve).await;
     if let Some(shortage) = shortage {
         let message = "too many submissions are being received";
         return Err(Refusal::short_of(shortage, "submission_memory", message, UPLOAD_RETRY_SECS));
@@ -55,19 +58,36 @@ pub(super) async fn submit_results(
         // Refused before its turn came.
         server.count_synapse(hotkey);
     }
-    let refuse = |error| refusal_of(error, &hotkey, ip);
-    let taken = taken.map_err(refuse)?;
+    let taken = taken.map_err(|error| refusal_of(error, &hotkey, ip))?;
+    let identity = (taken.identity() != hotkey).then(|| ss58::encode(&taken.identity()));
+    let upload = staged.map(|_| taken.upload_url().unwrap_or(NO_UPLOAD).to_owned());
+    let mut response = respond_with_verdict(&server, &caller, taken, notes, ip).await.into_response();
+    for (name, value) in [(IDENTITY_HEADER, identity), (UPLOAD_HEADER, upload)] {
+        if let Some(value) = value.and_then(|value| HeaderValue::try_from(value).ok()) {
+            response.headers_mut().insert(name, value);
+        }
+    }
+    Ok(response)
+}
+
+async fn respond_with_verdict(
+    server: &Server,
+    caller: &VerifiedDendrite,
+    taken: TakenSubmission<'_>,
+    notes: SubmitNotes,
+    ip: Option<IpAddr>,
+) -> Result<Response, Refusal> {
     let ticket = match notes.source_mesh {
         Some(original) => taken.ticket_for(original).await,
         None => None,
     };
-    let answer = taken.answer().await.map_err(refuse)?;
+    let answer = taken.answer().await.map_err(|error| refusal_of(error, &caller.hotkey(), ip))?;
     let label = VerdictLabel(verdict_label(&answer.outcome));
     let message = status_message(&answer.outcome);
     let scored = verdict(&answer.outcome).copied();
     let task = answer.task_id.parse().ok();
     let reply = reply_of(answer, server.app.policy().submissions.upstream_feedback);
-    let mut response = respond(reply.render(&caller, &message));
+    let mut response = respond(reply.render(caller, &message));
     response.extensions_mut().insert(label);
     if let Some(ticket) = ticket.and_then(|ticket| HeaderValue::try_from(ticket).ok()) {
         response.headers_mut().insert(TICKET_HEADER, ticket);
@@ -94,6 +114,30 @@ fn notes_of(server: &Server, headers: &HeaderMap) -> Result<SubmitNotes, Refusal
     })
 }
 
+fn staged_splat(headers: &HeaderMap) -> Result<Option<StagedSplat>, Refusal> {
+    let Some(header) = headers.get(STAGED_SPLAT_HEADER) else { return Ok(None) };
+    header.to_str().ok().and_then(parse_staged_splat).map(Some).ok_or_else(|| {
+        let message = format!(
+            "the header {STAGED_SPLAT_HEADER} must have a task id, a size above 0 and a hexadecimal SHA-256, separated by spaces"
+        );
+        Refusal::bad_request("staged_splat", message)
+    })
+}
+
+fn parse_staged_splat(header: &str) -> Option<StagedSplat> {
+    let (task, rest) = header.split_once(' ')?;
+    let (bytes, sha256) = rest.split_once(' ')?;
+    Some(StagedSplat { task: task.parse().ok()?, bytes: bytes.parse().ok()?, sha256: parse_sha256(sha256)? })
+}
+
+fn parse_sha256(digits: &str) -> Option<[u8; 32]> {
+    if digits.len() != 64 || !digits.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+        return None;
+    }
+    let [high, low] = [&digits[..32], &digits[32..]].map(|half| u128::from_str_radix(half, 16).ok());
+    [high?.to_be_bytes(), low?.to_be_bytes()].concat().try_into().ok()
+}
+
 fn refusal_of(error: SubmitError, hotkey: &Hotkey, ip: Option<IpAddr>) -> Refusal {
     let forbidden = |reason, message| Refusal::new(StatusCode::FORBIDDEN, reason, message);
     match error {
@@ -115,6 +159,9 @@ fn refusal_of(error: SubmitError, hotkey: &Hotkey, ip: Option<IpAddr>) -> Refusa
         }
         // The shortage itself is told before.
         SubmitError::NoRoom => Refusal::internal("submission_memory"),
+        SubmitError::TwoSplats | SubmitError::NoBucket => {
+            Refusal::bad_request("staged_splat", error.to_string())
+        }
         SubmitError::BodyBroken => BodyError::Broken.into(),
         SubmitError::Malformed(error) => error.into(),
         SubmitError::ForeignBody(error) => error.into(),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::State;
 use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
+use sn17_domain::miner::staged_splat::{STAGED_BYTES_MAX_HEADER, splat_bytes_max};
 use sn17_wire::report::ABSENT_AFTER_HEADER;
 use sn17_wire::rules::RulesReply;
 
@@ -12,8 +13,6 @@ use crate::Server;
 use crate::reply::json;
 
 const MODELS_VERSION: HeaderName = HeaderName::from_static("x-sn17-models-version");
-/// Room for the other members of a submission, which take about 1 KiB.
-const ENVELOPE_BYTES: u64 = 16 << 10;
 
 /// Look at the rules for miners
 #[cfg_attr(feature = "openapi", utoipa::path(
@@ -23,14 +22,18 @@ const ENVELOPE_BYTES: u64 = 16 << 10;
 ))]
 pub(super) async fn rules(State(server): State<Arc<Server>>) -> Response {
     let mut rules = RulesReply::of(server.app.policy());
-    let limits = &mut rules.submissions;
+    let mut limits = server.app.policy().submissions;
+    let staged_bytes_max = splat_bytes_max(&limits);
     if let Some(platform) = &server.options.body_limit {
         limits.body_bytes_max = limits.body_bytes_max.min(platform.bytes_max);
     }
-    // A result travels in base64.
-    limits.splat_bytes_max =
-        limits.splat_bytes_max.min(limits.body_bytes_max.saturating_sub(ENVELOPE_BYTES) / 4 * 3);
+    rules.submissions.body_bytes_max = limits.body_bytes_max;
+    rules.submissions.splat_bytes_max = splat_bytes_max(&limits);
     let mut response = json(&rules);
+    // Only a platform's limit makes the two differ, and such a platform has a bucket.
+    if staged_bytes_max > rules.submissions.splat_bytes_max {
+        response.headers_mut().insert(STAGED_BYTES_MAX_HEADER, staged_bytes_max.into());
+    }
     let version = server.options.models_version.get();
     if let Some(version) = version.and_then(|version| HeaderValue::from_str(version).ok()) {
         response.headers_mut().insert(MODELS_VERSION, version);
