@@ -1,7 +1,7 @@
 AWSTemplateFormatVersion: "2010-09-09"
 Description: >-
   Who the edges of sn17 are to AWS. Cloudflare Workers and Spin have no roles of their own, so each has a user without a
-  password, who may do with the network's table and bucket what the HTTP functions may, and nothing else.
+  password, who may serve tasks and miners from the network's table and bucket, and nothing else.
 
 # `sn17-aws deploy --edge` deploys this. By hand, with the outputs TableName and BucketName of the network's stack:
 #
@@ -42,51 +42,69 @@ Resources:
       PolicyDocument:
         Version: "2012-10-17"
         Statement:
-          - Sid: Items
+          - Sid: Reads
             Effect: Allow
-            # A transaction needs the permissions of what is in it.
-            Action:
-              - dynamodb:BatchGetItem
-              - dynamodb:DeleteItem
-              - dynamodb:GetItem
-              - dynamodb:PutItem
-              - dynamodb:UpdateItem
+            Action: [dynamodb:BatchGetItem, dynamodb:GetItem]
             Resource: !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}"
-          - Sid: Indexes
+          - Sid: Lists
             Effect: Allow
             Action: dynamodb:Query
             Resource:
               - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}"
               - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}/index/open"
-              - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}/index/due"
               - !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}/index/owned"
+          # API keys, teams, the list of miners, generators, switches and settings are not here. An edge forwards the requests
+          # that change them to the stack. A transaction needs the permissions of what is in it.
+          - Sid: Writes
+            Effect: Allow
+            Action: [dynamodb:DeleteItem, dynamodb:PutItem, dynamodb:UpdateItem]
+            Resource: !Sub "arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/${Table}"
+            Condition:
+              ForAllValues:StringLike:
+                dynamodb:LeadingKeys:
+                  - "D#*"
+                  - "M#*"
+                  - "N#*"
+                  - "P#*"
+                  - "R#*"
+                  - "T#*"
+                  - "W#*"
+                  - "X#cluster"
+                  - "X#hints"
+                  - "X#leaderboard"
+                  - "X#prompts"
+                  - "Z#choices"
+                  - "Z#entry"
+                  - "Z#gallery"
+                  - "Z#generator-errors"
+                  - "Z#key-bill"
+                  - "Z#mesh-mode"
+                  - "Z#miner-bill"
+                  - "Z#originals"
+                  - "Z#performance"
+                  - "Z#presence"
           - Sid: Uploads
             Effect: Allow
             Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]
             Resource:
               - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/submissions/*"
               - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/prompts/*"
+              # Large conversions, which clients then download from the bucket.
+              - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/previews/meshes/*.splat.*"
+              - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/previews/meshes/*.unpacked.spz"
+          - Sid: Downloads
+            Effect: Allow
+            Action: s3:GetObject
+            Resource:
+              - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/duels/*"
               - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/kept/*"
+              - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/library/*"
               - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/objects/*"
-          # The operator's prompts and pictures, which the sweeper function alone imports.
-          - Sid: Library
+              - !Sub "arn:${AWS::Partition}:s3:::${Bucket}/previews/*"
+          # Without it S3 answers 403 for a blob that is not there.
+          - Sid: MissingBlobs
             Effect: Allow
-            Action: [s3:AbortMultipartUpload, s3:GetObject]
-            Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/library/*"
-          # Workers write previews and duelists copy them; the sweep aborts those that were left unfinished.
-          - Sid: Duels
-            Effect: Allow
-            Action: [s3:AbortMultipartUpload, s3:GetObject]
-            Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/duels/*"
-          # Those of a task that its client deletes go with it. The sweep renews those of a task that still waits.
-          - Sid: Previews
-            Effect: Allow
-            Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]
-            Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/previews/*"
-          # Without the first S3 answers 403 for a blob that is not there; stale uploads are found by the second.
-          - Sid: MissingBlobsAndStaleUploads
-            Effect: Allow
-            Action: [s3:ListBucket, s3:ListBucketMultipartUploads]
+            Action: s3:ListBucket
             Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}"
 
 Outputs:

@@ -15,7 +15,7 @@ on_lambda!(
     only_the_admin_key_opens_dead_letters,
     a_submission_that_could_not_be_scored_is_a_dead_letter_until_it_is_redriven,
 );
-on_edges!(an_edge_names_whoever_has_the_dead_letters);
+on_edges!(an_edge_gets_the_dead_letters_from_the_stack);
 
 const DEAD_LETTERS: [(Method, &str); 2] =
     [(Method::GET, "/admin/dead-letters"), (Method::POST, "/admin/dead-letters/redrive")];
@@ -58,11 +58,10 @@ async fn a_submission_that_could_not_be_scored_is_a_dead_letter_until_it_is_redr
     assert_eq!(again.message(), answer.message(), "what is settled stays as it is");
 }
 
-async fn an_edge_names_whoever_has_the_dead_letters(host: Host) {
+async fn an_edge_gets_the_dead_letters_from_the_stack(host: Host) {
     let server = host.mining(0).await;
     for (method, path) in DEAD_LETTERS {
         let answer = server.operate(method, path, &Value::Null).await;
-        assert_eq!(answer.status, 404, "{path}: {}", answer.text());
-        assert!(answer.text().contains("gateway"), "{}", answer.text());
+        assert_eq!(answer.status, 200, "{path}: {}", answer.text());
     }
 }

@@ -2,11 +2,9 @@
 
 use futures_util::future::join_all;
 use reqwest::Method;
-use reqwest::redirect::Policy;
 use serde_json::json;
 use sn17_splat::procedural::{Quality, object};
 
-use crate::deployment::DeployedHost;
 use crate::formats::succeeded;
 use crate::host::{Host, on_every_host};
 use crate::payload;
@@ -19,16 +17,7 @@ async fn a_mesh_is_made_when_it_is_asked_for_and_kept(host: Host) {
     let server = host.with_clients(1, policy).await;
     let id = succeeded(&server, &payload::encoded(&object("a red chair", Quality::Intact, 1))).await;
     let path = format!("/v1/tasks/{id}/results/1/mesh.glb");
-    let is_edge = host.deployment().is_some_and(|deployment| deployment.outputs.host != DeployedHost::Lambda);
-
-    let mut request = server.ask(Method::GET, &path).build().unwrap();
-    if is_edge {
-        let staying = reqwest::Client::builder().no_proxy().redirect(Policy::none()).build().unwrap();
-        let sent_on =
-            Answer::read(staying.execute(request.try_clone().unwrap()).await.unwrap()).await.unwrap();
-        assert_eq!(sent_on.status, 307, "{}", sent_on.text());
-        *request.url_mut() = sent_on.header("location").parse().unwrap();
-    }
+    let request = server.ask(Method::GET, &path).build().unwrap();
     let fetch =
         async || Answer::read(client().execute(request.try_clone().unwrap()).await.unwrap()).await.unwrap();
     let made = join_all([fetch(), fetch()]).await;

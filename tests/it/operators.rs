@@ -6,7 +6,6 @@ use reqwest::Method;
 use serde_json::{Value, json};
 
 use crate::binary::{failure, stdout};
-use crate::deployment::DeployedHost;
 use crate::host::{Host, on_every_host};
 use crate::server::Server;
 
@@ -83,10 +82,7 @@ async fn the_status_has_the_last_verdicts_and_who_is_active(host: Host) {
     assert!(shown.contains("of them got a task in the last hour"), "{shown}");
     let status: Value = serde_json::from_str(&stdout(&[&command[..], &["--json"]].concat())).unwrap();
     assert!(status["active_miners"].as_u64() > Some(0), "{status}");
-    // An edge reaches no queue.
-    let has_queues =
-        host.deployment().is_none_or(|deployment| deployment.outputs.host == DeployedHost::Lambda);
-    assert_eq!([status["dead_letters"].is_u64(), status["judging"].is_u64()], [has_queues; 2], "{status}");
+    assert!(status["dead_letters"].is_u64() && status["judging"].is_u64(), "{status}");
 }
 
 async fn only_the_admin_key_opens_the_operators_routes(host: Host) {

@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use sn17_aws::settings::{Role, Settings};
+use sn17_aws::settings::{Role, edge_access};
 use toml::{Table, Value};
 
 const MANIFEST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../edge/spin/spin.toml");
@@ -42,7 +42,8 @@ fn every_variable_of_the_edge_is_declared_and_passed_on() {
 #[test]
 fn what_is_required_has_no_default_and_secrets_are_marked() {
     let manifest = manifest();
-    let faults = Settings::from_lookup(Role::Edge, |_| None).unwrap_err().0;
+    // An edge that is configured as in 0.6.0 has an admin key, and may lack the stack's URL.
+    let faults = edge_access(|name| (name == "SN17_ADMIN_KEY").then(|| "k".repeat(32))).unwrap_err().0;
     for (variable, declared) in manifest["variables"].as_table().unwrap() {
         let is_required = faults.iter().any(|fault| fault.contains(&variable.to_ascii_uppercase()));
         let flag = |name| declared.get(name).and_then(Value::as_bool).unwrap_or_default();
@@ -90,9 +91,9 @@ fn the_manifest_has_no_key_but_those_of_its_schema() {
     has_only(&component["build"], &["command", "workdir", "watch"]);
 }
 
-/// DynamoDB and S3, encrypted; no queue, and nothing of Spin's own.
+/// DynamoDB, S3 and the stack, encrypted; no queue, and nothing of Spin's own.
 #[test]
-fn the_component_reaches_the_table_and_the_bucket_alone() {
+fn the_component_reaches_the_table_the_bucket_and_the_stack_alone() {
     let manifest = manifest();
     let component = &manifest["component"]["sn17"];
     let hosts: Vec<&str> = component["allowed_outbound_hosts"]
@@ -105,7 +106,8 @@ fn the_component_reaches_the_table_and_the_bucket_alone() {
         hosts,
         [
             "https://dynamodb.{{ aws_region }}.amazonaws.com",
-            "https://{{ sn17_bucket }}.s3.{{ aws_region }}.amazonaws.com"
+            "https://{{ sn17_bucket }}.s3.{{ aws_region }}.amazonaws.com",
+            "https://*.cloudfront.net"
         ]
     );
     for absent in ["key_value_stores", "sqlite_databases", "ai_models", "files", "environment"] {

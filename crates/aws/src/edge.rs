@@ -19,26 +19,19 @@ use aws_smithy_async::rt::sleep::SharedAsyncSleep;
 use aws_smithy_async::time::SharedTimeSource;
 use aws_smithy_runtime_api::client::http::SharedHttpClient;
 use aws_types::SdkConfig;
-use futures_util::future::join;
-use sn17_app::ports::PortResult;
-use sn17_app::{App, Host, Ports, Upkeep};
+use sn17_app::{App, Host, Ports};
 
 use crate::backlog::{SnapshotQueue, Snapshots};
-use crate::blobs::{BlobOptions, S3Blobs, UPLOAD_STALE_SECS};
+use crate::blobs::{BlobOptions, S3Blobs};
 use crate::clients::{Clients, retries};
 use crate::ledger::{DynamoLedger, LedgerOptions};
-use crate::settings::{Access, Role, Settings, SettingsError};
+use crate::settings::{Access, Role, Secret, Settings, SettingsError};
 
 /// Maximum number of concurrent uploads in one process. They use at most 60 MiB of the 128 MB that a Cloudflare
 /// isolate has.
 const UPLOADS_MAX: usize = 8;
 
-/// Maximum numbers of overdue items and of stale uploads in one sweep. Each item takes two calls and each upload one.
-/// Finding the items takes one call per shard, and finding the uploads up to ten. That makes some 650 calls with the
-/// most shards. Cloudflare lets an invocation on its paid plan make 1,000 ("subrequests" in the limits of Workers;
-/// 10,000 since 2026), beyond which every call fails.
-const SWEEP_ITEMS_MAX: usize = 200;
-const SWEEP_UPLOADS_MAX: usize = 100;
+const KEY_HINT_CHARS: usize = 4;
 
 /// How long a download from the bucket may make no progress, as on a native host.
 const STALL_GRACE: Duration = Duration::from_secs(5);
@@ -59,7 +52,6 @@ pub struct Platform {
 #[derive(Debug)]
 pub struct Edge {
     app: Arc<App>,
-    blobs: Arc<S3Blobs>,
     settings: Settings,
 }
 
@@ -76,57 +68,41 @@ impl Edge {
         let clients = clients(access, platform);
         let ledger =
             LedgerOptions::new(&settings.table).with_shards(network.shards, network.on_demand.is_some());
-        let blobs = BlobOptions {
-            uploads_max: UPLOADS_MAX,
-            stale_max: SWEEP_UPLOADS_MAX,
-            ..BlobOptions::new(&network.bucket)
-        };
-        let blobs = Arc::new(S3Blobs::new(clients.s3(), blobs, host.clone()));
+        let blobs = BlobOptions { uploads_max: UPLOADS_MAX, ..BlobOptions::new(&network.bucket) };
         let dynamodb = clients.dynamodb();
         let ports = Ports {
             ledger: Arc::new(DynamoLedger::new(dynamodb.clone(), ledger, host.clone(), clients.sleep())),
-            blobs: Arc::clone(&blobs) as _,
+            blobs: Arc::new(S3Blobs::new(clients.s3(), blobs, host.clone())),
             queue: Arc::new(SnapshotQueue::new(Snapshots::new(dynamodb, &settings.table), host.clone())),
         };
         let app = network.app(ports, host, access.key_secret.clone()).with_parallel_uploads();
-        Ok(Self { app: Arc::new(app), blobs, settings })
+        Ok(Self { app: Arc::new(app), settings })
     }
 
     pub fn app(&self) -> Arc<App> {
         Arc::clone(&self.app)
     }
 
+    /// Empty unless the edge serves admin requests itself.
     pub fn admin_key(&self) -> &str {
-        self.settings.access.as_ref().map_or("", |access| access.admin_key.reveal())
+        let key = self.settings.access.as_ref().and_then(|access| access.admin_key.as_ref());
+        key.map_or("", Secret::reveal)
+    }
+
+    /// The last characters of the access key id, as AWS's own tools show them.
+    pub fn access_key_hint(&self) -> Option<String> {
+        let id = self.settings.access.as_ref()?.credentials.access_key_id();
+        id.get(id.len().saturating_sub(KEY_HINT_CHARS)..).map(str::to_owned)
     }
 
     /// The settings read from the variables.
     pub const fn settings(&self) -> &Settings {
         &self.settings
     }
-
-    /// Handles overdue items and aborts stale uploads: the sweeper's duties that need no queue. One call handles at
-    /// most 200 items and 100 uploads. If one of the two duties fails, the other is still done.
-    ///
-    /// # Errors
-    /// Those of DynamoDB and S3; the next sweep does the rest.
-    pub async fn sweep(&self) -> PortResult<Upkeep> {
-        if self.app.switches().await?.mode >= sn17_app::Mode::Paused {
-            return Ok(Upkeep::default());
-        }
-        let overdue = self.app.sweep_at_most(SWEEP_ITEMS_MAX);
-        let (overdue, uploads) = join(overdue, self.blobs.abort_stale(UPLOAD_STALE_SECS)).await;
-        if let (Err(error), Err(_)) = (&uploads, &overdue) {
-            tracing::error!(%error, "stale uploads could not be aborted either");
-        }
-        let done = overdue?;
-        tracing::info!(aborted = uploads?, "swept stale uploads");
-        Ok(done)
-    }
 }
 
 /// The SDK's clients on the platform.
-fn clients(access: &Access, platform: Platform) -> Clients {
+pub(crate) fn clients(access: &Access, platform: Platform) -> Clients {
     // The SDK sees an upload's progress only if its body is polled, and the Worker sends it from memory instead. Every
     // upload of more than six seconds would count as stalled. The attempt's timeout still applies.
     let stalls = StalledStreamProtectionConfig::enabled().upload_enabled(false).grace_period(STALL_GRACE);

@@ -5,6 +5,7 @@ pub mod blobs;
 pub mod clients;
 pub mod dispatch;
 pub mod edge;
+pub mod edge_follower;
 mod error;
 pub mod ledger;
 #[cfg(not(target_family = "wasm"))]
@@ -12,3 +13,4 @@ pub mod native;
 pub mod queue;
 pub mod schema;
 pub mod settings;
+pub mod stack_settings;

@@ -35,7 +35,7 @@ impl<S: Send + Sync, T: Clone + Send + Sync + 'static> FromRequestParts<S> for K
 /// Lets a request through to its handler, which then knows the caller, or refuses it.
 pub(crate) async fn check(server: &Server, access: Access, parts: &mut Parts) -> Result<(), Refusal> {
     match access {
-        Access::Anyone => {}
+        Access::Anyone | Access::Forwarded => {}
         Access::Public => server.check_public(parts)?,
         Access::Operator => server.check_admin(parts)?,
         Access::Hotkey => {

@@ -45,6 +45,8 @@ pub(crate) enum Access {
     Hotkey,
     /// An operator, known by the admin key.
     Operator,
+    /// An edge forwards the request unchecked, and the stack checks the caller.
+    Forwarded,
 }
 
 impl Access {
@@ -52,7 +54,7 @@ impl Access {
     /// and what operators see may be a new key.
     pub(crate) const fn cache_control(self) -> Option<HeaderValue> {
         match self {
-            Self::Anyone | Self::Public | Self::Hotkey => None,
+            Self::Anyone | Self::Public | Self::Hotkey | Self::Forwarded => None,
             Self::Client | Self::ClientWithTask | Self::Generator => {
                 Some(HeaderValue::from_static("private"))
             }

@@ -12,6 +12,7 @@ use axum::http::header::{
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse as _, Response};
+use sn17_domain::miner::IDENTITY_HEADER;
 use tracing::Instrument as _;
 
 use crate::body::check_announced;
@@ -87,7 +88,11 @@ pub(crate) fn attend(
             } else {
                 tracing::debug!(parent: &span, reason = refusal.reason, "refused");
             }
+            let identity = response.headers_mut().remove(IDENTITY_HEADER);
             response = refusal.render(route.surface);
+            if let Some(identity) = identity {
+                response.headers_mut().insert(IDENTITY_HEADER, identity);
+            }
         }
         let headers = response.headers_mut();
         if let Ok(id) = HeaderValue::from_str(request_id.as_str()) {
@@ -137,10 +142,7 @@ async fn admit(server: &Server, route: &Endpoint, parts: &mut Parts) -> Result<(
     if !server.is_switched(&parts.method) {
         return Ok(());
     }
-    Box::pin(server.switched_answer(route.access, parts))
-        .await
-        .map_err(Refusal::into_response)?
-        .map_or(Ok(()), Err)
+    Box::pin(server.check_switches(route.access)).await.map_err(Refusal::into_response)
 }
 
 /// The answer to a preflight, and to a request that is too large, whoever has sent it.

@@ -33,6 +33,7 @@ mod reply;
 mod routes;
 mod store_link;
 mod switches;
+mod upstream;
 
 use std::net::{IpAddr, Ipv6Addr};
 use std::sync::Arc;
@@ -52,6 +53,7 @@ pub use options::{
     AdminKey, Fetch, Following, HttpOptions, Pictures, PlatformLimit, RateLimit, RateLimits, RosterSource,
     Routes,
 };
+pub use upstream::Upstream;
 
 use limiter::Limiter;
 use metrics::Metrics;

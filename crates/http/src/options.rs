@@ -8,7 +8,7 @@ use subtle::ConstantTimeEq as _;
 
 use sn17_app::{GatewayName, NetworkInfo, PublicUrl};
 
-use crate::{Blocking, Observer};
+use crate::{Blocking, Observer, Upstream};
 
 /// Memory in bytes for converting results and decoding pictures on an edge, both in total and for a single one. A usual
 /// result of 270,000 splats takes 29 MiB to become SOG; 1024² pixels with four 16-bit channels take three times 8 MiB.
@@ -18,7 +18,8 @@ const EDGE_CONVERSION_BYTES: usize = 32 << 20;
 #[derive(Clone, Debug)]
 pub struct HttpOptions {
     pub routes: Routes,
-    /// The secret that the header `x-admin-key` must contain. None turns the admin routes off.
+    /// The secret that the header `x-admin-key` must contain. Without it, the admin routes are off, or are forwarded to
+    /// `upstream`.
     pub admin_key: Option<AdminKey>,
     /// Memory in bytes for all small bodies of miners and operators together. Senders that are not authenticated yet
     /// can use no more than this. A request beyond it is told to retry later.
@@ -59,9 +60,10 @@ pub struct HttpOptions {
     pub gateway: Option<GatewayName>,
     /// What links to this network begin with. None for the address that each client has used.
     pub public_url: Option<PublicUrl>,
-    /// The host that makes meshes, if this one makes none. Requests for one that is not made yet are redirected there,
-    /// and so are tasks that it has to moderate.
-    pub meshes_at: Option<PublicUrl>,
+    /// The stack to which an edge forwards the requests that it cannot serve.
+    pub upstream: Option<Upstream>,
+    /// The last characters of an edge's AWS access key id, which `/readyz` reports.
+    pub access_key_hint: Option<String>,
     /// What pages say about this network.
     pub network: NetworkInfo,
     /// The version of the models that score, such as `open-2`, from when the host knows it.
@@ -121,7 +123,7 @@ pub enum Routes {
     /// Those of clients, operators and the public, and `/metrics`.
     Clients,
     Miners,
-    /// All routes but those of dead letters: these are in a queue that only the Lambda functions can reach.
+    /// All routes. Those of dead letters need an `upstream`, because only the Lambda functions can reach the queues.
     Edge,
     /// Those of the prompt collector and of its operators, and `/metrics`.
     Collector,
@@ -195,7 +197,8 @@ impl Default for HttpOptions {
             sends_zstd: true,
             gateway: None,
             public_url: None,
-            meshes_at: None,
+            upstream: None,
+            access_key_hint: None,
             network: NetworkInfo::default(),
             models_version: Arc::default(),
             listener: Arc::default(),

@@ -1,16 +1,12 @@
 //! Requests that a stack's switches keep from their handlers.
 
-use axum::body::Body;
-use axum::http::request::Parts;
 use axum::http::{Method, StatusCode};
-use axum::response::Response;
 use sn17_app::{Mode, Switches};
 
 use crate::Server;
 use crate::endpoint::Access;
 use crate::options::Routes;
 use crate::refusal::Refusal;
-use crate::store_link::{NOT_KEPT, header, redirect};
 
 const RETRY_SECS: u64 = 60;
 
@@ -19,21 +15,17 @@ impl Server {
         self.app.has_switches() && !method.is_safe()
     }
 
-    /// Refuses a write to a paused stack, and redirects a task that has to be moderated. None if the handler may run.
-    pub(crate) async fn switched_answer(
-        &self,
-        access: Access,
-        parts: &Parts,
-    ) -> Result<Option<Response>, Refusal> {
-        let Switches { mode, moderated } = self.app.switches().await?;
-        let is_new_task = matches!(access, Access::ClientWithTask);
+    /// Refuses a write to a paused stack, and a task that has to be moderated if an edge cannot forward it.
+    pub(crate) async fn check_switches(&self, access: Access) -> Result<(), Refusal> {
         let stopped_from = match access {
+            Access::Forwarded => return Ok(()),
             Access::ClientWithTask => Mode::Draining,
             Access::Anyone | Access::Public | Access::Client | Access::Generator | Access::Hotkey => {
                 Mode::Paused
             }
             Access::Operator => Mode::Restoring,
         };
+        let Switches { mode, moderated } = self.app.switches().await?;
         if mode >= stopped_from {
             return Err(Refusal::busy(
                 "paused",
@@ -41,24 +33,11 @@ impl Server {
                 RETRY_SECS,
             ));
         }
-        (is_new_task && moderated && self.options.routes == Routes::Edge)
-            .then(|| self.to_stack(parts))
-            .transpose()
-    }
-
-    /// The page adds tasks only at its own address, so an edge that takes none sends its visitors to the stack.
-    pub(crate) async fn page_elsewhere(&self, parts: &Parts) -> Option<Response> {
-        let is_elsewhere = self.options.routes == Routes::Edge && self.app.switches().await.ok()?.moderated;
-        is_elsewhere.then(|| self.to_stack(parts).ok())?
-    }
-
-    fn to_stack(&self, parts: &Parts) -> Result<Response, Refusal> {
-        let Some(stack) = &self.options.meshes_at else {
+        let is_alone = self.options.routes == Routes::Edge && self.options.upstream.is_none();
+        if moderated && is_alone && matches!(access, Access::ClientWithTask) {
             let message = "this edge cannot moderate prompts: send tasks to the network's main address";
             return Err(Refusal::new(StatusCode::FORBIDDEN, "unmoderated", message));
-        };
-        let link = format!("{stack}{}", parts.uri.path_and_query().map_or("/", |path| path.as_str()));
-        let body = Body::from(format!("This edge cannot moderate prompts. Use the address {stack}\n"));
-        Ok(redirect(StatusCode::TEMPORARY_REDIRECT, header(link)?, NOT_KEPT).map(|_| body))
+        }
+        Ok(())
     }
 }

@@ -1,4 +1,4 @@
-//! Sends the AWS SDK's requests by the host's HTTP client.
+//! Sends the AWS SDK's requests, and those that are forwarded to the stack, by the host's HTTP client.
 //!
 //! Bodies of requests are sent in pieces, and those of answers are streamed. Dropping a call cancels it.
 
@@ -14,6 +14,7 @@ use aws_smithy_runtime_api::client::orchestrator::{HttpRequest, HttpResponse};
 use aws_smithy_runtime_api::client::result::ConnectorError;
 use aws_smithy_runtime_api::client::runtime_components::RuntimeComponents;
 use aws_smithy_types::body::SdkBody;
+use aws_smithy_types::error::display::DisplayErrorContext;
 use aws_smithy_types::retry::ErrorKind;
 use bytes::Bytes;
 use http::header::CONTENT_LENGTH;
@@ -28,6 +29,10 @@ use sync_wrapper::SyncWrapper;
 
 /// Size of the pieces in which a request's body is copied. The SDK keeps the original for another attempt.
 const PIECE_BYTES: usize = 64 << 10;
+
+/// How long the stack may take to accept a connection, and to begin its response: as long as an upload may take.
+const STACK_TIMEOUTS: (Option<Duration>, Option<Duration>) =
+    (Some(Duration::from_secs(10)), Some(Duration::from_secs(300)));
 
 /// How a body ended: with or without trailers, or with an error.
 type Ending = Result<Option<Trailers>, ErrorCode>;
@@ -63,6 +68,24 @@ async fn send(
         capture.set_connection_retriever(|| Some(connection()));
     }
     let request = request.try_into_http1x().map_err(|error| ConnectorError::user(error.into()))?;
+    let answer = exchange(request, (connect, read)).await?.map(SdkBody::from_body_1_x);
+    HttpResponse::try_from(answer).map_err(|error| ConnectorError::other(error.into(), None))
+}
+
+/// Sends a request to the stack. The host follows no redirects.
+pub(crate) async fn forward(
+    request: http::Request<axum::body::Body>,
+) -> Result<http::Response<axum::body::Body>, String> {
+    match exchange(request, STACK_TIMEOUTS).await {
+        Ok(answer) => Ok(answer.map(axum::body::Body::new)),
+        Err(error) => Err(DisplayErrorContext(error).to_string()),
+    }
+}
+
+async fn exchange(
+    request: http::Request<impl Body<Data = Bytes> + Unpin + 'static>,
+    (connect, read): (Option<Duration>, Option<Duration>),
+) -> Result<http::Response<AnswerBody>, ConnectorError> {
     let is_head = request.method() == Method::HEAD;
     let options = RequestOptions::new();
     // An error means that the host does not support the timeout. The SDK's own timeouts apply in any case.
@@ -73,14 +96,7 @@ async fn send(
     let answer = http_from_wasi_response(answer).map_err(connector_error)?;
     let has_body = !is_head && !matches!(answer.status(), StatusCode::NO_CONTENT | StatusCode::NOT_MODIFIED);
     let missing = has_body.then(|| announced_bytes(&answer)).flatten();
-    let answer = answer.map(|body| {
-        SdkBody::from_body_1_x(AnswerBody {
-            body: SyncWrapper::new(body),
-            missing,
-            _sent: SyncWrapper::new(sent),
-        })
-    });
-    HttpResponse::try_from(answer).map_err(|error| ConnectorError::other(error.into(), None))
+    Ok(answer.map(|body| AnswerBody { body: SyncWrapper::new(body), missing, _sent: SyncWrapper::new(sent) }))
 }
 
 /// The metadata of a connection, by which the SDK marks it for closure before a retry. Without metadata the SDK logs an
@@ -89,9 +105,9 @@ fn connection() -> ConnectionMetadata {
     ConnectionMetadata::builder().proxied(false).poison_fn(|| {}).build()
 }
 
-/// Converts a request of the SDK to one of the host. Also returns a future that tells when it has been sent.
+/// Converts a request to one of the host. Also returns a future that tells when it has been sent.
 fn host_request(
-    request: http::Request<SdkBody>,
+    request: http::Request<impl Body<Data = Bytes> + Unpin + 'static>,
     options: RequestOptions,
 ) -> Result<(Request, FutureReader<Result<(), ErrorCode>>), ConnectorError> {
     let (mut parts, body) = request.into_parts();
@@ -119,7 +135,11 @@ fn host_request(
 }
 
 /// Writes a body to its end, or until the host stops reading it.
-async fn write(mut body: SdkBody, mut writer: StreamWriter<u8>, ending: FutureWriter<Ending>) {
+async fn write(
+    mut body: impl Body<Data = Bytes> + Unpin,
+    mut writer: StreamWriter<u8>,
+    ending: FutureWriter<Ending>,
+) {
     while let Some(frame) = body.frame().await {
         let Ok(frame) = frame else { return };
         // The SDK sends no HTTP trailers, only those inside a body's own format.

@@ -14,7 +14,9 @@ mod telemetry;
 mod variables;
 
 use axum::body::Body;
+use axum::response::IntoResponse as _;
 use http::{Response, StatusCode};
+use sn17_aws::edge_follower::Unavailable;
 use sn17_http::Arriving;
 use spin_sdk::http::Request;
 use spin_sdk::http_service;
@@ -23,18 +25,23 @@ use tower::ServiceExt as _;
 #[http_service]
 async fn serve(request: Request) -> Response<Body> {
     telemetry::init();
-    match service::router().await {
+    let follower = match service::follower().await {
+        Ok(follower) => follower,
+        Err(error) => {
+            for fault in error.0 {
+                tracing::error!(fault, "cannot use the variables");
+            }
+            return (StatusCode::INTERNAL_SERVER_ERROR, "this host is not configured").into_response();
+        }
+    };
+    match follower.service(service::router).await {
         Ok(router) => router
             .oneshot(request.map(|body| Body::new(Arriving::new(body, platform::timer))))
             .await
             .unwrap_or_else(|never| match never {}),
         Err(error) => {
-            for fault in error.0 {
-                tracing::error!(fault, "cannot use the variables");
-            }
-            let mut answer = Response::new(Body::from("this host is not configured"));
-            *answer.status_mut() = StatusCode::INTERNAL_SERVER_ERROR;
-            answer
+            tracing::error!(%error, "the component cannot serve");
+            (StatusCode::SERVICE_UNAVAILABLE, Unavailable::MESSAGE).into_response()
         }
     }
 }

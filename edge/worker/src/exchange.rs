@@ -2,14 +2,14 @@
 
 use axum::body::{Body, HttpBody as _, to_bytes};
 use axum::extract::Request;
-use axum::http::header::{CONTENT_LENGTH, DATE};
-use axum::http::{HeaderMap, HeaderName, HeaderValue};
+use axum::http::header::{ACCEPT_ENCODING, DATE};
+use axum::http::{HeaderName, HeaderValue};
 use axum::response::Response;
 use sn17_http::{Arriving, RemoteIp};
 use worker::send::SendFuture;
 use worker::{Delay, EncodeBody, Headers, ResponseBody, ResponseBuilder, js_sys, web_sys};
 
-use crate::streams::{Reading, sending};
+use crate::streams::{Reading, announced_bytes, sending};
 
 /// The header in which Cloudflare puts the sender's IP address, in place of any that the sender has set.
 const SENDER: &str = "cf-connecting-ip";
@@ -26,6 +26,9 @@ pub(crate) fn request(incoming: &web_sys::Request) -> Option<Request> {
         let name = HeaderName::from_bytes(name.as_bytes()).ok()?;
         request.headers_mut().append(name, HeaderValue::from_bytes(value.as_bytes()).ok()?);
     }
+    // Cloudflare replaces this header with its own, so it does not tell what the client accepts. Cloudflare compresses the
+    // response for the clients that do.
+    request.headers_mut().remove(ACCEPT_ENCODING);
     let sender = request.headers().get(SENDER).and_then(|ip| ip.to_str().ok()?.parse().ok());
     request.extensions_mut().insert(RemoteIp(sender));
     Some(request)
@@ -54,7 +57,7 @@ pub(crate) async fn answer(
         Some(0) => ResponseBody::Empty,
         Some(_) => ResponseBody::Body(to_bytes(body, usize::MAX).await.map_err(text)?.to_vec()),
         None => {
-            let sending = sending(body.into_data_stream(), announced(&parts.headers))?;
+            let sending = sending(body.into_data_stream(), announced_bytes(&parts.headers))?;
             // Without `wait_until`, workerd abandons this future when the client has gone, and its memory is never
             // freed.
             context.wait_until(sending.piping);
@@ -64,10 +67,6 @@ pub(crate) async fn answer(
     let builder = ResponseBuilder::new().with_status(parts.status.as_u16()).with_headers(headers);
     // Otherwise workerd would compress a body with `Content-Encoding` a second time.
     Ok(builder.with_encode_body(EncodeBody::Manual).body(body).into())
-}
-
-fn announced(headers: &HeaderMap) -> Option<u64> {
-    headers.get(CONTENT_LENGTH)?.to_str().ok()?.parse().ok()
 }
 
 fn text(error: axum::Error) -> worker::Error {

@@ -2,7 +2,7 @@
 //!
 //! The routes are those of `sn17-http`, the adapters those of `sn17-aws`. This crate connects them to workerd:
 //! `exchange` converts requests and answers, `fetch` is the AWS SDK's HTTP client, `platform` its clock and timers,
-//! `console` the logs.
+//! `upstream` the client for requests that go to the stack, `console` the logs.
 
 mod console;
 mod exchange;
@@ -10,10 +10,11 @@ mod fetch;
 mod platform;
 mod service;
 mod streams;
+mod upstream;
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
-use worker::{Context, Env, ScheduleContext, ScheduledEvent, event, web_sys};
+use worker::{Context, Env, event, web_sys};
 
 use crate::service::Service;
 
@@ -38,18 +39,5 @@ async fn respond(request: &web_sys::Request, env: &Env, context: &Context) -> Re
     match exchange::request(request) {
         Some(request) => service.respond(request, context).await,
         None => (StatusCode::BAD_REQUEST, "the request cannot be read").into_response(),
-    }
-}
-
-#[event(scheduled)]
-async fn scheduled(_: ScheduledEvent, env: Env, _: ScheduleContext) {
-    match Service::of(&env) {
-        Ok(service) => {
-            // `sweep` itself logs what it has done. The next sweep does the rest.
-            if let Err(error) = service.edge.sweep().await {
-                tracing::error!(%error, "the sweep failed");
-            }
-        }
-        Err(error) => tracing::error!(%error, "the Worker's variables are faulty"),
     }
 }

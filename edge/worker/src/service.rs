@@ -12,21 +12,21 @@ use futures_channel::oneshot;
 use futures_util::future::select;
 use sn17_app::GatewayName;
 use sn17_aws::edge::Edge;
+use sn17_aws::edge_follower::{Follower, Unavailable};
 use sn17_aws::settings::SettingsError;
-use sn17_http::{AdminKey, HttpOptions};
+use sn17_http::{AdminKey, HttpOptions, Upstream};
 use tower::ServiceExt as _;
 use worker::{Context, Delay, Env};
 
-use crate::console;
 use crate::platform::platform;
+use crate::{console, upstream};
 
 /// A connected client takes its answer at once. After this time the client is taken to be gone.
 const TAKEN_WITHIN: Duration = Duration::from_secs(10);
 
 /// The use cases behind their routes.
 pub(crate) struct Service {
-    pub(crate) edge: Edge,
-    router: Router,
+    follower: Follower<Router>,
 }
 
 thread_local! {
@@ -55,7 +55,13 @@ impl Service {
     /// body broken, and cleans up. An answer that the client does not take is dropped after [`TAKEN_WITHIN`], with the
     /// memory that it holds.
     pub(crate) async fn respond(&self, request: Request, context: &Context) -> Response {
-        let router = self.router.clone();
+        let router = match self.follower.service(router).await {
+            Ok(router) => router,
+            Err(error) => {
+                tracing::error!(%error, "the Worker cannot serve");
+                return (StatusCode::SERVICE_UNAVAILABLE, Unavailable::MESSAGE).into_response();
+            }
+        };
         let place: Rc<Cell<Option<Response>>> = Rc::default();
         let (made, is_made) = oneshot::channel::<()>();
         let (taken, is_taken) = oneshot::channel::<()>();
@@ -77,16 +83,19 @@ impl Service {
 
     fn new(env: &Env) -> Result<Self, SettingsError> {
         // `var` reads secrets as well as variables.
-        let edge = Edge::new(platform(), |name| Some(env.var(name).ok()?.to_string()))?;
-        let gateway = edge.settings().edge_url.as_deref().and_then(GatewayName::of_url);
-        let options = HttpOptions {
-            gateway,
-            public_url: edge.settings().public_url.clone(),
-            meshes_at: edge.settings().stack_url.clone(),
-            network: edge.settings().info.clone(),
-            ..HttpOptions::edge(AdminKey::new(edge.admin_key()), console::observer())
-        };
-        let router = sn17_http::router(edge.app(), options);
-        Ok(Self { edge, router })
+        Ok(Self { follower: Follower::new(platform(), |name| Some(env.var(name).ok()?.to_string()))? })
     }
+}
+
+fn router(edge: &Edge) -> Router {
+    let settings = edge.settings();
+    let options = HttpOptions {
+        gateway: settings.edge_url.as_deref().and_then(GatewayName::of_url),
+        public_url: settings.public_url.clone(),
+        upstream: settings.stack_url.clone().map(|url| Upstream::new(url, upstream::send)),
+        access_key_hint: edge.access_key_hint(),
+        network: settings.info.clone(),
+        ..HttpOptions::edge(AdminKey::new(edge.admin_key()), console::observer())
+    };
+    sn17_http::router(edge.app(), options)
 }

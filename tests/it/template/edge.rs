@@ -12,33 +12,64 @@ use super::{EDGE, FRONT, ROOT};
 /// An action and what it may be done to.
 type Permission = (String, String);
 
-/// An edge is gateway, miner and half of the sweeper in one, over the table and the bucket alone.
+/// An edge serves a part of what gateway and miner serve, over the table and the bucket alone.
 #[test]
-fn edges_may_do_what_the_http_functions_may_and_no_more() {
+fn edges_may_do_no_more_than_the_http_functions() {
     let root = Template::load(ROOT);
     let http: BTreeSet<Permission> =
         ["GatewayRole", "MinerRole"].iter().flat_map(|role| permissions(root.properties(role))).collect();
-    // No edge imports the operator's files.
-    let imports = |(action, resource): &Permission| {
-        resource.ends_with("/own/*") || (action == "s3:PutObject" && resource.ends_with("/library/*"))
-    };
-    let sweeper: BTreeSet<Permission> =
-        permissions(root.properties("SweeperRole")).filter(|permission| !imports(permission)).collect();
-    // No edge makes meshes. It reads and deletes them as previews.
-    let is_kept = |(action, resource): &&Permission| {
-        action.starts_with("dynamodb:") || (action.starts_with("s3:") && !resource.ends_with("/meshes/*"))
-    };
-    let expected: BTreeSet<&Permission> = http.union(&sweeper).filter(is_kept).collect();
-    let edge = Template::load(EDGE);
-    let edges: BTreeSet<Permission> = permissions(edge.properties("EdgePolicy")).collect();
-    let surplus: Vec<&Permission> =
-        edges.iter().filter(|permission| !expected.contains(permission)).collect();
-    // The right to a prefix includes the tasks' images in it.
     let is_granted = |(action, resource): &Permission| {
-        edges.contains(&(action.clone(), resource.trim_end_matches("/prompt").to_owned()))
+        let covers = |granted: &str| {
+            granted.strip_suffix('*').map_or(granted == resource, |start| resource.starts_with(start))
+        };
+        http.iter().any(|(granted_action, granted)| granted_action == action && covers(granted))
     };
-    let missing: Vec<&&Permission> = expected.iter().filter(|permission| !is_granted(permission)).collect();
-    assert!(surplus.is_empty() && missing.is_empty(), "surplus: {surplus:#?}, missing: {missing:#?}");
+    let edge = Template::load(EDGE);
+    let surplus: Vec<Permission> =
+        permissions(edge.properties("EdgePolicy")).filter(|wanted| !is_granted(wanted)).collect();
+    assert!(surplus.is_empty(), "{surplus:#?}");
+}
+
+#[test]
+fn edges_cannot_change_keys_teams_miners_generators_settings_or_the_library() {
+    let edge = Template::load(EDGE);
+    let policy = edge.properties("EdgePolicy");
+    let writes = policy["PolicyDocument"]["Statement"].as_array().unwrap().iter();
+    let writes = writes.filter(|statement| {
+        ["PutItem", "UpdateItem", "DeleteItem"]
+            .iter()
+            .any(|action| statement["Action"].to_string().contains(action))
+    });
+    let partitions: Vec<&str> = writes
+        .flat_map(|statement| {
+            statement["Condition"]["ForAllValues:StringLike"]["dynamodb:LeadingKeys"].as_array().unwrap()
+        })
+        .map(|pattern| pattern.as_str().unwrap())
+        .collect();
+    for protected in [
+        "K#0",
+        "X#roster",
+        "X#settings",
+        "Z#generator",
+        "Z#login-link",
+        "Z#member",
+        "Z#membership",
+        "Z#signers",
+        "Z#switches",
+        "Z#team",
+    ] {
+        let matches = |pattern: &&str| {
+            pattern.strip_suffix('*').map_or(*pattern == protected, |start| protected.starts_with(start))
+        };
+        assert!(!partitions.iter().any(matches), "{protected}");
+    }
+    for (action, resource) in permissions(policy) {
+        let is_lasting = resource.contains("/objects/") || resource.contains("/kept/");
+        assert!(
+            !resource.contains("/generator") && (!is_lasting || action == "s3:GetObject"),
+            "{action} {resource}"
+        );
+    }
 }
 
 #[test]

@@ -99,6 +99,11 @@ impl Place {
         Self::new("X#backlog", "X")
     }
 
+    /// The primary key of the settings that the edges follow, which the sweeper writes.
+    pub fn of_stack_settings() -> Self {
+        Self::new("X#settings", "X")
+    }
+
     /// The key of the item at this place. `None` for records, nonces, quota windows, hints, the backlog and unknown rows.
     pub fn key(&self) -> Option<Key> {
         let (kind, name) = self.partition.split_once('#')?;

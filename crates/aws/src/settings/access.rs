@@ -25,7 +25,8 @@ pub struct Access {
     pub credentials: Credentials,
     /// The secret that API keys are hashed with. It is the same on every host of the deployment.
     pub key_secret: KeySecret,
-    pub admin_key: Secret,
+    /// Without it, admin requests go to the stack.
+    pub admin_key: Option<Secret>,
 }
 
 /// A secret text, which is not shown in logs and messages.
@@ -47,9 +48,8 @@ impl fmt::Debug for Secret {
 impl<F: Fn(&str) -> Option<String>> Reader<F> {
     /// Reads the settings that only an edge has.
     pub(super) fn access(&mut self) -> Access {
-        let unknown = || Secret(String::new());
-        let api_key = self.required_or(Variable::ApiKeySecret, secret, unknown());
-        let admin_key = self.required_or(Variable::AdminKey, secret, unknown());
+        let api_key = self.required_or(Variable::ApiKeySecret, secret, Secret(String::new()));
+        let admin_key = self.optional(Variable::AdminKey, secret);
         let region = self.required(Variable::Region, region);
         let key_id = self.required(Variable::AccessKeyId, credential);
         let key = self.required(Variable::SecretAccessKey, credential);

@@ -242,7 +242,6 @@ fn every_fault_is_said_at_once() {
         "SN17_BUCKET",
         "SN17_VALIDATOR_HOTKEY",
         "SN17_API_KEY_SECRET",
-        "SN17_ADMIN_KEY",
         "AWS_REGION",
         "AWS_ACCESS_KEY_ID",
         "AWS_SECRET_ACCESS_KEY",
@@ -278,7 +277,7 @@ fn an_edge_has_its_secrets_and_shows_them_to_nobody() {
     let settings = Settings::from_lookup(Role::Edge, good).unwrap();
     let access = settings.access().unwrap();
     assert_eq!(access.key_secret, KeySecret(sha256(API_KEY_SECRET.as_bytes())), "as on the functions");
-    assert_eq!(access.admin_key.reveal(), ADMIN_KEY);
+    assert_eq!(access.admin_key.as_ref().unwrap().reveal(), ADMIN_KEY);
     assert_eq!(access.credentials.secret_access_key(), AWS_KEY);
     assert_eq!(access.credentials.session_token(), Some(AWS_TOKEN));
     assert_eq!((access.region.as_str(), settings.queues.clone()), ("eu-central-1", QueueUrls::default()));

@@ -87,6 +87,9 @@ impl Role {
                 RefusedWords,
                 JudgeUrl,
                 Judge,
+                PublicUrl,
+                NetworkName,
+                Contact,
             ],
             Self::Chain => &[Table, Bucket, ValidatorHotkey, Shards, Policy, JudgeUrl, Judge, Stage],
             Self::Scorer => &[

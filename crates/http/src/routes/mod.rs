@@ -4,6 +4,7 @@
 mod admin;
 mod client;
 mod collector;
+mod forwarding;
 mod gallery;
 mod health;
 mod members;
@@ -101,6 +102,8 @@ impl Route {
         let refused = Endpoint { access: Access::Anyone, ..endpoint };
         let mut by_method = MethodRouter::new();
         for (method, handle) in handlers {
+            let (access, handle) = forwarding::arrange(server, (method, path), access, handle);
+            let endpoint = Endpoint { access, ..endpoint };
             by_method = by_method.on_service(method, attended(server, move |_| endpoint, handle));
         }
         let refusal = attended(server, move |_| refused, handle(unknown_method));
@@ -126,7 +129,8 @@ fn attended(
 /// The routes that the options enable, and the answer to any other path.
 pub(crate) fn router(server: &Arc<Server>) -> Router<Arc<Server>> {
     let (policy, has) = (server.app.policy(), server.options.routes);
-    let has_admin = server.options.admin_key.is_some();
+    let forwards = server.options.upstream.is_some();
+    let has_admin = server.options.admin_key.is_some() || forwards;
     let open = [
         (Surface::Client, true, health::routes()),
         (Surface::Public, has.has_clients(), page::routes()),
@@ -154,7 +158,7 @@ pub(crate) fn router(server: &Arc<Server>) -> Router<Arc<Server>> {
         (Surface::Operator, has_admin && has.has_collector(), admin::metagraph::routes()),
         (Surface::Operator, has_admin && has.has_collector(), admin::key_routes()),
         (Surface::Operator, has_admin && has.has_collector(), admin::dump::routes()),
-        (Surface::Operator, has_admin && has.has_dead_letters(), admin::dead_letter_routes()),
+        (Surface::Operator, forwards || (has_admin && has.has_dead_letters()), admin::dead_letter_routes()),
     ];
     // The surfaces of all routes, served here or not: an unknown path is refused like its neighbours.
     let mut surfaces = Vec::new();

@@ -6,7 +6,7 @@ use axum::extract::{Path, Request, State};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::Response;
-use sn17_app::SourceMeshError;
+use sn17_app::{NoMesh, SourceMeshError};
 use sn17_core::TaskId;
 use sn17_core::originals::BYTES_MAX;
 use sn17_wire::originals::{Next, TICKET_HEADER};
@@ -31,9 +31,9 @@ async fn next(
     request: Request,
 ) -> Result<Response, Refusal> {
     let (parts, _) = request.into_parts();
-    // An edge has no access to the scoring queue.
+    // An edge has no access to the scoring queue. This one has no stack to forward to either.
     if server.options.routes == Routes::Edge {
-        return server.to_mesh_host(&parts);
+        return Err(Refusal::bad_request("no_meshes", NoMesh::NotMadeHere.words()));
     }
     let (task, ticket) = credentials(&task, &parts)?;
     Ok(json(&server.app.next_for_source_mesh(task, ticket).await?))

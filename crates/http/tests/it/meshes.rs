@@ -8,7 +8,6 @@ use serde_json::json;
 use sn17_app::ports::BlobKey;
 use sn17_app::{App, Upload, WebhookMessage, WebhookOutcome, Webhooks};
 use sn17_core::policy::Policy;
-use sn17_http::HttpOptions;
 use sn17_wire::ss58;
 
 use crate::results::spz;
@@ -299,14 +298,9 @@ async fn meshes_are_delivered() {
 }
 
 #[tokio::test]
-async fn a_host_that_makes_none_says_who_does() {
-    for (meshes_at, status) in [(Some("https://stack.example"), 307), (None, 400)] {
-        let options = HttpOptions { meshes_at: meshes_at.map(|url| url.parse().unwrap()), ..options() };
-        let world = world_with(Policy::default(), options).await;
-        let glb = path(&ended(&world, json!({"prompt": "a robot", "results": 1})).await, "glb");
-        let answer = ask(&world, &glb).await;
-        assert_eq!(answer.status, status);
-        assert_eq!(answer.header("location"), meshes_at.map(|url| format!("{url}{glb}")).unwrap_or_default());
-        assert!(answer.text().contains(meshes_at.unwrap_or("sn17 spz mesh")));
-    }
+async fn a_host_that_makes_none_says_how_to_make_one() {
+    let world = world_with(Policy::default(), options()).await;
+    let glb = path(&ended(&world, json!({"prompt": "a robot", "results": 1})).await, "glb");
+    let answer = ask(&world, &glb).await;
+    assert!(answer.status == 400 && answer.text().contains("sn17 spz mesh"), "{}", answer.text());
 }

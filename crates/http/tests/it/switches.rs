@@ -48,31 +48,11 @@ async fn each_mode_stops_more_and_none_stops_reading() {
 }
 
 #[tokio::test]
-async fn an_edge_takes_no_task_that_the_stack_would_moderate() {
+async fn an_edge_that_cannot_forward_takes_no_task_that_the_stack_would_moderate() {
     let mut world = world_of_app(App::with_switches).await;
     let (stack, app) = (world.router.clone(), world.app.clone());
-    let edge = |meshes_at| {
-        sn17_http::router(app.clone(), HttpOptions { routes: Routes::Edge, meshes_at, ..options() })
-    };
     switch(&world, Mode::Running, true).await;
-    world.router = edge("https://stack.example".parse().ok());
-    for (path, meant) in [
-        ("/add_task/", "/add_task"),
-        ("//v1/tasks?wait=5", "/v1/tasks?wait=5"),
-        ("/v1/tasks/batch", "/v1/tasks/batch"),
-    ] {
-        let answer = add(&world, path).await;
-        assert_eq!(
-            (answer.status, answer.header("location")),
-            (307, &*format!("https://stack.example{meant}"))
-        );
-    }
-    let page = world.send(Request::get("/").header("accept", "text/html").body(Body::empty()).unwrap()).await;
-    assert_eq!(
-        (page.header("location"), world.get("/v1/tasks").await.status),
-        ("https://stack.example/", 200)
-    );
-    world.router = edge(None);
+    world.router = sn17_http::router(app.clone(), HttpOptions { routes: Routes::Edge, ..options() });
     assert_eq!(add(&world, "/v1/tasks").await.status, 403);
     assert_eq!(app.ports().ledger.open_tasks().await.unwrap(), 0);
     world.router = stack;
