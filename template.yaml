@@ -37,6 +37,20 @@ Parameters:
     Default: "{}"
     MaxLength: 2048
     Description: The rules of the game as JSON text; what it leaves out keeps its default. Lambda allows 4 KiB for all variables.
+  Generators:
+    Type: String
+    Default: ""
+    MaxLength: 1500
+    Description: >-
+      Hosted generators that run in this stack, separated by commas (meshy,fal:MODEL), or as a JSON list with options. They need
+      an on-demand Policy, and share Lambda's 4 KiB for all variables with it. `sn17-aws deploy --generator` sets this.
+  GeneratorKeysSecretArn:
+    Type: String
+    Default: ""
+    AllowedPattern: ^(arn:aws[a-z-]*:secretsmanager:[a-z0-9-]+:[0-9]{12}:secret:[A-Za-z0-9/_+=.@-]+)?$
+    Description: >-
+      The secret of Secrets Manager whose text is a JSON object from key variables, such as MESHY_API_KEY, to the generators' API
+      keys. Keep it after removing the last generator, until that generator's paid jobs have finished.
   RefusedWords:
     Type: String
     Default: ""
@@ -365,6 +379,9 @@ Conditions:
   ProtectsTable: !And [!Equals [!Ref Stage, prod], !Equals [!Ref TableProtection, "true"]]
   HasModeration: !Not [!Equals [!Ref ModerationUrl, ""]]
   HasModerationKey: !And [!Condition HasModeration, !Not [!Equals [!Ref ModerationKeySecretArn, ""]]]
+  HasGeneratorKeys: !Not [!Equals [!Ref GeneratorKeysSecretArn, ""]]
+  # With keys alone, the function finishes the paid jobs of generators that have been removed.
+  HasGenerators: !Or [!Not [!Equals [!Ref Generators, ""]], !Condition HasGeneratorKeys]
   HasDomains: !And [!Not [!Equals [!Ref Domains, ""]], !Not [!Equals [!Ref CertificateArn, ""]]]
   HasEdge: !Not [!Equals [!Ref EdgeUrl, ""]]
   HasNetworkName: !Not [!Equals [!Ref NetworkName, ""]]
@@ -482,6 +499,8 @@ Resources:
           - { Id: duels, Status: Enabled, Prefix: duels/, ExpirationInDays: 31 }
           # What clients keep, until the start of the day after the last of the policy's tasks.kept_days.
           - { Id: kept, Status: Enabled, Prefix: kept/, ExpirationInDays: 367 }
+          # Paid files stay until their generator has submitted them. Users' presets never expire: generator-presets/.
+          - { Id: generators, Status: Enabled, Prefix: generators/, NoncurrentVersionExpiration: { NoncurrentDays: 1 } }
           # The tasks in the library of a network on demand never expire: objects/.
           # The operator's prompts and pictures never expire: own/, and library/, which the sweeper makes of it.
           # Deleted files stay as long as the table's history. For the short-lived ones above that would multiply the storage.
@@ -639,6 +658,19 @@ Resources:
     Properties:
       SqsManagedSseEnabled: true
       MessageRetentionPeriod: 1209600
+
+  # Wakes the hosted generators. It needs no dead letters, because the sweeper wakes a generator whose message is lost.
+  GeneratorsQueue:
+    Type: AWS::SQS::Queue
+    Condition: HasGenerators
+    DeletionPolicy: Delete
+    UpdateReplacePolicy: Delete
+    Properties:
+      SqsManagedSseEnabled: true
+      # Lambda demands the function's timeout. It retries a throttled invocation during the remaining minute.
+      VisibilityTimeout: 960
+      # A message that keeps failing is delivered four times.
+      MessageRetentionPeriod: 3600
 
   # ---- gateway: clients, operators, health ---------------------------------------------------------------------------
 
@@ -858,7 +890,8 @@ Resources:
                 Resource: !Sub "${Table.Arn}/index/open"
               - Sid: Splats
                 Effect: Allow
-                Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:PutObject]
+                # It reads a large splat that a miner has uploaded straight to the bucket.
+                Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]
                 Resource: !Sub "${Bucket.Arn}/submissions/*"
               - Sid: Pictures
                 Effect: Allow
@@ -900,6 +933,7 @@ Resources:
           SN17_SCORING_QUEUE_URL: !Ref ScoringQueue
           SN17_TIMERS_QUEUE_URL: !Ref TimersQueue
           SN17_JUDGING_QUEUE_URL: !Ref JudgingQueue
+          SN17_GENERATORS_QUEUE_URL: !If [HasGenerators, !Ref GeneratorsQueue, !Ref "AWS::NoValue"]
       Events:
         Effects:
           Type: DynamoDB
@@ -911,6 +945,11 @@ Resources:
             FilterCriteria:
               Filters:
                 - Pattern: '{"dynamodb":{"NewImage":{"fx":{"S":[{"exists":true}]}}}}'
+                # A new task wakes the hosted generators.
+                - !If
+                  - HasGenerators
+                  - Pattern: '{"eventName":["INSERT"],"dynamodb":{"Keys":{"pk":{"S":[{"prefix":"T#"}]},"sk":{"S":["T"]}}}}'
+                  - !Ref AWS::NoValue
             FunctionResponseTypes: [ReportBatchItemFailures]
             BisectBatchOnFunctionError: true
             # Tried for an hour, however often, so that no outage of SQS below that loses an effect. What is lost after
@@ -966,6 +1005,14 @@ Resources:
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
                 Resource: !GetAtt DispatchLogs.Arn
+        - !If
+          - HasGenerators
+          - PolicyName: wake-generators
+            PolicyDocument:
+              Version: "2012-10-17"
+              Statement:
+                - { Sid: Wake, Effect: Allow, Action: sqs:SendMessage, Resource: !GetAtt GeneratorsQueue.Arn }
+          - !Ref AWS::NoValue
 
   # ---- sweeper: timers, and every minute duels and whatever was lost -------------------------------------------------
 
@@ -1000,6 +1047,11 @@ Resources:
           SN17_JUDGE_URL: !Ref JudgeUrl
           SN17_JUDGE: !If [HasJudgeModel, model, !If [HasBuiltInJudge, built-in, none]]
           SN17_VALIDATOR_HOTKEY: !Ref ValidatorHotkey
+          SN17_GENERATORS_QUEUE_URL: !If [HasGenerators, !Ref GeneratorsQueue, !Ref "AWS::NoValue"]
+          # It publishes these three, and the rules above, for the edges.
+          SN17_PUBLIC_URL: !Ref PublicUrl
+          SN17_NETWORK_NAME: !If [HasNetworkName, !Ref NetworkName, !Ref "AWS::NoValue"]
+          SN17_CONTACT: !If [HasContact, !Ref Contact, !Ref "AWS::NoValue"]
           # It tells the edges, which then send tasks to the gateway.
           SN17_MODERATED: !If [HasModeration, "true", !Ref "AWS::NoValue"]
       Events:
@@ -1064,6 +1116,7 @@ Resources:
                 Action: s3:AbortMultipartUpload
                 Resource:
                   - !Sub "${Bucket.Arn}/duels/*"
+                  - !Sub "${Bucket.Arn}/generators/*"
                   - !Sub "${Bucket.Arn}/kept/*"
                   - !Sub "${Bucket.Arn}/objects/*"
                   - !Sub "${Bucket.Arn}/previews/*"
@@ -1123,6 +1176,14 @@ Resources:
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
                 Resource: !GetAtt SweeperLogs.Arn
+        - !If
+          - HasGenerators
+          - PolicyName: wake-generators
+            PolicyDocument:
+              Version: "2012-10-17"
+              Statement:
+                - { Sid: Wake, Effect: Allow, Action: sqs:SendMessage, Resource: !GetAtt GeneratorsQueue.Arn }
+          - !Ref AWS::NoValue
 
   ScheduleRole:
     Type: AWS::IAM::Role
@@ -1371,6 +1432,144 @@ Resources:
       AlarmDescription: Scoring failed for good. docs/runbooks/aws.md#scoring-failures
       Namespace: !Sub "sn17/${AWS::StackName}"
       MetricName: SubmissionsGivenUp
+      Statistic: Sum
+      Period: 300
+      EvaluationPeriods: 1
+      Threshold: 1
+      ComparisonOperator: GreaterThanOrEqualToThreshold
+      TreatMissingData: notBreaching
+      AlarmActions: [!Ref Alarms]
+      OKActions: [!Ref Alarms]
+
+  # ---- generator: runs hosted generators, one step per invocation ----------------------------------------------------
+
+  Generator:
+    Type: AWS::Serverless::Function
+    Condition: HasGenerators
+    Metadata: { SkipBuild: true }
+    Properties:
+      CodeUri: target/lambda/generator/
+      AutoPublishCodeSha256: !Ref Revision
+      Description: Starts and polls the jobs of hosted generators, and submits their results.
+      Role: !GetAtt GeneratorRole.Arn
+      Architectures: [!Ref Architecture]
+      # The most that a new account allows, for converting the largest mesh.
+      # No canary: two versions with different generators would take turns on the same records.
+      MemorySize: 3008
+      # For the largest source mesh, with the archive that it came in.
+      EphemeralStorage: { Size: 2048 }
+      # Most steps take a fraction of a second. A download or a request to a text-to-image service can take minutes.
+      Timeout: 900
+      # Each step sends the message that starts the next step. The chain ends when the generator has no work.
+      RecursiveLoop: Allow
+      LoggingConfig: { LogGroup: !Ref GeneratorLogs }
+      Environment:
+        Variables:
+          SN17_BUCKET: !Ref Bucket
+          SN17_SCORING_QUEUE_URL: !Ref ScoringQueue
+          SN17_SHARDS: !Ref Shards
+          SN17_POLICY: !Ref Policy
+          SN17_JUDGE_URL: !Ref JudgeUrl
+          SN17_JUDGE: !If [HasJudgeModel, model, !If [HasBuiltInJudge, built-in, none]]
+          SN17_VALIDATOR_HOTKEY: !Ref ValidatorHotkey
+          SN17_GENERATORS: !Ref Generators
+          SN17_GENERATOR_KEYS_SECRET_ID: !Ref GeneratorKeysSecretArn
+          SN17_GENERATORS_QUEUE_URL: !Ref GeneratorsQueue
+      Events:
+        Steps:
+          Type: SQS
+          Properties:
+            Queue: !GetAtt GeneratorsQueue.Arn
+            BatchSize: 1
+            FunctionResponseTypes: [ReportBatchItemFailures]
+            # A generator runs one step at a time, and most steps are short, so more than four generators can share these.
+            ScalingConfig: { MaximumConcurrency: 4 }
+
+  GeneratorLogs:
+    Type: AWS::Logs::LogGroup
+    Condition: HasGenerators
+    DeletionPolicy: Delete
+    UpdateReplacePolicy: Delete
+    Properties: { RetentionInDays: !Ref LogRetentionDays }
+
+  GeneratorRole:
+    Type: AWS::IAM::Role
+    Condition: HasGenerators
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole }
+      Policies:
+        - PolicyName: generator
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              # As for miner. The table holds only keyed hashes of API keys, and this role cannot read their secret.
+              - Sid: Items
+                Effect: Allow
+                Action: [dynamodb:BatchGetItem, dynamodb:GetItem, dynamodb:PutItem]
+                Resource: !GetAtt Table.Arn
+              - Sid: GeneratorsAndMiners
+                Effect: Allow
+                Action: dynamodb:Query
+                Resource: !GetAtt Table.Arn
+                Condition:
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["Z#entry", "Z#generator", "Z#member", "Z#presence"] }
+              - Sid: OpenTasks
+                Effect: Allow
+                Action: dynamodb:Query
+                Resource: !Sub "${Table.Arn}/index/open"
+              # Its paid files, its submissions, and the copies in the library that a late source mesh needs.
+              - Sid: Results
+                Effect: Allow
+                Action: [s3:AbortMultipartUpload, s3:DeleteObject, s3:GetObject, s3:PutObject]
+                Resource:
+                  - !Sub "${Bucket.Arn}/generators/*"
+                  - !Sub "${Bucket.Arn}/kept/*"
+                  - !Sub "${Bucket.Arn}/objects/*"
+                  - !Sub "${Bucket.Arn}/previews/*"
+                  - !Sub "${Bucket.Arn}/submissions/*"
+              - Sid: PresetsAndImages
+                Effect: Allow
+                Action: s3:GetObject
+                Resource: [!Sub "${Bucket.Arn}/generator-presets/*", !Sub "${Bucket.Arn}/prompts/*"]
+              # Without it S3 answers 403 for a blob that is not there.
+              - { Sid: MissingBlobs, Effect: Allow, Action: s3:ListBucket, Resource: !GetAtt Bucket.Arn }
+              - Sid: Scoring
+                Effect: Allow
+                Action: [sqs:GetQueueAttributes, sqs:SendMessage]
+                Resource: !GetAtt ScoringQueue.Arn
+              - Sid: Steps
+                Effect: Allow
+                Action:
+                  - sqs:ChangeMessageVisibility
+                  - sqs:DeleteMessage
+                  - sqs:GetQueueAttributes
+                  - sqs:ReceiveMessage
+                  - sqs:SendMessage
+                Resource: !GetAtt GeneratorsQueue.Arn
+              - Sid: Logs
+                Effect: Allow
+                Action: [logs:CreateLogStream, logs:PutLogEvents]
+                Resource: !GetAtt GeneratorLogs.Arn
+        - !If
+          - HasGeneratorKeys
+          - PolicyName: generator-keys
+            PolicyDocument:
+              Version: "2012-10-17"
+              Statement:
+                - { Sid: Keys, Effect: Allow, Action: secretsmanager:GetSecretValue, Resource: !Ref GeneratorKeysSecretArn }
+          - !Ref AWS::NoValue
+
+  GeneratorErrors:
+    Type: AWS::CloudWatch::Alarm
+    Condition: HasGenerators
+    Properties:
+      AlarmDescription: generator ends invocations with an error, or is stopped. docs/runbooks/aws.md#function-errors
+      Namespace: AWS/Lambda
+      MetricName: Errors
+      Dimensions: [{ Name: FunctionName, Value: !Ref Generator }]
       Statistic: Sum
       Period: 300
       EvaluationPeriods: 1
@@ -1762,6 +1961,7 @@ Resources:
             - !If [HasChain, !Sub ",${ChainLogs}", ""]
             - !If [HasWeights, !Sub ",${WeightsLogs}", ""]
             - !If [HasScorer, !Sub ",${ScorerLogs}", ""]
+            - !If [HasGenerators, !Sub ",${GeneratorLogs}", ""]
             - !If [HasWorker, !Sub ",${WorkerStack.Outputs.LogGroup}", ""]
             - !If [HasJudge, !Sub ",${JudgeStack.Outputs.LogGroup}", ""]
 
@@ -1960,7 +2160,7 @@ Resources:
             return request;
           }
           let message = 'body is larger than ' + bytesMax + ' bytes';
-          // An edge takes no photos.
+          // An edge forwards photos to this stack.
           if (request.uri === '/v1/tasks' || (isForm && request.uri === '/add_task')) {
             message += '; scale the picture down, or send its URL to /v1/tasks';
           } else if (EDGE) {
@@ -2084,6 +2284,10 @@ Outputs:
   JudgingQueueUrl:
     Description: The queue of results to compare.
     Value: !Ref JudgingQueue
+  GeneratorsQueueUrl:
+    Condition: HasGenerators
+    Description: The queue of the hosted generators. The message {} wakes them all.
+    Value: !Ref GeneratorsQueue
   AdminKeySecretArn:
     Description: "The secret whose text is the admin key: aws secretsmanager get-secret-value --secret-id …"
     Value: !GetAtt AdminKeySecret.Id

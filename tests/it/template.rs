@@ -5,6 +5,7 @@
 mod chain;
 mod distribution;
 mod edge;
+mod generator;
 mod judge;
 mod parse;
 mod permissions;
@@ -32,7 +33,7 @@ const EDGE: &str = "infra/edge/template.yaml";
 const TEMPLATES: [&str; 7] = [ROOT, WORKERS, JUDGE, OBSERVABILITY, FRONT, EDGE, "infra/budget/template.yaml"];
 
 /// Each function and whose environment it reads.
-const FUNCTIONS: [(&str, Role); 7] = [
+const FUNCTIONS: [(&str, Role); 8] = [
     ("Gateway", Role::Gateway),
     ("Miner", Role::Miner),
     ("Dispatch", Role::Dispatch),
@@ -40,6 +41,7 @@ const FUNCTIONS: [(&str, Role); 7] = [
     ("Scorer", Role::Scorer),
     ("Chain", Role::Chain),
     ("Weights", Role::Chain),
+    ("Generator", Role::Miner),
 ];
 /// What the gateway reads besides.
 const GATEWAY_VARIABLES: [&str; 7] = [
@@ -53,6 +55,9 @@ const GATEWAY_VARIABLES: [&str; 7] = [
 ];
 /// What the function of the chain reads besides.
 const CHAIN_VARIABLES: [&str; 3] = ["SN17_NETUID", "SN17_SPEC_VERSIONS", "SN17_SUBTENSOR"];
+/// What the function of the hosted generators reads besides.
+const GENERATOR_VARIABLES: [&str; 3] = ["SN17_GENERATORS", "SN17_GENERATOR_KEYS_SECRET_ID", GENERATORS_QUEUE];
+const GENERATORS_QUEUE: &str = "SN17_GENERATORS_QUEUE_URL";
 /// What the function that scores reads besides.
 const SCORER_VARIABLES: [&str; 8] = [
     "SN17_JUDGE_CALLS_PER_MINUTE",
@@ -110,7 +115,7 @@ fn dispatch_sees_every_write_that_has_effects() {
     assert_eq!(template.properties("Table")["StreamSpecification"], json!({ "StreamViewType": "NEW_IMAGE" }));
     let source = &template.properties("Dispatch")["Events"]["Effects"]["Properties"];
     let filters = source["FilterCriteria"]["Filters"].as_array().unwrap();
-    let [filter] = filters.as_slice() else { panic!("one filter, not {filters:?}") };
+    let [filter, _of_new_tasks] = filters.as_slice() else { panic!("two filters, not {filters:?}") };
     let pattern: Value = serde_json::from_str(filter["Pattern"].as_str().unwrap()).unwrap();
     assert_eq!(
         pattern,
@@ -142,18 +147,25 @@ fn environments_are_what_the_settings_read() {
             [global, own].into_iter().flat_map(|names| names.as_object().unwrap().keys().cloned()).collect();
         let own: &[&str] = match function {
             "Chain" => &CHAIN_VARIABLES,
+            "Dispatch" => &[GENERATORS_QUEUE],
             "Gateway" => &GATEWAY_VARIABLES,
+            "Generator" => &GENERATOR_VARIABLES,
             "Scorer" => &SCORER_VARIABLES,
-            "Sweeper" => &["SN17_MODERATED"],
+            "Sweeper" => &["SN17_MODERATED", GENERATORS_QUEUE],
             "Weights" => &[&CHAIN_VARIABLES[..], &["SN17_HOTKEY_SECRET_ID", "SN17_VERSION_KEY"]].concat(),
             _ => &[],
         };
         let mut read = expected(role, &[own, &["RUST_LOG", "SN17_STAGE"]].concat());
-        // It decides nothing, and so needs no rules.
-        read.retain(|name| {
-            function != "Weights"
-                || !["SN17_JUDGE", "SN17_JUDGE_URL", "SN17_POLICY", "SN17_SHARDS"].contains(&&**name)
-        });
+        let unused: &[&str] = match function {
+            // It decides nothing, and so needs no rules.
+            "Weights" => &["SN17_JUDGE", "SN17_JUDGE_URL", "SN17_POLICY", "SN17_SHARDS"],
+            // It serves no requests, and makes no synthetic prompts.
+            "Generator" => {
+                &["SN17_EDGE_URL", "SN17_FRONT_SECRET", "SN17_REFUSED_WORDS", "SN17_WAITING_MINERS"]
+            }
+            _ => &[],
+        };
+        read.retain(|name| !unused.contains(&name.as_str()));
         assert_eq!(given, read, "{function}");
     }
     let own = [
@@ -212,7 +224,7 @@ fn functions_are_isolated_watched_and_deployed_gradually() {
         assert_eq!(template.properties(&logs)["RetentionInDays"], json!({ "Ref": "LogRetentionDays" }));
 
         let deployment = &properties["DeploymentPreference"];
-        if ["Chain", "Scorer", "Weights"].contains(&function) {
+        if ["Chain", "Generator", "Scorer", "Weights"].contains(&function) {
             assert!(deployment.is_null(), "the template says why {function} has no canary");
             continue;
         }
@@ -333,6 +345,29 @@ fn a_sweep_that_fails_leaves_its_work_to_the_next_one() {
     let once = json!({ "MaximumRetryAttempts": 0, "MaximumEventAgeInSeconds": 60 });
     assert_eq!(sweeper["Events"]["EveryMinute"]["Properties"]["RetryPolicy"], once);
     assert_eq!(sweeper["EventInvokeConfig"], once);
+}
+
+/// `deploy` refuses a stack name by the CloudFront function's name, so no other derived name may be longer.
+#[test]
+fn the_longest_stack_name_fits_into_every_derived_name() {
+    const REGION: &str = "us-east-1";
+    /// The lowest limit of the named resources: that of schedules and CloudFront functions.
+    const NAME_CHARS_MAX: usize = 64;
+    // The longest name that `sn17_deploy::target::check_new_stack_name` accepts in this region.
+    let stack = "a".repeat(43);
+    let template = Template::load(ROOT);
+    let mut longest = 0;
+    for (_, resource) in template.resources() {
+        let properties = &resource["Properties"];
+        let events = properties["Events"].as_object().into_iter().flat_map(serde_json::Map::values);
+        let schedules = events.map(|event| &event["Properties"]["Name"]);
+        for name in schedules.chain([&properties["Name"], &properties["QueueName"]]) {
+            let name = name["Fn::Sub"].as_str().unwrap_or_default();
+            longest = longest
+                .max(name.replace("${AWS::StackName}", &stack).replace("${AWS::Region}", REGION).len());
+        }
+    }
+    assert_eq!(longest, NAME_CHARS_MAX);
 }
 
 #[test]

@@ -12,6 +12,7 @@ use crate::sn17::Sn17;
 pub struct Code {
     pub architecture: Architecture,
     pub has_scorer: bool,
+    pub has_generator: bool,
 }
 
 /// A release archive, or a clone of the repository. A clone builds, so it is asked for programs only after all checks.

@@ -14,9 +14,12 @@ use super::{FUNCTIONS, JUDGE, ROOT, TEMPLATES, WORKERS};
 /// Every kind of blob. A permission may end in one of these and a star, because a blob's name is made at run time.
 pub(super) const BLOB_PREFIXES: [&str; 5] = ["duels/", "kept/", "previews/", "prompts/", "submissions/"];
 /// The same for what never expires.
-const LASTING_PREFIXES: [&str; 4] = ["library/", "models/", "objects/", "own/"];
+const LASTING_PREFIXES: [&str; 6] =
+    ["generator-presets/", "generators/", "library/", "models/", "objects/", "own/"];
 /// The one kind of preview that others than scorers write.
 const MESHES_PREFIX: &str = "previews/meshes/";
+/// The converted splats among them, which are all that an edge stores there.
+const CONVERSIONS: [&str; 2] = ["previews/meshes/*.splat.*", "previews/meshes/*.unpacked.spz"];
 /// The input images in the library, without the results beside them.
 const FILED_IMAGES: &str = "${Bucket.Arn}/objects/*/prompt";
 
@@ -272,13 +275,26 @@ fn secrets_and_calendars_are_for_those_who_need_them() {
         holders("secretsmanager:GetSecretValue", json!({ "Ref": "WeightsHotkeySecretArn" })),
         ["Weights"]
     );
+    assert_eq!(
+        holders("secretsmanager:GetSecretValue", json!({ "Ref": "GeneratorKeysSecretArn" })),
+        ["Generator"]
+    );
+    assert_eq!(holders("sqs:SendMessage", arn("GeneratorsQueue")), ["Dispatch", "Sweeper", "Generator"]);
+    assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/generators/*")), ["Generator"]);
+    assert!(holders("s3:PutObject", sub("${Bucket.Arn}/generator-presets/*")).is_empty());
     assert_eq!(holders("dynamodb:Query", sub("${Table.Arn}/index/due")), ["Sweeper"]);
-    assert_eq!(holders("dynamodb:PutItem", arn("Table")), ["Gateway", "Miner", "Sweeper", "Scorer", "Chain"]);
+    assert_eq!(
+        holders("dynamodb:PutItem", arn("Table")),
+        ["Gateway", "Miner", "Sweeper", "Scorer", "Chain", "Generator"]
+    );
     // Only operators remove keys, only they and the chain remove miners, and only clients' tasks have quotas.
     assert_eq!(holders("dynamodb:DeleteItem", arn("Table")), ["Gateway", "Chain"]);
     assert_eq!(holders("dynamodb:UpdateItem", arn("Table")), ["Gateway"]);
     // The sweeper renews the files of tasks that wait.
-    assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/submissions/*")), ["Gateway", "Miner", "Sweeper"]);
+    assert_eq!(
+        holders("s3:PutObject", sub("${Bucket.Arn}/submissions/*")),
+        ["Gateway", "Miner", "Sweeper", "Generator"]
+    );
     assert_eq!(holders("s3:PutObject", sub("${Bucket.Arn}/prompts/*")), ["Gateway", "Sweeper"]);
     assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/objects/*/prompt")), ["Miner"]);
     assert_eq!(holders("s3:GetObject", sub("${Bucket.Arn}/kept/*/prompt")), ["Miner", "Scorer"]);
@@ -341,10 +357,11 @@ fn is_key_prefix(resource: &str) -> bool {
     // The images of tasks are a part of a prefix.
     let resource = resource.strip_suffix("/prompt").unwrap_or(resource);
     let buckets = ["${Bucket.Arn}/", "arn:${AWS::Partition}:s3:::${Bucket}/"];
-    let key = buckets.iter().find_map(|bucket| resource.strip_prefix(bucket)?.strip_suffix('*'));
-    key.is_some_and(|prefix| {
-        LASTING_PREFIXES.contains(&prefix) || BLOB_PREFIXES.contains(&prefix) || prefix == MESHES_PREFIX
-    })
+    let Some(key) = buckets.iter().find_map(|bucket| resource.strip_prefix(bucket)) else { return false };
+    CONVERSIONS.contains(&key)
+        || key.strip_suffix('*').is_some_and(|prefix| {
+            LASTING_PREFIXES.contains(&prefix) || BLOB_PREFIXES.contains(&prefix) || prefix == MESHES_PREFIX
+        })
 }
 
 /// What a role allows, as pairs of an action and the text of what it may be done to.

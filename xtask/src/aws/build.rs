@@ -16,8 +16,14 @@ use crate::tools::rustup;
 use crate::workspace::Workspace;
 use crate::{process, tools};
 
-/// The programs of the package `sn17-functions`.
-pub(super) const FUNCTIONS: [&str; 6] = ["gateway", "miner", "dispatch", "sweeper", "chain", "weights"];
+/// Cargo's arguments for the packages of [`FUNCTIONS`].
+pub(super) const PACKAGES: [&str; 4] =
+    ["--package", "sn17-functions", "--package", "sn17-generator-function"];
+/// The programs of all functions but the scorer.
+pub(super) const FUNCTIONS: [&str; 7] =
+    ["gateway", "miner", "dispatch", "sweeper", "chain", "weights", GENERATOR];
+/// The program of the function that runs hosted generators.
+pub(super) const GENERATOR: &str = "generator";
 /// The program of the scoring function.
 pub(super) const SCORER: &str = "scorer";
 /// The folder of their folders, from the template's.
@@ -41,8 +47,8 @@ const WHEEL_PLATFORM: &str = "manylinux_2_28_x86_64";
 /// Budgets for the archives, in bytes.
 const ZIP_BYTES_MAX: u64 = 8_000_000;
 const LARGE_ZIP_BYTES_MAX: u64 = 50_000_000;
-/// The functions that score objects or export meshes.
-const LARGE_FUNCTIONS: [&str; 3] = [SCORER, "gateway", "sweeper"];
+/// The functions that score objects, or export or convert meshes.
+const LARGE_FUNCTIONS: [&str; 4] = [SCORER, "gateway", "sweeper", GENERATOR];
 const ZIP_LIMIT: Duration = Duration::from_secs(300);
 
 #[derive(Args, Debug)]
@@ -121,7 +127,7 @@ impl Part {
             Self::Functions => {
                 // SAM uploads whatever lies in a function's folder.
                 let folder = emptied(root.join(FUNCTIONS_FOLDER))?;
-                build.args(["--profile", PROFILE, "--package", "sn17-functions", "--lambda-dir"]).arg(folder);
+                build.args(["--profile", PROFILE]).args(PACKAGES).arg("--lambda-dir").arg(folder);
                 compile(&mut build)
             }
             Self::Scorer => {

@@ -40,7 +40,7 @@ impl<'a> Checkout<'a> {
     pub(crate) fn write_release(self, root: &Path, progress: Progress) -> anyhow::Result<()> {
         let (workspace, folder) = (self.workspace, &build::emptied(root.join(sn17_deploy::release::FOLDER))?);
         let architecture = Architecture::Arm64;
-        self.template(Code { architecture, has_scorer: true }, folder, progress)?;
+        self.template(Code { architecture, has_scorer: true, has_generator: true }, folder, progress)?;
         if self.build != Build::Dev {
             let write_zip = |function: &str, zip: &Path| {
                 release::zip(&workspace.root.join(build::code_folder(function)), zip, 9)
@@ -116,7 +116,7 @@ impl Source for Checkout<'_> {
     fn template(&self, code: Code, temporary: &Path, progress: Progress) -> anyhow::Result<PathBuf> {
         let Self { workspace, build } = *self;
         if build == Build::Dev {
-            return dev_build::lay_out(workspace, temporary, code.has_scorer);
+            return dev_build::lay_out(workspace, temporary, code);
         }
         let scorer = code.has_scorer.then_some((Part::Scorer, "the scoring function"));
         for (part, name) in [(Part::Functions, "the functions")].into_iter().chain(scorer) {

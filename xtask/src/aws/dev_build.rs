@@ -11,8 +11,9 @@ use anyhow::Context;
 use fs_err as fs;
 use parking_lot::Mutex;
 use sn17_deploy::architecture::Architecture;
+use sn17_deploy::source::Code;
 
-use super::build::{self, BUILT, SCORER, SCORER_FOLDER};
+use super::build::{self, BUILT, GENERATOR, SCORER, SCORER_FOLDER};
 use super::release;
 use crate::process;
 use crate::tools::onnx_runtime;
@@ -24,20 +25,23 @@ const PACK_LIMIT: Duration = Duration::from_secs(900);
 pub(crate) fn compile(workspace: &Workspace) -> anyhow::Result<()> {
     // By itself, as the README's first command builds it: with the others it would get other features, and be compiled again.
     build::compile(&mut workspace.cargo(&["build", "--package", "sn17-cli"]))?;
-    let mut cargo = workspace.cargo(&["build", "--bins", "--package", "sn17-functions"]);
-    cargo.args(["--package", "sn17-aws-cli", "--package", "sn17-redirector"]);
+    let mut cargo = workspace.cargo(&["build", "--bins"]);
+    cargo.args(build::PACKAGES).args(["--package", "sn17-aws-cli", "--package", "sn17-redirector"]);
     build::compile(cargo.args(["--package", "sn17-gpu-workers"]))
 }
 
 /// Fills a folder with the template and all that it names, from what was built last; the template.
-pub(super) fn lay_out(workspace: &Workspace, folder: &Path, has_scorer: bool) -> anyhow::Result<PathBuf> {
+pub(super) fn lay_out(workspace: &Workspace, folder: &Path, needed: Code) -> anyhow::Result<PathBuf> {
     let script = workspace.root.join(SCORER_FOLDER).join("bootstrap");
     let add_script = |code: &Path| Ok(fs::copy(&script, code.join("bootstrap")).map(drop)?);
     release::lay_out(workspace, folder, Architecture::OF_THIS_MACHINE, |function, zip| {
         let program = workspace.program(function);
-        let archive = if function != SCORER {
-            packed(workspace, function, &[&program], |code| strip(&program, &code.join("bootstrap")))?
-        } else if has_scorer {
+        let is_left_out =
+            (function == SCORER && !needed.has_scorer) || (function == GENERATOR && !needed.has_generator);
+        let archive = if is_left_out {
+            // SAM wants code even for a stack that leaves the function out.
+            packed(workspace, "left-out", &[&script], add_script)?
+        } else if function == SCORER {
             let runtime = onnx_runtime::fetch(None)?;
             packed(workspace, SCORER, &[&script, &program, &runtime.library], |code| {
                 let built = build::emptied(code.join(BUILT))?;
@@ -45,8 +49,7 @@ pub(super) fn lay_out(workspace: &Workspace, folder: &Path, has_scorer: bool) ->
                 build::add_runtime(&runtime, &built).and_then(|()| add_script(code))
             })?
         } else {
-            // SAM wants code even for a stack that leaves the function out.
-            packed(workspace, "no-scorer", &[&script], add_script)?
+            packed(workspace, function, &[&program], |code| strip(&program, &code.join("bootstrap")))?
         };
         Ok(fs::copy(archive, zip).map(drop)?)
     })

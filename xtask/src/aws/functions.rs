@@ -11,7 +11,7 @@ use sn17_aws_emulator::engine;
 use sn17_aws_emulator::runtime_api::RuntimeApi;
 use sn17_deploy::architecture::Architecture;
 
-use super::build::{PROFILE, Part, SCORER};
+use super::build::{PACKAGES, PROFILE, Part, SCORER};
 use crate::workspace::Workspace;
 
 /// The processor that they are shipped for, as the template's default says.
@@ -59,8 +59,8 @@ pub(crate) fn measure(workspace: &Workspace) -> anyhow::Result<bool> {
 }
 
 fn build_native(workspace: &Workspace) -> anyhow::Result<()> {
-    let mut build =
-        workspace.cargo(&["build", "--profile", PROFILE, "--package", "sn17-functions", "--bins"]);
+    let mut build = workspace.cargo(&["build", "--profile", PROFILE, "--bins"]);
+    build.args(PACKAGES);
     anyhow::ensure!(build.status().context("cannot run cargo")?.success(), "the functions do not build");
     Ok(())
 }
@@ -114,6 +114,7 @@ fn environment(address: &str) -> Vec<(&'static str, String)> {
         "SN17_SCORING_DEAD_LETTERS_URL",
         "SN17_TIMERS_QUEUE_URL",
         "SN17_JUDGING_QUEUE_URL",
+        "SN17_GENERATORS_QUEUE_URL",
     ] {
         variables.push((name, queue.clone()));
     }

@@ -69,6 +69,8 @@ fn compiled_in(workspace: &Workspace, target: &str) -> anyhow::Result<BTreeSet<S
         "--package",
         "sn17-functions",
         "--package",
+        "sn17-generator-function",
+        "--package",
         "sn17-gpu-workers",
         "--package",
         "sn17-edge-spin",

@@ -21,11 +21,12 @@ use crate::workspace::Workspace;
 pub(crate) const BUILD_LIMIT: Duration = Duration::from_secs(7200);
 
 /// What is deployed to AWS or runs beside a deployment. The black-box suite is built with these.
-const AWS_PACKAGES: [&str; 7] = [
+const AWS_PACKAGES: [&str; 8] = [
     "sn17-aws",
     "sn17-aws-cli",
     "sn17-deploy",
     "sn17-functions",
+    "sn17-generator-function",
     "sn17-gpu-workers",
     "sn17-redirector",
     "sn17-weights",
