@@ -31,6 +31,7 @@ use crate::folder::{
     self, ADMIN_KEY, BLOBS, Checked, DUMP, HOTKEY, JUDGED_BY, POLICY, SCORED_BY, SECRET, SECRET_HASH,
     STARTED_WITH, SUMS,
 };
+use crate::generators;
 use crate::table::Table;
 
 #[derive(Args, Debug)]
@@ -156,6 +157,7 @@ impl<'a> Network<'a> {
             if checked.faults.is_empty() { " and checked" } else { ", with faults" },
             checked.size
         );
+        generators::describe_backup(&draft.root)?;
         if is_live {
             println!("the network was running: to move it, back it up after `sn17-aws pause`");
         }

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use clap::Args;
+use sn17_deploy::generators::records::Records;
 use sn17_deploy::release::Release;
 use sn17_deploy::source::Source;
 use sn17_deploy::target::Target;
@@ -39,6 +40,13 @@ pub(crate) fn run(release: &Release, arguments: &DeleteArgs) -> anyhow::Result<(
         arguments.backup.is_some() || arguments.no_backup,
         "{name} is not deleted: add --backup DIR to keep its keys, results and ratings, or --no-backup"
     );
+    if arguments.no_backup {
+        // A stack that cannot be read any more must still be deletable.
+        let jobs = Records::read(&cloud.account, stack).map_or(0, |records| records.open_jobs());
+        if jobs > 0 {
+            cloud.progress.say("warning", &format!("open paid jobs that are lost without a backup: {jobs}"));
+        }
+    }
     if !arguments.yes {
         anyhow::ensure!(stdin().is_terminal(), "{name} is not deleted: without a terminal, add --yes");
         eprint!(

@@ -1,11 +1,14 @@
 //! The files of a backup. `sn17 restore --dry-run` checks them, so that both hosts' backups pass the same check.
 
+use std::io::BufReader;
 use std::path::Path;
 use std::process::Command;
 
 use anyhow::Context;
+use fs_err as fs;
 use sn17_deploy::progress::Progress;
 use sn17_deploy::sn17::Sn17;
+use sn17_store::transfer::{self, Entry};
 
 pub(crate) const ADMIN_KEY: &str = "admin-key";
 pub(crate) const BLOBS: &str = "blobs";
@@ -26,6 +29,11 @@ pub(crate) struct Checked {
     /// Lines that name the faulty files.
     pub(crate) faults: String,
     pub(crate) size: String,
+}
+
+pub(crate) fn entries(backup: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<Entry>>> {
+    Ok(transfer::entries(BufReader::new(fs::File::open(backup.join(DUMP))?))?
+        .map(|entry| entry.context(DUMP)))
 }
 
 pub(crate) fn check(sn17: &Sn17, backup: &Path, progress: Progress) -> anyhow::Result<Checked> {

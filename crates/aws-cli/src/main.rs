@@ -9,6 +9,7 @@ mod bucket;
 mod cloud;
 mod delete;
 mod folder;
+mod generators;
 mod pause;
 mod restore;
 mod table;
@@ -17,7 +18,8 @@ use std::io::{self, Write as _};
 use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
-use sn17_deploy::deploy::{self, DeployArgs};
+use sn17_deploy::deploy::{self, DeployCommand};
+use sn17_deploy::edges::{self, EdgeArgs};
 use sn17_deploy::release::Release;
 use sn17_deploy::target::Target;
 
@@ -34,10 +36,12 @@ struct Arguments {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Create or update a network's CloudFormation stack, then run a smoke test.
-    Deploy(DeployArgs),
+    Deploy(DeployCommand),
     /// Print a stack's URL, validator hotkey and admin key (the operator's credential) as shell variables, for use with
     /// `eval`.
     Env(Target),
+    /// Deploy or update the Cloudflare Worker, or rotate an edge's AWS access key.
+    Edge(EdgeArgs),
     /// Upload the scoring models to a stack that was created without `sn17-aws deploy`.
     Models(Target),
     /// Pause a stack: wait for unfinished tasks, then reject all writes and stop scheduled jobs.
@@ -65,6 +69,7 @@ fn run(command: Command) -> anyhow::Result<()> {
     match command {
         Command::Deploy(arguments) => deploy::run(release, &arguments),
         Command::Env(target) => deploy::print_variables(&target),
+        Command::Edge(arguments) => edges::run(release, &arguments),
         Command::Models(target) => deploy::upload_models(release, &target.open()?, &target.stack),
         Command::Pause(arguments) => pause::run(&arguments),
         Command::Resume(target) => pause::resume(&target),

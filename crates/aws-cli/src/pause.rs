@@ -9,6 +9,7 @@ use serde_json::json;
 use sn17_app::Mode;
 use sn17_core::Hotkey;
 use sn17_core::state::{Key, Task};
+use sn17_deploy::generators::records;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::target::Target;
 use sn17_domain::task::Schedule;
@@ -63,6 +64,7 @@ pub(crate) fn resume(target: &Target) -> anyhow::Result<()> {
         stack.name
     );
     end(cloud, stack, table)?;
+    records::wake(&cloud.account, stack)?;
     println!("{} is running", stack.name);
     Ok(())
 }

@@ -1,7 +1,6 @@
 //! `sn17-aws restore`. The stack refuses all writes until it is complete, and a record says how far that is.
 
 use std::collections::BTreeSet;
-use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
 use ::{fs_err as fs, sn17_domain};
@@ -24,13 +23,13 @@ use sn17_deploy::source::Source;
 use sn17_deploy::stack::Stack;
 use sn17_deploy::{models, plan, policy};
 use sn17_domain::task::Retention;
-use sn17_store::transfer::{self, Entry};
+use sn17_store::transfer::Entry;
 
 use crate::bucket::Bucket;
 use crate::cloud::Cloud;
-use crate::folder::{self, ADMIN_KEY, BLOBS, DUMP, HOTKEY, POLICY, POLICY_KIND, SCORED_BY, SECRET, SUMS};
-use crate::pause;
+use crate::folder::{self, ADMIN_KEY, BLOBS, HOTKEY, POLICY, POLICY_KIND, SCORED_BY, SECRET, SUMS, entries};
 use crate::table::Table;
+use crate::{generators, pause};
 
 /// Entries between two checkpoints.
 const PAGE_ENTRIES: usize = 400;
@@ -64,7 +63,7 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
     deploy.no_smoke = true;
     let cloud = &Cloud::open(&deploy.target)?;
     let (account, progress, name, shown) =
-        (&*cloud.account, cloud.progress, &deploy.target.stack, backup.display());
+        (&*cloud.account, cloud.progress, &deploy.target.stack.clone(), backup.display());
     let checked =
         folder::check(&release.sn17(progress)?, &backup, progress).context("nothing is restored")?;
     eprint!("{}", checked.faults);
@@ -74,8 +73,12 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
     }
     let stack = match Stack::settle(account, name, Some(plan::HOTKEY), progress)? {
         Some(stack) => stack,
-        None => deploy.apply(release, account, preset.clone(), progress)?.stack,
+        None => {
+            deploy.defers_generators = true;
+            deploy.apply(release, account, preset.clone(), progress)?.stack
+        }
     };
+    deploy.defers_generators = false;
     let table = &Table::new(cloud, stack.output("TableName")?);
     let (mode, earlier) = (table.mode()?, table.record::<Checkpoint>()?);
     if mode != Mode::Restoring && earlier.as_ref().is_some_and(|earlier| earlier.backup == id) {
@@ -107,6 +110,7 @@ pub(crate) fn run(release: &Release, RestoreArgs { backup, mut deploy }: Restore
         if checked.is_whole { "" } else { ", without its lost files" },
         checked.size
     );
+    generators::advise_after_restore(&backup, &deployed.stack)?;
     deployed.conclude(account, progress)
 }
 
@@ -270,11 +274,6 @@ fn send_messages(cloud: &Cloud, stack: &Stack, backup: &Path) -> anyhow::Result<
         cloud.runtime.block_on(queue.send_all(&effects)).into_iter().collect::<Result<(), _>>()?;
     }
     Ok(())
-}
-
-fn entries(backup: &Path) -> anyhow::Result<impl Iterator<Item = anyhow::Result<Entry>>> {
-    Ok(transfer::entries(BufReader::new(fs::File::open(backup.join(DUMP))?))?
-        .map(|entry| entry.context(DUMP)))
 }
 
 fn next_page(entries: impl Iterator<Item = anyhow::Result<Entry>>) -> anyhow::Result<Option<Vec<Entry>>> {

@@ -223,8 +223,9 @@ fn entries(row: &Row) -> anyhow::Result<Vec<Entry>> {
         }]);
     }
     let Some(key) = place.key() else {
-        let is_passing =
-            ["N#", "W#", "X#hints", "X#backlog"].iter().any(|start| place.partition.starts_with(start));
+        let is_passing = ["N#", "W#", "X#hints", "X#backlog", "X#settings"]
+            .iter()
+            .any(|start| place.partition.starts_with(start));
         anyhow::ensure!(is_passing, "its kind is unknown");
         return Ok(Vec::new());
     };

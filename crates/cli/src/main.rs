@@ -6,6 +6,7 @@
 #[macro_use]
 extern crate sn17_program;
 
+mod check_generators;
 mod demo;
 mod help;
 mod manual;
@@ -102,6 +103,9 @@ enum Command {
     Completions(manual::CompletionsArgs),
     /// Generate man pages.
     Manual(manual::ManualArgs),
+    /// Check the hosted generators of an AWS stack, for `sn17-aws deploy`.
+    #[command(hide = true)]
+    CheckGenerators(check_generators::CheckGeneratorsArgs),
     /// Score splats for the process that started this one, over standard input and output.
     #[command(name = "worker", hide = true)]
     ScoringProcess(sn17_jobs::ChildArgs),
@@ -160,6 +164,7 @@ fn main() -> ExitCode {
             Ok(())
         }
         Command::Manual(args) => manual::write(&args, Cli::command()),
+        Command::CheckGenerators(args) => check_generators::run(&args),
         Command::ScoringProcess(args) => sn17_jobs::run_child(&args).map_err(Into::into),
     };
     log::flush();

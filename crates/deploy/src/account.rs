@@ -15,6 +15,9 @@ use crate::sdk::{self, Refusal, Sdk};
 pub const SAM: Environment =
     Environment { name: "sam", recipe: &[&["install", "aws-sam-cli==1.170.0"]], module: "samcli" };
 
+/// The end of an ARN from [`Account::placeholder_secret_arn`].
+pub(crate) const PLACEHOLDER_SUFFIX: &str = "-XXXXXX";
+
 /// Variables that tools get besides the caller's; one without a value is taken away.
 pub type Variables = Vec<(String, Option<String>)>;
 
@@ -88,6 +91,11 @@ impl Account {
             )?;
         }
         Ok(())
+    }
+
+    /// Stands for a secret that does not exist yet. Secrets Manager ends an ARN with six random characters.
+    pub(crate) fn placeholder_secret_arn(&self, name: &str) -> String {
+        format!("arn:aws:secretsmanager:{}:{}:secret:{name}{PLACEHOLDER_SUFFIX}", self.region, self.id)
     }
 
     /// The text of a secret of Secrets Manager.

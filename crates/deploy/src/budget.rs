@@ -23,13 +23,17 @@ pub(crate) fn ceiling(template: &Value, parameters: &Parameters, unreserved: u64
     // The scoring function has two queues.
     let scorers =
         if parameters.worker() == Worker::Lambda { 2 * parameters.number("ScorerConcurrency") } else { 0 };
-    let mut shared = unreserved.saturating_sub(scorers);
+    let steps = &template["Resources"]["Generator"]["Properties"]["Events"]["Steps"]["Properties"];
+    let generators =
+        steps["ScalingConfig"]["MaximumConcurrency"].as_u64().filter(|_| parameters.has_generator_function());
+    let generators = generators.unwrap_or(0);
+    let mut shared = unreserved.saturating_sub(scorers + generators);
     let requests =
         ["Gateway", "Miner"].map(|function| match parameters.number(&format!("{function}Concurrency")) {
             0 => month(function, price, std::mem::take(&mut shared)),
             cap => month(function, price, cap),
         });
-    requests.iter().sum::<f64>() + month("Scorer", X86_PRICE, scorers)
+    requests.iter().sum::<f64>() + month("Scorer", X86_PRICE, scorers) + month("Generator", price, generators)
 }
 
 /// Makes, replaces or deletes the budget that the template leaves out.

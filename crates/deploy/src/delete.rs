@@ -5,7 +5,7 @@ use serde_json::json;
 use crate::account::Account;
 use crate::progress::Progress;
 use crate::stack::Stack;
-use crate::{budget, edges, front, sdk};
+use crate::{budget, edges, front, generators, sdk};
 
 /// Deletes the network's own stack last, so that a run that was interrupted can be repeated. Prints what remains.
 pub fn run(account: &Account, network: &Stack, progress: Progress) -> anyhow::Result<()> {
@@ -59,15 +59,20 @@ pub fn run(account: &Account, network: &Stack, progress: Progress) -> anyhow::Re
         )?;
     }
     println!(
-        "remains  the bucket {bucket}: the teams' objects in objects/ never expire, nor do own/, library/ and \
-         models/; they are billed until you empty the bucket"
+        "remains  the bucket {bucket}: the teams' objects in objects/ never expire, nor do own/, library/, \
+         models/, generators/ and generator-presets/; they are billed until you empty the bucket"
     );
     println!("remains  the secret {secret}, without which API keys cannot be restored");
     println!("remains  for 35 days, DynamoDB's backup {table}$DeletedTableBackup");
-    let is_outside = |name: &str| name.ends_with("Arn") || name.ends_with("Image");
-    for (name, value) in
-        network.parameters.iter().filter(|(name, value)| is_outside(name) && !value.is_empty())
-    {
+    if let Some(line) = generators::delete_own_secret(account, &network.name)? {
+        println!("{line}");
+    }
+    let is_outside = |name: &str, value: &str| {
+        (name.ends_with("Arn") || name.ends_with("Image"))
+            && !value.is_empty()
+            && !generators::is_own_secret(&network.name, value)
+    };
+    for (name, value) in network.parameters.iter().filter(|(name, value)| is_outside(name, value)) {
         println!("remains  {value} ({name})");
     }
     println!(

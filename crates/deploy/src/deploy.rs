@@ -2,6 +2,8 @@
 //!
 //! It keeps no state of its own. Each step looks at what is there, so a run that was broken off is completed by the next.
 
+mod dry_run;
+
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
@@ -11,7 +13,8 @@ use serde_json::json;
 
 use crate::account::Account;
 use crate::edges::Edge;
-use crate::parameters::{HOTKEY_SECRET, Parameters, Values, Worker};
+use crate::generators::{GeneratorArgs, Report, Update};
+use crate::parameters::{GENERATOR_KEYS, GENERATORS, HOTKEY_SECRET, Parameters, Values, Worker};
 use crate::plan::{HOTKEY, Plan};
 use crate::policy::{self, POLICY, Wishes};
 use crate::progress::Progress;
@@ -24,6 +27,16 @@ use crate::{budget, edges, edition, emulator_proxy, front, hotkey, models, param
 /// Where the sweeper looks for the operator's list of prompts, in the bucket.
 const PROMPTS: &str = "own/prompts.txt";
 
+#[derive(Args, Debug)]
+pub struct DeployCommand {
+    #[command(flatten)]
+    arguments: DeployArgs,
+    /// Show the changes and the estimated monthly cost, and change nothing.
+    #[arg(long)]
+    dry_run: bool,
+}
+
+/// The options that `deploy` shares with `restore`.
 #[derive(Args, Debug)]
 pub struct DeployArgs {
     #[command(flatten)]
@@ -73,6 +86,11 @@ pub struct DeployArgs {
     /// Skip the smoke test, which runs one task on the network after deploying.
     #[arg(long)]
     pub no_smoke: bool,
+    #[command(flatten)]
+    generators: GeneratorArgs,
+    /// Checks the generators, but leaves them out of the stack. Their miners would keep a restore from using the stack.
+    #[arg(skip)]
+    pub defers_generators: bool,
 }
 
 /// Stacks that are deployed, and not tested yet.
@@ -82,15 +100,20 @@ pub struct Deployed {
     sn17: Sn17,
     /// Why there is no smoke test.
     untested: Option<&'static str>,
+    generators: Option<Report>,
     /// What the operator is told in the end.
     lines: Vec<String>,
 }
 
 /// `aws deploy`.
-pub fn run(source: &dyn Source, arguments: &DeployArgs) -> anyhow::Result<()> {
+pub fn run(source: &dyn Source, command: &DeployCommand) -> anyhow::Result<()> {
+    let arguments = &command.arguments;
     let progress = Progress::shown();
     let account = progress
         .during("tools", "SAM CLI, which is installed at its first use", |_| arguments.target.open())?;
+    if command.dry_run {
+        return dry_run::run(source, &account, arguments, progress);
+    }
     arguments.apply(source, &account, Values::new(), progress)?.conclude(&account, progress)
 }
 
@@ -105,27 +128,28 @@ impl DeployArgs {
     ) -> anyhow::Result<Deployed> {
         let preset_policy = preset.remove(POLICY);
         let (name, bucket) = (&self.target.stack, self.s3_bucket.as_deref());
-        let hotkey = self.hotkey.as_deref().map(hotkey::address).transpose()?;
         let mut plan = Plan::new(source, account, name, self.named(preset)?, progress)?;
-        anyhow::ensure!(
-            !self.weights || plan.parameters.has_chain(),
-            "--weights needs a node of the chain: add Subtensor=URL"
-        );
-        plan.fit_quotas(self.fit_quota)?;
-        plan.take_hotkey(hotkey)?;
+        self.check(&mut plan)?;
         let front = self.front.then(|| front::place(account, name, &self.subnets, progress)).transpose()?;
         let (sn17, own_hotkey) = (source.sn17(progress)?, account.secrets_folder(name)?.join("hotkey"));
+        let mut generators = self.choose_rules(&mut plan, preset_policy.as_deref(), &sn17)?;
+        if self.defers_generators {
+            generators = None;
+            plan.parameters.set.retain(|name, _| ![GENERATORS, GENERATOR_KEYS].contains(&name.as_str()));
+        }
         plan.make_hotkey(&sn17, &own_hotkey)?;
         let hotkey_file =
             self.hotkey.as_deref().map(Path::new).filter(|file| file.is_file()).unwrap_or(&own_hotkey);
-        self.choose_policy(&mut plan.parameters, preset_policy.as_deref(), &sn17)?;
         let policy_line = policy::line(&plan.parameters.get(POLICY));
         progress.say("policy", policy_line);
         if self.weights {
             let secret = hotkey::upload(account, name, hotkey_file, &plan.parameters.get(HOTKEY))?;
             plan.parameters.name(HOTKEY_SECRET, secret)?;
         }
-        let stack = plan.carry_out(&sn17, bucket)?;
+        let stack = match &generators {
+            Some(generators) => generators.deploy(&mut plan, &sn17, bucket)?,
+            None => plan.carry_out(&sn17, bucket)?,
+        };
         if let Some(file) = &self.prompts {
             upload_prompts(account, &stack, file, progress)?;
         }
@@ -152,7 +176,41 @@ impl DeployArgs {
         ));
         lines.extend(reminders(account, &stack)?);
         let unscored = (plan.parameters.worker() == Worker::None).then_some("nothing scores");
-        Ok(Deployed { stack, sn17, untested: self.no_smoke.then_some("not wanted").or(unscored), lines })
+        let generators = generators.map(Update::into_report);
+        let paid = generators
+            .as_ref()
+            .is_some_and(Report::has_generators)
+            .then_some("a generator would charge for its task");
+        let untested = self.no_smoke.then_some("not wanted").or(unscored).or(paid);
+        Ok(Deployed { stack, sn17, untested, generators, lines })
+    }
+
+    /// Makes the checks that need no program to be built.
+    fn check(&self, plan: &mut Plan<'_>) -> anyhow::Result<()> {
+        anyhow::ensure!(
+            !self.weights || plan.parameters.has_chain(),
+            "--weights needs a node of the chain: add Subtensor=URL"
+        );
+        plan.fit_quotas(self.fit_quota)?;
+        plan.take_hotkey(self.hotkey.as_deref().map(hotkey::address).transpose()?)
+    }
+
+    /// Checks the policy and the generators, and sets their parameters.
+    fn choose_rules(
+        &self,
+        plan: &mut Plan<'_>,
+        backup_policy: Option<&str>,
+        sn17: &Sn17,
+    ) -> anyhow::Result<Option<Update>> {
+        let generators = Update::prepare(&self.generators, plan, sn17)?;
+        let has_generators = generators.as_ref().is_some_and(Update::has_function);
+        self.choose_policy(&mut plan.parameters, backup_policy, has_generators, sn17)?;
+        if let Some(generators) = &generators {
+            generators.set_parameters(&mut plan.parameters)?;
+            // `carry_out` checks the policy too, but only after the keys have been stored.
+            plan.check_policy(sn17)?;
+        }
+        Ok(generators)
     }
 
     /// Whether the operator has said anything about the policy.
@@ -169,6 +227,7 @@ impl DeployArgs {
         &self,
         parameters: &mut Parameters,
         backup: Option<&str>,
+        has_generators: bool,
         sn17: &Sn17,
     ) -> anyhow::Result<()> {
         let present = parameters.before().map(|before| before.get(POLICY));
@@ -176,6 +235,7 @@ impl DeployArgs {
             option: self.policy.as_deref(),
             parameter: self.policy_parameter(),
             competition: self.competition,
+            has_generators,
             backup,
             stack: present.as_deref(),
         };
@@ -203,17 +263,15 @@ impl DeployArgs {
         stack: &Stack,
         progress: Progress,
     ) -> anyhow::Result<Vec<String>> {
-        // The sweeper tells the edges of it, and they are not to wait for its next minute.
-        if !stack.parameter("ModerationUrl").is_empty()
+        let has_edges = !self.edges.is_empty() || Stack::find(account, &edges::stack_name(stack))?.is_some();
+        // The sweeper publishes the settings for the edges, which are not to wait for its next minute.
+        if (has_edges || !stack.parameter("ModerationUrl").is_empty())
             && let Err(error) = stack.invoke(account, "Sweeper")
         {
-            progress.say("warning", &format!("edges may not know of the moderation yet: {error:#}"));
+            progress.say("warning", &format!("edges may not have the new settings yet: {error:#}"));
         }
         if self.edges.is_empty() {
-            let users = Stack::find(account, &edges::stack_name(stack))?;
-            return Ok(Vec::from_iter(
-                users.map(|_| "edge     not updated: add --edge worker or --edge spin".to_owned()),
-            ));
+            return Ok(Vec::new());
         }
         let users = edges::deploy_users(source.root(), account, stack, self.s3_bucket.as_deref(), progress)?;
         let folder = account.secrets_folder(&stack.name)?;
@@ -230,7 +288,7 @@ impl DeployArgs {
 impl Deployed {
     /// Runs the smoke test, makes a first API key, and prints what the operator needs.
     pub fn conclude(self, account: &Account, progress: Progress) -> anyhow::Result<()> {
-        let Self { stack, sn17, untested, lines } = self;
+        let Self { stack, sn17, untested, generators, lines } = self;
         let url = stack.output("Url")?;
         // An emulator's distribution has a name that no DNS knows.
         let reached = account.emulator.map(|emulator| emulator_proxy::beside(emulator, &url)).transpose()?;
@@ -249,6 +307,12 @@ impl Deployed {
         let key = if is_stopped { Ok(None) } else { sn17.first_key(access) };
         let key = key.inspect(|key| println!("{}", welcome(&sn17, &url, key.as_deref())));
         println!("{}", lines.join("\n"));
+        if let Some(generators) = generators.filter(|_| !is_stopped) {
+            let started = generators.start((account, &stack), &sn17, access, progress);
+            for line in started.context("the stack is deployed, but its generators' states are unknown")? {
+                println!("{line}");
+            }
+        }
         tested.with_context(|| {
             format!(
                 "{url} is deployed, but its smoke test has failed (docs/runbooks/aws.md; --no-smoke skips it)"

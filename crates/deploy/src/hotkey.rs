@@ -46,11 +46,23 @@ pub(crate) fn upload(account: &Account, stack: &str, file: &Path, address: &str)
         "--weights needs the unencrypted file of the hotkey {address}, which {} is not: name it with --hotkey FILE",
         file.display()
     );
-    // With the address in its name, no other hotkey replaces it.
-    let name = format!("sn17/{stack}/hotkey/{address}");
-    let secret = json!({ "Name": name, "SecretString": content.to_string() });
+    let secret = json!({ "Name": secret_name(stack, address), "SecretString": content.to_string() });
     account.sdk.call_unless("ResourceExistsException", "secretsmanager", "create_secret", secret)?;
-    sdk::text(&account.sdk.call("secretsmanager", "describe_secret", json!({ "SecretId": name }))?, "/ARN")
+    secret_arn(account, stack, address)
+}
+
+/// Returns a placeholder if the hotkey has not been uploaded.
+pub(crate) fn secret_arn(account: &Account, stack: &str, address: &str) -> anyhow::Result<String> {
+    let name = secret_name(stack, address);
+    let input = json!({ "SecretId": name });
+    let secret =
+        account.sdk.call_unless("ResourceNotFoundException", "secretsmanager", "describe_secret", input)?;
+    if secret.is_null() { Ok(account.placeholder_secret_arn(&name)) } else { sdk::text(&secret, "/ARN") }
+}
+
+/// With the address in its name, no other hotkey replaces it.
+fn secret_name(stack: &str, address: &str) -> String {
+    format!("sn17/{stack}/hotkey/{address}")
 }
 
 fn in_file(file: &Path) -> anyhow::Result<String> {

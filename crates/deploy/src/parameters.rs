@@ -9,6 +9,8 @@ use crate::sdk::rows;
 
 /// The parameter with which a stack sets weights.
 pub(crate) const HOTKEY_SECRET: &str = "WeightsHotkeySecretArn";
+pub const GENERATORS: &str = "Generators";
+pub const GENERATOR_KEYS: &str = "GeneratorKeysSecretArn";
 
 /// Values by their names.
 pub type Values = BTreeMap<String, String>;
@@ -67,6 +69,11 @@ impl Parameters {
     /// CloudFormation hides the stack's own value, which then counts as a node.
     pub(crate) fn has_chain(&self) -> bool {
         !matches!(self.get("Subtensor").as_str(), "" | "none")
+    }
+
+    /// The template's condition `HasGenerators`.
+    pub(crate) fn has_generator_function(&self) -> bool {
+        !self.get(GENERATORS).is_empty() || !self.get(GENERATOR_KEYS).is_empty()
     }
 
     /// Sets one that the operator has named, if the template takes it.

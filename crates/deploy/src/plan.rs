@@ -1,6 +1,6 @@
 //! The deployment of the network's own stack.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use anyhow::Context;
 use clap::ValueEnum;
@@ -17,7 +17,7 @@ use crate::sam::Change;
 use crate::sn17::Sn17;
 use crate::source::{Code, Source};
 use crate::stack::Stack;
-use crate::{budget, edition, hotkey, models, quotas, revision, sam, table_format};
+use crate::{budget, edition, hotkey, models, quotas, revision, sam, table_format, target};
 
 /// The parameter that every network's stack has.
 pub const HOTKEY: &str = "ValidatorHotkey";
@@ -28,9 +28,11 @@ const TABLE_PROTECTION: &str = "TableProtection";
 #[derive(Debug)]
 pub struct Plan<'a> {
     source: &'a dyn Source,
-    account: &'a Account,
-    stack: &'a str,
-    progress: Progress,
+    pub(crate) account: &'a Account,
+    pub(crate) stack: &'a str,
+    pub(crate) progress: Progress,
+    /// The stack as it is, if it has resources.
+    pub(crate) present: Option<Stack>,
     pub template: Value,
     pub parameters: Parameters,
 }
@@ -41,8 +43,32 @@ impl<'a> Plan<'a> {
         source: &'a dyn Source,
         account: &'a Account,
         stack: &'a str,
+        named: Values,
+        progress: Progress,
+    ) -> anyhow::Result<Self> {
+        Self::of(source, account, stack, named, progress, || {
+            Stack::settle(account, stack, Some(HOTKEY), progress)
+        })
+    }
+
+    /// The same for a dry run, which does not delete a stack whose first deployment has failed.
+    pub(crate) fn preview(
+        source: &'a dyn Source,
+        account: &'a Account,
+        stack: &'a str,
+        named: Values,
+        progress: Progress,
+    ) -> anyhow::Result<Self> {
+        Self::of(source, account, stack, named, progress, || Stack::inspect(account, stack, Some(HOTKEY)))
+    }
+
+    fn of(
+        source: &'a dyn Source,
+        account: &'a Account,
+        stack: &'a str,
         mut named: Values,
         progress: Progress,
+        find_stack: impl FnOnce() -> anyhow::Result<Option<Stack>>,
     ) -> anyhow::Result<Self> {
         let emulator =
             account.emulator.map(|address| format!(", in the emulator at {address}")).unwrap_or_default();
@@ -62,9 +88,10 @@ impl<'a> Plan<'a> {
         if account.lacks("AWS::Budgets::Budget") {
             named.insert(budget::IN_STACK.to_owned(), "false".to_owned());
         }
-        let present = Stack::settle(account, stack, Some(HOTKEY), progress)?;
-        if let Some(present) = &present {
-            table_format::check(account, present)?;
+        let present = find_stack()?;
+        match &present {
+            Some(present) => table_format::check(account, present)?,
+            None => target::check_new_stack_name(stack, &account.region)?,
         }
         progress.say(
             "stack",
@@ -76,13 +103,13 @@ impl<'a> Plan<'a> {
         }
         // A first deployment may have been interrupted before it protected the table.
         named.entry(TABLE_PROTECTION.to_owned()).or_insert_with(|| "true".to_owned());
-        let mut parameters =
-            Parameters::new(&template, present.map(|stack| stack.parameters).unwrap_or_default(), named)?;
+        let values = present.as_ref().map(|stack| stack.parameters.clone()).unwrap_or_default();
+        let mut parameters = Parameters::new(&template, values, named)?;
         edition::choose(&mut parameters, || edition::noted(account, stack))?;
         if let Some(warning) = edition::warning(&parameters) {
             progress.say("models", &warning);
         }
-        Ok(Self { source, account, stack, progress, template, parameters })
+        Ok(Self { source, account, stack, progress, present, template, parameters })
     }
 
     pub fn fit_quotas(&mut self, anew: bool) -> anyhow::Result<()> {
@@ -120,24 +147,16 @@ impl<'a> Plan<'a> {
     pub fn carry_out(&self, sn17: &Sn17, bucket: Option<&str>) -> anyhow::Result<Stack> {
         let Self { account, stack, progress, .. } = *self;
         let temporary = tempfile::tempdir().context("cannot make a temporary folder")?;
-        if let Some(policy) = self.parameters.set.get("Policy") {
-            // With rules that they cannot read, the functions would not start.
-            let file = temporary.path().join("Policy");
-            fs::write(&file, policy)?;
-            sn17.policy(file.as_os_str(), Defaults::Competition)
-                .context("the parameter Policy is not valid")?;
-        }
+        self.check_policy(sn17)?;
         let secrets = revision::changed_secrets(account, stack, &self.parameters)?;
         let worker = self.parameters.worker();
         let version = edition::needed(&self.parameters);
         let models = (worker == Worker::Lambda).then(|| sn17.open_models(&version)).transpose()?;
-        let code = Code { architecture: self.architecture()?, has_scorer: worker == Worker::Lambda };
-        let template = &self.source.template(code, temporary.path(), progress)?;
+        let (template, parameters) = self.build(temporary.path(), &secrets)?;
+        let template = &template;
         if matches!(worker, Worker::Cpu | Worker::Gpu) {
             account.provide_role_of_ecs(progress);
         }
-        let mut parameters = self.parameters.set.clone();
-        parameters.insert(REVISION.to_owned(), revision::of(template, &self.parameters, &secrets)?);
         let is_prod = |parameters: &Parameters| parameters.get("Stage") == "prod";
         if is_prod(&self.parameters) && self.parameters.before().is_none() {
             // A protected table would block the rollback of a first deployment.
@@ -156,6 +175,30 @@ impl<'a> Plan<'a> {
             models::upload(account, &folder, &stack.output("ModelsUri")?, progress)?;
         }
         Ok(stack)
+    }
+
+    /// With rules that they cannot read, the functions would not start.
+    pub(crate) fn check_policy(&self, sn17: &Sn17) -> anyhow::Result<()> {
+        let Some(policy) = self.parameters.set.get("Policy") else { return Ok(()) };
+        let temporary = tempfile::tempdir().context("cannot make a temporary folder")?;
+        let file = temporary.path().join("Policy");
+        fs::write(&file, policy)?;
+        sn17.policy(file.as_os_str(), Defaults::Competition)
+            .context("the parameter Policy is not valid")
+            .map(drop)
+    }
+
+    /// Builds the functions. Returns their template, and the parameters to deploy it with.
+    pub(crate) fn build(&self, temporary: &Path, secrets: &[String]) -> anyhow::Result<(PathBuf, Values)> {
+        let code = Code {
+            architecture: self.architecture()?,
+            has_scorer: self.parameters.worker() == Worker::Lambda,
+            has_generator: self.parameters.has_generator_function(),
+        };
+        let template = self.source.template(code, temporary, self.progress)?;
+        let mut parameters = self.parameters.set.clone();
+        parameters.insert(REVISION.to_owned(), revision::of(&template, &self.parameters, secrets)?);
+        Ok((template, parameters))
     }
 
     fn architecture(&self) -> anyhow::Result<Architecture> {

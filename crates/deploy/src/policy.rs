@@ -21,6 +21,8 @@ pub struct Wishes<'a> {
     pub parameter: Option<&'a str>,
     /// `--competition`.
     pub competition: bool,
+    /// Whether the stack will run hosted generators, which select the on-demand policy.
+    pub has_generators: bool,
     /// The policy of the network that is being restored.
     pub backup: Option<&'a str>,
     /// The policy of the stack as it is.
@@ -40,13 +42,16 @@ pub fn choose(
     read: impl FnOnce(&OsStr, Defaults) -> anyhow::Result<String>,
 ) -> anyhow::Result<Option<String>> {
     let was_on_demand = wishes.backup.or(wishes.stack).is_some_and(is_on_demand);
-    let stays_on_demand = was_on_demand && !wishes.competition;
+    let stays_on_demand = (was_on_demand || wishes.has_generators) && !wishes.competition;
     let defaults = if stays_on_demand { Defaults::OnDemand } else { Defaults::Competition };
     let chosen = match (wishes.option, wishes.parameter) {
         (Some(name_or_file), _) => Some(read(name_or_file, defaults)?),
         (None, Some(text)) if stays_on_demand => Some(with_on_demand(text)),
         (None, Some(text)) => Some(text.to_owned()),
         (None, None) if was_on_demand && wishes.competition => Some("{}".to_owned()),
+        (None, None) if stays_on_demand && !was_on_demand => {
+            Some(with_on_demand(wishes.backup.or(wishes.stack).unwrap_or("{}")))
+        }
         (None, None) => restored(wishes, read)?,
     };
     anyhow::ensure!(
@@ -81,7 +86,7 @@ fn restored(
     }
 }
 
-fn is_on_demand(policy: &str) -> bool {
+pub(crate) fn is_on_demand(policy: &str) -> bool {
     let has_part = |parts: Value| parts.get(ON_DEMAND_PART).is_some();
     policy == ON_DEMAND || serde_json::from_str(policy).is_ok_and(has_part)
 }
@@ -171,6 +176,15 @@ mod tests {
             assert!(choose(Wishes { parameter: Some(PATIENT), ..wishes }, read).is_err());
         }
         assert_eq!(chosen(Wishes { competition: true, ..stack(LIMIT) }), None);
+    }
+
+    #[test]
+    fn generators_select_the_on_demand_policy_and_keep_the_settings() {
+        let with_generators = |wishes| chosen(Wishes { has_generators: true, ..wishes });
+        assert_eq!(with_generators(Wishes::default()).unwrap(), PLAIN);
+        assert_eq!(with_generators(stack(LIMIT)).unwrap(), with_on_demand(LIMIT));
+        assert_eq!(with_generators(stack(PATIENT)), None);
+        assert_eq!(with_generators(with_option(stack(LIMIT), "f")).unwrap(), "f over OnDemand");
     }
 
     #[test]

@@ -11,7 +11,7 @@ use serde_json::json;
 use sha2::{Digest, Sha256};
 use walkdir::WalkDir;
 
-use crate::account::Account;
+use crate::account::{Account, PLACEHOLDER_SUFFIX};
 use crate::models::sha256;
 use crate::parameters::Parameters;
 use crate::sdk::rows;
@@ -49,13 +49,15 @@ pub fn changed_secrets(
     stack: &str,
     parameters: &Parameters,
 ) -> anyhow::Result<Vec<String>> {
-    let mut ids = ["JudgeKeySecretArn", "ModerationKeySecretArn"].map(|name| parameters.get(name)).to_vec();
+    let mut ids = ["GeneratorKeysSecretArn", "JudgeKeySecretArn", "ModerationKeySecretArn"]
+        .map(|name| parameters.get(name))
+        .to_vec();
     if parameters.before().is_some() {
         let stack = Stack::get(account, stack)?;
         ids.extend([stack.output("AdminKeySecretArn")?, stack.physical_id(account, "ApiKeySecret")?]);
     }
     let mut current = Vec::new();
-    for id in ids.iter().filter(|id| !id.is_empty()) {
+    for id in ids.iter().filter(|id| !id.is_empty() && !id.ends_with(PLACEHOLDER_SUFFIX)) {
         let secret = account.sdk.call("secretsmanager", "describe_secret", json!({ "SecretId": id }));
         let secret =
             secret.with_context(|| format!("cannot find the secret {id}: check its ARN and its region"))?;

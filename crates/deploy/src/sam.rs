@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::process::Command;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::Context;
@@ -17,6 +18,7 @@ use crate::stack::{self, CHANGE_LIMIT, Stack};
 
 /// The stack that the SAM CLI makes for the bucket that it uploads to.
 const BUCKET_STACK: &str = "aws-sam-cli-managed-default";
+pub(crate) const CAPABILITIES: [&str; 2] = ["CAPABILITY_IAM", "CAPABILITY_AUTO_EXPAND"];
 
 /// What is to be deployed.
 #[derive(Clone, Copy, Debug)]
@@ -42,25 +44,15 @@ struct Heard {
 pub fn deploy(account: &Account, change: Change<'_>, progress: Progress) -> anyhow::Result<bool> {
     let Change { stack, template, parameters, bucket } = change;
     let folder = tempfile::tempdir().context("cannot make a temporary folder")?;
-    let write = |name: &str, text: String| {
-        let file = folder.path().join(name);
-        fs::write(&file, text).map(|()| file)
-    };
-    // The version is pinned, so SAM need not look for a newer one.
-    let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs_f64();
-    write("metadata.json", json!({ "lastVersionCheck": now, "telemetryEnabled": false }).to_string())?;
-    let mut sam = account.sam();
-    sam.env("__SAM_CLI_APP_DIR", folder.path()).env("SAM_CLI_TELEMETRY", "0").env("PYTHONUTF8", "1");
+    let mut sam = command(account, "deploy", template, folder.path())?;
     sam.env("SAM_CLI_POLL_DELAY", stack::poll_interval(account).as_secs_f64().to_string());
-    sam.args(["deploy", "--output", "json", "--no-fail-on-empty-changeset"]);
-    sam.args(["--stack-name", stack, "--region", &account.region]).arg("--template-file").arg(template);
-    // In place of samconfig.toml, where `sam deploy --guided` may have saved the answers for another stack.
-    sam.arg("--config-file").arg(write("empty.toml", "version = 0.1\n".to_owned())?);
+    sam.args(["--output", "json", "--no-fail-on-empty-changeset", "--stack-name", stack]);
     if !parameters.is_empty() {
-        let file = write("parameters.toml", parameters_file(parameters))?;
+        let file = folder.path().join("parameters.toml");
+        fs::write(&file, parameters_file(parameters))?;
         sam.arg("--parameter-overrides").arg(format!("file://{}", file.display()));
     }
-    sam.args(["--capabilities", "CAPABILITY_IAM", "CAPABILITY_AUTO_EXPAND"]);
+    sam.arg("--capabilities").args(CAPABILITIES);
     if let Some(bucket) = bucket {
         sam.args(["--s3-bucket", bucket]);
     } else {
@@ -85,6 +77,43 @@ pub fn deploy(account: &Account, change: Change<'_>, progress: Progress) -> anyh
     }
     progress.say("stack", &format!("{stack}: {}", if heard.is_unchanged { "unchanged" } else { "deployed" }));
     Ok(!heard.is_unchanged)
+}
+
+/// Uploads what `template` refers to into a folder of a bucket, and writes a template with the uploads' URLs to `output`.
+pub(crate) fn package(
+    account: &Account,
+    template: &Path,
+    (bucket, prefix): (&str, &str),
+    output: &Path,
+) -> anyhow::Result<()> {
+    let folder = tempfile::tempdir().context("cannot make a temporary folder")?;
+    let mut sam = command(account, "package", template, folder.path())?;
+    sam.args(["--s3-bucket", bucket, "--s3-prefix", prefix, "--use-json", "--no-progressbar"]);
+    let finished = process::run(sam.arg("--output-template-file").arg(output), CHANGE_LIMIT)?;
+    anyhow::ensure!(finished.is_success, "SAM cannot upload the code: {}", finished.last_words());
+    Ok(())
+}
+
+/// The bucket that SAM has created for the region's uploads.
+pub(crate) fn managed_bucket(account: &Account) -> anyhow::Result<String> {
+    let bucket = Stack::find(account, BUCKET_STACK)?.and_then(|stack| stack.output("SourceBucket").ok());
+    bucket.context("SAM has no bucket in this region: pass the --s3-bucket that the stack was deployed with")
+}
+
+/// A SAM command that keeps its configuration in `folder`.
+fn command(account: &Account, name: &str, template: &Path, folder: &Path) -> anyhow::Result<Command> {
+    // The version is pinned, so SAM need not look for a newer one.
+    let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs_f64();
+    let metadata = json!({ "lastVersionCheck": now, "telemetryEnabled": false });
+    fs::write(folder.join("metadata.json"), metadata.to_string())?;
+    // In place of samconfig.toml, where `sam deploy --guided` may have saved the answers for another stack.
+    let configuration = folder.join("empty.toml");
+    fs::write(&configuration, "version = 0.1\n")?;
+    let mut sam = account.sam();
+    sam.env("__SAM_CLI_APP_DIR", folder).env("SAM_CLI_TELEMETRY", "0").env("PYTHONUTF8", "1");
+    sam.args([name, "--region", &account.region]).arg("--template-file").arg(template);
+    sam.arg("--config-file").arg(configuration);
+    Ok(sam)
 }
 
 /// SAM does not go on with the stack of its bucket if the making of that was broken off.

@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 
 use anyhow::Context;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use sn17_installer::process;
 
@@ -46,6 +47,27 @@ impl Sn17 {
         }
         let changes = answer(command.arg(policy))?;
         Ok(serde_json::from_str::<Value>(&changes).context("`sn17 policy` prints no JSON")?.to_string())
+    }
+
+    /// Checks a list of hosted generators against this process's environment, which has their keys.
+    pub(crate) fn check_generators<T: DeserializeOwned>(
+        &self,
+        list: &str,
+        options: &[&str],
+    ) -> anyhow::Result<T> {
+        let mut command = Command::new(&self.program);
+        let checked = answer(command.arg("check-generators").args(options).args(["--", list]))?;
+        serde_json::from_str(&checked).context("`sn17 check-generators` prints no list")
+    }
+
+    /// The response of `GET /admin/miners`.
+    pub(crate) fn miners(&self, access: Access<'_>) -> anyhow::Result<Value> {
+        let listed = answer(self.operator(access).args(["miners", "list", "--json", "--url", access.url]))?;
+        serde_json::from_str(&listed).context("`sn17 miners` prints no JSON")
+    }
+
+    pub(crate) fn remove_price(&self, access: Access<'_>, miner: &str) -> anyhow::Result<()> {
+        answer(self.operator(access).args(["miners", "price", miner, "none", "--url", access.url])).map(drop)
     }
 
     /// The folder of a version of the open set in the user's cache. It is downloaded if need be, with a line that shows how far

@@ -77,13 +77,7 @@ impl Stack {
     ) -> anyhow::Result<Option<Self>> {
         loop {
             let Some(stack) = Self::find(account, name)? else { return Ok(None) };
-            let next = next(&stack.status);
-            anyhow::ensure!(
-                next == Next::Create || sign.is_none_or(|sign| stack.parameters.contains_key(sign)),
-                "the stack {name} in {} was made from another template: choose another name with --stack",
-                account.region
-            );
-            match next {
+            match stack.next(account, sign)? {
                 Next::Create => return Ok(None),
                 Next::Update => return Ok(Some(stack)),
                 Next::Wait => stack.wait(account, progress)?,
@@ -94,6 +88,30 @@ impl Stack {
                 Next::Ask(advice) => anyhow::bail!("the stack {name} is in {}: {advice}", stack.status),
             }
         }
+    }
+
+    /// Returns what [`Self::settle`] would return, but neither waits nor deletes.
+    pub(crate) fn inspect(account: &Account, name: &str, sign: Option<&str>) -> anyhow::Result<Option<Self>> {
+        let Some(stack) = Self::find(account, name)? else { return Ok(None) };
+        match stack.next(account, sign)? {
+            Next::Create | Next::Delete => Ok(None),
+            Next::Update => Ok(Some(stack)),
+            Next::Wait => {
+                anyhow::bail!("the stack {name} is in {}: run this again when that has ended", stack.status)
+            }
+            Next::Ask(advice) => anyhow::bail!("the stack {name} is in {}: {advice}", stack.status),
+        }
+    }
+
+    fn next(&self, account: &Account, sign: Option<&str>) -> anyhow::Result<Next> {
+        let next = next(&self.status);
+        anyhow::ensure!(
+            next == Next::Create || sign.is_none_or(|sign| self.parameters.contains_key(sign)),
+            "the stack {} in {} was made from another template: choose another name with --stack",
+            self.name,
+            account.region
+        );
+        Ok(next)
     }
 
     /// Only for a stack that has never had data.

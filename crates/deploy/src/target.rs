@@ -5,6 +5,8 @@ use clap::Args;
 use crate::account::{Account, Variables};
 
 pub const STACK: &str = "sn17";
+/// CloudFront's limit for the name of a function. No other name that the templates derive from the stack's has less room.
+const FUNCTION_NAME_CHARS_MAX: usize = 64;
 
 /// Which stack is meant. Credentials are found as by AWS's own tools: in the variables, or in the profile `AWS_PROFILE`.
 #[derive(Args, Debug)]
@@ -25,6 +27,18 @@ impl Target {
     }
 }
 
+/// Refuses a name for a new stack if a resource that is named after the stack could not be created.
+pub fn check_new_stack_name(stack: &str, region: &str) -> anyhow::Result<()> {
+    let chars_max = FUNCTION_NAME_CHARS_MAX.saturating_sub(format!("-body-limit-{region}").len());
+    anyhow::ensure!(
+        stack.len() <= chars_max,
+        "the stack name has {} characters, and the limit in {region} is {chars_max}, because other resources are named \
+         after the stack: choose a shorter --stack",
+        stack.len()
+    );
+    Ok(())
+}
+
 /// A name that CloudFormation takes, and that therefore is that of a folder, too.
 fn stack_name(text: &str) -> Result<String, &'static str> {
     let is_valid = text.starts_with(|first: char| first.is_ascii_alphabetic())
@@ -32,4 +46,17 @@ fn stack_name(text: &str) -> Result<String, &'static str> {
     is_valid
         .then(|| text.to_owned())
         .ok_or("a stack's name is a letter, and then letters, digits and hyphens")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_longest_stack_name_depends_on_the_region() {
+        for (region, chars_max) in [("us-east-1", 43), ("ap-southeast-2", 38)] {
+            check_new_stack_name(&"a".repeat(chars_max), region).unwrap();
+            assert!(check_new_stack_name(&"a".repeat(chars_max + 1), region).is_err(), "{region}");
+        }
+    }
 }

@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::net::SocketAddr;
 
 use clap::{Args, Subcommand};
+use sn17_deploy::progress::Progress;
 use sn17_deploy::target::Target;
 use sn17_deploy::{deploy, emulator_proxy};
 
@@ -11,6 +12,7 @@ use crate::aws::checkout::{Build, Checkout};
 use crate::aws::local::Local;
 use crate::aws::{build, dev_build, functions, up};
 use crate::aws_demo;
+use crate::edge::kind::Edge;
 use crate::report::Report;
 use crate::test;
 use crate::workspace::Workspace;
@@ -21,9 +23,17 @@ pub(crate) enum Action {
     /// Deploys the network to an AWS account, or updates it there, and checks that it scores a task.
     Deploy {
         #[command(flatten)]
-        arguments: Box<deploy::DeployArgs>,
+        arguments: Box<deploy::DeployCommand>,
         /// Which programs are deployed.
         #[arg(long, default_value = "shipped")]
+        build: Build,
+    },
+    /// Deploys or updates the Cloudflare Worker, or rotates an edge's AWS access key.
+    Edge {
+        #[command(flatten)]
+        arguments: sn17_deploy::edges::EdgeArgs,
+        /// Which programs are deployed.
+        #[arg(long, default_value = "shipped", global = true)]
         build: Build,
     },
     /// Builds the functions as they are shipped, where template.yaml looks for them.
@@ -96,6 +106,12 @@ pub(crate) fn run(workspace: &Workspace, action: &Action) -> anyhow::Result<bool
         Checkout { workspace, build: given.build }.forward(command, &given.arguments)
     };
     match action {
+        Action::Edge { arguments, build } => {
+            if *build == Build::Shipped && arguments.uploads_worker() {
+                Progress::shown().during("build", "the Worker", |_| Edge::Worker.build(workspace))?;
+            }
+            sn17_deploy::edges::run(&Checkout { workspace, build: *build }, arguments).map(|()| true)
+        }
         Action::Pause(given) => forward("pause", given),
         Action::Resume(given) => forward("resume", given),
         Action::Backup(given) => forward("backup", given),

@@ -3,8 +3,11 @@
 #![expect(clippy::unwrap_used, reason = "a test fails where it cannot go on")]
 
 mod accounts;
+mod edges;
+mod generators;
 mod moving;
 mod network;
 mod on_demand;
 mod operator;
 mod production;
+mod prop_list;

@@ -1,5 +1,6 @@
 //! Somebody with the release's programs, an empty folder and the emulator's credentials.
 
+use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
@@ -16,6 +17,8 @@ pub(crate) struct Operator {
     release: PathBuf,
     home: tempfile::TempDir,
     stack: &'static str,
+    /// Environment variables to set or to unset for all commands.
+    variables: BTreeMap<&'static str, Option<&'static str>>,
 }
 
 impl Operator {
@@ -30,7 +33,13 @@ impl Operator {
         let account = Account::open(vec![("AWS_REGION".to_owned(), Some(region.to_owned()))]).unwrap();
         let bucket = json!({ "Bucket": format!("{stack}-code"), "CreateBucketConfiguration": { "LocationConstraint": region } });
         account.sdk.call("s3", "create_bucket", bucket).unwrap();
-        Self { account, release: release.into(), home: tempfile::tempdir().unwrap(), stack }
+        // The key of whoever runs the tests must not reach the emulator.
+        let variables = [("MESHY_API_KEY", None)].into();
+        Self { account, release: release.into(), home: tempfile::tempdir().unwrap(), stack, variables }
+    }
+
+    pub(crate) fn set_variable(&mut self, name: &'static str, value: Option<&'static str>) {
+        self.variables.insert(name, value);
     }
 
     /// The same with the files of a release in the folder.
@@ -53,6 +62,12 @@ impl Operator {
         let mut command = Command::new(self.release.join("bin").join(words[0]));
         command.args(&words[1..]).current_dir(&self.home).stdin(Stdio::null());
         command.env("XDG_CONFIG_HOME", self.home.path()).env("AWS_REGION", &self.account.region);
+        for (name, value) in &self.variables {
+            match value {
+                Some(value) => command.env(name, value),
+                None => command.env_remove(name),
+            };
+        }
         if let ["sn17-aws", action, ..] = words[..] {
             command.args(["--stack", self.stack]);
             command.args(
