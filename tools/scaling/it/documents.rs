@@ -11,20 +11,27 @@ use crate::templates::stacks;
 
 /// Compares a document with what it should say, or writes it where `SN17_WRITE_DOCS` is set.
 fn check(name: &str, expected: &str) {
-    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs").join(name);
+    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..").join(name);
     if std::env::var_os("SN17_WRITE_DOCS").is_some() {
         fs::write(&path, expected).expect("the document can be written");
     }
     let found = fs::read_to_string(&path).unwrap_or_default();
     let differs = expected.lines().zip(found.lines()).find(|(expected, found)| expected != found);
-    assert_eq!(differs, None, "docs/{name} is out of date (its head says how to write it anew)");
-    assert_eq!(expected.lines().count(), found.lines().count(), "docs/{name} is out of date");
+    assert_eq!(differs, None, "{name} is out of date: run this test with SN17_WRITE_DOCS=1");
+    assert_eq!(expected.lines().count(), found.lines().count(), "{name} is out of date");
 }
 
 #[tokio::test]
 async fn the_costs_are_as_documented_and_within_their_budgets() {
     let (operations, stacks) = (measure().await, stacks());
-    check("costs.md", &costs::document(&operations, &stacks));
+    check("docs/costs.md", &costs::document(&operations, &stacks));
+    let figures = costs::figures(&operations, &stacks);
+    check("crates/deploy/src/estimate.json", &format!("{:#}\n", serde_json::json!(figures)));
+    let (idle, objects) = (figures["idle_generators"], figures["objects_from_generators"]);
+    assert!(
+        idle <= 1.0 && objects <= 2.0,
+        "hosted generators cost ${idle} idle, and ${objects} for 1,000 objects"
+    );
     let idle = costs::month(&operations, &stacks.lambda, Traffic::of(0));
     assert!(idle <= 10.0, "a new stack costs ${idle:.2} a month while nothing happens");
     let miner = costs::idle_miner(&operations, &stacks.lambda);
@@ -42,6 +49,6 @@ fn the_scaling_is_as_documented() {
         panic!("cannot run here: its trials take minutes; SN17_FULL=1 runs them");
     }
     let trials = Trials::run(Size::Small);
-    check("scaling.md", &table::document(&trials));
+    check("docs/scaling.md", &table::document(&trials));
     trials.assert_bounds();
 }

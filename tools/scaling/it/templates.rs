@@ -44,12 +44,17 @@ pub(crate) fn stacks() -> Stacks {
     };
     let root = |parameters| stack("../template.yaml", parameters);
     let containers = |worker| json!({ "Worker": worker, "WorkerImage": "an image", "Judge": "built-in" });
+    let stopped = |worker| json!({ "Worker": worker, "WorkerImage": "an image", "WorkerMin": "0" });
     Stacks {
         lambda: root(json!({})),
         fargate: root(containers("CPU")),
         gpu: root(containers("GPU")),
         with_chain: root(json!({ "Subtensor": "a node" })),
         with_weights: root(json!({ "Subtensor": "a node", "WeightsHotkeySecretArn": "a secret" })),
+        with_generators: root(json!({ "Generators": "meshy", "GeneratorKeysSecretArn": "a secret" })),
+        fargate_stopped: root(stopped("CPU")),
+        gpu_stopped: root(stopped("GPU")),
+        unscored: root(json!({ "Worker": "none" })),
         with_model: root(
             json!({ "WorkerImage": "an image", "JudgeUrl": "a model", "JudgeImage": "an image" }),
         ),

@@ -1,5 +1,7 @@
 //! What operations cost, a million tasks with them, and a month of a deployment.
 
+mod estimate;
+mod generators;
 mod million;
 mod month;
 mod stack;
@@ -11,6 +13,7 @@ use std::collections::BTreeMap;
 use crate::meter::float;
 use crate::prices::{ALL, BY_UNIT, READ_UNIT, S3_GET, S3_PUT, SQS_REQUEST, WRITE_UNIT};
 
+pub use estimate::figures;
 pub use million::million_tasks;
 pub use month::{Traffic, idle_miner, month};
 pub use stack::{Function, Machine, Service, Stack, Stacks};
@@ -81,7 +84,8 @@ fn whole(number: f64) -> String {
 
 /// The page.
 pub fn document(operations: &[Operation], stacks: &Stacks) -> String {
-    let Stacks { lambda, fargate, gpu, with_chain, with_weights, with_model, front } = stacks;
+    let Stacks { lambda, fargate, gpu, with_chain, with_weights, with_generators, with_model, front, .. } =
+        stacks;
     let loads = [0, 10, 256].map(Traffic::of);
     let [idle, ten, full] = loads;
     let by_load = |what, of: &dyn Fn(Traffic) -> f64| row(what, loads.map(|traffic| whole(of(traffic))));
@@ -101,7 +105,12 @@ pub fn document(operations: &[Operation], stacks: &Stacks) -> String {
     let per_million =
         ALL.map(|price| row(price.what, [price.per_million.to_string(), price.page.to_owned()]));
     let for_one = BY_UNIT.map(|price| row(price.what, [price.dollars.to_string(), price.page.to_owned()]));
-    let team = team::lines(operations, lambda);
+    let teams = [with_generators, lambda].map(|stack| team::lines(operations, stack));
+    let team_totals = teams.each_ref().map(|lines| lines.iter().map(|line| line.dollars).sum::<f64>());
+    let team_row =
+        |at: usize| row(teams[0][at].what, teams.iter().map(|lines| format!("{:.2}", lines[at].dollars)));
+    let team_total = row("**total**", team_totals.map(|dollars| format!("**{dollars:.2}**")));
+    let figures = figures(operations, stacks);
     format!(
         include_str!("costs/page.txt"),
         idle = month(lambda, idle),
@@ -117,9 +126,15 @@ pub fn document(operations: &[Operation], stacks: &Stacks) -> String {
         weights = month(with_weights, full) - month(with_chain, full),
         idle_miner = idle_miner(operations, lambda),
         waiting = waiting::week(operations, lambda),
-        team = team.iter().map(|line| line.dollars).sum::<f64>(),
-        team_bill =
-            team.iter().map(|line| row(line.what, [format!("{:.2}", line.dollars)])).collect::<String>(),
+        hosted_team = team_totals[0],
+        team = team_totals[1],
+        team_bill = (0..teams[0].len()).map(team_row).chain([team_total]).collect::<String>(),
+        generators_idle = figures["idle_generators"],
+        generators_objects = figures["objects_from_generators"],
+        generators_steps = generators::steps_per_object(),
+        hosted_idle = month(with_generators, idle),
+        hosted_objects =
+            figures["objects_from_generators"] + figures["objects_scored"] + figures["objects_archived"],
         front = month::front(front),
         model_wait = lambda.function("Scorer").busy(full.pairs()),
         duelist = month(with_model, idle) - month(fargate, idle),

@@ -9,7 +9,7 @@ use crate::prices;
 use crate::prices::{HOURS, READ_UNIT, S3_GET, S3_PUT, SQS_REQUEST, WRITE_UNIT};
 
 const SECS: f64 = HOURS * 3600.0;
-const DAYS: f64 = HOURS / 24.0;
+pub(super) const DAYS: f64 = HOURS / 24.0;
 /// The share of results that are for clients' tasks.
 const CLIENTS_SHARE: f64 = 0.1;
 
@@ -21,8 +21,8 @@ const MODELS_GB: f64 = 0.904;
 /// What a result leaves in the table, on average over a month: its submission, and its part of a history or of a duel.
 const ITEMS_GB: f64 = 1.5e-6;
 /// A line in the log; and the three that Lambda writes about an invocation.
-const LINE_GB: f64 = 0.5e-6;
-const INVOCATION_LINES_GB: f64 = 0.35e-6;
+pub(super) const LINE_GB: f64 = 0.5e-6;
+pub(super) const INVOCATION_LINES_GB: f64 = 0.35e-6;
 /// An answer with its headers, unless it is a splat.
 const ANSWER_GB: f64 = 2e-6;
 
@@ -37,6 +37,9 @@ const BUSY_SHARE: f64 = 0.7;
 /// Seconds of a sweep, and of a question to the chain.
 const SWEEP_SECS: f64 = 0.3;
 const CHAIN_SECS: f64 = 2.0;
+
+/// What a sweep reads for three hosted generators: their records, and one empty page of each queue's four shards.
+const GENERATORS_READ_UNITS: f64 = 2.0 + 12.0 * 0.5;
 
 /// Requests in a minute: of Lambda's five pollers, which wait 20 s each; of a container's two loops, which wait 10 s.
 const FUNCTION_POLLS: f64 = 15.0;
@@ -159,7 +162,13 @@ fn schedules(operations: &[Operation], stack: &Stack, traffic: Traffic) -> f64 {
     });
     // Each sweep reads the switches, and so does each request of a miner at most.
     let switches = READ_UNIT.of(sweeper.scheduled + 2.0 * traffic.results);
+    // Each sweep reads the generators' records and looks for an open task. No template makes the secret with their keys.
+    let generators = stack
+        .functions
+        .get("Generator")
+        .map_or(0.0, |_| READ_UNIT.of(sweeper.scheduled * GENERATORS_READ_UNITS) + prices::SECRET.of(1.0));
     sweeper.scheduled * (a_sweep + sweeper.invoked(SWEEP_SECS))
+        + generators
         + weights
         + switches
         + chain

@@ -60,6 +60,13 @@ pub struct Stacks {
     pub with_chain: Stack,
     /// That, setting weights.
     pub with_weights: Stack,
+    /// `lambda` with hosted generators.
+    pub with_generators: Stack,
+    /// `fargate` and `gpu` with `WorkerMin=0`.
+    pub fargate_stopped: Stack,
+    pub gpu_stopped: Stack,
+    /// With `Worker=none`.
+    pub unscored: Stack,
     /// `fargate` with a vision model.
     pub with_model: Stack,
     pub front: Stack,
