@@ -125,6 +125,7 @@ fn check_python(workspace: &Workspace) -> anyhow::Result<()> {
             ".",
             "../../tests/clients/generated.py",
             "../../tests/clients/meshes.py",
+            "../../tests/cloudflare",
             "../../tests/generators",
         ]);
         command.current_dir(workspace.root.join("tools/aws-emulator"));

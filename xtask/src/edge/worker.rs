@@ -8,6 +8,7 @@ use fs_err as fs;
 use serde_json::{Value, json};
 use sn17_aws_emulator::background::Background;
 use sn17_aws_emulator::engine::free_address;
+use sn17_deploy::edges::wrangler;
 
 use super::Size;
 use crate::aws::deployment::Outputs;
@@ -25,8 +26,6 @@ pub(super) const SIGN: &str = "wrangler";
 /// that the Worker is compiled with.
 const CARGO_TOOLS: [(&str, &str, &str); 2] =
     [("worker-build", "0.8.7", "worker-build"), ("wasm-bindgen-cli", "0.2.130", "wasm-bindgen")];
-const NPM_FILE: &str = "package.json";
-const NPM_PROGRAMS: &str = "node_modules/.bin";
 
 /// The Worker, ready to be started.
 #[derive(Debug)]
@@ -61,7 +60,7 @@ pub(super) fn start(
     let config = built.tools.folder.join("local.json");
     fs::write(&config, local_config(workspace, &bundle, outputs)?.to_string())?;
     let mut command = built.tools.wrangler(workspace)?;
-    command.args(["dev", "--local", "--test-scheduled", "--config"]).arg(config);
+    command.args(["dev", "--local", "--config"]).arg(config);
     command.args(["--ip", &address.ip().to_string(), "--port", &address.port().to_string()]);
     command.args(["--inspector-port", "0", "--show-interactive-dev-session=false", "--log-level", "log"]);
     background.start(command, address, "/healthz")?;
@@ -130,15 +129,7 @@ struct Tools {
 impl Tools {
     /// Installs them if need be.
     fn prepare(workspace: &Workspace) -> anyhow::Result<Self> {
-        let lock = fs::read_to_string(folder(workspace).join(tools::NPM_LOCK))?;
-        let from_npm = cache::kept("wrangler", &lock, |root| {
-            fs::write(root.join(tools::NPM_LOCK), &lock)?;
-            fs::copy(folder(workspace).join(NPM_FILE), root.join(NPM_FILE))?;
-            tools::npm_install(root, BESIDE_LIMIT)?;
-            let mut node = Command::new(root.join(NPM_PROGRAMS).join("node"));
-            tools::step("the node that npm has installed", node.arg("--version"), BESIDE_LIMIT)?;
-            Ok(())
-        })?;
+        let programs = wrangler::install(&folder(workspace))?;
         let from_cargo = cache::kept("worker-build", &format!("{CARGO_TOOLS:?}"), |root| {
             // The tools share some of what they are made of.
             let build = root.join("build");
@@ -147,25 +138,21 @@ impl Tools {
         })?;
         let folder = workspace.keep().join("edge-worker");
         fs::create_dir_all(&folder)?;
-        Ok(Self { folder, programs: from_npm.join(NPM_PROGRAMS), compiled: from_cargo.join("bin") })
+        Ok(Self { folder, programs, compiled: from_cargo.join("bin") })
     }
 
     /// wrangler in the Worker's folder, which sends nothing home and finds the tools of the build.
     fn wrangler(&self, workspace: &Workspace) -> anyhow::Result<Command> {
         let programs = &self.programs;
-        let mut command = Command::new(programs.join("wrangler"));
+        let mut command = wrangler::command(programs)?;
         command
             .current_dir(folder(workspace))
             .env("PATH", tools::path_with(&[programs, &self.compiled])?)
             .env("WASM_BINDGEN_BIN", self.compiled.join("wasm-bindgen"))
             .env("ESBUILD_BIN", programs.join("esbuild"))
             .env("CARGO_TARGET_DIR", &workspace.target)
-            .env("WRANGLER_SEND_METRICS", "false")
-            .env("WRANGLER_SEND_ERROR_REPORTS", "false")
             .env("WRANGLER_LOG_PATH", self.folder.join("logs"))
-            .env("CLOUDFLARE_CF_FETCH_ENABLED", "false")
-            .env("CI", "1")
-            .env("NO_COLOR", "1");
+            .env("CLOUDFLARE_CF_FETCH_ENABLED", "false");
         Ok(command)
     }
 }

@@ -44,10 +44,8 @@ pub(super) fn run(operator: &Operator<'_>, account: &Account) -> anyhow::Result<
         ensure!(mode == 0o600, "{name} has the mode {mode:o}");
     }
     let spin: Value = serde_json::from_slice(&fs::read(folder.join("spin.json"))?)?;
-    ensure!(
-        spin["sn17_judge"] == "built-in" && spin["sn17_policy"] == stack.parameters["Policy"],
-        "Spin has other rules"
-    );
+    ensure!(spin["sn17_stack_url"] == stack.output("Url")?, "Spin has another stack");
+    ensure!(spin.get("sn17_admin_key").is_none(), "Spin has the admin key");
     let user = Stack::get(account, &format!("{STACK}-edge"))?.output("SpinUser")?;
     let keys = account.sdk.call("iam", "list_access_keys", json!({ "UserName": user }))?;
     let keys: Vec<&Value> = rows(&keys["AccessKeyMetadata"]).map(|key| &key["AccessKeyId"]).collect();
