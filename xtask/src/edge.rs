@@ -23,7 +23,7 @@ pub(crate) use spin::runtime as wasmtime;
 const LOG_LINES: usize = 20;
 /// Most bytes of an edge, gzipped. Cloudflare and Akamai take 50 MiB and more, but a module is fetched and compiled for
 /// every new isolate, and a Worker must start within a second.
-const GZIPPED_BYTES_MAX: u64 = 4_000_000;
+const GZIPPED_BYTES_MAX: u64 = 8_000_000;
 
 /// What is shipped of an edge, in bytes.
 #[derive(Clone, Copy, Debug)]
@@ -174,6 +174,7 @@ impl Build {
     ) -> anyhow::Result<Outputs> {
         let edge = self.edge;
         edge.down(local)?;
+        outputs.publish_settings()?;
         let background = edge.background(local);
         let url = match &self.runtime {
             Runtime::Worker(built) => worker::start(workspace, built, outputs, &background),

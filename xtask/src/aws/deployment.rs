@@ -293,22 +293,24 @@ impl Outputs {
         Ok(fs::write(file, text)?)
     }
 
-    /// An edge's variables, of which what is not here keeps its default.
-    pub(crate) fn edge_variables(&self) -> [(&'static str, String); 12] {
+    /// An edge's variables. It reads the rest from the table.
+    pub(crate) fn edge_variables(&self) -> [(&'static str, String); 8] {
         [
             ("SN17_TABLE", self.table.clone()),
             ("SN17_BUCKET", self.bucket.clone()),
-            ("SN17_VALIDATOR_HOTKEY", self.validator.clone()),
-            ("SN17_POLICY", self.policy.to_string()),
-            ("SN17_JUDGE", self.judge.clone()),
             ("SN17_STACK_URL", self.url.clone()),
             ("SN17_API_KEY_SECRET", self.api_key_secret.clone()),
-            ("SN17_ADMIN_KEY", self.admin_key.clone()),
             ("AWS_REGION", self.region.clone()),
             ("AWS_ENDPOINT_URL", self.endpoint.clone()),
             ("AWS_ACCESS_KEY_ID", self.identities.edge.id.clone()),
             ("AWS_SECRET_ACCESS_KEY", self.identities.edge.secret.clone()),
         ]
+    }
+
+    /// Runs the sweeper, which publishes the settings for the edges, without waiting for its schedule.
+    pub(crate) fn publish_settings(&self) -> anyhow::Result<()> {
+        let account = Account::open(engine::variables(&self.endpoint))?;
+        Stack::get(&account, STACK)?.invoke(&account, "Sweeper").map(drop)
     }
 
     /// The address that the deployment was told of as its edge's.

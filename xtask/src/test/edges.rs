@@ -3,9 +3,9 @@
 use std::thread;
 use std::time::Duration;
 
-use super::on_demand;
 use super::suites::Host;
-use crate::aws::deployment::Outputs;
+use super::{libtest, on_demand, page};
+use crate::aws::deployment::{Outputs, Setup};
 use crate::aws::local::Local;
 use crate::aws_demo;
 use crate::edge::{Build, Built};
@@ -16,8 +16,10 @@ use crate::workspace::Workspace;
 
 /// The longest that SQS waits for a message: for so long the engine may still give one to a worker that has ended.
 const LONG_POLL_MAX: Duration = Duration::from_secs(20);
+/// The browser test's meshes are spheres, whatever the prompt says.
+const BROWSER_POLICY: &str = r#"{"on_demand":{"absent_secs":300},"submissions":{"threshold":0}}"#;
 
-/// Runs the black-box suite against one edge after the other, and then the demo and a network on demand through each.
+/// Runs the black-box suite against one edge after the other, and then the demo, a network on demand and a browser through each.
 pub(crate) fn run(workspace: &Workspace, built: Vec<Built>, programs: &Programs, report: &Report) {
     let edges: Vec<Build> = built.into_iter().filter_map(|built| judge(built, report)).collect();
     // It may run beside the browser and the tests of `sn17 serve`.
@@ -35,6 +37,28 @@ pub(crate) fn run(workspace: &Workspace, built: Vec<Built>, programs: &Programs,
         aws_demo::test(workspace, Some(edge), report);
     }
     on_demand::test_edges(workspace, &edges, report);
+    test_in_browser(workspace, &edges, report);
+}
+
+/// A team's work in the web UI, at each edge's URL.
+fn test_in_browser(workspace: &Workspace, edges: &[Build], report: &Report) {
+    let (local, folder) = (Local::named(workspace, "aws-edges-browser"), workspace.root.join(page::FOLDER));
+    let setup = Setup { parameters: &[("Policy", BROWSER_POLICY)], ..Setup::FOR_TESTS };
+    let deploy = || page::install(&folder).and_then(|()| local.deploy(workspace, setup));
+    let Some(outputs) = report.check("edges in a browser, deployment", deploy) else { return };
+    for build in edges {
+        let name = format!("edge {} in a browser", build.name());
+        let start = || build.up(workspace, &local, &outputs);
+        let Some(served) = report.check(&format!("{name}, start"), start) else { continue };
+        libtest::run(report, &name, "chromium", page::RUN_LIMIT, || {
+            let mut node = page::node_tests(workspace, &folder)?;
+            node.env("SN17_TEST_URL", &served.url).env("SN17_TEST_ADMIN_KEY", served.access().admin_key);
+            node.env("SN17_TEST_BUCKET", "1").arg("any-host.page.test.js");
+            Ok(node)
+        });
+        report.check(&format!("{name}, end"), || build.edge.down(&local));
+    }
+    report.check("edges in a browser, down", || local.down());
 }
 
 /// Reports what came of building an edge and holds its size against the budget; the edge, if it could be built.
