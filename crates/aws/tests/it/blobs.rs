@@ -333,6 +333,19 @@ async fn a_link_downloads_under_its_name_until_it_expires_on_an_engine() {
     check_links(&engine, engine.client.clone(), &engine.bucket).await;
 }
 
+#[tokio::test]
+#[ignore = "needs the emulator; `cargo xtask ci aws` runs it"]
+async fn a_blob_has_a_checksum_for_clients() {
+    let blobs = OnEngine::start().await;
+    // An upload of more than 5 MiB has parts, and still a checksum of the whole.
+    for (content, crc32) in [(b"123456789".to_vec(), 0xcbf4_3926), (vec![0; 6 << 20], 0x383f_104c)] {
+        let id = blobs.begin(&key("results/c.glb")).await.unwrap();
+        blobs.part(&id, content.into()).await.unwrap();
+        blobs.finish(&id).await.unwrap();
+        assert_eq!(blobs.crc32(&key("results/c.glb")).await.unwrap(), Some(crc32));
+    }
+}
+
 async fn check_links(blobs: &S3Blobs, client: Client, bucket: &str) {
     let id = blobs.begin(&key("results/a.ply")).await.unwrap();
     blobs.part(&id, Bytes::from_static(b"content")).await.unwrap();
@@ -342,14 +355,6 @@ async fn check_links(blobs: &S3Blobs, client: Client, bucket: &str) {
     let (status, head, body) = download(&link).await;
     assert_eq!((status, &body[..]), (200, &b"content"[..]), "{link} {head}");
     assert!(head.contains("content-disposition: attachment; filename=\"my_chair.ply\""), "{head}");
-
-    // An upload of more than 5 MiB has parts, and still a checksum of the whole.
-    for (content, crc32) in [(b"123456789".to_vec(), 0xcbf4_3926), (vec![0; 6 << 20], 0x383f_104c)] {
-        let id = blobs.begin(&key("results/c.usdz")).await.unwrap();
-        blobs.part(&id, content.into()).await.unwrap();
-        blobs.finish(&id).await.unwrap();
-        assert_eq!(blobs.crc32(&key("results/c.usdz")).await.unwrap(), Some(crc32));
-    }
 
     let (status, ..) = download(&link.replace("my_chair", "malware")).await;
     assert_eq!(status, 403);
