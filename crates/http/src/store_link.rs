@@ -88,8 +88,8 @@ impl Server {
         Ok(Some(response))
     }
 
-    /// Like [`Self::link_response`], but redirects the other clients. `direct=1` prevents the redirect, unless the
-    /// platform would cut the file off.
+    /// Like [`Self::link_response`], but redirects other clients that have an API key, unless they send `direct=1`.
+    /// Any client is redirected if the platform would cut the file off.
     pub(crate) async fn link_or_redirect(
         &self,
         parts: &Parts,
@@ -101,7 +101,10 @@ impl Server {
         }
         let is_large = self.options.redirect_above.is_some_and(|bytes_max| file.bytes > bytes_max);
         let is_sendable = self.options.answer_bytes_max.is_none_or(|bytes_max| file.bytes <= bytes_max);
-        let is_direct = is_sendable && parameter(parts, "direct").is_some_and(|direct| direct == "1");
+        // Scripts that download a shared page's files have never had to follow a redirect.
+        let expects_file = !matches!(holder, Holder::Key(_))
+            || parameter(parts, "direct").is_some_and(|direct| direct == "1");
+        let is_direct = is_sendable && expects_file;
         if !is_large || is_direct || parts.method != Method::GET {
             return Ok(None);
         }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::extract::Request;
-use axum::http::header::{ACCEPT_ENCODING, CONNECTION, LOCATION};
+use axum::http::header::{ACCEPT_ENCODING, CONNECTION, CONTENT_LENGTH, LOCATION};
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::Response;
@@ -58,11 +58,15 @@ impl Upstream {
 
     /// Returns the stack's response, whatever its status.
     pub(crate) async fn forward(&self, parts: Parts, body: Body) -> Result<Response, Refusal> {
-        let request = self.outgoing(parts)?;
+        let mut request = self.outgoing(parts)?;
         // Platforms hand over an empty stream for a request without a body, which must not become a chunked one.
         let mut chunks = body.into_data_stream().try_skip_while(|chunk| ready(Ok(chunk.is_empty())));
         let first = chunks.try_next().await.map_err(|_| BodyError::Broken)?;
         let has_body = first.is_some() && !request.method().is_safe();
+        if !has_body {
+            // CloudFront and `fetch` reject a GET with a body, which no route reads anyway.
+            request.headers_mut().remove(CONTENT_LENGTH);
+        }
         let (chunks, upload) = abortable(stream::iter(first.map(Ok)).chain(chunks));
         let body = if has_body { Body::from_stream(chunks) } else { Body::empty() };
         let sent = (self.send)(request.map(|()| body)).await;

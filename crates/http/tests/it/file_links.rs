@@ -156,10 +156,9 @@ async fn the_links_of_a_shared_page_last_a_minute_and_are_not_cached() {
     let share = world.act(Method::POST, &id, "/share", "").await.json();
     let path = format!("/s/{}", share["url"].as_str().unwrap().rsplit('/').next().unwrap());
     let link = world.get(&format!("{path}/original.glb?link=1")).await;
-    let redirect = world.get(&format!("{path}/original.glb")).await;
-    assert!(link.text().contains("?valid=60\"") && redirect.header("location").ends_with("?valid=60"));
-    assert_eq!([link.header("cache-control"), redirect.header("cache-control")], ["no-store"; 2]);
-    let direct = world.get(&format!("{path}/original.glb?direct=1")).await;
+    assert!(link.text().contains("?valid=60\""));
+    assert_eq!(link.header("cache-control"), "no-store");
+    let direct = world.get(&format!("{path}/original.glb")).await;
     assert!(direct.text() == "robot" && direct.header("cache-control").starts_with("public, "));
 
     for path in ["/", &path, &format!("{path}/embed")] {

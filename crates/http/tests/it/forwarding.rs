@@ -202,7 +202,7 @@ async fn only_end_to_end_headers_are_forwarded() {
         request = request.header(name, "value");
     }
     let request = request.header("connection", "x-private").header("accept-encoding", "gzip");
-    edge.world.send(request.body(Body::empty()).unwrap()).await;
+    edge.world.send(request.header("content-length", 4).body(Body::from("null")).unwrap()).await;
     let forwarded = edge.take_forwarded().unwrap();
     let mut names: Vec<&str> = forwarded.headers().keys().map(|name| name.as_str()).collect();
     names.sort_unstable();
