@@ -130,7 +130,7 @@ impl<N: Network> Shift<'_, N> {
     }
 
     /// Keeps the miner online during `work`.
-    pub(super) async fn with_heartbeats<T>(&self, report: &Report, work: impl Future<Output = T>) -> T {
+    pub(crate) async fn with_heartbeats<T>(&self, report: &Report, work: impl Future<Output = T>) -> T {
         tokio::select! {
             done = work => done,
             never = self.send_heartbeats(report) => match never {},

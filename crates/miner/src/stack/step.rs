@@ -36,6 +36,8 @@ use crate::setbacks::pause_of;
 const ROUNDS_WITHIN: Duration = Duration::from_secs(20);
 /// The delay after an error of the table or the bucket.
 const RETRY_AFTER: Duration = Duration::from_secs(5);
+/// Keeps work that stays overdue from invoking the function without a break.
+const STEP_GAP_MIN: Duration = Duration::from_secs(1);
 /// The delay between the tries of a cancellation that the service has not confirmed.
 const CANCEL_AGAIN_AFTER: Duration = Duration::from_secs(60);
 
@@ -224,12 +226,19 @@ impl Step<'_> {
             let fetched = &generator.paid_tasks(TASK_PREFIX) - &generator.unfetched_tasks(TASK_PREFIX);
             remembered.miner.unconvertible = shift.task_ids(&fetched).first().copied();
         }
-        uploads::advance(self.app(), &outbox).await;
         let mut ended = Box::pin(self.run_rounds(&shift, remembered)).await;
+        let uploaded = Box::pin(uploads::advance(self.app(), &outbox));
+        if ended.has_task {
+            // A miner that falls silent loses its task to another miner, which would pay again.
+            shift.with_heartbeats(&shift.report_keeping(None), uploaded).await;
+        } else {
+            uploaded.await;
+        }
         let cancellation = generator.is_cancelling().then_some(CANCEL_AGAIN_AFTER);
         let others = [remembered.miner.next_retry_in(), uploads::next_due_in(&outbox), cancellation];
         // A parked job has to wait for the task in hand.
-        let others = others.into_iter().flatten().filter(|_| !ended.has_task);
+        let others =
+            others.into_iter().flatten().filter(|_| !ended.has_task).map(|delay| delay.max(STEP_GAP_MIN));
         ended.work_in = others.chain(ended.work_in).min();
         ended.has_waiting_meshes = !outbox.waiting().is_empty();
         ended.open_jobs = shift.paid_tasks();
