@@ -1,4 +1,4 @@
-//! The right of one invocation to change a generator's record.
+//! The right of one invocation to change a generator's record (OD-9).
 
 use std::sync::Arc;
 use std::time::Duration;
