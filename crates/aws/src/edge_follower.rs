@@ -77,6 +77,9 @@ impl<T: Clone> Follower<T> {
         let settings = match self.row.read().await {
             Ok(None) if !has_own_rules => return Err(Unavailable::NotPublished),
             Ok(settings) => settings,
+            Err(error) if error.kind == sn17_app::ports::PortErrorKind::Corrupt => {
+                return Err(Unavailable::Table(error));
+            }
             Err(error) if last.is_none() && !has_own_rules => return Err(Unavailable::Table(error)),
             Err(error) => {
                 tracing::warn!(%error, "the edge keeps its settings");

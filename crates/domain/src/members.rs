@@ -35,6 +35,10 @@ pub enum MemberRejection {
         "the link has been used with another hotkey, and works only once: ask the operator for a new one"
     )]
     Used,
+    #[error(
+        "the link replaces this miner's key, and this hotkey is that key or an earlier key: join with a new hotkey"
+    )]
+    KeyReused,
     #[error("the request is not signed by its hotkey")]
     Unsigned,
     #[error("no miner is called {0}: `sn17 miners list` shows their names")]
@@ -102,6 +106,10 @@ pub fn join(tx: &mut Transaction<'_>, applicant: &Applicant, presented: [u8; 32]
         Some(Member::Joined(member))
             if member.new_link.is_some_and(|link| link.proof == presented && now < link.until) =>
         {
+            // The operator may have made the link because the key has leaked.
+            if member.signing_key() == Some(hotkey) || member.former_keys.contains(&hotkey) {
+                return Ok(Err(MemberRejection::KeyReused));
+            }
             hand_over(tx, applicant, member, Some(presented))
         }
         Some(_) | None => Ok(Err(MemberRejection::NotInvited)),

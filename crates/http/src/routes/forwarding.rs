@@ -35,7 +35,7 @@ const AT_THE_STACK: [(MethodFilter, &str); 5] = [
 const BEYOND_AN_EDGE: [&str; 2] = ["conversion_size", "no_meshes"];
 /// The largest JSON body that is searched for an image. A larger body is forwarded unread.
 const INSPECTED_BYTES_MAX: usize = 64 << 10;
-/// The largest JSON body that CloudFront passes on to Lambda (`BodyLimit` in `template.yaml`). A form may have three quarters
+/// The largest JSON body that `CloudFront` passes on to Lambda (`BodyLimit` in `template.yaml`). A form may have three quarters
 /// of that.
 const STACK_BODY_BYTES_MAX: u64 = (6 << 20) - (64 << 10);
 /// The end of the access key id with which an edge has just read the table. A key rotation waits for it to change.
@@ -52,13 +52,23 @@ pub(super) fn arrange(
         return (access, local);
     }
     let is_admin_at_stack = server.options.admin_key.is_none() || path.starts_with(DEAD_LETTERS);
+    if matches!(access, Access::Operator) && is_admin_at_stack || AT_THE_STACK.contains(&(method, path)) {
+        return (Access::Forwarded, handle(forward_request));
+    }
+    if path == "/readyz" {
+        return (access, wrap(local, readiness));
+    }
     match access {
-        Access::Operator if is_admin_at_stack => (Access::Forwarded, handle(forward_request)),
-        _ if AT_THE_STACK.contains(&(method, path)) => (Access::Forwarded, handle(forward_request)),
         Access::ClientWithTask if method == MethodFilter::POST => (access, wrap(local, create_task)),
         Access::Client | Access::Public if method == MethodFilter::GET => (access, wrap(local, download)),
-        _ if path == "/readyz" => (access, wrap(local, readiness)),
-        _ => (access, local),
+        Access::Anyone
+        | Access::Public
+        | Access::Client
+        | Access::ClientWithTask
+        | Access::Generator
+        | Access::Hotkey
+        | Access::Operator
+        | Access::Forwarded => (access, local),
     }
 }
 

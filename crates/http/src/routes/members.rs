@@ -167,6 +167,7 @@ impl From<MemberError> for Refusal {
             MemberRejection::OtherNetwork
             | MemberRejection::NotInvited
             | MemberRejection::Used
+            | MemberRejection::KeyReused
             | MemberRejection::Unsigned => (StatusCode::FORBIDDEN, "invitation"),
         };
         Self::new(status, reason, error.to_string())

@@ -309,7 +309,7 @@ impl Server {
             match self.app.store_converted_splat(of.id, of.result, format, content.into_blob()).await {
                 Ok(key) => stored = key.map(|key| (key, bytes)),
                 Err(error) => {
-                    tracing::warn!(%error, "a converted splat cannot be stored, so it is sent directly")
+                    tracing::warn!(%error, "a converted splat cannot be stored, so it is sent directly");
                 }
             }
         }

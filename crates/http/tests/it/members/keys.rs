@@ -82,6 +82,11 @@ async fn au_3_a_new_link_replaces_the_key_once_and_only_in_time() {
     assert_eq!([join(&world, &first, 7).await, join(&world, &first, 8).await], [200, 403]);
     let second = invite_again(&world).await;
     assert_eq!((join(&world, &first, 7).await, working_keys(&world).await), (200, vec![7]));
+    assert_eq!(
+        [join(&world, &second, 7).await, join(&world, &second, 1).await],
+        [403; 2],
+        "an old key is no new key"
+    );
     assert_eq!([join(&world, &second, 8).await, join(&world, &first, 7).await], [200, 403]);
     assert_eq!(working_keys(&world).await, [8]);
     replace(&world, "m1", 1).await;
