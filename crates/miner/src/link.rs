@@ -13,10 +13,10 @@ mod tests;
 use sn17_program::host::SystemClock;
 
 pub use connection::Link;
-pub(crate) use connection::RESPONSE_TIMEOUT;
 pub use error::LinkError;
 pub(crate) use error::excerpt;
 pub(crate) use pull::Pulled;
+pub(crate) use staging::with_upload;
 pub use submit::MinerFeedback;
 pub(crate) use submit::SubmitNotes;
 

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use reqwest::header::{CONTENT_LENGTH, IF_NONE_MATCH};
-use reqwest::{Client, RequestBuilder, StatusCode, Url};
+use reqwest::header::CONTENT_LENGTH;
+use reqwest::{RequestBuilder, StatusCode};
 use sn17_core::on_demand::paid_job::JobState;
 use sn17_wire::originals::{Next, TICKET_HEADER};
 use tokio::time::Instant;
 
 use crate::events::Event;
-use crate::link::{Link, RESPONSE_TIMEOUT, excerpt};
+use crate::link::{Link, excerpt, with_upload};
 use crate::outbox::{Original, Outbox};
 
 const PAUSE_FIRST: Duration = Duration::from_millis(300);
@@ -20,8 +20,6 @@ const PAUSE_MAX: Duration = Duration::from_secs(5);
 const REFUSALS_MAX: u32 = 4;
 /// A submission that was under way when its miner was killed has arrived by then, or never will.
 pub(crate) const SUBMITTED_WITHIN: Duration = Duration::from_secs(120);
-/// The slowest upload that a network accepts.
-const UPLOAD_BYTES_PER_SEC_MIN: u64 = 64 << 10;
 const ANSWER_BYTES_MAX: usize = 64 << 10;
 
 /// An answer with a status of 400 to 499 that asking again at once would not change.
@@ -110,26 +108,17 @@ async fn step(link: &Link, outbox: &Outbox, original: &Original) -> anyhow::Resu
         message: format!("{error:#}"),
         is_from_network: false,
     };
-    let upload = match serde_json::from_slice(&next)? {
-        Next::Upload { url: None } => link.client.put(url).header(TICKET_HEADER, ticket),
-        Next::Upload { url: Some(presigned) } => upload_to(link, &presigned).map_err(impossible)?,
+    let presigned = match serde_json::from_slice(&next)? {
+        Next::Upload { url } => url,
         Next::Done => return Ok(true),
         Next::Wait | _ => return Ok(false),
     };
     let glb = outbox.read(original).map_err(impossible)?;
-    send(upload.header(IF_NONE_MATCH, "*").timeout(upload_timeout(glb.len())).body(glb)).await.map(|_| false)
-}
-
-fn upload_timeout(bytes: usize) -> Duration {
-    RESPONSE_TIMEOUT + Duration::from_secs(bytes as u64 / UPLOAD_BYTES_PER_SEC_MIN)
-}
-
-fn upload_to(link: &Link, presigned: &str) -> anyhow::Result<RequestBuilder> {
-    let presigned = Url::parse(presigned)?;
-    if presigned.host_str() == Some(&link.axon.ip) {
-        return Ok(link.client.put(presigned));
-    }
-    Ok(sn17_outbound::client_of_public(&presigned, Client::builder())?.put(presigned))
+    let upload = match presigned {
+        Some(presigned) => link.put_presigned(&presigned, glb).map_err(impossible)?,
+        None => with_upload(link.client.put(url).header(TICKET_HEADER, ticket), glb),
+    };
+    send(upload).await.map(|_| false)
 }
 
 async fn send(request: RequestBuilder) -> anyhow::Result<Vec<u8>> {

@@ -20,7 +20,7 @@ use super::error::{LinkError, RESPONSE_BYTES_MAX, excerpt};
 /// Timeout of a pull, long enough for an image over a slow connection.
 pub(super) const PULL_TIMEOUT: Duration = Duration::from_secs(60);
 /// Default timeout of a request. No validator takes longer to respond.
-pub(crate) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(310);
+pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(310);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Upper limit on the `Retry-After` delay of a busy validator.
 pub(super) const RETRY_AFTER_MAX: Duration = Duration::from_secs(60);

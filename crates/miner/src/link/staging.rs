@@ -40,8 +40,7 @@ impl Link {
         } else {
             sn17_outbound::client_of_public(&url, Client::builder())?.put(url)
         };
-        let timeout = RESPONSE_TIMEOUT + Duration::from_secs(body.len() as u64 / UPLOAD_BYTES_PER_SEC_MIN);
-        Ok(request.header(IF_NONE_MATCH, "*").timeout(timeout).body(body))
+        Ok(with_upload(request, body))
     }
 
     pub(super) async fn stage(&self, url: &str, splat: &[u8]) -> Result<(), LinkError> {
@@ -59,5 +58,25 @@ impl Link {
         }
         let body = sn17_outbound::read_within(&mut response, ERROR_BYTES_MAX).await.ok().flatten();
         anyhow::bail!("status {status} with {}", excerpt(&body.unwrap_or_default()))
+    }
+}
+
+/// Adds a file that must not replace another file.
+pub(crate) fn with_upload(request: RequestBuilder, file: Vec<u8>) -> RequestBuilder {
+    request.header(IF_NONE_MATCH, "*").timeout(upload_timeout(file.len())).body(file)
+}
+
+fn upload_timeout(bytes: usize) -> Duration {
+    RESPONSE_TIMEOUT + Duration::from_secs(bytes as u64 / UPLOAD_BYTES_PER_SEC_MIN)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_largest_mesh_can_be_uploaded_at_one_megabit_per_second() {
+        let bytes = usize::try_from(sn17_core::originals::BYTES_MAX).unwrap();
+        assert!(upload_timeout(bytes).as_secs() > sn17_core::originals::BYTES_MAX * 8 / 1_000_000);
     }
 }

@@ -129,9 +129,3 @@ async fn a_mesh_is_deleted_only_if_the_network_reports_its_task_as_deleted() {
         assert_eq!(folder.path().join("refused/1.glb").exists(), is_kept, "{status} {body}");
     }
 }
-
-#[test]
-fn the_largest_mesh_can_be_uploaded_at_one_megabit_per_second() {
-    let bytes = usize::try_from(sn17_core::originals::BYTES_MAX).unwrap();
-    assert!(upload_timeout(bytes).as_secs() > sn17_core::originals::BYTES_MAX * 8 / 1_000_000);
-}
