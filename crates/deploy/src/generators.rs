@@ -31,6 +31,8 @@ use records::Records;
 /// bounded names, URLs and ARNs.
 const SHARED_BYTES_MAX: usize = 3000;
 
+const IMAGE_KEY: &str = "SN17_PICTURE_KEY";
+
 /// A generator as `sn17 check-generators` describes it.
 #[derive(Clone, Debug, Deserialize)]
 struct Checked {
@@ -83,6 +85,8 @@ impl Update {
 
         let mut keys = Keys::read(account, plan.stack, &parameters.get(GENERATOR_KEYS))?;
         let after = check(sn17, merged, &keys, |definition| presets.localise(account, stack, definition))?;
+        let is_image_key_given = std::env::var(IMAGE_KEY).is_ok_and(|key| !key.trim().is_empty());
+        check_image_key(&before, &after, is_image_key_given)?;
         let needed: BTreeSet<&str> =
             after.iter().flat_map(|checked| &checked.key_variables).map(String::as_str).collect();
         keys.update(&needed, |variable| std::env::var(variable).ok())?;
@@ -186,6 +190,28 @@ fn definitions_of(all: &[Checked]) -> Vec<Definition> {
     all.iter().map(|checked| checked.definition.clone()).collect()
 }
 
+/// The secret has one key for all image servers, so a second server would get the first server's key.
+fn check_image_key(before: &[Definition], after: &[Checked], is_key_given: bool) -> anyhow::Result<()> {
+    let with_key =
+        after.iter().filter(|checked| checked.key_variables.iter().any(|variable| variable == IMAGE_KEY));
+    let servers: BTreeSet<&str> =
+        with_key.filter_map(|checked| image_server_of(&checked.definition)).collect();
+    ensure!(
+        servers.len() <= 1,
+        "a stack stores one {IMAGE_KEY}, so its generators must use the same --image-server: pass the new server to all of them"
+    );
+    let is_known = |server| before.iter().any(|definition| image_server_of(definition) == Some(server));
+    ensure!(
+        is_key_given || servers.into_iter().all(is_known),
+        "the stack's {IMAGE_KEY} belongs to another image server: set that variable to the new server's key"
+    );
+    Ok(())
+}
+
+fn image_server_of(definition: &Definition) -> Option<&str> {
+    definition.options.get("image_server")?.as_str()
+}
+
 fn check_policy(policy: &str, list: &str) -> anyhow::Result<()> {
     ensure!(
         policy::is_on_demand(policy),
@@ -205,6 +231,24 @@ fn check_policy(policy: &str, list: &str) -> anyhow::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn drawing_at(server: &str) -> Checked {
+        let definition = serde_json::json!({ "generator": "fal:a/b", "image_server": server });
+        let definition = serde_json::from_value(definition).unwrap();
+        Checked { definition, key_variables: vec![IMAGE_KEY.to_owned()], calls_per_day: 1, takes_text: true }
+    }
+
+    #[test]
+    fn an_image_server_never_gets_the_key_of_another() {
+        let before = [drawing_at("https://old.example").definition];
+        let is_allowed = |servers: &[&str], is_key_given| {
+            let after: Vec<Checked> = servers.iter().copied().map(drawing_at).collect();
+            check_image_key(&before, &after, is_key_given).is_ok()
+        };
+        assert!(is_allowed(&["https://old.example"; 2], false) && is_allowed(&["https://new.example"], true));
+        assert!(!is_allowed(&["https://new.example"], false));
+        assert!(!is_allowed(&["https://old.example", "https://new.example"], true));
+    }
 
     #[test]
     fn the_function_needs_an_on_demand_policy_that_leaves_room_for_the_generators() {

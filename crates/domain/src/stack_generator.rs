@@ -24,13 +24,16 @@ pub const FILES_FOLDER: &str = "generators";
 pub struct GeneratorState {
     /// The definition in use. The stack's parameter may already differ while paid jobs are open.
     pub definition: Option<Definition>,
-    /// The identity of the generator's miner.
+    /// The identity of the generator's miner. `None` until the generator has taken the miner over, and after its removal.
     pub hotkey: Option<Hotkey>,
     /// Changes with the definition, the keys and the deployment. A change ends all backoffs, as a miner's restart does.
     pub setup: String,
     /// The number of steps that have started. Only the timer of the latest step is valid.
     pub turn: u64,
     pub phase: Phase,
+    /// Why the generator does not run its miner, for `sn17-aws deploy` to print.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub notice: Option<String>,
     /// The number of steps in a row whose invocation has died.
     pub interruptions: u32,
     /// Whether the last step ended with a task in hand.

@@ -56,9 +56,7 @@ impl Adapter {
         let service = Service::new(name, &preset, environment)?;
         let constants = preset.constants();
         let Some(steps) = preset.job else { return Ok(None) };
-        if !options
-            .journal_folder(&service, &steps, &constants)
-            .is_some_and(|folder| !folder.files().is_empty())
+        if options.journal_folder(&service, &steps, &constants).is_none_or(|folder| folder.files().is_empty())
         {
             return Ok(None);
         }

@@ -172,6 +172,24 @@ impl Job {
         !self.open_tasks(prefix).is_empty()
     }
 
+    /// The tasks whose IDs begin with `prefix` and whose job is not being cancelled.
+    pub(crate) fn known_tasks(&self, prefix: &str) -> Vec<String> {
+        let jobs = self.journal.iter().flat_map(Journal::entries).map(|entry| entry.job);
+        jobs.filter(|job| job.task.starts_with(prefix) && job.state != JobState::Cancelling)
+            .map(|job| job.task)
+            .collect()
+    }
+
+    pub(crate) fn forget_failed(&self, prefix: &str) {
+        let Some(journal) = &self.journal else { return };
+        for Entry { job, .. } in journal.entries() {
+            let has_nothing_paid = job.state == JobState::Running && job.step == 0 && job.file_url.is_none();
+            if job.task.starts_with(prefix) && job.failed_jobs > 0 && has_nothing_paid {
+                journal.forget(&job);
+            }
+        }
+    }
+
     pub(crate) fn is_cancelling(&self) -> bool {
         self.journal.iter().flat_map(Journal::entries).any(|entry| entry.job.state == JobState::Cancelling)
     }

@@ -343,6 +343,20 @@ impl Generator {
         jobs.filter(|(_, state)| *state == JobState::Running).map(|(task, _)| task).collect()
     }
 
+    /// The IDs, beginning with `prefix`, of the tasks that have no open paid job, but a count of failed jobs or a paid image.
+    pub fn dormant_tasks(&self, prefix: &str) -> BTreeSet<String> {
+        let known: BTreeSet<String> =
+            self.jobs().into_iter().flat_map(|job| job.known_tasks(prefix)).collect();
+        &known - &self.paid_tasks(prefix)
+    }
+
+    /// Forgets the parked tasks whose jobs have all failed, so that no further job is bought for them.
+    pub fn forget_failed_jobs(&self, prefix: &str) {
+        for job in self.jobs() {
+            job.forget_failed(prefix);
+        }
+    }
+
     /// Whether a service has yet to confirm the cancellation of a job.
     pub fn is_cancelling(&self) -> bool {
         self.jobs().into_iter().any(Job::is_cancelling)

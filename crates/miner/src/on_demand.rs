@@ -58,8 +58,8 @@ impl<N: Network> Shift<'_, N> {
         &self,
         report: &Report,
     ) -> Result<(Option<tokio::sync::SemaphorePermit<'_>>, Pulled), LinkError> {
-        // A heartbeat neither parks nor resumes a job.
-        let is_heartbeat = is_stopped(report) && report.keeps.is_none();
+        // A heartbeat neither parks nor resumes a job, nor returns the parked tasks that a miner on hold has dropped.
+        let is_heartbeat = is_stopped(report) && report.keeps.is_none() && self.hold.is_none();
         self.link.pull_in_turn(self.turns, self.generator, is_heartbeat, report, self.report).await
     }
 

@@ -8,6 +8,7 @@ mod files;
 pub mod handover;
 mod lease;
 mod local_network;
+mod registration;
 mod setup;
 mod step;
 mod uploads;

@@ -176,6 +176,7 @@ impl Server {
         let certificate = tls::Certificate::open(given, &folder.tls())?;
         folder.note_start()?;
         app.resume().await?;
+        app.end_all_standbys().await?;
         let result = before_listening();
         let (listener, address) = listen_at(config.listen, &folder).await?;
         own_listener.get_or_init(|| (address, certificate.fingerprint()));

@@ -4,14 +4,19 @@
 use bytes::Bytes;
 use sha2::{Digest as _, Sha256};
 use sn17_core::ledger::LoadSpec;
-use sn17_core::state::{Key, Prompt};
+use sn17_core::spending::has_paid;
+use sn17_core::state::{Key, Prompt, Task, TaskState};
 use sn17_core::submit::{Submit, SubmitReply};
 use sn17_core::{Hotkey, TaskId, UnixMs};
+use sn17_domain::members;
+use sn17_domain::miner::status::MinerStatus;
 use sn17_domain::queue::check_in;
 use sn17_domain::stack_generator::{GeneratorState, Phase, schedule};
+use sn17_domain::stored::keys;
 
 use crate::files::input_images::prompt_text;
 use crate::files::upload::SplatUpload;
+use crate::library::metadata::metadata_of;
 use crate::miners::pull::AssignedTask;
 use crate::miners::submissions::committing::{SubmitNotes, commit_submission};
 use crate::ports::PortResult;
@@ -81,9 +86,30 @@ impl App {
         transact(self, move |tx| check_in::set_online_until(tx, hotkey, |_| until)).await
     }
 
-    /// Takes a miner offline at `until`, unless the miner pulls before.
+    /// Takes a miner that is in standby offline at `until`, unless the miner pulls before.
     pub async fn end_standby(&self, hotkey: Hotkey, until: UnixMs) -> PortResult<()> {
-        transact(self, move |tx| check_in::set_online_until(tx, hotkey, |old| old.min(until))).await
+        // No pull keeps a miner online for this long.
+        let standby_from = self.now().plus_secs(STANDBY_SECS / 10);
+        let end = move |old: UnixMs| if old > standby_from { until } else { old };
+        transact(self, move |tx| check_in::set_online_until(tx, hotkey, end)).await
+    }
+
+    pub async fn is_task_open(&self, id: TaskId) -> PortResult<bool> {
+        Ok(open_task(self, id).await?.is_some())
+    }
+
+    /// The open tasks that a miner holds or has parked, and for which the miner has paid or may be paying right now.
+    pub async fn tasks_in_payment(&self, hotkey: Hotkey) -> PortResult<Vec<TaskId>> {
+        let status = self.record::<MinerStatus>(&keys::miner_status(hotkey).id).await?;
+        let is_online = status.is_some_and(|status| self.now() < status.presence.until);
+        let mut in_payment = Vec::new();
+        for id in transact(self, move |tx| members::paid_tasks(tx, hotkey)).await? {
+            let Some(task) = open_task(self, id).await? else { continue };
+            if is_online || has_paid(&metadata_of(self, id, &task).await?.charges, hotkey) {
+                in_payment.push(id);
+            }
+        }
+        Ok(in_payment)
     }
 
     /// Returns the names of the generators that the sweep must wake. Their standby ends, so that a function that fails to
@@ -117,4 +143,9 @@ impl App {
         }
         Ok(())
     }
+}
+
+async fn open_task(app: &App, id: TaskId) -> PortResult<Option<Task>> {
+    let view = app.ports.ledger.read(app.now(), LoadSpec::keys([Key::Task(id)])).await?;
+    Ok(view.task(id).map(|(_, task)| task.clone()).filter(|task| task.state == TaskState::Open))
 }

@@ -44,7 +44,6 @@ impl App {
         while uptime.is_some_and(|uptime| uptime.round.is_some()) {
             uptime = advance_uptime(self, |same| same).await?;
         }
-        self.end_all_standbys().await?;
         Box::pin(archive_all(self)).await
     }
 

@@ -18,6 +18,8 @@ pub struct Record {
     pub definition: Option<Definition>,
     pub(super) turn: u64,
     phase: Value,
+    /// Why the generator does not run its miner.
+    pub(super) notice: Option<String>,
     open_jobs: Vec<Value>,
     files: BTreeMap<String, Value>,
 }
@@ -32,7 +34,8 @@ impl Record {
     pub fn open_jobs(&self) -> usize {
         let has_paid_file = self.files.values().any(|file| file["text"].is_null());
         // A record that `sn17 serve` has written has only the journal's files.
-        let journalled = self.files.keys().filter(|path| path.ends_with(".job")).count();
+        let journalled =
+            self.files.iter().filter(|(path, file)| path.ends_with(".job") && is_open(file)).count();
         self.open_jobs.len().max(journalled).max(has_paid_file.into())
     }
 
@@ -44,6 +47,12 @@ impl Record {
     pub fn is_finished(&self) -> bool {
         self.phase == "stopped" && self.open_jobs() == 0
     }
+}
+
+/// A reserved job has nothing paid that is still owed, and a cancelled job has no task.
+fn is_open(job_file: &Value) -> bool {
+    let job: Value = serde_json::from_str(job_file["text"].as_str().unwrap_or_default()).unwrap_or_default();
+    job["state"] != "reserved" && job["state"] != "cancelling"
 }
 
 /// The records by the generators' names.

@@ -52,6 +52,8 @@ impl Report {
             let state = if late.contains(&name) {
                 "has not started yet; check `sn17 miners list` and docs/runbooks/aws.md#hosted-generators"
                     .to_owned()
+            } else if let Some(notice) = records.0.get(name).and_then(|record| record.notice.as_ref()) {
+                format!("does not run in the stack: {notice}")
             } else {
                 state_of(&miners, name)
             };

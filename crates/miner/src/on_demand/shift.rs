@@ -96,7 +96,7 @@ impl<N: Network> Shift<'_, N> {
     }
 
     /// What the generator calls a task.
-    pub(crate) fn own_id(&self, task: TaskId) -> String {
+    pub(super) fn own_id(&self, task: TaskId) -> String {
         format!("{}{task}/", self.prefix)
     }
 
@@ -130,7 +130,7 @@ impl<N: Network> Shift<'_, N> {
     }
 
     /// Keeps the miner online during `work`.
-    pub(crate) async fn with_heartbeats<T>(&self, report: &Report, work: impl Future<Output = T>) -> T {
+    pub(super) async fn with_heartbeats<T>(&self, report: &Report, work: impl Future<Output = T>) -> T {
         tokio::select! {
             done = work => done,
             never = self.send_heartbeats(report) => match never {},

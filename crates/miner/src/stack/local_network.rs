@@ -37,7 +37,9 @@ impl LocalNetwork<'_> {
         let mut abilities = Abilities::default();
         abilities.texts = wants(PromptKind::Text);
         abilities.pictures = wants(PromptKind::Image);
-        abilities.heartbeats = true;
+        // A miner without heartbeats keeps its task through a long silence. The silence after a dead invocation must not pass
+        // the task to another generator, which would pay again.
+        abilities.heartbeats = false;
         abilities.paid = true;
         let calls = generator.and_then(Generator::calls_per_task);
         let report = Report { calls, ..report.clone() }.with_plain_texts();

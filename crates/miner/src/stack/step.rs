@@ -24,6 +24,7 @@ use tokio::time::Instant;
 
 use super::lease::Lease;
 use super::local_network::{LocalNetwork, protocol_task};
+use super::registration::{self, Claimant, Registration};
 use super::{Keys, StackGenerators, TASK_PREFIX, files, setup, uploads};
 use crate::events::Event;
 use crate::moment::Moment;
@@ -38,8 +39,10 @@ const ROUNDS_WITHIN: Duration = Duration::from_secs(20);
 const RETRY_AFTER: Duration = Duration::from_secs(5);
 /// Keeps work that stays overdue from invoking the function without a break.
 const STEP_GAP_MIN: Duration = Duration::from_secs(1);
-/// The delay between the tries of a cancellation that the service has not confirmed.
-const CANCEL_AGAIN_AFTER: Duration = Duration::from_secs(60);
+/// A generator that always has a task tidies its journal this often.
+const TIDY_EVERY_STEPS: u64 = 64;
+/// The delay before another try at an unconfirmed cancellation, or at paid jobs whose generator cannot be built.
+const RARE_RETRY_AFTER: Duration = Duration::from_secs(60);
 
 /// The part of a generator's record that only this crate reads.
 #[derive(Default, Serialize, Deserialize)]
@@ -74,8 +77,15 @@ struct Ended {
     work_in: Option<Duration>,
     has_task: bool,
     is_paused: bool,
-    has_waiting_meshes: bool,
     open_jobs: Vec<TaskId>,
+}
+
+impl Ended {
+    /// Notes other work that is due in `delay`. While the generator has a task, that task's polls set the pace.
+    fn add_work(&mut self, delay: Option<Duration>) {
+        let delay = delay.filter(|_| !self.has_task).map(|delay| delay.max(STEP_GAP_MIN));
+        self.work_in = self.work_in.into_iter().chain(delay).min();
+    }
 }
 
 impl Step<'_> {
@@ -98,7 +108,9 @@ impl Step<'_> {
 
     async fn try_run(&self, mode: Mode, folder: &StateFolder) -> anyhow::Result<GeneratorState> {
         let before = self.lease.read(GeneratorState::clone);
-        let Some(chosen) = self.choose(&before, folder).await else { return self.stop(before.hotkey).await };
+        let Some(chosen) = self.choose(&before, folder).await else {
+            return self.end_without_miner(Phase::Stopped, None).await;
+        };
         if mode == Mode::Paused {
             if let Ok(generator) = &chosen.generator {
                 Box::pin(fetch_paid_files(self.app(), generator)).await?;
@@ -109,23 +121,30 @@ impl Step<'_> {
         }
         // A memory in another format costs only the current backoffs.
         let mut remembered: Remembered = serde_json::from_value(before.memory.clone()).unwrap_or_default();
-        let Some(hotkey) = self.register(&before, &chosen.definition, &mut remembered).await? else {
-            return self.stop(None).await;
+        let hotkey = match self.register(&before, &chosen, &mut remembered).await? {
+            Registration::Own(hotkey) => hotkey,
+            Registration::Postponed(reason) => {
+                let phase = Phase::Standby { until: Some(self.app().now()) };
+                return self.end_without_miner(phase, Some(reason)).await;
+            }
+            Registration::Lost(reason) => return self.end_without_miner(Phase::Stopped, Some(reason)).await,
         };
         if self.message.announces_task() {
             remembered.active_at = Some(Moment::now());
         }
         let network = LocalNetwork { app: self.app(), hotkey };
-        let ended = match &chosen.generator {
+        let outbox = Outbox::open(Some(outbox::folder_of(folder, TASK_PREFIX)));
+        let mut ended = match &chosen.generator {
             Ok(generator) => {
-                Box::pin(self.work(&network, generator, chosen.hold, folder, &mut remembered)).await
+                Box::pin(self.work(&network, generator, chosen.hold, &outbox, &mut remembered)).await?
             }
             Err(pause) => self.report_misconfiguration(&network, pause, &before).await?,
         };
-        if self.wanted.is_none() && ended.open_jobs.is_empty() && !ended.has_waiting_meshes && !ended.has_task
-        {
+        Box::pin(uploads::advance(self.app(), &outbox)).await;
+        ended.add_work(uploads::next_due_in(&outbox));
+        if self.wanted.is_none() && ended.open_jobs.is_empty() && ended.work_in.is_none() {
             self.lease.update(|state| state.open_jobs.clear()).await?;
-            return self.stop(Some(hotkey)).await;
+            return self.end_without_miner(Phase::Stopped, None).await;
         }
         self.schedule(hotkey, ended, &remembered).await
     }
@@ -137,7 +156,10 @@ impl Step<'_> {
         if let Some(previous) = state.definition.as_ref().filter(is_outdated) {
             let generator = setup::build(self.app(), previous, self.keys, folder).await;
             let has_open_jobs = match &generator {
-                Ok(generator) => !generator.paid_tasks(TASK_PREFIX).is_empty(),
+                Ok(generator) => {
+                    generator.forget_failed_jobs(TASK_PREFIX);
+                    !generator.paid_tasks(TASK_PREFIX).is_empty()
+                }
                 Err(_) => !state.open_jobs.is_empty(),
             };
             if has_open_jobs || self.wanted.is_none() {
@@ -157,33 +179,29 @@ impl Step<'_> {
         Some(Chosen { definition, generator, hold: None })
     }
 
-    /// Applies a new deployment, definition or key. Returns the miner's identity, or `None` if the operator has since removed
-    /// the miner or given the miner to another machine.
+    /// Finds the generator's miner, and applies a new deployment, definition or key.
     async fn register(
         &self,
         before: &GeneratorState,
-        definition: &Definition,
+        chosen: &Chosen,
         remembered: &mut Remembered,
-    ) -> anyhow::Result<Option<Hotkey>> {
+    ) -> anyhow::Result<Registration> {
+        let definition = &chosen.definition;
         let setup = match self.keys {
             Ok(keys) => setup::fingerprint(&self.stack.deployment, definition, keys),
             Err(_) => before.setup.clone(),
         };
         let is_new = before.hotkey.is_none() || setup != before.setup;
-        let hotkey = if is_new && self.wanted.is_some() {
-            self.app().adopt_keyless_member(self.name).await?
-        } else if let Some(hotkey) = self.app().keyless_member(self.name).await? {
-            hotkey
-        } else {
-            tracing::warn!(
-                generator = self.name,
-                "the generator is stopped until the next deployment, because its miner was removed or runs elsewhere"
-            );
-            return Ok(None);
+        let journalled = chosen.generator.iter().flat_map(|generator| generator.paid_tasks(TASK_PREFIX));
+        let claimant = Claimant {
+            name: self.name,
+            is_newly_added: before.hotkey.is_none() && self.wanted.is_some(),
+            is_redeployed: is_new && self.wanted.is_some(),
+            open_jobs: &journalled.filter_map(|own_id| task_of(&own_id)).collect::<Vec<_>>(),
         };
-        if !is_new {
-            return Ok(Some(hotkey));
-        }
+        let registration = registration::register(self.app(), claimant).await?;
+        let (Registration::Own(hotkey), true) = (&registration, is_new) else { return Ok(registration) };
+        let hotkey = *hotkey;
         // A price that `sn17 miners price` has set stays until the definition's price changes.
         let applied_price =
             before.definition.as_ref().filter(|_| before.hotkey == Some(hotkey)).and_then(|old| old.price);
@@ -199,7 +217,7 @@ impl Step<'_> {
             *state = GeneratorState { definition, hotkey: Some(hotkey), setup, memory, ..state.clone() };
         };
         self.lease.update(apply).await?;
-        Ok(Some(hotkey))
+        Ok(registration)
     }
 
     async fn work(
@@ -207,15 +225,14 @@ impl Step<'_> {
         network: &LocalNetwork<'_>,
         generator: &Generator,
         hold: Option<Pause>,
-        folder: &StateFolder,
+        outbox: &Outbox,
         remembered: &mut Remembered,
-    ) -> Ended {
-        let outbox = Outbox::open(Some(outbox::folder_of(folder, TASK_PREFIX)));
+    ) -> anyhow::Result<Ended> {
         let log = StepLog { generator: self.name, task: Mutex::default() };
         let shift = Shift {
             link: network,
             generator,
-            outbox: &outbox,
+            outbox,
             turns: &Semaphore::new(1),
             within: generator.timeout(),
             prefix: TASK_PREFIX,
@@ -227,22 +244,24 @@ impl Step<'_> {
             remembered.miner.unconvertible = shift.task_ids(&fetched).first().copied();
         }
         let mut ended = Box::pin(self.run_rounds(&shift, remembered)).await;
-        let uploaded = Box::pin(uploads::advance(self.app(), &outbox));
-        if ended.has_task {
-            // A miner that falls silent loses its task to another miner, which would pay again.
-            shift.with_heartbeats(&shift.report_keeping(None), uploaded).await;
-        } else {
-            uploaded.await;
+        if !ended.has_task || self.lease.read(|state| state.turn).is_multiple_of(TIDY_EVERY_STEPS) {
+            self.forget_ended_tasks(generator).await?;
         }
-        let cancellation = generator.is_cancelling().then_some(CANCEL_AGAIN_AFTER);
-        let others = [remembered.miner.next_retry_in(), uploads::next_due_in(&outbox), cancellation];
-        // A parked job has to wait for the task in hand.
-        let others =
-            others.into_iter().flatten().filter(|_| !ended.has_task).map(|delay| delay.max(STEP_GAP_MIN));
-        ended.work_in = others.chain(ended.work_in).min();
-        ended.has_waiting_meshes = !outbox.waiting().is_empty();
+        ended.add_work(remembered.miner.next_retry_in());
+        ended.add_work(generator.is_cancelling().then_some(RARE_RETRY_AFTER));
         ended.open_jobs = shift.paid_tasks();
-        ended
+        Ok(ended)
+    }
+
+    /// Removes what the journal still knows of tasks that other miners have finished, which would fill the record in time.
+    async fn forget_ended_tasks(&self, generator: &Generator) -> anyhow::Result<()> {
+        for own_id in generator.dormant_tasks(TASK_PREFIX) {
+            let Some(id) = task_of(&own_id) else { continue };
+            if self.wanted.is_none() || !self.app().is_task_open(id).await? {
+                generator.release(&own_id, None).await;
+            }
+        }
+        Ok(())
     }
 
     async fn run_rounds(&self, shift: &Shift<'_, LocalNetwork<'_>>, remembered: &mut Remembered) -> Ended {
@@ -298,7 +317,8 @@ impl Step<'_> {
         let pause = Pause { cause: without_public_addresses(&pause.cause), ..pause.clone() };
         let report = Report { pause: Some(pause), parked: state.open_jobs.clone(), ..Report::default() };
         network.pull(None, false, &report).await?;
-        Ok(Ended { is_paused: true, open_jobs: state.open_jobs.clone(), ..Ended::default() })
+        let work_in = (!state.open_jobs.is_empty()).then_some(RARE_RETRY_AFTER);
+        Ok(Ended { work_in, is_paused: true, open_jobs: state.open_jobs.clone(), has_task: false })
     }
 
     async fn schedule(
@@ -307,7 +327,7 @@ impl Step<'_> {
         ended: Ended,
         remembered: &Remembered,
     ) -> anyhow::Result<GeneratorState> {
-        let Ended { work_in, has_task, is_paused, open_jobs, .. } = ended;
+        let Ended { work_in, has_task, is_paused, open_jobs } = ended;
         let quiet_for = remembered.active_at.map_or(Duration::MAX, Moment::elapsed);
         let has_open_tasks = is_paused && !has_task && self.app().has_open_tasks().await?;
         let phase =
@@ -317,25 +337,44 @@ impl Step<'_> {
         }
         let memory = serde_json::to_value(remembered)?;
         let release = |state: &mut GeneratorState| {
-            *state = GeneratorState { has_task, open_jobs, memory, ..state.clone() };
+            *state = GeneratorState { has_task, open_jobs, memory, notice: None, ..state.clone() };
             state.release(phase);
         };
         self.lease.update(release).await
     }
 
-    /// Takes the miner offline, if it is still this generator's.
-    async fn stop(&self, hotkey: Option<Hotkey>) -> anyhow::Result<GeneratorState> {
-        if let Some(hotkey) = hotkey {
+    /// Ends a step after which the generator does not keep its miner online.
+    async fn end_without_miner(
+        &self,
+        phase: Phase,
+        notice: Option<String>,
+    ) -> anyhow::Result<GeneratorState> {
+        if let Some(hotkey) = self.lease.read(|state| state.hotkey) {
             self.app().end_standby(hotkey, self.app().now()).await?;
         }
-        self.lease.update(|state| state.release(Phase::Stopped)).await
+        let notice = notice.filter(|_| self.wanted.is_some());
+        if let Some(reason) = &notice {
+            tracing::warn!(generator = self.name, "the generator does not run: {reason}");
+        }
+        let release = |state: &mut GeneratorState| {
+            // A generator that is added again takes its miner over again.
+            state.hotkey = state.hotkey.filter(|_| self.wanted.is_some());
+            state.notice = notice;
+            state.has_task = false;
+            state.release(phase);
+        };
+        self.lease.update(release).await
     }
+}
+
+fn task_of(own_id: &str) -> Option<TaskId> {
+    own_id.strip_prefix(TASK_PREFIX)?.trim_end_matches('/').parse().ok()
 }
 
 /// Downloads the files of finished jobs while the network is paused, because a service deletes its files after a while.
 async fn fetch_paid_files(app: &App, generator: &Generator) -> anyhow::Result<()> {
     for own_id in generator.unfetched_tasks(TASK_PREFIX) {
-        let Ok(id) = own_id.trim_start_matches(TASK_PREFIX).trim_end_matches('/').parse() else { continue };
+        let Some(id) = task_of(&own_id) else { continue };
         let Some(task) = app.task_without_pull(id).await? else { continue };
         let task = ProtocolTask { id: own_id, ..protocol_task(task) };
         // A paid request needs the network's confirmation, which this never gives.
@@ -360,7 +399,7 @@ impl StepLog<'_> {
         match event {
             Event::Pulled(task) => *self.task.lock() = Some(task.clone()),
             Event::Answered(task, answer) => {
-                tracing::info!(generator, task.id, answer = answer.message, "submitted")
+                tracing::info!(generator, task.id, answer = answer.message, "submitted");
             }
             Event::Failed(mut reason) | Event::Refused(mut reason) => {
                 if let Some(task) = &*self.task.lock() {

@@ -8,10 +8,12 @@ use sn17_domain::stack_generator::schedule::{Outlook, next_phase, poll_delay};
 
 use super::month::{DAYS, INVOCATION_LINES_GB, LINE_GB};
 use super::stack::Stack;
-use super::team::{GENERATORS, OBJECT_GB};
 use super::{Operation, per_million};
 use crate::prices::{self, READ_UNIT, S3_GET, S3_PUT, SQS_REQUEST, WRITE_UNIT};
 
+pub(super) const GENERATORS: f64 = 3.0;
+/// An original of 7.5 MB with its splat and pictures; and a task with its submission and records.
+pub(super) const OBJECT_GB: f64 = 10e-3;
 const JOB_TIME: Duration = Duration::from_secs(120);
 /// From the submission until the source mesh has been checked.
 const UPLOAD_TIME: Duration = Duration::from_secs(30);

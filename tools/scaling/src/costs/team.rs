@@ -1,8 +1,9 @@
 //! A month of a team of five with a library of 10,000 objects. Its assumptions are named in `page.txt`.
 
+use super::generators::{self, GENERATORS, OBJECT_GB};
 use super::month::{COLD_SECS, FUNCTION_SECS, ROUTE_METRICS, Traffic, idle_miner, month};
 use super::stack::Stack;
-use super::{Operation, generators, million, per_million};
+use super::{Operation, million, per_million};
 use crate::prices;
 
 /// The names of the operations.
@@ -13,12 +14,9 @@ pub const SEARCH: &str = "a search that examines 100 tasks and finds none";
 pub const MEASURED_TASKS: u16 = 100;
 
 const PEOPLE: f64 = 5.0;
-pub(super) const GENERATORS: f64 = 3.0;
 const OBJECTS: f64 = 10_000.0;
 pub(super) const NEW_OBJECTS: f64 = 1000.0;
 const WORKING_DAYS: f64 = 21.0;
-/// An original of 7.5 MB with its splat and pictures; and a task with its submission and records.
-pub(super) const OBJECT_GB: f64 = 10e-3;
 const ITEMS_GB: f64 = 4e-6;
 /// What each person does in a day.
 const PAGES: f64 = 2000.0;

@@ -46,6 +46,7 @@ pub(super) struct Quirks {
     pub(super) unreachable: Option<Subject>,
     /// This subject's free jobs fail.
     pub(super) poison: Option<Subject>,
+    pub(super) fails_paid_jobs: bool,
     pub(super) has_unusable_files: bool,
     pub(super) refuses_seed: bool,
 }
@@ -82,10 +83,10 @@ impl Backend {
 
     /// Polls the job whose id is in `text`. A job ends at its second poll, however fast the machine is.
     pub(super) fn poll(&mut self, text: &str) -> Option<&Job> {
-        let Self { fails_job, quirks: Quirks { slow, poison, .. }, .. } = *self;
+        let Self { fails_job, quirks: Quirks { slow, poison, fails_paid_jobs, .. }, .. } = *self;
         let job = self.find(text)?;
         job.polls += 1;
-        if fails_job || (poison == Some(job.subject) && !job.is_paid) {
+        if fails_job || fails_paid_jobs || (poison == Some(job.subject) && !job.is_paid) {
             job.status = Status::Failed;
         } else if job.status == Status::Running && job.polls > 1 && slow != Some(job.subject) {
             job.status = Status::Succeeded;
@@ -110,6 +111,10 @@ impl Backend {
         let job = self.find(text).filter(|job| job.status == Status::Succeeded)?;
         job.downloads += 1;
         Some(job.subject).filter(|subject| self.quirks.unreachable != Some(*subject))
+    }
+
+    pub(super) fn failed_jobs(&self) -> usize {
+        self.jobs.iter().filter(|job| job.status == Status::Failed).count()
     }
 
     /// The number of calls that are billed for a subject.

@@ -3,11 +3,14 @@
 use anyhow::{Result, ensure};
 use serde_json::json;
 use sn17_app::Mode;
+use sn17_domain::retry::FAILED_JOBS_MAX;
 use sn17_domain::stack_generator::Phase;
 
 use super::adapters::meshy::MESHY;
+use super::fault::Fault;
+use super::outage::Outage;
 use super::rig::{Host, Rig};
-use super::route::KEY;
+use super::route::{KEY, Role};
 use super::runner::Case;
 use super::scenarios::deliver_another_task;
 use super::subject::Subject;
@@ -23,6 +26,10 @@ pub(super) fn all() -> Vec<Case> {
         scenario("changed", a_changed_generator_finishes_its_job_first),
         scenario("pause", a_paused_network_fetches_its_file_and_pays_nothing),
         scenario("move-to-serve", serve_continues_the_job_of_a_function),
+        scenario("removed-after-failures", a_removed_generator_buys_no_further_job),
+        scenario("moved-away", a_deployment_does_not_take_back_a_miner_that_has_moved),
+        scenario("takeover", a_miner_with_a_paid_job_is_taken_over_after_the_job),
+        scenario("timeout-keeps-task", a_dead_invocation_passes_its_task_to_nobody),
         Case { host: Host::Miner, ..scenario("move-from-serve", a_function_continues_the_job_of_serve) },
     ]
 }
@@ -88,7 +95,7 @@ fn a_removed_generator_finishes_its_job(rig: &mut Rig) -> Result<()> {
     rig.service().backend.quirks.slow = None;
     rig.expect_delivery(slow)?;
     rig.wait_until("the generator stops", |rig| Ok(rig.function().state().phase == Phase::Stopped))?;
-    ensure!(rig.generator()?["state"] == "away", "the removed generator is online: {}", rig.generator()?);
+    rig.wait_until("the miner is offline", |rig| Ok(rig.generator()?["state"] == "away"))?;
     rig.expect_bill(waiting, 0)
 }
 
@@ -150,6 +157,70 @@ fn a_function_continues_the_job_of_serve(rig: &mut Rig) -> Result<()> {
     rig.move_to_function()?;
     rig.service().backend.quirks.slow = None;
     rig.expect_delivery(slow)
+}
+
+fn a_removed_generator_buys_no_further_job(rig: &mut Rig) -> Result<()> {
+    let failing = rig.add_task()?;
+    rig.service().backend.quirks.fails_paid_jobs = true;
+    rig.start_miner()?;
+    for failed in 1..=FAILED_JOBS_MAX as usize {
+        rig.wait_until("a job fails", |rig| Ok(rig.service().backend.failed_jobs() >= failed))?;
+        // A deployment ends the backoff after the failure.
+        rig.function().redeploy(|_| ());
+    }
+    rig.wait_until("the task is parked", |rig| Ok(rig.function().state().open_jobs.len() == 1))?;
+    rig.function().redeploy(|deployment| deployment.generators.clear());
+    rig.wait_until("the generator stops", |rig| Ok(rig.function().state().phase == Phase::Stopped))?;
+    ensure!(rig.service().backend.jobs.len() == FAILED_JOBS_MAX as usize, "another job was bought");
+    ensure!(!rig.function().state().has_jobs(), "the journal still has a job");
+    ensure!(rig.task(failing)?["status"] == "queued", "the task has not returned to the queue");
+    Ok(())
+}
+
+fn a_deployment_does_not_take_back_a_miner_that_has_moved(rig: &mut Rig) -> Result<()> {
+    rig.start_miner()?;
+    rig.wait_until("the generator is in standby", |rig| {
+        let state = rig.function().state();
+        Ok(state.hotkey.is_some() && state.phase == Phase::Standby { until: None })
+    })?;
+    rig.give_miner_its_key()?;
+    rig.function().redeploy(|_| ());
+    rig.wait_until("the generator stops", |rig| Ok(rig.function().state().phase == Phase::Stopped))?;
+    ensure!(rig.generator()?["state"] == "away", "a miner that nobody runs is online");
+    rig.start_miner_process()?;
+    deliver_another_task(rig)
+}
+
+fn a_miner_with_a_paid_job_is_taken_over_after_the_job(rig: &mut Rig) -> Result<()> {
+    let slow = rig.add_task()?;
+    rig.service().backend.quirks.slow = Some(slow);
+    rig.start_miner_process()?;
+    rig.wait_until("the job starts", |rig| Ok(rig.service().backend.bill(slow) > 0))?;
+    rig.start_miner()?;
+    rig.wait_until("the generator waits", |rig| Ok(rig.function().state().notice.is_some()))?;
+    rig.service().backend.quirks.slow = None;
+    rig.expect_delivery(slow)?;
+    rig.stop_miner_process();
+    rig.wait_until("the generator takes over", |rig| Ok(rig.function().state().hotkey.is_some()))?;
+    deliver_another_task(rig)
+}
+
+fn a_dead_invocation_passes_its_task_to_nobody(rig: &mut Rig) -> Result<()> {
+    let poll = MESHY.routes.iter().position(|route| route.role == Role::Poll).unwrap();
+    rig.service().outage = Some(Outage::new(MESHY.routes, poll, Fault::Kill));
+    let subject = rig.add_task()?;
+    rig.start_miner()?;
+    rig.wait_until("the job is polled", |rig| Ok(rig.service().has_injected_fault()))?;
+    let turn = rig.function().state().turn;
+    rig.kill_and_restart_miner()?;
+    rig.wait_until("the lease has ended", |rig| {
+        ensure!(
+            rig.generator()?["state"] != "away",
+            "the miner is offline, so another miner would pay again"
+        );
+        Ok(rig.function().state().turn > turn)
+    })?;
+    rig.expect_delivery(subject)
 }
 
 fn start_slow_job(rig: &mut Rig) -> Result<Subject> {

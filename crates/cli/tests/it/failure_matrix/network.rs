@@ -70,8 +70,7 @@ impl Network {
         network.key = created["key"].as_str().unwrap().to_owned();
 
         operator.write("hotkey.json", json!({ "secretSeed": format!("0x{}", "17".repeat(32)) }).to_string());
-        let hotkey = ss58::encode(&sr25519::Keypair::from_mini_secret(&[0x17; 32]).hotkey());
-        network.administer(operator, "miners", &json!({ "name": "studio", "hotkey": hotkey }));
+        network.administer(operator, "miners", &json!({ "name": "studio", "hotkey": miner_hotkey() }));
         network
     }
 
@@ -95,6 +94,9 @@ impl Network {
         let config = ServeLine::parse_from(words).serve.into_config().unwrap();
         let server = self.runtime.block_on(Box::pin(Server::start(&config))).unwrap();
         self.url = format!("http://{}", server.local_address());
+        let validator = ss58::encode(&server.app.validator());
+        self.miner_options =
+            format!("--hotkey hotkey.json --validator {validator}@{}", server.local_address());
         self.server = Serving::Here(server);
     }
 
@@ -141,6 +143,10 @@ impl Drop for Network {
     fn drop(&mut self) {
         self.stop();
     }
+}
+
+pub(super) fn miner_hotkey() -> String {
+    ss58::encode(&sr25519::Keypair::from_mini_secret(&[0x17; 32]).hotkey())
 }
 
 fn summary_value<'a>(summary: &'a str, label: &str) -> &'a str {

@@ -15,7 +15,7 @@ use sn17_domain::stack_generator::{FILES_FOLDER, PRESETS_FOLDER};
 use tokio::runtime::Runtime;
 
 use super::function::{self, Deployment, Function};
-use super::network::Network;
+use super::network::{Network, miner_hotkey};
 use super::route::{Adapter, KEY, paid_calls};
 use super::service::{self, Service};
 use super::subject::Subject;
@@ -192,6 +192,21 @@ impl Rig {
         if self.host == Host::Function {
             return self.start_function();
         }
+        self.start_miner_process()
+    }
+
+    pub(super) fn stop_miner_process(&mut self) {
+        self.miner = None;
+    }
+
+    /// Lets the key that `sn17 miner` uses sign for the miner again.
+    pub(super) fn give_miner_its_key(&self) -> Result<()> {
+        let output = self.user.run(&format!("miners add {} {} --again", function::NAME, miner_hotkey()));
+        ensure!(output.status.success(), "the key cannot be replaced: {output:?}");
+        Ok(())
+    }
+
+    pub(super) fn start_miner_process(&mut self) -> Result<()> {
         let options = self.options();
         let (identity, timeout) = (&self.network.miner_options, self.timeout.as_secs());
         let line = format!("miner {identity} {options} --timeout {timeout} --no-score");
