@@ -26,7 +26,7 @@ const PYRAMID: &str =
     "v 0 0 4\nv -1 -1 0\nv 1 -1 0\nv 1 1 0\nv -1 1 0\nf 1 2 3\nf 1 3 4\nf 1 4 5\nf 1 5 2\nf 2 3 4 5";
 
 on_embedded!(a_paid_job_is_cancelled_with_its_task, a_large_result_is_made_to_fit);
-on_lambda!(a_paid_job_is_cancelled_with_its_task, a_large_result_is_made_to_fit);
+on_lambda!(a_paid_job_is_cancelled_with_its_task);
 
 /// A registered miner that stops after one submission, and its working folder.
 async fn miner(server: &Server) -> (Command, TempDir) {
@@ -132,7 +132,7 @@ async fn a_text_becomes_an_upright_object_for_one_payment_despite_a_kill() {
     assert!(y > 0.48 && x.hypot(z) < 0.02, "the highest point is {x}, {y}, {z}");
 }
 
-/// On Lambda the limit is the platform's.
+/// Only a host without a bucket needs this. `large_splats` tests that a result reaches Lambda whole.
 async fn a_large_result_is_made_to_fit(host: Host) {
     const SPLATS: usize = 380_000;
     let server = host.with_clients(0, json!({ "submissions": { "body_bytes_max": 6_225_920 } })).await;
