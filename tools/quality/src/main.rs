@@ -11,6 +11,7 @@ mod generated;
 mod inputs;
 mod measure;
 mod objects;
+mod pairs;
 mod season;
 mod statistics;
 mod train;
@@ -50,6 +51,8 @@ enum What {
     TrainTricks(train::tricks::Arguments),
     /// Prints one table for several sets of models on really generated objects: honest ones, near misses, tricks and pairs.
     Generated(generated::Arguments),
+    /// Builds the pairs of objects that differ in a colour, a material or a part from the objects of a corpus.
+    MakePairs(pairs::Arguments),
 }
 
 fn main() -> anyhow::Result<()> {
@@ -61,5 +64,6 @@ fn main() -> anyhow::Result<()> {
         What::Train(arguments) => train::run(&arguments),
         What::TrainTricks(arguments) => train::tricks::run(&arguments),
         What::Generated(arguments) => generated::run(&arguments),
+        What::MakePairs(arguments) => pairs::run(&arguments),
     }
 }
