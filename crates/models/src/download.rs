@@ -36,8 +36,25 @@ pub struct Remote {
     /// Its name in the folder.
     pub name: Cow<'static, str>,
     pub bytes: u64,
+    /// The length of the published file, if only its first `bytes` are wanted. Then `sha256` is that of those bytes.
+    pub whole_bytes: Option<u64>,
     /// Its SHA-256 in lowercase hexadecimal digits.
     pub sha256: Cow<'static, str>,
+}
+
+impl Remote {
+    /// The length of the file on the server.
+    fn published_bytes(&self) -> u64 {
+        self.whole_bytes.unwrap_or(self.bytes)
+    }
+
+    /// The header `Range` that asks for what is wanted from byte `from` on; none if that is the whole file.
+    fn range_from(&self, from: u64) -> Option<String> {
+        match self.whole_bytes {
+            Some(_) => Some(format!("bytes={from}-{}", self.bytes.saturating_sub(1))),
+            None => (from > 0).then(|| format!("bytes={from}-")),
+        }
+    }
 }
 
 /// How much of some files a folder has, by their lengths.

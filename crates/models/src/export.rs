@@ -227,6 +227,7 @@ fn manifest_of(report: &Report, out: &Path, options: &ExportOptions) -> Result<M
         let preprocessing = exported.preprocessing.clone();
         Ok(Model {
             file: file(&exported.file)?,
+            float_graph: None,
             weights: Vec::new(),
             inputs,
             outputs,
@@ -255,6 +256,7 @@ fn manifest_of(report: &Report, out: &Path, options: &ExportOptions) -> Result<M
         tricks: None,
         subjects: None,
         judged_flaws: Vec::new(),
+        ssim_step: None,
         calibration: Calibrations::default(),
         models,
     })

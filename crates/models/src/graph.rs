@@ -85,14 +85,7 @@ impl GraphBuilder {
 
     /// A constant that lies in `file`, in the folder of the graph, from the byte `offset` on.
     pub(crate) fn stored(&mut self, file: &str, offset: u64, kind: ElementKind, dims: &[i64]) -> Value {
-        let element_bytes = match kind {
-            ElementKind::Undefined => 0,
-            ElementKind::Uint8 => 1,
-            ElementKind::Int16 => 2,
-            ElementKind::Float => 4,
-            ElementKind::Int64 => 8,
-        };
-        let length = element_bytes * dims.iter().product::<i64>();
+        let length = kind.bytes(dims);
         let place =
             [("location", file.to_owned()), ("offset", offset.to_string()), ("length", length.to_string())];
         let name = format!("c{}", self.constants.len());

@@ -122,8 +122,23 @@ pub(crate) enum ElementKind {
     Undefined = 0,
     Float = 1,
     Uint8 = 2,
+    Int8 = 3,
     Int16 = 5,
     Int64 = 7,
+}
+
+impl ElementKind {
+    /// The size of a tensor of this shape.
+    pub(crate) fn bytes(self, dims: &[i64]) -> u64 {
+        let element_bytes = match self {
+            Self::Undefined => 0,
+            Self::Uint8 | Self::Int8 => 1,
+            Self::Int16 => 2,
+            Self::Float => 4,
+            Self::Int64 => 8,
+        };
+        element_bytes * dims.iter().product::<i64>().unsigned_abs()
+    }
 }
 
 /// An input or output of a graph.

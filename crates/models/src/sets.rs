@@ -15,7 +15,7 @@ use sn17_score::runtime::RuntimeError;
 
 use crate::download::{DownloadError, Progress};
 use crate::files::WriteError;
-use crate::open::{Edition, OpenError, PUBLISHED};
+use crate::open::{Edition, OpenError};
 pub use crate::place::set_folder as folder;
 use crate::place::{self, PlaceError};
 use crate::synthetic;
@@ -90,6 +90,15 @@ impl Choice {
             Self::Set(ModelSet::Open) => editions::is_here(Edition::NEWEST),
             Self::Open(edition) => editions::is_here(*edition),
             Self::Set(_) | Self::Folder(_) => true,
+        }
+    }
+
+    /// How much [`Choice::ready`] downloads.
+    pub fn bytes_to_download(&self) -> u64 {
+        match self {
+            Self::Set(ModelSet::Open) => editions::bytes_to_download(Edition::NEWEST),
+            Self::Open(edition) => editions::bytes_to_download(*edition),
+            Self::Set(_) | Self::Folder(_) => 0,
         }
     }
 }
@@ -188,9 +197,9 @@ pub fn whole(folder: &Path) -> Result<Manifest, ManifestError> {
     Ok(manifest)
 }
 
-/// The bytes of the open set's published files.
+/// The bytes of the published files that the newest edition is made of.
 pub fn published_bytes() -> u64 {
-    PUBLISHED.iter().map(|file| file.bytes).sum()
+    Edition::NEWEST.sources().iter().map(|file| file.bytes).sum()
 }
 
 /// Returns the folder of the synthetic models, and writes them if need be.

@@ -33,7 +33,7 @@ mod views;
 pub use error::ScoreError;
 pub use flaw::Flaw;
 pub use layer::{Layer, dot, mean};
-pub use manifest::{Manifest, ManifestError};
+pub use manifest::{GraphChoice, Manifest, ManifestError};
 pub use provider::{Frames, Provider, ProviderChoice};
 pub use runtime::RuntimeError;
 pub use scorer::{PromptRef, RawMetrics, Scorer, ScorerOptions};

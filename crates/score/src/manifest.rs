@@ -10,8 +10,11 @@ mod advice;
 mod contract;
 mod error;
 mod files;
+mod graphs;
 mod read;
 mod role;
+
+use std::num::NonZero;
 
 use serde::{Deserialize, Serialize};
 use sn17_core::scoring::{Calibration, PromptKind};
@@ -25,6 +28,7 @@ pub use advice::for_damage;
 pub(crate) use contract::{check_tensors, is_same_tensor};
 pub use error::ManifestError;
 pub use files::{sha256_file, sha256_hex};
+pub use graphs::GraphChoice;
 pub use role::Role;
 
 /// The manifest's file name inside a models folder.
@@ -58,6 +62,9 @@ pub struct Manifest {
     /// The flaws that the built-in judge penalises in addition to low quality. Only used together with `subjects`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub judged_flaws: Vec<Flaw>,
+    /// SSIM compares only every n-th pair of neighbouring views. If omitted, it compares all sixteen pairs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ssim_step: Option<NonZero<usize>>,
     /// The models, one per role.
     pub models: Models,
 }
@@ -71,7 +78,8 @@ impl Manifest {
     /// Every file that the manifest lists, without duplicates.
     pub fn files(&self) -> Vec<&File> {
         let models = Role::ALL.into_iter().map(|role| self.models.get(role));
-        let files = models.flat_map(|model| model.weights.iter().chain([&model.file]));
+        let files =
+            models.flat_map(|model| model.weights.iter().chain([&model.file]).chain(&model.float_graph));
         let mut files: Vec<&File> = files.chain(self.tokenizer.file()).collect();
         files.sort_unstable_by_key(|file| &file.name);
         files.dedup_by_key(|file| &file.name);
@@ -166,6 +174,9 @@ pub struct File {
 pub struct Model {
     /// The ONNX graph. Two models that share a graph also share a session.
     pub file: File,
+    /// If `file` multiplies integers, which CUDA cannot: a graph that computes the same in floats, from the same `weights`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub float_graph: Option<File>,
     /// The files in the same folder that hold the graph's weights, unless the weights are embedded.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub weights: Vec<File>,

@@ -11,6 +11,11 @@ pub const GROUP: usize = 32;
 pub const ZERO: u8 = 128;
 /// The largest figure of a row is this many steps from 0, in 8 bits.
 pub const STEPS: f32 = 127.0;
+/// The largest weight of a row is this many steps from 0, in 7 bits.
+///
+/// Processors with AVX2 but no VNNI multiply unsigned bytes with signed ones fastest, but add each pair of products in 16 bits.
+/// With weights this small, that sum cannot saturate.
+const SIGNED_STEPS: f32 = 63.0;
 /// The inputs of a group whose sign is changed before they are mixed; any irregular pattern does. Without it, the mean of a
 /// group would end up in a single figure.
 const NEGATED: u32 = 0x9e37_79b9;
@@ -52,6 +57,15 @@ pub fn balance(matrices: &[Vec<u8>], width: usize) -> Vec<f32> {
 /// A matrix in 8 bits and transposed, for inputs that were multiplied by `balance` and then mixed. The length of `balance` is
 /// its width, a multiple of [`GROUP`].
 pub fn mixed_to_8_bits(matrix: &[u8], balance: &[f32]) -> Rounded {
+    mixed(matrix, balance, push_bytes)
+}
+
+/// Like [`mixed_to_8_bits`], in signed integers of 7 bits, one in each byte.
+pub fn mixed_to_7_bits(matrix: &[u8], balance: &[f32]) -> Rounded {
+    mixed(matrix, balance, push_signed_bytes)
+}
+
+fn mixed(matrix: &[u8], balance: &[f32], push_row: fn(&[f32], &mut Vec<u8>) -> f32) -> Rounded {
     let (width, length) = (balance.len(), (GROUP as f32).sqrt());
     let factors: Vec<f32> =
         balance.iter().enumerate().map(|(input, factor)| sign(input % GROUP) / (factor * length)).collect();
@@ -62,7 +76,7 @@ pub fn mixed_to_8_bits(matrix: &[u8], balance: &[f32]) -> Rounded {
             *mixed = weight * factor;
         }
         mixed.as_chunks_mut().0.iter_mut().for_each(hadamard);
-        scales.push(push_bytes(&mixed, &mut bytes));
+        scales.push(push_row(&mixed, &mut bytes));
     }
     Rounded { bytes: transposed(&bytes, width), scales }
 }
@@ -93,6 +107,16 @@ fn push_bytes(row: &[f32], bytes: &mut Vec<u8>) -> f32 {
     let scale = step(row.iter().copied(), STEPS);
     #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "the scale makes it fit")]
     bytes.extend(row.iter().map(|figure| (figure / scale + (f32::from(ZERO) + 0.5)) as u8));
+    scale
+}
+
+/// Appends a row in signed integers of 7 bits, and returns its scale.
+fn push_signed_bytes(row: &[f32], bytes: &mut Vec<u8>) -> f32 {
+    let scale = step(row.iter().copied(), SIGNED_STEPS);
+    #[expect(clippy::cast_possible_truncation, reason = "the scale makes it fit")]
+    bytes.extend(
+        row.iter().map(|&weight| ((weight / scale + 0.5_f32.copysign(weight)) as i8).cast_unsigned()),
+    );
     scale
 }
 
@@ -171,13 +195,24 @@ mod tests {
             dot(&balanced[at / GROUP * GROUP..], mixing[at % GROUP..].iter().step_by(GROUP).copied())
         };
         let mixed: Vec<f32> = (0..WIDTH).map(mix).collect();
-        let Rounded { bytes, scales } = mixed_to_8_bits(&matrix(), &balance);
-        for (output, row) in weights().chunks(WIDTH).enumerate() {
-            let column =
-                bytes[output..].iter().step_by(HEIGHT).map(|&byte| f32::from(byte) - f32::from(ZERO));
-            let (found, exact) = (dot(&mixed, column) * scales[output], dot(&input, row.iter().copied()));
-            assert!((found - exact).abs() < 0.15, "output {output}: {found} for {exact}");
-        }
+        let check = |Rounded { bytes, scales }, steps: fn(u8) -> f32, error_max: f32| {
+            for (output, row) in weights().chunks(WIDTH).enumerate() {
+                let column = bytes[output..].iter().step_by(HEIGHT).copied().map(steps);
+                let (found, exact) = (dot(&mixed, column) * scales[output], dot(&input, row.iter().copied()));
+                assert!((found - exact).abs() < error_max, "output {output}: {found} for {exact}");
+            }
+        };
+        check(mixed_to_8_bits(&matrix(), &balance), |byte| f32::from(byte) - f32::from(ZERO), 0.15);
+        check(mixed_to_7_bits(&matrix(), &balance), |byte| f32::from(byte.cast_signed()), 0.3);
+    }
+
+    #[test]
+    fn two_products_of_a_byte_and_a_7_bit_weight_fit_into_16_bits() {
+        let Rounded { bytes, .. } = mixed_to_7_bits(&matrix(), &balance(&[matrix()], WIDTH));
+        let steps = || bytes.iter().map(|byte| i32::from(byte.cast_signed()));
+        let extremes = [steps().min().unwrap(), steps().max().unwrap()];
+        assert_eq!(extremes, [-63, 63]);
+        assert!(extremes.iter().all(|weight| i16::try_from(2 * i32::from(u8::MAX) * weight).is_ok()));
     }
 
     #[test]

@@ -10,7 +10,7 @@ use sha2::{Digest as _, Sha256};
 use sn17_core::scoring::{PromptKind, RawViews};
 
 use crate::error::ScoreError;
-use crate::manifest::{File, Manifest, Role};
+use crate::manifest::{File, GraphChoice, Manifest, Role};
 use crate::provider::{Frames, Provider, ProviderChoice};
 use crate::session::LoadedModel;
 use crate::ssim;
@@ -106,13 +106,14 @@ pub struct ScorerOptions {
     /// Number of threads that one operator may use on the processor.
     pub intra_threads: NonZero<usize>,
     pub provider: ProviderChoice,
+    pub graphs: GraphChoice,
 }
 
 impl Default for ScorerOptions {
     /// Uses all of the machine's threads, and a GPU if there is one.
     fn default() -> Self {
         let intra_threads = thread::available_parallelism().unwrap_or(NonZero::<usize>::MIN);
-        Self { intra_threads, provider: ProviderChoice::Auto }
+        Self { intra_threads, provider: ProviderChoice::Auto, graphs: GraphChoice::Auto }
     }
 }
 
@@ -146,6 +147,7 @@ impl Scorer {
         let manifest = Manifest::read(folder)?;
         let tokenizer = manifest.tokenizer(folder)?;
         let provider = Provider::choose(options.provider)?;
+        let manifest = manifest.with_graphs(options.graphs, provider);
         if manifest.synthetic {
             tracing::warn!(
                 models.version = %manifest.version,
@@ -275,6 +277,12 @@ impl Scorer {
     /// Whether a prompt's embedding is still kept from an earlier job.
     pub fn remembers(&self, prompt: PromptRef<'_>) -> bool {
         self.prompts.contains(&prompt.digest())
+    }
+
+    /// Empties the caches of prompts, so that a benchmark can time the same prompt as a new one.
+    pub fn forget_prompts(&mut self) {
+        self.prompts.clear();
+        self.subjects.clear();
     }
 
     /// The vectors by which frames of a view's size are compared with texts.

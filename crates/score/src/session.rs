@@ -19,6 +19,24 @@ use crate::views::{VIEW_COUNT, VIEW_SIZE_PX, VIEWS_BYTES};
 /// answer's length or, if that is below 1, absolute. They can differ because GPU kernels may add numbers in any order.
 const DRIFT_MAX: f32 = 0.01;
 
+/// How a session is created.
+#[derive(Clone, Copy)]
+pub(crate) struct Options {
+    provider: Provider,
+    intra_threads: usize,
+    level: GraphOptimizationLevel,
+}
+
+impl Options {
+    /// For a session that only checks its graph. Folding the constants of a float graph would take seconds and 1.7 GB of memory.
+    pub(crate) const UNOPTIMISED: Self =
+        Self { provider: Provider::Cpu, intra_threads: 1, level: GraphOptimizationLevel::Disable };
+
+    pub(crate) const fn optimised(provider: Provider, intra_threads: usize) -> Self {
+        Self { provider, intra_threads, level: GraphOptimizationLevel::All }
+    }
+}
+
 /// A session, which serves all models of the manifest that share its graph.
 #[derive(Debug)]
 pub struct LoadedModel {
@@ -43,7 +61,8 @@ impl LoadedModel {
         provider: Provider,
         intra_threads: usize,
     ) -> Result<Self, ScoreError> {
-        Self::open(folder, manifest, role, provider, intra_threads, &mut Vec::new())?.run_once()
+        let options = Options::optimised(provider, intra_threads);
+        Self::open(folder, manifest, role, options, &mut Vec::new())?.run_once()
     }
 
     /// Loads the graphs of several roles, each one once. ONNX Runtime creates a session on one core, so each graph gets a
@@ -66,7 +85,14 @@ impl LoadedModel {
                 manifest.model_path(folder, role, checked)?;
                 let mut checked = checked.clone();
                 let mut load = move || {
-                    Self::open(folder, manifest, role, provider, intra_threads, &mut checked)?.run_once()
+                    Self::open(
+                        folder,
+                        manifest,
+                        role,
+                        Options::optimised(provider, intra_threads),
+                        &mut checked,
+                    )?
+                    .run_once()
                 };
                 // A graph that holds its weights itself takes twice their memory while it is loaded.
                 if model.weights.is_empty() {
@@ -92,15 +118,14 @@ impl LoadedModel {
         folder: &Path,
         manifest: &Manifest,
         role: Role,
-        provider: Provider,
-        intra_threads: usize,
+        Options { provider, intra_threads, level }: Options,
         checked: &mut Vec<File>,
     ) -> Result<Self, ScoreError> {
         let path = manifest.model_path(folder, role, checked)?;
         let environment = runtime::environment()?;
         let commit = || -> Result<Session, ort::Error> {
             let mut builder = Session::builder(&environment)?
-                .with_optimization_level(GraphOptimizationLevel::All)?
+                .with_optimization_level(level)?
                 .with_intra_threads(intra_threads)?
                 // Each session has threads of its own. While they spin, they take cores from the renderer and the other sessions.
                 .with_intra_op_spinning(false)?

@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use crate::error::ScoreError;
-use crate::manifest::{Manifest, Role};
+use crate::manifest::{GraphChoice, Manifest, Role};
 use crate::provider::Provider;
-use crate::session::LoadedModel;
+use crate::session::{LoadedModel, Options};
 
 /// The result for one file of a models folder.
 #[derive(Debug)]
@@ -29,14 +29,20 @@ pub fn verify(folder: &Path) -> Result<(Manifest, Vec<Checked>), ScoreError> {
     let manifest = Manifest::read(folder)?;
     let bytes = |file: &str| folder.join(file).metadata().map_or(0, |metadata| metadata.len());
     let mut whole = Vec::new();
-    let mut checked: Vec<Checked> = Role::ALL
-        .iter()
-        .map(|&role| {
-            let file = manifest.models.get(role).file.name.clone();
-            let loaded = LoadedModel::open(folder, &manifest, role, Provider::Cpu, 1, &mut whole);
-            Checked { name: role.name(), bytes: bytes(&file), file, fault: loaded.err() }
-        })
-        .collect();
+    let mut check = |manifest: &Manifest, role: Role, options| {
+        let file = manifest.models.get(role).file.name.clone();
+        let loaded = LoadedModel::open(folder, manifest, role, options, &mut whole);
+        Checked { name: role.name(), bytes: bytes(&file), file, fault: loaded.err() }
+    };
+    let mut checked: Vec<Checked> =
+        Role::ALL.map(|role| check(&manifest, role, Options::optimised(Provider::Cpu, 1))).into();
+    for role in Role::ALL.into_iter().filter(|&role| manifest.models.get(role).float_graph.is_some()) {
+        checked.push(check(
+            &manifest.clone().with_graphs(GraphChoice::Float, Provider::Cpu),
+            role,
+            Options::UNOPTIMISED,
+        ));
+    }
     let file = manifest.tokenizer.file().map(|file| file.name.clone()).unwrap_or_default();
     let fault = manifest.tokenizer(folder).err().map(ScoreError::from);
     checked.push(Checked {

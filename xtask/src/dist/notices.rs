@@ -16,6 +16,8 @@ use crate::workspace::Workspace;
 const ASK_LIMIT: Duration = Duration::from_secs(1800);
 /// What the names of licence files begin with, in small letters.
 const NAMES: [&str; 5] = ["license", "licence", "copying", "notice", "unlicense"];
+/// Data of others that is compiled in, with the file that has its licence.
+const DATA: [(&str, &str); 1] = [("lpips 0.1.4 (linear weights)", "crates/models/src/open/lpips/LICENSE")];
 /// Between two licences.
 const RULE: &str = "\n--------------------------------------------------------------------------------\n";
 
@@ -52,6 +54,10 @@ pub(super) fn of(workspace: &Workspace, target: &str) -> anyhow::Result<String> 
         for text in licences(package)? {
             texts.entry(text).or_default().insert(format!("{name} {version}"));
         }
+    }
+    for (name, file) in DATA {
+        let text = fs::read_to_string(workspace.root.join(file))?;
+        texts.entry(text.trim().to_owned()).or_default().insert(name.to_owned());
     }
     let licence = |(text, names): (String, BTreeSet<String>)| {
         let names: Vec<String> = names.into_iter().collect();
@@ -120,5 +126,6 @@ mod tests {
         // The archive holds the functions, and nothing that is for tests alone.
         assert!(has("lambda_http") && !has("proptest"), "{names:?}");
         assert!(text.contains("Permission is hereby granted"));
+        assert!(has("lpips") && text.contains("Richard Zhang"), "{names:?}");
     }
 }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use serde_json::json;
 use sn17_core::state::ModelSet;
-use sn17_models::open::{self, Edition};
+use sn17_models::open::Edition;
 use sn17_models::sets::{self, State, editions};
 use sn17_program::table::{Column, table_lines};
 use sn17_program::terminal::print_json;
@@ -22,10 +22,16 @@ struct Row {
 impl Row {
     fn of_edition(edition: Edition) -> anyhow::Result<Self> {
         let folder = editions::folder(edition)?;
-        let absent = if editions::is_here(edition) { "made when needed" } else { "not here" };
-        let state = in_words(editions::state(edition, &folder), &folder, absent);
+        let absent = if editions::is_here(edition) {
+            "made when needed".to_owned()
+        } else if editions::is_here(Edition::One) {
+            format!("{} MB to download", editions::bytes_to_download(edition).div_ceil(1_000_000))
+        } else {
+            "not here".to_owned()
+        };
+        let state = in_words(editions::state(edition, &folder), &folder, &absent);
         let set = if edition == Edition::NEWEST { ModelSet::Open.name() } else { edition.name() };
-        Ok(Self { set, licence: open::LICENCE, bytes: Some(edition.bytes()), state, folder })
+        Ok(Self { set, licence: edition.licence(), bytes: Some(edition.bytes()), state, folder })
     }
 
     fn of_set(set: ModelSet, licence: &'static str, absent: &str) -> anyhow::Result<Self> {
@@ -59,6 +65,7 @@ pub(super) fn print(json: bool) -> anyhow::Result<()> {
         Row::of_edition(Edition::One)?,
         Row::of_edition(Edition::Two)?,
         Row::of_edition(Edition::Three)?,
+        Row::of_edition(Edition::Four)?,
     ];
     if json {
         let sets = rows.map(|Row { set, licence, bytes, state, folder }| {

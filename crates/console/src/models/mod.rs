@@ -55,7 +55,7 @@ enum ModelsCommand {
     /// Verify the scoring models' checksums and ONNX graphs, and run each model once.
     Check {
         /// The scoring models to check, as a set's name or a folder that contains `models.json`. The sets are `open-1`
-        /// to `open-4` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
+        /// to `open-5` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
         /// models) and `synthetic` (test stubs).
         #[arg(value_name = "SET|DIR", default_value = "open")]
         models: PathBuf,
@@ -100,7 +100,7 @@ enum ModelsCommand {
     /// An alias of `sn17 models check`.
     Verify {
         /// The scoring models to check, as a set's name or a folder that contains `models.json`. The sets are `open-1`
-        /// to `open-4` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
+        /// to `open-5` (versions of the openly licensed models), `open` (their default version), `original` (404-GEN's
         /// models) and `synthetic` (test stubs).
         #[arg(value_name = "DIR|SET")]
         models: Choice,
@@ -152,15 +152,16 @@ fn get(models: &Choice, to: Option<&Path>) -> anyhow::Result<()> {
     if let Some(edition) = edition {
         let line = ProgressLine::default();
         let is_named = *models == Choice::Open(edition);
-        match runtime()?.block_on(editions::get(edition, &folder, &|progress| line.show(progress))) {
+        let (runtime, show) = (runtime()?, |progress| line.show(progress));
+        match runtime.block_on(editions::get(edition, &folder, &show)) {
             Err(error) if !is_named && to.is_none() => {
-                (_, folder) = editions::earlier_instead(error)?;
+                (_, folder) = runtime.block_on(editions::earlier_instead(error, &show))?;
                 sets::whole(&folder)?;
             }
             got => got?,
         }
         if edition != Edition::NEWEST && !is_named {
-            eprintln!("the folder keeps its set; `sn17 models get --to` puts open-4 into a new one");
+            eprintln!("the folder keeps its set; `sn17 models get --to` puts open-5 into a new one");
         }
     } else if *models == Choice::Set(ModelSet::Synthetic) {
         sets::get_synthetic(&folder)?;

@@ -76,7 +76,7 @@ pub(super) fn asked_pause(headers: &HeaderMap, now: SystemTime) -> Option<Durati
 fn whole(response: &Response, file: &Remote) -> Result<(), DownloadError> {
     let length = response.content_length();
     let is_page = header(response, &CONTENT_TYPE).is_some_and(|kind| kind.starts_with("text/html"));
-    if is_page && length != Some(file.bytes) {
+    if is_page && length != Some(file.published_bytes()) {
         return Err(DownloadError::WebPage(file.name.to_string()));
     }
     check_length(response, file, length)
@@ -84,10 +84,10 @@ fn whole(response: &Response, file: &Remote) -> Result<(), DownloadError> {
 
 fn check_length(response: &Response, file: &Remote, length: Option<u64>) -> Result<(), DownloadError> {
     match length {
-        Some(found) if found != file.bytes => Err(DownloadError::Length {
+        Some(found) if found != file.published_bytes() => Err(DownloadError::Length {
             host: host_of(response.url()),
             name: file.name.to_string(),
-            expected: file.bytes,
+            expected: file.published_bytes(),
             found,
         }),
         Some(_) | None => Ok(()),

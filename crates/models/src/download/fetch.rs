@@ -122,7 +122,7 @@ impl<'a> Fetcher<'a> {
         partial: &mut Partial,
         bytes_of_others: u64,
     ) -> Result<(), DownloadError> {
-        let mut response = self.requests.get(address, partial.bytes()).await?;
+        let mut response = self.requests.get(address, file.range_from(partial.bytes()).as_deref()).await?;
         let body = body_of(&response, address, file, partial.bytes())?;
         let url = &response.url().clone();
         if body != Body::Rest && partial.bytes() > 0 {

@@ -22,13 +22,17 @@ impl Requests {
         Self { client, is_answered: false }
     }
 
-    /// Asks for a file from byte `from` on.
-    pub(super) async fn get(&mut self, address: &Address, from: u64) -> Result<Response, DownloadError> {
-        let response = self.follow(&address.url, address.token.as_ref(), from).await?;
+    /// Asks for a file, or for the part that the header `range` names.
+    pub(super) async fn get(
+        &mut self,
+        address: &Address,
+        range: Option<&str>,
+    ) -> Result<Response, DownloadError> {
+        let response = self.follow(&address.url, address.token.as_ref(), range).await?;
         let is_refused = matches!(response.status(), StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN);
         if is_refused && address.token.is_some() && response.url().origin() == address.url.origin() {
             // The token may have expired, or be meant for another server, while the file is public.
-            let without = self.follow(&address.url, None, from).await?;
+            let without = self.follow(&address.url, None, range).await?;
             if without.status().is_success() {
                 return Ok(without);
             }
@@ -40,7 +44,7 @@ impl Requests {
         &mut self,
         first: &Url,
         token: Option<&HeaderValue>,
-        from: u64,
+        range: Option<&str>,
     ) -> Result<Response, DownloadError> {
         let mut url = first.clone();
         for _ in 0..=REDIRECTS_MAX {
@@ -53,8 +57,8 @@ impl Requests {
             if let Some(token) = token.filter(|_| is_first_origin) {
                 request = request.header(AUTHORIZATION, token);
             }
-            if from > 0 {
-                request = request.header(RANGE, format!("bytes={from}-"));
+            if let Some(range) = range {
+                request = request.header(RANGE, range);
             }
             let response = request.send().await.map_err(|error| self.unanswered(error, first, &url))?;
             self.is_answered = true;

@@ -38,7 +38,13 @@ fn setup() -> Setup {
 /// The published file with [`TEXT`].
 fn file_at(url: String) -> Remote {
     let sha256 = hex::encode(Sha256::digest(TEXT));
-    Remote { url: url.into(), name: "weights".into(), bytes: BYTES as u64, sha256: sha256.into() }
+    Remote {
+        url: url.into(),
+        name: "weights".into(),
+        bytes: BYTES as u64,
+        whole_bytes: None,
+        sha256: sha256.into(),
+    }
 }
 
 fn file_of(server: &Server) -> Remote {
@@ -94,6 +100,42 @@ async fn a_file_comes_through_a_redirect_and_its_progress_is_reported() {
     assert_eq!(server.requests(), ["get /weights all", "get /elsewhere all"]);
     let seen = seen.into_inner().unwrap();
     assert_eq!((seen[0], seen[seen.len() - 1]), ((0, BYTES as u64), (BYTES as u64, BYTES as u64)));
+}
+
+/// The length of a published file that begins with [`TEXT`].
+const LONG: usize = 1000;
+
+fn start_of_file(server: &Server) -> Remote {
+    Remote { whole_bytes: Some(LONG as u64), ..file_of(server) }
+}
+
+#[tokio::test]
+async fn the_start_of_a_file_is_asked_for_by_a_range_and_resumed() {
+    let part = |from: usize, sent: &[u8]| {
+        let range = format!("content-range: bytes {from}-{}/{LONG}", BYTES - 1);
+        answer("206 Partial Content", &[&range, &format!("content-length: {}", BYTES - from)], sent)
+    };
+    let server = Server::start([part(0, &TEXT[..HALF]), part(HALF, &TEXT[HALF..])]).await;
+    let folder = tempfile::tempdir().unwrap();
+    get(&start_of_file(&server), folder.path()).await.unwrap();
+    assert_complete(&folder);
+    assert_eq!(server.requests(), ["get /weights bytes=0-46", "get /weights bytes=20-46"]);
+}
+
+#[tokio::test]
+async fn a_mirror_that_ignores_the_range_is_left_after_the_start_of_the_file() {
+    let never = Arc::new(Notify::new());
+    let server = Server::start([then(ok(LONG, &[TEXT, b"and a classifier"].concat()), &never, b"")]).await;
+    let folder = folder_with_part(&TEXT[..HALF]);
+    get(&start_of_file(&server), folder.path()).await.unwrap();
+    assert_complete(&folder);
+}
+
+#[tokio::test]
+async fn the_start_of_a_file_of_another_length_is_refused() {
+    let server = Server::start([rest(0, LONG + 1, TEXT)]).await;
+    let folder = tempfile::tempdir().unwrap();
+    assert_says(get(&start_of_file(&server), folder.path()).await, "1001 bytes in place of 1000");
 }
 
 #[tokio::test]

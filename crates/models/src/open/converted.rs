@@ -12,7 +12,7 @@ use crate::files::WriteError;
 
 /// Each tensor begins at a multiple of so many bytes, a line of the processor's cache: ONNX Runtime computes with them where
 /// they lie.
-const ALIGNMENT: usize = 64;
+pub(super) const ALIGNMENT: usize = 64;
 
 /// A file of weights under construction. It gets its name when it is whole.
 pub(super) struct Converted {

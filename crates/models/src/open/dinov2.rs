@@ -80,7 +80,9 @@ pub(super) fn graph(
         Edition::Two => {
             (head::likelihood(graph, &features, &head::parse(head::SECOND)), head::parse(head::SECOND_TRICKS))
         }
-        Edition::Three | Edition::Four => (third::quality(graph, &features), third::trick_layers()),
+        Edition::Three | Edition::Four | Edition::Five => {
+            (third::quality(graph, &features), third::trick_layers())
+        }
     };
     let quality = graph.reshape(&quality, &[-1]);
     let logits = (!tricks.is_empty())

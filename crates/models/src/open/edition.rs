@@ -3,9 +3,11 @@
 use sn17_core::state::ModelSet;
 use sn17_score::manifest::{FILE_NAME, Manifest};
 
-use super::{CONVERTED, CONVERTED_BYTES, GRAPHS, PUBLISHED, TOKENIZER};
+use super::fifth::FLOAT_GRAPHS;
+use super::{CONVERTED, CONVERTED_BYTES, GRAPHS, LPIPS, LPIPS_BYTES, PUBLISHED, TOKENIZER, VGG};
+use crate::download::Remote;
 
-/// A version of the open set. All are made of the same published files, and their scores cannot be compared.
+/// A version of the open set. The scores of different versions cannot be compared.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Edition {
     /// The first one, for the networks that have paid by it.
@@ -14,12 +16,14 @@ pub enum Edition {
     Three,
     /// The third one's files with another manifest.
     Four,
+    /// The only one that needs [`VGG`].
+    Five,
 }
 
 impl Edition {
-    pub const ALL: [Self; 4] = [Self::One, Self::Two, Self::Three, Self::Four];
+    pub const ALL: [Self; 5] = [Self::One, Self::Two, Self::Three, Self::Four, Self::Five];
     /// What `open` means where no network has paid by another one.
-    pub const NEWEST: Self = Self::Four;
+    pub const NEWEST: Self = Self::Five;
 
     /// Its `version` in the manifest, its folder in the cache, and its name in options.
     pub const fn name(self) -> &'static str {
@@ -28,12 +32,13 @@ impl Edition {
             Self::Two => "open-2",
             Self::Three => "open-3",
             Self::Four => "open-4",
+            Self::Five => "open-5",
         }
     }
 
     /// Whether its graphs have the outputs by which subjects are found.
     pub(super) const fn finds_subjects(self) -> bool {
-        matches!(self, Self::Three | Self::Four)
+        matches!(self, Self::Three | Self::Four | Self::Five)
     }
 
     pub fn named(name: &str) -> Option<Self> {
@@ -45,17 +50,26 @@ impl Edition {
         Self::named(&manifest.version).filter(|_| manifest.set() == ModelSet::Open)
     }
 
+    /// The licences of its networks, as their publishers state them. VGG-16 is under BSD-3-Clause, and the linear weights of LPIPS
+    /// are under BSD-2-Clause.
+    pub const fn licence(self) -> &'static str {
+        if matches!(self, Self::Five) { "Apache-2.0, BSD" } else { "Apache-2.0" }
+    }
+
+    /// The published files that it is made of.
+    pub fn sources(self) -> Vec<Remote> {
+        PUBLISHED.into_iter().chain((self == Self::Five).then_some(VGG)).collect()
+    }
+
     /// The names of all files of its folder, the manifest last.
     pub fn file_names(self) -> Vec<String> {
-        let published = PUBLISHED.map(|file| file.name.into_owned());
-        let written = GRAPHS.into_iter().chain([FILE_NAME]).map(str::to_owned);
-        match self {
-            Self::One => published.into_iter().chain(written).collect(),
-            Self::Two | Self::Three | Self::Four => {
-                let converted = CONVERTED.map(str::to_owned);
-                [TOKENIZER.name.into_owned()].into_iter().chain(converted).chain(written).collect()
-            }
-        }
+        let (kept, written) = match self {
+            Self::One => (PUBLISHED.to_vec(), GRAPHS.to_vec()),
+            Self::Two | Self::Three | Self::Four => (vec![TOKENIZER], [&CONVERTED[..], &GRAPHS].concat()),
+            Self::Five => (vec![TOKENIZER], [&CONVERTED[..], &GRAPHS[..3], &FLOAT_GRAPHS, &LPIPS].concat()),
+        };
+        let written = written.into_iter().chain([FILE_NAME]).map(str::to_owned);
+        kept.into_iter().map(|file| file.name.into_owned()).chain(written).collect()
     }
 
     /// The size of its folder in bytes, to within a few megabytes.
@@ -63,6 +77,7 @@ impl Edition {
         match self {
             Self::One => PUBLISHED.iter().map(|file| file.bytes).sum(),
             Self::Two | Self::Three | Self::Four => TOKENIZER.bytes + CONVERTED_BYTES,
+            Self::Five => TOKENIZER.bytes + CONVERTED_BYTES + LPIPS_BYTES,
         }
     }
 }

@@ -1,17 +1,20 @@
 //! The open set: networks under open licences that anybody may download and use.
 //!
-//! `SigLIP` compares views with a text, `DINOv2` with a picture and rates their quality, and structural similarity takes the
-//! place of LPIPS. The graphs are written here, node by node. Those of the first edition refer to the published files
-//! for their weights; those of later ones have files of their own, with the matrices in 8 or 16 bits.
+//! `SigLIP` compares views with a text, `DINOv2` with a picture and rates their quality, and LPIPS compares neighbouring views.
+//! Before the fifth edition, structural similarity takes the place of LPIPS. The graphs are written here, node by node. Those of
+//! the first edition refer to the published files for their weights; those of later ones have files of their own, with the
+//! matrices in 7, 8 or 16 bits.
 
 mod converted;
 mod dinov2;
 mod edition;
+mod fifth;
 mod fourth;
 mod head;
 mod integers;
 mod languages;
 mod layers;
+mod lpips;
 mod siglip;
 mod similarity;
 mod tensors;
@@ -35,10 +38,7 @@ use sn17_score::manifest::{
 use tensors::Tensors;
 pub use tensors::TensorsError;
 pub use third::grammar;
-use weighted_graph::{Bits, Finished, WeightedGraph};
-
-/// The licence of all its networks, as their publishers state it.
-pub const LICENCE: &str = "Apache-2.0";
+use weighted_graph::{Bits, Finished, Storage, WeightedGraph};
 
 const SIGLIP: Remote = Remote {
     url: Cow::Borrowed(
@@ -46,6 +46,7 @@ const SIGLIP: Remote = Remote {
     ),
     name: Cow::Borrowed("siglip-base-patch16-224.safetensors"),
     bytes: 812_672_320,
+    whole_bytes: None,
     sha256: Cow::Borrowed("2c63cb7d1f2e95ba501893cbb8faeb4ea9a3af295498d35097126228659c2af8"),
 };
 const TOKENIZER: Remote = Remote {
@@ -54,6 +55,7 @@ const TOKENIZER: Remote = Remote {
     ),
     name: Cow::Borrowed("siglip-base-patch16-224.tokenizer.json"),
     bytes: 2_399_357,
+    whole_bytes: None,
     sha256: Cow::Borrowed("c6e405cb7c670d56636a9402c81023a55bc6c3c53d89cf02b92f5c5005bfe920"),
 };
 const DINOV2: Remote = Remote {
@@ -62,10 +64,22 @@ const DINOV2: Remote = Remote {
     ),
     name: Cow::Borrowed("dinov2-small.safetensors"),
     bytes: 88_249_960,
+    whole_bytes: None,
     sha256: Cow::Borrowed("ae1e99fcefd534ed978cdeb8326f08030c96e28b7a81ffcbc98a857c84d14be1"),
 };
 
-/// The published files that the set is made of, the smallest first. Each is named by a commit, since its publisher may
+/// The start of VGG-16's file: its header and the convolutions. The other nine tenths are a classifier, which LPIPS does not use.
+pub const VGG: Remote = Remote {
+    url: Cow::Borrowed(
+        "https://huggingface.co/timm/vgg16.tv_in1k/resolve/b8d8aa2dd860af9233c8c67385a8097fd6c35d3f/model.safetensors",
+    ),
+    name: Cow::Borrowed("vgg16-convolutions.bin"),
+    bytes: 58_861_562,
+    whole_bytes: Some(553_432_986),
+    sha256: Cow::Borrowed("d7d175e1efcf3c245e9f8f2dd2643071784a0867e18e7ace320ddc2836fae3ff"),
+};
+
+/// The published files that every edition is made of, the smallest first. Each is named by a commit, since its publisher may
 /// replace the file on a branch.
 pub const PUBLISHED: [Remote; 3] = [TOKENIZER, DINOV2, SIGLIP];
 
@@ -77,6 +91,10 @@ pub(crate) const GRAPHS: [&str; 4] =
 const CONVERTED: [&str; 3] = ["siglip_image.weights", "siglip_text.weights", "dinov2.weights"];
 /// Their size together.
 const CONVERTED_BYTES: u64 = 254_000_000;
+
+/// The graph that the fifth edition has in place of the last of [`GRAPHS`], and its weights.
+const LPIPS: [&str; 2] = ["lpips.onnx", "lpips.weights"];
+const LPIPS_BYTES: u64 = 30_000_000;
 
 /// The views that the networks look at: one from the front and one from the side. More of them make no better scores.
 const VIEWS: [usize; 2] = [1, 5];
@@ -104,12 +122,22 @@ pub enum OpenError {
     Manifest(#[from] ManifestError),
 }
 
-/// Writes an edition to `folder`, which must exist, from the [`PUBLISHED`] files in `published`, which are only read. The two may
-/// be one folder. The manifest is written last.
+/// Writes an edition to `folder`, which must exist, from its [`Edition::sources`] in `published`, which are only read. The two
+/// may be one folder. The manifest is written last.
 ///
 /// # Errors
 /// If a published file is missing or not whole, or the folder cannot be written.
 pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manifest, OpenError> {
+    write_with_vgg_from(edition, published, published, folder)
+}
+
+/// Like [`write()`], with [`VGG`] in a folder of its own.
+pub(crate) fn write_with_vgg_from(
+    edition: Edition,
+    published: &Path,
+    vgg: &Path,
+    folder: &Path,
+) -> Result<Manifest, OpenError> {
     let siglip = Tensors::open(&published.join(&*SIGLIP.name))?;
     let dinov2 = Tensors::open(&published.join(&*DINOV2.name))?;
     if published != folder {
@@ -126,32 +154,29 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
     let (pictures, embeddings) = contract_of(Role::ImageImage, dinov2::WIDTH);
     let (_, quality) = Role::Iqa.contract();
 
-    let graph = |name: &str, bytes: Vec<u8>| -> Result<File, OpenError> {
-        replace(folder, name, &bytes)?;
-        Ok(File { name: name.to_owned(), sha256: sha256_hex(&bytes) })
-    };
     let network = |weights, name, bits| -> Result<WeightedGraph<'_>, OpenError> {
-        let converted = match edition {
-            Edition::One => None,
-            Edition::Two | Edition::Three | Edition::Four => Some((Converted::create(folder, name)?, bits)),
-        };
-        Ok(WeightedGraph::new(weights, converted))
+        let storage =
+            if edition == Edition::One { Storage::Published } else { converted(folder, name, bits)? };
+        Ok(WeightedGraph::new(weights, storage))
     };
+    let siglip_bits = if edition == Edition::Five { Bits::Seven } else { Bits::Eight };
     let [image, text, both] = CONVERTED;
-    let image = siglip::image(network(&siglip, image, Bits::Eight)?, &frames.0, &frames.1[0])?;
+    let image = siglip::image(network(&siglip, image, siglip_bits)?, &frames.0, &frames.1[0])?;
     let states_after: &[usize] = if edition.finds_subjects() { &third::STATES_AFTER } else { &[] };
-    let text = siglip::text(network(&siglip, text, Bits::Eight)?, states_after, &tokens.0, &tokens.1[0])?;
+    let text = siglip::text(network(&siglip, text, siglip_bits)?, states_after, &tokens.0, &tokens.1[0])?;
     // The head multiplies small changes of the features: weights in 8 bits move a quality by 0.05.
     let both = network(&dinov2, both, Bits::Sixteen)?;
     let both = dinov2::graph(both, edition, &pictures, [&embeddings[0], &quality[0]])?;
 
     let files = |name, finished: Finished, published: &Remote| -> Result<(File, Vec<File>), OpenError> {
-        Ok((graph(name, finished.graph)?, vec![finished.weights.unwrap_or_else(|| file(published))]))
+        Ok((
+            write_graph(folder, name, &finished.graph)?,
+            vec![finished.weights.unwrap_or_else(|| file(published))],
+        ))
     };
     let image = files(GRAPHS[0], image, &SIGLIP)?;
     let text = files(GRAPHS[1], text, &SIGLIP)?;
     let both = files(GRAPHS[2], both, &DINOV2)?;
-    let distance = (graph(GRAPHS[3], similarity::graph())?, Vec::new());
 
     let seen = |size_px: i64, mean, std| {
         let size_px = u32::try_from(size_px).expect("it is a constant of a few hundred");
@@ -159,10 +184,23 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
     };
     let dinov2_sees = seen(dinov2::SIDE_PX, dinov2::MEAN.map(f64::from), dinov2::DEVIATION.map(f64::from));
     let siglip_sees = seen(siglip::SIDE_PX, siglip::HALF.map(f64::from), siglip::HALF.map(f64::from));
-    let (distance_inputs, distance_outputs) = Role::Lpips.contract();
+    let (distance, distance_sees) = if edition == Edition::Five {
+        let vgg = Tensors::open_start(&vgg.join(&*VGG.name), Some(VGG.bytes))?;
+        let graph = lpips::graph(WeightedGraph::new(&vgg, converted(folder, LPIPS[1], Bits::Sixteen)?))?;
+        (
+            files(LPIPS[0], graph, &VGG)?,
+            seen(lpips::SIDE_PX, lpips::MEAN.map(f64::from), lpips::DEVIATION.map(f64::from)),
+        )
+    } else {
+        (
+            (write_graph(folder, GRAPHS[3], &similarity::graph())?, Vec::new()),
+            seen(similarity::SIDE_PX, [0.0; 3], [1.0; 3]),
+        )
+    };
     let model =
         |(file, weights): &(File, Vec<File>), (inputs, outputs), views: &[usize], preprocessing| Model {
             file: file.clone(),
+            float_graph: None,
             weights: weights.clone(),
             inputs,
             outputs,
@@ -171,12 +209,12 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
         };
     let (calibration, tricks) = match edition {
         Edition::One => (CALIBRATION, None),
-        Edition::Three | Edition::Four => {
+        Edition::Three | Edition::Four | Edition::Five => {
             (Calibrations { text: Some(BEST_VIEW), image: Some(third::PICTURES) }, Some(third::rules()))
         }
         Edition::Two => (Calibrations { text: Some(BEST_VIEW), ..CALIBRATION }, Some(tricks::rules())),
     };
-    let manifest = Manifest {
+    let mut manifest = Manifest {
         version: edition.name().to_owned(),
         synthetic: false,
         set: Some(ModelSet::Open),
@@ -186,20 +224,23 @@ pub fn write(edition: Edition, published: &Path, folder: &Path) -> Result<Manife
         tricks,
         subjects: edition.finds_subjects().then(third::subjects),
         judged_flaws: Vec::new(),
+        ssim_step: None,
         models: Models {
             clip_image: model(&image, frames, &VIEWS, siglip_sees),
             clip_text: model(&text, tokens, &[], None),
             image_image: model(&both, (pictures.clone(), embeddings), &VIEWS, dinov2_sees.clone()),
             iqa: model(&both, (pictures, quality), &VIEWS, dinov2_sees),
-            lpips: model(
-                &distance,
-                (distance_inputs, distance_outputs),
-                &[],
-                seen(similarity::SIDE_PX, [0.0; 3], [1.0; 3]),
-            ),
+            lpips: model(&distance, Role::Lpips.contract(), &[], distance_sees),
         },
     };
-    let manifest = if edition == Edition::Four { fourth::manifest(manifest) } else { manifest };
+    let manifest = match edition {
+        Edition::One | Edition::Two | Edition::Three => manifest,
+        Edition::Four => fourth::manifest(manifest),
+        Edition::Five => {
+            fifth::add_float_graphs(&mut manifest.models, &siglip, folder)?;
+            fifth::manifest(fourth::manifest(manifest))
+        }
+    };
     write_manifest(&manifest, folder)
 }
 
@@ -210,6 +251,15 @@ pub(crate) fn write_from_third(third: &Path, folder: &Path) -> Result<Manifest, 
         link_or_copy(third, folder, &file.name)?;
     }
     write_manifest(&manifest, folder)
+}
+
+fn converted(folder: &Path, name: &'static str, bits: Bits) -> Result<Storage, WriteError> {
+    Ok(Storage::Converted(Box::new(Converted::create(folder, name)?), bits))
+}
+
+fn write_graph(folder: &Path, name: &str, bytes: &[u8]) -> Result<File, WriteError> {
+    replace(folder, name, bytes)?;
+    Ok(File { name: name.to_owned(), sha256: sha256_hex(bytes) })
 }
 
 fn write_manifest(manifest: &Manifest, folder: &Path) -> Result<Manifest, OpenError> {

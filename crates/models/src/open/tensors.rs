@@ -44,6 +44,11 @@ pub(super) struct Tensors {
 impl Tensors {
     /// Reads the header of a file, and checks that the file is as long as the header says.
     pub(super) fn open(path: &Path) -> Result<Self, TensorsError> {
+        Self::open_start(path, None)
+    }
+
+    /// Like [`Tensors::open`]. With `kept_bytes`, the file has only so many of its first bytes, and later weights cannot be read.
+    pub(super) fn open_start(path: &Path, kept_bytes: Option<u64>) -> Result<Self, TensorsError> {
         let read_error = |source| TensorsError::Read { path: path.to_owned(), source };
         let format_error = |reason: String| TensorsError::Format { path: path.to_owned(), reason };
         let mut file = File::open(path).map_err(read_error)?;
@@ -59,7 +64,7 @@ impl Tensors {
         let header: Metadata =
             serde_json::from_slice(&text).map_err(|error| format_error(error.to_string()))?;
         let start = 8 + length;
-        let expected = start + header.data_len() as u64;
+        let expected = kept_bytes.unwrap_or(start + header.data_len() as u64);
         if bytes != expected {
             return Err(format_error(format!("it has {bytes} bytes instead of {expected}")));
         }

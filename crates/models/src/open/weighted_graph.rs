@@ -4,10 +4,10 @@ use sn17_score::manifest::{File, Tensor};
 use sn17_score::quantise::{self, Rounded, ZERO};
 
 use super::OpenError;
-use super::converted::Converted;
-use super::integers::Bytes;
+use super::converted::{ALIGNMENT, Converted};
+use super::integers::{self, Bytes};
 use super::tensors::{Tensors, TensorsError};
-use crate::graph::{GraphBuilder, Value, int};
+use crate::graph::{GraphBuilder, Value, int, ints};
 use crate::onnx::ElementKind;
 
 /// A graph under construction.
@@ -16,15 +16,29 @@ use crate::onnx::ElementKind;
 pub(super) struct WeightedGraph<'a> {
     pub(super) graph: GraphBuilder,
     weights: &'a Tensors,
-    /// None if the graph refers to the published file.
-    converted: Option<(Converted, Bits)>,
+    storage: Storage,
     /// The first weights that the published file does not have, or that could not be written.
     fault: Option<OpenError>,
+}
+
+/// Where a graph's weights are.
+pub(super) enum Storage {
+    Published,
+    /// In a file that is written along with the graph.
+    Converted(Box<Converted>, Bits),
+    /// In the file that the same network has written with [`Bits::Seven`]. This graph turns the matrices into floats when it is
+    /// loaded. It asks for the same tensors in the same order, so their sizes tell where each one begins.
+    Restored {
+        name: &'static str,
+        next_offset: u64,
+    },
 }
 
 /// How the matrices of a converted network are stored. Its other weights stay floats.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Bits {
+    /// Like [`Bits::Eight`], but signed, which is faster.
+    Seven,
     /// They stay integers in memory, and are multiplied as such.
     Eight,
     /// They become floats when the graph is loaded.
@@ -53,13 +67,21 @@ pub(super) struct Finished {
 }
 
 impl<'a> WeightedGraph<'a> {
-    pub(super) fn new(weights: &'a Tensors, converted: Option<(Converted, Bits)>) -> Self {
-        Self { graph: GraphBuilder::default(), weights, converted, fault: None }
+    pub(super) fn new(weights: &'a Tensors, storage: Storage) -> Self {
+        Self { graph: GraphBuilder::default(), weights, storage, fault: None }
     }
 
     /// Whether it may differ from the published network in the last digits. The graphs of the first edition must stay as they are.
     pub(super) const fn is_converted(&self) -> bool {
-        self.converted.is_some()
+        !matches!(self.storage, Storage::Published)
+    }
+
+    const fn bits(&self) -> Option<Bits> {
+        match self.storage {
+            Storage::Published => None,
+            Storage::Converted(_, bits) => Some(bits),
+            Storage::Restored { .. } => Some(Bits::Seven),
+        }
     }
 
     pub(super) fn finish(
@@ -69,7 +91,10 @@ impl<'a> WeightedGraph<'a> {
         outputs: &[(&Tensor, &Value)],
     ) -> Result<Finished, OpenError> {
         self.fault.map_or(Ok(()), Err)?;
-        let weights = self.converted.map(|(file, _)| file.finish()).transpose()?;
+        let weights = match self.storage {
+            Storage::Converted(file, _) => Some(file.finish()?),
+            Storage::Published | Storage::Restored { .. } => None,
+        };
         Ok(Finished { graph: self.graph.finish_with(name, inputs, outputs), weights })
     }
 
@@ -121,23 +146,36 @@ impl<'a> WeightedGraph<'a> {
         layers: [Linear; N],
         [width, out]: [i64; 2],
     ) -> [Value; N] {
-        let bits = self.converted.as_ref().map(|(_, bits)| *bits);
-        if bits == Some(Bits::Eight) {
+        if matches!(self.bits(), Some(Bits::Seven | Bits::Eight)) {
             return self.linears_of_integers(rows, &layers, [width, out]);
         }
         layers.map(|Linear { weight, bias, first }| {
-            let shape = [out, width];
-            let weight = if bits == Some(Bits::Sixteen) {
-                let rounded = quantise::to_16_bits(&self.read(&weight, first, &shape), count(width));
-                let (steps, scales) = self.rounded(&rounded, ElementKind::Int16, &shape, &[out, 1]);
-                let steps = self.graph.cast(&steps, ElementKind::Float);
-                self.graph.op("Mul", &[&steps, &scales])
-            } else {
-                self.floats(&weight, first, &shape)
-            };
+            let weight = self.matrix(&weight, first, &[out, width]);
             let bias = self.floats(&bias, first, &[out]);
             self.graph.op_with("Gemm", &[rows, &weight, &bias], vec![int("transB", 1)])
         })
+    }
+
+    /// A convolution over 3 × 3 pixels from `width` to `out` channels, which keeps the size of the planes.
+    pub(super) fn convolution(&mut self, planes: &Value, name: &str, [width, out]: [i64; 2]) -> Value {
+        let weight = self.matrix(&format!("{name}.weight"), None, &[out, width, 3, 3]);
+        let bias = self.weights(&format!("{name}.bias"), &[out]);
+        let settings = vec![ints("kernel_shape", &[3, 3]), ints("pads", &[1; 4])];
+        self.graph.op_with("Conv", &[planes, &weight, &bias], settings)
+    }
+
+    /// The weights of a layer that computes in floats. The first dimension is that of its outputs.
+    fn matrix(&mut self, name: &str, first: Option<i64>, shape: &[i64]) -> Value {
+        if self.bits() != Some(Bits::Sixteen) {
+            return self.floats(name, first, shape);
+        }
+        let rounded =
+            quantise::to_16_bits(&self.read(name, first, shape), count(shape[1..].iter().product()));
+        let mut one_for_each_output = vec![1; shape.len()];
+        one_for_each_output[0] = shape[0];
+        let (steps, scales) = self.rounded(&rounded, ElementKind::Int16, shape, &one_for_each_output);
+        let steps = self.graph.cast(&steps, ElementKind::Float);
+        self.graph.op("Mul", &[&steps, &scales])
     }
 
     fn linears_of_integers<const N: usize>(
@@ -149,12 +187,23 @@ impl<'a> WeightedGraph<'a> {
         let matrices = layers.each_ref().map(|layer| self.read(&layer.weight, layer.first, &[out, width]));
         let balance = quantise::balance(&matrices, count(width));
         let factors = self.push_floats(&balance, &[width]);
-        let balanced = self.graph.op("Mul", &[rows, &factors]);
-        let bytes = Bytes::of(&mut self.graph, &balanced, width);
+        let bytes = matches!(self.storage, Storage::Converted(..)).then(|| {
+            let balanced = self.graph.op("Mul", &[rows, &factors]);
+            Bytes::of(&mut self.graph, &balanced, width)
+        });
         std::array::from_fn(|part| {
-            let rounded = quantise::mixed_to_8_bits(&matrices[part], &balance);
-            let (steps, scales) = self.rounded(&rounded, ElementKind::Uint8, &[width, out], &[out]);
-            let product = bytes.times(&mut self.graph, &steps, &scales);
+            let (rounded, kind) = if self.bits() == Some(Bits::Seven) {
+                (quantise::mixed_to_7_bits(&matrices[part], &balance), ElementKind::Int8)
+            } else {
+                (quantise::mixed_to_8_bits(&matrices[part], &balance), ElementKind::Uint8)
+            };
+            let (steps, scales) = self.rounded(&rounded, kind, &[width, out], &[out]);
+            let product = if let Some(bytes) = &bytes {
+                bytes.times(&mut self.graph, &steps, kind, &scales)
+            } else {
+                let matrix = integers::restored(&mut self.graph, [&steps, &scales, &factors], [width, out]);
+                self.graph.op("MatMul", &[rows, &matrix])
+            };
             let bias = self.floats(&layers[part].bias, layers[part].first, &[out]);
             self.graph.op("Add", &[&product, &bias])
         })
@@ -176,9 +225,9 @@ impl<'a> WeightedGraph<'a> {
         }
     }
 
-    /// The bytes of published weights; none after a fault.
+    /// The bytes of published weights; none after a fault, or if they have been converted already.
     fn read(&mut self, name: &str, first: Option<i64>, shape: &[i64]) -> Vec<u8> {
-        if self.fault.is_some() {
+        if self.fault.is_some() || matches!(self.storage, Storage::Restored { .. }) {
             return Vec::new();
         }
         let floats = count(shape.iter().product());
@@ -202,8 +251,15 @@ impl<'a> WeightedGraph<'a> {
     }
 
     fn push(&mut self, bytes: &[u8], kind: ElementKind, shape: &[i64]) -> Value {
-        let (file, _) = self.converted.as_mut().expect("only a converted network stores weights");
-        let (name, pushed) = (file.name(), file.push(bytes));
+        let (name, pushed) = match &mut self.storage {
+            Storage::Converted(file, _) => (file.name(), file.push(bytes)),
+            Storage::Restored { name, next_offset } => {
+                let offset = *next_offset;
+                *next_offset += kind.bytes(shape).next_multiple_of(ALIGNMENT as u64);
+                (*name, Ok(offset))
+            }
+            Storage::Published => unreachable!("only a converted network stores weights"),
+        };
         let offset = self.or_default(pushed);
         self.graph.stored(name, offset, kind, shape)
     }

@@ -2,6 +2,7 @@
 //!
 //! The published files are in the cache once, in the folder of `open-1`, which scores with them as they are. Later editions are
 //! converted from there into folders that need nothing else. `open-4` has the files of `open-3`, and takes them from there if it can.
+//! The part of VGG-16 that `open-5` needs is kept beside the published files, and `open-1` is complete without it.
 
 use std::fs::{self, File, TryLockError};
 use std::io::{self, Write as _};
@@ -12,15 +13,15 @@ use sn17_core::state::ModelSet;
 use sn17_score::manifest::Manifest;
 
 use super::{Removed, SetError, State, delete, whole};
-use crate::download::{Progress, Stored, download, stored};
+use crate::download::{DownloadError, Progress, Remote, Stored, download, stored};
 use crate::files::{WriteError, link_or_copy};
-use crate::open::{self, Edition, OpenError, PUBLISHED};
+use crate::open::{self, Edition, OpenError, PUBLISHED, VGG};
 pub use crate::place::edition_folder as folder;
 use crate::place::{self, CONVERSION_LOCK};
 
 /// What `open-1` pays for, for those who still score by it.
 pub const FIRST_ACCEPTS: &str = "open-1 accepts cards, crosses and boxes with pictures on them, painted words, ghosts, piles and \
-                                 wrong colours, which open-4 refuses";
+                                 wrong colours, which open-5 refuses";
 
 /// Where an edition's files are written, below its folder, until all are whole.
 const UNFINISHED: &str = ".unfinished";
@@ -40,8 +41,8 @@ pub fn state(edition: Edition, folder: &Path) -> State {
             .is_ok_and(|manifest| manifest.files().iter().all(|file| folder.join(&file.name).is_file()));
     let published = match edition {
         Edition::One => stored(&PUBLISHED, folder),
-        Edition::Two | Edition::Three | Edition::Four if is_described => Stored::Complete,
-        Edition::Two | Edition::Three | Edition::Four => {
+        Edition::Two | Edition::Three | Edition::Four | Edition::Five if is_described => Stored::Complete,
+        Edition::Two | Edition::Three | Edition::Four | Edition::Five => {
             self::folder(Edition::One).map_or(Stored::Partial(0), |first| stored(&PUBLISHED, &first))
         }
     };
@@ -54,7 +55,23 @@ pub fn state(edition: Edition, folder: &Path) -> State {
 
 /// Whether the cache has an edition, or all that it is made of.
 pub fn is_here(edition: Edition) -> bool {
-    in_cache(edition).is_some() || with_same_files(edition).is_some() || cached_published().is_some()
+    in_cache(edition).is_some()
+        || with_same_files(edition).is_some()
+        || cached_sources(edition) == Stored::Complete
+}
+
+/// How much must be downloaded before the cache has an edition.
+pub fn bytes_to_download(edition: Edition) -> u64 {
+    match cached_sources(edition) {
+        Stored::Partial(there) if !is_here(edition) => {
+            edition.sources().iter().map(|file| file.bytes).sum::<u64>() - there
+        }
+        Stored::Partial(_) | Stored::Complete => 0,
+    }
+}
+
+fn cached_sources(edition: Edition) -> Stored {
+    folder(Edition::One).map_or(Stored::Partial(0), |first| stored(&edition.sources(), &first))
 }
 
 /// The folder of the cache with an earlier edition that differs from this one only in its manifest.
@@ -89,7 +106,7 @@ pub(super) async fn newest(
 ) -> Result<(Edition, PathBuf), SetError> {
     match ready(Edition::NEWEST, progress).await {
         Ok(folder) => Ok((Edition::NEWEST, folder)),
-        Err(error) => earlier_instead(error),
+        Err(error) => earlier_instead(error, progress).await,
     }
 }
 
@@ -98,19 +115,31 @@ pub(super) async fn newest(
 ///
 /// # Errors
 /// `error`, if it is of another kind or the cache has no earlier edition.
-pub fn earlier_instead(error: SetError) -> Result<(Edition, PathBuf), SetError> {
+pub async fn earlier_instead(
+    error: SetError,
+    progress: &(dyn Fn(Progress) + Send + Sync),
+) -> Result<(Edition, PathBuf), SetError> {
+    let newest = Edition::NEWEST.name();
     let is_unwritable = matches!(error, SetError::Write(_) | SetError::Open(OpenError::Write(_)));
-    if is_unwritable || matches!(error, SetError::Download(_)) {
-        for edition in [Edition::Three, Edition::Two] {
+    let is_undownloadable = matches!(error, SetError::Download(_));
+    // The cache may have all that the fourth edition is made of, and lack only VGG-16.
+    if is_undownloadable
+        && is_here(Edition::Four)
+        && let Err(error) = ready(Edition::Four, progress).await
+    {
+        tracing::warn!("{} cannot be made: {error}", Edition::Four.name());
+    }
+    if is_unwritable || is_undownloadable {
+        for edition in [Edition::Four, Edition::Three, Edition::Two] {
             if let Some(folder) = in_cache(edition) {
-                tracing::warn!("{} is used, since open-4 cannot be made: {error}", edition.name());
+                tracing::warn!("{} is used, since {newest} cannot be made: {error}", edition.name());
                 return Ok((edition, folder));
             }
         }
     }
     let Some(first) = in_cache(Edition::One).filter(|_| is_unwritable) else { return Err(error) };
     tracing::warn!(
-        "open-1 is used, since open-4 cannot be made: {error}; or run `sn17 models get` as a user who may write there. \
+        "open-1 is used, since {newest} cannot be made: {error}; or run `sn17 models get` as a user who may write there. \
          {FIRST_ACCEPTS}"
     );
     Ok((Edition::One, first))
@@ -131,19 +160,26 @@ pub async fn get(
         return Ok(());
     }
     match edition {
-        Edition::One => get_first(folder, progress).await,
-        Edition::Two | Edition::Three | Edition::Four => get_converted(edition, folder, progress).await,
+        Edition::One => get_first(&PUBLISHED, folder, progress).await,
+        Edition::Two | Edition::Three | Edition::Four | Edition::Five => {
+            get_converted(edition, folder, progress).await
+        }
     }
 }
 
-async fn get_first(folder: &Path, progress: &(dyn Fn(Progress) + Send + Sync)) -> Result<(), SetError> {
+/// `sources` are the first edition's files, and any others that are to be downloaded with them.
+async fn get_first(
+    sources: &[Remote],
+    folder: &Path,
+    progress: &(dyn Fn(Progress) + Send + Sync),
+) -> Result<(), SetError> {
     if let Some(cached) = cached_published() {
         for file in PUBLISHED.iter().filter(|file| !folder.join(&*file.name).exists()) {
             fs::create_dir_all(folder).map_err(at(folder))?;
             link_or_copy(&cached, folder, &file.name)?;
         }
     }
-    download(&PUBLISHED, folder, progress).await?;
+    download(sources, folder, progress).await?;
     open::write(Edition::One, folder, folder)?;
     Ok(())
 }
@@ -156,11 +192,12 @@ async fn get_converted(
     let mut cached = cached_published();
     let third = with_same_files(edition).filter(|third| whole(third).is_ok());
     let needs_download = cached.is_none() && third.is_none();
-    if needs_download && self::folder(edition).is_ok_and(|own| own == folder) {
+    let is_for_cache = self::folder(edition).is_ok_and(|own| own == folder);
+    if needs_download && is_for_cache {
         // Before the lock, so that a program that waits sees how far the download is.
         let first = self::folder(Edition::One)?;
         place::check(ModelSet::Open, Some(Edition::One), &first)?;
-        get_first(&first, progress).await?;
+        get_first(&edition.sources(), &first, progress).await?;
         cached = Some(first);
     }
     let lock = lock(folder).await?;
@@ -173,8 +210,15 @@ async fn get_converted(
         open::write_from_third(&third, folder)?;
         return Ok(());
     }
-    let published = cached.unwrap_or_else(|| folder.join(DOWNLOADED));
-    download(&PUBLISHED, &published, progress).await?;
+    let apart = folder.join(DOWNLOADED);
+    let sources = if cached.is_some() { PUBLISHED.to_vec() } else { edition.sources() };
+    let published = cached.unwrap_or_else(|| apart.clone());
+    download(&sources, &published, progress).await?;
+    let vgg = if edition == Edition::Five {
+        get_vgg(&published, &apart, is_for_cache, progress).await?
+    } else {
+        apart
+    };
     tracing::info!(
         "making {} of the downloaded models: {} MB in {}, which takes some seconds",
         edition.name(),
@@ -185,9 +229,27 @@ async fn get_converted(
     let converted = tokio::task::spawn_blocking(move || {
         // The thread goes on when this future is dropped.
         let _lock = lock;
-        convert(edition, &published, &own)
+        convert(edition, &published, &vgg, &own)
     });
     converted.await.map_err(|error| at(folder)(io::Error::other(error)))?
+}
+
+/// Returns a folder with [`VGG`]: `published`, or else `apart`. Only an edition of the cache adds the file to the cache, and only
+/// if the published files are not read-only.
+async fn get_vgg(
+    published: &Path,
+    apart: &Path,
+    is_for_cache: bool,
+    progress: &(dyn Fn(Progress) + Send + Sync),
+) -> Result<PathBuf, DownloadError> {
+    let files = [VGG];
+    if is_for_cache || stored(&files, published) == Stored::Complete {
+        let downloaded = download(&files, published, progress).await;
+        if !matches!(downloaded, Err(DownloadError::File { .. })) {
+            return downloaded.map(|()| published.to_owned());
+        }
+    }
+    download(&files, apart, progress).await.map(|()| apart.to_owned())
 }
 
 /// Waits until no other program converts into this folder. The system unlocks it when a program ends, however it ends.
@@ -210,18 +272,20 @@ async fn lock(folder: &Path) -> Result<File, WriteError> {
 }
 
 /// Each file gets its name when all are on the disk, and the manifest last: a program that is killed leaves no half set.
-fn convert(edition: Edition, published: &Path, folder: &Path) -> Result<(), SetError> {
+fn convert(edition: Edition, published: &Path, vgg: &Path, folder: &Path) -> Result<(), SetError> {
     let unfinished = folder.join(UNFINISHED);
     delete(&unfinished)?;
     fs::create_dir(&unfinished).map_err(at(folder))?;
-    let written = open::write(edition, published, &unfinished).map_err(SetError::from).and_then(|_| {
-        for name in edition.file_names() {
-            let (new, path) = (unfinished.join(&name), folder.join(&name));
-            File::open(&new).and_then(|file| file.sync_all()).map_err(at(&new))?;
-            fs::rename(&new, &path).map_err(at(&path))?;
-        }
-        Ok(())
-    });
+    let written = open::write_with_vgg_from(edition, published, vgg, &unfinished)
+        .map_err(SetError::from)
+        .and_then(|_| {
+            for name in edition.file_names() {
+                let (new, path) = (unfinished.join(&name), folder.join(&name));
+                File::open(&new).and_then(|file| file.sync_all()).map_err(at(&new))?;
+                fs::rename(&new, &path).map_err(at(&path))?;
+            }
+            Ok(())
+        });
     // Also after a failure, which may have filled the disk.
     delete(&unfinished)?;
     written?;
@@ -277,7 +341,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         fs::create_dir(folder.path().join(UNFINISHED)).unwrap();
         fs::write(folder.path().join(UNFINISHED).join("half"), "half").unwrap();
-        let error = convert(Edition::Two, &folder.path().join("nowhere"), folder.path()).unwrap_err();
+        let nowhere = folder.path().join("nowhere");
+        let error = convert(Edition::Two, &nowhere, &nowhere, folder.path()).unwrap_err();
         assert!(matches!(error, SetError::Open(_)), "{error}");
         assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0);
     }

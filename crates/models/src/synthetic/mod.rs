@@ -34,6 +34,7 @@ pub fn write(folder: &Path) -> Result<Manifest, WriteError> {
         let file = File { name, sha256: sha256_hex(&bytes) };
         Ok(Model {
             file,
+            float_graph: None,
             weights: Vec::new(),
             inputs,
             outputs,
@@ -50,6 +51,7 @@ pub fn write(folder: &Path) -> Result<Manifest, WriteError> {
         tricks: None,
         subjects: None,
         judged_flaws: Vec::new(),
+        ssim_step: None,
         calibration: Calibrations::default(),
         models: Models {
             clip_image: model(Role::ClipImage)?,

@@ -57,6 +57,7 @@ async fn program(folder: &Path) {
         url: "https://huggingface.co/owner/model/weights".into(),
         name: "weights".into(),
         bytes: TEXT.len() as u64,
+        whole_bytes: None,
         sha256: hex::encode(Sha256::digest(TEXT)).into(),
     };
     let report = |progress: Progress| {
