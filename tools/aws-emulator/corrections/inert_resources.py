@@ -17,7 +17,6 @@ REQUIRED = {
     "AWS::CodeDeploy::DeploymentGroup": {"ApplicationName", "ServiceRoleArn"},
     "AWS::EC2::EIP": set(),
     "AWS::EC2::SecurityGroupEgress": {"GroupId", "IpProtocol"},
-    "AWS::ECS::Service": {"TaskDefinition"},
 }
 # Two examples from the regional schemas of cfn-lint 1.58.
 LACKING = {"eu-north-1": {"AWS::Budgets::Budget"}, "eu-central-2": {"AWS::Budgets::Budget", "AWS::Lambda::Url"}}
