@@ -143,10 +143,10 @@ Parameters:
   Models:
     Type: String
     Default: open
-    AllowedValues: [open, open-1, open-2, open-3, open-4]
+    AllowedValues: [open, open-1, open-2, open-3, open-4, open-5]
     Description: >-
       The version of the open models that scores. With open, a network that has scored by one keeps it, and any other gets
-      open-4. open-1 accepts cards, boxes with pictures, painted words and other tricks.
+      open-5. open-1 accepts cards, boxes with pictures, painted words and other tricks.
   ScorerConcurrency:
     Type: Number
     Default: 2
@@ -163,6 +163,19 @@ Parameters:
     Default: 1
     AllowedValues: [0, 1]
     Description: Containers that run while nothing waits. With 0 the first submission waits until one has started.
+  WorkerMax:
+    Type: Number
+    Default: 10
+    MinValue: 1
+    Description: The maximum number of scorer containers, and with Worker=GPU also of GPU instances.
+  WorkerInstanceTypes:
+    Type: String
+    Default: g6.xlarge,g5.xlarge,g6.2xlarge,g5.2xlarge
+    AllowedPattern: ^(g4dn|g5|g6|g6e)\.[0-9]*xlarge(,(g4dn|g5|g6|g6e)\.[0-9]*xlarge){0,5}$
+    ConstraintDescription: must be one to six g4dn, g5, g6 or g6e instance types, separated by commas
+    Description: >-
+      The EC2 instance types for Worker=GPU, separated by commas, the preferred type first. The region must offer all of
+      them. `sn17-aws deploy` fits the default to the region.
   Spot:
     Type: String
     Default: "true"
@@ -174,7 +187,7 @@ Parameters:
     AllowedValues: [auto, built-in, none]
     Description: >-
       Who judges duels. built-in are the networks that score; none means no duels. auto is the model at JudgeUrl if that is
-      set, else built-in where the function scores, else none.
+      set, else built-in. With Worker=none, auto means none.
   JudgeUrl:
     Type: String
     Default: ""
@@ -396,7 +409,7 @@ Conditions:
   HasJudgeModel: !And [!Equals [!Ref Judge, auto], !Not [!Equals [!Ref JudgeUrl, ""]]]
   HasBuiltInJudge: !Or
     - !Equals [!Ref Judge, built-in]
-    - !And [!Equals [!Ref Judge, auto], !Equals [!Ref JudgeUrl, ""], !Condition HasScorer]
+    - !And [!Equals [!Ref Judge, auto], !Equals [!Ref JudgeUrl, ""], !Not [!Equals [!Ref Worker, none]]]
   # Containers that ask the model.
   HasJudge: !And [!Condition HasWorker, !Condition HasJudgeModel]
   HasJudgeKey: !And [!Condition HasJudgeModel, !Not [!Equals [!Ref JudgeKeySecretArn, ""]]]
@@ -2195,6 +2208,8 @@ Resources:
         Worker: !If [IsGpu, GPU, CPU]
         WorkerImage: !Ref WorkerImage
         WorkerMin: !Ref WorkerMin
+        WorkerMax: !Ref WorkerMax
+        WorkerInstanceTypes: !Ref WorkerInstanceTypes
         Spot: !Ref Spot
         Models: !Ref Models
         LogRetentionDays: !Ref LogRetentionDays
@@ -2265,7 +2280,7 @@ Outputs:
     Value: !Ref Bucket
   ModelsUri:
     Description: Where the scoring function expects the files that `sn17 models get VERSION --to DIR` writes; VERSION is its last part.
-    Value: !If [NamesModels, !Sub "s3://${Bucket}/models/${Models}/", !Sub "s3://${Bucket}/models/open-4/"]
+    Value: !If [NamesModels, !Sub "s3://${Bucket}/models/${Models}/", !Sub "s3://${Bucket}/models/open-5/"]
   Scoring:
     Description: What scores - Lambda, CPU, GPU or none.
     Value: !If [HasScorer, Lambda, !If [IsGpu, GPU, !If [HasWorker, CPU, none]]]

@@ -1,6 +1,6 @@
 AWSTemplateFormatVersion: "2010-09-09"
 Description: >-
-  The workers of sn17, which score submissions. Part of template.yaml. GPU: EC2 g6 and g5 instances behind a capacity
+  The workers of sn17, which score submissions. Part of template.yaml. GPU: EC2 instances behind a capacity
   provider. CPU: Fargate. Both mix Spot with on-demand capacity and have up to 120 s to finish when they are taken away.
 
 Parameters:
@@ -22,18 +22,24 @@ Parameters:
   Models:
     Type: String
     Default: open
-    AllowedValues: [open, open-1, open-2, open-3, open-4]
+    AllowedValues: [open, open-1, open-2, open-3, open-4, open-5]
     Description: The version of the open models that scores; with open the one that the network has paid by, or else the newest.
   WorkerMax:
     Type: Number
     Default: 10
     MinValue: 1
     Description: Workers at most.
+  WorkerInstanceTypes:
+    Type: String
+    Default: g6.xlarge,g5.xlarge,g6.2xlarge,g5.2xlarge
+    AllowedPattern: ^(g4dn|g5|g6|g6e)\.[0-9]*xlarge(,(g4dn|g5|g6|g6e)\.[0-9]*xlarge){0,5}$
+    ConstraintDescription: must be one to six g4dn, g5, g6 or g6e instance types, separated by commas
+    Description: The types of GPU instances, separated by commas, the preferred type first.
   BacklogPerWorker:
     Type: Number
     Default: 10
     MinValue: 1
-    Description: Waiting submissions per worker that scaling aims at.
+    Description: The target for scaling, in waiting and in-flight messages per worker.
   Spot:
     Type: String
     Default: "true"
@@ -72,6 +78,14 @@ Parameters:
 Conditions:
   UsesSpot: !Equals [!Ref Spot, "true"]
   IsGpu: !Equals [!Ref Worker, GPU]
+  # Otherwise the judging queue belongs to the duelists, and must not start workers.
+  WorkersJudge: !Equals [!Ref Judge, built-in]
+  # CloudFormation has no loops without a transform. The commas pad the list, so that every index exists.
+  HasInstanceType2: !Not [!Equals [!Select [1, !Split [",", !Sub "${WorkerInstanceTypes},,,,,"]], ""]]
+  HasInstanceType3: !Not [!Equals [!Select [2, !Split [",", !Sub "${WorkerInstanceTypes},,,,,"]], ""]]
+  HasInstanceType4: !Not [!Equals [!Select [3, !Split [",", !Sub "${WorkerInstanceTypes},,,,,"]], ""]]
+  HasInstanceType5: !Not [!Equals [!Select [4, !Split [",", !Sub "${WorkerInstanceTypes},,,,,"]], ""]]
+  HasInstanceType6: !Not [!Equals [!Select [5, !Split [",", !Sub "${WorkerInstanceTypes},,,,,"]], ""]]
 
 Resources:
   # ---- Network: public subnets without any way in; a NAT gateway would cost more than a small worker ------------------
@@ -159,7 +173,8 @@ Resources:
     Type: AWS::ECS::ClusterCapacityProviderAssociations
     Properties:
       Cluster: !Ref Cluster
-      CapacityProviders: !If [IsGpu, [!Ref GpuCapacity], [FARGATE, FARGATE_SPOT]]
+      # ECS cannot remove a provider that a service uses, as the service still does during an update from CPU to GPU.
+      CapacityProviders: !If [IsGpu, [!Ref GpuCapacity, FARGATE, FARGATE_SPOT], [FARGATE, FARGATE_SPOT]]
       DefaultCapacityProviderStrategy: !If
         - IsGpu
         - - { CapacityProvider: !Ref GpuCapacity, Weight: 1 }
@@ -178,7 +193,7 @@ Resources:
       RequiresCompatibilities: [!If [IsGpu, EC2, FARGATE]]
       # A task with its own interface on EC2 has no public address, so it shares the instance's.
       NetworkMode: !If [IsGpu, bridge, awsvpc]
-      # What a g6.xlarge or g5.xlarge (4 vCPU, 16 GiB) has left beside the ECS agent; on Fargate the pair it sells.
+      # What the smallest GPU instances (4 vCPU, 16 GiB) have left beside the ECS agent; on Fargate the pair it sells.
       Cpu: !If [IsGpu, "3584", "4096"]
       Memory: !If [IsGpu, "13312", "8192"]
       RuntimePlatform: { CpuArchitecture: X86_64, OperatingSystemFamily: LINUX }
@@ -218,6 +233,8 @@ Resources:
             - { Name: SN17_DRAIN_SECS, Value: !If [IsGpu, "80", "110"] }
             # A worker that pays for a GPU and finds none is not to start: ECS tries elsewhere, or rolls back.
             - { Name: SN17_PROVIDER, Value: !If [IsGpu, cuda, cpu] }
+            # The same for rendering. Not SN17_RENDERER=gpu, a value with which images up to 0.6.0 would not start.
+            - { Name: SN17_REQUIRE_GPU, Value: !If [IsGpu, "true", "false"] }
             # The file that the health check above looks at.
             - { Name: SN17_HEARTBEAT, Value: /tmp/sn17-heartbeat }
             - { Name: AWS_REGION, Value: !Ref "AWS::Region" }
@@ -231,7 +248,7 @@ Resources:
 
   Service:
     Type: AWS::ECS::Service
-    DependsOn: [ClusterCapacity, DefaultRoute]
+    DependsOn: [ClusterCapacity, DefaultRoute, TaskProtectionPolicy]
     Properties:
       Cluster: !Ref Cluster
       TaskDefinition: !Ref TaskDefinition
@@ -350,12 +367,28 @@ Resources:
                   - sqs:DeleteMessage
                   - sqs:GetQueueAttributes
                   - sqs:ReceiveMessage
+                  # A comparison that has to wait is sent again.
+                  - sqs:SendMessage
                 Resource: !Ref JudgingQueueArn
               - { Sid: Judged, Effect: Allow, Action: s3:GetObject, Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/previews/*" }
               - Sid: Duels
                 Effect: Allow
                 Action: [s3:AbortMultipartUpload, s3:PutObject]
                 Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/duels/*"
+
+  # A container protects its own task from scale-in while it holds a message. The ECS agent makes the call with this role.
+  TaskProtectionPolicy:
+    Type: AWS::IAM::Policy
+    Properties:
+      Roles: [!Ref TaskRole]
+      PolicyName: task-protection
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Action: [ecs:GetTaskProtection, ecs:UpdateTaskProtection]
+            # A task's id is not known before it starts.
+            Resource: !Sub "arn:${AWS::Partition}:ecs:${AWS::Region}:${AWS::AccountId}:task/${Cluster}/*"
 
   ExecutionRole:
     Type: AWS::IAM::Role
@@ -415,13 +448,45 @@ Resources:
         ScaleInCooldown: 300
         CustomizedMetricSpecification:
           Metrics:
-            - Id: waiting
+            - Id: scoring_waiting
               ReturnData: false
               MetricStat:
                 Stat: Average
                 Metric:
                   Namespace: AWS/SQS
                   MetricName: ApproximateNumberOfMessagesVisible
+                  Dimensions: [{ Name: QueueName, Value: !Ref ScoringQueueName }]
+            - Id: scoring_in_flight
+              ReturnData: false
+              MetricStat:
+                Stat: Average
+                Metric:
+                  Namespace: AWS/SQS
+                  MetricName: ApproximateNumberOfMessagesNotVisible
+                  Dimensions: [{ Name: QueueName, Value: !Ref ScoringQueueName }]
+            - Id: judging_waiting
+              ReturnData: false
+              MetricStat:
+                Stat: Average
+                Metric:
+                  Namespace: AWS/SQS
+                  MetricName: ApproximateNumberOfMessagesVisible
+                  Dimensions: [{ Name: QueueName, Value: !Select [5, !Split [":", !Ref JudgingQueueArn]] }]
+            - Id: judging_in_flight
+              ReturnData: false
+              MetricStat:
+                Stat: Average
+                Metric:
+                  Namespace: AWS/SQS
+                  MetricName: ApproximateNumberOfMessagesNotVisible
+                  Dimensions: [{ Name: QueueName, Value: !Select [5, !Split [":", !Ref JudgingQueueArn]] }]
+            - Id: scored
+              ReturnData: false
+              MetricStat:
+                Stat: Sum
+                Metric:
+                  Namespace: AWS/SQS
+                  MetricName: NumberOfMessagesDeleted
                   Dimensions: [{ Name: QueueName, Value: !Ref ScoringQueueName }]
             - Id: running
               ReturnData: false
@@ -433,9 +498,20 @@ Resources:
                   Dimensions:
                     - { Name: ClusterName, Value: !Ref Cluster }
                     - { Name: ServiceName, Value: !GetAtt Service.Name }
+            - Id: messages
+              ReturnData: false
+              Expression: !If
+                - WorkersJudge
+                - scoring_waiting + scoring_in_flight + judging_waiting + judging_in_flight
+                - scoring_waiting + scoring_in_flight
+            # The queues are sampled once a minute, and may look empty while a worker keeps up. So any activity counts as
+            # almost one worker's load, at which target tracking neither adds a worker nor removes the last one.
+            - Id: load
+              ReturnData: false
+              Expression: !Sub IF(messages > ${BacklogPerWorker}, messages, IF(messages + scored > 0, 0.95 * ${BacklogPerWorker}, 0))
             - Id: backlog
-              Label: Waiting submissions per worker
-              Expression: waiting / running
+              Label: Messages per worker
+              Expression: load / running
               ReturnData: true
 
   # Nothing can be divided by no workers, so the first one starts by an alarm of its own.
@@ -453,9 +529,9 @@ Resources:
   NoWorker:
     Type: AWS::CloudWatch::Alarm
     Properties:
-      AlarmDescription: Submissions wait and no worker runs. docs/runbooks/aws.md#no-worker
+      AlarmDescription: Submissions or comparisons wait and no worker runs. docs/runbooks/aws.md#no-worker
       Metrics:
-        - Id: waiting
+        - Id: scoring_waiting
           ReturnData: false
           MetricStat:
             Period: 60
@@ -464,6 +540,33 @@ Resources:
               Namespace: AWS/SQS
               MetricName: ApproximateNumberOfMessagesVisible
               Dimensions: [{ Name: QueueName, Value: !Ref ScoringQueueName }]
+        - Id: scoring_in_flight
+          ReturnData: false
+          MetricStat:
+            Period: 60
+            Stat: Maximum
+            Metric:
+              Namespace: AWS/SQS
+              MetricName: ApproximateNumberOfMessagesNotVisible
+              Dimensions: [{ Name: QueueName, Value: !Ref ScoringQueueName }]
+        - Id: judging_waiting
+          ReturnData: false
+          MetricStat:
+            Period: 60
+            Stat: Maximum
+            Metric:
+              Namespace: AWS/SQS
+              MetricName: ApproximateNumberOfMessagesVisible
+              Dimensions: [{ Name: QueueName, Value: !Select [5, !Split [":", !Ref JudgingQueueArn]] }]
+        - Id: judging_in_flight
+          ReturnData: false
+          MetricStat:
+            Period: 60
+            Stat: Maximum
+            Metric:
+              Namespace: AWS/SQS
+              MetricName: ApproximateNumberOfMessagesNotVisible
+              Dimensions: [{ Name: QueueName, Value: !Select [5, !Split [":", !Ref JudgingQueueArn]] }]
         - Id: running
           ReturnData: false
           MetricStat:
@@ -475,11 +578,18 @@ Resources:
               Dimensions:
                 - { Name: ClusterName, Value: !Ref Cluster }
                 - { Name: ServiceName, Value: !GetAtt Service.Name }
+        - Id: messages
+          ReturnData: false
+          Expression: !If
+            - WorkersJudge
+            - scoring_waiting + scoring_in_flight + judging_waiting + judging_in_flight
+            - scoring_waiting + scoring_in_flight
         - Id: stuck
-          Label: Submissions that wait for a first worker
-          Expression: IF(FILL(running, 0) < 1, waiting, 0)
+          Label: Messages that wait for a first worker
+          Expression: IF(FILL(running, 0) < 1, messages, 0)
           ReturnData: true
-      EvaluationPeriods: 1
+      # FILL takes a count that is only late for zero. After one period, the alarm would then reduce busy workers to one.
+      EvaluationPeriods: 2
       Threshold: 1
       ComparisonOperator: GreaterThanOrEqualToThreshold
       TreatMissingData: notBreaching
@@ -542,13 +652,13 @@ Resources:
   GpuCapacity:
     Type: AWS::ECS::CapacityProvider
     Condition: IsGpu
+    DependsOn: InstanceProtection
     Properties:
       AutoScalingGroupProvider:
         AutoScalingGroupArn: !Ref GpuInstances
         ManagedScaling: { Status: ENABLED, TargetCapacity: 100, MinimumScalingStepSize: 1, MaximumScalingStepSize: 5 }
-        # Protected instances stay protected when their capacity provider is deleted, and then neither they nor the stack
-        # can be. A worker whose instance is taken away finishes or gives back what it has in hand.
-        ManagedTerminationProtection: DISABLED
+        # From zero, ECS starts two instances. Without this, the group could then terminate the one that runs the worker.
+        ManagedTerminationProtection: ENABLED
         # Tasks leave an instance before it is taken away, for Spot, scaling and a new machine image alike.
         ManagedDraining: ENABLED
 
@@ -561,6 +671,7 @@ Resources:
       MaxSize: !Ref WorkerMax
       VPCZoneIdentifier: [!Ref SubnetA, !Ref SubnetB]
       CapacityRebalance: true
+      NewInstancesProtectedFromScaleIn: true
       MixedInstancesPolicy:
         InstancesDistribution:
           OnDemandPercentageAboveBaseCapacity: !If [UsesSpot, !Ref OnDemandPercent, 100]
@@ -570,14 +681,120 @@ Resources:
             LaunchTemplateId: !Ref GpuInstance
             Version: !GetAtt GpuInstance.LatestVersionNumber
           Overrides:
-            - { InstanceType: g6.xlarge }
-            - { InstanceType: g5.xlarge }
-            - { InstanceType: g6.2xlarge }
-            - { InstanceType: g5.2xlarge }
+            - InstanceType: !Select [0, !Split [",", !Ref WorkerInstanceTypes]]
+            - !If
+              - HasInstanceType2
+              - InstanceType: !Select [1, !Split [",", !Sub "${WorkerInstanceTypes},,,,,"]]
+              - !Ref AWS::NoValue
+            - !If
+              - HasInstanceType3
+              - InstanceType: !Select [2, !Split [",", !Sub "${WorkerInstanceTypes},,,,,"]]
+              - !Ref AWS::NoValue
+            - !If
+              - HasInstanceType4
+              - InstanceType: !Select [3, !Split [",", !Sub "${WorkerInstanceTypes},,,,,"]]
+              - !Ref AWS::NoValue
+            - !If
+              - HasInstanceType5
+              - InstanceType: !Select [4, !Split [",", !Sub "${WorkerInstanceTypes},,,,,"]]
+              - !Ref AWS::NoValue
+            - !If
+              - HasInstanceType6
+              - InstanceType: !Select [5, !Split [",", !Sub "${WorkerInstanceTypes},,,,,"]]
+              - !Ref AWS::NoValue
       Tags:
         - { Key: Name, Value: !Sub "sn17-${Stage}-worker", PropagateAtLaunch: true }
         # ECS looks for this tag before it manages a group.
         - { Key: AmazonECSManaged, Value: "", PropagateAtLaunch: true }
+
+  # Instances stay protected when their capacity provider is deleted, and CloudFormation would wait for them until it times
+  # out. This resource is deleted between the provider and the group, and removes the protection. When it is added to an
+  # existing stack, it protects the running instances, as managed termination protection requires.
+  InstanceProtection:
+    Type: Custom::InstanceProtection
+    Condition: IsGpu
+    Properties:
+      ServiceToken: !GetAtt InstanceProtectionFunction.Arn
+      ServiceTimeout: 660
+      Group: !Ref GpuInstances
+
+  InstanceProtectionFunction:
+    Type: AWS::Lambda::Function
+    Condition: IsGpu
+    Properties:
+      Description: Protects the GPU instances from scale-in, and removes the protection before their group is deleted.
+      Runtime: python3.13
+      Handler: index.handler
+      Role: !GetAtt InstanceProtectionRole.Arn
+      Timeout: 600
+      LoggingConfig: { LogGroup: !Ref Logs }
+      Code:
+        ZipFile: |
+          import json
+          import time
+          import urllib.request
+          from typing import Any
+
+          import boto3
+
+          INSTANCES_PER_CALL_MAX = 50
+          POLL_SECS = 5
+          POLLS_MAX = 100
+
+
+          def set_protection(group: str, is_protected: bool) -> None:
+              client = boto3.client("autoscaling")
+              for _ in range(POLLS_MAX):
+                  groups = client.describe_auto_scaling_groups(AutoScalingGroupNames=[group])["AutoScalingGroups"]
+                  instances = [instance for found in groups for instance in found["Instances"]]
+                  ids = [instance["InstanceId"] for instance in instances if instance["LifecycleState"] == "InService"]
+                  for first in range(0, len(ids), INSTANCES_PER_CALL_MAX):
+                      batch = ids[first : first + INSTANCES_PER_CALL_MAX]
+                      client.set_instance_protection(
+                          AutoScalingGroupName=group, InstanceIds=batch, ProtectedFromScaleIn=is_protected
+                      )
+                  # The protection of an instance cannot be changed while it starts.
+                  if not any(instance["LifecycleState"].startswith("Pending") for instance in instances):
+                      return
+                  time.sleep(POLL_SECS)
+              raise TimeoutError("an instance is still starting")
+
+
+          def handler(event: dict[str, Any], _context: object) -> None:
+              group = event["ResourceProperties"]["Group"]
+              response = {name: event[name] for name in ("StackId", "RequestId", "LogicalResourceId")}
+              response |= {"PhysicalResourceId": group, "Status": "SUCCESS"}
+              try:
+                  set_protection(group, event["RequestType"] != "Delete")
+              except Exception as error:
+                  response |= {"Status": "FAILED", "Reason": f"cannot change the scale-in protection in {group}: {error}"}
+              # The URL is signed for an empty content type.
+              request = urllib.request.Request(
+                  event["ResponseURL"], json.dumps(response).encode(), {"Content-Type": ""}, method="PUT"
+              )
+              urllib.request.urlopen(request, timeout=30).close()
+
+  InstanceProtectionRole:
+    Type: AWS::IAM::Role
+    Condition: IsGpu
+    Properties:
+      AssumeRolePolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole }
+      Policies:
+        - PolicyName: instance-protection
+          PolicyDocument:
+            Version: "2012-10-17"
+            Statement:
+              # AWS knows no resource for this action.
+              - { Sid: Instances, Effect: Allow, Action: autoscaling:DescribeAutoScalingGroups, Resource: "*" }
+              - Sid: Protection
+                Effect: Allow
+                Action: autoscaling:SetInstanceProtection
+                # The star stands for the group's id. Its name is unique in the region.
+                Resource: !Sub "arn:${AWS::Partition}:autoscaling:${AWS::Region}:${AWS::AccountId}:autoScalingGroup:*:autoScalingGroupName/${GpuInstances}"
+              - { Sid: Logs, Effect: Allow, Action: [logs:CreateLogStream, logs:PutLogEvents], Resource: !GetAtt Logs.Arn }
 
   GpuInstance:
     Type: AWS::EC2::LaunchTemplate

@@ -108,6 +108,7 @@ Resources:
 
   Service:
     Type: AWS::ECS::Service
+    DependsOn: TaskProtectionPolicy
     Properties:
       Cluster: !Ref Cluster
       TaskDefinition: !Ref TaskDefinition
@@ -173,6 +174,20 @@ Resources:
                 Effect: Allow
                 Action: [s3:AbortMultipartUpload, s3:PutObject]
                 Resource: !Sub "arn:${AWS::Partition}:s3:::${Bucket}/duels/*"
+
+  # A container protects its own task from scale-in while it holds a message. The ECS agent makes the call with this role.
+  TaskProtectionPolicy:
+    Type: AWS::IAM::Policy
+    Properties:
+      Roles: [!Ref TaskRole]
+      PolicyName: task-protection
+      PolicyDocument:
+        Version: "2012-10-17"
+        Statement:
+          - Effect: Allow
+            Action: [ecs:GetTaskProtection, ecs:UpdateTaskProtection]
+            # A task's id is not known before it starts.
+            Resource: !Sub "arn:${AWS::Partition}:ecs:${AWS::Region}:${AWS::AccountId}:task/${Cluster}/*"
 
   ExecutionRole:
     Type: AWS::IAM::Role

@@ -7,9 +7,11 @@ mod distribution;
 mod edge;
 mod generator;
 mod judge;
+mod metric_math;
 mod parse;
 mod permissions;
 mod resources;
+mod scaling;
 mod scorer;
 mod trace;
 mod workers;
@@ -175,6 +177,7 @@ fn environments_are_what_the_settings_read() {
         "SN17_HEARTBEAT",
         "SN17_OPEN_VERSION",
         "SN17_PROVIDER",
+        "SN17_REQUIRE_GPU",
         "SN17_STAGE",
     ];
     assert_eq!(variables_of(&container(WORKERS)), expected(Role::Scorer, &own), "scorer");

@@ -7,7 +7,7 @@ const NO_CODE_DEPLOY: &str = "this account's plan lacks a service, probably Code
 const ALARM: &str = "an alarm has stopped the new version: if it is about the old one, add RollBack=never";
 
 /// Words in AWS's reasons, and what to do about them. The first match counts.
-const ADVICE: [(&str, &str); 13] = [
+const ADVICE: [(&str, &str); 14] = [
     ("KMS validation error", "AWS is still making this account's key for DynamoDB: wait a minute"),
     (
         "must be verified before you can add new CloudFront",
@@ -24,6 +24,10 @@ const ADVICE: [(&str, &str); 13] = [
          MinerConcurrency=0 ReservedConcurrency=0",
     ),
     ("4KB limit", "a function's variables exceed Lambda's 4 KB: shorten Policy or RefusedWords"),
+    (
+        "capacity provider is in use",
+        "ECS cannot move a service from GPU instances to Fargate in one update: deploy with Worker=Lambda first",
+    ),
     ("ALARM_ACTIVE", ALARM),
     ("activated alarm", ALARM),
     // This refusal has the code CNAMEAlreadyExists too.

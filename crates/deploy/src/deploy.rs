@@ -176,12 +176,14 @@ impl DeployArgs {
         ));
         lines.extend(reminders(account, &stack)?);
         let unscored = (plan.parameters.worker() == Worker::None).then_some("nothing scores");
+        let emulated = (account.emulator.is_some() && plan.parameters.has_containers())
+            .then_some("the emulator runs no containers");
         let generators = generators.map(Update::into_report);
         let paid = generators
             .as_ref()
             .is_some_and(Report::has_generators)
             .then_some("a generator would charge for its task");
-        let untested = self.no_smoke.then_some("not wanted").or(unscored).or(paid);
+        let untested = self.no_smoke.then_some("not wanted").or(unscored).or(emulated).or(paid);
         Ok(Deployed { stack, sn17, untested, generators, lines })
     }
 
@@ -375,7 +377,7 @@ fn reminders(account: &Account, stack: &Stack) -> anyhow::Result<Vec<String>> {
 
 /// `aws models`.
 pub fn upload_models(source: &dyn Source, account: &Account, stack: &str) -> anyhow::Result<()> {
-    let uri = Stack::get(account, stack)?.output("ModelsUri")?;
+    let uri = edition::models_uri(account, &Stack::get(account, stack)?)?;
     let folder = source.sn17(Progress::shown())?.open_models(edition::of_uri(&uri))?;
     models::upload(account, &folder, &uri, Progress::shown()).map(drop)
 }

@@ -17,7 +17,9 @@ const RECORDS: &str = "Z#scored-by";
 /// The blob in which releases up to 0.4 noted it.
 const NOTE: &str = "models/scored-by";
 const FIRST: &str = "open-1";
-const NEWEST: &str = "open-4";
+const NEWEST: &str = "open-5";
+/// The versions in which `SigLIP` has only integer graphs. CUDA has no kernel for their products.
+const WITHOUT_FLOAT_GRAPHS: [&str; 3] = ["open-2", "open-3", "open-4"];
 
 /// Names the version in the parameters where it is known. `noted` is asked only of a stack whose scorers have chosen.
 pub(crate) fn choose(
@@ -61,14 +63,34 @@ pub(crate) fn needed(parameters: &Parameters) -> String {
     Some(parameters.get(MODELS)).filter(|version| version != UNNAMED).unwrap_or_else(|| NEWEST.to_owned())
 }
 
+/// The folder of S3 from which the scoring function loads its models. With [`UNNAMED`], the stack's output names the
+/// newest version, although the scorers may have chosen an earlier one.
+pub(crate) fn models_uri(account: &Account, stack: &Stack) -> anyhow::Result<String> {
+    let uri = stack.output("ModelsUri")?;
+    let chosen = if stack.parameter(MODELS) == UNNAMED { noted(account, &stack.name)? } else { None };
+    Ok(with_version(&uri, chosen.as_deref().unwrap_or_else(|| of_uri(&uri))))
+}
+
+fn with_version(uri: &str, version: &str) -> String {
+    let parent = uri.trim_end_matches('/').rsplit_once('/').map_or(uri, |(parent, _)| parent);
+    format!("{parent}/{version}/")
+}
+
 /// The version that belongs into the folder of the output `ModelsUri`.
 pub(crate) fn of_uri(uri: &str) -> &str {
     uri.trim_end_matches('/').rsplit('/').next().unwrap_or_default()
 }
 
-/// What the operator of a stack that keeps the first version should know.
+/// What the operator of a stack that keeps an earlier version should know.
 pub(crate) fn warning(parameters: &Parameters) -> Option<String> {
-    (parameters.get(MODELS) == FIRST && parameters.worker() != Worker::None).then(|| {
+    let version = parameters.get(MODELS);
+    if parameters.worker() == Worker::Gpu && WITHOUT_FLOAT_GRAPHS.contains(&version.as_str()) {
+        return Some(format!(
+            "with {version}, most of SigLIP runs on the CPU, even on a GPU worker; {MODELS}={NEWEST} and an image of \
+             this release use the GPU (docs/containers.md)"
+        ));
+    }
+    (version == FIRST && parameters.worker() != Worker::None).then(|| {
         format!(
             "the stack keeps {FIRST}, which accepts cards, crosses and boxes with pictures on them, painted words, ghosts, \
              piles and wrong colours; {MODELS}={NEWEST} refuses them (docs/models.md)"
@@ -84,7 +106,9 @@ mod tests {
     #[test]
     fn a_new_stack_gets_the_newest_version_and_any_other_keeps_its_own() {
         for (present, named, noted, expected) in [
-            ("", "", None, "open-4"),
+            ("", "", None, "open-5"),
+            ("Models=open-4", "", None, "open-4"),
+            ("Models=open", "", Some("open-4"), "open-4"),
             ("Models=open", "", Some("open-2"), "open-2"),
             ("", "Models=open-1", None, "open-1"),
             ("Worker=Lambda", "", None, "open-1"),
@@ -108,10 +132,23 @@ mod tests {
     }
 
     #[test]
+    fn a_gpu_stack_is_warned_of_versions_that_leave_the_gpu_idle() {
+        let warned = |named: &str| warning(&parameters("WorkerImage=x", named).unwrap());
+        for version in WITHOUT_FLOAT_GRAPHS {
+            assert!(warned(&format!("Worker=GPU Models={version}")).unwrap().contains("runs on the CPU"));
+        }
+        assert_eq!([warned("Worker=GPU Models=open-5"), warned("Worker=CPU Models=open-4")], [None, None]);
+    }
+
+    #[test]
     fn the_template_has_these_names() {
         let template = include_str!("../../../template.yaml");
-        assert!(template.contains(&format!("AllowedValues: [{UNNAMED}, {FIRST}, open-2, open-3, {NEWEST}]")));
+        assert!(
+            template
+                .contains(&format!("AllowedValues: [{UNNAMED}, {FIRST}, open-2, open-3, open-4, {NEWEST}]"))
+        );
         assert!(template.contains(&format!("\"{RECORDS}\"")));
-        assert_eq!(of_uri("s3://bucket/models/open-4/"), NEWEST);
+        assert_eq!(of_uri("s3://bucket/models/open-5/"), NEWEST);
+        assert_eq!(with_version("s3://bucket/models/open-5/", "open-4"), "s3://bucket/models/open-4/");
     }
 }

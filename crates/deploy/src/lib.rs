@@ -34,3 +34,4 @@ pub mod source;
 pub mod stack;
 pub mod table_format;
 pub mod target;
+mod workers;

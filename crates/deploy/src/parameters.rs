@@ -48,8 +48,7 @@ impl Parameters {
             parameters.name(&name, value)?;
         }
         anyhow::ensure!(
-            !matches!(parameters.worker(), Worker::Cpu | Worker::Gpu)
-                || !parameters.get("WorkerImage").is_empty(),
+            !parameters.has_containers() || !parameters.get("WorkerImage").is_empty(),
             "containers need WorkerImage (docs/containers.md): name it, or score in a function with Worker=Lambda"
         );
         let certificate = parameters.get("CertificateArn");
@@ -69,6 +68,11 @@ impl Parameters {
     /// CloudFormation hides the stack's own value, which then counts as a node.
     pub(crate) fn has_chain(&self) -> bool {
         !matches!(self.get("Subtensor").as_str(), "" | "none")
+    }
+
+    /// The template's condition `HasWorker`.
+    pub(crate) fn has_containers(&self) -> bool {
+        matches!(self.worker(), Worker::Cpu | Worker::Gpu)
     }
 
     /// The template's condition `HasGenerators`.
@@ -136,6 +140,11 @@ impl Parameters {
         !self.set.contains_key(name) && !self.present.contains_key(name)
     }
 
+    /// Whether the value is the template's default, and this deployment does not set it.
+    pub(crate) fn has_default(&self, name: &str) -> bool {
+        !self.set.contains_key(name) && self.get(name) == plain(&self.declared[name]["Default"])
+    }
+
     /// Sets it if it is open.
     pub fn propose(&mut self, name: &str, value: impl ToString) {
         if self.is_open(name) {
@@ -187,7 +196,9 @@ pub mod tests {
             "WorkerImage": { "Type": "String", "Default": "", "MaxLength": 5 },
             "Domains": { "Type": "String", "Default": "" },
             "CertificateArn": { "Type": "String", "Default": "" },
-            "Models": { "Type": "String", "Default": "open", "AllowedValues": ["open", "open-1", "open-2", "open-3", "open-4"] },
+            "Models": { "Type": "String", "Default": "open", "AllowedValues": ["open", "open-1", "open-2", "open-3", "open-4", "open-5"] },
+            "WorkerInstanceTypes": { "Type": "String", "Default": "g6.xlarge,g5.xlarge" },
+            "Judge": { "Type": "String", "Default": "auto" },
             "JudgeUrl": { "Type": "String", "Default": "" },
             "Revision": { "Type": "String", "Default": "" },
             "GatewayConcurrency": { "Type": "Number", "Default": 100 },

@@ -17,7 +17,7 @@ use crate::sam::Change;
 use crate::sn17::Sn17;
 use crate::source::{Code, Source};
 use crate::stack::Stack;
-use crate::{budget, edition, hotkey, models, quotas, revision, sam, table_format, target};
+use crate::{budget, edition, hotkey, models, quotas, revision, sam, table_format, target, workers};
 
 /// The parameter that every network's stack has.
 pub const HOTKEY: &str = "ValidatorHotkey";
@@ -109,6 +109,10 @@ impl<'a> Plan<'a> {
         if let Some(warning) = edition::warning(&parameters) {
             progress.say("models", &warning);
         }
+        let judge = present.as_ref().and_then(|stack| stack.output("Judge").ok());
+        for note in workers::prepare(account, &mut parameters, judge.as_deref())? {
+            progress.say("workers", &note);
+        }
         Ok(Self { source, account, stack, progress, present, template, parameters })
     }
 
@@ -154,7 +158,7 @@ impl<'a> Plan<'a> {
         let models = (worker == Worker::Lambda).then(|| sn17.open_models(&version)).transpose()?;
         let (template, parameters) = self.build(temporary.path(), &secrets)?;
         let template = &template;
-        if matches!(worker, Worker::Cpu | Worker::Gpu) {
+        if self.parameters.has_containers() {
             account.provide_role_of_ecs(progress);
         }
         let is_prod = |parameters: &Parameters| parameters.get("Stage") == "prod";

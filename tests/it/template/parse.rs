@@ -77,8 +77,16 @@ impl Template {
             "Fn::Not" => json!(of(&argument[0]) == false),
             "Fn::And" => json!(truths().all(|is_true| is_true)),
             "Fn::Or" => json!(truths().any(|is_true| is_true)),
+            "Fn::Sub" => json!(self.substitute(argument.as_str().unwrap(), parameters)),
             other => panic!("{other} is not known here"),
         }
+    }
+
+    fn substitute(&self, text: &str, parameters: &[(&str, &str)]) -> String {
+        let Some((before, rest)) = text.split_once("${") else { return text.to_owned() };
+        let (name, after) = rest.split_once('}').unwrap();
+        let value = self.evaluate(&json!({ "Ref": name }), parameters);
+        format!("{before}{}{}", value.as_str().unwrap(), self.substitute(after, parameters))
     }
 }
 

@@ -25,15 +25,22 @@ const FILED_IMAGES: &str = "${Bucket.Arn}/objects/*/prompt";
 
 /// Actions for which AWS knows no resource (Service Authorization Reference, ECR and ECS), or none that is known
 /// before it exists, and what AWS's own policy for deployments allows of alarms.
-const EXCEPTIONS: [(&str, &str); 7] = [
+const EXCEPTIONS: [(&str, &str); 11] = [
+    ("autoscaling:DescribeAutoScalingGroups", "*"),
+    ("autoscaling:SetInstanceProtection", GPU_GROUP),
     ("cloudwatch:DescribeAlarms", "*"),
     ("ecr:GetAuthorizationToken", "*"),
     ("ecs:DiscoverPollEndpoint", "*"),
+    ("ecs:GetTaskProtection", TASKS),
     ("ecs:Poll", CONTAINER_INSTANCES),
     ("ecs:StartTelemetrySession", CONTAINER_INSTANCES),
     ("ecs:TagResource", CONTAINER_INSTANCES),
     ("ecs:UpdateContainerInstancesState", CONTAINER_INSTANCES),
+    ("ecs:UpdateTaskProtection", TASKS),
 ];
+const GPU_GROUP: &str = "arn:${AWS::Partition}:autoscaling:${AWS::Region}:${AWS::AccountId}:autoScalingGroup:*:\
+                         autoScalingGroupName/${GpuInstances}";
+const TASKS: &str = "arn:${AWS::Partition}:ecs:${AWS::Region}:${AWS::AccountId}:task/${Cluster}/*";
 const CONTAINER_INSTANCES: &str =
     "arn:${AWS::Partition}:ecs:${AWS::Region}:${AWS::AccountId}:container-instance/${Cluster}/*";
 

@@ -30,14 +30,16 @@ fn a_new_stack_scores_and_judges_by_the_function() {
 
 #[test]
 fn a_stack_that_names_a_worker_or_an_image_keeps_what_it_has() {
-    check(&[IMAGE], &["WorkerStack"], "CPU", "none");
-    check(&[IMAGE, ("Worker", "CPU")], &["WorkerStack"], "CPU", "none");
+    check(&[IMAGE, ("Judge", "none")], &["WorkerStack"], "CPU", "none");
     check(&[IMAGE, ("Worker", "GPU"), URL], &["WorkerStack", "JudgeStack"], "GPU", "model");
     check(&[("Worker", "none")], &[], "none", "none");
 }
 
 #[test]
-fn containers_get_the_built_in_judge_if_asked() {
+fn containers_get_the_built_in_judge() {
+    check(&[IMAGE], &["WorkerStack"], "CPU", "built-in");
+    check(&[IMAGE, ("Worker", "CPU")], &["WorkerStack"], "CPU", "built-in");
+    check(&[IMAGE, ("Worker", "GPU")], &["WorkerStack"], "GPU", "built-in");
     check(&[IMAGE, ("Judge", "built-in")], &["WorkerStack"], "CPU", "built-in");
     check(&[IMAGE, URL, ("Judge", "built-in")], &["WorkerStack"], "CPU", "built-in");
 }
@@ -50,7 +52,7 @@ fn the_function_fits_a_new_account_and_finds_its_models() {
     assert!(scorer.get("VpcConfig").is_none() && scorer.get("ReservedConcurrentExecutions").is_none());
     let prefix = scorer["Environment"]["Variables"]["SN17_MODELS_PREFIX"]["Fn::Sub"].as_str().unwrap();
     let uri = |folder: &str| json!({ "Fn::Sub": format!("s3://${{Bucket}}/{folder}/") });
-    let uris = json!({ "Fn::If": ["NamesModels", uri(prefix), uri("models/open-4")] });
+    let uris = json!({ "Fn::If": ["NamesModels", uri(prefix), uri("models/open-5")] });
     assert_eq!(template.section("Outputs")["ModelsUri"]["Value"], uris);
     for source in scorer["Events"].as_object().unwrap().values() {
         assert_eq!(source["Properties"]["BatchSize"], 1);

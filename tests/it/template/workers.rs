@@ -45,8 +45,11 @@ fn workers_finish_what_they_have_begun() {
 fn workers_do_not_keep_their_stack_from_being_deleted() {
     let workers = Template::load(WORKERS);
     let capacity = &workers.properties("GpuCapacity")["AutoScalingGroupProvider"];
-    assert_eq!(capacity["ManagedTerminationProtection"], "DISABLED");
-    assert!(workers.properties("GpuInstances").get("NewInstancesProtectedFromScaleIn").is_none());
+    assert_eq!(capacity["ManagedTerminationProtection"], "ENABLED");
+    assert_eq!(workers.properties("GpuInstances")["NewInstancesProtectedFromScaleIn"], true);
+    // CloudFormation deletes these three in this order.
+    assert_eq!(workers.section("Resources")["GpuCapacity"]["DependsOn"], "InstanceProtection");
+    assert_eq!(workers.properties("InstanceProtection")["Group"], json!({ "Ref": "GpuInstances" }));
 }
 
 /// An AWS project forbids Spot instances.

@@ -9,7 +9,7 @@ use sn17_scaling::prices::HOURS;
 use crate::parse::Template;
 
 /// What the types of resources begin with that cost nothing by themselves. Any other type needs a place in the bill.
-const FREE: [&str; 24] = [
+const FREE: [&str; 26] = [
     "AWS::ApplicationAutoScaling::ScalableTarget",
     "AWS::AutoScaling::",
     "AWS::Budgets::",
@@ -27,6 +27,8 @@ const FREE: [&str; 24] = [
     "AWS::ElasticLoadBalancingV2::Listener",
     "AWS::ElasticLoadBalancingV2::TargetGroup",
     "AWS::IAM::",
+    // The function of a custom resource runs only during deployments.
+    "AWS::Lambda::Function",
     "AWS::Lambda::Permission",
     "AWS::Logs::MetricFilter",
     "AWS::Logs::QueryDefinition",
@@ -34,6 +36,7 @@ const FREE: [&str; 24] = [
     "AWS::SNS::",
     "AWS::SQS::",
     "AWS::SSM::Parameter",
+    "Custom::",
 ];
 
 pub(crate) fn stacks() -> Stacks {

@@ -11,3 +11,4 @@ mod on_demand;
 mod operator;
 mod production;
 mod prop_list;
+mod workers;

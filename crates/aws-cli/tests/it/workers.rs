@@ -1,0 +1,194 @@
+//! Stacks that score in containers. The emulator checks and stores their resources, and runs no container.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use sn17_deploy::sdk::rows;
+use sn17_deploy::stack::{self, Stack};
+
+use crate::operator::Operator;
+
+const IMAGE: &str = "000000000000.dkr.ecr.us-west-1.amazonaws.com/sn17/scorer:1";
+const CONSUMER_ACTIONS: [&str; 3] =
+    ["sqs:ChangeMessageVisibility", "sqs:DeleteMessage", "sqs:ReceiveMessage"];
+
+/// A nested stack as it is deployed.
+struct Nested<'a> {
+    operator: &'a Operator,
+    resources: BTreeMap<String, Value>,
+}
+
+impl<'a> Nested<'a> {
+    fn of(operator: &'a Operator, logical_id: &str) -> Self {
+        let id = operator.stack().physical_id(&operator.account, logical_id).unwrap();
+        Self { operator, resources: stack::resources(&operator.account, &id).unwrap() }
+    }
+
+    fn id(&self, logical_id: &str) -> &Value {
+        &self.resources[logical_id]["PhysicalResourceId"]
+    }
+
+    fn properties(&self, logical_id: &str) -> Value {
+        let input = json!({ "TypeName": self.resources[logical_id]["ResourceType"], "Identifier": self.id(logical_id) });
+        let found = self.operator.account.sdk.call("cloudcontrol", "get_resource", input).unwrap();
+        serde_json::from_str(found["ResourceDescription"]["Properties"].as_str().unwrap()).unwrap()
+    }
+
+    fn container(&self) -> Value {
+        self.properties("TaskDefinition")["ContainerDefinitions"][0].take()
+    }
+
+    fn variable(&self, name: &str) -> String {
+        let container = self.container();
+        let variable = rows(&container["Environment"]).find(|variable| variable["Name"] == name).unwrap();
+        variable["Value"].as_str().unwrap().to_owned()
+    }
+
+    /// Whether IAM allows this to the containers.
+    fn allows(&self, action: &str, resource: &str) -> bool {
+        let role = self.properties("TaskDefinition")["TaskRoleArn"].take();
+        let input = json!({ "PolicySourceArn": role, "ActionNames": [action], "ResourceArns": [resource] });
+        let simulated = self.operator.account.sdk.call("iam", "simulate_principal_policy", input).unwrap();
+        simulated["EvaluationResults"][0]["EvalDecision"] == "allowed"
+    }
+
+    fn instance_types(&self) -> Vec<String> {
+        let group = self.properties("GpuInstances");
+        let overrides = rows(&group["MixedInstancesPolicy"]["LaunchTemplate"]["Overrides"]);
+        overrides.map(|one| one["InstanceType"].as_str().unwrap().to_owned()).collect()
+    }
+}
+
+fn groups(operator: &Operator) -> Value {
+    let listed = operator.account.sdk.call("autoscaling", "describe_auto_scaling_groups", json!({}));
+    listed.unwrap()["AutoScalingGroups"].take()
+}
+
+fn queue_name(operator: &Operator, output: &str) -> String {
+    operator.stack().output(output).unwrap().rsplit('/').next().unwrap().to_owned()
+}
+
+fn arn(operator: &Operator, service: &str, resource: &str) -> String {
+    format!("arn:aws:{service}:{}:{}:{resource}", operator.account.region, operator.account.id)
+}
+
+fn check_outputs(operator: &Operator, scoring: &str, judge: &str) {
+    let stack = operator.stack();
+    assert_eq!(["Scoring", "Judge"].map(|name| stack.output(name).unwrap()), [scoring, judge]);
+}
+
+/// The containers get both queues, may consume them, and are scaled by both.
+fn check_scores_and_judges(workers: &Nested<'_>, most: &str) {
+    let (operator, stack) = (workers.operator, workers.operator.stack());
+    assert_eq!(workers.container()["Image"], IMAGE);
+    assert_eq!(
+        [workers.variable("SN17_JUDGE"), workers.variable("SN17_OPEN_VERSION")],
+        ["built-in", "open-5"]
+    );
+    let policy = workers.properties("BacklogScaling")["TargetTrackingScalingPolicyConfiguration"].take();
+    let alarm = workers.properties("NoWorker");
+    for (variable, output) in
+        [("SN17_SCORING_QUEUE_URL", "ScoringQueueUrl"), ("SN17_JUDGING_QUEUE_URL", "JudgingQueueUrl")]
+    {
+        assert_eq!(workers.variable(variable), stack.output(output).unwrap());
+        let name = queue_name(operator, output);
+        for action in CONSUMER_ACTIONS {
+            assert!(workers.allows(action, &arn(operator, "sqs", &name)), "{action} on {name}");
+        }
+        for queries in [&policy["CustomizedMetricSpecification"]["Metrics"], &alarm["Metrics"]] {
+            check_counts_queue(queries, &name);
+        }
+    }
+    assert!(
+        workers.allows("sqs:SendMessage", &arn(operator, "sqs", &queue_name(operator, "JudgingQueueUrl")))
+    );
+    assert!(
+        !workers.allows("sqs:ReceiveMessage", &arn(operator, "sqs", &queue_name(operator, "TimersQueueUrl")))
+    );
+    check_protects_own_tasks(workers, workers.id("Cluster"));
+    assert_eq!(alarm["AlarmActions"], json!([workers.id("FirstWorker")]));
+    assert_eq!(workers.properties("Scaling")["MaxCapacity"], most);
+}
+
+/// The queue's waiting and in-flight messages are terms of the sum `messages`.
+fn check_counts_queue(queries: &Value, queue: &str) {
+    let sum = rows(queries).find(|query| query["Id"] == "messages").unwrap()["Expression"].as_str().unwrap();
+    for name in ["ApproximateNumberOfMessagesVisible", "ApproximateNumberOfMessagesNotVisible"] {
+        let metric = json!({ "Namespace": "AWS/SQS", "MetricName": name, "Dimensions": [{ "Name": "QueueName", "Value": queue }] });
+        let query = rows(queries).find(|query| query["MetricStat"]["Metric"] == metric).unwrap();
+        assert!(sum.split(" + ").any(|term| query["Id"] == term), "{sum} lacks {name} of {queue}");
+    }
+}
+
+fn check_protects_own_tasks(nested: &Nested<'_>, cluster: &Value) {
+    let task = |cluster: &str| arn(nested.operator, "ecs", &format!("task/{cluster}/0a1b"));
+    assert!(nested.allows("ecs:UpdateTaskProtection", &task(cluster.as_str().unwrap())));
+    assert!(!nested.allows("ecs:UpdateTaskProtection", &task("another")));
+}
+
+#[test]
+#[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
+fn a_stack_moves_from_lambda_to_gpus_and_back() {
+    // This region has neither g5 nor g6.
+    let operator = Operator::of("gpu", "us-west-1");
+    let gpu = format!("sn17-aws deploy Worker=GPU WorkerImage={IMAGE}");
+    operator.fails(&format!("{gpu} WorkerMax=0"), "WorkerMax is 1 at least");
+    operator.fails(&format!("{gpu} WorkerInstanceTypes=m5.xlarge"), "cannot contain `m5.xlarge`");
+    operator.fails(&format!("{gpu} WorkerInstanceTypes=g6.xlarge"), "us-west-1 does not offer g6.xlarge");
+    assert!(Stack::find(&operator.account, "gpu").unwrap().is_none());
+    operator.succeeds("sn17-aws deploy --no-smoke", "/models/open-5/");
+
+    operator.succeeds(&format!("{gpu} WorkerMin=0 WorkerMax=3"), "skipped: the emulator runs no containers");
+    check_outputs(&operator, "GPU", "built-in");
+    assert!(operator.stack().physical_id(&operator.account, "Scorer").is_err());
+    let workers = Nested::of(&operator, "WorkerStack");
+    check_scores_and_judges(&workers, "3");
+    assert_eq!(workers.properties("Scaling")["MinCapacity"], "0");
+    assert_eq!(workers.container()["ResourceRequirements"], json!([{ "Type": "GPU", "Value": "1" }]));
+    assert_eq!([workers.variable("SN17_PROVIDER"), workers.variable("SN17_REQUIRE_GPU")], ["cuda", "true"]);
+    assert_eq!(workers.instance_types(), ["g4dn.xlarge", "g4dn.2xlarge"]);
+    assert!(
+        workers.properties("GpuInstance")["LaunchTemplateData"]["ImageId"]
+            .as_str()
+            .unwrap()
+            .starts_with("ami-")
+    );
+    let group = groups(&operator)[0].take();
+    assert_eq!(
+        (&group["MaxSize"], &group["Instances"][0]["ProtectedFromScaleIn"]),
+        (&json!(3), &json!(true))
+    );
+
+    // The emulator, like AWS, cannot delete a group whose instances are still protected.
+    operator.succeeds("sn17-aws deploy Worker=Lambda --no-smoke", "/models/open-5/");
+    check_outputs(&operator, "Lambda", "built-in");
+    assert_eq!(groups(&operator), json!([]));
+}
+
+#[test]
+#[ignore = "needs the emulator; `cargo xtask ci aws-operations` runs it"]
+fn a_stack_on_fargate_gets_duelists_and_gpus_and_is_deleted() {
+    let operator = Operator::of("fargate", "us-west-2");
+    operator.succeeds(&format!("sn17-aws deploy Worker=CPU WorkerImage={IMAGE}"), "fargate: deployed");
+    check_outputs(&operator, "CPU", "built-in");
+    let workers = Nested::of(&operator, "WorkerStack");
+    check_scores_and_judges(&workers, "10");
+    assert_eq!(workers.properties("TaskDefinition")["RequiresCompatibilities"], json!(["FARGATE"]));
+    assert_eq!([workers.variable("SN17_PROVIDER"), workers.variable("SN17_REQUIRE_GPU")], ["cpu", "false"]);
+    assert_eq!(groups(&operator), json!([]));
+
+    let types = ["g6e.xlarge", "g4dn.xlarge", "g5.xlarge", "g6.xlarge", "g6.2xlarge", "g6.16xlarge"];
+    let update = format!(
+        "sn17-aws deploy Worker=GPU WorkerInstanceTypes={} Models=open-4 JudgeUrl=https://judge.invalid/v1 JudgeImage={IMAGE}",
+        types.join(",")
+    );
+    operator.succeeds(&update, "most of SigLIP runs on the CPU");
+    check_outputs(&operator, "GPU", "model");
+    let workers = Nested::of(&operator, "WorkerStack");
+    assert_eq!(workers.instance_types(), types);
+    assert_eq!(workers.variable("SN17_JUDGE"), "model");
+    check_protects_own_tasks(&Nested::of(&operator, "JudgeStack"), workers.id("Cluster"));
+
+    operator.succeeds("sn17-aws delete --no-backup --yes", "fargate: deleted");
+    assert_eq!(groups(&operator), json!([]));
+}

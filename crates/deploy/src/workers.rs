@@ -1,0 +1,194 @@
+//! Checks and completes the parameters of a stack that scores in containers.
+
+use std::collections::BTreeSet;
+
+use serde_json::json;
+
+use crate::account::Account;
+use crate::parameters::{Parameters, Worker};
+use crate::sdk;
+
+const INSTANCE_TYPES: &str = "WorkerInstanceTypes";
+/// The number of types that `infra/gpu/template.yaml` has slots for.
+const INSTANCE_TYPES_MAX: usize = 6;
+/// The x86-64 families for whose GPUs the image's ONNX Runtime has kernels.
+const FAMILIES: [&str; 4] = ["g4dn", "g5", "g6", "g6e"];
+/// For regions that offer none of the default types.
+const FALLBACK_TYPES: [&str; 2] = ["g4dn.xlarge", "g4dn.2xlarge"];
+const JUDGE: &str = "Judge";
+
+/// Returns notes for the operator. `present_judge` is the output `Judge` of the stack as it is.
+pub(crate) fn prepare(
+    account: &Account,
+    parameters: &mut Parameters,
+    present_judge: Option<&str>,
+) -> anyhow::Result<Vec<String>> {
+    if let Some(list) = parameters.set.get(INSTANCE_TYPES) {
+        check_instance_types(list)?;
+    }
+    let mut notes = Vec::new();
+    if parameters.worker() == Worker::Gpu {
+        notes.push(fit_instance_types(account, parameters)?);
+    }
+    notes.extend(keep_judge_off(parameters, present_judge)?.map(str::to_owned));
+    Ok(notes)
+}
+
+fn check_instance_types(list: &str) -> anyhow::Result<()> {
+    let mut seen = BTreeSet::new();
+    for name in list.split(',') {
+        anyhow::ensure!(
+            is_gpu_type(name),
+            "{INSTANCE_TYPES} cannot contain `{name}`: list instance types of the families {}, separated by commas, \
+             such as g6.xlarge,g4dn.xlarge",
+            FAMILIES.join(", ")
+        );
+        anyhow::ensure!(seen.insert(name), "{INSTANCE_TYPES} contains {name} twice: remove one");
+    }
+    anyhow::ensure!(
+        seen.len() <= INSTANCE_TYPES_MAX,
+        "{INSTANCE_TYPES} has {} types: list at most {INSTANCE_TYPES_MAX}",
+        seen.len()
+    );
+    Ok(())
+}
+
+fn is_gpu_type(name: &str) -> bool {
+    name.split_once('.').is_some_and(|(family, size)| {
+        FAMILIES.contains(&family) && size.trim_start_matches(|c: char| c.is_ascii_digit()) == "xlarge"
+    })
+}
+
+/// Fits the default instance types to the region, and rejects other types that the region lacks. Returns a note for the
+/// operator.
+fn fit_instance_types(account: &Account, parameters: &mut Parameters) -> anyhow::Result<String> {
+    let patterns = FAMILIES.map(|family| format!("{family}.*"));
+    let input = json!({ "Filters": [{ "Name": "instance-type", "Values": patterns }] });
+    let listed = match account.sdk.call("ec2", "describe_instance_type_offerings", input) {
+        Ok(listed) => listed,
+        Err(error) => return Ok(format!("cannot check that the region offers {INSTANCE_TYPES}: {error:#}")),
+    };
+    let offerings = sdk::rows(&listed["InstanceTypeOfferings"]);
+    let offered: BTreeSet<&str> = offerings.filter_map(|row| row["InstanceType"].as_str()).collect();
+    fit_to_offered(parameters, &offered, &account.region)?;
+    let (most, types) = (parameters.get("WorkerMax"), parameters.get(INSTANCE_TYPES));
+    Ok(format!("WorkerMax={most} {INSTANCE_TYPES}={types}"))
+}
+
+fn fit_to_offered(parameters: &mut Parameters, offered: &BTreeSet<&str>, region: &str) -> anyhow::Result<()> {
+    let list = parameters.get(INSTANCE_TYPES);
+    let (mut usable, lacking): (Vec<&str>, Vec<&str>) =
+        list.split(',').partition(|name| offered.contains(name));
+    if lacking.is_empty() {
+        return Ok(());
+    }
+    if usable.is_empty() {
+        usable.extend(FALLBACK_TYPES.into_iter().filter(|name| offered.contains(name)));
+    }
+    if parameters.has_default(INSTANCE_TYPES) && !usable.is_empty() {
+        return parameters.name(INSTANCE_TYPES, usable.join(","));
+    }
+    let smallest: Vec<&str> = offered.iter().copied().filter(|name| name.ends_with(".xlarge")).collect();
+    let advice = if smallest.is_empty() {
+        "choose another region, or score with Worker=Lambda".to_owned()
+    } else {
+        format!("set {INSTANCE_TYPES} to types that it offers, such as {}", smallest.join(","))
+    };
+    anyhow::bail!("{region} does not offer {}: {advice}", lacking.join(", "))
+}
+
+/// Up to 0.6.0, `Judge=auto` meant no judge for containers. Such a stack gets the built-in judge only with a new image,
+/// because images up to 0.3.0 cannot judge. Returns a note for the operator.
+fn keep_judge_off(
+    parameters: &mut Parameters,
+    present_judge: Option<&str>,
+) -> anyhow::Result<Option<&'static str>> {
+    let Some(before) = parameters.before().filter(Parameters::has_containers) else { return Ok(None) };
+    let gains_judge = parameters.has_containers()
+        && parameters.has_default(JUDGE)
+        && present_judge.is_none_or(|judge| judge == "none")
+        && [&before, &*parameters].iter().all(|either| either.get("JudgeUrl").is_empty());
+    if !gains_judge {
+        return Ok(None);
+    }
+    if before.get("WorkerImage") != parameters.get("WorkerImage") {
+        return Ok(Some("the containers now also run the built-in judge; Judge=none turns it off"));
+    }
+    parameters.name(JUDGE, "none".to_owned())?;
+    Ok(Some(
+        "the stack had no judge, and keeps Judge=none; with an image of 0.4.0 or later, Judge=auto turns the built-in \
+         judge on",
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::parameters::tests::parameters;
+
+    #[test]
+    fn malformed_instance_types_are_rejected() {
+        let error = |list: &str| check_instance_types(list).unwrap_err().to_string();
+        for list in ["", "g6", "g6.large", "g5g.xlarge", "m5.xlarge", "g6.xlarge,", "g6.xlarge;g5.xlarge"] {
+            assert!(error(list).contains("of the families g4dn, g5, g6, g6e"), "{list}");
+        }
+        assert!(error("g5.xlarge,g6.xlarge,g5.xlarge").contains("g5.xlarge twice"));
+        let six = "g4dn.xlarge,g5.xlarge,g6.xlarge,g6e.xlarge,g6.2xlarge,g6.16xlarge";
+        check_instance_types(six).unwrap();
+        assert!(error(&format!("{six},g5.2xlarge")).contains("has 7 types: list at most 6"));
+    }
+
+    #[test]
+    fn the_templates_take_the_same_types() {
+        let one = format!(r"({})\.[0-9]*xlarge", FAMILIES.join("|"));
+        let pattern = format!("AllowedPattern: ^{one}(,{one}){{0,{}}}$", INSTANCE_TYPES_MAX - 1);
+        assert!(include_str!("../../../template.yaml").contains(&pattern));
+        assert!(include_str!("../../../infra/gpu/template.yaml").contains(&pattern));
+    }
+
+    /// The types that the stack will have, or the error.
+    fn fitted(present: &str, named: &str, offered: &str) -> String {
+        let mut parameters = parameters(present, named).unwrap();
+        let result = fit_to_offered(&mut parameters, &offered.split_whitespace().collect(), "here");
+        result.map_or_else(|error| error.to_string(), |()| parameters.get(INSTANCE_TYPES))
+    }
+
+    #[test]
+    fn the_default_types_are_fitted_to_the_region() {
+        assert_eq!(fitted("", "", "g4dn.xlarge g5.xlarge g6.xlarge"), "g6.xlarge,g5.xlarge");
+        assert_eq!(fitted("", "", "g4dn.xlarge g5.xlarge"), "g5.xlarge");
+        assert_eq!(fitted("", "", "g4dn.xlarge g4dn.2xlarge"), "g4dn.xlarge,g4dn.2xlarge");
+        assert_eq!(fitted("WorkerInstanceTypes=g6.xlarge,g5.xlarge", "", "g4dn.xlarge"), "g4dn.xlarge");
+        assert!(fitted("", "", "").ends_with("choose another region, or score with Worker=Lambda"));
+    }
+
+    #[test]
+    fn chosen_types_are_never_replaced() {
+        let error = "here does not offer g6.xlarge: set WorkerInstanceTypes to types that it offers, such as g5.xlarge";
+        assert_eq!(fitted("", "WorkerInstanceTypes=g6.xlarge,g5.xlarge", "g5.xlarge g5.2xlarge"), error);
+        assert_eq!(fitted("WorkerInstanceTypes=g6.xlarge", "", "g5.xlarge"), error);
+    }
+
+    #[test]
+    fn a_stack_without_a_judge_gets_one_with_a_new_image_or_on_request() {
+        let old = "Worker=GPU WorkerImage=old";
+        for (present, present_judge, named, expected, has_note) in [
+            ("", None, old, "auto", false),
+            ("Worker=Lambda", Some("built-in"), old, "auto", false),
+            ("Worker=none", Some("none"), old, "auto", false),
+            (old, None, "", "none", true),
+            (old, Some("none"), "", "none", true),
+            (old, Some("none"), "WorkerImage=new", "auto", true),
+            (old, Some("none"), "Judge=auto", "auto", false),
+            (old, Some("none"), "Worker=Lambda", "auto", false),
+            (old, Some("none"), "JudgeUrl=url", "auto", false),
+            (old, Some("built-in"), "", "auto", false),
+            ("WorkerImage=old JudgeUrl=url", None, "", "auto", false),
+            ("WorkerImage=old Judge=none", Some("none"), "WorkerImage=new", "none", false),
+        ] {
+            let mut parameters = parameters(present, named).unwrap();
+            let note = keep_judge_off(&mut parameters, present_judge).unwrap();
+            assert_eq!((&*parameters.get(JUDGE), note.is_some()), (expected, has_note), "{present}; {named}");
+        }
+    }
+}

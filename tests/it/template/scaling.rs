@@ -1,0 +1,153 @@
+//! How many workers the scaling expressions ask for in each state of the queues.
+
+use serde_json::{Value, json};
+
+use super::WORKERS;
+use super::metric_math::{self, Values};
+use super::parse::Template;
+
+/// Target tracking scales in only below this share of its target.
+const SCALE_IN_BELOW: f64 = 0.9;
+
+/// One minute of a queue: its waiting, in-flight and deleted messages. `None` if SQS has reported nothing.
+type Queue = Option<[u32; 3]>;
+const EMPTY: Queue = Some([0, 0, 0]);
+
+#[derive(Clone, Copy, Debug)]
+struct Minute {
+    scoring: Queue,
+    judging: Queue,
+    workers: u32,
+    judge: &'static str,
+}
+
+impl Minute {
+    fn metric(self, metric: &Value) -> Option<f64> {
+        let position = match metric["MetricName"].as_str().unwrap() {
+            // Container Insights reports nothing for a service without tasks.
+            "RunningTaskCount" => return (self.workers > 0).then_some(f64::from(self.workers)),
+            "ApproximateNumberOfMessagesVisible" => 0,
+            "ApproximateNumberOfMessagesNotVisible" => 1,
+            "NumberOfMessagesDeleted" => 2,
+            other => panic!("{other} is not known here"),
+        };
+        let name = &metric["Dimensions"][0]["Value"];
+        let queue = if *name == json!({ "Ref": "ScoringQueueName" }) {
+            self.scoring
+        } else {
+            assert_eq!(
+                *name,
+                json!({ "Fn::Select": [5, { "Fn::Split": [":", { "Ref": "JudgingQueueArn" }] }] })
+            );
+            self.judging
+        };
+        queue.map(|counts| f64::from(counts[position]))
+    }
+
+    /// The value of the query that returns data.
+    fn evaluate(self, template: &Template, queries: &Value) -> Option<f64> {
+        let mut values = Values::new();
+        for query in queries.as_array().unwrap() {
+            let value = match query.get("Expression") {
+                Some(expression) => {
+                    let text = template.evaluate(expression, &[("Judge", self.judge)]);
+                    metric_math::evaluate(text.as_str().unwrap(), &values)
+                }
+                None => self.metric(&query["MetricStat"]["Metric"]),
+            };
+            if query["ReturnData"] == true {
+                return value;
+            }
+            values.insert(query["Id"].as_str().unwrap().to_owned(), value);
+        }
+        panic!("no query returns data")
+    }
+
+    /// The number of workers that the two policies ask for if such minutes continue, without minimum and maximum.
+    fn desired_workers(self, template: &Template) -> f64 {
+        let alarm = template.properties("NoWorker");
+        assert_eq!(alarm["ComparisonOperator"], "GreaterThanOrEqualToThreshold");
+        if self.evaluate(template, &alarm["Metrics"]) >= alarm["Threshold"].as_f64() {
+            let step =
+                &template.properties("FirstWorker")["StepScalingPolicyConfiguration"]["StepAdjustments"][0];
+            return step["ScalingAdjustment"].as_f64().unwrap();
+        }
+        let policy = &template.properties("BacklogScaling")["TargetTrackingScalingPolicyConfiguration"];
+        let target: f64 = template.evaluate(&policy["TargetValue"], &[]).as_str().unwrap().parse().unwrap();
+        let load = self.evaluate(template, &policy["CustomizedMetricSpecification"]["Metrics"]);
+        match load.map(|load| load / target) {
+            Some(share) if !(SCALE_IN_BELOW..=1.0).contains(&share) => {
+                (f64::from(self.workers) * share).ceil()
+            }
+            _ => f64::from(self.workers),
+        }
+    }
+}
+
+fn check(judge: &'static str, cases: &[(&str, Queue, Queue, u32, u32)]) {
+    let template = Template::load(WORKERS);
+    for &(name, scoring, judging, workers, expected) in cases {
+        let desired = Minute { scoring, judging, workers, judge }.desired_workers(&template);
+        assert_eq!(desired.to_string(), expected.to_string(), "{name}, with {workers} workers");
+    }
+}
+
+#[test]
+fn any_message_starts_the_first_worker() {
+    check(
+        "built-in",
+        &[
+            ("idle", EMPTY, EMPTY, 0, 0),
+            ("no data", None, None, 0, 0),
+            ("a submission waits", Some([1, 0, 0]), None, 0, 1),
+            ("a backlog", Some([500, 0, 0]), EMPTY, 0, 1),
+            ("only a comparison waits", None, Some([1, 0, 0]), 0, 1),
+            ("a submission of a killed worker is in flight", Some([0, 1, 0]), EMPTY, 0, 1),
+            ("a comparison of a killed worker is in flight", EMPTY, Some([0, 1, 0]), 0, 1),
+        ],
+    );
+}
+
+#[test]
+fn the_last_worker_stays_until_nothing_happens() {
+    check(
+        "built-in",
+        &[
+            ("idle", EMPTY, EMPTY, 1, 0),
+            ("no data", None, None, 1, 0),
+            ("it keeps up", Some([0, 0, 3]), EMPTY, 1, 1),
+            ("they keep up", Some([0, 0, 300]), EMPTY, 3, 1),
+            ("only a submission is in flight", Some([0, 1, 0]), None, 1, 1),
+            ("only a comparison is in flight", EMPTY, Some([0, 1, 0]), 1, 1),
+            ("only a comparison waits", None, Some([1, 0, 0]), 1, 1),
+        ],
+    );
+}
+
+#[test]
+fn workers_follow_the_messages_of_both_queues() {
+    check(
+        "built-in",
+        &[
+            ("at the target", Some([6, 4, 20]), EMPTY, 1, 1),
+            ("just above the target", Some([6, 4, 20]), Some([0, 1, 0]), 1, 2),
+            ("a backlog", Some([30, 8, 20]), Some([10, 2, 0]), 2, 5),
+            ("a backlog of comparisons", EMPTY, Some([29, 1, 9]), 1, 3),
+            ("a shrinking backlog", Some([0, 15, 90]), EMPTY, 4, 2),
+        ],
+    );
+}
+
+#[test]
+fn comparisons_for_the_duelists_start_no_worker() {
+    for judge in ["model", "none"] {
+        check(
+            judge,
+            &[
+                ("comparisons wait", EMPTY, Some([500, 4, 0]), 0, 0),
+                ("comparisons wait", EMPTY, Some([500, 4, 0]), 1, 0),
+                ("a submission waits", Some([1, 0, 0]), EMPTY, 0, 1),
+            ],
+        );
+    }
+}
