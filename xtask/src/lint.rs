@@ -123,6 +123,7 @@ fn check_python(workspace: &Workspace) -> anyhow::Result<()> {
         let mut command = Command::new(&python);
         command.arg("-m").args(check).args([
             ".",
+            "../../crates/models/tests/reference/lpips_values.py",
             "../../tests/clients/generated.py",
             "../../tests/clients/meshes.py",
             "../../tests/cloudflare",

@@ -1,8 +1,9 @@
-//! The second edition, made of the published files in the user's cache.
+//! Later editions, made of the published files in the user's cache.
 
 use std::fs;
 
-use sn17_models::open::Edition;
+use sn17_models::download::download;
+use sn17_models::open::{Edition, VGG};
 use sn17_models::sets::{self, editions};
 
 #[tokio::test]
@@ -29,4 +30,20 @@ async fn the_second_edition_is_made_without_a_download_and_mended() {
         entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
     names.retain(|name| !Edition::Two.file_names().contains(name));
     assert_eq!(names, [".conversion.lock"]);
+}
+
+#[tokio::test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
+async fn the_fifth_edition_takes_vgg_from_the_cache() {
+    let first = editions::folder(Edition::One).unwrap();
+    if let Err(error) = download(&Edition::Five.sources(), &first, &|_| {}).await {
+        crate::cannot_run(&format!("no published files to convert: {error}"));
+    }
+    assert_eq!(editions::bytes_to_download(Edition::Five), 0);
+    let folder = tempfile::tempdir().unwrap();
+    editions::get(Edition::Five, folder.path(), &|progress| panic!("it downloads: {progress}"))
+        .await
+        .unwrap();
+    assert_eq!(Edition::of(&sets::whole(folder.path()).unwrap()), Some(Edition::Five));
+    assert!(!folder.path().join(&*VGG.name).exists() && first.join(&*VGG.name).exists());
 }

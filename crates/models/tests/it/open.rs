@@ -1,8 +1,12 @@
 //! The open set with its published weights. They are downloaded once, if Hugging Face can be reached.
 
 mod converted;
+mod cuda;
+mod details;
+mod fifth;
 mod fourth;
 mod languages;
+mod lpips;
 mod third;
 mod tricks;
 mod trusted;
@@ -12,7 +16,8 @@ use std::sync::LazyLock;
 
 use sn17_core::scoring::{MetricRules, Metrics, PromptKind, score};
 use sn17_core::state::ModelSet;
-use sn17_models::open::Edition;
+use sn17_models::download::download;
+use sn17_models::open::{Edition, VGG};
 use sn17_models::sets::{SetError, editions};
 use sn17_render::{BBOX_DEFAULT, RenderBudget, WHITE, scoring_views};
 use sn17_render::{CpuRenderer, Renderer as _};
@@ -44,13 +49,15 @@ const TOKENS: [(&str, &[i64]); 7] = [
     ),
 ];
 
-/// The set's folder in the user's cache. Ends the test where it cannot be had.
+/// The folder of the user's cache with `open-1` and all published files. Ends the test where it cannot be had.
 fn folder() -> PathBuf {
     // Getting it computes the checksums of all its files.
     static FOLDER: LazyLock<Result<PathBuf, SetError>> = LazyLock::new(|| {
         let folder = editions::folder(Edition::One).unwrap();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
-        runtime.block_on(editions::get(Edition::One, &folder, &|_| {})).map(|()| folder)
+        runtime.block_on(editions::get(Edition::One, &folder, &|_| {}))?;
+        runtime.block_on(download(&[VGG], &folder, &|_| {}))?;
+        Ok(folder)
     });
     match &*FOLDER {
         Ok(folder) => folder.clone(),

@@ -26,10 +26,10 @@ const CHECKSUMS: [(Edition, &str, &str); 6] = [
 ];
 /// It has the limits of the second edition, and the checksums of its graphs.
 const SECOND_MANIFEST: &str = "f6c5839f6682d1aa237a1f09f444abf170decbeb27dfed5978ba84c94b9aedb6";
-const PROMPTS: [&str; 2] = ["a red robot", "a green tree"];
+pub(super) const PROMPTS: [&str; 2] = ["a red robot", "a green tree"];
 
 /// A unit vector for each prompt, or for a view of its object.
-fn embeddings(folder: &Path, role: Role, views: &[u8]) -> Vec<Vec<f32>> {
+pub(super) fn embeddings(folder: &Path, role: Role, views: &[u8]) -> Vec<Vec<f32>> {
     let manifest = Manifest::read(folder).unwrap();
     let mut model = LoadedModel::load(folder, &manifest, role, Provider::Cpu, 1).unwrap();
     if role == Role::ClipText {
@@ -51,11 +51,11 @@ fn embeddings(folder: &Path, role: Role, views: &[u8]) -> Vec<Vec<f32>> {
     together.chunks(together.len() / PROMPTS.len()).map(<[f32]>::to_vec).collect()
 }
 
-fn dot(left: &[f32], right: &[f32]) -> f32 {
+pub(super) fn dot(left: &[f32], right: &[f32]) -> f32 {
     left.iter().zip(right).map(|(left, right)| left * right).sum()
 }
 
-fn view_of(prompt: &str) -> Vec<u8> {
+pub(super) fn view_of(prompt: &str) -> Vec<u8> {
     let scene = sn17_render::normalise(&object(prompt, Quality::Intact, 1), BBOX_DEFAULT).unwrap();
     CpuRenderer.views(&scene, &scoring_views()[1..2], WHITE, &RenderBudget::default()).unwrap().pixels
 }

@@ -1,8 +1,9 @@
 //! What the fourth edition does better than the third, with the real weights.
 
 use sn17_core::policy::JudgeRules;
-use sn17_models::open::Edition;
+use sn17_models::open::{self, Edition};
 use sn17_render::{BBOX_DEFAULT, CpuRenderer, DUEL_VIEWS, RenderBudget, Renderer as _, WHITE, scoring_views};
+use sn17_score::manifest::{FILE_NAME, sha256_file};
 use sn17_score::tricks::Answers;
 use sn17_score::{PromptRef, Scorer};
 use sn17_specimens::{Source, Trick, hard_case};
@@ -12,12 +13,22 @@ use sn17_splat::{Damage, Splats};
 use super::third::{HandedIn, rule, with_edition};
 
 const TEAPOT: &str = "a blue teapot";
+/// The released manifest, which has the checksums of all files of `open-3` and `open-4`.
+const MANIFEST: &str = "80ae2dcf90906c4982432d771f4b9ac04ec687b09de89bff2b6f94249f57f487";
+
+#[test]
+#[ignore = "needs the real models; `cargo xtask ci long` runs it"]
+fn the_released_files_do_not_change() {
+    let folder = tempfile::tempdir().unwrap();
+    open::write(Edition::Four, &super::folder(), folder.path()).unwrap();
+    assert_eq!(sha256_file(&folder.path().join(FILE_NAME)).unwrap(), MANIFEST);
+}
 
 fn quality_for_judge(scorer: &mut Scorer, splats: &Splats) -> f64 {
     let scene = sn17_render::normalise(splats, BBOX_DEFAULT).unwrap();
     let cameras = DUEL_VIEWS.map(|view| scoring_views()[view].clone());
     let views = CpuRenderer.views(&scene, &cameras, WHITE, &RenderBudget::default()).unwrap();
-    let raw = scorer.metrics_for_judge(&views.pixels, PromptRef::Text(TEAPOT)).unwrap();
+    let raw = scorer.metrics_for_judge(&views.pixels, PromptRef::Text(TEAPOT)).unwrap().raw;
     f64::from(raw.iqa.iter().sum::<f32>()) / 4.0
 }
 
