@@ -9,10 +9,13 @@
 )]
 
 use std::iter::repeat_n;
+use std::num::NonZero;
 use std::ops::Range;
 
 use fearless_simd::{Level, dispatch, f32x16, prelude::*};
 use rayon::prelude::*;
+
+use crate::views::{VIEW_COUNT, VIEW_SIZE_PX, view_of};
 
 /// Half the window's width: the window is 11 pixels wide.
 const RADIUS: usize = 5;
@@ -28,6 +31,22 @@ const BAND_ROWS: usize = 32;
 /// Number of values that are filtered together in registers; the narrowest allowed frame has 18 values in a row.
 const BLOCK: usize = 16;
 
+/// Returns the similarities of neighbouring scoring views: of all [`cyclic_pairs`], or only of every `step`-th pair of the
+/// turn.
+///
+/// # Panics
+/// If `views` does not hold [`VIEW_COUNT`] views.
+pub fn of_scoring_views(views: &[u8], step: Option<NonZero<usize>>) -> Vec<f32> {
+    let Some(step) = step else { return cyclic_pairs(views, VIEW_SIZE_PX, VIEW_SIZE_PX) };
+    // The last view repeats the first one, so no pair starts with it.
+    (0..VIEW_COUNT - 1)
+        .step_by(step.get())
+        .flat_map(|first| {
+            first_pairs(&[view_of(views, first), view_of(views, first + 1)], [VIEW_SIZE_PX; 2], 1)
+        })
+        .collect()
+}
+
 /// Returns the similarity of each frame with the next one, and of the last with the first; 1 for equal frames.
 ///
 /// `frames` holds RGB frames of `width` × `height` pixels, one after the other, each row by row.
@@ -42,16 +61,24 @@ pub fn cyclic_pairs(frames: &[u8], width: usize, height: usize) -> Vec<f32> {
     let frame_values = CHANNELS * width * height;
     assert!(frames.len().is_multiple_of(frame_values), "the last frame is not whole");
     let frames: Vec<&[u8]> = frames.chunks_exact(frame_values).collect();
+    first_pairs(&frames, [width, height], frames.len())
+}
+
+/// The similarities of the first `count` cyclic pairs of frames.
+fn first_pairs(frames: &[&[u8]], [width, height]: [usize; 2], count: usize) -> Vec<f32> {
+    let frame_values = CHANNELS * width * height;
     let weights = weights();
     let bands: Vec<Vec<f64>> = (0..height.div_ceil(BAND_ROWS))
         .into_par_iter()
         .map(|number| {
             let rows = number * BAND_ROWS..height.min((number + 1) * BAND_ROWS);
-            Band { width, height, rows, columns: 0..width, weights }.without_background(&frames).sums(&frames)
+            Band { width, height, rows, columns: 0..width, weights }
+                .without_background(frames)
+                .sums(frames, count)
         })
         .collect();
     let sum = |pair: usize| bands.iter().map(|sums| sums[pair]).sum::<f64>();
-    (0..frames.len()).map(|pair| (sum(pair) / frame_values as f64) as f32).collect()
+    (0..count).map(|pair| (sum(pair) / frame_values as f64) as f32).collect()
 }
 
 /// The window's weights along one axis; their sum is 1.
@@ -107,17 +134,19 @@ impl Band {
             .map(move |shifted| &frame[reflect(shifted, self.height) * row_values..][..row_values])
     }
 
-    /// For each frame, the sum over this band of its similarity map with the next frame.
-    fn sums(&self, frames: &[&[u8]]) -> Vec<f64> {
+    /// For each of the first `count` frames, the sum over this band of its similarity map with the next frame.
+    fn sums(&self, frames: &[&[u8]], count: usize) -> Vec<f64> {
         let Some(first) = frames.first().map(|frame| self.moments(frame)) else { return Vec::new() };
-        let mut sums = Vec::with_capacity(frames.len());
+        let mut sums = Vec::with_capacity(count);
         let mut own = None;
-        for next in &frames[1..] {
+        for next in frames[1..].iter().take(count) {
             let next = self.moments(next);
             sums.push(self.similarity(own.as_ref().unwrap_or(&first), &next));
             own = Some(next);
         }
-        sums.push(self.similarity(own.as_ref().unwrap_or(&first), &first));
+        if count == frames.len() {
+            sums.push(self.similarity(own.as_ref().unwrap_or(&first), &first));
+        }
         sums
     }
 
@@ -290,9 +319,20 @@ mod tests {
                 let frames = frames.each_ref().map(Vec::as_slice);
                 let narrow = band().without_background(&frames);
                 assert!(narrow.columns.len() < SIDE);
-                assert_eq!(narrow.sums(&frames), band().sums(&frames), "a dot at {column}, {row}");
+                assert_eq!(narrow.sums(&frames, 2), band().sums(&frames, 2), "a dot at {column}, {row}");
             }
         }
+    }
+
+    #[test]
+    fn a_step_selects_pairs_and_keeps_their_values() {
+        let views: Vec<u8> =
+            (0..VIEW_COUNT).flat_map(|view| disc(VIEW_SIZE_PX, VIEW_SIZE_PX, view * view)).collect();
+        let all = of_scoring_views(&views, None);
+        assert_eq!(all.len(), VIEW_COUNT);
+        assert_eq!(of_scoring_views(&views, NonZero::new(5)), [all[0], all[5], all[10]]);
+        assert_eq!(of_scoring_views(&views, NonZero::new(14)), [all[0], all[14]]);
+        assert_eq!(of_scoring_views(&views, NonZero::new(15)), [all[0]]);
     }
 
     #[test]
