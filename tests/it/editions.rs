@@ -23,7 +23,7 @@ const PUBLISHED: [(&str, u64); 3] = [
 fn cache() -> TempDir {
     let cache = tempfile::tempdir().unwrap();
     let own = cache.path().join("sn17");
-    for edition in ["open-1", "open-2", "open-3", "open-4"] {
+    for edition in ["open-1", "open-2", "open-3", "open-4", "open-5"] {
         let folder = own.join("models").join(edition);
         stdout(&["models", "synthetic", text(&folder)]);
         let file = folder.join("models.json");
@@ -53,7 +53,7 @@ async fn scores_by(cache: &TempDir, data: &Path, arguments: &[&str], expected: &
     let rules = crate::server::client().get(format!("{}/v1/rules", started.url)).send().await.unwrap();
     assert_eq!(rules.headers()["x-sn17-models-version"], expected, "{arguments:?}");
     let log = started.log();
-    let is_warned = log.contains("accepts cards") && log.contains("`--models open-4`");
+    let is_warned = log.contains("accepts cards") && log.contains("`--models open-5`");
     assert_eq!(is_warned, expected == "open-1", "{arguments:?}: {log}");
 }
 
@@ -62,7 +62,7 @@ async fn a_network_keeps_its_edition_through_a_backup_and_changes_it_by_one_opti
     binary::need_onnx_runtime();
     let (cache, server) = (cache(), real().await);
     let data = server.data();
-    scores_by(&cache, &cache.path().join("new"), &[], "open-4").await;
+    scores_by(&cache, &cache.path().join("new"), &[], "open-5").await;
     let restored = async |name: &str, arguments: &[&str], expected: &str| {
         let (backup, restored) = (cache.path().join(format!("{name}-backup")), cache.path().join(name));
         stdout(&["backup", text(&backup), "--data", text(&data)]);
@@ -81,4 +81,17 @@ async fn a_network_keeps_its_edition_through_a_backup_and_changes_it_by_one_opti
     scores_by(&cache, &data, &["--models", "open-3"], "open-3").await;
     scores_by(&cache, &data, &["--models", "open"], "open-3").await;
     scores_by(&cache, &data, &["--models", "open-4"], "open-4").await;
+    scores_by(&cache, &data, &[], "open-4").await;
+    scores_by(&cache, &data, &["--models", "open-5"], "open-5").await;
+}
+
+#[tokio::test]
+async fn an_on_demand_network_keeps_its_edition_although_no_miner_has_a_standing() {
+    binary::need_onnx_runtime();
+    let cache = cache();
+    let data = cache.path().join("on-demand");
+    scores_by(&cache, &data, &["--policy", "on-demand", "--models", "open-4"], "open-4").await;
+    scores_by(&cache, &data, &[], "open-4").await;
+    scores_by(&cache, &data, &["--models", "open"], "open-4").await;
+    scores_by(&cache, &data, &["--models", "open-5"], "open-5").await;
 }

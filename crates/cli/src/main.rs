@@ -18,7 +18,7 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, Parser, Subcommand};
 use sn17_client::{choices, generators, login, make, mcp, objects, spz};
 use sn17_console::{
-    admin, backup, bench, judge, keys, library, miners, models, policy, prompts, render, score,
+    admin, backup, bench, devices, judge, keys, library, miners, models, policy, prompts, render, score,
 };
 use sn17_program::log::{self, Log};
 use sn17_program::terminal;
@@ -99,6 +99,8 @@ enum Command {
     Prompts(prompts::PromptsArgs),
     /// Download, export and verify the scoring models.
     Models(models::ModelsArgs),
+    /// Check the GPU, and time each stage of scoring on this machine.
+    Devices(devices::DevicesArgs),
     /// Print a shell completion script.
     Completions(manual::CompletionsArgs),
     /// Generate man pages.
@@ -128,7 +130,7 @@ fn main() -> ExitCode {
         .with_target(false)
         .init();
     end_when_nothing_can_be_printed();
-    if matches!(command, Command::Score(_) | Command::Models(_) | Command::Miner(_)) {
+    if matches!(command, Command::Score(_) | Command::Models(_) | Command::Miner(_) | Command::Devices(_)) {
         start_again_for_scoring();
     }
     let result = match command {
@@ -159,6 +161,7 @@ fn main() -> ExitCode {
         Command::Spz(args) => spz::run(&args),
         Command::Prompts(args) => prompts::run(args),
         Command::Models(args) => models::run(&args),
+        Command::Devices(args) => devices::run(&args),
         Command::Completions(args) => {
             manual::complete(&args, Cli::command());
             Ok(())

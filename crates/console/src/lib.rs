@@ -10,6 +10,7 @@ extern crate sn17_program;
 pub mod admin;
 pub mod backup;
 pub mod bench;
+pub mod devices;
 pub mod judge;
 pub mod keys;
 pub mod library;

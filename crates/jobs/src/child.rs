@@ -19,14 +19,15 @@ use bytes::Bytes;
 use clap::Args;
 use parking_lot::Mutex;
 use sn17_app::{LoadedPrompt, Scored};
-use sn17_core::scoring::{MetricRules, PromptKind};
+use sn17_core::scoring::MetricRules;
 use sn17_core::settle::Finding;
 use sn17_render::{RenderBudget, Renderer};
-use sn17_score::{ScoreError, Scorer};
+use sn17_score::{Provider, ScoreError, Scorer};
 use sn17_splat::{Container, Format};
 
-use crate::devices::DeviceArgs;
+use crate::devices::{DeviceArgs, RendererChoice, graph_kind};
 use crate::error::{JobError, in_one_line};
+use crate::graphics::{NoGpu, adapters};
 use crate::measure::{Drawn, Measured, Unpacked};
 use crate::messages::{AnswerHeader, JobHeader, Ready, read_exactly, read_line, write_answer, write_line};
 use crate::original::check_original;
@@ -71,17 +72,20 @@ struct Answers(Arc<Mutex<BufWriter<Stdout>>>);
 /// Answers jobs until standard input ends.
 ///
 /// # Errors
-/// Fails if the models cannot be loaded, if the parent sends something that is not a job, or if it stops reading.
+/// Fails if a required device is missing, if the models cannot be loaded, if the parent sends something that is not a
+/// job, or if it stops reading.
 pub fn run(args: &ChildArgs) -> Result<(), JobError> {
-    let mut scorer = Scorer::load(&args.models, &args.devices.scorer_options())
-        .and_then(|mut scorer| scorer.prepare(PromptKind::Text).map(|()| scorer))
-        .map_err(|source| JobError::Models { folder: args.models.clone(), source })?;
     let mut renderer = args.devices.renderer()?;
+    let mut scorer = args.devices.scorer(&args.models)?;
     tracing::info!(
         renderer.device = renderer.device(),
         models.provider = scorer.provider().name(),
+        models.graphs = graph_kind(&scorer),
         "ready to render and score"
     );
+    if args.devices.renderer == RendererChoice::Auto && scorer.provider() == Provider::Cuda {
+        warn_without_gpu();
+    }
     let answers = Answers(Arc::new(Mutex::new(BufWriter::new(io::stdout()))));
     let ready = Ready { synthetic: scorer.is_synthetic(), model_version: scorer.version().to_owned() };
     answers.write(|output| write_line(output, &ready))?;
@@ -117,6 +121,17 @@ pub fn run(args: &ChildArgs) -> Result<(), JobError> {
         }
         read
     })
+}
+
+/// A machine on which CUDA works has a GPU, so rendering on its CPU is almost certainly unintended.
+fn warn_without_gpu() {
+    let adapters = adapters();
+    if adapters.iter().all(|adapter| !adapter.hardware) {
+        tracing::warn!(
+            "the models run on the GPU, but rendering runs on the CPU: {}",
+            NoGpu::find(&adapters)
+        );
+    }
 }
 
 /// Aborts the process when a stage panics, so that callers who wait for an answer learn of it at once.

@@ -1,23 +1,32 @@
 //! Selects the devices for rendering and for the models.
 
+use std::path::Path;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
+use sn17_core::scoring::PromptKind;
 use sn17_render::{Adapters, CpuRenderer, NoDevice, RenderBudget, Renderer, WgpuRenderer};
-use sn17_score::{ProviderChoice, ScorerOptions};
+use sn17_score::{GraphChoice, Provider, ProviderChoice, ScoreError, Scorer, ScorerOptions};
 
+use crate::cuda::NoCuda;
 use crate::error::JobError;
+use crate::graphics::{self, NoGpu};
 
 /// The devices of a scoring process.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct DeviceArgs {
-    /// The rendering backend. `auto` uses a GPU if available, or else the CPU. `wgpu` requires a GPU or a software
-    /// graphics driver.
+    /// The rendering backend. `auto` uses a GPU if available, or else the CPU. `gpu` requires a GPU. `wgpu`
+    /// requires a GPU or a software graphics driver.
     #[arg(long, value_enum, default_value_t, env = "SN17_RENDERER")]
     pub renderer: RendererChoice,
     /// The device that runs the scoring models. `auto` uses a CUDA GPU if available, or else the CPU.
     #[arg(long, value_enum, default_value_t, env = "SN17_PROVIDER")]
     pub provider: ModelProvider,
+    /// The kind of graphs that run SigLIP in `open-5`. `auto` uses floating-point graphs on CUDA, which has no kernels for
+    /// the integer graphs, and integer graphs on the CPU. Other model sets have only one kind.
+    #[arg(long, value_enum, default_value_t, env = "SN17_GRAPHS")]
+    #[expect(clippy::doc_markdown, reason = "this is the text of --help")]
+    pub graphs: ModelGraphs,
     /// The timeout for rendering one object, in seconds. Increase the value if large objects time out.
     #[arg(long, default_value_t = RENDER_SECS, value_parser = clap::value_parser!(u64).range(1..=RENDER_SECS_MAX), env = "SN17_RENDER_SECS")]
     pub render_secs: u64,
@@ -33,6 +42,7 @@ impl Default for DeviceArgs {
         Self {
             renderer: RendererChoice::default(),
             provider: ModelProvider::default(),
+            graphs: ModelGraphs::default(),
             render_secs: RENDER_SECS,
         }
     }
@@ -42,14 +52,28 @@ impl DeviceArgs {
     /// Opens the selected renderer.
     ///
     /// # Errors
-    /// [`JobError::NoDevice`] if a graphics device is required and there is none.
+    /// If a graphics device is required, and there is none or it cannot be opened.
     pub fn renderer(self) -> Result<Box<dyn Renderer>, JobError> {
         self.renderer.open()
     }
 
     /// The options for the models' sessions.
     pub fn scorer_options(self) -> ScorerOptions {
-        ScorerOptions { provider: self.provider.into(), ..ScorerOptions::default() }
+        ScorerOptions {
+            provider: self.provider.into(),
+            graphs: self.graphs.into(),
+            ..ScorerOptions::default()
+        }
+    }
+
+    /// Loads the models for text prompts on the selected device, and runs each of them once.
+    pub(crate) fn scorer(self, folder: &Path) -> Result<Scorer, JobError> {
+        Scorer::load(folder, &self.scorer_options())
+            .and_then(|mut scorer| scorer.prepare(PromptKind::Text).map(|()| scorer))
+            .map_err(|source| match NoCuda::of(&source) {
+                Some(cause) => JobError::NoCuda(cause),
+                None => JobError::Models { folder: folder.to_owned(), source },
+            })
     }
 
     /// What rendering a submission of at most so many splats may cost.
@@ -59,11 +83,12 @@ impl DeviceArgs {
     }
 
     /// These options as command-line arguments.
-    pub(crate) fn words(self) -> [String; 3] {
-        let Self { renderer, provider, render_secs } = self;
+    pub(crate) fn words(self) -> [String; 4] {
+        let Self { renderer, provider, graphs, render_secs } = self;
         [
             format!("--renderer={}", renderer.name()),
             format!("--provider={}", provider.name()),
+            format!("--graphs={}", graphs.name()),
             format!("--render-secs={render_secs}"),
         ]
     }
@@ -77,6 +102,8 @@ pub enum RendererChoice {
     Auto,
     /// Use the CPU.
     Cpu,
+    /// Use a GPU, and fail if none is available.
+    Gpu,
     /// Use a GPU or a software graphics driver, and fail if neither is available.
     Wgpu,
 }
@@ -87,6 +114,7 @@ impl RendererChoice {
         match self {
             Self::Auto => "auto",
             Self::Cpu => "cpu",
+            Self::Gpu => "gpu",
             Self::Wgpu => "wgpu",
         }
     }
@@ -94,15 +122,26 @@ impl RendererChoice {
     fn open(self) -> Result<Box<dyn Renderer>, JobError> {
         match self {
             Self::Cpu => Ok(Box::new(CpuRenderer)),
-            Self::Wgpu => Ok(Box::new(WgpuRenderer::new(Adapters::Any)?)),
+            Self::Gpu => self.require(Adapters::Hardware),
+            Self::Wgpu => self.require(Adapters::Any),
             Self::Auto => match WgpuRenderer::new(Adapters::Hardware) {
                 Ok(renderer) => Ok(Box::new(renderer)),
                 Err(NoDevice::NotFound) => Ok(Box::new(CpuRenderer)),
                 Err(error) => {
-                    tracing::warn!(%error, "rendering on the processor instead");
+                    tracing::warn!(%error, "rendering on the CPU instead");
                     Ok(Box::new(CpuRenderer))
                 }
             },
+        }
+    }
+
+    fn require(self, adapters: Adapters) -> Result<Box<dyn Renderer>, JobError> {
+        match WgpuRenderer::new(adapters) {
+            Ok(renderer) => Ok(Box::new(renderer)),
+            Err(NoDevice::NotFound) => {
+                Err(JobError::NoGpu { renderer: self.name(), cause: NoGpu::find(&graphics::adapters()) })
+            }
+            Err(refused) => Err(refused.into()),
         }
     }
 }
@@ -127,6 +166,15 @@ impl ModelProvider {
             Self::Cuda => "cuda",
         }
     }
+
+    /// Loads ONNX Runtime, and tests CUDA if it may be used.
+    pub(crate) fn open(self) -> Result<Provider, JobError> {
+        Provider::choose(self.into()).map_err(with_cuda_cause)
+    }
+}
+
+fn with_cuda_cause(error: ScoreError) -> JobError {
+    NoCuda::of(&error).map_or(JobError::Metrics(error), JobError::NoCuda)
 }
 
 impl From<ModelProvider> for ProviderChoice {
@@ -137,4 +185,43 @@ impl From<ModelProvider> for ProviderChoice {
             ModelProvider::Cuda => Self::Cuda,
         }
     }
+}
+
+/// The kind of graphs, for a model set that has two.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+pub enum ModelGraphs {
+    /// Use floating-point graphs on CUDA, and integer graphs on the CPU.
+    #[default]
+    Auto,
+    /// Use integer graphs, which are faster on the CPU.
+    Integer,
+    /// Use floating-point graphs, which can run on a GPU.
+    Float,
+}
+
+impl ModelGraphs {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Auto => "auto",
+            Self::Integer => "integer",
+            Self::Float => "float",
+        }
+    }
+}
+
+impl From<ModelGraphs> for GraphChoice {
+    fn from(graphs: ModelGraphs) -> Self {
+        match graphs {
+            ModelGraphs::Auto => Self::Auto,
+            ModelGraphs::Integer => Self::Integer,
+            ModelGraphs::Float => Self::Float,
+        }
+    }
+}
+
+/// The kind of graphs that a scorer runs, as `--graphs` names it.
+pub(crate) fn graph_kind(scorer: &Scorer) -> &'static str {
+    let kind =
+        if scorer.manifest().runs_integer_graphs() { ModelGraphs::Integer } else { ModelGraphs::Float };
+    kind.name()
 }

@@ -5,6 +5,10 @@
 //! still read its parent's environment.
 
 use std::ffi::OsStr;
+use std::path::Path;
+
+use sn17_score::runtime;
+use tokio::process::Command;
 
 /// Names passed on: the paths of programs, libraries, certificates and temporary files, the locale, and the log
 /// settings.
@@ -30,15 +34,24 @@ const NAMES: [&str; 18] = [
 ];
 /// Prefixes passed on: settings of graphics drivers, of the models' runtime and its threads, of pip (which downloads
 /// that runtime), and of the user's folders.
-const BEGINNINGS: [&str; 15] = [
+const BEGINNINGS: [&str; 18] = [
     "LC_", "XDG_", "VK_", "MESA_", "LP_", "WGPU_", "CUDA_", "NVIDIA_", "ORT_", "OMP_", "RAYON_", "PIP_",
-    "PYTHON", "LIBGL_", "DRI_",
+    "PYTHON", "LIBGL_", "DRI_", "CUDNN_", "__NV_", "__EGL_",
 ];
 /// Proxy settings, which pip uses to reach its index; matched in upper and lower case.
 const PROXIES: [&str; 4] = ["HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY"];
 
+/// A subcommand of `program` with the environment of the scoring process. The child is killed when it is dropped.
+pub(crate) fn child_command(program: &Path, subcommand: &str) -> Command {
+    let mut command = Command::new(program);
+    command.arg(subcommand).kill_on_drop(true);
+    command.env_clear().envs(std::env::vars_os().filter(|(name, _)| is_inherited(name)));
+    command.envs(runtime::variables());
+    command
+}
+
 /// Whether the scoring process inherits this variable.
-pub(crate) fn is_inherited(name: &OsStr) -> bool {
+fn is_inherited(name: &OsStr) -> bool {
     let Some(name) = name.to_str() else { return false };
     // Variable names are case-insensitive on Windows.
     let name = name.to_ascii_uppercase();
@@ -70,6 +83,7 @@ mod tests {
             "https_proxy",
             "VK_DRIVER_FILES",
             "DRI_PRIME",
+            "__NV_PRIME_RENDER_OFFLOAD",
             "ORT_DYLIB_PATH",
             "XDG_CACHE_HOME",
         ] {

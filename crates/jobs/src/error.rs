@@ -8,6 +8,9 @@ use sn17_picture::PictureError;
 use sn17_render::{NoDevice, PngError, RenderError};
 use sn17_score::ScoreError;
 
+use crate::cuda::NoCuda;
+use crate::graphics::NoGpu;
+
 /// Why a splat could not be measured, through no fault of the miner.
 #[derive(Debug, thiserror::Error)]
 pub enum JobError {
@@ -27,9 +30,23 @@ pub enum JobError {
     /// A view cannot be written as PNG.
     #[error(transparent)]
     Png(#[from] PngError),
-    /// There is no device to render on.
+    /// The graphics device cannot be opened.
     #[error(transparent)]
     NoDevice(#[from] NoDevice),
+    /// `--renderer` requires a graphics device, and there is none.
+    #[error("--renderer {renderer} (SN17_RENDERER) finds no device to render on: {cause}")]
+    NoGpu { renderer: &'static str, cause: NoGpu },
+    /// The models are to run on CUDA, and it does not work.
+    #[error("the models cannot run on CUDA: {0}")]
+    NoCuda(NoCuda),
+    /// The check of the devices at a worker's start has failed, with this message.
+    #[error("{0}")]
+    Devices(String),
+    /// The built-in test object cannot be scored.
+    #[error("cannot score the test object: {0}")]
+    TestObject(String),
+    #[error("cannot write to standard output")]
+    Print(#[source] io::Error),
     /// The turntable cannot be written.
     #[error("cannot write the turntable: {0}")]
     Turntable(String),
@@ -42,6 +59,9 @@ pub enum JobError {
     /// The scoring process did not load its models in time.
     #[error("timeout while the scoring process loaded its models")]
     NotReady,
+    /// The scoring process exited before it was ready.
+    #[error("the scoring process ended during its start; its error is logged above")]
+    EndedAtStart,
     /// The scoring process took too long for a job.
     #[error("scoring exceeded its timeout")]
     TooLong,

@@ -15,14 +15,13 @@ use sn17_app::{LoadedPrompt, Previews, Scored, Scorer, ScoringJob};
 use sn17_core::policy::Policy;
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::Finding;
-use sn17_score::runtime;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
-use tokio::process::{Child, ChildStdin, ChildStdout, Command};
+use tokio::process::{Child, ChildStdin, ChildStdout};
 use tokio::sync::{Mutex, oneshot};
 
 use crate::child::ChildArgs;
 use crate::devices::DeviceArgs;
-use crate::environment::is_inherited;
+use crate::environment::child_command;
 use crate::error::{JobError, in_one_line};
 use crate::messages::{AnswerHeader, HEADER_BYTES_MAX, JobHeader, Ready};
 use crate::wanted::Wanted;
@@ -108,19 +107,15 @@ impl ScoringProcess {
 
     async fn spawn(&self) -> Result<(Running, Ready), JobError> {
         let ChildArgs { models, splats_max, devices } = &self.args;
-        let mut command = Command::new(&self.program);
+        let mut command = child_command(&self.program, SUBCOMMAND);
         command
-            .arg(SUBCOMMAND)
             .arg("--models")
             .arg(models)
             .arg("--splats-max")
             .arg(splats_max.to_string())
             .args(devices.words())
             .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .kill_on_drop(true);
-        command.env_clear().envs(std::env::vars_os().filter(|(name, _)| is_inherited(name)));
-        command.envs(runtime::variables());
+            .stdout(Stdio::piped());
         if self.is_quiet && std::env::var_os("RUST_LOG").is_none() {
             command.env("RUST_LOG", "warn");
         }
@@ -136,7 +131,10 @@ impl ScoringProcess {
         let output = child.stdout.take().expect("its output is piped");
         let mut answers = Answers(BufReader::new(output));
         let ready = tokio::time::timeout(READY_WITHIN, answers.line::<Ready>()).await;
-        let ready = ready.map_err(|_elapsed| JobError::NotReady)??;
+        let ready = match ready.map_err(|_elapsed| JobError::NotReady)? {
+            Err(JobError::Pipe(_)) => return Err(JobError::EndedAtStart),
+            ready => ready?,
+        };
         let waiting = Arc::new(Waiting(BlockingMutex::new(Some(HashMap::new()))));
         tokio::spawn(answers.deliver(Arc::clone(&waiting)));
         Ok((Running { _child: child, input, waiting }, ready))
@@ -148,9 +146,9 @@ impl ScoringProcess {
         grid: &[u8],
         prompt: &LoadedPrompt,
         rules: MetricRules,
-    ) -> Finding {
+    ) -> Scored {
         let header = JobHeader { is_grid: true, ..self.header(grid, prompt, rules) };
-        self.run(&header, [grid, bytes_of(prompt)]).await.unwrap_or_else(failed).finding
+        self.run(&header, [grid, bytes_of(prompt)]).await.unwrap_or_else(failed)
     }
 
     fn header(&self, splat: &[u8], prompt: &LoadedPrompt, rules: MetricRules) -> JobHeader {
@@ -300,7 +298,7 @@ impl Answers {
     }
 
     async fn answer(&mut self) -> Result<(u64, Option<Scored>), JobError> {
-        let AnswerHeader { id, finding, remarks, pictures, thumbnail } = self.line().await?;
+        let AnswerHeader { id, finding, remarks, ranking, pictures, thumbnail } = self.line().await?;
         let previews = match pictures {
             None => None,
             Some([front, grid, neutral, turntable]) => Some(Previews {
@@ -315,6 +313,7 @@ impl Answers {
             finding.map(|finding| Scored {
                 finding,
                 remarks,
+                ranking,
                 previews,
                 thumbnail: thumbnail.map(Bytes::from),
             }),

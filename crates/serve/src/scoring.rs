@@ -19,9 +19,10 @@ use sn17_models::{Choice, without_network};
 use sn17_program::apart::real_path;
 use tokio::sync::watch;
 
-use super::config::Config;
+use super::config::{Config, Verdicts};
 use super::data::{DataFolder, JudgeChoice};
 
+const CANNOT_START: &str = "scoring cannot start (--no-worker serves without it)";
 /// Pause after the models could not be made ready.
 const AGAIN_AFTER: Duration = Duration::from_secs(60);
 
@@ -62,11 +63,32 @@ impl fmt::Display for Scoring {
     }
 }
 
+/// Fails if the options require a device that is missing. The scoring process would notice only after the models' download,
+/// when the server is already accepting submissions.
+pub(crate) async fn check_devices(config: &Config) -> anyhow::Result<()> {
+    let Verdicts::Scored { program } = &config.verdicts else { return Ok(()) };
+    sn17_jobs::check_required_devices(config.devices, program.as_deref()).await.context(CANNOT_START)
+}
+
+/// What the newest edition would add for a network that keeps an earlier one. `open-1` gets a warning instead.
+fn upgrade_notice(edition: Edition) -> Option<String> {
+    const ADDS: &str = "open-5 ranks results by the whole prompt, warns of wrong colours, and has graphs that run on a GPU; \
+                        `--models open-5` switches to it";
+    let name = edition.name();
+    match edition {
+        Edition::Two | Edition::Three => {
+            Some(format!("{name} refuses more honest results than later sets. {ADDS}"))
+        }
+        Edition::Four => Some(format!("this network scores with {name}. {ADDS}")),
+        Edition::One | Edition::Five => None,
+    }
+}
+
 /// Chooses the models of a network: those that are named, or else those that have rated its miners so far. None leaves it to
 /// [`sets::ready`], for a network whose miners have earned nothing yet.
-pub(crate) fn choose(named: Option<Choice>, noted: Option<Choice>, has_standings: bool) -> Option<Choice> {
+pub(crate) fn choose(named: Option<Choice>, noted: Option<Choice>, keeps_models: bool) -> Option<Choice> {
     // Before there was a note, a network that named no models had synthetic ones.
-    let kept = has_standings.then(|| noted.unwrap_or(Choice::Set(ModelSet::Synthetic)));
+    let kept = keeps_models.then(|| noted.unwrap_or(Choice::Set(ModelSet::Synthetic)));
     let edition = match &kept {
         Some(Choice::Open(edition)) => Some(*edition),
         Some(Choice::Folder(folder)) => editions::in_folder(folder),
@@ -139,10 +161,12 @@ impl Start {
             }
             noted
         };
-        let models = choose(named, noted.clone(), has_standings);
+        // A library's scores and votes outlast the miners that earned them, and with those miners the standings.
+        let has_library = app.on_demand().is_some() && matches!(noted, Some(Choice::Open(_)));
+        let models = choose(named, noted.clone(), has_standings || has_library);
         match (&models, &config.models) {
             (Some(models), None) if !matches!(models, Choice::Open(_)) => tracing::warn!(
-                "this network's miners were rated by the models `{models}`, and it keeps them; `--models open-4` changes that"
+                "this network's miners were rated by the models `{models}`, and it keeps them; `--models open-5` changes that"
             ),
             (Some(models), Some(_))
                 if has_standings && noted.as_ref().is_some_and(|noted| noted != models) =>
@@ -167,6 +191,10 @@ impl Start {
         self.models.as_ref().unwrap_or(&Choice::Set(ModelSet::Open)).is_here()
     }
 
+    pub(crate) fn bytes_to_download(&self) -> u64 {
+        self.models.as_ref().unwrap_or(&Choice::Set(ModelSet::Open)).bytes_to_download()
+    }
+
     /// Starts the process, and returns the work that it does. Downloads the models before, if need be.
     pub(crate) async fn start(&self) -> anyhow::Result<(Vec<Work>, Scoring)> {
         let Ready { models, folder, unreachable } = sets::ready(self.models.as_ref(), &logged()).await?;
@@ -183,15 +211,12 @@ impl Start {
         // The child logs no more than this process does.
         let process =
             Arc::new(if tracing::enabled!(tracing::Level::INFO) { process } else { process.quiet() });
-        let ready = process.start().await.context("scoring cannot start (--no-worker serves without it)")?;
+        let ready = process.start().await.context(CANNOT_START)?;
         self.folder.note_models(&models)?;
         if ready.model_version == Edition::One.name() {
-            tracing::warn!("{FIRST_ACCEPTS}; `--models open-4` changes to that");
-        } else if Edition::named(&ready.model_version).is_some_and(|edition| edition != Edition::NEWEST) {
-            tracing::info!(
-                "{} refuses more honest results than open-4; `--models open-4` changes to that",
-                ready.model_version
-            );
+            tracing::warn!("{FIRST_ACCEPTS}; `--models open-5` changes to that");
+        } else if let Some(notice) = Edition::named(&ready.model_version).and_then(upgrade_notice) {
+            tracing::info!("{notice}");
         }
         self.version.get_or_init(|| ready.model_version.clone());
         let scoring = Scoring::Models { folder, version: ready.model_version, synthetic: ready.synthetic };
@@ -232,6 +257,14 @@ impl Start {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_network_with_an_earlier_edition_learns_what_the_newest_adds() {
+        let notice = upgrade_notice(Edition::Four).unwrap();
+        assert!(notice.contains("whole prompt") && !notice.contains("refuses"), "{notice}");
+        assert!(notice.contains(&format!("`--models {}`", Edition::NEWEST.name())), "{notice}");
+        assert_eq!(upgrade_notice(Edition::NEWEST), None);
+    }
 
     #[test]
     fn a_network_never_changes_its_models_by_itself() {

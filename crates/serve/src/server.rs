@@ -10,7 +10,7 @@ use sn17_core::policy::FullPolicy;
 use sn17_core::state::ModelSet;
 use sn17_http::{AdminKey, Blocking, Fetch, HttpOptions, RosterSource, Routes};
 use sn17_jobs::Work;
-use sn17_models::{Choice, sets};
+use sn17_models::Choice;
 use sn17_outbound::{Outbound, WebhookSender};
 use sn17_program::host::{self, SystemClock};
 use sn17_program::stop_signal;
@@ -25,7 +25,7 @@ use crate::config::{Config, Verdicts};
 use crate::data::{DataFolder, JudgeChoice, Running};
 use crate::metagraph::Metagraph;
 use crate::ports::{Opened, open_ports, open_store};
-use crate::scoring::{Scoring, Start};
+use crate::scoring::{self, Scoring, Start};
 use crate::{loops, lost_blobs, policy_choice, service_manager, simulate, tls};
 
 /// Dropping it leaves its tasks running until their runtime ends; [`Server::stop`] ends them in order.
@@ -109,6 +109,7 @@ impl Server {
         let prompts_line = prompts.as_ref().map(PromptList::to_string);
         let prompts = prompts.map_or_else(|| config.own_prompts.clone(), |list| list.prompts);
         check_purpose(config)?;
+        scoring::check_devices(config).await?;
         let folder = DataFolder::create(&config.data)?;
         let has_network = folder.has_network();
         let judge = config.judge.choose(&folder)?;
@@ -166,8 +167,9 @@ impl Server {
                     let (work, scoring) = start.start().await?;
                     (router, work, scoring)
                 } else {
+                    let bytes = start.bytes_to_download();
                     awaited = Some(start);
-                    (router, Vec::new(), Scoring::Awaited { bytes: sets::published_bytes() })
+                    (router, Vec::new(), Scoring::Awaited { bytes })
                 }
             }
         };

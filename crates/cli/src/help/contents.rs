@@ -15,6 +15,7 @@ pub(super) const READERS: [(&str, &[&str], &[&str]); 4] = [
             "restore",
             "policy",
             "models",
+            "devices",
             "judge",
             "prompts",
             "signer",
@@ -44,7 +45,7 @@ pub(super) const TOPICS: [(&str, &str); 18] = [
         "name up turn price timeout image-* calls-per-day paid-jobs yes splats procedural known-only flawed",
     ),
     ("Bittensor", "validator-hotkey metagraph subtensor* network netuid spec-versions wallet.*"),
-    ("Scoring", "policy competition models renderer provider render-secs no-score no-worker"),
+    ("Scoring", "policy competition models renderer provider graphs render-secs no-score no-worker"),
     ("Judge", "judge*"),
     ("Prompts", "prompt prompts prompt-* method categories"),
     ("Moderation", "refused-words moderation-*"),
@@ -62,7 +63,7 @@ pub(super) const TOPICS: [(&str, &str); 18] = [
     ("Language model", "model api-key plain-http timeout-secs"),
 ];
 
-pub(super) const EXAMPLES: [(&str, &[&str]); 16] = [
+pub(super) const EXAMPLES: [(&str, &[&str]); 17] = [
     (
         "",
         &["sn17 demo", "sn17 serve --generator builtin:procedural --open", "sn17 make 'a red wooden robot'"],
@@ -101,6 +102,10 @@ pub(super) const EXAMPLES: [(&str, &[&str]); 16] = [
     ("miner doctor", &["sn17 miner doctor --generator triposplat:http://gpu:7860"]),
     ("bench", &["sn17 bench --generator triposplat:http://gpu:7860 --against builtin:procedural --open"]),
     ("score", &["sn17 score robot.spz --prompt 'a red wooden robot'"]),
+    (
+        "devices",
+        &["sn17 devices --renderer gpu --provider cuda", "sn17 devices --renderer cpu --provider cpu"],
+    ),
     ("render", &["sn17 render robot.spz --contact-sheet -o robot.png"]),
     (
         "spz",

@@ -6,6 +6,8 @@ mod bench;
 #[cfg(unix)]
 mod choices;
 #[cfg(unix)]
+mod devices;
+#[cfg(unix)]
 mod failure_matrix;
 #[cfg(unix)]
 mod lists;
