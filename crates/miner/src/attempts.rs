@@ -182,13 +182,18 @@ mod tests {
 
     #[test]
     fn objects_are_scored_by_the_edition_that_their_validator_names() {
-        let [first, second, _, newest] =
+        let [first, second, .., fourth, newest] =
             Edition::ALL.map(|_| Arc::new(Scores(Mutex::new(Vec::new().into_iter()))) as Arc<dyn Scorer>);
-        let earlier_scorers = vec![(Edition::One, Arc::clone(&first)), (Edition::Two, Arc::clone(&second))];
+        let earlier_scorers = vec![
+            (Edition::One, Arc::clone(&first)),
+            (Edition::Two, Arc::clone(&second)),
+            (Edition::Four, Arc::clone(&fourth)),
+        ];
         let attempts = Attempts { scorer: Some(Arc::clone(&newest)), earlier_scorers, ..Attempts::default() };
         for (edition, expected) in [
             (None, &newest),
             (Some(Edition::NEWEST), &newest),
+            (Some(Edition::Four), &fourth),
             (Some(Edition::Two), &second),
             (Some(Edition::One), &first),
         ] {

@@ -254,8 +254,8 @@ struct RunArgs {
     /// for a paid generator.
     #[arg(long, value_name = "N")]
     attempts: Option<NonZeroUsize>,
-    /// The models for scoring objects locally before submission. Accepts a folder, `open-1` to `open-4` (versions of
-    /// the openly licensed models), or `original` (404-GEN's models). `open` selects `open-4`, unless a validator
+    /// The models for scoring objects locally before submission. Accepts a folder, `open-1` to `open-5` (versions of
+    /// the openly licensed models), or `original` (404-GEN's models). `open` selects `open-5`, unless a validator
     /// reports that it uses an earlier version. Without this option, the miner uses `open` if those models are already
     /// downloaded.
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
@@ -360,11 +360,10 @@ async fn scorer(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
         let ready = process.start().await.context("scoring cannot start (--no-score mines without it)")?;
         anyhow::Ok((!ready.synthetic).then(|| Arc::new(process) as Arc<dyn Scorer>))
     };
-    let here = [Choice::Set(ModelSet::Open), Choice::Open(Edition::Two)].into_iter().find(Choice::is_here);
     let scorer = match &args.models {
         Some(Choice::Set(ModelSet::Synthetic)) => None,
         Some(named) => start(named).await?,
-        None if let Some(open) = here => {
+        None if let Some(open) = installed_models() => {
             start(&open).await.inspect_err(|error| tracing::warn!("{error:#}")).unwrap_or_default()
         }
         None => None,
@@ -378,12 +377,25 @@ async fn scorer(args: &RunArgs) -> anyhow::Result<Option<Arc<dyn Scorer>>> {
     Ok(scorer)
 }
 
+/// The newest open models that need no download.
+fn installed_models() -> Option<Choice> {
+    [Choice::Set(ModelSet::Open), Choice::Open(Edition::Four), Choice::Open(Edition::Two)]
+        .into_iter()
+        .find(Choice::is_here)
+}
+
 /// The scoring processes for validators that keep an earlier edition, if that is on this machine. Each starts with its first object.
 async fn earlier_scorers(args: &RunArgs) -> anyhow::Result<Vec<(Edition, Arc<dyn Scorer>)>> {
+    // The main scorer has these models loaded, and a second process would take their memory again.
+    let loaded = args.models.clone().or_else(installed_models);
     let mut scorers = Vec::new();
     for edition in Edition::ALL {
         let models = Choice::Open(edition);
-        if edition == Edition::NEWEST || !args.follows_editions() || !models.is_here() {
+        if edition == Edition::NEWEST
+            || loaded.as_ref() == Some(&models)
+            || !args.follows_editions()
+            || !models.is_here()
+        {
             continue;
         }
         let folder = sn17_models::for_scoring(Some(&models)).await;
