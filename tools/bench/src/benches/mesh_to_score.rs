@@ -1,73 +1,106 @@
-//! CPU time from a generator's mesh to its score and its checked original, by stage: on demand, and in a competition.
+//! CPU time from a generator's mesh to its score and its verified source mesh, by stage: `open-5` against `open-4`.
 //!
-//! `SN17_BENCH_MESH` names a GLB and `SN17_BENCH_PICTURE` its prompt. Without them a ball is scored against a view of itself.
+//! `SN17_BENCH_MESH` names a GLB, `SN17_BENCH_PICTURE` its prompt image and `SN17_BENCH_PROMPT` its text prompt. Without them,
+//! a ball is scored against a view of itself and against [`BALL_PROMPT`].
 
-use std::cell::RefCell;
-use std::io::Cursor;
-use std::rc::Rc;
 use std::{env, fs};
 
 use anyhow::{Context as _, anyhow, ensure};
 use cpu_time::ProcessTime;
-use image::{ImageFormat, RgbaImage};
 use sn17_app::{LoadedPrompt, ScoringJob};
 use sn17_core::policy::OnDemandRules;
 use sn17_core::regime::Regime;
-use sn17_core::scoring::MetricRules;
+use sn17_core::scoring::{MetricRules, PromptKind};
 use sn17_core::settle::Finding;
 use sn17_core::{Hotkey, TaskId};
+use sn17_models::Choice;
+use sn17_models::open::Edition;
 use sn17_render::{CpuRenderer, Framed, RenderBudget, WHITE};
-use sn17_score::{PromptRef, Scorer, ScorerOptions, runtime};
+use sn17_score::manifest::Role;
+use sn17_score::{
+    Frames, ProviderChoice, Scorer, ScorerOptions, VIEW_COUNT, VIEW_SIZE_PX, VIEWS_BYTES, runtime,
+};
 use sn17_splat_file::{Shading, encode_for_network, glb_without_metadata, splats_of_glb};
 
 use super::mesh_import::small_glb;
 use super::score::models_folder;
-use crate::contest::{Benchmark, Contest, Figure, Missing, Run, Size};
+use crate::contest::{Benchmark, Budget, Contest, Figure, Missing, Run};
 
-pub(crate) const BENCHMARK: Benchmark = Benchmark {
-    figures: &[
-        stage("mesh_to_score.convert"),
-        stage("mesh_to_score.prompt"),
-        stage("mesh_to_score.unpack"),
-        stage("mesh_to_score.render"),
-        stage("mesh_to_score.models"),
-        stage("mesh_to_score.pictures"),
-        stage("mesh_to_score.original"),
-        stage("mesh_to_score.all"),
-    ],
-    prepare,
+/// It names a colour, for which `open-5` embeds more texts.
+const BALL_PROMPT: &str = "a bumpy ball with a red top";
+const RATIO_MAX: f64 = 1.0;
+const RATIO_GOAL: f64 = 0.8;
+const LPIPS_SHARE_MAX: f64 = 0.1;
+
+macro_rules! figures {
+    ($case:literal) => {
+        &[
+            stage(concat!("mesh_to_score.", $case, ".convert")),
+            stage(concat!("mesh_to_score.", $case, ".prompt")),
+            stage(concat!("mesh_to_score.", $case, ".unpack")),
+            stage(concat!("mesh_to_score.", $case, ".render")),
+            stage(concat!("mesh_to_score.", $case, ".models")),
+            stage(concat!("mesh_to_score.", $case, ".pictures")),
+            stage(concat!("mesh_to_score.", $case, ".original")),
+            Figure {
+                name: concat!("mesh_to_score.", $case, ".all"),
+                unit: "CPU s",
+                budget: Some(Budget::RatioMax(RATIO_MAX)),
+            },
+            Figure {
+                name: concat!("mesh_to_score.", $case, ".lpips_share"),
+                unit: "of scoring",
+                budget: Some(Budget::ValueMax(LPIPS_SHARE_MAX)),
+            },
+        ]
+    };
+}
+
+pub(crate) const IMAGE: Benchmark = Benchmark {
+    figures: figures!("image"),
+    prepare: |_| prepare(PromptKind::Image, Some(OnDemandRules::default())),
 };
+pub(crate) const TEXT: Benchmark = Benchmark {
+    figures: figures!("text"),
+    prepare: |_| prepare(PromptKind::Text, Some(OnDemandRules::default())),
+};
+pub(crate) const COMPETITION: Benchmark =
+    Benchmark { figures: figures!("competition"), prepare: |_| prepare(PromptKind::Text, None) };
 
 const fn stage(name: &'static str) -> Figure {
     Figure { name, unit: "CPU s", budget: None }
 }
 
-/// What both sides share.
-struct Way {
+/// What both model sets score.
+#[derive(Clone)]
+struct Case {
     glb: Vec<u8>,
-    picture: RgbaImage,
-    scorer: Scorer,
-    runs: u16,
+    prompt: LoadedPrompt,
+    looks_for_tricks: bool,
 }
 
-fn prepare(_: Size) -> anyhow::Result<Contest> {
+fn prepare(kind: PromptKind, on_demand: Option<OnDemandRules>) -> anyhow::Result<Contest> {
     runtime::ensure_library().map_err(|error| Missing(format!("mesh_to_score: {error}")))?;
-    let scorer = Scorer::load(&models_folder(env::var_os("SN17_MODELS"))?, &ScorerOptions::default())?;
     let glb = file_named_by("SN17_BENCH_MESH").unwrap_or_else(small_glb)?;
-    let picture = file_named_by("SN17_BENCH_PICTURE").unwrap_or_else(|| view_of(&glb))?;
-    let picture =
-        image::load_from_memory(&picture).context("SN17_BENCH_PICTURE names no picture")?.into_rgba8();
+    let (prompt, description) = prompt_for(kind, &glb)?;
     let note = format!(
-        "a GLB of {} bytes for a new picture, models {}, on demand; baseline: in a competition, which stops early at a trick",
+        "open-5 on a GLB of {} bytes for {description}, {}; baseline: open-4; the goal is a ratio of {RATIO_GOAL}",
         glb.len(),
-        scorer.version()
+        if on_demand.is_some() { "on demand" } else { "in a competition" },
     );
-    let way = Rc::new(RefCell::new(Way { glb, picture, scorer, runs: 0 }));
-    let side = |on_demand| -> Run {
-        let way = Rc::clone(&way);
-        Box::new(move || way.borrow_mut().run(&Regime::new(on_demand)))
-    };
-    Ok(Contest { variant: side(Some(OnDemandRules::default())), baseline: side(None), note, is_judged: true })
+    let case = Case { glb, prompt, looks_for_tricks: Regime::new(on_demand).looks_for_tricks() };
+    let (variant, baseline) = (side(Edition::Five, case.clone())?, side(Edition::Four, case)?);
+    Ok(Contest { variant, baseline, note, is_judged: true })
+}
+
+fn side(edition: Edition, case: Case) -> anyhow::Result<Run> {
+    let name = edition.name();
+    if !Choice::Open(edition).is_here() {
+        return Err(Missing(format!("mesh_to_score needs {name}; run `sn17 models get {name}`")).into());
+    }
+    let options = ScorerOptions { provider: ProviderChoice::Cpu, ..ScorerOptions::default() };
+    let mut scorer = Scorer::load(&models_folder(Some(name.into()))?, &options)?;
+    Ok(Box::new(move || case.run(&mut scorer)))
 }
 
 fn file_named_by(variable: &str) -> Option<anyhow::Result<Vec<u8>>> {
@@ -81,56 +114,74 @@ fn view_of(glb: &[u8]) -> anyhow::Result<Vec<u8>> {
         .to_png()?)
 }
 
-impl Way {
-    /// Changes a pixel of the picture, so that the scorer does not remember it, and returns it as PNG.
-    fn new_picture(&mut self) -> anyhow::Result<Vec<u8>> {
-        self.runs += 1;
-        self.picture.get_pixel_mut(0, 0).0[..2].copy_from_slice(&self.runs.to_le_bytes());
-        let mut png = Vec::new();
-        self.picture.write_to(&mut Cursor::new(&mut png), ImageFormat::Png)?;
-        Ok(png)
+/// The prompt and its description.
+fn prompt_for(kind: PromptKind, glb: &[u8]) -> anyhow::Result<(LoadedPrompt, String)> {
+    if kind == PromptKind::Text {
+        let text = env::var("SN17_BENCH_PROMPT").unwrap_or_else(|_| BALL_PROMPT.to_owned());
+        let description = format!("the new prompt `{text}`");
+        return Ok((LoadedPrompt::Text(text), description));
     }
+    let file = file_named_by("SN17_BENCH_PICTURE").unwrap_or_else(|| view_of(glb))?;
+    Ok((LoadedPrompt::Image(file.into()), "a new image".to_owned()))
+}
 
-    fn run(&mut self, regime: &Regime) -> anyhow::Result<Vec<f64>> {
-        let prompt = LoadedPrompt::Image(self.new_picture()?.into());
-        let budget = RenderBudget::default();
-        let mut stages = Vec::new();
-        let mut start = ProcessTime::now();
-        let mut stage_done = || {
-            stages.push(start.elapsed().as_secs_f64());
-            start = ProcessTime::now();
-        };
-
+impl Case {
+    fn run(&self, scorer: &mut Scorer) -> anyhow::Result<Vec<f64>> {
+        let start = ProcessTime::now();
         let splat = encode_for_network(&splats_of_glb(&self.glb, Shading::WhereNeeded)?)?;
-        let original = glb_without_metadata(&self.glb)?;
-        stage_done();
-
-        // Only the first of a task's results pays for this.
-        self.scorer.subject(PromptRef::Image {
-            rgba: self.picture.as_raw(),
-            width: self.picture.width() as usize,
-            height: self.picture.height() as usize,
-        })?;
-        stage_done();
+        let source_mesh = glb_without_metadata(&self.glb)?;
+        let convert = start.elapsed().as_secs_f64();
 
         let job = ScoringJob {
             task: TaskId(0),
             hotkey: Hotkey([1; 32]),
             splat: splat.into(),
-            prompt,
+            prompt: self.prompt.clone(),
             rules: MetricRules::default(),
             wants_pictures: true,
-            wants_likeness: regime.looks_for_tricks(),
-            looks_for_tricks: regime.looks_for_tricks(),
+            wants_likeness: self.looks_for_tricks,
+            looks_for_tricks: self.looks_for_tricks,
         };
-        let scored =
-            sn17_jobs::measure_by_stage(&job, budget, &mut CpuRenderer, &mut self.scorer, &mut stage_done)?;
-        ensure!(matches!(scored.finding, Finding::Measured { .. }), "{:?}", scored.finding);
+        // The scorer embeds a prompt's texts as it needs them. What only a task's first result pays is the difference.
+        scorer.forget_prompts();
+        let [_, _, models_with_prompt, _] = time_stages(&job, scorer)?;
+        let [unpack, render, models, pictures] = time_stages(&job, scorer)?;
 
-        sn17_jobs::check_original(&original, &job.splat, &budget).map_err(|reason| anyhow!(reason))?;
-        stage_done();
+        let start = ProcessTime::now();
+        sn17_jobs::check_original(&source_mesh, &job.splat, &RenderBudget::default())
+            .map_err(|reason| anyhow!(reason))?;
+        let original = start.elapsed().as_secs_f64();
 
-        stages.push(stages.iter().sum());
-        Ok(stages)
+        let stages = [convert, models_with_prompt - models, unpack, render, models, pictures, original];
+        let lpips_share = lpips_secs(scorer)? / (unpack + render + models + pictures);
+        Ok(stages.into_iter().chain([stages.iter().sum(), lpips_share]).collect())
     }
+}
+
+/// The CPU times of unpacking, rendering, the models and the preview images.
+fn time_stages(job: &ScoringJob, scorer: &mut Scorer) -> anyhow::Result<[f64; 4]> {
+    let mut stages = Vec::new();
+    let mut start = ProcessTime::now();
+    let mut stage_done = || {
+        stages.push(start.elapsed().as_secs_f64());
+        start = ProcessTime::now();
+    };
+    let scored =
+        sn17_jobs::measure_by_stage(job, RenderBudget::default(), &mut CpuRenderer, scorer, &mut stage_done)?;
+    ensure!(matches!(scored.finding, Finding::Measured { .. }), "{:?}", scored.finding);
+    if let Some(refusal) = scored.remarks.refusal {
+        let advice = "name a mesh and a prompt that pass in SN17_BENCH_MESH and SN17_BENCH_PROMPT";
+        return Err(Missing(format!("mesh_to_score: scoring stopped early ({refusal}); {advice}")).into());
+    }
+    Ok(stages[..].try_into()?)
+}
+
+/// The CPU time of the `lpips` graph for one result, which does not depend on what the views show.
+fn lpips_secs(scorer: &mut Scorer) -> anyhow::Result<f64> {
+    let count = scorer.manifest().models.lpips.views.len();
+    let pixels = vec![u8::MAX; count * VIEWS_BYTES / VIEW_COUNT];
+    let frames = Frames::new(&pixels, count, [VIEW_SIZE_PX; 2], scorer.provider())?;
+    let start = ProcessTime::now();
+    scorer.model(Role::Lpips)?.of_frames(&[Role::Lpips], &frames)?;
+    Ok(start.elapsed().as_secs_f64())
 }

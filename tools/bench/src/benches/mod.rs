@@ -25,7 +25,7 @@ mod submit;
 use crate::contest::Benchmark;
 
 /// Every measurement, in the order in which they are made.
-pub(crate) const BENCHMARKS: [Benchmark; 31] = [
+pub(crate) const BENCHMARKS: [Benchmark; 33] = [
     // First, since they measure the memory of this process.
     mesh_import::GLB,
     mesh_import::PLY,
@@ -40,7 +40,9 @@ pub(crate) const BENCHMARKS: [Benchmark; 31] = [
     render_gsplat::BENCHMARK,
     score::BENCHMARK,
     score_networks::BENCHMARK,
-    mesh_to_score::BENCHMARK,
+    mesh_to_score::IMAGE,
+    mesh_to_score::TEXT,
+    mesh_to_score::COMPETITION,
     pull::BENCHMARK,
     library::BENCHMARK,
     get_status::BENCHMARK,

@@ -139,7 +139,7 @@ fn parts(stages: &mut Stages, folder: &Path, spz: &[u8]) -> Outcome<()> {
     let views = stages.time("render 16 views", RUNS, || {
         Ok(CpuRenderer.views(&scene, &scoring_views(), WHITE, &budget)?)
     })?;
-    stages.time("SSIM", RUNS, || Ok(ssim::cyclic_pairs(&views.pixels, VIEW_SIZE_PX, VIEW_SIZE_PX)))?;
+    stages.time("SSIM", RUNS, || Ok(ssim::of_scoring_views(&views.pixels, manifest.ssim_step)))?;
 
     if manifest.tricks.is_some() {
         let framed = Framed::new(&splats)?;
