@@ -87,6 +87,7 @@ pub use sn17_domain::library::labels::LabelChange;
 pub use sn17_domain::library::quota::LibraryChange;
 pub use sn17_domain::members::MemberRejection;
 pub use sn17_domain::pull::PullOptions;
+pub use sn17_domain::ranking;
 pub use sn17_domain::source_meshes::SourceMeshOffer;
 pub use sn17_domain::teams::LoginError;
 pub use teams::api_keys::{AddKeyError, CheckedCaller, KeyRow, KeySecret, NewKey, OWNER_CHARS_MAX};

@@ -17,6 +17,7 @@ pub mod mesh_export;
 pub mod miner;
 pub mod pull;
 pub mod queue;
+pub mod ranking;
 pub mod ratings;
 pub mod record;
 pub mod report;

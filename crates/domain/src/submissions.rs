@@ -1,6 +1,6 @@
 //! Receives and settles submissions, together with the records of the miner and the task.
 
-use sn17_core::ledger::View;
+use sn17_core::ledger::{Change, Step, View, Write};
 use sn17_core::on_demand::Performance;
 use sn17_core::on_demand::attendance::kind_of;
 use sn17_core::on_demand::parking::is_unfinished_holder;
@@ -16,6 +16,7 @@ use sn17_wire::status::SettledSubmission;
 use sn17_wire::v1::Warning;
 
 use crate::event::{Event, Stage};
+use crate::ranking::Ranking;
 use crate::source_meshes::{self, AnnouncedMesh};
 use crate::stored::keys;
 use crate::task::metadata::MinerWarning;
@@ -42,6 +43,7 @@ pub struct Settlement {
     pub began: UnixMs,
     pub finding: Finding,
     pub remarks: Remarks,
+    pub ranking: Option<Ranking>,
     pub note: Note,
 }
 
@@ -89,11 +91,20 @@ pub fn receive(tx: &mut Transaction<'_>, received: &ReceivedSubmission) -> Decis
 
 /// Commits the verdict on a submission. Returns false if the submission was settled before.
 pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<bool> {
-    let Settlement { task: id, hotkey, began, ref finding, ref remarks, ref note } = *settlement;
+    let Settlement { task: id, hotkey, began, ref finding, ref remarks, ref ranking, ref note } = *settlement;
     let tracks_miners = tx.regime.presence_rules().is_some();
     tx.prefetch(tracks_miners.then(|| keys::performance(hotkey).name()))?;
     let view = tx.load(verdicts::load(settle::load(id, hotkey), hotkey))?;
     let step = settle::decide_with(view, id, hotkey, finding, remarks, tx.now, tx.policy);
+    // The ranking is stored first, because the same step may end the task and pick its best result.
+    if let Some(ranking) = ranking
+        && tx.regime.judges_by_stored_metrics()
+        && adds_result(&step, hotkey)
+        && let Some(mut task) = tx.task(id)?
+    {
+        task.metadata.rankings.insert(hotkey, ranking.clone());
+        tx.put_metadata(&task)?;
+    }
     let is_first = tx.apply(verdicts::keeping(view, step, note, tx.now, tx.policy))?;
     report_verdict(tx, view, id, hotkey, began);
     if tracks_miners {
@@ -101,6 +112,12 @@ pub fn settle(tx: &mut Transaction<'_>, settlement: &Settlement) -> Decision<boo
         tx.emit(Event::TaskNeedsReview(id));
     }
     Ok(is_first)
+}
+
+/// Whether a settling step accepts this miner's result for a client's task.
+fn adds_result(step: &Step<bool>, hotkey: Hotkey) -> bool {
+    let has_result = |write: &Write| matches!(&write.change, Change::Put(Item::Task(task), _) if task.results.iter().any(|result| result.hotkey == hotkey));
+    matches!(step, Step::Commit { writes, .. } if writes.iter().any(has_result))
 }
 
 /// Sends an overdue submission to scoring again, or gives up on the submission. Returns whether it was overdue.

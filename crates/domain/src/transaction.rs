@@ -7,6 +7,7 @@
 //!
 //! Read records before items where possible. A record that is first read after an item makes the host read the item twice.
 
+mod best_result;
 mod endings;
 mod tasks;
 
@@ -95,7 +96,8 @@ impl<'a> Transaction<'a> {
             Step::Load(spec) => Err(Interrupt::NeedsItems(spec)),
             Step::Reply(reply) => Ok(reply),
             Step::Commit { writes, reply } => {
-                for write in writes {
+                for mut write in writes {
+                    self.pick_best_result(&mut write)?;
                     self.write(write);
                 }
                 Ok(reply)
@@ -140,6 +142,17 @@ impl<'a> Transaction<'a> {
             .map(|stored| record::parse(&key.id, &stored.value))
             .transpose()
             .map_err(Interrupt::Corrupt)
+    }
+
+    /// A record as this decision has written it, or else as it was before.
+    fn get_latest<T: Record>(&self, key: &RecordKey<T>) -> Decision<Option<T>> {
+        match self.changes.records.iter().find(|write| write.kind == T::KIND && write.id == key.id) {
+            Some(write) => {
+                let parsed = write.json.as_ref().map(|json| record::parse(&key.id, json));
+                parsed.transpose().map_err(Interrupt::Corrupt)
+            }
+            None => self.get(key),
+        }
     }
 
     /// All records of a kind, by id. A concurrent change of the list does not fail the commit.

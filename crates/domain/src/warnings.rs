@@ -70,9 +70,21 @@ pub fn of_task(
     for MinerWarning { hotkey, code, message } in metadata.warnings.iter().cloned() {
         warnings.push(TaskWarning { code, message, hotkey: Some(hotkey) });
     }
+    warnings.extend(doubts(task, metadata));
     warnings
         .extend(metadata.mesh_gaps.iter().filter_map(|(hotkey, gap)| mesh_warning(task, *hotkey, gap, now)));
     warnings.extend(pending_results(task, metadata, now));
+    warnings
+}
+
+fn doubts(task: &Task, metadata: &TaskMetadata) -> Vec<TaskWarning> {
+    let mut warnings = Vec::new();
+    for hotkey in task.results.iter().map(|result| result.hotkey) {
+        for doubt in metadata.rankings.of(hotkey).into_iter().flat_map(|ranking| &ranking.doubts) {
+            let (code, message) = (doubt.code().to_owned(), doubt.message());
+            warnings.push(TaskWarning { code, message, hotkey: Some(hotkey) });
+        }
+    }
     warnings
 }
 

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use sn17_app::{Judge, JudgeError, JudgeKind, Question};
-use sn17_core::judging::{Answer, by_metrics};
+use sn17_app::ranking::{self, Ranking};
+use sn17_app::{Judge, JudgeError, JudgeKind, Question, Scored};
+use sn17_core::judging::Answer;
 use sn17_core::policy::Policy;
 use sn17_core::scoring::score;
 use sn17_core::settle::Finding;
@@ -26,11 +27,16 @@ impl BuiltInJudge {
         Self { process, policy }
     }
 
-    async fn measure(&self, question: &Question, grid: &[u8]) -> Result<Verdict, JudgeError> {
+    async fn measure(
+        &self,
+        question: &Question,
+        grid: &[u8],
+    ) -> Result<(Verdict, Option<Ranking>), JudgeError> {
         let rules = self.policy.metrics;
-        match self.process.measure_grid(grid, &question.prompt, rules).await {
+        let Scored { finding, ranking, .. } = self.process.measure_grid(grid, &question.prompt, rules).await;
+        match finding {
             Finding::Measured { metrics, synthetic, models, .. } => {
-                Ok(Verdict { score: score(&metrics, &rules), metrics, synthetic, models })
+                Ok((Verdict { score: score(&metrics, &rules), metrics, synthetic, models }, ranking))
             }
             Finding::Invalid { reason } | Finding::Failed { reason } => Err(JudgeError::Unavailable(reason)),
         }
@@ -42,7 +48,7 @@ impl Judge for BuiltInJudge {
     async fn ask(&self, question: &Question) -> Result<Answer, JudgeError> {
         let first = self.measure(question, &question.first).await?;
         let second = self.measure(question, &question.second).await?;
-        Ok(by_metrics(&first, &second, &self.policy.judge))
+        Ok(ranking::judge([&first.0, &second.0], [first.1.as_ref(), second.1.as_ref()], &self.policy))
     }
 
     fn kind(&self) -> JudgeKind {

@@ -5,6 +5,7 @@
 use std::io::{self, BufRead, Read, Write};
 
 use serde::{Deserialize, Serialize};
+use sn17_app::ranking::Ranking;
 use sn17_app::{Previews, Scored};
 use sn17_core::originals;
 use sn17_core::scoring::MetricRules;
@@ -52,6 +53,7 @@ pub(crate) struct AnswerHeader {
     /// None for a mesh that has passed its check.
     pub(crate) finding: Option<Finding>,
     pub(crate) remarks: Remarks,
+    pub(crate) ranking: Option<Ranking>,
     /// The lengths of the pictures that follow, if any do: front view, duel's grid, neutral grid, turntable.
     pub(crate) pictures: Option<[u64; 4]>,
     /// The thumbnail, which is small enough for a header.
@@ -60,7 +62,7 @@ pub(crate) struct AnswerHeader {
 
 /// Writes the answer to a job, followed by its pictures.
 pub(crate) fn write_answer(output: &mut impl Write, id: u64, scored: Scored) -> Result<(), JobError> {
-    let Scored { finding, remarks, previews, thumbnail } = scored;
+    let Scored { finding, remarks, ranking, previews, thumbnail } = scored;
     let pictures =
         previews.map(|Previews { front, grid, neutral, turntable }| [front, grid, neutral, turntable]);
     let lengths = pictures.as_ref().map(|pictures| pictures.each_ref().map(|picture| picture.len() as u64));
@@ -70,6 +72,7 @@ pub(crate) fn write_answer(output: &mut impl Write, id: u64, scored: Scored) -> 
             id,
             finding: Some(finding),
             remarks,
+            ranking,
             pictures: lengths,
             thumbnail: thumbnail.map(Vec::from),
         },
@@ -128,12 +131,22 @@ mod tests {
             let profile = Profile::new(&[[0.1; _]; _], &[[0.2; _]; _], 0.3, &[[0.4; _]; _], &[0.5; _]);
             let remarks =
                 Remarks::default().with_refusal(Some("flat".to_owned())).with_profile(Some(profile));
-            let scored = Scored { finding: finding.clone(), remarks: remarks.clone(), previews, thumbnail };
+            let ranking = Some(Ranking { agreement: 1.25, quality: 0.5, doubts: Vec::new() });
+            let scored = Scored {
+                finding: finding.clone(),
+                remarks: remarks.clone(),
+                ranking: ranking.clone(),
+                previews,
+                thumbnail,
+            };
             write_answer(&mut output, 7, scored).unwrap();
             let mut input = output.as_slice();
             let header = read_line::<AnswerHeader>(&mut input).unwrap().unwrap();
             assert_eq!((header.id, header.finding.as_ref(), header.pictures), (7, Some(&finding), lengths));
-            assert_eq!((header.thumbnail, header.remarks), (Some(vec![5; 5]), remarks));
+            assert_eq!(
+                (header.thumbnail, header.remarks, header.ranking),
+                (Some(vec![5; 5]), remarks, ranking)
+            );
             for length in lengths.into_iter().flatten() {
                 let found = read_exactly(&mut input, length).unwrap();
                 assert!(found.iter().all(|byte| u64::from(*byte) == length));

@@ -80,6 +80,7 @@ impl Scorer for Models {
                 likeness: None,
             },
             remarks: Remarks::default(),
+            ranking: None,
             previews: job.wants_pictures.then_some(previews),
             thumbnail: Some(Bytes::from_static(b"small")),
         }

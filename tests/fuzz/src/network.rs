@@ -183,6 +183,7 @@ impl Scorer for ByHotkey {
         Scored {
             finding: Finding::Measured { metrics, synthetic: true, models: ModelSet::Synthetic, likeness },
             remarks: Remarks::default(),
+            ranking: None,
             previews: Some(Previews { front: PICTURE, grid: PICTURE, neutral: PICTURE, turntable: PICTURE }),
             thumbnail: Some(PICTURE),
         }

@@ -40,6 +40,7 @@ impl Scorer for Good {
                 likeness: None,
             },
             remarks: Remarks::default().with_profile(self.0),
+            ranking: None,
             previews,
             thumbnail: Some(Bytes::from_static(&[0; 1500])),
         }

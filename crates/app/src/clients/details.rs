@@ -55,6 +55,8 @@ pub struct TaskDetails {
     pub viewer: KeyHash,
     /// Whether the judge cannot separate the best result from another result.
     pub is_too_close: bool,
+    /// The results' miners, best first. Empty if the order of [`Task::order`] applies.
+    pub result_order: Vec<Hotkey>,
     pub warnings: Vec<Warning>,
 }
 
@@ -134,6 +136,7 @@ pub(crate) async fn details_of(
     let expires = expires.or_else(|| is_expiring.then(|| task.expires_after(now, &app.policy)));
     let withholds_files = withholds_files(app, &task);
     let is_too_close = are_results_too_close(app, &task, &metadata);
+    let result_order = result_order(app, &task, &metadata);
     let warnings = warnings_of(app, id, &task, &metadata).await?;
     Ok(Some(TaskDetails {
         id,
@@ -150,12 +153,21 @@ pub(crate) async fn details_of(
         metadata,
         viewer: caller.account,
         is_too_close,
+        result_order,
         warnings,
     }))
 }
 
 fn are_results_too_close(app: &App, task: &Task, metadata: &TaskMetadata) -> bool {
-    is_too_close(task, metadata.votes.as_ref(), app.regime.close_scores())
+    let ranked = metadata.rankings.applied_to(task, &app.policy.metrics);
+    is_too_close(ranked.as_ref().unwrap_or(task), metadata.votes.as_ref(), app.regime.close_scores())
+}
+
+fn result_order(app: &App, task: &Task, metadata: &TaskMetadata) -> Vec<Hotkey> {
+    let Some(ranked) = metadata.rankings.applied_to(task, &app.policy.metrics) else { return Vec::new() };
+    let mut results: Vec<_> = ranked.results.iter().collect();
+    results.sort_by(|one, other| ranked.order(one, other));
+    results.into_iter().map(|result| task.maker(result)).collect()
 }
 
 async fn with_verdicts(app: &App, details: Option<TaskDetails>) -> PortResult<Option<TaskDetails>> {
@@ -167,6 +179,7 @@ async fn with_verdicts(app: &App, details: Option<TaskDetails>) -> PortResult<Op
     let warnings = warnings_of(app, details.id, &details.task, &metadata).await?;
     let waiting = waiting_of(app, &[(details.id, &details.task, &metadata)]).await?.remove(&details.id);
     let is_too_close = are_results_too_close(app, &details.task, &metadata);
+    let result_order = result_order(app, &details.task, &metadata);
     let mut details = TaskDetails {
         verdicts,
         rejected,
@@ -174,6 +187,7 @@ async fn with_verdicts(app: &App, details: Option<TaskDetails>) -> PortResult<Op
         waiting,
         metadata,
         is_too_close,
+        result_order,
         warnings,
         ..details
     };

@@ -7,16 +7,18 @@ mod trouble;
 use bytes::Bytes;
 use sn17_core::duel::{Ruled, Ruling};
 use sn17_core::glicko::Outcome;
-use sn17_core::judging::{Answer, agreed, by_metrics, confirmed, unless_card};
+use sn17_core::judging::{Answer, agreed, confirmed, unless_card};
 use sn17_core::ledger::{Contest, Effect, LoadSpec};
 use sn17_core::state::{Duel, DuelNonce, DuelState, Entry, Key, Prompt, TaskState, Verdict};
 use sn17_core::task::Comparison;
 use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_domain::event::Judging;
+use sn17_domain::ranking::{self, Rankings};
 use sn17_domain::{competition, ratings};
 
 use crate::competition::duels::publish_duel;
 use crate::files::pictures::{Picture, whole_picture};
+use crate::library::metadata::metadata_of;
 use crate::ports::{Delivery, Disposition, PortError, PortErrorKind, PortResult};
 use crate::queue::follow_up::transact_and_follow_up;
 use crate::scoring::settling::scoring_prompt;
@@ -191,7 +193,7 @@ async fn compare_sides(
     let Some(entrants) = load_entrants(app, duel.task, pair, scores).await? else {
         return Ok(Ok(Weighing::draw(Ground::Same, "both miners made the same thing")));
     };
-    compare(app, duel.task, &duel.prompt, entrants, nonce.0, judge).await
+    compare(app, duel.task, &duel.prompt, entrants, &Rankings::default(), nonce.0, judge).await
 }
 
 async fn weigh_results(
@@ -212,7 +214,12 @@ async fn weigh_results(
         None => (Comparison::Same, Ground::Same, Outcome::Draw),
         Some(entrants) => {
             let seed = task.created.secs();
-            match compare(app, id, &task.prompt, entrants, seed, judge).await? {
+            let rankings = if app.regime.judges_by_stored_metrics() {
+                metadata_of(app, id, task).await?.rankings
+            } else {
+                Rankings::default()
+            };
+            match compare(app, id, &task.prompt, entrants, &rankings, seed, judge).await? {
                 Ok(Weighing { outcome, ground, .. }) => (Comparison::Judged(outcome), ground, outcome),
                 // A client does not wait for an unreachable judge: it is a draw, as in the original network.
                 Err(error) if (is_last && error.is_a_try()) || matches!(error, JudgeError::Away(_)) => {
@@ -260,13 +267,14 @@ async fn compare(
     task: TaskId,
     prompt: &Prompt,
     [left, right]: [Entrant; 2],
+    rankings: &Rankings,
     seed: u64,
     judge: Option<&dyn Judge>,
 ) -> PortResult<Compared> {
     // The built-in judge would run the models on both results again, while a client waits.
     let reuses_metrics = app.regime.judges_by_stored_metrics() && left.verdict.and(right.verdict).is_some();
     let judge = judge.filter(|judge| !reuses_metrics || judge.kind() != JudgeKind::BuiltIn);
-    let Some(judge) = judge else { return Ok(Ok(compare_metrics(app, left, right))) };
+    let Some(judge) = judge else { return Ok(Ok(compare_metrics(app, left, right, rankings))) };
     let case = async {
         let prompt = scoring_prompt(app, prompt).await?;
         PortResult::Ok((prompt, load_exhibit(app, task, left).await?, load_exhibit(app, task, right).await?))
@@ -288,12 +296,13 @@ async fn compare(
     Ok(ask_about(app, &prompt, &first, &second, seed, judge).await)
 }
 
-fn compare_metrics(app: &App, left: Entrant, right: Entrant) -> Weighing {
+fn compare_metrics(app: &App, left: Entrant, right: Entrant, rankings: &Rankings) -> Weighing {
     let Some((first, second)) = left.verdict.zip(right.verdict) else {
         return Weighing::draw(Ground::Judge, "another validator has measured one of them");
     };
     let rules = &app.policy.judge;
-    let Answer { worst, issues } = by_metrics(&first, &second, rules);
+    let rankings = [rankings.of(left.hotkey), rankings.of(right.hotkey)];
+    let Answer { worst, issues } = ranking::judge([&first, &second], rankings, &app.policy);
     let outcome = worst.outcome();
     if unless_card(outcome, left.sides, right.sides, rules.sides_ratio_min) == outcome {
         Weighing { outcome, ground: Ground::Judge, explanation: issues }

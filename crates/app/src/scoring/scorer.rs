@@ -5,6 +5,7 @@ use bytes::Bytes;
 use sn17_core::scoring::MetricRules;
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::{Hotkey, TaskId};
+use sn17_domain::ranking::Ranking;
 
 use crate::LoadedPrompt;
 use crate::files::pictures::Previews;
@@ -35,6 +36,8 @@ pub struct ScoringJob {
 pub struct Scored {
     pub finding: Finding,
     pub remarks: Remarks,
+    /// `None` unless the splat was measured by a model set that reports rankings.
+    pub ranking: Option<Ranking>,
     /// Pictures of the splat, if it was measured and the job asks for them.
     pub previews: Option<Previews>,
     /// A small WebP picture for the miner's history, if the splat was measured.
@@ -44,7 +47,7 @@ pub struct Scored {
 impl From<Finding> for Scored {
     /// A finding without pictures.
     fn from(finding: Finding) -> Self {
-        Self { finding, remarks: Remarks::default(), previews: None, thumbnail: None }
+        Self { finding, remarks: Remarks::default(), ranking: None, previews: None, thumbnail: None }
     }
 }
 

@@ -76,7 +76,7 @@ impl App {
     /// Commits what scoring found. Safe to repeat: a settled submission does not change (SB-1).
     pub async fn conclude(&self, conclusion: &Conclusion) -> PortResult<Disposition> {
         let Conclusion { task, hotkey, began, received, scored, disposition } = conclusion;
-        let Scored { finding, remarks, previews, thumbnail } = scored;
+        let Scored { finding, remarks, ranking, previews, thumbnail } = scored;
         // The verdict is committed even if its pictures cannot be stored.
         if let Some(previews) = previews
             && let Err(error) = keep_previews(self, *task, *hotkey, previews).await
@@ -94,6 +94,7 @@ impl App {
             began: *began,
             finding: finding.clone(),
             remarks,
+            ranking: ranking.clone(),
             note,
         };
         transact_and_follow_up(self, move |tx| submissions::settle(tx, &settlement)).await?;
@@ -119,6 +120,7 @@ impl App {
             began: self.now(),
             finding,
             remarks: Remarks::default(),
+            ranking: None,
             note: verdict_note(self, thumbnail),
         };
         transact_and_follow_up(self, move |tx| submissions::settle(tx, &settlement)).await

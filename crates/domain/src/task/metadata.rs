@@ -7,10 +7,12 @@ use sn17_core::spending::Charge;
 use sn17_core::state::Prompt;
 use sn17_core::{Hotkey, UnixMs};
 
+use crate::ranking::Rankings;
+
 /// Stored as one JSON record beside the task. A new field needs `#[serde(default)]`, so that older records stay readable.
 ///
 /// Every task of an on-demand network has this record. In a competition, a task gets the record with its first vote.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct TaskMetadata {
     /// The name and the tags.
     #[serde(default)]
@@ -36,6 +38,9 @@ pub struct TaskMetadata {
     /// The warnings that miners sent with their submissions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<MinerWarning>,
+    /// Empty in a competition, and for model sets that report no rankings.
+    #[serde(default, skip_serializing_if = "Rankings::is_empty")]
+    pub rankings: Rankings,
     /// The miners whose generators did not use the seed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unseeded: Vec<Hotkey>,

@@ -41,6 +41,7 @@ mod prices;
 mod privacy;
 mod prompt_check;
 mod public;
+mod ranking;
 mod ratings;
 mod released;
 mod results;

@@ -76,10 +76,14 @@ impl Judge for NeverAsked {
     }
 }
 
-/// Each verdict of the judge is committed twice.
 pub(crate) async fn deliver(world: &World, number: u8, id: &str, quality: f64) {
     submit(world, number, id).await;
     world.settle_next(measured(quality, false).0).await;
+    judge_all(world).await;
+}
+
+/// Each verdict of the judge is committed twice.
+pub(crate) async fn judge_all(world: &World) {
     while let Some(delivery) = world.store.receive(QueueName::Judging, 1, 60, 0).await.unwrap().pop() {
         let Weighed::Found(judgement) = world.app.weigh(&delivery, Some(&NeverAsked)).await.unwrap() else {
             panic!("no verdict")

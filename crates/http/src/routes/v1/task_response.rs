@@ -11,11 +11,21 @@ pub(super) fn body_of(details: &TaskDetails) -> TaskReply {
     let mut reply = TaskReply::new(TaskBody::new(*id, task, *expires, *ahead, verdicts));
     reply.waiting.clone_from(&details.waiting);
     reply.warnings.clone_from(&details.warnings);
+    order_results(&mut reply, details);
     add_metadata(&mut reply, &details.metadata);
     add_files(&mut reply, details);
     add_miners(&mut reply, details);
     add_votes(&mut reply, details);
     reply
+}
+
+fn order_results(reply: &mut TaskReply, details: &TaskDetails) {
+    let order: Vec<String> = details.result_order.iter().map(ss58::encode).collect();
+    let results = &mut reply.body.results;
+    results.sort_by_key(|result| order.iter().position(|hotkey| *hotkey == result.hotkey));
+    for (place, result) in results.iter_mut().enumerate() {
+        result.best = place == 0;
+    }
 }
 
 fn add_metadata(reply: &mut TaskReply, metadata: &TaskMetadata) {
