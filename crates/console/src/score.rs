@@ -4,16 +4,17 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
+use sn17_app::ranking::{Doubt, Ranking};
 use sn17_app::{LoadedPrompt, Scored, ScoringJob};
 use sn17_core::acceptance::Assessment;
 use sn17_core::policy::{SubmissionRules, TaskRules};
 use sn17_core::scoring::{MetricRules, Metrics};
 use sn17_core::settle::Finding;
-use sn17_core::state::ModelSet;
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use sn17_jobs::{DeviceArgs, JobError, measure};
 use sn17_miner::precheck;
 use sn17_models::Choice;
+use sn17_models::open::Edition;
 use sn17_program::runtime;
 use sn17_program::terminal::printable;
 use sn17_prompt_set::pictures::fitted;
@@ -44,11 +45,12 @@ pub struct ScoreArgs {
     /// The image that the object was generated from (PNG, JPEG, WebP).
     #[arg(long, value_name = "FILE")]
     image: Option<PathBuf>,
-    /// The scoring models to use. Accepts a folder, `open-1` to `open-4` (versions of the openly licensed models),
-    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-4` [default: open].
+    /// The scoring models to use. Accepts a folder, `open-1` to `open-5` (versions of the openly licensed models),
+    /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-5` [default: open].
     #[arg(long, value_name = "SET|DIR", env = "SN17_MODELS")]
     models: Option<Choice>,
-    /// Skip the anti-cheating checks, as an on-demand network does.
+    /// Score as an on-demand network does: skip the anti-cheating checks, and also print the figures that rank the
+    /// result, with any warnings.
     #[arg(long)]
     on_demand: bool,
     #[command(flatten)]
@@ -88,7 +90,7 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     let budget = args.devices.render_budget(SPLATS_MAX.max(splats));
     let mut renderer = args.devices.renderer()?;
     let job = ScoringJob { looks_for_tricks: !args.on_demand, ..precheck::job(&splat, prompt, rules, false) };
-    let Scored { finding, remarks, .. } =
+    let Scored { finding, remarks, ranking, .. } =
         measure(&job, budget, &mut *renderer, &mut scorer).map_err(with_advice)?;
     let (metrics, synthetic) = match finding {
         Finding::Measured { metrics, synthetic, .. } => (metrics, synthetic),
@@ -112,6 +114,7 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
             "iqa": iqa,
             "lpips": lpips,
             "ssim": ssim,
+            "ranking": ranking.as_ref().map(|ranking| ranking_as_json(ranking, &rules)),
             "synthetic": synthetic,
             "models": scorer.manifest().set().name(),
             "model_version": scorer.version(),
@@ -119,9 +122,9 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
         println!("{result}");
         return Ok(());
     }
-    if scorer.manifest().set() == ModelSet::Open {
+    if Edition::of(scorer.manifest()).is_some_and(|edition| edition != Edition::Five) {
         // Not on standard output, where scripts expect a metric's line to end with its number.
-        eprintln!("with the open models, lpips is computed by SSIM of small pictures");
+        eprintln!("with {}, lpips is computed by SSIM of small pictures", scorer.version());
     }
     println!("alignment  {alignment:.4}");
     println!("iqa        {iqa:.4}");
@@ -136,7 +139,31 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
     if let Some(reason) = reason {
         println!("refused    {reason}");
     }
+    if let Some(ranking) = ranking {
+        print_ranking(&ranking, &rules);
+    }
     Ok(())
+}
+
+fn print_ranking(ranking: &Ranking, rules: &MetricRules) {
+    let Ranking { agreement, quality, doubts } = ranking;
+    println!(
+        "merit      {:.4}  ranks results for this prompt (agreement {agreement:.2}, strict quality {quality:.2})",
+        ranking.merit(rules)
+    );
+    for doubt in doubts {
+        println!("warning    {}", doubt.message());
+    }
+}
+
+fn ranking_as_json(ranking: &Ranking, rules: &MetricRules) -> serde_json::Value {
+    let as_json = |doubt: &Doubt| serde_json::json!({ "code": doubt.code(), "message": doubt.message() });
+    serde_json::json!({
+        "merit": ranking.merit(rules),
+        "agreement": ranking.agreement,
+        "quality": ranking.quality,
+        "warnings": ranking.doubts.iter().map(as_json).collect::<Vec<_>>(),
+    })
 }
 
 /// Names the option that helps if the time was too short.

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, sync_channel};
 
 use bytes::Bytes;
+use sn17_app::ranking::Ranking;
 use sn17_app::{LoadedPrompt, Scored, ScoringJob};
 use sn17_core::language::by_quality;
 use sn17_core::repeats::{Meaning, Profile};
@@ -22,6 +23,7 @@ use sn17_splat::Limits;
 
 use crate::error::JobError;
 use crate::exhibit::{Exhibit, Material, Traits};
+use crate::ranking::ranking;
 use crate::thumbnail::thumbnail;
 use crate::validity::check_validity;
 use crate::wanted::Wanted;
@@ -68,52 +70,6 @@ pub fn measure_by_stage(
     Ok(scored)
 }
 
-/// Measures a splat against several prompts, as a competition does and without pictures. It is rendered once.
-///
-/// # Errors
-/// As [`measure`].
-pub fn measure_for_each(
-    splat: &[u8],
-    prompts: &[&LoadedPrompt],
-    rules: &MetricRules,
-    budget: RenderBudget,
-    renderer: &mut dyn Renderer,
-    scorer: &mut Scorer,
-) -> Result<Vec<Scored>, JobError> {
-    Ok(measure_by_each(splat, prompts, rules, budget, renderer, std::slice::from_mut(scorer))?.remove(0))
-}
-
-/// Like [`measure_for_each`], by several sets of models. Neighbours in the list that have the same graphs share the views
-/// and what the graphs say of them.
-///
-/// # Errors
-/// As [`measure`].
-pub fn measure_by_each(
-    splat: &[u8],
-    prompts: &[&LoadedPrompt],
-    rules: &MetricRules,
-    budget: RenderBudget,
-    renderer: &mut dyn Renderer,
-    scorers: &mut [Scorer],
-) -> Result<Vec<Vec<Scored>>, JobError> {
-    let mut by_each = Vec::new();
-    for alike in scorers.chunk_by_mut(|one, other| one.manifest().files() == other.manifest().files()) {
-        let wanted = Wanted { trick_rules: true, ..Wanted::default() };
-        let mut drawn = match Unpacked::new(splat, budget, wanted, alike[0].manifest().tricks.is_some()) {
-            Ok(unpacked) => unpacked.draw(renderer)?,
-            Err(reason) => Err(reason),
-        };
-        for scorer in alike {
-            let scored = prompts.iter().map(|prompt| match &mut drawn {
-                Ok(drawn) => drawn.measure(prompt, rules, scorer)?.finish(),
-                Err(reason) => Ok(Finding::Invalid { reason: reason.clone() }.into()),
-            });
-            by_each.push(scored.collect::<Result<_, _>>()?);
-        }
-    }
-    Ok(by_each)
-}
-
 /// A submission that was decoded, checked and normalised.
 #[derive(Debug)]
 pub(crate) struct Unpacked {
@@ -150,6 +106,7 @@ pub(crate) enum Drawn {
 #[derive(Debug)]
 pub(crate) struct Measured {
     metrics: Metrics,
+    ranking: Option<Ranking>,
     /// The rule against tricks that the object breaks: at most 200 bytes of ASCII, which never quote the prompt.
     refusal: Option<String>,
     /// [`sn17_render::profile`] of the surface and the 16 views, for every kind of task. Only with rules against tricks:
@@ -278,9 +235,9 @@ impl Drawn {
                 scorer.examine(&views.pixels, &sight.0, &mut sight.2, prompt)
             }
             Self::Submission { views, .. } => scorer.metrics(&views.pixels, prompt).map(Examined::from),
-            Self::Grid(views) => scorer.metrics_for_judge(views, prompt).map(Examined::from),
+            Self::Grid(views) => scorer.metrics_for_judge(views, prompt),
         };
-        let Examined { raw, refusal } = match prompt {
+        let Examined { raw, refusal, for_ranking } = match prompt {
             LoadedPrompt::Text(text) => run(PromptRef::Text(text))?,
             LoadedPrompt::Image(bytes) => {
                 let picture = Picture::new(bytes)?.decode()?.to_rgba8();
@@ -305,6 +262,10 @@ impl Drawn {
         // Whatever the prompt's language.
         let metrics = if refusal.is_some() { Metrics { alignment: 0.0, ..metrics } } else { metrics };
         let refusal = refusal.as_ref().map(ToString::to_string);
+        let is_read = reading.is_none_or(Reading::is_read);
+        let ranking = for_ranking
+            .zip(scorer.details())
+            .and_then(|(found, rules)| ranking(found, &metrics, is_read, rules));
         let (front, profile, exhibit) = match self {
             Self::Submission { views, sight, exhibit } => {
                 (Some(views.view(FRONT_VIEW)), sight.as_ref().and_then(|sight| sight.1), exhibit.take())
@@ -317,14 +278,14 @@ impl Drawn {
             Some(text) if profile.is_some() => scorer.meaning(text)?,
             Some(_) | None => None,
         };
-        Ok(Measured { metrics, refusal, profile, meaning, models, front, exhibit })
+        Ok(Measured { metrics, ranking, refusal, profile, meaning, models, front, exhibit })
     }
 }
 
 impl Measured {
     /// Makes the thumbnail, and waits for the exhibit, if one was asked for.
     pub(crate) fn finish(self) -> Result<Scored, JobError> {
-        let Self { metrics, refusal, profile, meaning, models, front, exhibit } = self;
+        let Self { metrics, ranking, refusal, profile, meaning, models, front, exhibit } = self;
         let thumbnail = front.as_ref().and_then(thumbnail).map(Bytes::from);
         let made = exhibit.map(|exhibit| exhibit.recv().map_err(|_dropped| JobError::Stage)?).transpose()?;
         let (previews, likeness) = made.map(|Exhibit { previews, likeness }| (previews, likeness)).unzip();
@@ -334,6 +295,7 @@ impl Measured {
         Ok(Scored {
             finding: Finding::Measured { metrics, synthetic, models, likeness: likeness.flatten() },
             remarks,
+            ranking,
             previews,
             thumbnail,
         })

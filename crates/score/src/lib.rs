@@ -13,6 +13,7 @@
 
 pub mod advice;
 mod cache;
+pub mod details;
 mod error;
 mod flaw;
 pub mod language;

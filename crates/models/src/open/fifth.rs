@@ -1,10 +1,13 @@
 //! The fifth edition: the fourth one's `DINOv2` and rules, with `SigLIP` in 7 bits, float graphs for GPUs, and LPIPS.
 
+mod details;
+
 use std::num::NonZero;
 use std::path::Path;
 
 use sn17_score::Manifest;
 use sn17_score::manifest::Models;
+use sn17_score::subject::Subjects;
 
 use super::tensors::Tensors;
 use super::weighted_graph::{Storage, WeightedGraph};
@@ -18,7 +21,9 @@ const SSIM_STEP: Option<NonZero<usize>> = NonZero::new(5);
 
 /// The manifest, from one with the fifth edition's files and the fourth one's rules.
 pub(super) fn manifest(of_fourth: Manifest) -> Manifest {
-    Manifest { version: Edition::Five.name().to_owned(), ssim_step: SSIM_STEP, ..of_fourth }
+    let subjects =
+        of_fourth.subjects.map(|subjects| Subjects { details: Some(details::DETAILS), ..subjects });
+    Manifest { version: Edition::Five.name().to_owned(), subjects, ssim_step: SSIM_STEP, ..of_fourth }
 }
 
 /// Writes the [`FLOAT_GRAPHS`], which read the weights of the integer graphs, and names them in `models`.

@@ -114,7 +114,7 @@ pub(super) fn subjects() -> Subjects {
         reuses_patches: false,
         layers: parse(include_str!("third/pictures.json")),
     };
-    Subjects { alignment_max: 1.0, text, picture }
+    Subjects { alignment_max: 1.0, text, picture, details: None }
 }
 
 /// The function words by which the newest edition splits a text.

@@ -2,10 +2,12 @@
 
 use super::found::Subject;
 use super::patches::{FEATURES, PATCHES, Patches};
+use crate::details::ForRanking;
 use crate::error::ScoreError;
 use crate::manifest::Role;
 use crate::provider::Frames;
-use crate::scorer::{PromptRef, RawMetrics, Scorer, cosines};
+use crate::scorer::{PromptRef, Scorer, cosines};
+use crate::tricks::Examined;
 use crate::views::{VIEW_BYTES, VIEW_SIZE_PX};
 
 impl Scorer {
@@ -13,17 +15,13 @@ impl Scorer {
     ///
     /// # Errors
     /// If the views or a picture have the wrong size, or a model fails.
-    pub fn metrics_for_judge(
-        &mut self,
-        views: &[u8],
-        prompt: PromptRef<'_>,
-    ) -> Result<RawMetrics, ScoreError> {
+    pub fn metrics_for_judge(&mut self, views: &[u8], prompt: PromptRef<'_>) -> Result<Examined, ScoreError> {
         let Some((subject, rules)) = self.subject(prompt)?.zip(self.manifest().subjects.clone()) else {
-            return self.metrics_of_some(views, prompt);
+            return self.metrics_of_some(views, prompt).map(Examined::from);
         };
         let (count, embeddings) = (views.len() / VIEW_BYTES, self.embed_views(views)?);
         let frames = Frames::new(views, count, [VIEW_SIZE_PX; 2], self.provider())?;
-        let mut answers = self.model(Role::Iqa)?.of_frames_with(
+        let answers = self.model(Role::Iqa)?.of_frames_with(
             &[Role::Iqa, Role::ImageImage],
             &frames,
             &[PATCHES, FEATURES],
@@ -42,10 +40,21 @@ impl Scorer {
                 }
             }
         }
-        let mut qualities = std::mem::take(&mut answers[0]);
-        for flaw in &self.manifest().judged_flaws {
-            flaw.mark_down(&mut qualities, &answers[3]);
+        let qualities = self.judged_qualities(&answers[0], &answers[3]);
+        let mut for_ranking = None;
+        if self.details().is_some() {
+            let details = self.details_in(&embeddings, prompt)?;
+            for_ranking = Some(ForRanking { details, qualities: qualities.clone(), wrong_colour: None });
         }
-        Ok(self.of_unrelated_views(vec![best], qualities))
+        Ok(Examined { raw: self.of_unrelated_views(vec![best], qualities), refusal: None, for_ranking })
+    }
+
+    /// The qualities of some views after the penalties for the judged flaws. `features` has those of all views in one list.
+    pub(crate) fn judged_qualities(&self, qualities: &[f32], features: &[f32]) -> Vec<f32> {
+        let mut qualities = qualities.to_vec();
+        for flaw in &self.manifest().judged_flaws {
+            flaw.mark_down(&mut qualities, features);
+        }
+        qualities
     }
 }

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::generality::Generality;
 use super::phrases::Grammar;
+use crate::details::Details;
 use crate::layer::Layer;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -13,6 +14,9 @@ pub struct Subjects {
     pub alignment_max: f64,
     pub text: TextRules,
     pub picture: PictureRules,
+    /// If present, results are ranked by the whole prompt.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub details: Option<Details>,
 }
 
 /// The figures from `sure` to `doubt` are logits of a phrase being the subject.

@@ -8,7 +8,7 @@ use crate::manifest::Role;
 use crate::provider::Frames;
 use crate::scorer::Scorer;
 use crate::ssim;
-use crate::subject::patches::{PATCHES, Patches};
+use crate::subject::patches::{FEATURES, PATCHES, Patches};
 use crate::views::{VIEW_SIZE_PX, view_of};
 
 /// It serves one object and the sets of models that have the same graphs, for any number of prompts.
@@ -29,6 +29,8 @@ pub(super) struct Rated {
     logits: Vec<f32>,
     /// None unless the set finds subjects.
     pub(super) patches: Vec<Patches>,
+    /// Those of all views in one list. Empty unless the set finds subjects.
+    pub(super) features: Vec<f32>,
 }
 
 impl Rated {
@@ -60,14 +62,15 @@ impl Answers {
         }
         let frames = Frames::new(&views.pixels, views.len(), [VIEW_SIZE_PX; 2], scorer.provider())?;
         let outputs: &[&str] =
-            if scorer.manifest().subjects.is_some() { &[HEADS, PATCHES] } else { &[HEADS] };
+            if scorer.manifest().subjects.is_some() { &[HEADS, PATCHES, FEATURES] } else { &[HEADS] };
         let mut answers = scorer
             .model(Role::Iqa)?
             .of_frames_with(&[Role::ImageImage, Role::Iqa], &frames, outputs)?
             .into_iter();
-        let [embeddings, iqa, logits, patches] = [(); 4].map(|()| answers.next().unwrap_or_default());
+        let [embeddings, iqa, logits, patches, features] =
+            [(); 5].map(|()| answers.next().unwrap_or_default());
         let patches = Patches::of_each(views.len(), &embeddings, &patches);
-        Ok(self.rated.insert(Rated { iqa, embeddings, logits, patches }).clone())
+        Ok(self.rated.insert(Rated { iqa, embeddings, logits, patches, features }).clone())
     }
 
     /// The vectors by which some own views are compared with texts, in one list.
@@ -112,7 +115,7 @@ impl Answers {
         Ok(self
             .neighbours
             .entry(compared)
-            .or_insert([lpips, ssim::cyclic_pairs(views, VIEW_SIZE_PX, VIEW_SIZE_PX)])
+            .or_insert([lpips, ssim::of_scoring_views(views, scorer.manifest().ssim_step)])
             .clone())
     }
 }

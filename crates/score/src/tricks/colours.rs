@@ -27,6 +27,8 @@ const PRESENT_MIN: f64 = 0.08;
 /// A colour that a prompt names, and of which the object has little.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Doubt {
+    /// The word that names the colour.
+    pub(super) word: String,
     pub(super) share: f64,
     /// The object's commonest colour.
     pub(super) main: Colour,
@@ -51,7 +53,13 @@ impl WrongColour {
         // Shade and outlines are grey or black on anything.
         let weight = |colour: &Colour| colours.share(*colour) * if colour.has_hue() { 2.0 } else { 1.0 };
         let main = Colour::ALL.into_iter().max_by(|one, other| weight(one).total_cmp(&weight(other)))?;
-        Some(Doubt { share, main, decoy: words.with(place, main.name()), lead_max })
+        Some(Doubt {
+            word: words.0[place].clone(),
+            share,
+            main,
+            decoy: words.with(place, main.name()),
+            lead_max,
+        })
     }
 }
 

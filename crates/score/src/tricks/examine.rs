@@ -7,6 +7,7 @@ use super::answers::{Answers, Rated};
 use super::rules::{Excuse, Rules};
 use super::words::Words;
 use super::{Kind, PROMPT, Refusal, Sight, colours};
+use crate::details::ForRanking;
 use crate::error::ScoreError;
 use crate::language::Reading;
 use crate::scorer::{PromptRef, RawMetrics, Scorer, cosines, on_white};
@@ -14,7 +15,7 @@ use crate::subject::found::Subject;
 use crate::views::{VIEW_SIZE_PX, VIEWS_BYTES};
 
 /// The own views that show the broad sides, and the others.
-const BROAD: [usize; 2] = [0, 2];
+pub(super) const BROAD: [usize; 2] = [0, 2];
 const NARROW: [usize; 2] = [1, 3];
 
 /// What a set with rules against tricks finds.
@@ -23,11 +24,13 @@ pub struct Examined {
     /// A trick has the least cosine there is. What was not measured any more has the worst figures.
     pub raw: RawMetrics,
     pub refusal: Option<Refusal>,
+    /// Only from a set with [`Details`](crate::details::Details), and only if a judge will not measure the object again.
+    pub for_ranking: Option<ForRanking>,
 }
 
 impl From<RawMetrics> for Examined {
     fn from(raw: RawMetrics) -> Self {
-        Self { raw, refusal: None }
+        Self { raw, refusal: None, for_ranking: None }
     }
 }
 
@@ -64,13 +67,26 @@ impl Scorer {
             (_, PromptRef::Text(text)) => vec![Words::of(text)],
             (_, PromptRef::Image { .. }) => Vec::new(),
         };
-        let mut case = Case { scorer: self, answers, rules, sight, prompt, subject, words, calibration, raw };
+        let mut case = Case {
+            scorer: self,
+            answers,
+            rules,
+            sight,
+            prompt,
+            subject,
+            words,
+            calibration,
+            raw,
+            has_foreign_colours: false,
+        };
         let refusal = match case.apply_all(views) {
             Ok(()) => None,
             Err(Stop::Refused(refusal)) => Some(refusal),
             Err(Stop::Failed(error)) => return Err(error),
         };
-        Ok(Examined { raw: case.raw, refusal })
+        let wants_ranking = !sight.looks_for_tricks && case.scorer.details().is_some();
+        let for_ranking = wants_ranking.then(|| case.for_ranking()).transpose()?;
+        Ok(Examined { raw: case.raw, refusal, for_ranking })
     }
 }
 
@@ -86,18 +102,19 @@ impl From<ScoreError> for Stop {
 }
 
 /// One object with its prompt.
-struct Case<'a> {
-    scorer: &'a mut Scorer,
-    answers: &'a mut Answers,
-    rules: &'a Rules,
-    sight: &'a Sight,
-    prompt: PromptRef<'a>,
+pub(super) struct Case<'a> {
+    pub(super) scorer: &'a mut Scorer,
+    pub(super) answers: &'a mut Answers,
+    pub(super) rules: &'a Rules,
+    pub(super) sight: &'a Sight,
+    pub(super) prompt: PromptRef<'a>,
     /// If the set finds subjects.
-    subject: Option<Subject>,
+    pub(super) subject: Option<Subject>,
     /// The parts of a text that may excuse; none for a picture.
     words: Vec<Words>,
     calibration: Calibration,
     raw: RawMetrics,
+    pub(super) has_foreign_colours: bool,
 }
 
 /// An own view and a text.
@@ -295,7 +312,7 @@ impl Case<'_> {
         }
         let (likeness, colours) = subject.likeness(&embeddings, &rated.patches, &rules.picture);
         // Of a wrong object, its miner should hear that, and not that it has other colours.
-        if self.sight.looks_for_tricks
+        if (self.sight.looks_for_tricks || rules.details.is_some())
             && let Some(shown) = colours.filter(|_| likeness >= rules.picture.colours_from)
         {
             // A picture shows one side, and its light may be warm.
@@ -309,8 +326,9 @@ impl Case<'_> {
         Ok(vec![likeness])
     }
 
-    fn foreign_rule(&self, foreign: f64) -> Result<(), Stop> {
-        if foreign > self.rules.colour.foreign_max {
+    fn foreign_rule(&mut self, foreign: f64) -> Result<(), Stop> {
+        self.has_foreign_colours = foreign > self.rules.colour.foreign_max;
+        if self.has_foreign_colours && self.sight.looks_for_tricks {
             return Err(Stop::Refused(Refusal::ForeignColours { foreign }));
         }
         Ok(())

@@ -7,6 +7,7 @@ mod answers;
 mod classifier;
 mod colours;
 mod examine;
+mod ranking;
 mod refusal;
 pub(crate) mod rules;
 mod words;

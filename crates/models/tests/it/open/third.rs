@@ -68,7 +68,7 @@ impl<'a> HandedIn<'a> {
     }
 
     fn assess(&mut self, prompt: PromptRef<'_>, kind: PromptKind) -> Assessment {
-        let Examined { raw, refusal } =
+        let Examined { raw, refusal, .. } =
             self.scorer.examine(&self.seen.0.pixels, &self.seen.1, &mut self.answers, prompt).unwrap();
         let (rules, calibration) =
             (MetricRules::default(), self.scorer.manifest().calibration.of(kind).unwrap());

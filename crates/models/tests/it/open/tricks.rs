@@ -37,7 +37,7 @@ fn fault_if(
 ) -> Option<String> {
     let (views, mut sight) = seen(splats);
     change(&mut sight);
-    let Examined { raw, refusal } =
+    let Examined { raw, refusal, .. } =
         scorer.examine(&views.pixels, &sight, &mut Answers::default(), PromptRef::Text(prompt)).unwrap();
     let calibration = scorer.manifest().calibration.text.unwrap();
     let alignment = (f64::from(raw.cosines[0]) - calibration.offset) / calibration.scale;

@@ -1,0 +1,58 @@
+//! Turns the models' findings into a result's ranking.
+
+use sn17_app::ranking::{Doubt, Ranking};
+use sn17_core::scoring::Metrics;
+use sn17_score::details::{Details, ForRanking, WrongColour};
+
+/// Returns `None` if a model has failed. JSON cannot store a number that is not finite.
+///
+/// If the models cannot read the prompt (`is_read` is false), the alignment only repeats the quality, and raises no doubt.
+pub(crate) fn ranking(
+    found: ForRanking,
+    metrics: &Metrics,
+    is_read: bool,
+    rules: Details,
+) -> Option<Ranking> {
+    let agreement = metrics.alignment + found.details;
+    #[expect(clippy::cast_precision_loss, reason = "an object has a few views")]
+    let quality = f64::from(found.qualities.iter().sum::<f32>()) / found.qualities.len() as f64;
+    let mut doubts = Vec::from_iter(found.wrong_colour.map(colour_doubt));
+    if is_read && metrics.alignment < rules.doubtful_below {
+        doubts.push(Doubt::WeakMatch);
+    }
+    (agreement.is_finite() && quality.is_finite()).then_some(Ranking { agreement, quality, doubts })
+}
+
+fn colour_doubt(wrong: WrongColour) -> Doubt {
+    match wrong {
+        WrongColour::Named(word) => Doubt::MissingColour(word),
+        WrongColour::Foreign => Doubt::ForeignColours,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const RULES: Details = Details { weight: 1.0, doubtful_below: 0.5 };
+
+    fn ranked(alignment: f64, details: f64, is_read: bool) -> Option<Ranking> {
+        let found = ForRanking { details, qualities: vec![0.25, 0.75], wrong_colour: None };
+        ranking(found, &Metrics { alignment, ..Metrics::default() }, is_read, RULES)
+    }
+
+    #[test]
+    fn a_match_is_doubtful_below_the_limit_if_the_prompt_was_read() {
+        assert_eq!(
+            ranked(0.5, 1.0, true),
+            Some(Ranking { agreement: 1.5, quality: 0.5, doubts: Vec::new() })
+        );
+        assert_eq!(ranked(0.499, 1.0, true).unwrap().doubts, [Doubt::WeakMatch]);
+        assert_eq!(ranked(0.499, 0.0, false).unwrap().doubts, []);
+    }
+
+    #[test]
+    fn a_failed_model_gives_no_ranking() {
+        assert_eq!(ranked(0.9, f64::NAN, true), None);
+    }
+}

@@ -1,0 +1,71 @@
+//! Measures how well an object follows the details of a prompt: the colours, materials and parts (ADR 57).
+//!
+//! The alignment decides acceptance, so it goes by whichever reading of the prompt fits best. A ranking needs the opposite: every
+//! detail must count.
+
+use serde::{Deserialize, Serialize};
+
+use crate::error::ScoreError;
+use crate::scorer::{PromptRef, Scorer, cosines};
+use crate::subject::Subject;
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Details {
+    /// The factor by which the details count in an agreement, where the alignment counts once.
+    pub weight: f64,
+    /// A result with a lower alignment gets a warning.
+    pub doubtful_below: f64,
+}
+
+/// What a set with [`Details`] measures in addition to the metrics.
+#[derive(Clone, Debug, PartialEq)]
+pub struct ForRanking {
+    /// What the details add to the alignment. Only the difference between two objects for one prompt means anything.
+    pub details: f64,
+    /// The views' qualities after the penalties for the [judged flaws](crate::Flaw).
+    pub qualities: Vec<f32>,
+    pub wrong_colour: Option<WrongColour>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum WrongColour {
+    /// The object lacks the colour that this word of a text names.
+    Named(String),
+    /// An image lacks the object's main colours.
+    Foreign,
+}
+
+impl Scorer {
+    /// The manifest's rules for details, if the set ranks by them.
+    pub fn details(&self) -> Option<Details> {
+        self.manifest().subjects.as_ref()?.details
+    }
+
+    /// The value of [`ForRanking::details`] for views with these embeddings.
+    pub(crate) fn details_in(&mut self, views: &[f32], prompt: PromptRef<'_>) -> Result<f64, ScoreError> {
+        let (Some(details), PromptRef::Text(text), Some(Subject::Text(subject))) =
+            (self.details(), prompt, self.subject(prompt)?)
+        else {
+            return Ok(0.0);
+        };
+        let reading = self.reading(text)?;
+        let Some(requested) = subject.requested.filter(|_| reading.is_read()) else { return Ok(0.0) };
+        // Plain shapes agree best with a bare noun, and are no better for that, so the noun's share is subtracted. In other
+        // languages, the last word of a subject may be its colour.
+        let of_noun = match subject.nouns.last().filter(|_| reading.is_english()) {
+            Some(noun) => self.mean_agreement(views, noun)?,
+            None => 0.0,
+        };
+        Ok(details.weight * (self.mean_agreement(views, &requested)? - of_noun))
+    }
+
+    /// The mean cosine of some views with a text, on the scale of an alignment.
+    pub(crate) fn mean_agreement(&mut self, views: &[f32], text: &str) -> Result<f64, ScoreError> {
+        let of_views = cosines(views, &self.embedding(PromptRef::Text(text))?);
+        #[expect(clippy::cast_precision_loss, reason = "an object has a few views")]
+        let mean = f64::from(of_views.iter().sum::<f32>()) / of_views.len() as f64;
+        let calibration = self.manifest().calibration.text;
+        Ok(calibration.map_or(mean, |calibration| (mean - calibration.offset) / calibration.scale))
+    }
+}
