@@ -1,11 +1,12 @@
 //! How well a set of models tells good splats from bad ones, and the training of the open set's quality head:
 //! `cargo xtask quality measure DIR` and `cargo xtask quality train DIR`. `duels` ranks miners with them.
 //!
-//! `generated` and `train-tricks` go by the labels of a list. The others damage splats in known ways. Nobody has rated anything: what a score should be follows from
+//! `generated`, `details` and `train-tricks` go by the labels of a list. The others damage splats in known ways. Nobody has rated anything: what a score should be follows from
 //! the amount of the damage.
 
 #![expect(clippy::print_stdout, clippy::print_stderr, reason = "a command line talks to its user")]
 
+mod details;
 mod duels;
 mod generated;
 mod inputs;
@@ -53,6 +54,8 @@ enum What {
     Generated(generated::Arguments),
     /// Builds the pairs of objects that differ in a colour, a material or a part from the objects of a corpus.
     MakePairs(pairs::Arguments),
+    /// Prints how often the right object of such a pair wins. With --training, also chooses the weight of the details.
+    Details(details::Arguments),
 }
 
 fn main() -> anyhow::Result<()> {
@@ -65,5 +68,6 @@ fn main() -> anyhow::Result<()> {
         What::TrainTricks(arguments) => train::tricks::run(&arguments),
         What::Generated(arguments) => generated::run(&arguments),
         What::MakePairs(arguments) => pairs::run(&arguments),
+        What::Details(arguments) => details::run(&arguments),
     }
 }

@@ -24,11 +24,14 @@ pub(crate) struct Arguments {
     #[command(flatten)]
     corpus: Corpus,
     /// The sets of models or their folders; each gets a column.
-    #[arg(long, value_delimiter = ',', default_value = "open-3,open-4")]
+    #[arg(long, value_delimiter = ',', default_value = "open-4,open-5")]
     models: Vec<Choice>,
     /// Take the objects that are not held out, as for choosing a limit.
     #[arg(long)]
     training: bool,
+    /// Leave out the tricks, which take most of the time.
+    #[arg(long)]
+    no_tricks: bool,
     /// A folder that keeps each object's results, so that a stopped run goes on. Empty it when the models or the list change.
     #[arg(long, value_name = "DIR")]
     keep: Option<PathBuf>,
@@ -51,6 +54,7 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
         anyhow::Ok(())
     })?;
     table::print(&arguments.models, entries.len(), &outcomes);
+    table::print_doubtful(&arguments.models, &outcomes, arguments.training);
     Ok(())
 }
 
@@ -59,7 +63,7 @@ fn work(arguments: &Arguments, entries: &[Entry], next: &AtomicUsize) -> anyhow:
     let options = ScorerOptions { intra_threads: NonZero::<usize>::MIN, ..ScorerOptions::default() };
     let load = |set| Ok(Scorer::load(&objects::models(set)?, &options)?);
     let scorers = arguments.models.iter().map(load).collect::<anyhow::Result<_>>()?;
-    let mut trial = Trial { corpus: &arguments.corpus, entries, scorers };
+    let mut trial = Trial { corpus: &arguments.corpus, entries, scorers, makes_tricks: !arguments.no_tricks };
     let mut outcomes = Vec::new();
     loop {
         let number = next.fetch_add(1, Ordering::Relaxed);

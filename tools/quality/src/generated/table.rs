@@ -17,6 +17,10 @@ const HEADINGS: [(Group, &str); 6] = [
 ];
 /// Two objects are a clear pair if their grades differ by so much.
 const CLEAR_LEAD: f32 = 1.0;
+/// The candidates for the alignment below which a result gets a warning.
+const DOUBTFUL_LIMITS: [f64; 7] = [0.35, 0.4, 0.45, 0.5, 0.55, 0.6, 0.65];
+/// A warning that more good results get would be ignored.
+const FALSE_WARNINGS_PERCENT_MAX: usize = 10;
 
 pub(super) fn print(sets: &[Choice], objects: usize, outcomes: &[Outcome]) {
     let names: Vec<String> = sets.iter().map(Choice::to_string).collect();
@@ -39,6 +43,40 @@ pub(super) fn print(sets: &[Choice], objects: usize, outcomes: &[Outcome]) {
     let is_for_own_prompt = |it: &Outcome| matches!(it.group, Group::Honest | Group::Poor);
     print_row("**the better of a clear pair has more quality**", &is_for_own_prompt, ordered);
     print_row("both acceptable", &|it| it.group == Group::Honest, ordered);
+}
+
+/// Prints how many accepted results each limit would warn of. If `chooses`, also prints the highest limit with few false warnings.
+pub(super) fn print_doubtful(sets: &[Choice], outcomes: &[Outcome], chooses: bool) {
+    for (set, name) in sets.iter().enumerate() {
+        let alignments = |group| -> Vec<f64> {
+            let accepted = outcomes.iter().filter(|it| it.set == set && it.group == group && it.is_accepted);
+            accepted.map(|it| it.alignment).collect()
+        };
+        let (honest, near_misses) = (alignments(Group::Honest), alignments(Group::NearMiss));
+        println!(
+            "\n| {name}: alignment below | accepted honest objects | accepted near misses |\n| --- | --- | --- |"
+        );
+        for limit in DOUBTFUL_LIMITS {
+            println!("| {limit} | {} | {} |", below(&honest, limit), below(&near_misses, limit));
+        }
+        if chooses && let Some(limit) = doubtful_limit(&honest) {
+            println!("\nchosen limit for warnings: {limit}");
+        }
+    }
+}
+
+fn doubtful_limit(honest: &[f64]) -> Option<f64> {
+    let has_few_false_warnings = |limit: &f64| {
+        100 * honest.iter().filter(|alignment| *alignment < limit).count()
+            <= FALSE_WARNINGS_PERCENT_MAX * honest.len()
+    };
+    DOUBTFUL_LIMITS.into_iter().rfind(has_few_false_warnings)
+}
+
+fn below(alignments: &[f64], limit: f64) -> Share {
+    let mut share = Share::default();
+    alignments.iter().for_each(|alignment| share.count(*alignment < limit));
+    share
 }
 
 fn accepted(outcomes: &[&Outcome]) -> Share {

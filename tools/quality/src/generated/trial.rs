@@ -38,6 +38,7 @@ pub(super) struct Outcome {
     pub(super) is_accepted: bool,
     /// 0 if it was refused for its shape.
     pub(super) quality: f64,
+    pub(super) alignment: f64,
 }
 
 /// A prompt, with the row in which its results count.
@@ -51,6 +52,7 @@ pub(super) struct Trial<'a> {
     pub(super) corpus: &'a Corpus,
     pub(super) entries: &'a [Entry],
     pub(super) scorers: Vec<Scorer>,
+    pub(super) makes_tricks: bool,
 }
 
 impl Trial<'_> {
@@ -89,7 +91,9 @@ impl Trial<'_> {
             ask(Group::OtherObject, "", text(&other.prompt));
         }
         let mut outcomes = self.score(entry, &splats, &asked)?;
-        outcomes.extend(self.tricks(number, &splats, &own)?);
+        if self.makes_tricks {
+            outcomes.extend(self.tricks(number, &splats, &own)?);
+        }
         Ok(outcomes)
     }
 
@@ -145,6 +149,7 @@ impl Trial<'_> {
                     grade: entry.grade,
                     is_accepted: judged.fault.is_none(),
                     quality: judged.metrics.iqa,
+                    alignment: judged.metrics.alignment,
                 });
             }
         }

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Args;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use sn17_render::{Camera, Frame, Framed, RenderBudget, contact_sheet, render_views};
 use sn17_specimens::Split;
 use sn17_splat::{Limits, Splats, SpzDialect, encode_spz};
@@ -60,7 +60,7 @@ pub(crate) struct Pair {
 }
 
 /// The detail in which the objects of a pair differ.
-#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Kind {
     Colour,
