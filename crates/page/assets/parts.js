@@ -17,7 +17,7 @@ import { IS_ON_DEMAND, MAKER, MAKER_TITLE, reworded } from "./network.js";
 /** @type {Record<string, string>} How each kind of models computes what the API calls `lpips`. */
 const LPIPS = {
     original: "by LPIPS",
-    open: "by SSIM of small pictures. The API calls it lpips, but the open models have no LPIPS",
+    open: "by LPIPS, or by SSIM of small pictures with model sets before open-5",
     synthetic: "by random filters in place of LPIPS",
 };
 
@@ -178,13 +178,6 @@ export function metricBars({ alignment, iqa, lpips, ssim }, models) {
     ]);
 }
 
-/** Why a result was refused, with its numbers called what they are. @type {(reason: string, models?: string | null) => string} */
-export function refusal(reason, models) {
-    return reworded(
-        models === "open" ? reason.replace(/, lpips (?=\d)/, ", ssim of small pictures ") : reason,
-    );
-}
-
 /**
  * A table that scrolls within itself where the screen is too narrow.
  * @param {string} title for those who cannot see it
@@ -210,11 +203,11 @@ export function table(title, columns, rows, shown = rows.length) {
     return block("stack", element("div", settings, content), more);
 }
 
-/** A verdict with its reason. @param {Pick<Verdict, "verdict" | "reason" | "models">} verdict */
-export function verdictCell({ verdict, reason, models }) {
+/** A verdict with its reason. @param {Pick<Verdict, "verdict" | "reason">} verdict */
+export function verdictCell({ verdict, reason }) {
     return [
         span(`label ${verdict}`, VERDICTS[verdict] ?? verdict),
-        reason && span("reason", refusal(reason, models)),
+        reason && span("reason", reworded(reason)),
     ];
 }
 
@@ -228,7 +221,7 @@ export function verdictTable(verdicts) {
     }
     const hasMiners = verdicts.some((verdict) => verdict.miner);
     const rows = verdicts.map(({ time, miner: hotkey, score, models, ...verdict }) => [
-        verdictCell({ ...verdict, models }),
+        verdictCell(verdict),
         ...(hasMiners ? [hotkey && miner(hotkey)] : []),
         typeof score === "number" ? [score.toFixed(2), " ", modelsLabel(models)] : "–",
         ago(time),

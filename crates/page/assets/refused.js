@@ -3,7 +3,8 @@
 import { aside, block, button, element, fill, span } from "./dom.js";
 import { fetchSourceGlb, ON_ITS_WAY, save, stemOf } from "./downloads.js";
 import { transferFile } from "./file-transfer.js";
-import { attempts, miner, refusal, syntheticLabel } from "./parts.js";
+import { reworded } from "./network.js";
+import { attempts, miner, syntheticLabel } from "./parts.js";
 
 /**
  * @param {import("./api.js").Task} task
@@ -35,7 +36,7 @@ export function refusedResults(task, pictures) {
             {},
             result.pictures && block("plate", image, span("label", "Refused")),
             element("h3", {}, miner(result.hotkey, null)),
-            aside(refusal(result.reason, task.results[0]?.models), " ", result.synthetic && syntheticLabel()),
+            aside(reworded(result.reason), " ", result.synthetic && syntheticLabel()),
             button("Download anyway", download(result.splats?.spz_v2 ?? result.file, "spz")),
             original?.ready && [
                 button("Source mesh", downloadSource(original)),
