@@ -1,6 +1,6 @@
 """Stacks within a stack.
 
-ministack does not resolve `Fn::Split` and `Fn::Sub` in their conditions, forgets the attributes of the resources that
+ministack does not resolve `Fn::Split` and `Fn::Sub` in any conditions, forgets the attributes of the resources that
 an update leaves unchanged, and reports a nested stack as deleted although one of its resources could not be deleted.
 """
 
@@ -9,7 +9,7 @@ from contextvars import ContextVar
 from typing import Any
 
 from ministack.services import cloudformation
-from ministack.services.cloudformation import engine, provisioners
+from ministack.services.cloudformation import changesets, engine, handlers, provisioners, stacks
 
 from .templates import Made, Properties
 
@@ -25,7 +25,8 @@ failures: ContextVar[list[Exception]] = ContextVar("failures")
 
 
 def install() -> None:
-    engine._evaluate_conditions = evaluate_conditions
+    for module in (changesets, engine, handlers, stacks):
+        module._evaluate_conditions = evaluate_conditions
     # Only nested stacks call these two by the name of their module.
     provisioners._update_resource = update_resource
     provisioners._delete_resource = delete_resource
