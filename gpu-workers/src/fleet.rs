@@ -9,6 +9,7 @@ use tokio::sync::{RwLock, mpsc, watch};
 use tokio::task::{JoinError, JoinSet};
 
 use crate::heartbeat::Heartbeat;
+use crate::protection::TaskProtection;
 
 /// Maximum number of scoring processes, or of pairs judged at the same time, per worker.
 pub const PROCESSES_MAX: u16 = 64;
@@ -27,6 +28,8 @@ pub struct Fleet {
     pub heartbeat: Option<Arc<Heartbeat>>,
     /// How long messages in progress may take to finish at shutdown.
     pub drain: Duration,
+    /// Keeps ECS from stopping the worker while a loop holds a message.
+    pub protection: Option<TaskProtection>,
 }
 
 impl std::fmt::Debug for Fleet {
@@ -53,10 +56,24 @@ impl Fleet {
     ///
     /// # Errors
     /// If a loop fails, or messages cannot be returned to the queue in time.
-    pub async fn run(self, mut told: mpsc::Receiver<()>) -> Result<(), FleetError> {
+    pub async fn run(self, told: mpsc::Receiver<()>) -> Result<(), FleetError> {
+        let held = watch::Sender::new(0);
+        let working = self.work_until(told, &held);
+        let Some(protection) = &self.protection else { return working.await };
+        tokio::select! {
+            ended = working => ended,
+            never = protection.follow(&held) => match never {},
+        }
+    }
+
+    async fn work_until(
+        &self,
+        mut told: mpsc::Receiver<()>,
+        held: &watch::Sender<usize>,
+    ) -> Result<(), FleetError> {
         let (stop, stopped) = watch::channel(false);
         let (give_back, given_back) = watch::channel(false);
-        let mut loops = self.start(&stopped, &given_back);
+        let mut loops = self.start(&stopped, &given_back, held);
         tokio::select! {
             _ = told.recv() => {}
             ended = loops.join_next() => return Err(FleetError::LoopEnded(ended.and_then(Result::err))),
@@ -74,7 +91,12 @@ impl Fleet {
         ended.map_err(|_elapsed| FleetError::NotGivenBack)?
     }
 
-    fn start(&self, stopped: &watch::Receiver<bool>, given_back: &watch::Receiver<bool>) -> JoinSet<()> {
+    fn start(
+        &self,
+        stopped: &watch::Receiver<bool>,
+        given_back: &watch::Receiver<bool>,
+        held: &watch::Sender<usize>,
+    ) -> JoinSet<()> {
         let mut loops = JoinSet::new();
         let asking = Arc::new(RwLock::new(()));
         for (number, work) in self.work.iter().enumerate() {
@@ -84,7 +106,12 @@ impl Fleet {
                     heartbeat.beat(number);
                 }
             });
-            let remote = Remote { give_back: given_back.clone(), asking: Arc::clone(&asking), beat };
+            let remote = Remote {
+                give_back: given_back.clone(),
+                asking: Arc::clone(&asking),
+                beat,
+                held: held.clone(),
+            };
             let (app, stopped) = (Arc::clone(&self.app), stopped.clone());
             loops.spawn(work_off_remotely(app, work.clone(), stopped, remote));
         }

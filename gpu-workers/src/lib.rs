@@ -12,10 +12,12 @@ pub mod heartbeat;
 pub mod logs;
 mod minutes;
 mod program;
+mod protection;
 pub mod scorer;
 mod timed;
 
 pub use fleet::{DRAIN_SECS_DEFAULT, Fleet, FleetError, PROCESSES_MAX};
 pub use heartbeat::Heartbeat;
 pub use program::{Healthy, ProgramArgs, report};
+pub use protection::TaskProtection;
 pub use timed::Timed;

@@ -17,6 +17,7 @@ use tokio::sync::mpsc;
 
 use crate::fleet::{DRAIN_SECS_DEFAULT, Fleet};
 use crate::heartbeat::{self, Heartbeat};
+use crate::protection::TaskProtection;
 
 /// Options that all worker programs share. The queue, the table and the rest come from the environment
 /// ([`sn17_aws::settings`]).
@@ -103,7 +104,8 @@ where
     let loops = work.len();
     let heartbeat = args.heartbeat.clone().map(|file| Arc::new(Heartbeat::new(file, loops)));
     tracing::info!(loops, table = settings.table, "working");
-    Ok(Fleet { app, work, heartbeat, drain: Duration::from_secs(args.drain_secs) })
+    let drain = Duration::from_secs(args.drain_secs);
+    Ok(Fleet { app, work, heartbeat, drain, protection: TaskProtection::from_env() })
 }
 
 /// Sends a message for each SIGTERM and each Ctrl-C.

@@ -1,6 +1,7 @@
 //! The `scorer` program: leases submissions from SQS, has child processes measure them, and writes the verdicts to
 //! DynamoDB. With `SN17_JUDGE=built-in` the same processes judge duels.
 
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use anyhow::Context as _;
@@ -9,7 +10,9 @@ use clap::{Args, Parser, Subcommand};
 use sn17_app::App;
 use sn17_aws::settings::{JudgeChoice, Role};
 use sn17_core::state::ModelSet;
-use sn17_jobs::{BuiltInJudge, ChildArgs, DeviceArgs, ScoringProcess, Work};
+use sn17_jobs::{
+    BuiltInJudge, ChildArgs, DeviceArgs, DeviceCheckArgs, ModelProvider, RendererChoice, ScoringProcess, Work,
+};
 use sn17_models::Choice;
 use sn17_models::download::logged;
 use sn17_models::open::Edition;
@@ -46,6 +49,15 @@ enum Command {
         #[arg(value_parser = version_parser(), default_value = "open")]
         set: Version,
     },
+    /// Check the GPU, and time each stage of scoring on this machine. The command needs no AWS settings.
+    Devices {
+        /// The scoring models to time. Accepts a folder, `open-1` to `open-5` (versions of the openly licensed models),
+        /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-5` [default: open].
+        #[arg(long, env = "SN17_MODELS", value_name = "SET|DIR")]
+        models: Option<Choice>,
+        #[command(flatten)]
+        check: DeviceCheckArgs,
+    },
     /// Run as an AWS Lambda function that scores submissions and judges results. The function loads the scoring models
     /// from S3.
     Function(Box<FunctionArgs>),
@@ -64,6 +76,7 @@ impl Cli {
             None => run(&self.args),
             Some(Command::Healthy(healthy)) => healthy.run(),
             Some(Command::GetModels { set }) => get_models(*set),
+            Some(Command::Devices { models, check }) => check_devices(check, models.as_ref()),
             Some(Command::Function(args)) => function::run(args),
             Some(Command::Worker(args)) => sn17_jobs::run_child(args).map_err(Into::into),
         }
@@ -86,6 +99,21 @@ fn get_models(version: Version) -> anyhow::Result<()> {
     Ok(())
 }
 
+fn check_devices(check: &DeviceCheckArgs, models: Option<&Choice>) -> anyhow::Result<()> {
+    // ONNX Runtime and Mesa read these variables when they are loaded, and a running process cannot set them safely.
+    let mut unset = sn17_score::runtime::variables();
+    unset.retain(|(name, _)| std::env::var_os(name).is_none());
+    if !unset.is_empty() {
+        return Err(sn17_environment::start_again_with(&unset)).context("cannot restart this program");
+    }
+    check.run(|| models_folder(models))
+}
+
+fn models_folder(named: Option<&Choice>) -> anyhow::Result<PathBuf> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    Ok(runtime.block_on(sn17_models::for_scoring(named))?)
+}
+
 /// How the worker runs.
 #[derive(Args, Clone, Debug)]
 pub struct ScorerArgs {
@@ -102,19 +130,33 @@ pub struct ScorerArgs {
         value_parser = clap::value_parser!(u16).range(1..=i64::from(IN_FLIGHT_MAX)),
     )]
     in_flight: u16,
-    /// The scoring models to use. Accepts a folder, `open-1` to `open-4` (versions of the openly licensed models),
+    /// The scoring models to use. Accepts a folder, `open-1` to `open-5` (versions of the openly licensed models),
     /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects the version set by --open-version. The
     /// scorer downloads the openly licensed models if its container image lacks them [default: open].
     #[arg(long, env = "SN17_MODELS", value_name = "SET|DIR")]
     models: Option<Choice>,
     /// The version of the scoring models to use with `--models open`, such as `open-3`. By default (`open`), an
-    /// existing network keeps its version, and a new network uses `open-4`.
+    /// existing network keeps its version, and a new network uses `open-5`.
     #[arg(long, env = "SN17_OPEN_VERSION", value_name = "SET", value_parser = version_parser(), default_value = "open")]
     open_version: Version,
+    /// Exit at startup unless a GPU both renders and runs the models. Overrides --renderer with `gpu`, and --provider
+    /// with `cuda`.
+    #[arg(long, env = "SN17_REQUIRE_GPU")]
+    require_gpu: bool,
     #[command(flatten)]
     devices: DeviceArgs,
     #[command(flatten)]
     program: ProgramArgs,
+}
+
+impl ScorerArgs {
+    const fn devices(&self) -> DeviceArgs {
+        if self.require_gpu {
+            DeviceArgs { renderer: RendererChoice::Gpu, provider: ModelProvider::Cuda, ..self.devices }
+        } else {
+            self.devices
+        }
+    }
 }
 
 /// Scores until it receives a signal to stop.
@@ -127,7 +169,9 @@ pub fn run(args: &ScorerArgs) -> anyhow::Result<()> {
 
 /// Starts the scoring processes one after the other, so that the first one downloads the files that all of them need.
 async fn scorers(args: &ScorerArgs, app: &App, judge: JudgeChoice) -> anyhow::Result<Vec<Work>> {
-    let policy = app.policy();
+    let (policy, devices) = (app.policy(), args.devices());
+    // Before the version of the models is recorded, and before any download.
+    sn17_jobs::check_required_devices(devices, None).await.context("scoring cannot start")?;
     let chosen = match &args.models {
         None | Some(Choice::Set(ModelSet::Open)) => {
             Choice::Open(edition::choose(app, args.open_version.0).await?)
@@ -138,7 +182,7 @@ async fn scorers(args: &ScorerArgs, app: &App, judge: JudgeChoice) -> anyhow::Re
     let models = chosen.ready(&logged()).await.context("scoring has no models")?;
     let mut loops = Vec::new();
     for _ in 0..args.processes {
-        let process = Arc::new(ScoringProcess::new(models.clone(), policy, args.devices)?);
+        let process = Arc::new(ScoringProcess::new(models.clone(), policy, devices)?);
         let ready = process.start().await.context("scoring cannot start")?;
         tracing::info!(
             models.version = ready.model_version,

@@ -70,6 +70,22 @@ impl Container {
         printed(self.command(&[]).args(words).output().unwrap())
     }
 
+    /// Adds Debian's packages to this container, and leaves the image as it is.
+    pub(crate) fn install(&self, packages: &str) {
+        let script = format!("apt-get update && apt-get install --yes --no-install-recommends {packages}");
+        let mut command = Command::new(&self.buildah);
+        command.args(["run", "--user=0:0", &self.name, "--", "sh", "-c", &script]).stdin(Stdio::null());
+        printed(command.output().unwrap());
+    }
+
+    /// Runs the image's own command, which must fail. Returns its log.
+    pub(crate) fn fails(&self, variables: &[(&str, String)]) -> String {
+        let output = self.command(variables).args(&self.settings.entrypoint).output().unwrap();
+        let log = String::from_utf8_lossy(&output.stderr).into_owned();
+        assert!(!output.status.success(), "{log}");
+        log
+    }
+
     /// What the image's own health check says.
     pub(crate) fn is_healthy(&self) -> bool {
         let check = self.settings.healthcheck.as_ref().expect("the image has a health check");
@@ -124,7 +140,7 @@ impl Container {
         command
     }
 
-    fn log(&self) -> String {
+    pub(crate) fn log(&self) -> String {
         std::fs::read_to_string(self.log.path()).unwrap()
     }
 }

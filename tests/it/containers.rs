@@ -1,7 +1,7 @@
 //! Each container image at its work, started as a runtime starts it: with its own command, user, libraries and models.
 
 use bytes::Bytes;
-use serde_json::json;
+use serde_json::{Value, json};
 use sn17_core::glicko::Outcome;
 use sn17_splat::procedural::Quality;
 use sn17_test_support::judge_server::{ModelServer, greener};
@@ -17,18 +17,54 @@ use crate::{binary, payload};
 const PROMPT: &str = "a red wooden robot";
 /// TCP port 9 is the discard service (RFC 863), which nobody runs.
 const NOBODY: &str = "http://127.0.0.1:9";
+/// The device of Mesa's Vulkan driver for CPUs.
+const SOFTWARE_DRIVER: &str = "llvmpipe";
 
 #[tokio::test]
 #[ignore = "needs an image and a deployment; `cargo xtask ci images` runs it"]
 async fn the_scorer_scores_and_judges_with_the_models_that_it_has() {
-    let mut scorer = Container::of("sn17-scorer");
+    let log = score_and_judge(Container::of("sn17-scorer"), &[]).await;
+    assert_eq!(ready_line(&log)["models.graphs"], "integer");
+}
+
+/// The code paths of a GPU worker, as far as a machine without a GPU can run them.
+#[tokio::test]
+#[ignore = "needs an image and a deployment; `cargo xtask ci images` runs it"]
+async fn the_scorer_scores_and_judges_with_software_vulkan_and_the_float_graphs() {
+    let scorer = Container::of("sn17-scorer");
+    scorer.install("libvulkan1 mesa-vulkan-drivers");
+    let report = scorer.exec(&["scorer", "devices", "--json", "--renderer=wgpu", "--graphs=float"]);
+    println!("{report}");
+    let report: Value = serde_json::from_str(&report).unwrap();
+    assert!(report["graphics"]["renderer"].as_str().unwrap().contains(SOFTWARE_DRIVER), "{report}");
+    assert_eq!([&report["timing"]["model_version"], &report["timing"]["graphs"]], ["open-5", "float"]);
+
+    let host = Host::deployed(DeployedHost::Lambda).await;
+    let variables = host.deployment().unwrap().outputs.worker.scorer();
+    let log = scorer.fails(&[&variables[..], &[("SN17_REQUIRE_GPU", "true".to_owned())]].concat());
+    assert!(log.contains("computes on the CPU"), "a software driver is no GPU: {log}");
+
+    let devices = [("SN17_RENDERER", "wgpu".to_owned()), ("SN17_GRAPHS", "float".to_owned())];
+    let ready = ready_line(&score_and_judge(scorer, &devices).await);
+    assert!(ready["renderer.device"].as_str().unwrap().contains(SOFTWARE_DRIVER), "{ready}");
+    assert_eq!(ready["models.graphs"], "float");
+}
+
+/// The log line in which the scoring process names its devices.
+fn ready_line(log: &str) -> Value {
+    let line = log.lines().find(|line| line.contains("ready to render and score"));
+    serde_json::from_str(line.unwrap_or_else(|| panic!("no process got ready: {log}"))).unwrap()
+}
+
+/// Has the container score a task and judge a duel from the deployment's queues. Returns its log.
+async fn score_and_judge(mut scorer: Container, variables: &[(&str, String)]) -> String {
     let host = Host::deployed(DeployedHost::Lambda).await;
     let server = host.with_clients(1, json!({})).await;
     let deployment = server.deployment();
     let _paused = deployment.pause_worker().await;
     assert!(!scorer.is_healthy(), "nothing runs yet");
     let own = [("SN17_JUDGE", "built-in".to_owned()), ("HF_ENDPOINT", NOBODY.to_owned())];
-    scorer.start(&[&deployment.outputs.worker.scorer()[..], &own].concat());
+    scorer.start(&[&deployment.outputs.worker.scorer()[..], &own, variables].concat());
     scorer.until_healthy().await;
 
     let id = server.add_task(PROMPT).await;
@@ -45,7 +81,9 @@ async fn the_scorer_scores_and_judges_with_the_models_that_it_has() {
     assert_eq!(outcome, Outcome::Right, "{why}");
     assert!(why.starts_with("by the networks that score") && !why.contains("synthetic"), "{why}");
     println!("score {score:.3}; the duel: {why}");
+    let log = scorer.log();
     scorer.stop().await;
+    log
 }
 
 /// The picture that a judge sees of an object.

@@ -98,7 +98,12 @@ pub(crate) async fn work(outputs: &Outputs, script: Arc<Script>, stop: watch::Re
     let app = Arc::new(outputs.app_of(&outputs.identities.scorer).await);
     let (_never, give_back) = watch::channel(false);
     let working = (0..LOOPS).map(|_| {
-        let remote = Remote { give_back: give_back.clone(), asking: Arc::default(), beat: Box::new(|| ()) };
+        let remote = Remote {
+            give_back: give_back.clone(),
+            asking: Arc::default(),
+            beat: Box::new(|| ()),
+            held: watch::Sender::new(0),
+        };
         work_off_remotely(Arc::clone(&app), Work::Scoring(script.clone()), stop.clone(), remote)
     });
     join_all(working).await;

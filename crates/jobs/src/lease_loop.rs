@@ -51,6 +51,8 @@ pub struct Remote {
     pub asking: Arc<RwLock<()>>,
     /// Called while the loop is alive: at least every ten seconds, plus the time that a request to the queue takes.
     pub beat: Box<dyn Fn() + Send + Sync>,
+    /// The number of messages in progress, in all loops that share this sender.
+    pub held: watch::Sender<usize>,
 }
 
 impl fmt::Debug for Remote {
@@ -73,7 +75,9 @@ impl LeaseLoop {
                 Ok(deliveries) => {
                     for delivery in deliveries {
                         let span = self.span(&delivery);
+                        self.count_held(1);
                         self.handle(&delivery).instrument(span).await;
+                        self.count_held(-1);
                     }
                 }
                 Err(error) => pause(self.work.queue(), &error).await,
@@ -128,6 +132,12 @@ impl LeaseLoop {
     fn beat(&self) {
         if let Some(remote) = &self.remote {
             (remote.beat)();
+        }
+    }
+
+    fn count_held(&self, change: isize) {
+        if let Some(remote) = &self.remote {
+            remote.held.send_modify(|held| *held = held.saturating_add_signed(change));
         }
     }
 

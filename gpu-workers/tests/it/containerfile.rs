@@ -108,7 +108,7 @@ fn the_gpu_variant_asks_for_what_renders_and_what_computes() {
     let capabilities = instruction("base-gpu", "ENV");
     let named: BTreeSet<&str> = word_after(&capabilities, "NVIDIA_DRIVER_CAPABILITIES=").split(',').collect();
     assert!(["compute", "graphics"].iter().all(|part| named.contains(part)), "{capabilities}");
-    let installed = instruction("base-gpu", "RUN");
+    let installed = instruction("base-gpu", "RUN apt-get");
     assert!(installed.contains(" libvulkan1 "));
     // The variant that is tested needs these.
     let of_cpu = instruction("base-cpu", "RUN");
@@ -116,6 +116,26 @@ fn the_gpu_variant_asks_for_what_renders_and_what_computes() {
     for package in packages.split_whitespace().take_while(|word| *word != "&&") {
         assert!(installed.contains(&format!(" {package} ")), "{package}");
     }
+}
+
+#[test]
+fn the_gpu_variant_tells_vulkan_and_egl_where_nvidias_driver_is() {
+    let written = instruction("base-gpu", "RUN mkdir");
+    let mut drivers = Vec::new();
+    for command in written.split("&& echo '").skip(1) {
+        let (text, rest) = command.split_once('\'').unwrap();
+        let manifest: serde_json::Value = serde_json::from_str(text).unwrap();
+        drivers.push(format!(
+            "{} {}",
+            word_after(rest, "> "),
+            manifest["ICD"]["library_path"].as_str().unwrap()
+        ));
+    }
+    let expected = [
+        "/etc/vulkan/icd.d/nvidia_icd.json libGLX_nvidia.so.0",
+        "/usr/share/glvnd/egl_vendor.d/10_nvidia.json libEGL_nvidia.so.0",
+    ];
+    assert_eq!(drivers, expected);
 }
 
 #[test]

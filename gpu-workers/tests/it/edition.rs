@@ -29,9 +29,9 @@ async fn pay(world: &World) {
 #[tokio::test]
 async fn a_new_network_gets_the_newest_and_keeps_it_when_it_has_paid() {
     let world = World::new();
-    assert_eq!(choose(&world.app, None).await.unwrap(), Edition::Four);
+    assert_eq!(choose(&world.app, None).await.unwrap(), Edition::Five);
     pay(&world).await;
-    assert_eq!(choose(&world.app, None).await.unwrap(), Edition::Four);
+    assert_eq!(choose(&world.app, None).await.unwrap(), Edition::Five);
 }
 
 #[tokio::test]
@@ -41,6 +41,13 @@ async fn a_network_that_has_paid_keeps_the_first_until_another_is_named() {
     assert_eq!(choose(&world.app, None).await.unwrap(), Edition::One);
     assert_eq!(choose(&world.app, Some(Edition::Two)).await.unwrap(), Edition::Two);
     assert_eq!(choose(&world.app, None).await.unwrap(), Edition::Two);
+}
+
+#[tokio::test]
+async fn a_network_of_the_previous_release_keeps_its_edition() {
+    let world = World::new();
+    choose(&world.app, Some(Edition::Four)).await.unwrap();
+    assert_eq!(choose(&world.app, None).await.unwrap(), Edition::Four);
 }
 
 #[tokio::test]

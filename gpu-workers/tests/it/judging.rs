@@ -85,7 +85,8 @@ impl World {
         let may_answer = Arc::new(Semaphore::new(0));
         let judge = Arc::new(Gated { answer, asked, may_answer: Arc::clone(&may_answer) });
         let work = vec![Work::Judging(Some(judge))];
-        let fleet = Fleet { app: Arc::clone(&self.app), work, heartbeat: None, drain: FOREVER };
+        let fleet =
+            Fleet { app: Arc::clone(&self.app), work, heartbeat: None, drain: FOREVER, protection: None };
         // One word fits, so that there is room for another only when the first has been heard.
         let (tell, told) = mpsc::channel(1);
         let fleet = tokio::spawn(fleet.run(told));

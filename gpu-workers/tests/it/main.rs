@@ -10,4 +10,5 @@ mod function;
 mod hostile;
 mod judging;
 mod program;
+mod protection;
 mod world;

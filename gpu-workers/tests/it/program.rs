@@ -18,6 +18,17 @@ use sn17_splat::procedural::{Quality, object};
 pub(crate) const PROGRAM: &str = env!("CARGO_BIN_EXE_scorer");
 /// Loading models twice and stopping take seconds.
 const ENDS_WITHIN: Duration = Duration::from_secs(120);
+/// TCP port 9 is the discard service (RFC 863), which nobody runs: every request is refused.
+const UNREACHABLE_NETWORK: [(&str, &str); 8] = [
+    ("SN17_TABLE", "sn17-test"),
+    ("SN17_BUCKET", "sn17-test"),
+    ("SN17_SCORING_QUEUE_URL", "http://127.0.0.1:9/000000000000/scoring"),
+    ("SN17_VALIDATOR_HOTKEY", "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY"),
+    ("AWS_ENDPOINT_URL", "http://127.0.0.1:9"),
+    ("AWS_REGION", "eu-central-1"),
+    ("AWS_ACCESS_KEY_ID", "nobody"),
+    ("AWS_SECRET_ACCESS_KEY", "nothing"),
+];
 
 fn run(arguments: &[&str]) -> Output {
     Command::new(PROGRAM).args(arguments).env_clear().output().unwrap()
@@ -162,21 +173,13 @@ fn sigterm_ends_it_well_even_while_the_queue_does_not_answer() {
     let folder = tempfile::tempdir().unwrap();
     synthetic::write(folder.path()).unwrap();
     let (heartbeat, log) = (folder.path().join("heartbeat"), folder.path().join("log"));
-    // TCP port 9 is the discard service (RFC 863), which nobody runs: every request is refused.
     let worker = Command::new(PROGRAM)
         .args(["--processes", "2", "--drain-secs", "20"])
         .env_clear()
         .env(runtime::PATH_VARIABLE, library)
         .env("SN17_MODELS", folder.path())
         .env("SN17_HEARTBEAT", &heartbeat)
-        .env("SN17_TABLE", "sn17-test")
-        .env("SN17_BUCKET", "sn17-test")
-        .env("SN17_SCORING_QUEUE_URL", "http://127.0.0.1:9/000000000000/scoring")
-        .env("SN17_VALIDATOR_HOTKEY", "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY")
-        .env("AWS_ENDPOINT_URL", "http://127.0.0.1:9")
-        .env("AWS_REGION", "eu-central-1")
-        .env("AWS_ACCESS_KEY_ID", "nobody")
-        .env("AWS_SECRET_ACCESS_KEY", "nothing")
+        .envs(UNREACHABLE_NETWORK)
         .stderr(File::create(&log).unwrap())
         .spawn()
         .unwrap();
@@ -198,4 +201,21 @@ fn sigterm_ends_it_well_even_while_the_queue_does_not_answer() {
     let log = std::fs::read_to_string(&log).unwrap();
     assert_eq!(status.code(), Some(0), "{log}");
     assert!(log.contains("stopped: nothing is in hand"), "{log}");
+}
+
+/// The network is unreachable, so another error would show that the worker has gone past the check.
+#[test]
+fn a_worker_without_its_gpu_exits_with_the_cause() {
+    let library = require_runtime();
+    for (variable, value, cause) in
+        [("SN17_PROVIDER", "cuda", "cannot run on CUDA"), ("SN17_REQUIRE_GPU", "true", "--renderer gpu")]
+    {
+        let mut command = Command::new(PROGRAM);
+        command.env_clear().envs(UNREACHABLE_NETWORK).env(runtime::PATH_VARIABLE, &library);
+        // Hides a GPU that this machine may have.
+        command.env("VK_DRIVER_FILES", "/nowhere").env("CUDA_VISIBLE_DEVICES", "");
+        let output = command.env(variable, value).output().unwrap();
+        let log = String::from_utf8(output.stderr).unwrap();
+        assert!(output.status.code() == Some(1) && log.contains(cause), "{}: {log}", output.status);
+    }
 }

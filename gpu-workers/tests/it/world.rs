@@ -12,7 +12,7 @@ use sn17_core::ledger::{QueueName, Write};
 use sn17_core::policy::Policy;
 use sn17_core::settle::Finding;
 use sn17_core::state::{Item, Key, Submission, SubmissionState, TaskKind};
-use sn17_gpu_workers::{Fleet, FleetError, Heartbeat};
+use sn17_gpu_workers::{Fleet, FleetError, Heartbeat, TaskProtection};
 use sn17_jobs::Work;
 use sn17_store::conformance::{ManualClock, samples};
 use sn17_store::{Embedded, Options};
@@ -111,11 +111,16 @@ impl World {
         drain: Duration,
         heartbeat: Option<Arc<Heartbeat>>,
     ) -> Running {
+        Running::start(Fleet { heartbeat, ..self.fleet(loops, drain) })
+    }
+
+    pub(crate) fn start_protected(&self, loops: usize, protection: TaskProtection) -> Running {
+        Running::start(Fleet { protection: Some(protection), ..self.fleet(loops, FOREVER) })
+    }
+
+    fn fleet(&self, loops: usize, drain: Duration) -> Fleet {
         let work = vec![Work::Scoring(Arc::clone(&self.scorer) as Arc<dyn Scorer>); loops];
-        let fleet = Fleet { app: Arc::clone(&self.app), work, heartbeat, drain };
-        // One word fits, so that there is room for another only when the first has been heard.
-        let (told, hears) = mpsc::channel(1);
-        Running { told, fleet: tokio::spawn(fleet.run(hears)) }
+        Fleet { app: Arc::clone(&self.app), work, heartbeat: None, drain, protection: None }
     }
 
     /// Waits until a scorer has a job in hand.
@@ -135,6 +140,12 @@ impl World {
 }
 
 impl Running {
+    fn start(fleet: Fleet) -> Self {
+        // One word fits, so that there is room for another only when the first has been heard.
+        let (told, hears) = mpsc::channel(1);
+        Self { told, fleet: tokio::spawn(fleet.run(hears)) }
+    }
+
     /// Says what SIGTERM says, and waits until it has been heard.
     pub(crate) async fn tell(&self) {
         self.told.send(()).await.unwrap();

@@ -29,9 +29,11 @@ pub(super) struct Hub {
 
 impl Hub {
     pub(super) fn start(workspace: &Workspace) -> anyhow::Result<Self> {
-        // The first version's folder has the published files.
+        // The first version's folder has the published files, also those that only the newest version needs.
         let sn17 = || Command::new(workspace.program("sn17"));
-        tools::step("the open models cannot be had", sn17().args(["models", "get", "open-1"]), BESIDE_LIMIT)?;
+        for set in ["open-1", "open"] {
+            tools::step("the open models cannot be had", sn17().args(["models", "get", set]), BESIDE_LIMIT)?;
+        }
         let listed: Value =
             serde_json::from_str(&process::succeed(sn17().args(["models", "--json"]), BESIDE_LIMIT)?)?;
         let open = listed["sets"].as_array().into_iter().flatten().find(|set| set["set"] == "open-1");
@@ -74,17 +76,24 @@ fn answer(mut client: &TcpStream, folder: &Path) -> io::Result<()> {
     let Some(mut file) = name.and_then(|name| std::fs::File::open(folder.join(name)).ok()) else {
         return client.write_all(b"HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\nconnection: close\r\n\r\n");
     };
-    write!(
-        client,
-        "HTTP/1.1 200 OK\r\ncontent-length: {}\r\nconnection: close\r\n\r\n",
-        file.metadata()?.len()
-    )?;
+    let bytes = file.metadata()?.len();
+    // The cache has only the start of VGG-16's file, which is exactly the range that the build asks for.
+    let range = format!("0-{}", bytes.saturating_sub(1));
+    let status = if head.iter().any(|line| line.eq_ignore_ascii_case(&format!("range: bytes={range}"))) {
+        format!("206 Partial Content\r\ncontent-range: bytes {range}/*")
+    } else {
+        "200 OK".to_owned()
+    };
+    write!(client, "HTTP/1.1 {status}\r\ncontent-length: {bytes}\r\nconnection: close\r\n\r\n")?;
     io::copy(&mut file, &mut client).map(drop)
 }
 
 /// The name in the set's folder of the file at `/OWNER/MODEL/resolve/REVISION/FILE`.
 fn stored_name(path: &str) -> Option<String> {
     let ["", _, model, "resolve", _, file] = path.split('/').collect::<Vec<_>>()[..] else { return None };
+    if model == "vgg16.tv_in1k" {
+        return Some("vgg16-convolutions.bin".to_owned());
+    }
     Some(format!("{model}.{}", file.strip_prefix("model.").unwrap_or(file)))
 }
 
@@ -99,13 +108,17 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         fs_err::write(folder.path().join("small.safetensors"), "weights").unwrap();
         fs_err::write(folder.path().join("small.tokenizer.json"), "tokens").unwrap();
+        fs_err::write(folder.path().join("vgg16-convolutions.bin"), "start").unwrap();
         let hub = Hub::over(folder.path().into()).unwrap();
-        let get = |path: &str| {
+        let get_with = |path: &str, headers: &str| {
             let (mut connection, mut answer) = (TcpStream::connect(hub.address).unwrap(), String::new());
-            write!(connection, "GET {path} HTTP/1.1\r\nhost: hub\r\n\r\n").unwrap();
+            write!(connection, "GET {path} HTTP/1.1\r\nhost: hub\r\n{headers}\r\n").unwrap();
             connection.read_to_string(&mut answer).unwrap();
             answer
         };
+        let get = |path: &str| get_with(path, "");
+        let start = get_with("/timm/vgg16.tv_in1k/resolve/main/model.safetensors", "range: bytes=0-4\r\n");
+        assert!(start.starts_with("HTTP/1.1 206 ") && start.ends_with("\r\n\r\nstart"), "{start}");
         assert!(get("/owner/small/resolve/main/model.safetensors").ends_with("\r\n\r\nweights"));
         assert!(get("/owner/small/resolve/main/tokenizer.json").ends_with("\r\n\r\ntokens"));
         for path in ["/owner/large/resolve/main/model.safetensors", "/small.safetensors"] {
