@@ -140,7 +140,7 @@ pub struct Measured {
     pub alignment: f64,
     /// Quality of the pictures.
     pub iqa: f64,
-    /// Perceptual similarity of neighbouring views. The open models compute it by SSIM, not by the network LPIPS.
+    /// Perceptual similarity of neighbouring views. Model sets before `open-5` compute it by SSIM instead of LPIPS.
     pub lpips: f64,
     /// Structural similarity of neighbouring views.
     pub ssim: f64,

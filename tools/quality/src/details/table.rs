@@ -10,6 +10,8 @@ use crate::pairs::Kind;
 
 /// The candidates for the weight of the details.
 const WEIGHTS: [f64; 8] = [0.0, 1.0, 2.0, 3.0, 4.0, 5.0, 6.0, 8.0];
+/// The goal for new objects is 90 %, so the training pairs need a margin.
+const WINS_PERCENT_MIN: usize = 95;
 
 /// Whether a contest succeeds in a row, or `None` if the row does not count the contest.
 type Row = fn(&Contest) -> Option<bool>;
@@ -63,24 +65,29 @@ pub(super) fn print(sets: &[Choice], pairs: usize, columns: &[Vec<Contest>]) {
     }
 }
 
-/// Prints what each weight would achieve. The smallest weight with the most wins without a tie-break is chosen.
+/// Prints what each weight would achieve, and chooses the smallest weight that reaches the goal. A larger weight would let noise in
+/// the details outweigh the quality of results that both follow the prompt.
 pub(super) fn print_weights(contests: &[Contest], measured_weight: f64) {
     println!(
         "\n| weight | right result is best | without a tie-break | beats its damaged copy | without a tie-break |"
     );
     println!("|{}", " --- |".repeat(5));
-    let mut chosen = (0, WEIGHTS[0]);
+    let mut chosen = None;
     for weight in WEIGHTS {
         let contests: Vec<Contest> =
             contests.iter().map(|it| it.reweighted(weight / measured_weight)).collect();
         let cells = [0, 5, 7, 8].map(|row| share(&contests, ROWS[row].1).to_string());
         println!("| {weight} | {} |", cells.join(" | "));
-        let wins = contests.iter().filter(|it| worst(&it.on_demand) == Worst::Second).count();
-        if wins > chosen.0 {
-            chosen = (wins, weight);
+        let of_details: Vec<&Contest> = contests.iter().filter(|it| it.kind.is_some()).collect();
+        let wins = of_details.iter().filter(|it| it.is_won()).count();
+        if 100 * wins >= WINS_PERCENT_MIN * of_details.len() {
+            chosen.get_or_insert(weight);
         }
     }
-    println!("\nchosen weight: {}", chosen.1);
+    match chosen {
+        Some(weight) => println!("\nchosen weight: {weight}"),
+        None => println!("\nno weight makes the right result the best in {WINS_PERCENT_MIN} % of the cases"),
+    }
 }
 
 fn share(contests: &[Contest], row: Row) -> Share {
