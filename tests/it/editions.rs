@@ -86,11 +86,20 @@ async fn a_network_keeps_its_edition_through_a_backup_and_changes_it_by_one_opti
 }
 
 #[tokio::test]
-async fn an_on_demand_network_keeps_its_edition_although_no_miner_has_a_standing() {
+async fn an_on_demand_network_keeps_its_edition_from_its_first_task_on() {
     binary::need_onnx_runtime();
     let cache = cache();
     let data = cache.path().join("on-demand");
     scores_by(&cache, &data, &["--policy", "on-demand", "--models", "open-4"], "open-4").await;
+    scores_by(&cache, &data, &[], "open-5").await;
+
+    scores_by(&cache, &data, &["--models", "open-4"], "open-4").await;
+    let started = Started::over(&data, &["--no-worker"]).unwrap();
+    let key = stdout(&["keys", "add", "--owner", "team", "--data", text(&data)]);
+    let request = crate::server::client().post(format!("{}/v1/tasks", started.url));
+    let request = request.header("x-api-key", key.trim()).header("content-type", "application/json");
+    assert_eq!(request.body(r#"{"prompt": "a mug"}"#).send().await.unwrap().status(), 202);
+    drop(started);
     scores_by(&cache, &data, &[], "open-4").await;
     scores_by(&cache, &data, &["--models", "open"], "open-4").await;
     scores_by(&cache, &data, &["--models", "open-5"], "open-5").await;

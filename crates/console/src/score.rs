@@ -146,7 +146,7 @@ pub fn run(args: &ScoreArgs) -> anyhow::Result<()> {
 }
 
 fn print_ranking(ranking: &Ranking, rules: &MetricRules) {
-    let Ranking { agreement, quality, doubts } = ranking;
+    let Ranking { agreement, quality, doubts, .. } = ranking;
     println!(
         "merit      {:.4}  ranks results for this prompt (agreement {agreement:.2}, strict quality {quality:.2})",
         ranking.merit(rules)

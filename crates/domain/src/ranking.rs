@@ -8,11 +8,13 @@ use sn17_core::Hotkey;
 use sn17_core::judging::{Answer, by_metrics};
 use sn17_core::policy::Policy;
 use sn17_core::scoring::{MetricRules, Metrics};
-use sn17_core::state::{Task, Verdict};
+use sn17_core::state::{Task, TaskResult, Verdict};
 
 /// The measurements that compare a result with other results for the same prompt.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Ranking {
+    /// The alignment of the metrics, which mostly says whether the result shows the right subject.
+    pub alignment: f64,
     /// The alignment, adjusted for the colours, materials and parts that the prompt requests. It has no upper or lower limit.
     pub agreement: f64,
     /// The quality after the judge's penalties for flaws, from 0 to 1.
@@ -81,19 +83,32 @@ impl Rankings {
         self.0.push((hotkey, ranking));
     }
 
-    /// A copy of the task with each result's merit in place of its score, for the rules of `sn17-core` that order results.
+    /// A copy of the task with each result's merit in place of its score, for the rules of `sn17-core` that order results. As
+    /// for the judge, a result with a clearly lower alignment than another comes after the rest, whatever its merit.
     ///
     /// Returns `None` unless every result has a ranking. A change of the model set can leave a task with results of both kinds,
     /// and a merit cannot be compared with a score.
-    pub fn applied_to(&self, task: &Task, rules: &MetricRules) -> Option<Task> {
-        if self.is_empty() {
-            return None;
-        }
+    pub fn applied_to(&self, task: &Task, policy: &Policy) -> Option<Task> {
+        let rankings: Vec<&Ranking> =
+            task.results.iter().map(|result| self.of(result.hotkey)).collect::<Option<_>>()?;
+        let best_alignment = rankings.iter().map(|ranking| ranking.alignment).reduce(f64::max)?;
+        let lowest_merit = rankings.iter().map(|ranking| ranking.merit(&policy.metrics)).reduce(f64::min)?;
         let mut ranked = task.clone();
-        for result in &mut ranked.results {
-            result.score = self.of(result.hotkey)?.merit(rules);
+        for (result, ranking) in ranked.results.iter_mut().zip(rankings) {
+            let lag = best_alignment - ranking.alignment;
+            let lags_clearly = lag > 0.0 && lag >= policy.judge.agreement_lead_min;
+            result.score = if lags_clearly { lowest_merit - lag } else { ranking.merit(&policy.metrics) };
         }
         Some(ranked)
+    }
+
+    /// Like [`Task::contest`], with the higher merit first. After a draw, only the first result meets the next one.
+    pub fn contest<'a>(&self, task: &'a Task, policy: &Policy) -> Option<[&'a TaskResult; 2]> {
+        let ranked = self.applied_to(task, policy)?;
+        let mut pair = ranked.contest()?;
+        pair.sort_by(|one, other| other.score.total_cmp(&one.score));
+        let [first, second] = pair.map(|it| task.results.iter().find(|result| result.hotkey == it.hotkey));
+        Some([first?, second?])
     }
 }
 
@@ -101,11 +116,14 @@ impl Rankings {
 pub fn judge(verdicts: [&Verdict; 2], rankings: [Option<&Ranking>; 2], policy: &Policy) -> Answer {
     let mut rules = policy.judge;
     let [Some(first), Some(second)] = rankings else { return by_metrics(verdicts[0], verdicts[1], &rules) };
-    let direction = (first.agreement - second.agreement).signum();
-    let lead_in_merit = direction * (first.merit(&policy.metrics) - second.merit(&policy.metrics));
-    let lead_in_alignment = direction * (verdicts[0].metrics.alignment - verdicts[1].metrics.alignment);
-    // A better subject decides in any case. Slightly better details must not make up for a broken object.
-    if lead_in_merit < 0.0 && lead_in_alignment < rules.agreement_lead_min {
+    // The right colour must not make up for the wrong subject.
+    let alignment_lead = (first.alignment - second.alignment).abs();
+    if alignment_lead > 0.0 && alignment_lead >= rules.agreement_lead_min {
+        return by_metrics(verdicts[0], verdicts[1], &rules);
+    }
+    // Nor must slightly better details make up for a broken object.
+    let merit_lead = first.merit(&policy.metrics) - second.merit(&policy.metrics);
+    if merit_lead * (first.agreement - second.agreement) < 0.0 {
         rules.agreement_lead_min = f64::INFINITY;
     }
     // The rule caps an alignment at 1, so the higher agreement becomes 1 and the other keeps its distance.
@@ -131,7 +149,7 @@ mod tests {
     }
 
     fn ranking(agreement: f64, quality: f64) -> Ranking {
-        Ranking { agreement, quality, doubts: Vec::new() }
+        Ranking { alignment: 1.0, agreement, quality, doubts: Vec::new() }
     }
 
     /// By their metrics, the first result would lose.
@@ -145,13 +163,19 @@ mod tests {
     }
 
     #[test]
-    fn details_do_not_make_up_for_a_broken_object_but_the_subject_does() {
-        let rankings = [Some(&ranking(1.9, 0.3)), Some(&ranking(1.5, 0.6))];
-        assert_eq!(worst(rankings[0], rankings[1]), Worst::First);
+    fn details_do_not_make_up_for_a_broken_object() {
+        assert_eq!(worst(Some(&ranking(1.9, 0.3)), Some(&ranking(1.5, 0.6))), Worst::First);
+    }
 
-        let mut other_subject = verdict(0.9);
-        other_subject.metrics.alignment = 0.6;
-        assert_eq!(judge([&verdict(0.7), &other_subject], rankings, &Policy::default()).worst, Worst::Second);
+    #[test]
+    fn details_and_quality_do_not_make_up_for_the_wrong_subject() {
+        let worst = |alignment| {
+            let (mut first, second) = (verdict(0.9), verdict(0.7));
+            first.metrics.alignment = alignment;
+            let rankings = [Ranking { alignment, ..ranking(0.6, 0.6) }, ranking(-2.0, 0.5)];
+            judge([&first, &second], rankings.each_ref().map(Some), &Policy::default()).worst
+        };
+        assert_eq!([worst(0.7), worst(0.71)], [Worst::First, Worst::Second]);
     }
 
     #[test]

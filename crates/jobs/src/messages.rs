@@ -131,7 +131,7 @@ mod tests {
             let profile = Profile::new(&[[0.1; _]; _], &[[0.2; _]; _], 0.3, &[[0.4; _]; _], &[0.5; _]);
             let remarks =
                 Remarks::default().with_refusal(Some("flat".to_owned())).with_profile(Some(profile));
-            let ranking = Some(Ranking { agreement: 1.25, quality: 0.5, doubts: Vec::new() });
+            let ranking = Some(Ranking { alignment: 1.0, agreement: 1.25, quality: 0.5, doubts: Vec::new() });
             let scored = Scored {
                 finding: finding.clone(),
                 remarks: remarks.clone(),

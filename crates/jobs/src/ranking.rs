@@ -11,7 +11,7 @@ pub(crate) fn ranking(
     found: ForRanking,
     metrics: &Metrics,
     is_read: bool,
-    rules: Details,
+    rules: &Details,
 ) -> Option<Ranking> {
     let agreement = metrics.alignment + found.details;
     #[expect(clippy::cast_precision_loss, reason = "an object has a few views")]
@@ -20,7 +20,12 @@ pub(crate) fn ranking(
     if is_read && metrics.alignment < rules.doubtful_below {
         doubts.push(Doubt::WeakMatch);
     }
-    (agreement.is_finite() && quality.is_finite()).then_some(Ranking { agreement, quality, doubts })
+    (agreement.is_finite() && quality.is_finite()).then_some(Ranking {
+        alignment: metrics.alignment,
+        agreement,
+        quality,
+        doubts,
+    })
 }
 
 fn colour_doubt(wrong: WrongColour) -> Doubt {
@@ -34,7 +39,7 @@ fn colour_doubt(wrong: WrongColour) -> Doubt {
 mod tests {
     use super::*;
 
-    const RULES: Details = Details { weight: 1.0, doubtful_below: 0.5 };
+    const RULES: &Details = &Details { weight: 1.0, doubtful_below: 0.5, settings: String::new() };
 
     fn ranked(alignment: f64, details: f64, is_read: bool) -> Option<Ranking> {
         let found = ForRanking { details, qualities: vec![0.25, 0.75], wrong_colour: None };
@@ -45,7 +50,7 @@ mod tests {
     fn a_match_is_doubtful_below_the_limit_if_the_prompt_was_read() {
         assert_eq!(
             ranked(0.5, 1.0, true),
-            Some(Ranking { agreement: 1.5, quality: 0.5, doubts: Vec::new() })
+            Some(Ranking { alignment: 0.5, agreement: 1.5, quality: 0.5, doubts: Vec::new() })
         );
         assert_eq!(ranked(0.499, 1.0, true).unwrap().doubts, [Doubt::WeakMatch]);
         assert_eq!(ranked(0.499, 0.0, false).unwrap().doubts, []);

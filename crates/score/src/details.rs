@@ -9,13 +9,15 @@ use crate::error::ScoreError;
 use crate::scorer::{PromptRef, Scorer, cosines};
 use crate::subject::Subject;
 
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Details {
     /// The factor by which the details count in an agreement, where the alignment counts once.
     pub weight: f64,
     /// A result with a lower alignment gets a warning.
     pub doubtful_below: f64,
+    /// Nouns that name the surroundings of an object, as in "on a red table", separated by spaces.
+    pub settings: String,
 }
 
 /// What a set with [`Details`] measures in addition to the metrics.
@@ -38,14 +40,14 @@ pub enum WrongColour {
 
 impl Scorer {
     /// The manifest's rules for details, if the set ranks by them.
-    pub fn details(&self) -> Option<Details> {
-        self.manifest().subjects.as_ref()?.details
+    pub fn details(&self) -> Option<&Details> {
+        self.manifest().subjects.as_ref()?.details.as_ref()
     }
 
     /// The value of [`ForRanking::details`] for views with these embeddings.
     pub(crate) fn details_in(&mut self, views: &[f32], prompt: PromptRef<'_>) -> Result<f64, ScoreError> {
-        let (Some(details), PromptRef::Text(text), Some(Subject::Text(subject))) =
-            (self.details(), prompt, self.subject(prompt)?)
+        let (Some(weight), PromptRef::Text(text), Some(Subject::Text(subject))) =
+            (self.details().map(|details| details.weight), prompt, self.subject(prompt)?)
         else {
             return Ok(0.0);
         };
@@ -57,7 +59,7 @@ impl Scorer {
             Some(noun) => self.mean_agreement(views, noun)?,
             None => 0.0,
         };
-        Ok(details.weight * (self.mean_agreement(views, &requested)? - of_noun))
+        Ok(weight * (self.mean_agreement(views, &requested)? - of_noun))
     }
 
     /// The mean cosine of some views with a text, on the scale of an alignment.

@@ -9,6 +9,7 @@ mod grid;
 pub(crate) mod patches;
 mod phrases;
 mod picture;
+mod requested;
 pub(crate) mod rules;
 mod search;
 mod states;

@@ -162,7 +162,8 @@ impl Start {
             noted
         };
         // A library's scores and votes outlast the miners that earned them, and with those miners the standings.
-        let has_library = app.on_demand().is_some() && matches!(noted, Some(Choice::Open(_)));
+        let has_library =
+            app.on_demand().is_some() && matches!(noted, Some(Choice::Open(_))) && app.is_used().await?;
         let models = choose(named, noted.clone(), has_standings || has_library);
         match (&models, &config.models) {
             (Some(models), None) if !matches!(models, Choice::Open(_)) => tracing::warn!(

@@ -159,12 +159,12 @@ pub(crate) async fn details_of(
 }
 
 fn are_results_too_close(app: &App, task: &Task, metadata: &TaskMetadata) -> bool {
-    let ranked = metadata.rankings.applied_to(task, &app.policy.metrics);
+    let ranked = metadata.rankings.applied_to(task, &app.policy);
     is_too_close(ranked.as_ref().unwrap_or(task), metadata.votes.as_ref(), app.regime.close_scores())
 }
 
 fn result_order(app: &App, task: &Task, metadata: &TaskMetadata) -> Vec<Hotkey> {
-    let Some(ranked) = metadata.rankings.applied_to(task, &app.policy.metrics) else { return Vec::new() };
+    let Some(ranked) = metadata.rankings.applied_to(task, &app.policy) else { return Vec::new() };
     let mut results: Vec<_> = ranked.results.iter().collect();
     results.sort_by(|one, other| ranked.order(one, other));
     results.into_iter().map(|result| task.maker(result)).collect()

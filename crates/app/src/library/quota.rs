@@ -28,6 +28,11 @@ impl App {
         if self.regime.has_entries() { self.library().await.map(Some) } else { Ok(None) }
     }
 
+    /// Whether the network has or had tasks or results.
+    pub async fn is_used(&self) -> PortResult<bool> {
+        Ok(!is_unused(self).await?)
+    }
+
     pub async fn change_library(&self, change: LibraryChange) -> PortResult<Library> {
         let initial = self.library().await?;
         transact(self, move |tx| quota::configure(tx, change, initial)).await

@@ -208,17 +208,18 @@ async fn weigh_results(
     // The judge's answers cost money, and nothing depends on them once the task has ended.
     let contest = task.contest().filter(|_| task.state_at(app.now()) == TaskState::Open);
     let Some(contest) = contest else { return Ok(Weighed::Over(Disposition::Done)) };
+    let rankings = if app.regime.judges_by_stored_metrics() {
+        metadata_of(app, id, task).await?.rankings
+    } else {
+        Rankings::default()
+    };
+    let contest = rankings.contest(task, &app.policy).unwrap_or(contest);
     let pair = contest.map(|result| result.hotkey);
     let scores = contest.map(|result| result.score);
     let (comparison, ground, outcome) = match load_entrants(app, id, pair, scores).await? {
         None => (Comparison::Same, Ground::Same, Outcome::Draw),
         Some(entrants) => {
             let seed = task.created.secs();
-            let rankings = if app.regime.judges_by_stored_metrics() {
-                metadata_of(app, id, task).await?.rankings
-            } else {
-                Rankings::default()
-            };
             match compare(app, id, &task.prompt, entrants, &rankings, seed, judge).await? {
                 Ok(Weighing { outcome, ground, .. }) => (Comparison::Judged(outcome), ground, outcome),
                 // A client does not wait for an unreachable judge: it is a draw, as in the original network.

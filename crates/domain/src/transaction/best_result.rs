@@ -21,7 +21,7 @@ impl Transaction<'_> {
             return Ok(());
         }
         let Some(metadata) = self.get_latest(&keys::metadata(task.owner, id))? else { return Ok(()) };
-        if let Some(ranked) = metadata.rankings.applied_to(task, &self.policy.metrics)
+        if let Some(ranked) = metadata.rankings.applied_to(task, self.policy)
             && let Some(best) = ranked.results.iter().min_by(|one, other| ranked.judges_order(one, other))
         {
             task.state = TaskState::Success { ended, best: best.hotkey };

@@ -23,7 +23,7 @@ impl Scorer for Ranked {
 }
 
 fn ranked(metric: f64, agreement: f64, quality: f64) -> Ranked {
-    Ranked(metric, Some(Ranking { agreement, quality, doubts: Vec::new() }))
+    Ranked(metric, Some(Ranking { alignment: metric, agreement, quality, doubts: Vec::new() }))
 }
 
 /// Runs a task in which miner 1 delivers the first result, and so on. Returns the task's id.
@@ -87,6 +87,22 @@ async fn the_score_breaks_no_draw() {
 }
 
 #[tokio::test]
+async fn the_higher_merit_of_a_draw_meets_the_next_result() {
+    let world = present(3).await;
+    let results = [ranked(0.9, 1.0, 0.8), ranked(0.85, 1.04, 0.8), ranked(0.8, 1.0, 0.5)];
+    let id = run_task(&world, &results).await;
+    assert_eq!(order(&world, &id).await, [2, 1, 3]);
+}
+
+#[tokio::test]
+async fn the_right_subject_beats_the_right_colour_with_and_without_a_judge() {
+    for world in [present(2).await, present(2).await.restarted(&FullPolicy::on_demand()).await] {
+        let id = run_task(&world, &[ranked(0.65, 1.5, 0.8), ranked(1.0, -2.0, 0.8)]).await;
+        assert_eq!(order(&world, &id).await, [2, 1]);
+    }
+}
+
+#[tokio::test]
 async fn without_a_judge_the_last_results_ranking_counts_too() {
     let world = present(2).await.restarted(&FullPolicy::on_demand()).await;
     assert!(!world.app.policy().judge.enabled);
@@ -106,7 +122,11 @@ async fn scores_decide_if_one_result_has_no_ranking() {
 async fn a_doubtful_result_is_delivered_with_warnings() {
     let world = present(1).await;
     let doubts = vec![Doubt::MissingColour("red".to_owned()), Doubt::WeakMatch];
-    let id = run_task(&world, &[Ranked(0.9, Some(Ranking { agreement: 0.4, quality: 0.8, doubts }))]).await;
+    let id = run_task(
+        &world,
+        &[Ranked(0.9, Some(Ranking { alignment: 0.9, agreement: 0.4, quality: 0.8, doubts }))],
+    )
+    .await;
     assert_eq!(order(&world, &id).await, [1]);
     let warnings = world.warnings(&id).await;
     assert_eq!([&warnings[0]["code"], &warnings[1]["code"]], ["wrong_colour", "doubtful_match"]);

@@ -22,7 +22,7 @@ const SSIM_STEP: Option<NonZero<usize>> = NonZero::new(5);
 /// The manifest, from one with the fifth edition's files and the fourth one's rules.
 pub(super) fn manifest(of_fourth: Manifest) -> Manifest {
     let subjects =
-        of_fourth.subjects.map(|subjects| Subjects { details: Some(details::DETAILS), ..subjects });
+        of_fourth.subjects.map(|subjects| Subjects { details: Some(details::rules()), ..subjects });
     Manifest { version: Edition::Five.name().to_owned(), subjects, ssim_step: SSIM_STEP, ..of_fourth }
 }
 

@@ -4,9 +4,9 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-const ENDS_OF_SENTENCES: &str = ".!?;\n。！？；…";
+pub(super) const ENDS_OF_SENTENCES: &str = ".!?;\n。！？；…";
 const ENDS_OF_CLAUSES: &str = ",()[]{}|#–—，、（）،";
-const COLONS: &str = ":=：";
+pub(super) const COLONS: &str = ":=：";
 const QUOTES: &str = "“”„«»「」";
 /// Chinese and Japanese have no spaces, but these particles end a modifier.
 const PARTICLES: [char; 2] = ['的', 'の'];
@@ -160,7 +160,7 @@ impl Grammar {
     }
 }
 
-fn listed(list: &str, word: &str) -> bool {
+pub(super) fn listed(list: &str, word: &str) -> bool {
     list.split_whitespace().any(|listed| listed == word)
 }
 

@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use super::found::TextSubject;
 use super::phrases::{Article, Link, Phrase};
+use super::requested::requested;
 use super::rules::{TextLayers, TextRules};
 use crate::error::ScoreError;
 use crate::layer::Layer;
@@ -41,13 +42,16 @@ pub(super) fn find(
     alternatives.push(if is_english { parsed.extended(best, |link| link != Link::Placed) } else { text });
     alternatives.extend(parsed.shortened(scorer, best)?);
     alternatives.retain(|other| *other != phrase);
+    let requested = scorer
+        .details()
+        .and_then(|details| requested(text, &parsed.phrases, best, &rules.grammar, &details.settings));
     Ok(TextSubject {
         phrase: phrase.to_owned(),
         nouns: nouns.into_iter().map(|noun| text[noun].to_lowercase()).collect(),
         alternatives: alternatives.into_iter().map(str::to_owned).collect(),
         descriptions,
         coloured: parsed.coloured(scorer, best)?,
-        requested: parsed.requested(best),
+        requested,
     })
 }
 
@@ -172,31 +176,6 @@ impl<'a> Parsed<'a> {
             .filter(describes)
             .map(|at| &self.text[start(at)..self.phrases[at].span.end]);
         [self.extended(subject, |_| true)].into_iter().chain(others).collect()
-    }
-
-    /// The subject's clause comes first, because the text tower reads only the beginning of a long text.
-    fn requested(&self, subject: usize) -> Option<String> {
-        let is_requested = |&at: &usize| {
-            let is_staging = self.words(at).last().is_some_and(|word| self.rules.grammar.is_staging(word));
-            at == subject || (self.phrases[at].link != Link::Negated && !is_staging)
-        };
-        let first = self.phrases.iter().position(|phrase| phrase.clause == self.phrases[subject].clause)?;
-        let kept: Vec<usize> = (first..self.phrases.len()).chain(0..first).filter(is_requested).collect();
-        if kept.iter().flat_map(|&at| self.words(at)).count() < 2 {
-            return None;
-        }
-        let mut text = String::new();
-        for at in kept {
-            if text.is_empty() {
-                text += self.phrase(at);
-            } else if at == 0 {
-                text.extend([", ", self.phrase(at)]);
-            } else {
-                // With the function words before the phrase: "made of glass".
-                text += &self.text[self.phrases[at - 1].span.end..self.phrases[at].span.end];
-            }
-        }
-        Some(text)
     }
 
     fn coloured(&self, scorer: &mut Scorer, at: usize) -> Result<Option<String>, ScoreError> {

@@ -36,8 +36,7 @@ impl Measured {
     fn reweighted(&self, factor: f64) -> Self {
         let mut result = self.clone();
         if let Some(ranking) = &mut result.ranking {
-            let alignment = self.verdict.metrics.alignment;
-            ranking.agreement = alignment + factor * (ranking.agreement - alignment);
+            ranking.agreement = ranking.alignment + factor * (ranking.agreement - ranking.alignment);
         }
         result
     }

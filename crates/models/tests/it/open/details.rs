@@ -100,6 +100,8 @@ fn negations_backgrounds_and_bare_nouns_request_no_detail() {
             ("a knife with a red handle", Some("a knife with a red handle")),
             ("a red knife on a blue background, no rust, wooden handle", Some("a red knife, wooden handle")),
             ("a knife, no red", None),
+            ("a knife. Avoid: blue, red, green", None),
+            ("a knife on a red table", None),
         ] {
             let Some(Subject::Text(subject)) = scorer.subject(PromptRef::Text(text)).unwrap() else {
                 panic!("{text}")
