@@ -55,6 +55,9 @@ enum Command {
         /// `original` (404-GEN's models) or `synthetic` (test stubs). `open` selects `open-5` [default: open].
         #[arg(long, env = "SN17_MODELS", value_name = "SET|DIR")]
         models: Option<Choice>,
+        /// Fail unless a GPU both renders and runs the models, as a worker with this option does.
+        #[arg(long, env = "SN17_REQUIRE_GPU")]
+        require_gpu: bool,
         #[command(flatten)]
         check: DeviceCheckArgs,
     },
@@ -76,7 +79,11 @@ impl Cli {
             None => run(&self.args),
             Some(Command::Healthy(healthy)) => healthy.run(),
             Some(Command::GetModels { set }) => get_models(*set),
-            Some(Command::Devices { models, check }) => check_devices(check, models.as_ref()),
+            Some(Command::Devices { models, require_gpu, check }) => {
+                let mut check = *check;
+                check.devices = required_devices(check.devices, *require_gpu);
+                check_devices(&check, models.as_ref())
+            }
             Some(Command::Function(args)) => function::run(args),
             Some(Command::Worker(args)) => sn17_jobs::run_child(args).map_err(Into::into),
         }
@@ -151,11 +158,15 @@ pub struct ScorerArgs {
 
 impl ScorerArgs {
     const fn devices(&self) -> DeviceArgs {
-        if self.require_gpu {
-            DeviceArgs { renderer: RendererChoice::Gpu, provider: ModelProvider::Cuda, ..self.devices }
-        } else {
-            self.devices
-        }
+        required_devices(self.devices, self.require_gpu)
+    }
+}
+
+const fn required_devices(devices: DeviceArgs, require_gpu: bool) -> DeviceArgs {
+    if require_gpu {
+        DeviceArgs { renderer: RendererChoice::Gpu, provider: ModelProvider::Cuda, ..devices }
+    } else {
+        devices
     }
 }
 

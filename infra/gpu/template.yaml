@@ -270,9 +270,10 @@ Resources:
         # On an instance that drains, as at a Spot notice, ECS stops no task that it needs for this share until another
         # one is healthy elsewhere: at 100 the only worker would get no SIGTERM before its instance is gone. On Fargate,
         # a new account's 6 vCPU do not hold a second worker beside the one that it replaces. The price: a deployment may
-        # leave a moment without workers, and submissions wait.
+        # leave a moment without workers, and submissions wait. The maximum rounds down, so that ECS does not start a second
+        # worker while it waits for a single protected one.
         MinimumHealthyPercent: 0
-        MaximumPercent: 200
+        MaximumPercent: 150
         DeploymentCircuitBreaker: { Enable: true, Rollback: true }
       EnableECSManagedTags: true
       PropagateTags: SERVICE
@@ -504,14 +505,23 @@ Resources:
                 - WorkersJudge
                 - scoring_waiting + scoring_in_flight + judging_waiting + judging_in_flight
                 - scoring_waiting + scoring_in_flight
-            # The queues are sampled once a minute, and may look empty while a worker keeps up. So any activity counts as
-            # almost one worker's load, at which target tracking neither adds a worker nor removes the last one.
-            - Id: load
+            - Id: in_flight
               ReturnData: false
-              Expression: !Sub IF(messages > ${BacklogPerWorker}, messages, IF(messages + scored > 0, 0.95 * ${BacklogPerWorker}, 0))
+              Expression: !If [WorkersJudge, scoring_in_flight + judging_in_flight, scoring_in_flight]
+            # Each busy worker holds at least one message, so no more workers than this are busy.
+            - Id: busy
+              ReturnData: false
+              Expression: IF(in_flight > running, running, in_flight)
+            # A busy worker counts as almost its full load, at which target tracking neither adds nor removes a worker. The
+            # queues are sampled once a minute, and may look empty while a worker keeps up, so any activity counts for one.
+            - Id: load_min
+              ReturnData: false
+              Expression: !Sub 0.95 * ${BacklogPerWorker} * IF(FILL(busy, 0) > 1, busy, IF(messages + scored > 0, 1, 0))
+            # Without running workers, the value must still fall to 0 when the messages are gone. Otherwise a worker that
+            # cannot start would keep its instance forever.
             - Id: backlog
               Label: Messages per worker
-              Expression: load / running
+              Expression: IF(FILL(running, 0) > 0, IF(messages > load_min, messages, load_min) / running, load_min)
               ReturnData: true
 
   # Nothing can be divided by no workers, so the first one starts by an alarm of its own.
@@ -736,6 +746,7 @@ Resources:
           from typing import Any
 
           import boto3
+          from botocore.exceptions import ClientError
 
           INSTANCES_PER_CALL_MAX = 50
           POLL_SECS = 5
@@ -748,16 +759,23 @@ Resources:
                   groups = client.describe_auto_scaling_groups(AutoScalingGroupNames=[group])["AutoScalingGroups"]
                   instances = [instance for found in groups for instance in found["Instances"]]
                   ids = [instance["InstanceId"] for instance in instances if instance["LifecycleState"] == "InService"]
-                  for first in range(0, len(ids), INSTANCES_PER_CALL_MAX):
-                      batch = ids[first : first + INSTANCES_PER_CALL_MAX]
-                      client.set_instance_protection(
-                          AutoScalingGroupName=group, InstanceIds=batch, ProtectedFromScaleIn=is_protected
-                      )
                   # The protection of an instance cannot be changed while it starts.
-                  if not any(instance["LifecycleState"].startswith("Pending") for instance in instances):
+                  is_done = not any(instance["LifecycleState"].startswith("Pending") for instance in instances)
+                  try:
+                      for first in range(0, len(ids), INSTANCES_PER_CALL_MAX):
+                          batch = ids[first : first + INSTANCES_PER_CALL_MAX]
+                          client.set_instance_protection(
+                              AutoScalingGroupName=group, InstanceIds=batch, ProtectedFromScaleIn=is_protected
+                          )
+                  except ClientError as error:
+                      # An instance may have begun to terminate since it was listed.
+                      if error.response["Error"]["Code"] != "ValidationError":
+                          raise
+                      is_done = False
+                  if is_done:
                       return
                   time.sleep(POLL_SECS)
-              raise TimeoutError("an instance is still starting")
+              raise TimeoutError("an instance is still starting or stopping")
 
 
           def handler(event: dict[str, Any], _context: object) -> None:

@@ -26,12 +26,35 @@ pub(crate) fn prepare(
     if let Some(list) = parameters.set.get(INSTANCE_TYPES) {
         check_instance_types(list)?;
     }
+    check_switch(parameters)?;
     let mut notes = Vec::new();
     if parameters.worker() == Worker::Gpu {
         notes.push(fit_instance_types(account, parameters)?);
     }
     notes.extend(keep_judge_off(parameters, present_judge)?.map(str::to_owned));
+    notes.extend(judge_stays_off(parameters).map(str::to_owned));
     Ok(notes)
+}
+
+/// ECS cannot remove the GPU capacity while the service uses it. An update to the CPU would fail, and so would the rollback of
+/// an update to GPUs.
+fn check_switch(parameters: &Parameters) -> anyhow::Result<()> {
+    let Some(before) = parameters.before().filter(Parameters::has_containers) else { return Ok(()) };
+    anyhow::ensure!(
+        !parameters.has_containers() || parameters.worker() == before.worker(),
+        "ECS cannot safely switch between Worker=CPU and Worker=GPU in one update: deploy with Worker=Lambda first"
+    );
+    Ok(())
+}
+
+/// [`keep_judge_off`] may have stored `Judge=none` long ago, so an operator who changes the workers is reminded of it.
+fn judge_stays_off(parameters: &Parameters) -> Option<&'static str> {
+    let before = parameters.before()?;
+    let is_kept = before.get(JUDGE) == "none" && !parameters.set.contains_key(JUDGE);
+    let has_changed =
+        ["JudgeUrl", "Worker", "WorkerImage"].iter().any(|name| before.get(name) != parameters.get(name));
+    (is_kept && has_changed)
+        .then_some("the stack keeps Judge=none, and ignores JudgeUrl; Judge=auto turns the judge on")
 }
 
 fn check_instance_types(list: &str) -> anyhow::Result<()> {
@@ -167,6 +190,27 @@ mod tests {
         let error = "here does not offer g6.xlarge: set WorkerInstanceTypes to types that it offers, such as g5.xlarge";
         assert_eq!(fitted("", "WorkerInstanceTypes=g6.xlarge,g5.xlarge", "g5.xlarge g5.2xlarge"), error);
         assert_eq!(fitted("WorkerInstanceTypes=g6.xlarge", "", "g5.xlarge"), error);
+    }
+
+    #[test]
+    fn only_a_direct_switch_between_cpu_and_gpu_is_rejected() {
+        let is_allowed =
+            |present: &str, named: &str| check_switch(&parameters(present, named).unwrap()).is_ok();
+        let (cpu, gpu) = ("Worker=CPU WorkerImage=x", "Worker=GPU WorkerImage=x");
+        assert!(!is_allowed(cpu, gpu) && !is_allowed(gpu, cpu));
+        assert!(
+            is_allowed(gpu, "Worker=Lambda")
+                && is_allowed("Worker=Lambda", gpu)
+                && is_allowed(gpu, "WorkerImage=y")
+        );
+    }
+
+    #[test]
+    fn a_stored_judge_none_is_pointed_out_when_the_workers_change() {
+        let has_note =
+            |named| judge_stays_off(&parameters("WorkerImage=x Judge=none", named).unwrap()).is_some();
+        assert_eq!(["JudgeUrl=url", "Worker=Lambda", "WorkerImage=y"].map(has_note), [true; 3]);
+        assert_eq!(["", "WorkerImage=y Judge=auto", "WorkerImage=y Judge=none"].map(has_note), [false; 3]);
     }
 
     #[test]

@@ -26,7 +26,7 @@ const CHECKED_WITHIN: Duration = Duration::from_secs(300);
 #[derive(Args, Clone, Copy, Debug)]
 pub struct DeviceCheckArgs {
     #[command(flatten)]
-    devices: DeviceArgs,
+    pub devices: DeviceArgs,
     /// Only list and check the devices. No scoring models are loaded or downloaded.
     #[arg(long)]
     no_timing: bool,

@@ -214,8 +214,11 @@ fn a_worker_without_its_gpu_exits_with_the_cause() {
         command.env_clear().envs(UNREACHABLE_NETWORK).env(runtime::PATH_VARIABLE, &library);
         // Hides a GPU that this machine may have.
         command.env("VK_DRIVER_FILES", "/nowhere").env("CUDA_VISIBLE_DEVICES", "");
-        let output = command.env(variable, value).output().unwrap();
-        let log = String::from_utf8(output.stderr).unwrap();
-        assert!(output.status.code() == Some(1) && log.contains(cause), "{}: {log}", output.status);
+        command.env(variable, value);
+        for output in [command.output().unwrap(), command.args(["devices", "--no-timing"]).output().unwrap()]
+        {
+            let log = String::from_utf8(output.stderr).unwrap();
+            assert!(output.status.code() == Some(1) && log.contains(cause), "{}: {log}", output.status);
+        }
     }
 }

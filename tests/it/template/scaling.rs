@@ -116,7 +116,7 @@ fn the_last_worker_stays_until_nothing_happens() {
             ("idle", EMPTY, EMPTY, 1, 0),
             ("no data", None, None, 1, 0),
             ("it keeps up", Some([0, 0, 3]), EMPTY, 1, 1),
-            ("they keep up", Some([0, 0, 300]), EMPTY, 3, 1),
+            ("they keep up and hold no message", Some([0, 0, 300]), EMPTY, 3, 1),
             ("only a submission is in flight", Some([0, 1, 0]), None, 1, 1),
             ("only a comparison is in flight", EMPTY, Some([0, 1, 0]), 1, 1),
             ("only a comparison waits", None, Some([1, 0, 0]), 1, 1),
@@ -133,9 +133,32 @@ fn workers_follow_the_messages_of_both_queues() {
             ("just above the target", Some([6, 4, 20]), Some([0, 1, 0]), 1, 2),
             ("a backlog", Some([30, 8, 20]), Some([10, 2, 0]), 2, 5),
             ("a backlog of comparisons", EMPTY, Some([29, 1, 9]), 1, 3),
-            ("a shrinking backlog", Some([0, 15, 90]), EMPTY, 4, 2),
+            ("a shrinking backlog", Some([13, 2, 90]), EMPTY, 4, 2),
         ],
     );
+}
+
+#[test]
+fn no_fewer_workers_are_desired_than_may_be_busy() {
+    check(
+        "built-in",
+        &[
+            ("all may be busy", Some([0, 15, 90]), EMPTY, 4, 4),
+            ("three may be busy", Some([0, 2, 90]), Some([0, 1, 0]), 5, 3),
+            ("each holds one message", Some([0, 3, 300]), None, 3, 3),
+        ],
+    );
+}
+
+#[test]
+fn a_worker_that_cannot_start_is_given_up_only_when_its_messages_are_gone() {
+    let template = Template::load(WORKERS);
+    let policy = &template.properties("BacklogScaling")["TargetTrackingScalingPolicyConfiguration"];
+    let load = |scoring| {
+        let minute = Minute { scoring, judging: None, workers: 0, judge: "built-in" };
+        minute.evaluate(&template, &policy["CustomizedMetricSpecification"]["Metrics"])
+    };
+    assert_eq!([load(EMPTY), load(Some([500, 3, 0]))], [Some(0.0), Some(9.5)]);
 }
 
 #[test]

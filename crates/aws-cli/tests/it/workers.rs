@@ -182,6 +182,8 @@ fn a_stack_on_fargate_gets_duelists_and_gpus_and_is_deleted() {
         "sn17-aws deploy Worker=GPU WorkerInstanceTypes={} Models=open-4 JudgeUrl=https://judge.invalid/v1 JudgeImage={IMAGE}",
         types.join(",")
     );
+    operator.fails(&update, "deploy with Worker=Lambda first");
+    operator.succeeds("sn17-aws deploy Worker=Lambda --no-smoke", "/models/open-5/");
     operator.succeeds(&update, "most of SigLIP runs on the CPU");
     check_outputs(&operator, "GPU", "model");
     let workers = Nested::of(&operator, "WorkerStack");
