@@ -3,22 +3,10 @@
 //! The alignment decides acceptance, so it goes by whichever reading of the prompt fits best. A ranking needs the opposite: every
 //! detail must count.
 
-use serde::{Deserialize, Serialize};
-
 use crate::error::ScoreError;
 use crate::scorer::{PromptRef, Scorer, cosines};
-use crate::subject::Subject;
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Details {
-    /// The factor by which the details count in an agreement, where the alignment counts once.
-    pub weight: f64,
-    /// A result with a lower alignment gets a warning.
-    pub doubtful_below: f64,
-    /// Nouns that name the surroundings of an object, as in "on a red table", separated by spaces.
-    pub settings: String,
-}
+use crate::subject::found::Subject;
+pub use crate::subject::rules::Details;
 
 /// What a set with [`Details`] measures in addition to the metrics.
 #[derive(Clone, Debug, PartialEq)]

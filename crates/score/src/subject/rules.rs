@@ -4,7 +4,6 @@ use serde::{Deserialize, Serialize};
 
 use super::generality::Generality;
 use super::phrases::Grammar;
-use crate::details::Details;
 use crate::layer::Layer;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -17,6 +16,18 @@ pub struct Subjects {
     /// If present, results are ranked by the whole prompt.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub details: Option<Details>,
+}
+
+/// How the colours, materials and parts of a prompt count in a ranking.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Details {
+    /// The factor by which the details count in an agreement, where the alignment counts once.
+    pub weight: f64,
+    /// A result with a lower alignment gets a warning.
+    pub doubtful_below: f64,
+    /// Nouns that name the surroundings of an object, as in "on a red table", separated by spaces.
+    pub settings: String,
 }
 
 /// The figures from `sure` to `doubt` are logits of a phrase being the subject.

@@ -5,7 +5,7 @@ use super::words::Words;
 use crate::details::{ForRanking, WrongColour};
 use crate::error::ScoreError;
 use crate::scorer::PromptRef;
-use crate::subject::Subject;
+use crate::subject::found::Subject;
 
 impl Case<'_> {
     pub(super) fn for_ranking(&mut self) -> Result<ForRanking, ScoreError> {

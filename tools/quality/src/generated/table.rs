@@ -19,8 +19,8 @@ const HEADINGS: [(Group, &str); 6] = [
 const CLEAR_LEAD: f32 = 1.0;
 /// The candidates for the alignment below which a result gets a warning.
 const DOUBTFUL_LIMITS: [f64; 7] = [0.35, 0.4, 0.45, 0.5, 0.55, 0.6, 0.65];
-/// A warning that more good results get would be ignored.
-const FALSE_WARNINGS_PERCENT_MAX: usize = 10;
+/// A warning that more good results get would be ignored. Detailed prompts get about twice as many as these objects' own prompts.
+const FALSE_WARNINGS_PERCENT_MAX: usize = 5;
 
 pub(super) fn print(sets: &[Choice], objects: usize, outcomes: &[Outcome]) {
     let names: Vec<String> = sets.iter().map(Choice::to_string).collect();

@@ -8,6 +8,7 @@ use sn17_splat::{SH_C0, Splats};
 use super::material::Material;
 use super::primitive::Primitive;
 use super::selector::Selector;
+use super::splat::Splat;
 
 /// Reads an object of the corpus by its name.
 type Load<'a> = &'a dyn Fn(&str) -> anyhow::Result<Splats>;
@@ -55,17 +56,6 @@ enum Edit {
         #[serde(default)]
         turn: [f32; 3],
     },
-}
-
-/// One splat, in the form that the edits work with.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Splat {
-    pub(super) position: Vec3,
-    pub(super) log_scale: Vec3,
-    pub(super) rotation: Quat,
-    pub(super) opacity_logit: f32,
-    /// From 0 to 1.
-    pub(super) colour: Vec3,
 }
 
 struct Bounds {

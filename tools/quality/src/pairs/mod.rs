@@ -6,6 +6,7 @@ mod edit;
 mod material;
 mod primitive;
 mod selector;
+mod splat;
 
 use std::fs;
 use std::path::{Path, PathBuf};

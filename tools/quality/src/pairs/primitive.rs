@@ -5,8 +5,8 @@ use std::f32::consts::{PI, TAU};
 use glam::{Quat, Vec3};
 use serde::Deserialize;
 
-use super::edit::Splat;
 use super::material::{LIGHT, noise};
+use super::splat::Splat;
 
 /// The distance between splats, as a share of the object's longest edge.
 const SPACING: f32 = 0.004;
