@@ -304,13 +304,13 @@ Resources:
                   - sqs:ReceiveMessage
                 Resource: !Ref ScoringQueueArn
               # It opens files of strangers, so it sees no keys: duels, miners and tasks are all that it changes. A miner's
-              # performance is written in the same transaction.
+              # performance, and a result's ranking in its task's entry, are written in the same transaction.
               - Sid: Items
                 Effect: Allow
                 Action: [dynamodb:BatchGetItem, dynamodb:GetItem, dynamodb:PutItem]
                 Resource: !Ref TableArn
                 Condition:
-                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["D#*", "M#*", "T#*", "Z#performance"] }
+                  ForAllValues:StringLike: { "dynamodb:LeadingKeys": ["D#*", "M#*", "T#*", "Z#entry", "Z#performance"] }
               # Who is registered is public. It tells whether a task has anybody left to wait for.
               - Sid: Roster
                 Effect: Allow
