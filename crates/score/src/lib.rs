@@ -16,6 +16,7 @@ mod cache;
 pub mod details;
 mod error;
 mod flaw;
+mod graphs;
 pub mod language;
 mod layer;
 pub mod manifest;
@@ -33,8 +34,9 @@ mod views;
 
 pub use error::ScoreError;
 pub use flaw::Flaw;
+pub use graphs::GraphChoice;
 pub use layer::{Layer, dot, mean};
-pub use manifest::{GraphChoice, Manifest, ManifestError};
+pub use manifest::{Manifest, ManifestError};
 pub use provider::{Frames, Provider, ProviderChoice};
 pub use runtime::RuntimeError;
 pub use scorer::{PromptRef, RawMetrics, Scorer, ScorerOptions};

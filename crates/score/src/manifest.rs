@@ -10,7 +10,6 @@ mod advice;
 mod contract;
 mod error;
 mod files;
-mod graphs;
 mod read;
 mod role;
 
@@ -28,7 +27,6 @@ pub use advice::for_damage;
 pub(crate) use contract::{check_tensors, is_same_tensor};
 pub use error::ManifestError;
 pub use files::{sha256_file, sha256_hex};
-pub use graphs::GraphChoice;
 pub use role::Role;
 
 /// The manifest's file name inside a models folder.

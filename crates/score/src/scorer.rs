@@ -10,7 +10,8 @@ use sha2::{Digest as _, Sha256};
 use sn17_core::scoring::{PromptKind, RawViews};
 
 use crate::error::ScoreError;
-use crate::manifest::{File, GraphChoice, Manifest, Role};
+use crate::graphs::GraphChoice;
+use crate::manifest::{File, Manifest, Role};
 use crate::provider::{Frames, Provider, ProviderChoice};
 use crate::session::LoadedModel;
 use crate::ssim;

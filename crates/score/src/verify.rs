@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use crate::error::ScoreError;
-use crate::manifest::{GraphChoice, Manifest, Role};
+use crate::graphs::GraphChoice;
+use crate::manifest::{Manifest, Role};
 use crate::provider::Provider;
 use crate::session::{LoadedModel, Options};
 

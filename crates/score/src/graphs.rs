@@ -1,6 +1,6 @@
 //! Chooses between a model's integer graph, which is faster on a CPU, and its float graph, which CUDA can run.
 
-use super::{Manifest, Models, Role};
+use crate::manifest::{Manifest, Models, Role};
 use crate::provider::Provider;
 
 /// The released sets that have integer graphs and no float graphs. Their manifests cannot say so, because they never change.
