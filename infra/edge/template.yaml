@@ -73,6 +73,8 @@ Resources:
                   - "X#hints"
                   - "X#leaderboard"
                   - "X#prompts"
+                  - "Z#asset"
+                  - "Z#batch"
                   - "Z#choices"
                   - "Z#entry"
                   - "Z#gallery"

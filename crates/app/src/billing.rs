@@ -12,6 +12,7 @@ use sn17_domain::queue::allowed_miners::find_miner;
 use sn17_domain::stored::keys;
 use sn17_wire::v1::Cost;
 
+use crate::assets::refresh_versions;
 use crate::ports::PortResult;
 use crate::roster::named_miners;
 use crate::transaction::transact;
@@ -73,7 +74,12 @@ pub(crate) async fn miner_costs(app: &App) -> PortResult<BTreeMap<String, MinerC
 /// Charges in a separate commit, so that a billing error cannot fail a submission. sn17's miner repeats its report with
 /// the next pull.
 pub(crate) async fn charge_calls(app: &App, calls: PaidCalls) {
-    if let Err(error) = transact(app, move |tx| billing::charge(tx, calls)).await {
+    if let Err(error) = try_to_charge(app, calls).await {
         tracing::warn!(task.id = %calls.task, %error, "paid calls could not be counted, so the estimated costs may be too low");
     }
+}
+
+async fn try_to_charge(app: &App, calls: PaidCalls) -> PortResult<()> {
+    let assets = transact(app, move |tx| billing::charge(tx, calls)).await?;
+    refresh_versions(app, calls.task, &assets).await
 }

@@ -1,6 +1,8 @@
 //! The use cases of the network and the ports they need. Runs on any executor and on WASM: time and randomness
 //! come from the host.
 
+mod assets;
+mod batches;
 mod billing;
 mod clients;
 mod competition;
@@ -32,6 +34,8 @@ use sn17_core::{Hotkey, UnixMs};
 
 use ports::{Blobs, Ledger, Queue};
 
+pub use batches::error::BatchError;
+pub use batches::retrying::Retried;
 pub use billing::{MinerCost, cost_of_task};
 pub use clients::again::{AgainError, AgainSeed};
 pub use clients::details::TaskDetails;

@@ -3,6 +3,8 @@
 use sn17_core::spending::{MicroUsd, Spending, Spent};
 use sn17_core::{Hotkey, TaskId};
 
+use crate::asset::id::AssetId;
+use crate::asset::versions;
 use crate::stored::keys;
 use crate::task::TaskModel;
 use crate::transaction::{Decision, Transaction};
@@ -18,24 +20,26 @@ pub struct PaidCalls {
     pub is_current: bool,
 }
 
-/// Charges the calls that were not charged before.
-pub fn charge(tx: &mut Transaction<'_>, calls: PaidCalls) -> Decision<()> {
+/// Charges the calls that were not charged before. Returns the assets whose cost has changed.
+pub fn charge(tx: &mut Transaction<'_>, calls: PaidCalls) -> Decision<Vec<AssetId>> {
     let PaidCalls { hotkey, task: id, reported, is_current } = calls;
     let mut bill = tx.get(&keys::miner_bill(hotkey))?.unwrap_or_default();
     let spent = Spent { task: id, calls: reported.unwrap_or_else(|| bill.assumed_calls()) };
     if bill.has_counted(spent) {
-        return Ok(());
+        return Ok(Vec::new());
     }
     if let Some(item) = tx.task_item(id)?
         && !item.has_holder(&hotkey)
         && !has_returned(tx, id, hotkey)?
     {
-        return Ok(());
+        return Ok(Vec::new());
     }
+    let mut assets = Vec::new();
     match tx.task(id)? {
         Some(mut task) => {
             if let Some(new) = bill.count(hotkey, spent, &mut task.metadata.charges) {
                 charge_requester(tx, &task, new)?;
+                assets = versions::assets_of(&task.metadata);
                 tx.put_task(task)?;
             }
         }
@@ -44,10 +48,11 @@ pub fn charge(tx: &mut Transaction<'_>, calls: PaidCalls) -> Decision<()> {
             bill.count(hotkey, spent, &mut Vec::new());
         }
         // The calls for a parked task were counted in charges that were deleted with the task.
-        None => return Ok(()),
+        None => return Ok(Vec::new()),
     }
     // The bill is written even without new calls: it remembers the last report, which must outlast the task's deletion.
-    tx.put(&keys::miner_bill(hotkey), &bill)
+    tx.put(&keys::miner_bill(hotkey), &bill)?;
+    Ok(assets)
 }
 
 /// Sets or removes the price of a miner's future calls.

@@ -4,12 +4,16 @@
 //! Start with [`task`] for the model, [`stored`] for the storage format and [`transaction`] for how a decision runs.
 
 pub mod access;
+pub mod asset;
 pub mod audience;
+pub mod batch;
 pub mod billing;
 pub mod category;
 pub mod competition;
+pub mod cost;
 pub mod event;
 pub mod failure;
+pub mod file_name;
 pub mod library;
 pub mod lifecycle;
 pub mod members;

@@ -4,9 +4,12 @@ use std::ops::RangeInclusive;
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
+use sn17_splat::MeshOptions;
 
 /// The allowed triangle budgets. A budget above a mesh's triangle count changes nothing.
 pub const TRIANGLES: RangeInclusive<u32> = 100..=10_000_000;
+/// The allowed sizes and heights, in millimetres.
+pub const SIZES_MM: RangeInclusive<f32> = MeshOptions::SIZES_MM;
 /// The allowed limits for a texture's longer side, in pixels.
 pub const TEXTURE_SIZES: RangeInclusive<u32> = 16..=8192;
 

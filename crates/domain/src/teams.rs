@@ -6,6 +6,8 @@ use sn17_core::state::{ApiKey, Item, Key, KeyHash};
 use sn17_core::teams::{KeyChange, Membership, Revocation, Team, hand_over};
 
 use crate::access::{KeyLimits, LoginLink, SMOKE_OWNER};
+use crate::asset::id::BatchId;
+use crate::batch::model::BatchListing;
 use crate::stored::keys;
 use crate::transaction::{Decision, Transaction};
 
@@ -130,8 +132,27 @@ pub fn move_task(tx: &mut Transaction<'_>, id: TaskId, key: &FoundKey) -> Decisi
         metadata.index(&task.prompt);
         tx.delete(&keys::metadata(account, id))?;
         tx.create(&keys::metadata(team, id), &metadata);
+        if let Some(link) = metadata.versions.iter().find(|link| link.asset.batch.is_none())
+            && let Some(mut asset) = tx.get(&keys::asset(link.asset))?
+        {
+            asset.owner = Some(team);
+            tx.put(&keys::asset(link.asset), &asset)?;
+        }
     }
     tx.apply(hand_over(view, id, row.rev, team, tx.now))
+}
+
+/// Gives a key's private batch to the key's team. Safe to repeat.
+pub fn move_batch(tx: &mut Transaction<'_>, id: BatchId, key: &FoundKey) -> Decision<()> {
+    let account = key.membership.account;
+    let Some(mut batch) = tx.get(&keys::batch(id))?.filter(|batch| batch.owner == account) else {
+        return Ok(());
+    };
+    batch.owner = key.membership.library();
+    tx.delete(&keys::batch_listing(account, batch.created, id))?;
+    let listing = BatchListing { batch: id, name: batch.name.clone() };
+    tx.create(&keys::batch_listing(batch.owner, batch.created, id), &listing);
+    tx.put(&keys::batch(id), &batch)
 }
 
 /// Uses a login link and creates its key (AU-4).

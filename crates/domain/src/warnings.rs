@@ -88,6 +88,10 @@ fn doubts(task: &Task, metadata: &TaskMetadata) -> Vec<TaskWarning> {
     warnings
 }
 
+pub fn has_pending_result(task: &Task, metadata: &TaskMetadata, now: UnixMs) -> bool {
+    pending_results(task, metadata, now).next().is_some()
+}
+
 /// The paid jobs that may still add a result to an ended task. Ordering the task again would pay twice.
 fn pending_results(task: &Task, metadata: &TaskMetadata, now: UnixMs) -> impl Iterator<Item = TaskWarning> {
     let is_recent = task.state.ended().is_some_and(|ended| now < ended.plus_secs(LATE_SECS_MAX));

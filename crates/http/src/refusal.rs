@@ -91,6 +91,13 @@ impl Refusal {
         Self::new(StatusCode::NOT_FOUND, reason, message)
     }
 
+    pub(crate) fn unknown_task() -> Self {
+        Self::not_found(
+            "unknown_task",
+            "there is no such task: it has expired or been deleted, or belongs to another key or team",
+        )
+    }
+
     /// A field of a request to `/v1` is wrong.
     pub(crate) fn field(field: WrongField) -> Self {
         let words = Words::Field(Box::new(field));

@@ -25,7 +25,7 @@ pub use create::{CreateTask, FieldError, ImageSource, chosen_seed, read_deliveri
 #[cfg(feature = "openapi")]
 pub use description::{BatchBody, CreateTaskBody, CreateTaskForm, TaskEvent};
 pub use extras::{DeliveryBody, ShareBody, ShareRequest, SharedResult, Storage, TryBody, WebhookState};
-pub use generators::{Cost, Generator, GeneratorList};
+pub use generators::{Cost, Generator, GeneratorList, GeneratorOption};
 pub use library::LibraryState;
 #[doc(hidden)]
 pub use library::read_day;

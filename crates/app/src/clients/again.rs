@@ -2,6 +2,7 @@
 
 use sn17_core::TaskId;
 use sn17_core::state::{Extras, Prompt, Task};
+use sn17_domain::asset::versions::Predecessor;
 use sn17_domain::task::metadata::TaskMetadata;
 use sn17_domain::warnings;
 use sn17_wire::ss58;
@@ -17,6 +18,8 @@ pub enum AgainSeed {
     /// The seed of the best result, or the first miner's seed if there is no result.
     Same,
     New,
+    /// The seed in the task's request, if the request had a seed.
+    Requested,
 }
 
 /// Why a task cannot be repeated.
@@ -46,6 +49,7 @@ impl App {
         let seed = match seed {
             AgainSeed::Same => used_seed(id, &task, &metadata)?,
             AgainSeed::New => None,
+            AgainSeed::Requested => task.extras().seed,
         };
         let prompt = match &task.prompt {
             Prompt::Text(text) => LoadedPrompt::Text(text.clone()),
@@ -64,9 +68,10 @@ impl App {
             ..AddTask::new(prompt, task.origin)
         };
         if self.regime.has_entries() {
-            request.options.labels = metadata.labels;
             request.options.miners =
-                metadata.allowed_miners.iter().map(|miner| ss58::encode(&miner.hotkey)).collect();
+                metadata.requested_miners().iter().map(|miner| ss58::encode(&miner.hotkey)).collect();
+            request.options.labels = metadata.labels;
+            request.predecessor = Some(Predecessor { task: id, asset: None, retry: None });
         }
         Ok(request)
     }

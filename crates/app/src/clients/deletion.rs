@@ -5,6 +5,7 @@ use sn17_core::library::filing;
 use sn17_core::state::{Key, Task};
 use sn17_core::{Hotkey, TaskId, task};
 use sn17_domain::access::Caller;
+use sn17_domain::asset::{AssetId, versions};
 use sn17_domain::lifecycle::deletion;
 use sn17_domain::task::Retention;
 
@@ -64,9 +65,12 @@ pub(crate) async fn delete_any_task(app: &App, id: TaskId) -> PortResult<bool> {
         blobs
             .extend(transact(app, move |tx| deletion::forget_submission(tx, id, hotkey)).await?.map(BlobKey));
     }
+    let mut assets = Vec::new();
     if Retention::of(&task).is_library() {
         // Read after the submissions, because concurrent archiving moves these blob names from the submissions to the metadata.
-        blobs.extend(metadata_of(app, id, &task).await?.uploads.into_iter().map(BlobKey));
+        let metadata = metadata_of(app, id, &task).await?;
+        assets = versions::assets_of(&metadata);
+        blobs.extend(metadata.uploads.into_iter().map(BlobKey));
     }
     blobs.extend(blobs_of(&task));
     blobs.extend(archived_blobs(id, &task));
@@ -75,12 +79,22 @@ pub(crate) async fn delete_any_task(app: &App, id: TaskId) -> PortResult<bool> {
     blobs.dedup();
     delete_blobs(app, &blobs).await?;
     forget_messages(app, id, &task).await?;
+    forget_versions(app, id, &assets).await?;
     let deleted = transact(app, move |tx| deletion::delete(tx, id)).await?;
+    // The timer of the task's end may have copied the prompt into its versions again.
+    forget_versions(app, id, &assets).await?;
     // The task may have been kept or archived during the deletion.
     if let Some(kept) = deleted.filter(|deleted| Retention::of(deleted) != Retention::of(&task)) {
         delete_blobs(app, &[blobs_of(&kept), archived_blobs(id, &kept)].concat()).await?;
     }
     Ok(true)
+}
+
+async fn forget_versions(app: &App, id: TaskId, assets: &[AssetId]) -> PortResult<()> {
+    for asset in assets.iter().copied() {
+        transact(app, move |tx| versions::forget(tx, asset, id)).await?;
+    }
+    Ok(())
 }
 
 async fn forget_messages(app: &App, id: TaskId, task: &Task) -> PortResult<()> {

@@ -7,6 +7,7 @@ use sn17_core::scoring::PromptKind;
 use sn17_core::state::{Extras, Origin, Prompt, RequestName, Task, Webhook};
 use sn17_core::task::NewTask;
 use sn17_core::{TaskId, UnixMs, request};
+use sn17_domain::asset::versions::{self, Predecessor};
 use sn17_domain::lifecycle::creation::{self, AcceptedRequest};
 use sn17_domain::queue::allowed_miners;
 use sn17_domain::task::Priority;
@@ -44,6 +45,10 @@ pub struct AddTask {
     /// Whether `/get_result` responds with a mesh, as the upstream plug-ins expect in their mesh modes.
     pub has_mesh_mode: bool,
     pub options: TaskOptions,
+    /// The task that this task repeats or corrects. The new task becomes the next version of that task's asset.
+    pub predecessor: Option<Predecessor>,
+    /// Whether the task is one of many in a batch, so that single tasks overtake it.
+    pub is_bulk: bool,
 }
 
 impl AddTask {
@@ -58,7 +63,14 @@ impl AddTask {
             extras: Extras::default(),
             has_mesh_mode: false,
             options: TaskOptions::default(),
+            predecessor: None,
+            is_bulk: false,
         }
+    }
+
+    /// Replaces the text or the images of a repeated task.
+    pub fn correct_prompt(&mut self, prompt: String) {
+        self.prompt = LoadedPrompt::Text(prompt);
     }
 }
 
@@ -109,24 +121,16 @@ impl App {
     ///
     /// See [`AddTaskError`]. A full queue charges no quota.
     pub async fn add_task(&self, caller: &Caller, request: AddTask) -> Result<TaskId, AddTaskError> {
-        if request.options.queue_secs.is_some() && self.regime.queue_secs(&self.policy).is_none() {
-            return Err(AddTaskError::HasClock);
-        }
-        if let Some(field) = request.options.field_for_entry().filter(|_| !self.regime.has_entries()) {
-            return Err(AddTaskError::OnlyOnDemand(field));
-        }
+        check_regime(self, &request)?;
         let now = self.now();
-        let results = request.results;
-        let secret = || self.keys.webhook_secret(&caller.hash);
-        let webhook = request.webhook.clone().map(|url| Webhook { url, secret: secret() });
-        let id = TaskId::new(now, self.random());
-        let prompt = described(&request.prompt, || prompt_key(id).0);
-        let new = NewTask { id, prompt, owner: caller.task_owner, origin: request.origin, webhook };
+        let new = new_task(self, caller, &request, now);
+        let id = new.id;
         let name = request.idempotency_key.as_ref().map(|name| self.keys.request_name(&caller.account, name));
         let earlier = match name {
             Some(name) => task_of_request(self, name, now).await?,
             None => None,
         };
+        let results = request.results;
         let extras = request.extras.clone();
         let miners = request.options.miners.clone();
         let made = match earlier {
@@ -137,6 +141,10 @@ impl App {
             review_new_task(self, id).await;
             return Ok(id);
         }
+        // Without an idempotency key, only a batch's retry can be redundant: a colleague was faster.
+        if name.is_none() {
+            return Ok(made);
+        }
         // An earlier request created the task, possibly with different parameters.
         let Some(first) = latest_task(self, made).await? else { return Ok(made) };
         if !caller.sees(&first) {
@@ -146,6 +154,24 @@ impl App {
             && Box::pin(has_same_allowed_miners(self, &miners, made, &first)).await?;
         if is_same { Ok(made) } else { Err(AddTaskError::OtherRequest) }
     }
+}
+
+fn check_regime(app: &App, request: &AddTask) -> Result<(), AddTaskError> {
+    if request.options.queue_secs.is_some() && app.regime.queue_secs(&app.policy).is_none() {
+        return Err(AddTaskError::HasClock);
+    }
+    match request.options.field_for_entry().filter(|_| !app.regime.has_entries()) {
+        Some(field) => Err(AddTaskError::OnlyOnDemand(field)),
+        None => Ok(()),
+    }
+}
+
+fn new_task(app: &App, caller: &Caller, request: &AddTask, now: UnixMs) -> NewTask {
+    let secret = || app.keys.webhook_secret(&caller.hash);
+    let webhook = request.webhook.clone().map(|url| Webhook { url, secret: secret() });
+    let id = TaskId::new(now, app.random());
+    let prompt = described(&request.prompt, || prompt_key(id).0);
+    NewTask { id, prompt, owner: caller.task_owner, origin: request.origin, webhook }
 }
 
 /// The task that an earlier request with this idempotency key created, if the task still exists.
@@ -160,11 +186,44 @@ async fn take_task(
     app: &App,
     caller: &Caller,
     new: NewTask,
-    AddTask { prompt, extras, has_mesh_mode, options, results, .. }: AddTask,
+    request: AddTask,
     name: Option<RequestName>,
-
     now: UnixMs,
 ) -> Result<TaskId, AddTaskError> {
+    let predecessor = request.predecessor;
+    let accepted = AcceptedRequest { idempotency_key: name, ..admit(app, caller, new, request, now).await? };
+    let (caller, request) = (caller.clone(), accepted.clone());
+    let made = transact_at(app, now, move |tx| match predecessor {
+        Some(predecessor) => versions::create_successor(tx, &caller, predecessor, &request),
+        None => creation::create(tx, &request),
+    })
+    .await?;
+    if made != accepted.task.id {
+        discard(app, &accepted).await;
+    }
+    Ok(made)
+}
+
+/// Does everything that precedes a task's commit, for a use case that commits the task in its own decision. The use case must
+/// [`discard`] a request that it does not commit.
+pub(crate) async fn accept_request(
+    app: &App,
+    caller: &Caller,
+    request: AddTask,
+    now: UnixMs,
+) -> Result<AcceptedRequest, AddTaskError> {
+    check_regime(app, &request)?;
+    admit(app, caller, new_task(app, caller, &request, now), request, now).await
+}
+
+/// Checks the queue, the quotas and the operator's rules, and stores the input image.
+async fn admit(
+    app: &App,
+    caller: &Caller,
+    new: NewTask,
+    AddTask { prompt, extras, has_mesh_mode, options, results, is_bulk, .. }: AddTask,
+    now: UnixMs,
+) -> Result<AcceptedRequest, AddTaskError> {
     let rules = &app.policy.tasks;
     if app.ports.ledger.open_tasks().await? >= rules.open_max {
         return Err(AddTaskError::QueueFull { retry_after_secs: rules.retry_after_secs });
@@ -185,13 +244,8 @@ async fn take_task(
         put(&*app.ports.blobs, &BlobKey(blob.clone()), bytes).await?;
     }
     // Charged after the image is stored, so that a failed upload costs no quota.
-    let (charged, in_turn) = future::join(charge_quota(app, caller, now), take_turn(app, caller, now)).await;
-    if let Some(retry_after_secs) = charged? {
-        discard(app, &new.prompt).await;
-        return Err(AddTaskError::QuotaExceeded { retry_after_secs });
-    }
-    let id = new.id;
-    let picture = new.prompt.clone();
+    let (charged, priority) =
+        future::join(charge_quota(app, caller, now), priority_of(app, caller, is_bulk, now)).await;
     let metadata = TaskMetadata {
         labels: options.labels,
         requester: Some(Asker { owner: caller.key.owner.clone(), account: Some(caller.account) }),
@@ -200,26 +254,32 @@ async fn take_task(
     };
     let accepted = AcceptedRequest {
         task: new,
-        idempotency_key: name,
+        idempotency_key: None,
         results,
         queue_secs: options.queue_secs,
-        priority: if in_turn? { Priority::Normal } else { Priority::Low },
+        priority: priority?,
         is_for_library: library.is_some(),
         seed: extras.seed,
         deliveries: extras.deliveries,
         has_mesh_mode,
         metadata,
     };
-    let made = transact_at(app, now, move |tx| creation::create(tx, &accepted)).await?;
-    if made != id {
-        discard(app, &picture).await;
+    if let Some(retry_after_secs) = charged? {
+        discard(app, &accepted).await;
+        return Err(AddTaskError::QuotaExceeded { retry_after_secs });
     }
-    Ok(made)
+    Ok(accepted)
+}
+
+/// A batch's tasks use none of the key's turns, so the same key's next single task still comes first (TK-2).
+async fn priority_of(app: &App, caller: &Caller, is_bulk: bool, now: UnixMs) -> PortResult<Priority> {
+    let is_in_turn = !is_bulk && take_turn(app, caller, now).await?;
+    Ok(if is_in_turn { Priority::Normal } else { Priority::Low })
 }
 
 /// Deletes the input image of a task that was not created.
-async fn discard(app: &App, prompt: &Prompt) {
-    let Prompt::Image { blob, .. } = prompt else { return };
+pub(crate) async fn discard(app: &App, request: &AcceptedRequest) {
+    let Prompt::Image { blob, .. } = &request.task.prompt else { return };
     if let Err(error) = app.ports.blobs.delete(&BlobKey(blob.clone())).await {
         // The sweep of old blobs removes what is left behind.
         tracing::warn!(blob, %error, "cannot remove a picture that was not taken");

@@ -4,18 +4,20 @@ use sn17_core::ledger::LoadSpec;
 use sn17_core::library::filing::{self, Filed, LooseObject, Plan};
 use sn17_core::state::{Key, Task};
 use sn17_core::{TaskId, UnixMs};
+use sn17_domain::asset::versions;
 use sn17_domain::library::archive::{self, ArchivedCopies};
 use sn17_domain::task::Retention;
 use sn17_domain::task::source_mesh::{MeshStage, SourceMesh};
 use sn17_wire::v1::LibraryState;
 
 use crate::App;
+use crate::assets::refresh_versions;
 use crate::files::blobs::{blob_if_any, copy_if_any, delete_blobs};
 use crate::files::pictures::{PICTURES, kept_key, picture_beside};
 use crate::files::source_meshes::{checked_key, kept_source_mesh_key, source_meshes_as_of};
 use crate::ports::{BlobKey, PortResult};
 use crate::retry::{self, ATTEMPTS_MAX, Attempt};
-use crate::transaction::{apply_rule, latest_task, transact_at};
+use crate::transaction::{apply_rule, transact, transact_at};
 
 /// Every blob that archiving may have written for this task, even in an attempt that a crash interrupted.
 pub(crate) fn archived_blobs(id: TaskId, task: &Task) -> Vec<BlobKey> {
@@ -42,9 +44,12 @@ pub(crate) async fn archive_task(app: &App, id: TaskId) -> PortResult<()> {
 }
 
 async fn try_to_archive(app: &App, id: TaskId) -> PortResult<Attempt<()>> {
-    let Some(ended) = latest_task(app, id).await?.and_then(|task| task.state.ended()) else {
+    let task = transact(app, move |tx| tx.task(id)).await?;
+    let Some((ended, task)) = task.as_ref().and_then(|task| task.state.ended()).zip(task) else {
         return Ok(Attempt::Done(()));
     };
+    // Before the commit below, after which no sweep would repeat a refresh that a crash has interrupted (BT-2).
+    refresh_versions(app, id, &versions::assets_of(&task.metadata)).await?;
     // Data that expired during a long outage is still stored, so it is read as of the task's end.
     let plan = apply_rule(app, ended, LoadSpec::keys([Key::Task(id)]), move |view| Plan::of(view, id));
     let Some(plan) = plan.await? else { return Ok(Attempt::Done(())) };

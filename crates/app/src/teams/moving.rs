@@ -14,6 +14,7 @@ use super::error::KeyError;
 use super::names::read_team_name;
 use super::revoking::Unreachable;
 use crate::App;
+use crate::assets::{PAGE_RECORDS, page_of_listings};
 use crate::teams::api_keys::CACHE_MS;
 use crate::teams::finding::{find_valid_key, has_tasks};
 use crate::teams::names::{all_teams, find_or_make_team};
@@ -113,6 +114,9 @@ impl App {
             return Ok(moved);
         }
         let account = found.membership.account;
+        if request.cursor.is_none() {
+            move_batches(self, &found).await?;
+        }
         let page = self.ports.ledger.tasks_of(self.now(), &account, request.cursor, PAGE_TASKS).await?;
         for (position, _) in &page {
             let id = position.task;
@@ -122,6 +126,19 @@ impl App {
         moved.next = page.get(PAGE_TASKS - 1).map(|(last, _)| *last);
         Ok(moved)
     }
+}
+
+async fn move_batches(app: &App, key: &FoundKey) -> Result<(), KeyError> {
+    let mut next = Some(String::new());
+    while let Some(cursor) = next {
+        let (listings, rest) = page_of_listings(app, key.membership.account, &cursor, PAGE_RECORDS).await?;
+        for listing in listings {
+            let key = key.clone();
+            transact(app, move |tx| teams::move_batch(tx, listing.batch, &key)).await?;
+        }
+        next = rest;
+    }
+    Ok(())
 }
 
 /// Guards against a misspelt name, which would permanently move the key's tasks to the wrong team.

@@ -4,6 +4,7 @@ use sn17_core::TaskId;
 use sn17_core::choices::{NotChosen, Opinion};
 use sn17_domain::votes::{self, Ballot};
 
+use crate::assets::refresh_versions_of;
 use crate::ports::PortResult;
 use crate::transaction::transact;
 use crate::{App, Caller};
@@ -20,12 +21,14 @@ impl App {
     ) -> PortResult<Result<(), NotChosen>> {
         let caller = caller.clone();
         let ballot = Ballot { opinion, is_blind, results_seen };
-        transact(self, move |tx| votes::cast(tx, &caller, id, ballot)).await
+        let outcome = transact(self, move |tx| votes::cast(tx, &caller, id, ballot)).await?;
+        refresh_versions_of(self, id).await.map(|()| outcome)
     }
 
     /// Removes the caller's vote, if there is one.
     pub async fn withdraw_vote(&self, caller: &Caller, id: TaskId) -> PortResult<()> {
         let caller = caller.clone();
-        transact(self, move |tx| votes::withdraw(tx, &caller, id)).await
+        transact(self, move |tx| votes::withdraw(tx, &caller, id)).await?;
+        refresh_versions_of(self, id).await
     }
 }

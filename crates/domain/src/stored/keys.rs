@@ -12,6 +12,10 @@ use sn17_core::{Hotkey, TaskId, UnixMs};
 use sn17_wire::ss58;
 
 use crate::access::LoginLink;
+use crate::asset::id::{AssetId, BatchId, Fingerprint, hex_hash};
+use crate::asset::model::Asset;
+use crate::batch::model::{Batch, BatchListing, OrderedRow};
+use crate::file_name::folded;
 use crate::miner::member::Member;
 use crate::miner::signers::Signers;
 use crate::miner::status::MinerStatus;
@@ -85,6 +89,50 @@ impl Record for MeshMode {
     fn expires(&self) -> Option<UnixMs> {
         Some(self.until)
     }
+}
+
+pub fn asset(id: AssetId) -> RecordKey<Asset> {
+    RecordKey::new(id.to_string())
+}
+
+impl Record for Asset {
+    const KIND: &'static str = "asset";
+}
+
+pub fn batch(id: BatchId) -> RecordKey<Batch> {
+    RecordKey::new(id.to_string())
+}
+
+impl Record for Batch {
+    const KIND: &'static str = "batch";
+}
+
+/// The listings of one owner are adjacent, latest first.
+pub fn batch_listing(owner: KeyHash, created: UnixMs, id: BatchId) -> RecordKey<BatchListing> {
+    RecordKey::new(format!("{}{:016x}{id}", batch_listings_of(owner), !created.0))
+}
+
+/// The common start of the ids of an owner's listings.
+pub fn batch_listings_of(owner: KeyHash) -> String {
+    format!("{}/", short_hex(owner))
+}
+
+impl Record for BatchListing {
+    const KIND: &'static str = "batch-listing";
+}
+
+/// Rows with different file names ask for different objects, even if they have the same prompt.
+pub fn ordered_row(owner: KeyHash, file: &str, row: &Fingerprint) -> RecordKey<OrderedRow> {
+    RecordKey::new(hex_hash(&[
+        &owner.0,
+        folded(file).as_bytes(),
+        row.content.as_bytes(),
+        row.settings.as_bytes(),
+    ]))
+}
+
+impl Record for OrderedRow {
+    const KIND: &'static str = "ordered-row";
 }
 
 pub fn miner_status(hotkey: Hotkey) -> RecordKey<MinerStatus> {

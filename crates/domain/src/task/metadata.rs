@@ -7,6 +7,7 @@ use sn17_core::spending::Charge;
 use sn17_core::state::Prompt;
 use sn17_core::{Hotkey, UnixMs};
 
+use crate::asset::id::AssetId;
 use crate::ranking::Rankings;
 
 /// Stored as one JSON record beside the task. A new field needs `#[serde(default)]`, so that older records stay readable.
@@ -23,6 +24,16 @@ pub struct TaskMetadata {
     /// The miners that may work on the task. Empty if any miner may.
     #[serde(default, rename = "chosen_miners", skip_serializing_if = "Vec::is_empty")]
     pub allowed_miners: Vec<Maker>,
+    /// Set if the task's batch was cancelled while miners were working. `allowed_miners` then lists those miners, and this field
+    /// keeps the client's own restriction for a retry.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub miners_before_stop: Option<Vec<Maker>>,
+    /// The assets in which the task is a version. The asset that requested the task comes first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub versions: Vec<VersionLink>,
+    /// Set while the task is in the trash.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trashed: Option<Trashed>,
     /// The miners that had the task, with their names at the time of archiving. The names outlast a miner's removal.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub makers: Vec<Maker>,
@@ -61,6 +72,19 @@ pub struct TaskMetadata {
     pub archival: Shelving,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct VersionLink {
+    pub asset: AssetId,
+    pub number: u32,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Trashed {
+    pub at: UnixMs,
+    /// The owner of the API key that moved the task to the trash.
+    pub by: String,
+}
+
 /// A warning that a miner sent with a submission.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MinerWarning {
@@ -88,6 +112,11 @@ impl TaskMetadata {
             Shelving::Expiring(at) => Some(at),
             Shelving::Unfiled | Shelving::Filed => None,
         }
+    }
+
+    /// The miners to which the client restricted the task. Empty if the client allowed any miner.
+    pub fn requested_miners(&self) -> &[Maker] {
+        self.miners_before_stop.as_ref().unwrap_or(&self.allowed_miners)
     }
 
     /// Rebuilds the search text after the name, tags, requester or retention change.

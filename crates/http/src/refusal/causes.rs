@@ -2,7 +2,8 @@
 
 use axum::http::StatusCode;
 use sn17_app::ports::{PortError, PortErrorKind};
-use sn17_app::{AddKeyError, AddTaskError, PromptRefusal};
+use sn17_app::{AddKeyError, AddTaskError, AgainError, BatchError, PromptRefusal};
+use sn17_domain::batch::submission::RowRejection;
 use sn17_wire::client::ClientError;
 use sn17_wire::dendrite::HeaderError;
 use sn17_wire::submission::ScanError;
@@ -164,6 +165,36 @@ impl From<AddTaskError> for Refusal {
                 ..Self::new(StatusCode::UNPROCESSABLE_ENTITY, "idempotency_key", error.to_string())
             },
             AddTaskError::Port(error) => error.into(),
+        }
+    }
+}
+
+impl From<AgainError> for Refusal {
+    fn from(error: AgainError) -> Self {
+        match error {
+            AgainError::NoTask => Self::unknown_task(),
+            AgainError::NoPicture | AgainError::NoSeed => {
+                Self::new(StatusCode::CONFLICT, "again", error.to_string())
+            }
+            AgainError::Port(error) => error.into(),
+        }
+    }
+}
+
+impl From<BatchError> for Refusal {
+    fn from(error: BatchError) -> Self {
+        match error {
+            BatchError::NoLibrary => Self::new(StatusCode::CONFLICT, "no_library", error.to_string()),
+            BatchError::Invalid(field, detail) => Self::field(sn17_wire::v1::WrongField::new(field, detail)),
+            BatchError::Rejected(RowRejection::UnknownBatch) => {
+                Self::not_found("unknown_batch", error.to_string())
+            }
+            BatchError::Rejected(RowRejection::Cancelled | RowRejection::PlanOutdated) => {
+                Self::new(StatusCode::CONFLICT, "batch_changed", error.to_string())
+            }
+            BatchError::Task(error) => error.into(),
+            BatchError::Retry(error) => error.into(),
+            BatchError::Port(error) => error.into(),
         }
     }
 }

@@ -24,12 +24,19 @@ use crate::{Holder, Reserved, Server};
 
 /// Routes that need rights which an edge lacks: they write API keys or the list of miners, change the library's files, or
 /// use a queue. The storage counter of a kept task shares its partition with the API key, so IAM cannot allow it alone.
-const AT_THE_STACK: [(MethodFilter, &str); 5] = [
+/// The batch routes here make more calls to the table than an edge platform allows for one request.
+const AT_THE_STACK: &[(MethodFilter, &str)] = &[
     (MethodFilter::POST, "/v1/login"),
     (MethodFilter::POST, "/join"),
     (MethodFilter::POST, "/originals/{task}"),
     (MethodFilter::POST, "/v1/tasks/{id}/keep"),
     (MethodFilter::DELETE, "/v1/tasks/{id}"),
+    (MethodFilter::GET, "/v1/batches"),
+    (MethodFilter::POST, "/v1/batches"),
+    (MethodFilter::DELETE, "/v1/batches/{batch}"),
+    (MethodFilter::POST, "/v1/batches/{batch}/rows"),
+    (MethodFilter::POST, "/v1/batches/{batch}/cancel"),
+    (MethodFilter::POST, "/v1/batches/{batch}/retry"),
 ];
 /// The reasons for which an edge refuses a download that the stack can serve.
 const BEYOND_AN_EDGE: [&str; 2] = ["conversion_size", "no_meshes"];

@@ -1,5 +1,7 @@
 //! The generators that a client can choose from, and what they cost.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 /// The miners of a network on demand, the best first. A competition lists none.
@@ -36,6 +38,40 @@ pub struct Generator {
     pub image_calls: Option<u32>,
     /// The price of a call in US dollars, if the operator has given one.
     pub usd_per_call: Option<f64>,
+    /// The maximum number of paid calls per day. Absent if there is no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub daily_calls: Option<u32>,
+    /// The named views that the generator can use. Absent if the generator takes only one image.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub views: Vec<String>,
+    /// The options that a task can set for this generator, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub options: BTreeMap<String, GeneratorOption>,
+}
+
+/// An option that a generator declares.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct GeneratorOption {
+    /// `boolean`, `integer`, `number` or `string`.
+    #[serde(rename = "type")]
+    pub kind: String,
+    /// What the option does.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub description: String,
+    /// The smallest allowed number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub minimum: Option<f64>,
+    /// The largest allowed number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub maximum: Option<f64>,
+    /// The allowed values. Absent if any value of the type is allowed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub choices: Vec<serde_json::Value>,
 }
 
 /// An estimate by the operator's prices. The service's bill may differ.

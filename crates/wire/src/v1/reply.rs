@@ -75,6 +75,40 @@ pub struct TaskReply {
     /// What was substituted, thinned or dropped. Only on an on-demand network.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
+    /// The id of the asset in which this task is a version.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub asset: Option<String>,
+    /// The task's version number in that asset.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub version: Option<u32>,
+    /// The id of that asset's batch.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub batch: Option<String>,
+    /// When the task was moved to the trash.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub trashed_at: Option<String>,
+    /// The owner of the API key that moved the task to the trash.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub trashed_by: Option<String>,
+    /// When the task is deleted from the trash.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[cfg_attr(feature = "openapi", schema(nullable = false))]
+    pub purge_at: Option<String>,
+    /// The URLs of the task's input images, by view: `front`, `left`, `back` or `right`. Absent unless the task has several views.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub views: BTreeMap<String, String>,
+    /// The generator options in the request.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[cfg_attr(feature = "openapi", schema(value_type = Object))]
+    pub options: BTreeMap<String, serde_json::Value>,
+    /// The URLs of the images that miners generated from the text prompt, by hotkey.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub generated_images: BTreeMap<String, String>,
 }
 
 /// A result that the network has refused, and that its client may fetch all the same.
@@ -121,6 +155,15 @@ impl TaskReply {
             judges_best: None,
             too_close: false,
             warnings: Vec::new(),
+            asset: None,
+            version: None,
+            batch: None,
+            trashed_at: None,
+            trashed_by: None,
+            purge_at: None,
+            views: BTreeMap::new(),
+            options: BTreeMap::new(),
+            generated_images: BTreeMap::new(),
         }
     }
 

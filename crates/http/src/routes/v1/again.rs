@@ -3,19 +3,23 @@
 use std::sync::Arc;
 
 use axum::extract::{Path, Request, State};
-use axum::http::StatusCode;
 use axum::response::Response;
 use serde::Deserialize;
-use sn17_app::{AddTask, AgainError, AgainSeed, Caller};
+use sn17_app::{AddTask, AgainSeed, Caller};
+use sn17_domain::asset::AssetId;
+use sn17_wire::client::read_prompt;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::TaskBody;
 
 use super::create::{accepted, idempotency_key};
-use super::{read_id, unknown_task};
+use super::read_id;
 use crate::access::Known;
 use crate::body::BodyError;
 use crate::refusal::Refusal;
 use crate::{Holder, Server, body};
+
+/// The longest prompt fits, even if each character is written as an escape.
+pub(super) const BODY_BYTES_MAX: u64 = 64 << 10;
 
 /// How a task is repeated.
 #[derive(Default, Deserialize)]
@@ -25,16 +29,21 @@ struct AgainRequest {
     /// Whether the miners get the seed of the task's best result. Otherwise they get new ones.
     #[serde(default)]
     same_seed: bool,
+    /// A corrected text prompt, which replaces the task's prompt or image.
+    prompt: Option<String>,
+    /// The asset that gets the new version, if several batches share the task.
+    #[cfg_attr(feature = "openapi", schema(value_type = Option<String>))]
+    asset: Option<AssetId>,
 }
 
 /// Ask again
 ///
 /// A new task with the prompt or picture, number of results, name, tags and miners of this one, but without its webhook and
-/// deliveries.
+/// deliveries. In a library, the new task becomes the next version of this task's asset.
 #[cfg_attr(feature = "openapi", utoipa::path(
     post, path = super::paths::AGAIN, tag = "tasks", operation_id = "again",
     params(("idempotency-key" = Option<String>, Header, description = "Names the request, as for a new task", min_length = 1, max_length = 255)),
-    request_body(description = "Which seed", content = Option<AgainRequest>, example = json!({"same_seed": false})),
+    request_body(description = "Which seed, and optionally a corrected prompt", content = Option<AgainRequest>, example = json!({"same_seed": false})),
     responses((status = 202, description = "The new task", body = TaskBody))
 ))]
 pub(super) async fn again(
@@ -48,22 +57,20 @@ pub(super) async fn again(
     let idempotency_key = idempotency_key(&parts.headers)?;
     let mut body = body::read(&parts, body, &server.prompts, Holder::Key(caller.hash)).await?;
     let wanted: Option<AgainRequest> = if body.bytes.is_empty() { None } else { body::parse(&body.bytes)? };
-    let seed = if wanted.unwrap_or_default().same_seed { AgainSeed::Same } else { AgainSeed::New };
+    let wanted = wanted.unwrap_or_default();
+    let seed = if wanted.same_seed { AgainSeed::Same } else { AgainSeed::New };
 
     // The task's picture is in memory until the new task is stored.
     body.share.grow(server.app.policy().tasks.image_bytes_max).map_err(BodyError::NoMemory)?;
-    let task = server.app.request_like(&caller, first, seed).await.map_err(refusal)?;
+    let mut task = server.app.request_like(&caller, first, seed).await?;
+    if let Some(prompt) = &wanted.prompt {
+        let rules = &server.app.policy().tasks;
+        task.correct_prompt(read_prompt(prompt, rules.prompt_chars_min, rules.prompt_chars_max)?);
+    }
+    if let Some(predecessor) = &mut task.predecessor {
+        predecessor.asset = wanted.asset;
+    }
     let id = server.app.add_task(&caller, AddTask { idempotency_key, ..task }).await?;
     drop(body);
     accepted(&server, &caller, &parts, id).await
-}
-
-fn refusal(error: AgainError) -> Refusal {
-    match error {
-        AgainError::NoTask => unknown_task(),
-        AgainError::NoPicture | AgainError::NoSeed => {
-            Refusal::new(StatusCode::CONFLICT, "again", error.to_string())
-        }
-        AgainError::Port(error) => error.into(),
-    }
 }

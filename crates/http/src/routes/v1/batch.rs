@@ -9,9 +9,9 @@ use sn17_app::{AddTask, Caller};
 use sn17_wire::client::read_json;
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::BatchBody;
-use sn17_wire::v1::{BatchItem, BatchReply, CreateTask, TaskOptions, WrongField};
+use sn17_wire::v1::{BatchItem, BatchReply, WrongField};
 
-use super::create::{accept, idempotency_key};
+use super::create::{accept, idempotency_key, read_task};
 use super::task_response::body_of;
 use super::unknown_task;
 use crate::access::Known;
@@ -45,13 +45,11 @@ pub(super) async fn batch(
     let mut body = body::read(&parts, body, &server.prompts, holder).await?;
     let tasks = read_tasks(&body.bytes)?;
     let mut items = Vec::with_capacity(tasks.len());
-    for (index, mut task) in tasks.into_iter().enumerate() {
+    for (index, task) in tasks.into_iter().enumerate() {
         let accepted = async {
-            let options = TaskOptions::take(&mut task).map_err(Refusal::field)?;
-            let task =
-                server.check_request(&parts.headers, CreateTask::of(task)?, &mut body.share, holder).await?;
+            let task = read_task(&server, &parts.headers, task, &mut body.share, holder).await?;
             let idempotency_key = name.as_ref().map(|name| format!("{name}#{index}"));
-            let id = accept(&server, &caller, AddTask { idempotency_key, options, ..task }).await?;
+            let id = accept(&server, &caller, AddTask { idempotency_key, ..task }).await?;
             server.app.task_details(&caller, id).await?.ok_or_else(unknown_task)
         };
         items.push(match accepted.await {

@@ -7,9 +7,10 @@ use axum::http::header::LOCATION;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::Response;
+use serde_json::Value;
 use sn17_app::{AddTask, Caller, FileKind};
 use sn17_core::TaskId;
-use sn17_wire::v1::WrongField;
+use sn17_wire::v1::{CreateTask, TaskOptions, WrongField};
 #[cfg(feature = "openapi")]
 use sn17_wire::v1::{CreateTaskBody, CreateTaskForm, TaskBody};
 
@@ -18,7 +19,7 @@ use super::{answer, applied, follow, manage, preferred_wait, unknown_task};
 use crate::access::Known;
 use crate::refusal::Refusal;
 use crate::routes::client::prompt::{self, Fields};
-use crate::{Holder, Server};
+use crate::{Holder, Reserved, Server};
 
 /// Maximum length of an `Idempotency-Key` in bytes.
 const KEY_BYTES_MAX: usize = 255;
@@ -87,6 +88,19 @@ pub(super) async fn accepted(
     applied(&mut response, wait);
     manage::say_limits(server, caller, response.headers_mut()).await;
     Ok(server.about(Some(id), response))
+}
+
+/// Reads and checks one of the tasks in a larger JSON body. `memory` grows if the task's image must be fetched.
+pub(super) async fn read_task(
+    server: &Server,
+    headers: &HeaderMap,
+    mut task: Value,
+    memory: &mut Reserved,
+    sender: Holder,
+) -> Result<AddTask, Refusal> {
+    let options = TaskOptions::take(&mut task).map_err(Refusal::field)?;
+    let task = server.check_request(headers, CreateTask::of(task)?, memory, sender).await?;
+    Ok(AddTask { options, ..task })
 }
 
 /// Adds the task that a client wishes for, if its addresses may be called.

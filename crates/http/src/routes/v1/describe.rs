@@ -12,7 +12,9 @@ use utoipa::{OpenApi as _, PartialSchema as _};
 use super::{for_generators, later_members, paths};
 
 /// The parts of paths that many operations have: name, meaning and example.
-const PARTS: [[&str; 3]; 2] = [
+const PARTS: [[&str; 3]; 4] = [
+    ["batch", "The batch's id", "5f1d0c6e92b7a413"],
+    ["asset", "The asset's id", "5f1d0c6e92b7a413-0b8e47d21c9f6a35"],
     ["id", "The task's id", "0197c0de-5000-70af-9ce6-0302e76e41a8"],
     ["hotkey", "The miner's address", "5CcyqxXnJucaCnQQvvUg5EPzj1uoNAxACZvzArHw5aVDvgNH"],
 ];
@@ -36,6 +38,16 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
             super::list::list,
             super::labels::label,
             super::again::again,
+            super::batches::plan,
+            super::batches::submit,
+            super::batches::list,
+            super::batches::progress,
+            super::batches::assets,
+            super::batches::cancel,
+            super::batches::retry,
+            super::batches::delete,
+            super::assets::asset,
+            super::assets::change,
             super::generators::generators,
             super::follow::task,
             super::events::events,
@@ -62,6 +74,7 @@ pub(crate) fn describe() -> utoipa::openapi::OpenApi {
         security(("key" = [])),
         tags(
             (name = "tasks", description = "Ask for objects, and follow them"),
+            (name = "batches", description = "Generate a list of named objects, and manage their versions"),
             (name = "files", description = "Pictures, splats and meshes"),
             (name = "results", description = "Choose among them, share them, keep them, and have them sent"),
             (name = "account", description = "The API key"),
@@ -151,6 +164,9 @@ fn complete(path: &str, operation: &mut Operation) {
         ("403", path == paths::LOGIN, "The link is used, expired or revoked"),
         ("404", has_part, "There is no such thing"),
         ("409", waits_for_the_end, "The task's state does not allow it"),
+        ("404", has_body && path == paths::BATCHES, "There is no such batch"),
+        ("409", has_body && path == paths::BATCHES, "The network has no library"),
+        ("409", [paths::BATCH_ROWS, paths::BATCH_RETRY].contains(&path), "The batch was cancelled meanwhile"),
         ("413", has_body, "The request is too large"),
         ("415", has_body, "The format of the body is not known"),
         ("416", operation.responses.responses.contains_key("206"), "The range lies outside of the file"),

@@ -1,7 +1,9 @@
 //! The API `/v1`: the same tasks as those of the original routes, with every result, and with the conventions of today.
 
 mod again;
+mod assets;
 mod batch;
+mod batches;
 mod choices;
 mod create;
 #[cfg(feature = "openapi")]
@@ -58,7 +60,7 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
         Route::client_with_task(paths::BATCH, post(batch::batch)).with_body(body_bytes_max),
         Route::client(paths::TASK, get(follow::task).patch(labels::label).and_delete(manage::delete))
             .with_body(labels::BODY_BYTES_MAX),
-        Route::client_with_task(paths::AGAIN, post(again::again)).with_body(SMALL_BODY_BYTES),
+        Route::client_with_task(paths::AGAIN, post(again::again)).with_body(again::BODY_BYTES_MAX),
         Route::client(paths::CANCEL, post(manage::cancel)),
         Route::client(paths::EVENTS, get(events::events)),
         Route::client(paths::IMAGE, get(results::image)),
@@ -70,6 +72,14 @@ pub(super) fn routes(policy: &Policy) -> Vec<Route> {
             .with_body(SMALL_BODY_BYTES),
         Route::client(paths::KEEP, post(ended::keep)),
         Route::client(paths::WEBHOOK, post(ended::resend)),
+        Route::client(paths::BATCHES, post(batches::plan).and_get(batches::list))
+            .with_body(batches::LIST_BYTES_MAX),
+        Route::client(paths::ONE_BATCH, get(batches::progress).and_delete(batches::delete)),
+        Route::client_with_task(paths::BATCH_ROWS, post(batches::submit)).with_body(body_bytes_max),
+        Route::client(paths::BATCH_ASSETS, get(batches::assets)),
+        Route::client(paths::BATCH_CANCEL, post(batches::cancel)).with_body(SMALL_BODY_BYTES),
+        Route::client_with_task(paths::BATCH_RETRY, post(batches::retry)).with_body(SMALL_BODY_BYTES),
+        Route::client(paths::ASSET, get(assets::asset).patch(assets::change)).with_body(SMALL_BODY_BYTES),
         Route::client(paths::GENERATORS, get(generators::generators)),
         Route::client(paths::USAGE, get(manage::usage)),
         Route::public(paths::LOGIN, post(login::login)).with_body(SMALL_BODY_BYTES),
@@ -145,10 +155,7 @@ fn read_id(text: &str) -> Result<TaskId, Refusal> {
 }
 
 fn unknown_task() -> Refusal {
-    Refusal::not_found(
-        "unknown_task",
-        "there is no such task: it has expired or been deleted, or belongs to another key or team",
-    )
+    Refusal::unknown_task()
 }
 
 fn answer(status: StatusCode, body: &TaskReply) -> Response {

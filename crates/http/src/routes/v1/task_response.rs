@@ -33,7 +33,12 @@ fn add_metadata(reply: &mut TaskReply, metadata: &TaskMetadata) {
     reply.tags.clone_from(&metadata.labels.tags);
     reply.asked_by = metadata.requester.as_ref().map(|requester| requester.owner.clone());
     reply.cost = sn17_app::cost_of_task(&metadata.charges);
-    reply.miners = metadata.allowed_miners.iter().map(|miner| miner.name.clone()).collect();
+    reply.miners = metadata.requested_miners().iter().map(|miner| miner.name.clone()).collect();
+    if let Some(link) = metadata.versions.first() {
+        reply.asset = Some(link.asset.to_string());
+        reply.version = Some(link.number);
+        reply.batch = link.asset.batch.map(String::from);
+    }
 }
 
 fn add_files(reply: &mut TaskReply, details: &TaskDetails) {

@@ -1,0 +1,78 @@
+//! Reads the records of assets and batches, and keeps each version up to date with its task.
+
+use sn17_core::TaskId;
+use sn17_core::state::KeyHash;
+use sn17_domain::asset::{Asset, AssetId, BatchId, versions};
+use sn17_domain::batch::model::BatchListing;
+use sn17_domain::record;
+use sn17_domain::stored::keys;
+
+use crate::App;
+use crate::ports::PortResult;
+use crate::records::{Record, RecordRange};
+use crate::transaction::transact;
+
+/// The number of records in one read. A page of assets with a few versions each stays near DynamoDB's page of 1 MB.
+pub(crate) const PAGE_RECORDS: usize = 1000;
+
+/// Records in the order of their ids, and the cursor of the next page.
+pub(crate) type Page<T> = (Vec<T>, Option<String>);
+
+/// Copies a task's progress into the assets that have the task as a version. Safe to repeat.
+pub(crate) async fn refresh_versions(app: &App, task: TaskId, assets: &[AssetId]) -> PortResult<()> {
+    for asset in assets.iter().copied() {
+        transact(app, move |tx| versions::refresh(tx, asset, task)).await?;
+    }
+    Ok(())
+}
+
+/// Like [`refresh_versions`], for a caller that has not loaded the task.
+pub(crate) async fn refresh_versions_of(app: &App, task: TaskId) -> PortResult<()> {
+    let assets =
+        transact(app, move |tx| Ok(tx.task(task)?.map(|task| versions::assets_of(&task.metadata)))).await?;
+    refresh_versions(app, task, &assets.unwrap_or_default()).await
+}
+
+pub(crate) async fn page_of_assets(app: &App, batch: BatchId, cursor: &str) -> PortResult<Page<Asset>> {
+    page_with_prefix(app, &format!("{batch}-"), cursor, PAGE_RECORDS).await
+}
+
+pub(crate) async fn all_assets(app: &App, batch: BatchId) -> PortResult<Vec<Asset>> {
+    let mut assets = Vec::new();
+    let mut next = Some(String::new());
+    while let Some(cursor) = next {
+        let (page, rest) = page_of_assets(app, batch, &cursor).await?;
+        assets.extend(page);
+        next = rest;
+    }
+    Ok(assets)
+}
+
+/// An owner's batches, latest first.
+pub(crate) async fn page_of_listings(
+    app: &App,
+    owner: KeyHash,
+    cursor: &str,
+    limit: usize,
+) -> PortResult<Page<BatchListing>> {
+    page_with_prefix(app, &keys::batch_listings_of(owner), cursor, limit).await
+}
+
+/// A cursor is the part of an id after the prefix, so no cursor can reach another owner's records.
+async fn page_with_prefix<T: Record>(
+    app: &App,
+    prefix: &str,
+    cursor: &str,
+    limit: usize,
+) -> PortResult<Page<T>> {
+    let range = RecordRange {
+        kind: T::KIND,
+        after: format!("{prefix}{cursor}"),
+        last: format!("{prefix}~"),
+        containing: Vec::new(),
+        examined_max: limit,
+    };
+    let page = app.ports.ledger.page_of_records(app.now(), &range).await?;
+    let values = page.found.iter().map(|(id, json)| record::parse(id, json)).collect::<Result<_, _>>()?;
+    Ok((values, page.resume.and_then(|id| Some(id.strip_prefix(prefix)?.to_owned()))))
+}

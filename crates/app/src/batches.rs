@@ -1,0 +1,8 @@
+//! The use cases of batches and assets. `sn17_domain::batch` and `sn17_domain::asset` have the decisions.
+
+mod cancelling;
+pub(crate) mod error;
+mod planning;
+mod reading;
+pub(crate) mod retrying;
+mod submitting;

@@ -1,0 +1,78 @@
+//! Cancels and deletes batches. One request handles a bounded number of tasks, and the client repeats the request.
+
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use sn17_domain::asset::{Asset, BatchId, Status};
+use sn17_domain::batch::cancellation;
+use sn17_domain::batch::responses::CancelResponse;
+use sn17_domain::batch::submission::RowRejection;
+use sn17_domain::stored::keys;
+
+use super::error::BatchError;
+use super::reading::load_batch;
+use crate::assets::{all_assets, refresh_versions};
+use crate::queue::follow_up::transact_and_follow_up;
+use crate::transaction::transact;
+use crate::{App, Caller};
+
+/// Maximum number of tasks that one request stops.
+const STOPPED_MAX: usize = 100;
+/// The number of tasks that are stopped concurrently.
+const PARALLEL_STOPS: usize = 8;
+/// The number of assets that are deleted concurrently.
+const PARALLEL_DELETES: usize = 64;
+
+impl App {
+    /// Stops further submissions, and cancels the batch's oldest open tasks.
+    pub async fn cancel_batch(
+        &self,
+        caller: &Caller,
+        id: BatchId,
+        includes_running: bool,
+    ) -> Result<CancelResponse, BatchError> {
+        let canceller = caller.clone();
+        transact(self, move |tx| cancellation::begin(tx, &canceller, id))
+            .await?
+            .ok_or(RowRejection::UnknownBatch)?;
+        let mut tasks = cancellation::tasks_to_stop(&all_assets(self, id).await?, includes_running);
+        let remaining = tasks.split_off(tasks.len().min(STOPPED_MAX)).len();
+        let mut stops = Vec::new();
+        for (task, _) in tasks.iter().copied() {
+            stops.push(transact_and_follow_up(self, move |tx| {
+                cancellation::stop_task(tx, task, includes_running)
+            }));
+        }
+        stream::iter(stops).buffer_unordered(PARALLEL_STOPS).try_collect::<()>().await?;
+        // One at a time, because each refresh writes the batch's record.
+        for (task, asset) in tasks {
+            refresh_versions(self, task, &[asset]).await?;
+        }
+        let batch = self.batch_progress(caller, id).await?;
+        Ok(CancelResponse { batch, remaining: u32::try_from(remaining).unwrap_or(u32::MAX) })
+    }
+
+    /// Deletes a batch that has no open task of its own, and its assets. The tasks stay in the library.
+    pub async fn delete_batch(&self, caller: &Caller, id: BatchId) -> Result<(), BatchError> {
+        load_batch(self, caller, id).await?;
+        if all_assets(self, id).await?.iter().any(has_own_open_task) {
+            let advice =
+                "the batch still has open tasks: cancel the batch, or wait until its tasks have ended";
+            return Err(BatchError::Invalid("batch", advice.to_owned()));
+        }
+        let deleter = caller.clone();
+        let batch = transact(self, move |tx| cancellation::begin(tx, &deleter, id))
+            .await?
+            .ok_or(RowRejection::UnknownBatch)?;
+        // The batch goes last, so that an interrupted deletion can be repeated.
+        let mut deletions = Vec::new();
+        for asset in all_assets(self, id).await? {
+            let key = keys::asset(asset.id);
+            deletions.push(transact(self, move |tx| tx.delete(&key)));
+        }
+        stream::iter(deletions).buffer_unordered(PARALLEL_DELETES).try_collect::<()>().await?;
+        Ok(transact(self, move |tx| cancellation::delete(tx, &batch)).await?)
+    }
+}
+
+fn has_own_open_task(asset: &Asset) -> bool {
+    asset.versions.iter().any(|version| version.status == Status::Open && !version.is_reused)
+}

@@ -1,0 +1,256 @@
+//! Estimates what new tasks cost, and how long they take.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use sn17_wire::v1::{Cost, Generator, GeneratorList};
+
+use crate::asset::model::Order;
+use crate::cost;
+
+const DAY_SECS: f64 = 24.0 * 3600.0;
+
+/// The cost and duration of new tasks, by the operator's prices and the generators' recent speed.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Estimate {
+    /// The number of new tasks.
+    pub tasks: u32,
+    /// The cost if every generator that may take a task is paid, as happens when the other generators fail.
+    pub at_most: Cost,
+    /// The cost if the most expensive generators make the requested results, and none fails.
+    pub without_failures: Cost,
+    /// Whether some task pays more than one generator even without a failure.
+    pub pays_several: bool,
+    /// The expected duration in seconds. Null if a generator's speed is unknown.
+    pub secs: Option<f64>,
+    /// The cost as a phrase, such as `at most 80 paid calls, about $20.00`.
+    pub summary: String,
+    /// Sentences about daily limits that delay the tasks.
+    pub warnings: Vec<String>,
+}
+
+/// Collects the tasks of an [`Estimate`].
+#[derive(Debug)]
+pub struct Estimator<'a> {
+    list: &'a GeneratorList,
+    estimate: Estimate,
+    has_unpriced_calls: bool,
+    has_unknown_speed: bool,
+    /// The expected work of each generator, by hotkey.
+    loads: BTreeMap<&'a str, Load>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Load {
+    secs: f64,
+    calls: f64,
+}
+
+impl<'a> Estimator<'a> {
+    pub fn new(list: &'a GeneratorList) -> Self {
+        Self {
+            list,
+            estimate: Estimate::default(),
+            has_unpriced_calls: false,
+            has_unknown_speed: false,
+            loads: BTreeMap::new(),
+        }
+    }
+
+    /// Adds a task. The error is a message for the client, if the task names an unknown generator.
+    pub fn add(&mut self, order: &Order) -> Result<(), String> {
+        let candidates = chosen(self.list, &order.generators)?.into_iter();
+        let takers: Vec<(&Generator, u32)> =
+            candidates.filter_map(|generator| Some((generator, calls_for(generator, order)?))).collect();
+        let results = usize::from(order.results.unwrap_or(u8::MAX).min(self.list.results_max));
+        self.estimate.tasks += 1;
+        self.add_cost(&takers, results);
+        self.add_work(takers, results);
+        Ok(())
+    }
+
+    /// `queue_secs` is how long a task may wait for a generator.
+    pub fn finish(mut self, queue_secs: Option<u64>) -> Estimate {
+        let mut longest_secs: f64 = 0.0;
+        for generator in &self.list.generators {
+            let Some(load) = self.loads.get(generator.hotkey.as_str()) else { continue };
+            longest_secs = longest_secs.max(load.secs);
+            let Some(limit) = generator.daily_calls.filter(|limit| load.calls > f64::from(*limit)) else {
+                continue;
+            };
+            let days = (load.calls / f64::from(limit.max(1))).ceil();
+            longest_secs = longest_secs.max((days - 1.0) * DAY_SECS);
+            self.estimate.warnings.push(limit_warning(generator, limit, days, queue_secs));
+        }
+        self.estimate.secs = (!self.has_unknown_speed).then_some(longest_secs.round());
+        self.estimate.summary = self.summary();
+        self.estimate
+    }
+
+    fn add_cost(&mut self, takers: &[(&Generator, u32)], results: usize) {
+        let paid = takers.iter().filter(|(_, calls)| *calls > 0);
+        let mut calls: Vec<u64> = paid.clone().map(|(_, calls)| u64::from(*calls)).collect();
+        let mut prices: Vec<f64> =
+            paid.filter_map(|(generator, calls)| Some(generator.usd_per_call? * f64::from(*calls))).collect();
+        calls.sort_by(|one, other| other.cmp(one));
+        prices.sort_by(|one, other| other.total_cmp(one));
+        let of_dearest = |count: usize| {
+            let usd = (!prices.is_empty()).then(|| prices.iter().take(count).sum());
+            cost::new(calls.iter().take(count).sum(), usd)
+        };
+        let estimate = &mut self.estimate;
+        estimate.at_most = cost::sum([estimate.at_most, of_dearest(usize::MAX)]);
+        estimate.without_failures = cost::sum([estimate.without_failures, of_dearest(results)]);
+        estimate.pays_several |= results.min(calls.len()) > 1;
+        self.has_unpriced_calls |= prices.len() < calls.len();
+    }
+
+    /// Gives the task to the generators that would finish the task first.
+    fn add_work(&mut self, takers: Vec<(&'a Generator, u32)>, results: usize) {
+        self.has_unknown_speed |= takers.is_empty();
+        let mut by_end: Vec<(f64, &Generator, u32)> = takers
+            .into_iter()
+            .map(|(generator, calls)| (self.end_secs(generator, calls), generator, calls))
+            .collect();
+        by_end.sort_by(|(one, ..), (other, ..)| one.total_cmp(other));
+        for (_, generator, calls) in by_end.into_iter().take(results) {
+            self.has_unknown_speed |= generator.median_secs.is_none();
+            let load = self.loads.entry(&generator.hotkey).or_default();
+            // A second keeps the loads of unmeasured generators balanced.
+            load.secs += generator.median_secs.unwrap_or(1.0);
+            load.calls += f64::from(calls);
+        }
+    }
+
+    fn end_secs(&self, generator: &Generator, calls: u32) -> f64 {
+        let load = self.loads.get(generator.hotkey.as_str()).copied().unwrap_or_default();
+        let all_calls = load.calls + f64::from(calls);
+        let waiting_days =
+            generator.daily_calls.map_or(0.0, |limit| (all_calls / f64::from(limit.max(1))).ceil() - 1.0);
+        (load.secs + generator.median_secs.unwrap_or(1.0)).max(waiting_days * DAY_SECS)
+    }
+
+    fn summary(&self) -> String {
+        let Estimate { at_most, without_failures, .. } = self.estimate;
+        if at_most.calls == 0 {
+            return "no paid calls".to_owned();
+        }
+        let mut summary = format!("at most {}", cost::describe(at_most));
+        if without_failures.calls < at_most.calls {
+            summary += &format!("; if no generator fails, at most {}", cost::describe(without_failures));
+        }
+        if self.has_unpriced_calls {
+            summary += "; the operator has not given every generator's price";
+        }
+        summary
+    }
+}
+
+fn limit_warning(generator: &Generator, limit: u32, days: f64, queue_secs: Option<u64>) -> String {
+    let mut warning = format!(
+        "`{}` is limited to {limit} paid calls a day, so these rows take {days} days",
+        generator.name
+    );
+    if let Some(queue_days) =
+        queue_secs.map(|secs| secs as f64 / DAY_SECS).filter(|allowed| days - 1.0 >= *allowed)
+    {
+        warning += &format!(
+            "; rows that wait longer than {} days fail: ask the operator to raise the limit, or retry those rows later",
+            (queue_days * 10.0).round() / 10.0
+        );
+    }
+    warning
+}
+
+/// The generators with these names or hotkeys, or all generators if no name is given. The error is a message for the client.
+pub fn chosen<'a>(list: &'a GeneratorList, names: &[String]) -> Result<Vec<&'a Generator>, String> {
+    let is_known = |name: &&String| list.generators.iter().any(|generator| is_called(generator, name));
+    if let Some(name) = names.iter().find(|name| !is_known(name)) {
+        let known: Vec<&str> = list.generators.iter().map(|generator| generator.name.as_str()).collect();
+        return Err(format!("there is no generator `{name}`; there are: {}", known.join(", ")));
+    }
+    let is_chosen =
+        |generator: &&Generator| names.is_empty() || names.iter().any(|name| is_called(generator, name));
+    Ok(list.generators.iter().filter(is_chosen).collect())
+}
+
+/// Checks that one of the generators that a task names accepts the task's kind of prompt. The error is a message for the client.
+pub fn check_takers(list: &GeneratorList, order: &Order) -> Result<(), String> {
+    let named = chosen(list, &order.generators)?;
+    if order.generators.is_empty() || named.iter().any(|generator| calls_for(generator, order).is_some()) {
+        return Ok(());
+    }
+    let prompts = if order.is_image { "images" } else { "text prompts" };
+    Err(format!("{} cannot take {prompts}: name another generator", order.generators.join(", ")))
+}
+
+/// The paid calls that a generator makes for a task. `None` if the generator does not accept the task's kind of prompt.
+const fn calls_for(generator: &Generator, order: &Order) -> Option<u32> {
+    if order.is_image { generator.image_calls } else { generator.text_calls }
+}
+
+fn is_called(generator: &Generator, name: &str) -> bool {
+    generator.name.to_lowercase() == name.to_lowercase() || generator.hotkey == name
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const WEEK_SECS: u64 = 7 * 24 * 3600;
+
+    fn generators() -> GeneratorList {
+        let mut list = GeneratorList::default();
+        list.results_max = 4;
+        for (name, text_calls, usd, secs) in
+            [("own", 0, None, 90.0), ("twice", 2, Some(0.1), 30.0), ("dear", 1, Some(0.5), 10.0)]
+        {
+            let mut generator = Generator::default();
+            generator.name = name.to_owned();
+            generator.hotkey = format!("5{name}");
+            generator.text_calls = Some(text_calls);
+            generator.image_calls = usd.is_none().then_some(1);
+            generator.usd_per_call = usd;
+            generator.median_secs = Some(secs);
+            generator.daily_calls = (name == "dear").then_some(20);
+            list.generators.push(generator);
+        }
+        list
+    }
+
+    fn estimate(tasks: u32, names: &[&str], results: Option<u8>, is_image: bool) -> Result<Estimate, String> {
+        let list = generators();
+        let mut estimator = Estimator::new(&list);
+        let order = Order { is_image, results, generators: names.iter().map(ToString::to_string).collect() };
+        (0..tasks).try_for_each(|_| estimator.add(&order))?;
+        Ok(estimator.finish(Some(WEEK_SECS)))
+    }
+
+    #[test]
+    fn the_worst_case_includes_generators_that_step_in() {
+        assert_eq!(estimate(2, &[], None, false).unwrap().summary, "at most 6 paid calls, about $1.40");
+        assert_eq!(
+            estimate(2, &[], Some(1), false).unwrap().summary,
+            "at most 6 paid calls, about $1.40; if no generator fails, at most 4 paid calls, about $1.00"
+        );
+        assert_eq!(estimate(2, &["OWN"], None, false).unwrap().summary, "no paid calls");
+        let unpriced = estimate(2, &[], None, true).unwrap().summary;
+        assert!(unpriced.starts_with("at most 2 paid calls; the operator has not"), "{unpriced}");
+        assert!(estimate(2, &["onw"], None, false).unwrap_err().ends_with("own, twice, dear"));
+    }
+
+    #[test]
+    fn the_slowest_requested_generator_determines_the_duration() {
+        assert_eq!(estimate(4, &["own", "twice"], Some(2), false).unwrap().secs, Some(360.0));
+        assert_eq!(estimate(4, &["own", "twice"], Some(1), false).unwrap().secs, Some(90.0));
+    }
+
+    #[test]
+    fn a_daily_limit_is_reported_before_anything_is_ordered() {
+        let warnings = |tasks| estimate(tasks, &["dear"], Some(1), false).unwrap().warnings;
+        assert!(warnings(20).is_empty());
+        assert_eq!(warnings(140), ["`dear` is limited to 20 paid calls a day, so these rows take 7 days"]);
+        assert!(warnings(141)[0].contains("8 days; rows that wait longer than 7 days fail"));
+    }
+}

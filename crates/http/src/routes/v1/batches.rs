@@ -1,0 +1,291 @@
+//! `/v1/batches`: plans a list, submits its rows, and follows, cancels, retries or deletes its batch.
+
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::{Path, Request, State};
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use axum::response::Response;
+use serde::de::DeserializeOwned;
+use sn17_app::{BatchError, Caller};
+use sn17_domain::asset::BatchId;
+use sn17_domain::batch::api::{
+    CancelRequest, PlanRequest, RetryRequest, RowSubmission, SUBMITTED_ROWS_MAX, SubmitRequest,
+};
+use sn17_domain::batch::responses::{AssetBody, RetryResponse, RowOutcome, SubmitResponse};
+#[cfg(feature = "openapi")]
+use sn17_domain::batch::responses::{AssetPage, BatchPage, BatchSummary, CancelResponse, PlanResponse};
+use sn17_domain::batch::row::title_of;
+use sn17_domain::batch::submission::RowRejection;
+use sn17_wire::v1::WrongField;
+
+use super::create::read_task;
+use super::number;
+use crate::access::Known;
+use crate::body::BodyError;
+use crate::refusal::Refusal;
+use crate::reply::{json, parameter};
+use crate::{Holder, Reserved, Server, body};
+
+/// Maximum size of a list as JSON. Lambda accepts no larger request.
+pub(super) const LIST_BYTES_MAX: u64 = 5 << 20;
+/// The copies of a request that are in memory while its rows are parsed, validated and planned.
+const BODY_COPIES: usize = 6;
+/// The default and the maximum number of batches on a page.
+const PAGE_BATCHES: u64 = 20;
+const PAGE_BATCHES_MAX: u64 = 100;
+/// Maximum length of a cursor. The cursor becomes part of a record's id, whose length is limited.
+const CURSOR_BYTES_MAX: usize = 64;
+
+/// Plan a list
+///
+/// Finds the team's batch for a list, or creates a batch, and says what each row needs and costs. This request creates no task:
+/// send the `submit` values of the response to `POST /v1/batches/{batch}/rows`.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = super::paths::BATCHES, tag = "batches", operation_id = "plan_batch",
+    request_body(content = PlanRequest, example = json!({"name": "props", "rows": [{"name": "Chair", "prompt": "a green wooden chair"}]})),
+    responses((status = 200, description = "The plan", body = PlanResponse))
+))]
+pub(super) async fn plan(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let (parts, body) = request.into_parts();
+    let (request, _memory) = read_body::<PlanRequest>(&server, &caller, &parts, body).await?;
+    Ok(json(&Box::pin(server.app.plan_batch(&caller, request)).await?))
+}
+
+/// Submit planned rows
+///
+/// Applies up to 25 rows of a plan, and creates the tasks that the rows need. The request is safe to repeat.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = super::paths::BATCH_ROWS, tag = "batches", operation_id = "submit_rows",
+    request_body(content = SubmitRequest),
+    responses((status = 200, description = "An asset or a problem for each row", body = SubmitResponse))
+))]
+pub(super) async fn submit(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let id = read_batch_id(&id)?;
+    let (parts, body) = request.into_parts();
+    let (request, mut memory) = read_body::<SubmitRequest>(&server, &caller, &parts, body).await?;
+    if !(1..=SUBMITTED_ROWS_MAX).contains(&request.rows.len()) {
+        return Err(Refusal::field(WrongField::new(
+            "rows",
+            format!("must have 1 to {SUBMITTED_ROWS_MAX} rows"),
+        )));
+    }
+    let batch_tags = server.app.begin_submission(&caller, id, &request).await?;
+    let submitter =
+        Submitter { server: &server, caller: &caller, parts: &parts, request: &request, batch_tags };
+    let mut response = SubmitResponse { rows: Vec::new(), retry_after_secs: None };
+    for submitted in &request.rows {
+        let outcome = Box::pin(submitter.submit(submitted, &mut memory)).await;
+        let retry_after_secs = outcome.as_ref().err().and_then(|refusal| refusal.retry_after_secs);
+        response.retry_after_secs = response.retry_after_secs.max(retry_after_secs);
+        response.rows.push(row_outcome(submitted.row.line, title_of(&submitted.row), outcome));
+    }
+    if let Ok(name) = server.own_name(&parts) {
+        server.app.enter_cluster(&name).await;
+    }
+    Ok(json(&response))
+}
+
+/// List batches
+///
+/// The batches of the key or its team, latest first.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = super::paths::BATCHES, tag = "batches", operation_id = "list_batches",
+    params(
+        ("limit" = Option<u64>, Query, description = "The number of batches on a page", minimum = 1, maximum = 100, example = 20),
+        ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
+    ),
+    responses((status = 200, description = "A page of batches", body = BatchPage))
+))]
+pub(super) async fn list(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let (parts, _) = request.into_parts();
+    let limit = parameter(&parts, "limit")
+        .map_or(Ok(PAGE_BATCHES), |text| number("limit", &text, PAGE_BATCHES_MAX))?;
+    let limit = usize::try_from(limit).unwrap_or(usize::MAX);
+    Ok(json(&server.app.list_batches(&caller, &read_cursor(&parts)?, limit).await?))
+}
+
+/// Get a batch's progress
+///
+/// Poll this route, and read the batch's assets only when `revision` has changed.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = super::paths::ONE_BATCH, tag = "batches", operation_id = "batch_progress",
+    responses((status = 200, description = "The batch", body = BatchSummary))
+))]
+pub(super) async fn progress(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+) -> Result<Response, Refusal> {
+    Ok(json(&server.app.batch_progress(&caller, read_batch_id(&id)?).await?))
+}
+
+/// List a batch's assets
+///
+/// A page may be empty although `next_cursor` leads to more assets.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    get, path = super::paths::BATCH_ASSETS, tag = "batches", operation_id = "list_assets",
+    params(
+        ("since" = Option<u64>, Query, description = "Only the assets that have changed after this `revision` of the batch"),
+        ("cursor" = Option<String>, Query, description = "`next_cursor` of the previous page"),
+    ),
+    responses((status = 200, description = "A page of assets", body = AssetPage))
+))]
+pub(super) async fn assets(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let id = read_batch_id(&id)?;
+    let (parts, _) = request.into_parts();
+    let since = parameter(&parts, "since").map_or(Ok(0), |text| text.parse());
+    let since = since.map_err(|_| wrong_parameter("since", "must be a batch's `revision`"))?;
+    Ok(json(&server.app.list_assets(&caller, id, since, &read_cursor(&parts)?).await?))
+}
+
+/// Cancel a batch
+///
+/// Cancels up to 100 waiting tasks, and rejects the rows that are still being submitted. Repeat the request until `remaining` is 0.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = super::paths::BATCH_CANCEL, tag = "batches", operation_id = "cancel_batch",
+    request_body(content = Option<CancelRequest>, example = json!({"running": false})),
+    responses((status = 200, description = "The batch, and what is left to cancel", body = CancelResponse))
+))]
+pub(super) async fn cancel(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let id = read_batch_id(&id)?;
+    let (parts, body) = request.into_parts();
+    let (request, _) = read_body::<Option<CancelRequest>>(&server, &caller, &parts, body).await?;
+    Ok(json(&Box::pin(server.app.cancel_batch(&caller, id, request.unwrap_or_default().running)).await?))
+}
+
+/// Retry a batch
+///
+/// Adds a version to up to 25 failed or cancelled assets. Repeat the request with `next_cursor` until that is null.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    post, path = super::paths::BATCH_RETRY, tag = "batches", operation_id = "retry_batch",
+    request_body(content = Option<RetryRequest>, example = json!({"dry_run": true})),
+    responses((status = 200, description = "The estimate, and an asset or a problem for each retry", body = RetryResponse))
+))]
+pub(super) async fn retry(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+    request: Request,
+) -> Result<Response, Refusal> {
+    let id = read_batch_id(&id)?;
+    let (parts, body) = request.into_parts();
+    let (request, mut memory) = read_body::<Option<RetryRequest>>(&server, &caller, &parts, body).await?;
+    // One task's image at a time is in memory until the new task is stored.
+    memory.grow(server.app.policy().tasks.image_bytes_max).map_err(BodyError::NoMemory)?;
+    let retried = Box::pin(server.app.retry_batch(&caller, id, &request.unwrap_or_default())).await?;
+    let outcomes = retried.assets.into_iter();
+    let rows = outcomes
+        .map(|(asset, outcome)| row_outcome(asset.position, asset.name, outcome.map_err(Refusal::from)));
+    Ok(json(&RetryResponse {
+        estimate: retried.estimate,
+        rows: rows.collect(),
+        next_cursor: retried.next_cursor,
+    }))
+}
+
+/// Delete a batch
+///
+/// Removes a batch that has no open task, and its assets. The tasks and their files stay in the library.
+#[cfg_attr(feature = "openapi", utoipa::path(
+    delete, path = super::paths::ONE_BATCH, tag = "batches", operation_id = "delete_batch",
+    responses((status = 204, description = "The batch is deleted"), (status = 422, description = "The batch has open tasks", body = sn17_wire::v1::Problem, content_type = "application/problem+json"))
+))]
+pub(super) async fn delete(
+    State(server): State<Arc<Server>>,
+    Known(caller): Known<Caller>,
+    Path(id): Path<String>,
+) -> Result<Response, Refusal> {
+    Box::pin(server.app.delete_batch(&caller, read_batch_id(&id)?)).await?;
+    let mut response = Response::new(Body::empty());
+    *response.status_mut() = StatusCode::NO_CONTENT;
+    Ok(response)
+}
+
+/// What the rows of one submission share.
+struct Submitter<'a> {
+    server: &'a Server,
+    caller: &'a Caller,
+    parts: &'a Parts,
+    request: &'a SubmitRequest,
+    batch_tags: Vec<String>,
+}
+
+impl Submitter<'_> {
+    async fn submit(&self, submitted: &RowSubmission, memory: &mut Reserved) -> Result<AssetBody, Refusal> {
+        let app = &self.server.app;
+        let (row, task) = app.read_submitted_row(self.request, submitted, &self.batch_tags)?;
+        // Tried first, so that a repeated row fetches no image and uses no quota.
+        if let Some(asset) = app.apply_row(self.caller, &row).await? {
+            return Ok(asset);
+        }
+        if row.row.order.is_image && submitted.row.image.is_none() {
+            return Err(Refusal::field(WrongField::new(
+                "image",
+                "the row needs a task: add the image that `image_sha256` names",
+            )));
+        }
+        let task =
+            read_task(self.server, &self.parts.headers, task, memory, Holder::Key(self.caller.hash)).await?;
+        Ok(app.order_row(self.caller, &row, task).await?)
+    }
+}
+
+fn row_outcome(line: u32, name: String, outcome: Result<AssetBody, Refusal>) -> RowOutcome {
+    match outcome {
+        Ok(asset) => RowOutcome { line, name, asset: Some(asset), problem: None },
+        Err(refusal) => RowOutcome { line, name, asset: None, problem: Some(refusal.problem()) },
+    }
+}
+
+/// An empty body is read as `null`.
+async fn read_body<T: DeserializeOwned>(
+    server: &Server,
+    caller: &Caller,
+    parts: &Parts,
+    body: Body,
+) -> Result<(T, Reserved), Refusal> {
+    let mut body = body::read(parts, body, &server.prompts, Holder::Key(caller.hash)).await?;
+    body.share.grow(body.bytes.len().saturating_mul(BODY_COPIES)).map_err(BodyError::NoMemory)?;
+    Ok((body::parse(if body.bytes.is_empty() { b"null" } else { &body.bytes })?, body.share))
+}
+
+fn read_batch_id(text: &str) -> Result<BatchId, Refusal> {
+    text.parse().map_err(|_| BatchError::from(RowRejection::UnknownBatch).into())
+}
+
+fn read_cursor(parts: &Parts) -> Result<String, Refusal> {
+    let cursor = parameter(parts, "cursor").unwrap_or_default();
+    if cursor.len() > CURSOR_BYTES_MAX || !cursor.bytes().all(|digit| digit.is_ascii_hexdigit()) {
+        return Err(wrong_parameter("cursor", "is not a cursor from an earlier response"));
+    }
+    Ok(cursor.into_owned())
+}
+
+fn wrong_parameter(name: &str, detail: &str) -> Refusal {
+    Refusal::field(WrongField { pointer: format!("?{name}"), detail: detail.to_owned() })
+}
