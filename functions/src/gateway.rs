@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use axum::Router;
 use sn17_app::{GatewayName, PromptCheck};
 use sn17_http::{
-    AdminKey, Following, HttpOptions, Pictures, PlatformLimit, RateLimits, RosterSource, Routes,
+    AdminKey, Following, HttpOptions, ListReader, Pictures, PlatformLimit, RateLimits, RosterSource, Routes,
 };
 
 use crate::http::{ANSWER_BYTES_MAX, BODY_BYTES_MAX, CONVERSION_BYTES_MAX, REDIRECT_ABOVE_BYTES};
@@ -42,6 +42,7 @@ pub async fn gateway(started: &Started, moderation: Option<ModerationSettings>) 
         // An instance serves one request at a time, and has memory for the largest photo.
         pictures: Pictures::Photos,
         fetch: Some(outside.fetch()),
+        list_reader: Some(ListReader::new(sn17_list_file::read, sn17_list_file::memory_bytes)),
         redirect_above: Some(REDIRECT_ABOVE_BYTES),
         answer_bytes_max: Some(ANSWER_BYTES_MAX),
         sends_zstd: false,

@@ -50,8 +50,8 @@ pub use blocking::Blocking;
 pub use fair_use::{FairUse, Holder, Reserved, Shortage};
 pub use observer::{Observer, Refused, RequestId, Served};
 pub use options::{
-    AdminKey, Fetch, Following, HttpOptions, Pictures, PlatformLimit, RateLimit, RateLimits, RosterSource,
-    Routes,
+    AdminKey, Fetch, Following, HttpOptions, ListReader, Pictures, PlatformLimit, RateLimit, RateLimits,
+    RosterSource, Routes,
 };
 pub use upstream::Upstream;
 

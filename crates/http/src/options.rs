@@ -7,6 +7,7 @@ use futures_util::future::BoxFuture;
 use subtle::ConstantTimeEq as _;
 
 use sn17_app::{GatewayName, NetworkInfo, PublicUrl};
+use sn17_domain::batch::list_file::ParsedList;
 
 use crate::{Blocking, Observer, Upstream};
 
@@ -76,6 +77,8 @@ pub struct HttpOptions {
     pub roster_from: RosterSource,
     /// How pictures are fetched that clients have on the web. None if they are not.
     pub fetch: Option<Fetch>,
+    /// None on a host that cannot read list files. An edge forwards those requests.
+    pub list_reader: Option<ListReader>,
 }
 
 /// Which pictures a host takes from clients.
@@ -112,6 +115,42 @@ impl Fetch {
 impl std::fmt::Debug for Fetch {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         formatter.write_str("Fetch(…)")
+    }
+}
+
+/// Reads list files. The host provides the reader, so that an edge does not contain its code.
+#[derive(Clone)]
+pub struct ListReader {
+    read: Arc<ReadListFn>,
+    memory_bytes: fn(&[u8]) -> usize,
+}
+
+type ReadListFn = dyn Fn(&[u8], &str, Option<&str>) -> Result<ParsedList, String> + Send + Sync;
+
+impl ListReader {
+    /// `read` takes a file's bytes, its name and a sheet. `memory_bytes` says how much memory `read` needs for these bytes.
+    pub fn new<E: std::fmt::Display>(
+        read: impl Fn(&[u8], &str, Option<&str>) -> Result<ParsedList, E> + Send + Sync + 'static,
+        memory_bytes: fn(&[u8]) -> usize,
+    ) -> Self {
+        let read: Arc<ReadListFn> = Arc::new(move |bytes, file, sheet| {
+            read(bytes, file, sheet).map_err(|error| format!("{error:#}"))
+        });
+        Self { read, memory_bytes }
+    }
+
+    pub(crate) fn read(&self, bytes: &[u8], file: &str, sheet: Option<&str>) -> Result<ParsedList, String> {
+        (self.read)(bytes, file, sheet)
+    }
+
+    pub(crate) fn memory_bytes(&self, bytes: &[u8]) -> usize {
+        (self.memory_bytes)(bytes)
+    }
+}
+
+impl std::fmt::Debug for ListReader {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.write_str("ListReader(…)")
     }
 }
 
@@ -205,6 +244,7 @@ impl Default for HttpOptions {
             observer: None,
             roster_from: RosterSource::File,
             fetch: None,
+            list_reader: None,
         }
     }
 }

@@ -56,6 +56,16 @@ impl<const N: usize> Header<N> {
         best
     }
 
+    /// The header of a table that has none: the wanted columns are the first `N`.
+    pub fn absent(delimiter: char) -> Self {
+        Self { line: 0, names: vec![String::new(); N], places: std::array::from_fn(Some), delimiter }
+    }
+
+    /// The same header with other wanted columns.
+    pub fn with_places<const M: usize>(&self, places: [Option<usize>; M]) -> Header<M> {
+        Header { line: self.line, names: self.names.clone(), places, delimiter: self.delimiter }
+    }
+
     /// The number of wanted columns that it has.
     pub fn found(&self) -> usize {
         self.places.iter().flatten().count()
@@ -102,8 +112,10 @@ impl<const N: usize> Header<N> {
             !record.iter().any(|cell| cell.contains(END) || is_cut(cell)),
             "line {line} has a quote (\") that is not closed, or a space before one: correct that"
         );
+        let fits = record.iter().skip(self.names.len()).all(str::is_empty);
+        anyhow::ensure!(fits || self.line > 0, "line {line} has more than {N} columns: add a header");
         anyhow::ensure!(
-            record.iter().skip(self.names.len()).all(str::is_empty),
+            fits,
             "line {line} has {} columns, and line {} names {}: put quotes (\") around texts with `{}`",
             record.len(),
             self.line,
@@ -136,7 +148,7 @@ fn cells_of(line: &str, delimiter: char) -> Vec<String> {
 }
 
 /// `Image URL (optional)` as `imageurl`. Delimiters stay, so that a line which is split by the wrong one names nothing.
-fn plain_name(name: &str) -> String {
+pub fn plain_name(name: &str) -> String {
     let without_remark = name.strip_suffix(')').and_then(|name| name.rsplit_once('('));
     let name = without_remark.map_or(name, |(name, _)| name).to_lowercase();
     name.chars().filter(|letter| letter.is_alphanumeric() || DELIMITERS.contains(letter)).collect()

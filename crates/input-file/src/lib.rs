@@ -7,4 +7,4 @@ pub mod table;
 mod text;
 
 pub use bounded::{PICTURE_BYTES_MAX, read_within};
-pub use text::{LIST_BYTES_MAX, TextFile, WRITTEN_BYTES_MAX};
+pub use text::{LIST_BYTES_MAX, TextFile, WRITTEN_BYTES_MAX, decode_text};

@@ -111,6 +111,11 @@ fn quote(line: &str, column: usize) -> (String, usize) {
     (quoted.take(length).collect::<String>().trim().to_owned(), place + 1)
 }
 
+/// Decodes text as [`TextFile`] does. An error does not name a file.
+pub fn decode_text(bytes: Vec<u8>) -> anyhow::Result<String> {
+    Ok(decode(bytes)?.0)
+}
+
 /// Decodes a file's bytes; also returns whether they are UTF-8.
 fn decode(mut bytes: Vec<u8>) -> anyhow::Result<(String, bool)> {
     if let Some((_, advice)) = FOREIGN.iter().find(|(start, _)| bytes.starts_with(start)) {

@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use sn17_app::{App, Exporter, KeySecret, PolicyKind, Ports, PromptBook};
 use sn17_core::policy::FullPolicy;
 use sn17_core::state::ModelSet;
-use sn17_http::{AdminKey, Blocking, Fetch, HttpOptions, RosterSource, Routes};
+use sn17_http::{AdminKey, Blocking, Fetch, HttpOptions, ListReader, RosterSource, Routes};
 use sn17_jobs::Work;
 use sn17_models::Choice;
 use sn17_outbound::{Outbound, WebhookSender};
@@ -386,6 +386,7 @@ fn http_options(config: &Config, folder: &DataFolder) -> anyhow::Result<HttpOpti
         public_url: config.public_url.clone(),
         network: config.network.clone(),
         fetch: Some(fetch),
+        list_reader: Some(ListReader::new(sn17_list_file::read, sn17_list_file::memory_bytes)),
         limits: config.rate_limits,
         blocking: Blocking::new(|work| drop(tokio::task::spawn_blocking(work))),
         ..HttpOptions::default()

@@ -1,15 +1,71 @@
 //! The texts, lists and tables that operators save with their editors and spreadsheets.
 
+use std::io::{Cursor, Write as _};
+
 use serde_json::Value;
 use sn17_input_file::columns::{self, Header};
 use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX, table};
+use zip::write::SimpleFileOptions;
+use zip::{CompressionMethod, ZipWriter};
 
 use crate::in_folder;
 
 const COLUMNS: [&str; 2] = ["prompt", "text"];
+/// The parts of a workbook besides its only sheet.
+const WORKBOOK: [(&str, &str); 4] = [
+    (
+        "_rels/.rels",
+        "<Relationships><Relationship Type='/relationships/officeDocument' Target='xl/workbook.xml'/></Relationships>",
+    ),
+    (
+        "xl/_rels/workbook.xml.rels",
+        "<Relationships><Relationship Id='s' Type='/relationships/worksheet' Target='worksheets/s.xml'/></Relationships>",
+    ),
+    ("xl/workbook.xml", "<workbook><sheets><sheet name='Props' r:id='s'/></sheets></workbook>"),
+    ("xl/sharedStrings.xml", "<sst><si><t>prompt</t></si><si><t>a pot</t></si></sst>"),
+];
+
+/// The input is a text, a workbook, or the XML of a sheet. A changed workbook rarely gets past its checksums.
+pub(crate) fn list(input: &[u8]) -> bool {
+    if input.starts_with(b"<worksheet") {
+        return objects(&workbook_around(input), "a.xlsx");
+    }
+    if input.starts_with(b"PK") {
+        return objects(input, "a.xlsx");
+    }
+    for file in ["", "a.csv"] {
+        objects(input, file);
+    }
+    prompts(input)
+}
+
+/// Each row has a line of its own, and says what to generate.
+fn objects(input: &[u8], file: &str) -> bool {
+    let Ok(list) = sn17_list_file::read(input, file, None) else { return false };
+    assert!(list.rows.is_sorted_by(|first, second| first.line < second.line), "{list:?}");
+    for row in &list.rows {
+        assert!(
+            row.image.as_ref().or(row.prompt.as_ref()).is_some_and(|content| !content.is_empty()),
+            "{row:?}"
+        );
+        assert!(list.problems.iter().all(|problem| problem.line != row.line), "{list:?}");
+    }
+    true
+}
+
+fn workbook_around(sheet: &[u8]) -> Vec<u8> {
+    let mut zip = ZipWriter::new(Cursor::new(Vec::new()));
+    let options = SimpleFileOptions::default().compression_method(CompressionMethod::Stored);
+    let parts = WORKBOOK.map(|(path, xml)| (path, xml.as_bytes()));
+    for (path, content) in parts.into_iter().chain([("xl/worksheets/s.xml", sheet)]) {
+        zip.start_file(path, options).expect("the paths differ");
+        zip.write_all(content).expect("memory can be written");
+    }
+    zip.finish().expect("memory can be written").into_inner()
+}
 
 /// Each entry has the number of a line of its own, by which an error can point to it.
-pub(crate) fn list(input: &[u8]) -> bool {
+fn prompts(input: &[u8]) -> bool {
     let read = in_folder(&["list"], input, |folder| TextFile::read(&folder.join("list"), WRITTEN_BYTES_MAX));
     let Ok(file) = read else { return false };
     let text = file.as_str();

@@ -21,7 +21,7 @@ use sn17_core::scoring::Metrics;
 use sn17_core::settle::{Finding, Remarks};
 use sn17_core::state::{ModelSet, Neuron, Origin};
 use sn17_core::{TaskId, UnixMs};
-use sn17_http::{AdminKey, Fetch, Following, HttpOptions, RateLimits, RemoteIp, RosterSource};
+use sn17_http::{AdminKey, Fetch, Following, HttpOptions, ListReader, RateLimits, RemoteIp, RosterSource};
 use sn17_outbound::WebhookSender;
 use sn17_store::{Clock, Embedded, MemoryBlobs, Options};
 use sn17_wire::sr25519::Keypair;
@@ -82,6 +82,7 @@ impl Network {
             following: Following { wait_secs_max: 0, stream_secs_max: 0, requests_max: 8 },
             roster_from: RosterSource::Operator,
             fetch: Some(Fetch::new(|_, _| Box::pin(async { Ok(PICTURE) }))),
+            list_reader: Some(ListReader::new(sn17_list_file::read, sn17_list_file::memory_bytes)),
             ..HttpOptions::default()
         };
         Self { router: sn17_http::router(Arc::clone(&app), options), app, api_key, miners, store, now_ms }

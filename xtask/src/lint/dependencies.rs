@@ -57,6 +57,7 @@ const AT_AN_EDGE: &[&str] = &[
     "wgpu",
     "sn17-export",
     "sn17-glb",
+    "sn17-list-file",
 ];
 /// A server, an SDK or a second TLS library, which a crate that only makes calls has no use for.
 const SERVERS: &[&str] = &["axum", "aws-*", "openssl"];
@@ -79,6 +80,7 @@ const BANS: &[(&str, &[&str])] = &[
     ("sn17-glb", RUNTIMES),
     ("sn17-input-file", RUNTIMES),
     ("sn17-installer", RUNTIMES),
+    ("sn17-list-file", RUNTIMES),
     ("sn17-mesh", RUNTIMES),
     ("sn17-splat-file", RUNTIMES),
     ("sn17-wallet", RUNTIMES),

@@ -1,0 +1,206 @@
+//! Finds a table's header, and decides what each column holds.
+
+use sn17_input_file::columns::{Header, Names, plain_name};
+
+use crate::cell::has_article;
+use crate::measures::{self, Unit};
+
+/// Where a text comes from, which says how likely the text is to be a table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Format {
+    /// A CSV or TSV file.
+    Table,
+    /// A workbook's sheet, converted to tab-separated text.
+    Sheet,
+    Pasted,
+    Text,
+}
+
+#[rustfmt::skip]
+const NAME: Names = &[
+    "name", "names", "title", "assetname", "propname", "objectname", "filename", "asset", "prop", "object", "item",
+];
+const PROMPT: Names = &["prompt", "prompts", "textprompt", "text", "description", "caption"];
+const IMAGE: Names =
+    &["image", "images", "picture", "pictures", "photo", "imageurl", "imagepath", "imagefile"];
+const TAGS: Names = &["tags", "tag", "labels", "keywords", "category"];
+const SEED: Names = &["seed", "seeds"];
+const GENERATORS: Names = &["generator", "generators", "miner", "miners"];
+
+// The following names count only in a table that cannot be read with the names above. In other tables, release 0.6.0 ignored
+// these columns, and reading them now would change rows that are already paid for.
+#[rustfmt::skip]
+const OTHER_NAME: Names = &[
+    "assetid", "nom", "nombre", "nome", "naam", "namn", "nazwa", "bezeichnung", "название", "имя", "名前", "名称", "이름", "id",
+];
+#[rustfmt::skip]
+const OTHER_PROMPT: Names = &[
+    "aiprompt", "3dprompt", "generationprompt", "prompttext", "descriptions", "beschreibung", "descripción", "descripcion",
+    "descrição", "descrizione", "beschrijving", "omschrijving", "beskrivning", "opis", "описание", "промпт", "プロンプト", "説明",
+    "提示词", "描述", "프롬프트", "설명",
+];
+const OTHER_IMAGE: Names =
+    &["bild", "imagen", "imagem", "immagine", "foto", "изображение", "画像", "图片", "이미지"];
+
+const SIZE: Names = &["size", "longestside", "maxsize"];
+const HEIGHT: Names = &["height"];
+const ORIGIN: Names = &["pivot", "origin", "pivotpoint"];
+#[rustfmt::skip]
+const TRIANGLES: Names = &[
+    "triangles", "tris", "trianglebudget", "tribudget", "trianglecount", "tricount", "maxtriangles", "maxtris", "polycount",
+    "polybudget", "polygons", "polys",
+];
+
+/// A column whose name has "prompt" and one of these words is about the prompt, but is not the prompt.
+#[rustfmt::skip]
+const NOT_THE_PROMPT: [&str; 20] = [
+    "negative", "neg", "image", "texture", "style", "old", "id", "status", "note", "notes", "length", "author", "by", "ok",
+    "done", "approved", "date", "version", "strength", "language",
+];
+
+/// The positions of a table's columns.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Columns {
+    pub(crate) name: Option<usize>,
+    pub(crate) prompt: Option<usize>,
+    /// A column such as `AI prompt`. If it has any text, it takes precedence over a `prompt` that is called `Description`.
+    pub(crate) better_prompt: Option<usize>,
+    /// The name that goes with `better_prompt`.
+    pub(crate) better_name: Option<usize>,
+    pub(crate) image: Option<usize>,
+    pub(crate) tags: Option<usize>,
+    pub(crate) seed: Option<usize>,
+    pub(crate) generators: Option<usize>,
+    pub(crate) size: Option<(usize, Option<Unit>)>,
+    pub(crate) height: Option<(usize, Option<Unit>)>,
+    pub(crate) origin: Option<usize>,
+    pub(crate) triangles: Option<usize>,
+}
+
+/// A header line and its meaning.
+#[derive(Debug)]
+pub(crate) struct TableHeader {
+    pub(crate) line: Header<0>,
+    pub(crate) columns: Columns,
+}
+
+impl Columns {
+    fn of(names: &[String]) -> Self {
+        let plain: Vec<String> = names.iter().map(|name| plain_name(name)).collect();
+        let place = |known: Names| known.iter().find_map(|known| plain.iter().position(|name| name == known));
+        let mut columns = Self {
+            name: place(NAME),
+            prompt: place(PROMPT),
+            better_prompt: None,
+            better_name: place(NAME).or_else(|| place(OTHER_NAME)),
+            image: place(IMAGE),
+            tags: place(TAGS),
+            seed: place(SEED),
+            generators: place(GENERATORS),
+            size: length_column(names, SIZE),
+            height: length_column(names, HEIGHT),
+            origin: place(ORIGIN),
+            triangles: place(TRIANGLES),
+        };
+        if columns.prompt.is_none_or(|place| !plain[place].contains("prompt")) {
+            columns.better_prompt = names.iter().position(|name| mentions_prompt(name));
+        }
+        if !columns.has_content() {
+            columns.prompt = place(OTHER_PROMPT);
+            columns.image = place(OTHER_IMAGE);
+            columns.name = columns.better_name;
+        }
+        columns
+    }
+
+    /// Whether a column says what to generate.
+    pub(crate) fn has_content(&self) -> bool {
+        self.prompt.or(self.better_prompt).or(self.image).is_some()
+    }
+}
+
+impl TableHeader {
+    fn of<const N: usize>(header: &Header<N>) -> Self {
+        Self { line: header.with_places([]), columns: Columns::of(&header.names) }
+    }
+
+    /// Whether a column is called `prompt` or the like. Many other tables also have a `Description`.
+    pub(crate) fn names_prompt(&self) -> bool {
+        self.line.names.iter().any(|name| mentions_prompt(name))
+    }
+}
+
+/// The header, if the text has one. The header may lack a prompt column.
+pub(crate) fn find(text: &str, format: Format) -> Option<TableHeader> {
+    let usual = find_among(text, format, &[NAME, PROMPT, IMAGE, TAGS, SEED, GENERATORS]);
+    if usual.as_ref().is_some_and(|header| header.columns.has_content()) {
+        return usual;
+    }
+    let other = find_among(text, format, &[NAME, OTHER_NAME, OTHER_PROMPT, OTHER_IMAGE, TAGS]);
+    other.filter(|header| header.columns.has_content()).or(usual)
+}
+
+fn find_among<const N: usize>(text: &str, format: Format, wanted: &[Names; N]) -> Option<TableHeader> {
+    let header = Header::find(text, wanted)?;
+    is_meant(&header, text, format).then(|| TableHeader::of(&header))
+}
+
+/// Whether a line names columns. In a plain list, "picture" and "sign, text" are objects to generate.
+fn is_meant<const N: usize>(header: &Header<N>, text: &str, format: Format) -> bool {
+    let says_prompt = header.names.iter().any(|name| name.to_lowercase().starts_with("prompt"));
+    if header.found() > 1 || says_prompt {
+        return true;
+    }
+    if header.names.iter().any(|name| has_article(name)) {
+        return false;
+    }
+    let has_columns = header.names.len() > 1;
+    let mut lines = text.lines();
+    let is_first = !lines.by_ref().take(header.line - 1).any(|line| line.contains(char::is_alphanumeric));
+    let line = lines.next().unwrap_or_default();
+    match format {
+        Format::Table => header.line == 1 || has_columns,
+        Format::Sheet => is_first || has_columns,
+        Format::Pasted | Format::Text => {
+            let is_prose = line.contains(", ") || line.contains("; ");
+            has_columns && (line.contains('\t') || is_first && !is_prose)
+        }
+    }
+}
+
+pub(crate) fn is_name_heading(cell: &str) -> bool {
+    is_among(cell, NAME) || is_among(cell, OTHER_NAME)
+}
+
+pub(crate) fn is_prompt_heading(cell: &str) -> bool {
+    is_among(cell, PROMPT) || is_among(cell, OTHER_PROMPT)
+}
+
+fn is_among(cell: &str, names: Names) -> bool {
+    names.contains(&plain_name(cell).as_str())
+}
+
+fn words_of(name: &str) -> Vec<String> {
+    let words = name.split(|letter: char| !letter.is_alphanumeric());
+    words.filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
+}
+
+fn mentions_prompt(name: &str) -> bool {
+    let words = words_of(name);
+    words.iter().any(|word| ["prompt", "prompts", "aiprompt", "textprompt"].contains(&word.as_str()))
+        && !words.iter().any(|word| NOT_THE_PROMPT.contains(&word.as_str()))
+}
+
+/// Finds a column such as `Height`, `height_cm` or `Size in m`, but not `Size (MB)`.
+fn length_column(names: &[String], known: Names) -> Option<(usize, Option<Unit>)> {
+    names.iter().enumerate().find_map(|(place, name)| {
+        let mut words = words_of(name);
+        words.retain(|word| word != "optional");
+        let unit = words.last().and_then(|word| measures::unit(word));
+        if unit.is_some() {
+            words.pop();
+            words.pop_if(|word| word == "in");
+        }
+        known.contains(&words.concat().as_str()).then_some((place, unit))
+    })
+}

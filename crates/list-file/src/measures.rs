@@ -1,0 +1,177 @@
+//! Reads the size, height, pivot and triangle budget of rows.
+//!
+//! An unusable value gets a note, and the row is still generated: a list may have a `Size` or `Origin` column with another
+//! meaning, and these settings can be corrected later at no cost.
+
+use sn17_domain::asset::MeshSettings;
+use sn17_domain::mesh_export::{Origin, SIZES_MM, TRIANGLES};
+
+use crate::notes::NotedRows;
+
+/// A length without a unit that is below this many millimetres was probably meant in metres.
+const PLAUSIBLE_MM_MIN: f32 = 10.0;
+/// Group separators that cannot be decimal separators.
+const SPACERS: [char; 6] = [' ', '\u{a0}', '\u{202f}', '\'', '’', '_'];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Unit {
+    Millimetre,
+    Centimetre,
+    Metre,
+    Inch,
+    Foot,
+}
+
+impl Unit {
+    const fn millimetres(self) -> f64 {
+        match self {
+            Self::Millimetre => 1.0,
+            Self::Centimetre => 10.0,
+            Self::Metre => 1000.0,
+            Self::Inch => 25.4,
+            Self::Foot => 304.8,
+        }
+    }
+}
+
+/// `word` is in lower case.
+pub(crate) fn unit(word: &str) -> Option<Unit> {
+    match word.strip_suffix('s').unwrap_or(word) {
+        "mm" | "millimetre" | "millimeter" => Some(Unit::Millimetre),
+        "cm" | "centimetre" | "centimeter" => Some(Unit::Centimetre),
+        "m" | "metre" | "meter" => Some(Unit::Metre),
+        "in" | "inch" | "inche" | "\"" => Some(Unit::Inch),
+        "ft" | "foot" | "feet" => Some(Unit::Foot),
+        _ => None,
+    }
+}
+
+/// Reads the mesh settings of a table's rows, and collects the values that are ignored.
+#[derive(Debug, Default)]
+pub(crate) struct MeshReader {
+    size_unit: Option<Unit>,
+    height_unit: Option<Unit>,
+    bad_lengths: NotedRows,
+    tiny_lengths: NotedRows,
+    sizes_beside_heights: NotedRows,
+    bad_origins: NotedRows,
+    bad_budgets: NotedRows,
+}
+
+impl MeshReader {
+    /// The units are those in the header.
+    pub(crate) fn new(size_unit: Option<Unit>, height_unit: Option<Unit>) -> Self {
+        Self { size_unit, height_unit, ..Self::default() }
+    }
+
+    pub(crate) fn read(&mut self, line: usize, [size, height, origin, triangles]: [&str; 4]) -> MeshSettings {
+        let mut mesh = MeshSettings {
+            size: self.length(line, size, self.size_unit),
+            height: self.length(line, height, self.height_unit),
+            origin: noting(read_origin(origin), line, origin, &mut self.bad_origins),
+            triangles: noting(read_triangles(triangles), line, triangles, &mut self.bad_budgets),
+        };
+        if mesh.height.is_some() && mesh.size.take().is_some() {
+            self.sizes_beside_heights.add(line, size);
+        }
+        mesh
+    }
+
+    fn length(&mut self, line: usize, cell: &str, header_unit: Option<Unit>) -> Option<f32> {
+        let length = noting(read_length(cell, header_unit), line, cell, &mut self.bad_lengths)?;
+        if length < PLAUSIBLE_MM_MIN && header_unit.is_none() && split_number(cell).1.is_empty() {
+            self.tiny_lengths.add(line, cell);
+        }
+        Some(length)
+    }
+
+    pub(crate) fn notes(&self) -> impl Iterator<Item = String> {
+        let notes = [
+            self.bad_lengths.note(&format!(
+                "sizes and heights that are ignored (write one length from {} to {} mm, such as `400`, `40 cm` or `0.4 m`)",
+                SIZES_MM.start(),
+                SIZES_MM.end()
+            )),
+            self.tiny_lengths.note("read as millimetres (add a unit such as `m` to the cell or the header)"),
+            self.sizes_beside_heights.note("sizes that are ignored because the row has a height"),
+            self.bad_origins.note("pivots that are ignored (write `base`, `center` or `source`)"),
+            self.bad_budgets.note(&format!(
+                "triangle budgets that are ignored (write one number from {} to {}, such as `5000` or `5k`)",
+                TRIANGLES.start(),
+                TRIANGLES.end()
+            )),
+        ];
+        notes.into_iter().flatten()
+    }
+}
+
+fn noting<T>(value: Option<T>, line: usize, cell: &str, ignored: &mut NotedRows) -> Option<T> {
+    if value.is_none() && !cell.is_empty() {
+        ignored.add(line, cell);
+    }
+    value
+}
+
+fn read_origin(cell: &str) -> Option<Origin> {
+    match cell.to_lowercase().replace(['-', '_'], " ").as_str() {
+        "bottom" | "bottom center" | "bottom centre" | "floor" | "ground" => Some(Origin::Base),
+        "middle" => Some(Origin::Center),
+        "original" => Some(Origin::Source),
+        name => name.parse().ok(),
+    }
+}
+
+fn read_length(cell: &str, header_unit: Option<Unit>) -> Option<f32> {
+    let (number, suffix) = split_number(cell);
+    let unit = if suffix.is_empty() { header_unit.unwrap_or(Unit::Millimetre) } else { unit(&suffix)? };
+    let count = match (as_decimal(&number), as_grouped(&number), unit) {
+        (Some(decimal), None, _) | (Some(decimal), Some(_), Unit::Metre) => decimal,
+        (None, grouped, _) => grouped?,
+        // `1.200 mm` and `1,200 cm` mean different lengths in different countries.
+        (Some(_), Some(grouped), Unit::Millimetre) => number.contains(',').then_some(grouped)?,
+        (Some(decimal), Some(_), _) => number.contains('.').then_some(decimal)?,
+    };
+    #[expect(clippy::cast_possible_truncation, reason = "the range is checked next")]
+    let length = (count * unit.millimetres()) as f32;
+    SIZES_MM.contains(&length).then_some(length)
+}
+
+fn read_triangles(cell: &str) -> Option<u32> {
+    let (number, suffix) = split_number(cell.trim_start_matches(['<', '=', '≤', '~', ' ']));
+    let nouns = ["triangles", "tris", "polygons", "polys"];
+    let factor = nouns.iter().find_map(|noun| suffix.strip_suffix(noun)).unwrap_or(&suffix);
+    let count = match factor.trim_end() {
+        "" => as_grouped(&number).or_else(|| as_decimal(&number))?,
+        "k" => as_decimal(&number)? * 1e3,
+        "m" => as_decimal(&number)? * 1e6,
+        _ => return None,
+    };
+    format!("{count:.0}").parse().ok().filter(|count| TRIANGLES.contains(count))
+}
+
+/// The leading number, with a space as its only spacer, and the rest in lower case.
+fn split_number(cell: &str) -> (String, String) {
+    let is_numeric =
+        |letter: char| letter.is_ascii_digit() || ".,".contains(letter) || SPACERS.contains(&letter);
+    let end = cell.find(|letter| !is_numeric(letter)).unwrap_or(cell.len());
+    let number = cell[..end].trim_end_matches(SPACERS);
+    (number.replace(SPACERS, " "), cell[number.len()..].trim().to_lowercase())
+}
+
+/// `1.5` or `1,5`.
+fn as_decimal(number: &str) -> Option<f64> {
+    number.replace(',', ".").parse().ok()
+}
+
+/// `5,000`, `5.000`, `5 000` or `1,200.50`. None for a number without groups.
+fn as_grouped(number: &str) -> Option<f64> {
+    let separator = number.chars().find(|letter| !letter.is_ascii_digit())?;
+    let (whole, fraction) = number
+        .split_once(|letter: char| letter != separator && ".,".contains(letter))
+        .unwrap_or((number, "0"));
+    let (first, rest) = whole.split_once(separator)?;
+    let is_grouped = (1..=3).contains(&first.len())
+        && !first.starts_with('0')
+        && rest.split(separator).all(|group| group.len() == 3);
+    format!("{}.{fraction}", whole.replace(separator, "")).parse().ok().filter(|_| is_grouped)
+}

@@ -1,0 +1,59 @@
+use sn17_domain::asset::MeshSettings;
+use sn17_domain::mesh_export::Origin;
+
+use super::{assert_note, list_of};
+
+fn mesh_of(heading: &str, cell: &str) -> MeshSettings {
+    list_of("a.tsv", &format!("prompt\t{heading}\nan oar\t{cell}")).rows[0].mesh
+}
+
+#[test]
+fn a_length_has_its_unit_in_the_cell_or_the_header() {
+    for (heading, cell) in [
+        ("height", "1250"),
+        ("height", "1,250"),
+        ("height", "1 250 mm"),
+        ("Height", "125cm"),
+        ("height", "1.25 M"),
+        ("height", "1,250 metres"),
+        ("Height (m)", "1,25"),
+        ("height_cm", "125"),
+        ("Height in m", "1250 mm"),
+    ] {
+        assert_eq!(mesh_of(heading, cell).height, Some(1250.0), "{heading}: {cell}");
+    }
+    assert_eq!(mesh_of("Size [in]", "10").size, Some(254.0));
+    for (heading, cell) in [
+        ("size", "1.250"),
+        ("size", "2x3 m"),
+        ("size", "-5"),
+        ("size", "1001 m"),
+        ("size", "5'6\""),
+        ("Size (MB)", "20"),
+    ] {
+        assert_eq!(mesh_of(heading, cell), MeshSettings::default(), "{heading}: {cell}");
+    }
+}
+
+#[test]
+fn a_budget_and_a_pivot_are_read_as_people_write_them() {
+    for cell in ["2500", "2,500", "2.500", "2'500", "2500.0", "2.5k", "2,5 K", "<= 2.5k tris"] {
+        assert_eq!(mesh_of("Tri count", cell).triangles, Some(2500), "{cell}");
+    }
+    let budgets =
+        ["99", "100", "10M", "10000001", "2-5k", "low"].map(|cell| mesh_of("triangles", cell).triangles);
+    assert_eq!(budgets, [None, Some(100), Some(10_000_000), None, None, None]);
+    assert_eq!(mesh_of("Pivot", "Bottom-centre").origin, Some(Origin::Base));
+    assert_eq!(mesh_of("origin", "Centre").origin, Some(Origin::Center));
+}
+
+#[test]
+fn an_unusable_setting_is_named_and_its_row_is_kept() {
+    let list = list_of("a.csv", "prompt,size,height,origin\nan oar,large,,Norway\na net,2 m,3,");
+    assert_eq!(list.rows[1].mesh, MeshSettings { height: Some(3.0), ..MeshSettings::default() });
+    for words in
+        ["`large` (line 2)", "`Norway` (line 2)", "has a height: `2 m` (line 3)", "header): `3` (line 3)"]
+    {
+        assert_note(&list, words);
+    }
+}

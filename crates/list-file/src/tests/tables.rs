@@ -1,0 +1,147 @@
+use sn17_domain::batch::api::ListRow;
+
+use super::{assert_note, error_of, list_of, problem_lines, rows};
+
+#[test]
+fn a_table_gives_its_rows_and_names_what_is_left_out() {
+    let text = "\u{feff}Props;;;;;\r\n;;;;;\r\nName;Description;Seed;Due;Tags;Miner\r\nHall;;;;;\r\n\
+                Pot.GLB; a  cafe\u{301} pot, red;4294967303;May;a|b;Tripo, fal\r\nCup;a cup;n/a\r\n";
+    let list = list_of("in/props.csv", text);
+    let pot = ListRow {
+        line: 5,
+        name: Some("Pot".into()),
+        prompt: Some("a café pot, red".into()),
+        seed: Some(7),
+        tags: vec!["a".into(), "b".into()],
+        generators: vec!["fal".into(), "Tripo".into()],
+        ..ListRow::default()
+    };
+    assert_eq!((list.name.as_str(), &list.rows[0], list.rows[1].seed), ("props", &pot, None));
+    assert_note(&list, "ignored: Due;");
+    assert_note(&list, "neither prompt nor image: `Hall` (line 4)");
+}
+
+#[test]
+fn a_header_is_never_a_prompt() {
+    for text in [
+        "name,prompt,tags\nOar,a long oar,boat",
+        "id,name,description\n1,Oar,a long oar",
+        "Name\tPrompt\nOar\ta long oar\n\nTitle\tDescription\n--\t--\n\t=====",
+        "Bezeichnung;Beschreibung\nOar;a long oar",
+        "名前\t説明\nOar\ta long oar",
+        "| Name | Prompt |\n|--|--|\n| Oar | a long oar |",
+        "prompt,name\n--- Boats ---,\nBoats:,\na long oar,Oar",
+    ] {
+        for file in ["", "a.csv", "a.txt"] {
+            let list = list_of(file, text);
+            assert_eq!(
+                (rows(&list), problem_lines(&list)),
+                (vec!["Oar=a long oar".to_owned()], vec![]),
+                "{text}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_prompt_column_wins_over_a_description() {
+    for heading in ["AI prompt", "Prompt for Meshy", "final_prompt"] {
+        let text =
+            format!("Asset ID,Description,Negative prompt,{heading}\nSM_Oar,for the docks,blurry,an oar");
+        assert_eq!(rows(&list_of("a.csv", &text)), ["SM_Oar=an oar"]);
+    }
+    assert_eq!(rows(&list_of("a.csv", "name,description,AI prompt\nOar,an oar,")), ["Oar=an oar"]);
+}
+
+#[test]
+fn a_new_column_name_does_not_rename_the_rows_of_an_old_list() {
+    assert_eq!(rows(&list_of("a.csv", "Asset ID,prompt\nSM_Oar,an oar")), ["an oar"]);
+}
+
+#[test]
+fn a_spreadsheet_error_in_any_language_is_a_problem() {
+    for cell in [
+        "#REF!",
+        "#N/A",
+        "#NV",
+        "#Н/Д",
+        "#¿NOMBRE?",
+        "#NENÍ_K_DISPOZICI",
+        "#NOM ?",
+        "Err:502",
+        "Fehler:522",
+        "=A2&B2",
+        "TBD",
+        "Loading...",
+    ] {
+        let list = list_of("a.csv", &format!("name,prompt\nOar,{cell}\nNet,a net"));
+        assert_eq!((rows(&list), problem_lines(&list)), (vec!["Net=a net".to_owned()], vec![2]), "{cell}");
+        assert_eq!(list.problems[0].name, "Oar");
+    }
+    for cell in ["#2 pencil", "#hashtag", "ratio 1:500", "1984", "🦊", "a <svg width=9> sail"] {
+        assert_eq!(rows(&list_of("a.csv", &format!("name,prompt\nOar,{cell}"))), [format!("Oar={cell}")]);
+    }
+}
+
+#[test]
+fn a_doubtful_row_is_named() {
+    let list = list_of("a.csv", "prompt,name,seed\nHarbour,,\nan oar,Oar,\na net,Net,\"1,5\"");
+    assert_eq!((rows(&list), problem_lines(&list)), (vec!["Oar=an oar".to_owned()], vec![2, 4]));
+    assert!(list.problems[1].message.starts_with("the seed `1,5` must be a whole number"));
+    assert!(
+        error_of("a.csv", "name,prompt\nOar,an oar\nprompt,name\na net,Net")
+            .contains("line 3 begins a table")
+    );
+}
+
+#[test]
+fn an_image_names_its_row() {
+    let text = "prompt,image\n,photos\\my oar.jpg\n'net.PNG',\nhttps://me:secret@a.example/sail.png?token=a.b,\nred buoy,b.png";
+    let list = list_of("a.csv", text);
+    let sail = "sail=https://me:secret@a.example/sail.png?token=a.b";
+    assert_eq!(rows(&list), ["my oar=photos/my oar.jpg", "net=net.PNG", sail, "red buoy=b.png"]);
+    assert_note(&list, "from the image alone, without the prompt: line 5");
+}
+
+#[test]
+fn comma_separated_columns_are_not_guessed() {
+    for text in ["oar,a long oar\nnet,a torn net\n", "name;promt\noar;a long oar\n"] {
+        for file in ["", "a.csv"] {
+            assert!(error_of(file, text).contains("is called `prompt` or `image`"), "{text}");
+        }
+    }
+    assert_eq!(error_of("a.csv", "name,prompt\n"), "a.csv has no prompt and no image");
+}
+
+#[test]
+fn copied_cells_need_no_header() {
+    for text in [
+        "SM_Harbour_Rowing_Oar_01\tlong oar\nSM_Harbour_Fishing_Net_01\ttorn net",
+        "long oar\tSM_Harbour_Rowing_Oar_01\t\rtorn net\tSM_Harbour_Fishing_Net_01\t\r",
+        "Boats\t\t\nSM_Harbour_Rowing_Oar_01\tlong oar\tboat\n---\t---\nSM_Harbour_Fishing_Net_01\ttorn net\t",
+        "1\tSM_Harbour_Rowing_Oar_01\tlong oar\n2\tSM_Harbour_Fishing_Net_01\ttorn net",
+        "| SM_Harbour_Rowing_Oar_01 | long oar |\n| SM_Harbour_Fishing_Net_01 | torn net |",
+    ] {
+        for file in ["", "a.tsv"] {
+            let list = list_of(file, text);
+            assert_eq!(
+                rows(&list),
+                ["SM_Harbour_Rowing_Oar_01=long oar", "SM_Harbour_Fishing_Net_01=torn net"]
+            );
+            assert_note(&list, "has no header");
+        }
+    }
+    assert_eq!(list_of("", "Oar\tan oar\tboat, wood").rows[0].tags, ["boat", "wood"]);
+    assert_eq!(
+        rows(&list_of("", "Picture\ta framed map\nOar\tan oar")),
+        ["Picture=a framed map", "Oar=an oar"]
+    );
+}
+
+#[test]
+fn copied_cells_that_are_ambiguous_are_not_generated() {
+    let list = list_of("", "Esine\tKuvaus\nAiro\tpitkä puinen airo\nVerkko\trikkinäinen vanha verkko");
+    assert_eq!((list.rows.len(), problem_lines(&list)), (2, vec![1]));
+    assert!(error_of("", "oar\tboat\nnet\tdock").contains("not clear which column"));
+    assert!(error_of("", "Oar\tan oar\tboat\t7").contains("more than 3 columns"));
+}

@@ -1,0 +1,54 @@
+use sn17_domain::batch::api::LIST_ROWS_MAX;
+
+use super::{assert_note, error_of, list_of, problem_lines, rows};
+
+#[test]
+fn a_plain_list_loses_no_prompt() {
+    let text = "# props\n- a pot, red\npicture\n\n2. sign, text\n---\n3 apples\n\"Open\" on a sign\ntext\n";
+    for file in ["", "a.txt"] {
+        let expected = ["a pot, red", "picture", "sign, text", "3 apples", "\"Open\" on a sign", "text"];
+        assert_eq!(rows(&list_of(file, text)), expected);
+    }
+    assert_eq!(rows(&list_of("a.csv", "\"a pot, red\"\npicture\n")), ["a pot, red", "picture"]);
+    assert_eq!(rows(&list_of("", "oar\n---\nnet\n---\nsail")), ["oar", "net", "sail"]);
+}
+
+#[test]
+fn marks_and_titles_are_not_prompts() {
+    for text in [
+        "# Docks\n\nNeeded by Monday:\n\n- [ ] an oar\n- [x] a net\n- [ ]\n- ~~a sail~~",
+        "Boats\n* an oar\n———\nFishing\n* a net",
+        "- Boats\n    - an oar\n- Fishing\n    - a net",
+        "1.\tan oar\n2.\ta net",
+        "Boats\n=====\nan oar\n[Fishing]\n**Large**\na net",
+        "Description\nan oar\n#NV\na net",
+    ] {
+        for file in ["", "a.md"] {
+            let list = list_of(file, text);
+            assert_eq!(
+                (rows(&list), problem_lines(&list)),
+                (vec!["an oar".to_owned(), "a net".to_owned()], vec![])
+            );
+        }
+    }
+    let list = list_of("", "Boats\n- [x] an oar\n#REF!");
+    assert_note(&list, "section titles: `Boats` (line 1)");
+    assert_note(&list, "ticked: `an oar` (line 2)");
+    assert_note(&list, "errors: `#REF!` (line 3)");
+}
+
+#[test]
+fn a_list_has_a_row_limit() {
+    for header in ["", "prompt\n"] {
+        let text = |count| format!("{header}{}", "oar\n".repeat(count));
+        assert_eq!(list_of("a.txt", &text(LIST_ROWS_MAX)).rows.len(), LIST_ROWS_MAX);
+        assert!(error_of("a.txt", text(LIST_ROWS_MAX + 1)).ends_with("split it"));
+    }
+}
+
+#[test]
+fn other_files_are_refused_with_advice() {
+    assert!(error_of("a.json", "an oar").ends_with("save it as .xlsx, .csv or .txt"));
+    assert!(error_of("a.csv", b"prompt\ncaf\xe9 table").contains("line 2 is not UTF-8"));
+    assert!(crate::read(b"an oar", "a.txt", Some("Props")).is_err());
+}

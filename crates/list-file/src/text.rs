@@ -1,0 +1,49 @@
+//! Decides whether a text is a table with a header, a table without a header, or one prompt on each line.
+
+use sn17_domain::batch::list_file::ParsedList;
+use sn17_input_file::{WRITTEN_BYTES_MAX, columns, decode_text};
+
+use crate::header::{self, Format};
+use crate::table::{self, MergedLines};
+use crate::{headerless, lines};
+
+pub(crate) fn decode(bytes: &[u8]) -> anyhow::Result<String> {
+    anyhow::ensure!(bytes.len() as u64 <= WRITTEN_BYTES_MAX, "it has more than {WRITTEN_BYTES_MAX} bytes");
+    decode_text(bytes.to_vec())
+}
+
+pub(crate) fn read(text: &str, format: Format, merged: &MergedLines) -> anyhow::Result<ParsedList> {
+    if let Some(header) = header::find(text, format) {
+        return table::read(text, &header, merged);
+    }
+    if let Some(delimiter) = headerless::delimiter(text, format) {
+        return headerless::read(text, delimiter, merged);
+    }
+    // A comma may be part of a prompt, so comma-separated columns are never guessed.
+    let has_columns = match format {
+        Format::Table => columns::has_several(text),
+        Format::Pasted => looks_like_csv(text),
+        Format::Text | Format::Sheet => false,
+    };
+    anyhow::ensure!(
+        !has_columns,
+        "no column is called `prompt` or `image`: add a first row such as `name,prompt`, or just `prompt` if each line \
+         is a prompt"
+    );
+    lines::read(text)
+}
+
+/// Programs write no space after a delimiter, but people do.
+fn looks_like_csv(text: &str) -> bool {
+    let filled = text.lines().filter(|line| line.contains(char::is_alphanumeric));
+    let delimited = filled.clone().filter(|line| has_tight_delimiter(line)).count();
+    delimited > 1 && 2 * delimited > filled.count()
+}
+
+fn has_tight_delimiter(line: &str) -> bool {
+    !line.contains("://")
+        && line
+            .split([',', ';'])
+            .skip(1)
+            .any(|cell| cell.starts_with(|first: char| first.is_alphabetic() || first == '"'))
+}
