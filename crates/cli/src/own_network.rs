@@ -1,15 +1,20 @@
 //! `sn17 serve`, and with `--generator` also its miners, a first API key and the login.
 
+mod for_make;
 mod identities;
+mod make_target;
 mod names;
 mod operator_key;
+mod paid_requests;
 mod restarts;
+mod text_warning;
 
+use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::Context as _;
 use clap::Args;
-use sn17_client::login;
+use sn17_client::login::{self, LocalGenerator, LocalNetwork, OwnLogin};
 use sn17_console::price::Price;
 use sn17_generator::{Generator, GeneratorArgs};
 use sn17_miner::link::Link;
@@ -22,6 +27,7 @@ use sn17_wire::ss58;
 use sn17_wire::synapse::Axon;
 use tracing::Instrument as _;
 
+pub(crate) use for_make::run as make;
 use identities::{OwnMiner, Wanted};
 
 #[derive(Args, Debug)]
@@ -55,11 +61,16 @@ pub(crate) fn run(args: NetworkArgs) -> anyhow::Result<()> {
         if wanted.is_empty() { args.serve.into_config()? } else { args.serve.into_config_on_demand()? };
     sn17_serve::run(&config, async |server| {
         let folder = DataFolder::at(&config.data);
-        let mut lines = start_miners(server, &folder, &wanted, &args.price, generators).await?;
-        if wanted.is_empty() && !args.open {
+        let (names, mut lines) = start_miners(server, &folder, &wanted, &args.price, generators).await?;
+        // A network that `sn17 make` has run stays available to `make`, so its login must follow this start.
+        let network = ss58::encode(&server.app.validator());
+        let is_local =
+            login::own_logins().iter().any(|login| login.network == network && login.local.is_some());
+        if wanted.is_empty() && !args.open && !is_local {
             lines += &format!("  next       sn17 keys add --owner me --data {}\n", config.data.display());
         } else {
-            lines += &log_in(server, &folder, args.open).await?;
+            let local = is_local.then(|| local_network(&config.data, &wanted, &names)).transpose()?;
+            lines += &log_in(server, &folder, local, args.open).await?;
         }
         Ok(lines)
     })
@@ -87,21 +98,32 @@ impl NetworkArgs {
     }
 }
 
-/// Registers and starts a miner for each generator. Returns what the summary says of them.
+fn local_network(data: &Path, wanted: &[Wanted], names: &[String]) -> anyhow::Result<LocalNetwork> {
+    let generators = wanted
+        .iter()
+        .zip(names)
+        .map(|(wanted, name)| LocalGenerator { name: name.clone(), value: wanted.generator.clone() });
+    Ok(LocalNetwork { data: make_target::absolute(data)?, generators: generators.collect() })
+}
+
+/// Registers and starts a miner for each generator. Returns their names, and what the summary says of them.
 async fn start_miners(
     server: &Server,
     folder: &DataFolder,
     wanted: &[Wanted],
     prices: &[Price],
     generators: Vec<Generator>,
-) -> anyhow::Result<String> {
+) -> anyhow::Result<(Vec<String>, String)> {
     let own = identities::settle(&server.app, folder, wanted).await?;
     let names = names::register(&server.app, wanted, &own).await?;
+    if let Some(warning) = text_warning::warning(&generators, &names) {
+        tracing::warn!("{warning}");
+    }
     for (name, Price(price)) in names.iter().zip(prices) {
         server.app.set_price(name, *price).await?;
     }
     for ((miner, generator), name) in own.started.into_iter().zip(generators).zip(&names) {
-        start_miner(server, name, miner, generator).await?;
+        start_miner(server, name, miner, Arc::new(generator)).await?;
     }
 
     let mut lines = String::new();
@@ -118,7 +140,7 @@ async fn start_miners(
             idle.join(", ")
         );
     }
-    Ok(lines)
+    Ok((names, lines))
 }
 
 /// It mines until the runtime ends.
@@ -126,13 +148,12 @@ async fn start_miner(
     server: &Server,
     name: &str,
     miner: OwnMiner,
-    generator: Generator,
+    generator: Arc<Generator>,
 ) -> anyhow::Result<()> {
     let address = server.local_address();
     let ip = if address.is_ipv6() { format!("[{}]", address.ip()) } else { address.ip().to_string() };
     let axon = Axon { ip, port: address.port(), hotkey: server.app.validator() };
     let (identity, keypair) = (miner.identity, Arc::new(miner.keypair));
-    let generator = Arc::new(generator);
     let new_link =
         move || Link::new(axon.clone(), Arc::clone(&keypair)).map(|link| link.with_identity(identity));
     // What keeps a miner from ever starting is an error of `serve`.
@@ -156,13 +177,18 @@ async fn start_miner(
 }
 
 /// Gives this user an API key, and returns the lines that say how to use it.
-async fn log_in(server: &Server, folder: &DataFolder, opens_page: bool) -> anyhow::Result<String> {
+async fn log_in(
+    server: &Server,
+    folder: &DataFolder,
+    local: Option<LocalNetwork>,
+    opens_page: bool,
+) -> anyhow::Result<String> {
     let url = format!("http://{}", server.local_address());
     let network = ss58::encode(&server.app.validator());
     let found = operator_key::find_or_make(&server.app, folder, &network).await?;
     let key = found.text;
     let news = found.news.map(|news| format!("  key        {news}\n")).unwrap_or_default();
-    let next = match login::save_own(&network, &url, &key) {
+    let next = match login::save_own(OwnLogin { network, url: url.clone(), key: key.clone(), local }) {
         Ok(true) => "sn17 make \"a red wooden robot\"".to_owned(),
         Ok(false) => {
             format!("sn17 make \"a red wooden robot\" --url {url}   (your login is for another network)")

@@ -1,19 +1,20 @@
 //! Calls the API `/v1` of any network.
 
+pub(crate) mod batches;
 mod choices;
 pub(crate) mod error;
 mod files;
 pub(crate) mod library;
+pub(crate) mod new_task;
 
 use std::time::{Duration, SystemTime};
 
 use anyhow::Context as _;
 use reqwest::{Client, ClientBuilder, Method, RequestBuilder, Response, Url, redirect};
 use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
+use serde_json::Value;
 use sn17_core::TaskId;
 use sn17_core::library::Labels;
-use sn17_program::host;
 use sn17_program::proxy::{self, Proxy};
 use sn17_program::terminal::printable;
 use sn17_program::trust::{self, Trust};
@@ -25,6 +26,7 @@ use tokio::time::Instant;
 
 use super::picture::Source;
 use error::CallError;
+use new_task::{Controls, TaskRequest};
 
 pub(crate) const NO_CHOICE: &str =
     "this network is a competition or an older release, and has no generators to choose from: name none";
@@ -52,6 +54,8 @@ pub struct Api {
     trust: Trust,
     /// When the network last sent a file that its file store did not.
     store_failed_at: Mutex<Option<Instant>>,
+    /// Replaces the reference to `--url` in the error for a refused connection.
+    how_to_start: Option<String>,
 }
 
 /// What a new task asks for.
@@ -111,21 +115,17 @@ impl Api {
             key: key.to_owned(),
             trust: trust.clone(),
             store_failed_at: Mutex::default(),
+            how_to_start: None,
         })
+    }
+
+    pub(crate) fn with_start_advice(self, how_to_start: Option<String>) -> Self {
+        Self { how_to_start, ..self }
     }
 
     /// Asks what the key may do. It tries again only if the server says when, so a wrong address is told at once.
     pub async fn usage(&self) -> anyhow::Result<sn17_wire::v1::Usage> {
         Ok(self.account().await?.usage)
-    }
-
-    /// Adds a task, without its labels if the network takes none.
-    pub(super) async fn create(&self, mut order: Order<'_>, account: &UsageReply) -> anyhow::Result<Ordered> {
-        if account.library.is_none() {
-            anyhow::ensure!(order.generators.is_empty(), NO_CHOICE);
-            order.labels = None;
-        }
-        self.create_once(order, &format!("{:x}", host::random())).await
     }
 
     /// Adds a task. It is made once, however often the request is repeated with this key.
@@ -134,36 +134,7 @@ impl Api {
         order: Order<'_>,
         idempotency_key: &str,
     ) -> anyhow::Result<Ordered> {
-        let Order { prompt, image, results, seed, webhook, queue_secs, labels, generators } = order;
-        let is_fetched = matches!(image, Some(Source::Web(_)));
-        let (image, scaled) = image.map(Source::field).transpose()?.unzip();
-        let mut body =
-            json!({ "prompt": prompt, "image": image, "results": results, "seed": seed, "webhook": webhook });
-        // Older networks refuse these members even if they are null.
-        if let Some(secs) = queue_secs {
-            body["queue_secs"] = secs.into();
-        }
-        if let Some(labels) = labels {
-            body["name"] = json!(labels.name);
-            body["tags"] = json!(labels.tags);
-        }
-        if !generators.is_empty() {
-            body["miners"] = json!(generators);
-        }
-        let request = self.request(Method::POST, "/v1/tasks")?.header("idempotency-key", idempotency_key);
-        let task = self.call(request.json(&body)).await.map_err(|error| {
-            let words = error.to_string();
-            if words.starts_with("`#/queue_secs`: ") {
-                return anyhow::anyhow!(OWN_CLOCK);
-            }
-            match words.strip_prefix("`#/image`: ") {
-                Some(reason) if is_fetched => anyhow::anyhow!(
-                    "the network cannot use this address; download the picture, and give its file: {reason}"
-                ),
-                _ => error,
-            }
-        })?;
-        Ok(Ordered { task, warnings: Vec::from_iter(scaled.flatten()) })
+        self.submit(&TaskRequest::new(order, &Controls::default())?, idempotency_key).await
     }
 
     /// A task once it has ended, or as it is after a moment.
@@ -263,7 +234,8 @@ impl Api {
     }
 
     fn lost(&self, error: reqwest::Error) -> Failure {
-        Failure::lost(error, format!("{} cannot be reached (--url)", self.shown))
+        let advice = self.how_to_start.as_deref().filter(|_| error.is_connect()).unwrap_or("--url");
+        Failure::lost(error, format!("{} cannot be reached ({advice})", self.shown))
     }
 
     async fn read(&self, mut answer: Response) -> Result<Vec<u8>, Failure> {
@@ -373,6 +345,8 @@ pub(super) fn describe(task: &TaskReply, result: &TaskResult) -> String {
 #[cfg(test)]
 mod tests {
     use std::sync::OnceLock;
+
+    use serde_json::json;
 
     use super::*;
     use sn17_test_support::mock_server::{Mock, answer};

@@ -3,14 +3,15 @@
 use anyhow::Context as _;
 use clap::Args;
 use serde_json::{Value, json};
+use sn17_domain::cost::dollars;
 use sn17_program::runtime;
-use sn17_program::terminal::{print, print_json};
-use sn17_wire::v1::{Generator, GeneratorList};
+use sn17_program::terminal::{print, print_json, printable};
+use sn17_wire::v1::{Generator, GeneratorList, GeneratorOption};
 
 use crate::api::{Api, NO_CHOICE};
 use crate::login::AccessArgs;
 use crate::ratings::{Ratings, with_margin};
-use crate::wording::{counted, dollars, table};
+use crate::wording::{counted, table};
 
 #[derive(Args, Debug)]
 pub struct GeneratorsArgs {
@@ -75,7 +76,34 @@ pub(crate) fn described(Generators { list, ratings }: &Generators) -> String {
     if ratings.synthetic {
         text += "SYNTHETIC models have scored, so the judge's ratings mean nothing.\n";
     }
+    text.extend(list.generators.iter().filter_map(capabilities));
     text
+}
+
+/// A generator's daily limit, views and options, if it has any of them.
+fn capabilities(generator: &Generator) -> Option<String> {
+    let limit = generator.daily_calls.map(|calls| format!("daily limit: {}", counted(calls, "paid call")));
+    let views = (!generator.views.is_empty()).then(|| format!("views: {}", generator.views.join(", ")));
+    let options = generator.options.iter().map(|(name, option)| {
+        let separator = if option.description.is_empty() { "" } else { ": " };
+        format!("option {name} ({}){separator}{}", allowed_values(option), option.description)
+    });
+    let lines: Vec<String> =
+        limit.into_iter().chain(views).chain(options).map(|line| printable(&line).into_owned()).collect();
+    (!lines.is_empty()).then(|| format!("\n{}\n  {}\n", printable(&generator.name), lines.join("\n  ")))
+}
+
+fn allowed_values(option: &GeneratorOption) -> String {
+    if !option.choices.is_empty() {
+        return option.choices.iter().map(Value::to_string).collect::<Vec<_>>().join(", ");
+    }
+    match (option.kind.as_str(), option.minimum, option.maximum) {
+        ("boolean", ..) => "true or false".to_owned(),
+        (kind, Some(minimum), Some(maximum)) => format!("{kind} from {minimum} to {maximum}"),
+        (kind, Some(minimum), None) => format!("{kind}, at least {minimum}"),
+        (kind, None, Some(maximum)) => format!("{kind}, at most {maximum}"),
+        (kind, None, None) => kind.to_owned(),
+    }
 }
 
 fn price(calls: Option<u32>, usd_per_call: Option<f64>) -> String {
@@ -84,5 +112,28 @@ fn price(calls: Option<u32>, usd_per_call: Option<f64>) -> String {
         (Some(0), _) => "free".to_owned(),
         (Some(calls), None) => counted(calls, "paid call"),
         (Some(calls), Some(usd)) => dollars(usd * f64::from(calls)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn limits_views_and_options_are_listed() {
+        let generator = json!({
+            "name": "meshy", "hotkey": "5G", "state": "ready", "rating": 1500, "daily_calls": 20, "views": ["front", "back"],
+            "options": {
+                "pbr": { "type": "boolean", "description": "PBR\u{1b}" },
+                "topology": { "type": "string", "choices": ["quad", "triangle"] },
+                "triangles": { "type": "integer", "minimum": 100, "maximum": 300_000 },
+            },
+        });
+        assert_eq!(
+            capabilities(&serde_json::from_value(generator).unwrap()).unwrap(),
+            "\nmeshy\n  daily limit: 20 paid calls\n  views: front, back\n  option pbr (true or false): PBR\\u{1b}\n  \
+             option topology (\"quad\", \"triangle\")\n  option triangles (integer from 100 to 300000)\n"
+        );
+        assert_eq!(capabilities(&Generator::default()), None);
     }
 }

@@ -1,5 +1,7 @@
 //! `sn17 login`, and where the other commands find their network and key.
 
+mod own;
+
 use std::ffi::OsString;
 use std::io::{IsTerminal as _, stdin};
 use std::path::PathBuf;
@@ -21,12 +23,13 @@ use sn17_program::whole_file::write_secret;
 
 use super::api::Api;
 use super::api::library::Admission;
+use own::OWN_LOGINS;
+pub use own::{LocalGenerator, LocalNetwork, OwnLogin, has_own, own_logins, save_own, saved_keys};
 
 /// Where `sn17 serve` listens by default.
 const HERE: &str = "http://127.0.0.1:4443";
 /// What stands between the address and the token in a login link.
 const LINK_MARK: &str = "#/login/";
-const OWN_LOGINS: &str = "own-networks.json";
 
 #[derive(Args, Debug, Default)]
 pub struct AccessArgs {
@@ -58,6 +61,17 @@ struct Login {
     /// What `--trust-certificate` named, in PEM.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     certificate: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    local: Option<LocalNetwork>,
+}
+
+/// The network that a command uses unless it has `--data`.
+#[derive(Debug)]
+pub enum DefaultNetwork {
+    /// Selected by an option, a variable, `sn17 login` or `sn17 serve`.
+    Configured,
+    Local(LocalNetwork),
+    None,
 }
 
 pub fn run(LoginArgs { link, access: args }: &LoginArgs) -> anyhow::Result<()> {
@@ -82,7 +96,7 @@ pub fn run(LoginArgs { link, access: args }: &LoginArgs) -> anyhow::Result<()> {
     let url = link.map_or(url, |(address, _)| network_url(address));
     let earlier = saved().ok().flatten().filter(|saved| network_url(&saved.url) == url);
     let certificate = named_certificate.or(earlier.and_then(|earlier| earlier.certificate));
-    let mut login = Login { url, key: String::new(), certificate };
+    let mut login = Login { url, key: String::new(), certificate, local: None };
     let Admission { key, owner, team } = runtime()?.block_on(async {
         if let Some((_, token)) = link {
             return login.api()?.redeem(token.trim_end_matches(['/', '.'])).await;
@@ -97,7 +111,7 @@ pub fn run(LoginArgs { link, access: args }: &LoginArgs) -> anyhow::Result<()> {
         .transpose()
         .with_context(|| format!("cannot write {}", file.display()))?;
     write_secret(&file, &serde_json::to_vec_pretty(&login)?)?;
-    let (replaced, others): (Vec<_>, _) = own_logins().into_iter().partition(|(_, own)| own.url == login.url);
+    let (replaced, others): (Vec<_>, _) = own::read().into_iter().partition(|(_, own)| own.url == login.url);
     if !replaced.is_empty() {
         write_secret(&file.with_file_name(OWN_LOGINS), &serde_json::to_vec_pretty(&others)?)?;
     }
@@ -112,6 +126,18 @@ pub fn run(LoginArgs { link, access: args }: &LoginArgs) -> anyhow::Result<()> {
 }
 
 impl Login {
+    /// What to do if this login's own network is not running.
+    fn how_to_start(&self) -> String {
+        match &self.local {
+            Some(local) => format!(
+                "your local network stops when `sn17 make` ends; start it with `sn17 serve --data {}`",
+                local.data.display()
+            ),
+            None => "start `sn17 serve` again, or let `sn17 make --data DIR --generator NAME` run a network"
+                .to_owned(),
+        }
+    }
+
     fn api(&self) -> anyhow::Result<Api> {
         if let Some(unseen) = unseen_within(&self.key) {
             anyhow::bail!("the API key has an invisible character, {unseen}: copy it again");
@@ -133,9 +159,25 @@ impl AccessArgs {
         let is_complete = self.url().is_some() && self.key().is_some();
         let saved = if is_complete { saved().ok().flatten() } else { saved()? };
         let url = self.url().or(saved.as_ref().map(|saved| saved.url.as_str())).map(network_url);
-        let mut own = own_logins().into_iter().map(|(_, login)| login);
+        let mut own = own::read().into_iter().map(|(_, login)| login);
         // At the same address it is the newer one, since `sn17 login` removes it.
-        self.with(own.rfind(|own| url.as_ref().is_none_or(|url| *url == own.url)).or(saved))?.api()
+        let own = own.rfind(|own| url.as_ref().is_none_or(|url| *url == own.url));
+        let how_to_start = own.as_ref().map(Login::how_to_start);
+        Ok(self.with(own.or(saved))?.api()?.with_start_advice(how_to_start))
+    }
+
+    pub(crate) fn direct(url: &str, key: &str) -> Self {
+        Self { url: Some(url.to_owned()), key: Some(key.into()), ..Self::default() }
+    }
+
+    pub(crate) fn default_network(&self) -> DefaultNetwork {
+        if self.url().is_some() || self.key().is_some() || !matches!(saved(), Ok(None)) {
+            return DefaultNetwork::Configured;
+        }
+        match own_logins().pop() {
+            Some(login) => login.local.map_or(DefaultNetwork::Configured, DefaultNetwork::Local),
+            None => DefaultNetwork::None,
+        }
     }
 
     fn with(&self, saved: Option<Login>) -> anyhow::Result<Login> {
@@ -143,9 +185,14 @@ impl AccessArgs {
         let (key, certificate) = saved.map(|saved| (saved.key, saved.certificate)).unzip();
         let key = self.key().or(key).with_context(|| {
             let url = address::shown(&url);
-            format!("there is no API key for {url}: run `sn17 login --url {url}`, or set SN17_KEY")
+            let local = if matches!(self.default_network(), DefaultNetwork::None) {
+                ". If you have no network, `sn17 make PROMPT --generator fal` starts one; `sn17 miner presets` lists other generators"
+            } else {
+                ""
+            };
+            format!("there is no API key for {url}: run `sn17 login --url {url}`, or set SN17_KEY{local}")
         })?;
-        Ok(Login { url, key, certificate: self.trust.read()?.0.or(certificate.flatten()) })
+        Ok(Login { url, key, certificate: self.trust.read()?.0.or(certificate.flatten()), local: None })
     }
 
     /// The network's address, and the login if it was saved for this network: its key and its trust are for no other.
@@ -180,35 +227,6 @@ fn file() -> Option<PathBuf> {
     Some(settings_folder()?.join("login.json"))
 }
 
-/// The logins that `sn17 serve` has made for this user, each with its network's validator, the latest last. They have a file of
-/// their own, so that of `sn17 login` is never overwritten. If it is damaged, the next start writes it anew.
-fn own_logins() -> Vec<(String, Login)> {
-    let read = || TextFile::read_secret(&settings_folder()?.join(OWN_LOGINS)).ok()?.json().ok();
-    read().unwrap_or_default()
-}
-
-/// The saved keys that may be this network's.
-pub fn saved_keys(network: &str) -> Vec<String> {
-    let own = own_logins().into_iter().filter(|(other, _)| other == network).map(|(_, login)| login);
-    saved().ok().flatten().into_iter().chain(own).map(|login| login.key).collect()
-}
-
-/// Whether `sn17 serve` has logged this user in to this network before.
-pub fn has_own(network: &str) -> bool {
-    own_logins().iter().any(|(other, _)| other == network)
-}
-
-/// Saves the login to a network that this user runs. Returns whether commands go there without `--url`.
-pub fn save_own(network: &str, url: &str, key: &str) -> anyhow::Result<bool> {
-    let (folder, mut all) =
-        (settings_folder().context("there is no home folder: set XDG_CONFIG_HOME")?, own_logins());
-    all.retain(|(other, _)| other != network);
-    all.push((network.to_owned(), Login { url: url.to_owned(), key: key.to_owned(), certificate: None }));
-    std::fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
-    write_secret(&folder.join(OWN_LOGINS), &serde_json::to_vec_pretty(&all)?)?;
-    Ok(saved().is_ok_and(|saved| saved.is_none_or(|saved| network_url(&saved.url) == url)))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -216,8 +234,12 @@ mod tests {
     #[test]
     fn a_saved_key_is_for_its_own_network_however_that_is_written() {
         let key_for = |url: Option<&str>| {
-            let saved =
-                Login { url: "https://net.example".to_owned(), key: "saved".to_owned(), certificate: None };
+            let saved = Login {
+                url: "https://net.example".to_owned(),
+                key: "saved".to_owned(),
+                certificate: None,
+                local: None,
+            };
             AccessArgs { url: url.map(str::to_owned), ..AccessArgs::default() }
                 .with(Some(saved))
                 .map(|login| login.key)

@@ -1,13 +1,20 @@
 //! `sn17 make`: from words, a picture or a list to files.
 
 mod arguments;
+mod generated_images;
 mod list;
+pub mod local;
+mod options;
+mod resume;
+pub(crate) mod text_support;
+mod views;
 
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use serde_json::{Value, json};
 use sn17_core::library::{Labels, labels};
+use sn17_domain::{cost, file_name};
 use sn17_program::output::{Output, check_file, check_folder};
 use sn17_program::terminal::{print_json, printable};
 use sn17_program::{runtime, stop_signal};
@@ -16,18 +23,22 @@ use sn17_wire::v1::{Status, TaskReply, TaskResult, Warning};
 
 use super::api::{Api, Order, Ordered, describe, is_open, progress, remark};
 use super::picture::Source;
-use super::{file_name, picture, warnings, wording};
+use super::warnings;
+use crate::api::new_task::{Controls, TaskRequest, new_idempotency_key};
 use crate::choices::remarks::about_best;
 use crate::download::{Download, ORIGINAL_WITHIN, best_refused};
+use crate::file_name::TakenNames;
 use crate::follow::{Followed, follow};
 use crate::mesh::Files;
 use crate::saved::Saved;
 pub use arguments::MakeArgs;
+use resume::Marker;
 
 /// Scripts parse a time after `kept until`, although nothing expires in a library.
 const NO_EXPIRY: &str = "9999-12-31T00:00:00Z";
 
 pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
+    views::check(args)?;
     if let Some(list) = list::named(args)? {
         return list::run(args, list);
     }
@@ -35,15 +46,23 @@ pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
         !args.dry_run && !args.remake_missing,
         "--dry-run and --remake-missing are for lists; `sn17 generators` shows what one object costs"
     );
-    let image = image(args)?;
+    anyhow::ensure!(
+        args.batch.is_none() && !args.new_batch && args.sheet.is_none(),
+        "--batch, --new-batch and --sheet apply only to a list of prompts, such as props.csv"
+    );
+    let image = views::front(args)?;
+    let controls = Controls { side_views: views::sides(args)?, options: args.generator_options()? };
     format_for(args, args.name.as_deref())?;
     runtime()?.block_on(async {
         let api = args.access.api()?;
         // What can be wrong with the files is found before a task is paid for.
         check_output(args, image.as_ref().and_then(Source::file))?;
-        let ordered = match &args.task {
-            Some(id) => api.task(id).await?.into(),
-            None => create(args, &api, image.as_ref()).await?,
+        for view in controls.side_views.values() {
+            check_output(args, view.file())?;
+        }
+        let (ordered, marker) = match &args.task {
+            Some(id) => (api.task(id).await?.into(), None),
+            None => create(args, &api, image.as_ref(), &controls).await?,
         };
         let task = &ordered.task;
         warnings::print(task, &ordered.warnings);
@@ -55,15 +74,24 @@ pub fn run(args: &MakeArgs) -> anyhow::Result<()> {
                 printable(&task.id)
             );
         }
-        let again = format!("`sn17 make --task {}` goes on", printable(&task.id));
+        let again = if marker.is_some() {
+            "running the same command again resumes the task".to_owned()
+        } else {
+            format!("`sn17 make --task {}` goes on", printable(&task.id))
+        };
         tokio::select! {
-            delivered = deliver(args, &api, ordered, format, &again) => delivered,
+            delivered = deliver(args, &api, ordered, format, &again, marker.as_ref()) => delivered,
             _ = stop_signal() => anyhow::bail!("stopped; {again}"),
         }
     })
 }
 
-async fn create(args: &MakeArgs, api: &Api, image: Option<&Source>) -> anyhow::Result<Ordered> {
+async fn create(
+    args: &MakeArgs,
+    api: &Api,
+    image: Option<&Source>,
+    controls: &Controls,
+) -> anyhow::Result<(Ordered, Option<Marker>)> {
     let name = labels::read_name(args.name.as_deref().unwrap_or_default());
     let tags = labels::read_tags(args.tags.iter().map(String::as_str));
     let labels = Labels { name: name.context("--name")?, tags: tags.context("--tag")? };
@@ -79,14 +107,26 @@ async fn create(args: &MakeArgs, api: &Api, image: Option<&Source>) -> anyhow::R
         labels: Some(&labels),
         generators: &args.generators,
     };
-    let ordered = match &args.again {
-        Some(id) => api.again(id, args.same_seed).await?.into(),
-        None => api.create(order, &account).await?,
+    if order.prompt.is_some()
+        && account.library.is_some()
+        && let Some(warning) = text_support::check(api, &args.generators).await?
+    {
+        eprintln!("{}", printable(&warning));
+    }
+    let request = match &args.again {
+        Some(id) => TaskRequest::repeating(api, id, args.same_seed, args.new_prompt.as_deref()).await?,
+        None => TaskRequest::for_network(order, controls, &account)?,
+    };
+    let mut marker =
+        args.markers.as_ref().map(|folder| Marker::open(folder, &request)).transpose()?.flatten();
+    let ordered = match &mut marker {
+        Some(marker) => marker.resume_or_submit(api, &request).await?,
+        None => api.submit(&request, &new_idempotency_key()).await?,
     };
     if let Some(remark) = remark(&account, &labels) {
         eprintln!("{remark}");
     }
-    Ok(ordered)
+    Ok((ordered, marker))
 }
 
 /// A plain `--task` has none, since scripts rely on the name of its file.
@@ -114,12 +154,13 @@ async fn deliver(
     ordered: Ordered,
     format: Saved,
     again: &str,
+    marker: Option<&Marker>,
 ) -> anyhow::Result<()> {
     let terms = args.terms();
     let Followed { task, given_up_for } =
         follow(api, ordered.task, terms).await.with_context(|| again.to_owned())?;
     if let Some(cost) = task.cost {
-        eprintln!("cost: {}", wording::cost(cost));
+        eprintln!("cost: {}", cost::describe(cost));
     }
     warnings::print(&task, &task.warnings);
     let original_within = (!terms.waits).then_some(ORIGINAL_WITHIN);
@@ -131,13 +172,20 @@ async fn deliver(
         );
     }
     if task.results.is_empty() {
+        if let Some(marker) = marker.filter(|_| !is_open(&task)) {
+            marker.remove();
+        }
         let failure = given_up_for.map_or(outcome, |reason| given_up_message(&task, &reason));
         return save_refused(args, download, failure).await;
     }
     if matches!(task.status, Status::Failed | Status::Cancelled) {
         eprintln!("{outcome}; there is a result all the same");
     }
-    finish(args, download, ordered.warnings).await.with_context(|| again.to_owned())
+    finish(args, download, ordered.warnings).await.with_context(|| again.to_owned())?;
+    if let Some(marker) = marker {
+        marker.remove();
+    }
+    Ok(())
 }
 
 fn given_up_message(task: &TaskReply, reason: &str) -> String {
@@ -154,17 +202,6 @@ fn given_up_message(task: &TaskReply, reason: &str) -> String {
              for a miner"
         )
     }
-}
-
-/// The picture of `--image`, or the one that the words name.
-fn image(args: &MakeArgs) -> anyhow::Result<Option<Source>> {
-    let named = match (&args.image, args.prompt.as_deref()) {
-        (Some(image), _) if image == "-" => Some(Path::new("/dev/stdin")),
-        (Some(image), _) => Some(Path::new(image)),
-        (None, Some(words)) if picture::is_picture(Path::new(words)) => Some(Path::new(words)),
-        (None, words) => words.and_then(picture::named_by).map(Path::new),
-    };
-    named.map(Source::of).transpose()
 }
 
 /// Fails unless every file that [`finish`] may write can be written. Makes their folder.
@@ -196,13 +233,13 @@ fn check_output(args: &MakeArgs, image: Option<&Path>) -> anyhow::Result<()> {
 
 fn first_output(args: &MakeArgs, task: &TaskReply, format: Saved) -> anyhow::Result<Output> {
     if let Some(name) = name_for_file(args, task).filter(|_| args.out.is_none()) {
-        let mut taken = file_name::TakenNames::default();
+        let mut taken = TakenNames::default();
         taken.read(Path::new("."))?;
         let results = usize::from(args.results.unwrap_or(1));
         let is_free = |first: &String| {
             file_name::numbered(first).take(results).all(|stem| taken.is_free(&stem, format.ending()))
         };
-        let stem = file_name::numbered(&file_name::stem_of(name)).find(is_free).unwrap_or_default();
+        let stem = file_name::numbered(&file_name::stem_of_name(name)).find(is_free).unwrap_or_default();
         return Ok(Output::File(format!("{stem}.{}", format.ending()).into()));
     }
     let id: sn17_core::TaskId = task.id.parse()?;
@@ -300,7 +337,13 @@ async fn save(
         }
     }
     let kind = if format.is_mesh() { "mesh" } else { "splat" };
-    Ok(json!({ kind: file.to_string(), "picture": written }))
+    let mut files = json!({ kind: file.to_string(), "picture": written });
+    if let Some(object) = file.file().filter(|object| object.is_file())
+        && let Some(image) = generated_images::save(download, result, object).await
+    {
+        files["generated_image"] = image.into();
+    }
+    Ok(files)
 }
 
 /// `robot.glb.png`, since `robot.png` may be the user's own. None beside a pipe or a device.

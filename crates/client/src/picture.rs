@@ -12,18 +12,13 @@ use sn17_core::policy::TaskRules;
 use sn17_core::typed::bare;
 use sn17_environment::{from_home, trimmed};
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
+pub(super) use sn17_list_file::image::named_by;
+use sn17_list_file::image::{OTHER_EXTENSIONS, scheme};
 use sn17_picture::{Frame, Picture, PictureError};
 use sn17_wire::v1::{CreateTask, FieldError, ImageSource, Warning};
 
 const IMAGE_SCALED: &str = "image_scaled";
 
-/// Endings of the pictures that the network takes.
-const TAKEN: [&str; 4] = ["png", "jpg", "jpeg", "webp"];
-/// Endings of other pictures, from phones, cameras and drawing programs.
-const OTHERS: [&str; 22] = [
-    "apng", "arw", "avif", "bmp", "cr2", "cr3", "dng", "exr", "gif", "heic", "heif", "ico", "jfif", "jp2",
-    "jpe", "jxl", "nef", "psd", "svg", "tga", "tif", "tiff",
-];
 /// Memory for the pixels of a picture that is scaled down.
 pub(super) const DECODED_BYTES_MAX: u64 = 512 << 20;
 
@@ -55,15 +50,20 @@ impl Source {
 
     /// The field `image` of a request, and a warning if the image was scaled down.
     pub(super) fn field(&self) -> anyhow::Result<(String, Option<Warning>)> {
+        self.field_within(TaskRules::default().image_bytes_max)
+    }
+
+    /// Like [`Self::field`], with a limit for the image's size before base64 encoding.
+    pub(super) fn field_within(&self, bytes_max: usize) -> anyhow::Result<(String, Option<Warning>)> {
         match self {
             Self::Web(url) => Ok((url.clone(), None)),
-            Self::File(file) => {
-                read_within(file, PICTURE_BYTES_MAX).and_then(|bytes| encoded(&bytes)).with_context(|| {
+            Self::File(file) => read_within(file, PICTURE_BYTES_MAX)
+                .and_then(|bytes| encoded(&bytes, bytes_max))
+                .with_context(|| {
                     format!("{} cannot be a prompt; give a PNG, JPEG or WebP file", file.display())
-                })
-            }
+                }),
             Self::Data(address) => decoded(address)
-                .and_then(|bytes| encoded(&bytes))
+                .and_then(|bytes| encoded(&bytes, bytes_max))
                 .context("the `data:` address cannot be a prompt; give a PNG, JPEG or WebP file in base64"),
         }
     }
@@ -82,46 +82,19 @@ pub(super) fn path_of(named: &Path) -> anyhow::Result<PathBuf> {
     }
 }
 
-/// The name or address of a picture, if the words are rather that. "node.js" and "web 2.0" are words.
-pub(super) fn named_by(words: &str) -> Option<&str> {
-    let words = meant(words);
-    let is_one_word = !words.contains(char::is_whitespace);
-    let name = words.split('?').next().filter(|_| is_one_word).unwrap_or(words).to_ascii_lowercase();
-    let has_ending = name.rsplit_once('.').is_some_and(|(stem, ending)| {
-        TAKEN.contains(&ending) || OTHERS.contains(&ending) && !stem.ends_with(' ')
-    });
-    let is_path = ["/", "./", "../", "~/", "www."].iter().any(|start| name.starts_with(start))
-        && name.trim_start_matches('/').contains('/');
-    let scheme = scheme(words);
-    let is_place = is_one_word && (is_path || scheme.is_some());
-    (has_ending || is_place || scheme.as_deref() == Some("data")).then_some(words)
-}
-
 /// Whether there is such a file, and a picture of some format by its first bytes.
 pub(super) fn is_picture(file: &Path) -> bool {
     let mut start = Vec::new();
     file.is_file()
         && std::fs::File::open(file).and_then(|file| file.take(4096).read_to_end(&mut start)).is_ok()
-        && Picture::new(&start)
-            .err()
-            .is_none_or(|error| matches!(error, PictureError::Format(name) if OTHERS.contains(&name)))
+        && Picture::new(&start).err().is_none_or(
+            |error| matches!(error, PictureError::Format(name) if OTHER_EXTENSIONS.contains(&name)),
+        )
 }
 
 /// File managers put quotes around a path that is copied.
 pub(super) fn meant(text: &str) -> &str {
     bare(trimmed(text))
-}
-
-/// The scheme in lower case, if the text begins as an address does.
-fn scheme(text: &str) -> Option<String> {
-    let (scheme, rest) = text.split_once(':')?;
-    let scheme = scheme.to_ascii_lowercase();
-    let is_address = match scheme.as_str() {
-        "data" => rest.starts_with("image/") || rest.contains(";base64,"),
-        "file" => rest.starts_with('/'),
-        _ => rest.starts_with("//") && scheme.bytes().all(|byte| byte.is_ascii_alphanumeric()),
-    };
-    is_address.then_some(scheme)
 }
 
 /// Reads a `data:` address as the network does.
@@ -138,9 +111,8 @@ fn decoded(address: &str) -> anyhow::Result<Vec<u8>> {
 }
 
 /// A picture in base64. A photo is scaled down here, since not every host does that.
-fn encoded(bytes: &[u8]) -> anyhow::Result<(String, Option<Warning>)> {
-    let rules = TaskRules::default();
-    let frame = Frame { side_max: rules.image_pixels_max, bytes_max: rules.image_bytes_max };
+fn encoded(bytes: &[u8], bytes_max: usize) -> anyhow::Result<(String, Option<Warning>)> {
+    let frame = Frame { side_max: TaskRules::default().image_pixels_max, bytes_max };
     let picture = Picture::new(bytes)?;
     let fitted = picture.fitted(frame, DECODED_BYTES_MAX)?;
     let given = longest_side(&picture)?;
@@ -216,7 +188,10 @@ mod tests {
         for (width, is_scaled) in [(limit, false), (limit + 1, true)] {
             let mut png = std::io::Cursor::new(Vec::new());
             image::RgbImage::new(width, 64).write_to(&mut png, image::ImageFormat::Png).unwrap();
-            assert_eq!(encoded(png.get_ref()).unwrap().1.is_some(), is_scaled);
+            assert_eq!(
+                encoded(png.get_ref(), TaskRules::default().image_bytes_max).unwrap().1.is_some(),
+                is_scaled
+            );
         }
     }
 }

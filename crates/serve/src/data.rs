@@ -293,7 +293,7 @@ impl DataFolder {
 
     /// Whether this network was on demand at its last start. None if that was never noted: it has always been a competition,
     /// or was last run by release 0.5.0.
-    pub(crate) fn policy_kind(&self) -> anyhow::Result<Option<PolicyKind>> {
+    pub fn policy_kind(&self) -> anyhow::Result<Option<PolicyKind>> {
         if !self.has_policy_note() {
             return Ok(None);
         }

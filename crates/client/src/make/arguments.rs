@@ -1,24 +1,29 @@
 //! The options of `sn17 make`.
 
 use std::ffi::OsString;
+use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, ValueHint};
+use serde_json::Value;
 use sn17_program::output::Output;
 
+use super::options::{self, Options};
 use crate::follow::Terms;
 use crate::login::AccessArgs;
 use crate::mesh::MeshArgs;
 use crate::numbers;
-use crate::saved::Saved;
+use crate::saved::{FORMATS, Saved};
 use crate::spz::Target;
 
-const FORMATS: [&str; 9] = ["glb", "obj", "stl", "3mf", "usdz", "spz", "sog", "splat", "ply"];
+const INPUTS: [&str; 9] = ["prompt", "words", "image", "front", "left", "back", "right", "task", "again"];
 
 #[derive(Args, Debug)]
-#[command(group = ArgGroup::new("wish").required(true))]
+#[command(group = ArgGroup::new("wish"))]
+// A side view alone passes here, so that `make` can say that the front is missing.
+#[command(group = ArgGroup::new("input").required(true).multiple(true).args(INPUTS))]
 pub struct MakeArgs {
     /// A text prompt, an image, or a list of prompts. An image is a file path or a URL, as for --image. A list is a CSV
-    /// file, a text file or a folder of images.
+    /// file, an Excel workbook, a text file or a folder of images.
     #[arg(group = "wish")]
     pub(super) prompt: Option<String>,
     /// A text prompt. Unlike the positional argument, this value is never treated as a file name.
@@ -28,6 +33,19 @@ pub struct MakeArgs {
     /// standard input.
     #[arg(long, value_name = "FILE", group = "wish", value_hint = ValueHint::FilePath)]
     pub(super) image: Option<OsString>,
+    /// An image of the object from the front, as for --image. With --left, --back or --right, the task goes only to
+    /// generators that accept those views.
+    #[arg(long, value_name = "IMAGE", group = "wish", value_hint = ValueHint::FilePath)]
+    pub(super) front: Option<OsString>,
+    /// An image of the object from the left. Requires --front.
+    #[arg(long, value_name = "IMAGE", conflicts_with_all = ["task", "again"], value_hint = ValueHint::FilePath)]
+    pub(super) left: Option<OsString>,
+    /// An image of the object from the back. Requires --front.
+    #[arg(long, value_name = "IMAGE", conflicts_with_all = ["task", "again"], value_hint = ValueHint::FilePath)]
+    pub(super) back: Option<OsString>,
+    /// An image of the object from the right. Requires --front.
+    #[arg(long, value_name = "IMAGE", conflicts_with_all = ["task", "again"], value_hint = ValueHint::FilePath)]
+    pub(super) right: Option<OsString>,
     /// Wait for an existing task and download its result, instead of creating a task. If the command stops early, the
     /// task is not cancelled.
     #[arg(long, value_name = "ID", group = "wish")]
@@ -37,18 +55,27 @@ pub struct MakeArgs {
     #[arg(long, value_name = "ID", group = "wish", conflicts_with_all = ["name", "tags", "generators", "results", "seed", "webhook", "wait_for"])]
     pub(super) again: Option<String>,
     /// With --again, reuse the seed of the earlier task's best result.
-    #[arg(long, conflicts_with_all = ["prompt", "words", "image", "task"])]
+    #[arg(long, conflicts_with_all = ["prompt", "words", "image", "front", "left", "back", "right", "task"])]
     pub(super) same_seed: bool,
-    /// A name for the object. Without --out, the object is saved as a mesh under this name, such as green-chair.glb.
+    /// With --again, replace the earlier task's prompt or image with this text. The result is the next version of the
+    /// same asset.
+    #[arg(long, value_name = "WORDS", conflicts_with_all = ["prompt", "words", "image", "front", "left", "back", "right", "task"])]
+    pub(super) new_prompt: Option<String>,
+    /// A name for the object. Without --out, the object is saved as a mesh under this name, such as Chair.glb.
     /// With --task, the name applies only to the saved file.
     #[arg(long)]
     pub(super) name: Option<String>,
     /// Add this tag to the object. May be repeated.
     #[arg(long = "tag", value_name = "TAG", conflicts_with = "task")]
     pub(super) tags: Vec<String>,
-    /// Use only this generator. May be repeated. `sn17 generators` lists the available names.
+    /// Use only this generator. May be repeated. `sn17 generators` lists the available names. If you have no network,
+    /// pass a generator as for `sn17 serve`, such as `fal`. The command then runs a local network until it ends.
     #[arg(long = "generator", value_name = "NAME", value_delimiter = ',', conflicts_with = "task")]
     pub(super) generators: Vec<String>,
+    /// Set a generator option, such as pbr=true. May be repeated. `sn17 generators` lists each generator's options. The
+    /// task goes only to generators that have all of the options.
+    #[arg(long = "option", value_name = "NAME=VALUE", value_parser = options::parse, conflicts_with_all = ["task", "again"])]
+    pub(super) options: Vec<(String, Value)>,
     /// The output file, or the output folder for a list of prompts. The extension selects the format: .spz, .glb, .sog,
     /// .splat or .ply for splats, and .obj, .stl, .3mf or .usdz for a mesh. Use `-` for standard output. By default, a
     /// single object is saved to a new .spz file named after the task. A list's default folder is named after the list,
@@ -111,18 +138,45 @@ pub struct MakeArgs {
     /// When resuming a list of prompts, regenerate objects that expired or were deleted before they were downloaded.
     #[arg(long)]
     pub(super) remake_missing: bool,
+    /// Add a list of prompts to the batch with this name or ID. By default, the network finds the batch from the list's
+    /// rows.
+    #[arg(long, value_name = "NAME|ID")]
+    pub(super) batch: Option<String>,
+    /// Start a new batch for a list of prompts, even if an existing batch has the same rows.
+    #[arg(long)]
+    pub(super) new_batch: bool,
+    /// The worksheet to read, if the list of prompts is an Excel workbook.
+    #[arg(long, value_name = "NAME")]
+    pub(super) sheet: Option<String>,
     /// Print the task as JSON. The extra field `files` lists the saved files, and `shared` contains the URL from
     /// --share. For a list of prompts, the JSON has the outcome of each row.
     #[arg(long)]
     pub(super) json: bool,
     #[command(flatten)]
     pub(super) access: AccessArgs,
+    /// Use the local network in this data folder instead of the network that you are logged in to. The network is
+    /// created or started if needed.
+    #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
+    pub(super) data: Option<PathBuf>,
+    /// The folder in which an interrupted command records its task. Set only for a local network.
+    #[arg(skip)]
+    pub(super) markers: Option<PathBuf>,
 }
 
 impl MakeArgs {
     /// The format of a file that is named after its object.
     pub(super) fn format_of_named(&self) -> anyhow::Result<Saved> {
         Saved::of_named(self.format.as_deref(), self.to, self.mesh, self.shape)
+    }
+
+    /// The values of `--option`. Fails if an option is given twice with different values.
+    pub(super) fn generator_options(&self) -> anyhow::Result<Options> {
+        options::collect(&self.options)
+    }
+
+    pub(super) fn side_views(&self) -> impl Iterator<Item = (&'static str, &OsString)> {
+        let views = [("left", &self.left), ("back", &self.back), ("right", &self.right)];
+        views.into_iter().filter_map(|(view, image)| Some((view, image.as_ref()?)))
     }
 
     pub(super) const fn terms(&self) -> Terms {

@@ -1,0 +1,247 @@
+//! Runs a local network for the duration of `sn17 make`, if the user has no other network.
+
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::Context as _;
+use clap::{Args as _, FromArgMatches as _};
+use sn17_app::PolicyKind;
+use sn17_client::api::Api;
+use sn17_client::login::{self, LocalGenerator, LocalNetwork, OwnLogin};
+use sn17_client::make::MakeArgs;
+use sn17_client::make::local::{self, COUNTED_TASKS_MAX, Connection};
+use sn17_generator::{Generator, plain_spelling};
+use sn17_program::settings_folder::settings_folder;
+use sn17_program::trust::Trust;
+use sn17_program::{runtime, stop_signal};
+use sn17_serve::data::DataFolder;
+use sn17_serve::{Config, Scoring, Server};
+use sn17_wire::ss58;
+use tokio::time::{Instant, sleep};
+
+use super::make_target::{self, is_generator_definition};
+use super::paid_requests::PaidRequests;
+use super::{NetworkArgs, identities, names, operator_key, start_miner};
+
+/// How long the network of another process may take to start listening, and a miner to report to its network.
+const STARTUP_MAX: Duration = Duration::from_secs(120);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+pub(crate) fn run(mut args: MakeArgs) -> anyhow::Result<()> {
+    let Some(data) = make_target::data_folder(&args)? else { return sn17_client::make::run(&args) };
+    let runtime = runtime()?;
+    // Of two commands that start at the same time, one runs the network and the other uses it.
+    let start_lock = open_lock(&state_folder()?, "start.lock")?;
+    start_lock.lock().context("cannot lock the local network")?;
+    if sn17_store::is_in_use(&DataFolder::at(&data).ledger()) {
+        let (connection, clients_lock) = runtime.block_on(join(&data, args.generator_values()))?;
+        drop(start_lock);
+        args.connect(connection);
+        let outcome = sn17_client::make::run(&args);
+        drop(clients_lock);
+        return outcome;
+    }
+
+    let (server, paid_requests, connection) = runtime.block_on(start(&data, &args))?;
+    let clients_lock = open_lock(&connection.markers, "clients.lock")?;
+    drop(start_lock);
+    args.connect(connection);
+    let outcome = sn17_client::make::run(&args);
+    runtime.block_on(async {
+        wait_for_other_commands(&clients_lock).await;
+        server.stop().await;
+        paid_requests.wait_for_responses().await;
+    });
+    outcome
+}
+
+fn state_folder() -> anyhow::Result<PathBuf> {
+    Ok(settings_folder().context("there is no home folder: set XDG_CONFIG_HOME")?.join("make"))
+}
+
+fn open_lock(folder: &Path, name: &str) -> anyhow::Result<File> {
+    let path = folder.join(name);
+    let file =
+        fs::create_dir_all(folder).and_then(|()| File::options().create(true).append(true).open(&path));
+    file.with_context(|| format!("cannot write {}", path.display()))
+}
+
+/// Other `make` commands hold a shared lock while they use this command's network.
+async fn wait_for_other_commands(clients_lock: &File) {
+    let is_in_use = || matches!(clients_lock.try_lock(), Err(fs::TryLockError::WouldBlock));
+    if !is_in_use() {
+        return;
+    }
+    eprintln!("waiting for another `sn17 make` that uses this local network; press Ctrl-C to stop both");
+    let finished = async {
+        while is_in_use() {
+            sleep(POLL_INTERVAL).await;
+        }
+    };
+    tokio::select! {
+        () = finished => {}
+        _ = stop_signal() => {}
+    }
+}
+
+/// Connects to the network that another process runs in `data`. Also returns a lock that keeps that network running.
+async fn join(data: &Path, values: &[String]) -> anyhow::Result<(Connection, File)> {
+    let shown = data.display();
+    let deadline = Instant::now() + STARTUP_MAX;
+    let running = loop {
+        if let Some(running) = DataFolder::at(data).running() {
+            break running;
+        }
+        anyhow::ensure!(
+            Instant::now() < deadline && sn17_store::is_in_use(&DataFolder::at(data).ledger()),
+            "another process was starting or stopping the network in {shown}; run this command again"
+        );
+        sleep(POLL_INTERVAL).await;
+    };
+    let (url, pid) = (running.url, running.pid);
+    let login = login::own_logins().into_iter().rfind(|login| login.url == url).with_context(|| {
+        format!(
+            "process {pid} is already running the network in {shown}, and you have no API key for it. Stop that process, or \
+             create a key with `sn17 keys add --owner me --data {shown}` and run `sn17 login --url {url}`"
+        )
+    })?;
+    let mut generators = Vec::new();
+    for value in values {
+        let name = match &login.local {
+            Some(local) if is_generator_definition(value) => miner_name(local, value).with_context(|| {
+                format!(
+                    "process {pid} is already running the network in {shown}, but without that generator. Stop the process, \
+                     or restart `sn17 serve` with the same --generator"
+                )
+            })?,
+            _ => value.clone(),
+        };
+        generators.push(name);
+    }
+    let markers = state_folder()?.join(&login.network);
+    let clients_lock = open_lock(&markers, "clients.lock")?;
+    clients_lock.lock_shared().context("cannot lock the local network")?;
+    eprintln!("using the network that is already running in {shown}");
+    Ok((Connection { url, key: login.key, markers, generators }, clients_lock))
+}
+
+fn miner_name(local: &LocalNetwork, value: &str) -> Option<String> {
+    let is_meant = |known: &&LocalGenerator| {
+        known.name == value || plain_spelling(&known.value) == plain_spelling(value)
+    };
+    local.generators.iter().find(is_meant).map(|known| known.name.clone())
+}
+
+async fn start(data: &Path, args: &MakeArgs) -> anyhow::Result<(Server, PaidRequests, Connection)> {
+    let values = make_target::generators(data, args)?;
+    let network_args = network_args(data, &values)?;
+    let wanted = network_args.wanted()?;
+    let generators = match network_args.generators() {
+        // A finished task can be downloaded without the generator's API key.
+        Err(error) if args.is_download() => {
+            tracing::warn!("no generator is started: {error:#}");
+            Vec::new()
+        }
+        generators => generators?,
+    };
+    if !args.is_download() {
+        check_generators(&values, &generators).await?;
+    }
+    let config = config(network_args)?;
+    let server = Server::start(&config).await?;
+    let folder = DataFolder::at(data);
+    let own = identities::settle(&server.app, &folder, &wanted).await?;
+    let names = names::register(&server.app, &wanted, &own).await?;
+
+    let url = format!("http://{}", server.local_address());
+    let network = ss58::encode(&server.app.validator());
+    let key = operator_key::find_or_make(&server.app, &folder, &network).await?.text;
+    let local = Some(super::local_network(data, &wanted, &names)?);
+    login::save_own(OwnLogin { network: network.clone(), url: url.clone(), key: key.clone(), local })?;
+    let api = Api::new(&url, &key, &Trust::default())?;
+    let unfinished = local::count_unfinished_tasks(&api).await?;
+    announce(&server, data, &names);
+
+    let generators: Vec<_> = generators.into_iter().map(Arc::new).collect();
+    let paid_requests = PaidRequests::watch(&generators);
+    // A dry run must not continue tasks, which could cost money. Their miners have already reported their prices.
+    if !generators.is_empty() && (unfinished == 0 || !args.is_dry_run()) {
+        announce_unfinished(unfinished);
+        for ((miner, generator), name) in own.started.into_iter().zip(generators).zip(&names) {
+            start_miner(&server, name, miner, generator).await?;
+        }
+        wait_for_miners(&api, &names).await?;
+    }
+    Ok((
+        server,
+        paid_requests,
+        Connection { url, key, markers: state_folder()?.join(network), generators: names },
+    ))
+}
+
+/// Parses the options as `sn17 serve` does, so that the same environment variables apply.
+fn network_args(data: &Path, generators: &[String]) -> anyhow::Result<NetworkArgs> {
+    let mut line =
+        vec!["serve".into(), "--listen=127.0.0.1:0".into(), "--data".into(), data.as_os_str().to_owned()];
+    line.extend(generators.iter().map(|generator| format!("--generator={generator}").into()));
+    let matches = NetworkArgs::augment_args(clap::Command::new("sn17 serve")).try_get_matches_from(line)?;
+    Ok(NetworkArgs::from_arg_matches(&matches)?)
+}
+
+fn config(args: NetworkArgs) -> anyhow::Result<Config> {
+    let config = args.serve.into_config_on_demand()?;
+    anyhow::ensure!(
+        config.on_demand.is_some(),
+        "`sn17 make` does not run a competition; unset SN17_COMPETITION and SN17_POLICY, or use `sn17 serve`"
+    );
+    if let Ok(folder) = DataFolder::open(&config.data) {
+        anyhow::ensure!(
+            folder.policy_kind()? == Some(PolicyKind::OnDemand),
+            "the network in {} is not an on-demand network; start it with `sn17 serve`, or choose another folder with --data",
+            config.data.display()
+        );
+    }
+    Ok(config)
+}
+
+/// Reports a rejected API key or a stopped engine at once, before any folder or task is created.
+async fn check_generators(values: &[String], generators: &[Generator]) -> anyhow::Result<()> {
+    for (value, generator) in values.iter().zip(generators) {
+        let kind = sn17_generator::PublicName::of(value).kind;
+        generator.check_running().await.with_context(|| format!("the generator {kind} is not ready"))?;
+    }
+    Ok(())
+}
+
+fn announce(server: &Server, data: &Path, names: &[String]) {
+    let generators = if names.is_empty() { "no generator".to_owned() } else { names.join(", ") };
+    eprintln!("started a local network with {generators}; its data is in {}", data.display());
+    if let Scoring::Awaited { bytes } = server.scoring {
+        eprintln!(
+            "downloading the scoring models ({} MB, only once) while the object is generated",
+            bytes.div_ceil(1_000_000)
+        );
+    }
+}
+
+fn announce_unfinished(count: usize) {
+    let bound = if count < COUNTED_TASKS_MAX { "" } else { "at least " };
+    if count > 0 {
+        eprintln!("unfinished tasks of earlier commands continue: {bound}{count}");
+    }
+}
+
+/// The network rejects a task for a miner that has never said which prompts it accepts.
+async fn wait_for_miners(api: &Api, names: &[String]) -> anyhow::Result<()> {
+    let deadline = Instant::now() + STARTUP_MAX;
+    loop {
+        let listed = local::generators(api).await?;
+        let is_online =
+            |name: &String| listed.iter().any(|listed| listed.name == *name && listed.state != "away");
+        let Some(missing) = names.iter().find(|name| !is_online(name)) else { return Ok(()) };
+        anyhow::ensure!(Instant::now() < deadline, "{missing} has not started; set RUST_LOG=info to see why");
+        sleep(POLL_INTERVAL).await;
+    }
+}

@@ -1,0 +1,203 @@
+//! Builds and sends the requests that create a task.
+
+use std::collections::BTreeMap;
+
+use anyhow::Context as _;
+use reqwest::Method;
+use serde_json::{Value, json};
+use sn17_core::policy::TaskRules;
+use sn17_program::host;
+use sn17_wire::v1::{UsageReply, Warning};
+
+use super::{Api, NO_CHOICE, OWN_CLOCK, Order, Ordered, task_id};
+use crate::picture::Source;
+
+/// Maximum size of all images in one request. Lambda accepts 6 MB, and may base64-encode the base64 images once more.
+const IMAGES_BYTES_MAX: usize = 3_000_000;
+const UNKNOWN_FIELD: &str = "there is no such field";
+
+/// The views and options of a task. Only an on-demand network of this release or later accepts them.
+#[derive(Debug, Default)]
+pub(crate) struct Controls {
+    /// The views other than the front, which is the task's image.
+    pub(crate) side_views: BTreeMap<&'static str, Source>,
+    pub(crate) options: BTreeMap<String, Value>,
+}
+
+/// A request whose images have been read and scaled.
+#[derive(Debug)]
+pub(crate) struct TaskRequest {
+    path: String,
+    body: Value,
+    has_image_url: bool,
+    warnings: Vec<Warning>,
+}
+
+impl TaskRequest {
+    /// Leaves out the labels if the network stores none.
+    pub(crate) fn for_network(
+        mut order: Order<'_>,
+        controls: &Controls,
+        account: &UsageReply,
+    ) -> anyhow::Result<Self> {
+        if account.library.is_none() {
+            anyhow::ensure!(order.generators.is_empty(), NO_CHOICE);
+            anyhow::ensure!(controls.side_views.is_empty(), unsupported("views"));
+            anyhow::ensure!(controls.options.is_empty(), unsupported("options"));
+            order.labels = None;
+        }
+        Self::new(order, controls)
+    }
+
+    pub(super) fn new(order: Order<'_>, controls: &Controls) -> anyhow::Result<Self> {
+        let Order { prompt, image, results, seed, webhook, queue_secs, labels, generators } = order;
+        let bytes_max =
+            TaskRules::default().image_bytes_max.min(IMAGES_BYTES_MAX / (controls.side_views.len() + 1));
+        let has_image_url = matches!(image, Some(Source::Web(_)));
+        let (image, scaled) = image.map(|image| image.field_within(bytes_max)).transpose()?.unzip();
+        let mut warnings = Vec::from_iter(scaled.flatten());
+        let mut body =
+            json!({ "prompt": prompt, "image": image, "results": results, "seed": seed, "webhook": webhook });
+        // Older networks reject these fields even if they are null.
+        if let Some(secs) = queue_secs {
+            body["queue_secs"] = secs.into();
+        }
+        if let Some(labels) = labels {
+            body["name"] = json!(labels.name);
+            body["tags"] = json!(labels.tags);
+        }
+        if !generators.is_empty() {
+            body["miners"] = json!(generators);
+        }
+        if !controls.options.is_empty() {
+            body["options"] = json!(controls.options);
+        }
+        for (view, source) in &controls.side_views {
+            let (image, scaled) =
+                source.field_within(bytes_max).with_context(|| format!("the {view} view"))?;
+            body["views"][*view] = image.into();
+            warnings.extend(scaled.map(|mut warning| {
+                warning.message = format!("{view} view: {}", warning.message);
+                warning
+            }));
+        }
+        Ok(Self { path: "/v1/tasks".to_owned(), body, has_image_url, warnings })
+    }
+
+    /// Repeats a task, optionally with an edited prompt. In a library, the new task is the next version of the same asset.
+    pub(crate) async fn repeating(
+        api: &Api,
+        task: &str,
+        same_seed: bool,
+        prompt: Option<&str>,
+    ) -> anyhow::Result<Self> {
+        let path = format!("/v1/tasks/{}/again", task_id(task)?);
+        anyhow::ensure!(
+            api.generators().await?.is_some(),
+            "this network is an older release, and cannot repeat a task: give its prompt or picture again"
+        );
+        let mut body = json!({ "same_seed": same_seed });
+        if let Some(prompt) = prompt {
+            body["prompt"] = prompt.into();
+        }
+        Ok(Self { path, body, has_image_url: false, warnings: Vec::new() })
+    }
+
+    /// The same for identical requests.
+    pub(crate) fn fingerprint(&self) -> blake3::Hash {
+        blake3::hash(format!("{} {}", self.path, self.body).as_bytes())
+    }
+
+    /// Rewords the network's error if the client knows a better remedy.
+    fn explain(&self, error: anyhow::Error) -> anyhow::Error {
+        let message = error.to_string();
+        if message.starts_with("`#/queue_secs`: ") {
+            return anyhow::anyhow!(OWN_CLOCK);
+        }
+        let is_unknown = |field: &&str| message.contains(&format!("`#/{field}`: {UNKNOWN_FIELD}"));
+        if let Some(field) = ["views", "options"].into_iter().find(is_unknown) {
+            return anyhow::anyhow!(unsupported(field));
+        }
+        if self.path.ends_with("/again") && message.contains("unknown field `prompt`") {
+            return anyhow::anyhow!(
+                "this network is an older release, and cannot edit a prompt; create a new task"
+            );
+        }
+        match message.strip_prefix("`#/image`: ") {
+            Some(reason) if self.has_image_url => anyhow::anyhow!(
+                "the network cannot use this address; download the picture, and give its file: {reason}"
+            ),
+            _ => error,
+        }
+    }
+}
+
+fn unsupported(feature: &str) -> String {
+    format!(
+        "this network is a competition or an older release, and does not support {feature}; remove them from the request"
+    )
+}
+
+pub(crate) fn new_idempotency_key() -> String {
+    format!("{:x}", host::random())
+}
+
+impl Api {
+    /// Creates one task, however often the request is sent with this key.
+    pub(crate) async fn submit(
+        &self,
+        request: &TaskRequest,
+        idempotency_key: &str,
+    ) -> anyhow::Result<Ordered> {
+        let post = self.request(Method::POST, &request.path)?.header("idempotency-key", idempotency_key);
+        let task = self.call(post.json(&request.body)).await.map_err(|error| request.explain(error))?;
+        Ok(Ordered { task, warnings: request.warnings.clone() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Cursor;
+
+    use base64::Engine as _;
+    use base64::prelude::BASE64_STANDARD;
+    use sn17_program::trust::Trust;
+    use sn17_test_support::mock_server::{Mock, answer};
+
+    use super::*;
+
+    /// A PNG of 1.2 MB, which fits into a request alone, but not four times.
+    fn noise() -> Source {
+        let mut pixels = vec![0; 640 * 640 * 3];
+        blake3::Hasher::new().finalize_xof().fill(&mut pixels);
+        let mut png = Cursor::new(Vec::new());
+        image::RgbImage::from_raw(640, 640, pixels)
+            .unwrap()
+            .write_to(&mut png, image::ImageFormat::Png)
+            .unwrap();
+        Source::Data(format!("data:image/png;base64,{}", BASE64_STANDARD.encode(png.get_ref())))
+    }
+
+    #[test]
+    fn four_views_fit_into_a_lambda_request() {
+        let front = noise();
+        let side_views = ["left", "back", "right"].map(|view| (view, noise())).into();
+        let order = Order { image: Some(&front), ..Order::default() };
+        let request = TaskRequest::new(order, &Controls { side_views, ..Controls::default() }).unwrap();
+        assert_eq!(request.body["views"].as_object().unwrap().len(), 3);
+        assert!(BASE64_STANDARD.encode(request.body.to_string()).len() < 6_000_000);
+    }
+
+    #[tokio::test]
+    async fn an_older_network_is_reported_as_older() {
+        let detail = format!("`#/options`: {UNKNOWN_FIELD}; there are `prompt` and `image`");
+        let problem = json!({ "type": "invalid", "title": "Invalid", "status": 422, "detail": detail });
+        let server = Mock::start(move |_| answer(422, "", problem.to_string().as_bytes())).await;
+        let api = Api::new(&server.url(), "key", &Trust::default()).unwrap();
+        let controls = Controls { options: [("pbr".to_owned(), json!(true))].into(), ..Controls::default() };
+        let request =
+            TaskRequest::new(Order { prompt: Some("a mug"), ..Order::default() }, &controls).unwrap();
+        let error = api.submit(&request, "key").await.err().unwrap();
+        assert_eq!(error.to_string(), unsupported("options"));
+    }
+}

@@ -1,0 +1,64 @@
+//! What the `sn17` binary needs in order to run a local network for `make`. This crate cannot start a network itself.
+
+use std::path::{Path, PathBuf};
+
+use sn17_wire::v1::Generator;
+
+use super::MakeArgs;
+use crate::api::Api;
+use crate::login::{AccessArgs, DefaultNetwork};
+
+/// Unfinished tasks are counted up to this number.
+pub const COUNTED_TASKS_MAX: usize = 100;
+
+/// A running network on this machine.
+#[derive(Debug)]
+pub struct Connection {
+    pub url: String,
+    pub key: String,
+    /// The folder in which an interrupted command records its task.
+    pub markers: PathBuf,
+    /// The miners' names for the values of `--generator`.
+    pub generators: Vec<String>,
+}
+
+impl MakeArgs {
+    pub fn data_folder(&self) -> Option<&Path> {
+        self.data.as_deref()
+    }
+
+    pub fn generator_values(&self) -> &[String] {
+        &self.generators
+    }
+
+    pub fn default_network(&self) -> DefaultNetwork {
+        self.access.default_network()
+    }
+
+    /// Whether the command only downloads the result of an existing task.
+    pub const fn is_download(&self) -> bool {
+        self.task.is_some()
+    }
+
+    pub const fn is_dry_run(&self) -> bool {
+        self.dry_run
+    }
+
+    pub fn connect(&mut self, connection: Connection) {
+        self.access = AccessArgs::direct(&connection.url, &connection.key);
+        self.generators = connection.generators;
+        self.markers = Some(connection.markers);
+    }
+}
+
+pub async fn generators(api: &Api) -> anyhow::Result<Vec<Generator>> {
+    Ok(api.generators().await?.unwrap_or_default().generators)
+}
+
+pub async fn count_unfinished_tasks(api: &Api) -> anyhow::Result<usize> {
+    let mut count = 0;
+    for status in ["queued", "running"] {
+        count += api.find(&[("status", status.to_owned())], COUNTED_TASKS_MAX).await?.tasks.len();
+    }
+    Ok(count.min(COUNTED_TASKS_MAX))
+}
