@@ -153,7 +153,7 @@ test("on demand an assistant makes several objects, and finds, labels and repeat
     assert.match(await call("make_objects", several), /^error: .*`paid_calls`: 2.*\$0\.50/s);
     await until(async () => /^All are saved/.test(await call("make_objects", { ...several, paid_calls: 2 })));
     assert.match(await call("make_objects", several), /^All are saved/);
-    assert.ok((await readFile(join(home, "objects/props/green-chair.splat"))).length > 0);
+    assert.ok((await readFile(join(home, "objects/props/Green Chair.splat"))).length > 0);
 
     assert.match(await call("find_objects", { query: "chair" }), /did you mean `words`/);
     const found = (await call("find_objects", { words: "chair", tags: ["props"] })).trim().split("\n");
@@ -163,6 +163,65 @@ test("on demand an assistant makes several objects, and finds, labels and repeat
     assert.match(await call("make_again", { task, same_seed: true }), /^task /);
     assert.equal((await call("find_objects", { tags: "final" })).match(/椅子/g)?.length, 2);
     assert.match(await call("make_object", { prompt: "a cup", generators: ["other"] }), /^error: .*other/);
+});
+
+test("an assistant corrects an asset, selects a version, and undoes a deletion", options, async () => {
+    const generator = ["--simulate", "--generator", "builtin:procedural", "--name", "own"];
+    const { url, key } = await startNetwork({ on_demand: { absent_secs: 900 } }, generator);
+    const { home, call } = await assistant(["--folder", "~/objects"], { SN17_URL: url, SN17_KEY: key });
+    await until(async () => /^own +ready/m.test(await call("list_generators", {})));
+    const several = { folder: "props", objects: [{ name: "Seat", prompt: "a red chair" }], format: "splat" };
+    await until(async () => /^All are saved/.test(await call("make_objects", several)));
+    const first = await readFile(join(home, "objects/props/Seat.splat"));
+    const download = async () => {
+        const given = { batch: "props", folder: "copy", format: "splat" };
+        await until(async () => /^All are saved/.test(await call("download_batch", given)));
+        return readFile(join(home, "objects/copy/Seat.splat"));
+    };
+    assert.match(await call("list_batches", {}), /props/);
+    assert.match(await call("show_batch", { batch: "props" }), /Seat/);
+
+    const asset = { asset: "Seat", batch: "props" };
+    const task = (await call("redo_asset", { ...asset, prompt: "a blue table" })).match(/^task (\S+):/)?.[1];
+    assert.match(await call("list_versions", asset), /a red chair.*a blue table/s);
+    assert.ok(!(await download()).equals(first));
+    assert.match(await call("select_version", { ...asset, version: 3 }), /^error: .*no version 3/);
+    assert.doesNotMatch(await call("select_version", { ...asset, version: 1 }), /^error/);
+    assert.ok((await download()).equals(first));
+
+    assert.match(await call("trash_object", { task }), /is in the trash/);
+    assert.match(await call("find_objects", { trash: true }), new RegExp(`^${task} `, "m"));
+    await call("restore_object", { task });
+    assert.match(await call("find_objects", {}), new RegExp(`^${task} `, "m"));
+});
+
+test("an assistant cancels a batch, and retries it only within the approved cost", options, async () => {
+    // The generator never finishes, so the other rows keep waiting.
+    const generator = ["--simulate", "--generator", "sh -c 'exec sleep 600' {prompt}", "--name", "own"];
+    const { url, key, folder } = await startNetwork({ on_demand: { absent_secs: 900 } }, generator);
+    const { client, call } = await assistant(["--folder", "~/objects"], { SN17_URL: url, SN17_KEY: key });
+    await until(async () => /^own +ready/m.test(await call("list_generators", {})));
+    execFileSync(PROGRAM, ["miners", "price", "own", "0.25"], { cwd: folder });
+    const several = { folder: "props", objects: ["a red pot", "a blue pot", "a green pot"], paid_calls: 3 };
+    const making = client.callTool({ name: "make_objects", arguments: several });
+    await until(async () => (await call("find_objects", {})).match(/ pot/g)?.length === 3);
+    assert.match(await call("cancel_batch", { batch: "props", running: true }), /^The batch is cancelled/);
+    await making;
+
+    assert.match(await call("retry_batch", { batch: "props" }), /^error: .*`paid_calls`: [23].*\$0\.(50|75)/s);
+    assert.match(await call("find_objects", { status: "queued" }), /no object found/);
+    assert.match(await call("retry_batch", { batch: "props", paid_calls: 3 }), /^Retrying [23] assets/);
+    assert.match(await call("show_batch", { batch: "other" }), /^error: .*no batch is named/);
+});
+
+test("views need a front, stay within the folder, and need an on-demand network", options, async () => {
+    const { network, home, refuses } = await assistant(["--folder", "~/objects"]);
+    await writeFile(join(home, "private.png"), network.picture);
+    await writeFile(join(home, "objects", "a.png"), network.picture);
+    await refuses({ prompt: "a mug", left: "a.png" }, /`left` needs a front view/);
+    await refuses({ front: "a.png", back: "~/private.png" }, /`back`: .* is not within/);
+    await refuses({ front: "a.png", back: "a.png" }, /does not support views/);
+    await refuses({ prompt: "a mug", options: { pbr: true } }, /does not support options/);
 });
 
 test("a source mesh is exported with the mesh options, alone and in a list", options, async () => {

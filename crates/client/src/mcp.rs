@@ -1,60 +1,54 @@
 //! `sn17 mcp`: the same client as tools for an assistant, by the Model Context Protocol.
 
 mod arguments;
+mod batches;
 mod folder;
+mod look;
 mod several;
+mod single;
 
 use std::fs::File;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::Context as _;
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
 use clap::Args;
 use rmcp::model::{
     CallToolRequestParams, CallToolResponse, CallToolResult, ContentBlock, Implementation, ListToolsResult,
-    PaginatedRequestParams, ProgressNotificationParam, ServerCapabilities, ServerConfig, Tool,
+    PaginatedRequestParams, ServerCapabilities, ServerConfig, Tool,
 };
 use rmcp::service::RequestContext;
 use rmcp::{ErrorData, RoleServer, ServerHandler, ServiceExt as _};
 use serde::Deserialize;
 use serde_json::json;
-use sn17_core::library::Labels;
-use sn17_picture::{Frame, Picture};
 use sn17_program::output::check_file;
 use sn17_program::runtime;
 use sn17_program::terminal::printable;
 use sn17_splat::Export;
-use sn17_wire::v1::{TaskReply, TaskResult};
 
-use super::api::{Api, Order, Ordered, blocked, describe, is_open, progress, remark, warning};
+use super::api::{Api, warning};
 use super::login::AccessArgs;
-use super::picture::{self, DECODED_BYTES_MAX, Source};
+use super::picture;
+use crate::api::new_task::{TaskRequest, new_idempotency_key};
+use crate::assets::{describe_asset, find_asset, redo};
 use crate::choices::decision::Decision;
 use crate::choices::remarks::{about_best, receipt};
 use crate::download::Download;
-use crate::list::naming::{is_sentence, looks_like_file};
 use crate::mesh::{Files, MeshArgs};
 use crate::objects::{self, Relabelling, Search};
 use crate::saved::Saved;
-use crate::{generators, warnings, wording};
+use crate::{generators, warnings};
+use batches::BatchDownload;
 use folder::Folder;
+use look::{HOW_TO_CHOOSE, look, look_at_new, ranked, text};
 use several::Several;
+use single::Single;
 
 /// What an assistant is told of the tools.
 const TOOLS: &str = include_str!("tools.json");
-/// How long a call waits for a task. Many assistants give up after a minute.
-const WAIT: Duration = Duration::from_secs(45);
-/// The same for a generator's own mesh, which leaves time to make one of the splats.
+/// How long a call waits for a source mesh. This leaves time to rebuild a mesh from the splats.
 const ORIGINAL_WITHIN: Duration = Duration::from_secs(40);
-/// Some assistants refuse a result above 1 MB, and lose the task's id with it. Base64 makes a picture a third longer.
-const PICTURE: Frame = Frame { side_max: 2048, bytes_max: 600_000 };
-/// The rest is for a text, whose characters take up to six bytes in JSON. An error may repeat a long argument.
-const TEXT_CHARS_MAX: usize = 10_000;
-const HOW_TO_CHOOSE: &str =
-    "show the user each rank with look_at_object, and record their choice with prefer_object";
 
 #[derive(Args, Debug)]
 pub struct McpArgs {
@@ -72,17 +66,7 @@ pub struct McpArgs {
 #[serde(tag = "name", content = "arguments")]
 enum Call {
     #[serde(rename = "make_object")]
-    Make {
-        prompt: Option<String>,
-        image: Option<PathBuf>,
-        results: Option<u8>,
-        seed: Option<i64>,
-        name: Option<String>,
-        #[serde(default)]
-        tags: Vec<String>,
-        #[serde(default)]
-        generators: Vec<String>,
-    },
+    Make(Single),
     #[serde(rename = "look_at_object")]
     Look { task: String, rank: Option<usize> },
     #[serde(rename = "save_object")]
@@ -99,7 +83,7 @@ enum Call {
     #[serde(rename = "make_objects")]
     MakeSeveral(Several),
     #[serde(rename = "make_again")]
-    Again { task: String, same_seed: Option<bool> },
+    Again { task: String, same_seed: Option<bool>, prompt: Option<String> },
     #[serde(rename = "find_objects")]
     Find {
         words: Option<String>,
@@ -119,6 +103,26 @@ enum Call {
     Prefer { task: String, generator: Option<String>, verdict: Option<String> },
     #[serde(rename = "list_generators")]
     Generators {},
+    #[serde(rename = "list_batches")]
+    Batches { limit: Option<usize> },
+    #[serde(rename = "show_batch")]
+    Batch { batch: String },
+    #[serde(rename = "cancel_batch")]
+    CancelBatch { batch: String, running: Option<bool> },
+    #[serde(rename = "retry_batch")]
+    RetryBatch { batch: String, paid_calls: Option<u64> },
+    #[serde(rename = "download_batch")]
+    DownloadBatch(BatchDownload),
+    #[serde(rename = "list_versions")]
+    Versions { asset: String, batch: Option<String> },
+    #[serde(rename = "redo_asset")]
+    Redo { asset: String, batch: Option<String>, prompt: Option<String> },
+    #[serde(rename = "select_version")]
+    Select { asset: String, batch: Option<String>, version: u32 },
+    #[serde(rename = "trash_object")]
+    Trash { task: String },
+    #[serde(rename = "restore_object")]
+    Restore { task: String },
 }
 
 /// Key and folder are looked at in each call. Of a server that ends at its start, assistants show only that it has gone.
@@ -201,29 +205,33 @@ impl Tools {
         {
             anyhow::bail!("there is no argument `{unknown}`: did you mean `words`?");
         }
+        let mut said = Box::pin(self.dispatch(call, context)).await?;
+        if !given.ignored.is_empty() {
+            said.push(text(&format!(
+                "ignored, since the tool has no such arguments: {}",
+                given.ignored.join(", ")
+            )));
+        }
+        Ok(said)
+    }
+
+    async fn dispatch(
+        &self,
+        call: Call,
+        context: &RequestContext<RoleServer>,
+    ) -> anyhow::Result<Vec<ContentBlock>> {
         let api = self.access.api()?;
-        let mut said = match call {
-            Call::Make { prompt, image, results, seed, name, tags, generators } => {
-                let (prompt, image) = self.wish(prompt.as_deref(), image.as_deref())?;
-                let labels = Labels { name, tags };
-                let order = Order {
-                    prompt,
-                    image: image.as_ref(),
-                    results,
-                    seed,
-                    labels: Some(&labels),
-                    generators: &generators,
-                    ..Order::default()
-                };
-                let account = api.account().await?;
-                let ordered = api.create(order, &account).await?;
-                look_at_new(&api, ordered, remark(&account, &labels), context).await?
+        Ok(match call {
+            Call::Make(single) => {
+                let (ordered, notes) = single.create(&api, &Folder::open(self.folder.as_deref())?).await?;
+                look_at_new(&api, ordered, notes, context).await?
             }
-            Call::Again { task, same_seed } => {
+            Call::Again { task, same_seed, prompt } => {
                 Folder::open(self.folder.as_deref())?.check_writable()?;
-                let account = api.account().await?;
-                let task = api.again(&task, same_seed == Some(true)).await?;
-                look_at_new(&api, task.into(), warning(&account), context).await?
+                let notes = Vec::from_iter(warning(&api.account().await?));
+                let request =
+                    TaskRequest::repeating(&api, &task, same_seed == Some(true), prompt.as_deref()).await?;
+                look_at_new(&api, api.submit(&request, &new_idempotency_key()).await?, notes, context).await?
             }
             Call::MakeSeveral(several) => {
                 let folder = Folder::open(self.folder.as_deref())?;
@@ -254,39 +262,40 @@ impl Tools {
                 vec![text(&self.save(&api, &task, &file, rank, mesh == Some(true), shape).await?)]
             }
             Call::Share { task } => vec![text(&serde_json::to_string(&api.share(&task).await?)?)],
-        };
-        if !given.ignored.is_empty() {
-            said.push(text(&format!(
-                "ignored, since the tool has no such arguments: {}",
-                given.ignored.join(", ")
-            )));
-        }
-        Ok(said)
-    }
-
-    /// The words or the picture to ask with. Fails if the object could not be saved, before a task is paid for.
-    fn wish<'a>(
-        &self,
-        prompt: Option<&'a str>,
-        image: Option<&Path>,
-    ) -> anyhow::Result<(Option<&'a str>, Option<Source>)> {
-        let folder = Folder::open(self.folder.as_deref())?;
-        folder.check_writable()?;
-        let (argument, named) = match (prompt, image) {
-            (None, None) => anyhow::bail!("give `prompt` or `image`"),
-            (Some(_), Some(_)) => anyhow::bail!("give `prompt` or `image`, not both"),
-            (None, Some(image)) => ("`image`", image),
-            (Some(words), None) if looks_like_file(words) && !is_sentence(words) => {
-                anyhow::bail!("`prompt` names a file: describe one object, or give a list to make_objects")
+            Call::Batches { limit } => vec![text(&batches::list(&api, limit).await?)],
+            Call::Batch { batch } => vec![text(&batches::show(&api, &batch).await?)],
+            Call::CancelBatch { batch, running } => {
+                vec![text(&batches::cancel(&api, &batch, running == Some(true)).await?)]
             }
-            (Some(words), None) => match picture::named_by(words) {
-                Some(named) => ("`prompt` names a picture", Path::new(named)),
-                None => return Ok((prompt, None)),
-            },
-        };
-        let source = Source::of(named).context(argument)?;
-        let file = source.file().map(|file| folder.existing(file)).transpose().context(argument)?;
-        Ok((None, Some(file.map_or(source, Source::File))))
+            Call::RetryBatch { batch, paid_calls } => {
+                vec![text(&batches::retry(&api, &batch, paid_calls.unwrap_or(0)).await?)]
+            }
+            Call::DownloadBatch(download) => {
+                let folder = Folder::open(self.folder.as_deref())?;
+                vec![text(&Box::pin(download.run(&api, &folder, context.ct.cancelled())).await?)]
+            }
+            Call::Versions { asset, batch } => {
+                vec![text(&describe_asset(&find_asset(&api, &asset, batch.as_deref()).await?))]
+            }
+            Call::Redo { asset, batch, prompt } => {
+                let asset = find_asset(&api, &asset, batch.as_deref()).await?;
+                let notes = Vec::from_iter(warning(&api.account().await?));
+                look_at_new(&api, redo(&api, &asset, prompt.as_deref()).await?.into(), notes, context).await?
+            }
+            Call::Select { asset, batch, version } => {
+                let asset = find_asset(&api, &asset, batch.as_deref()).await?;
+                vec![text(&describe_asset(&api.select_version(asset.id, version).await?))]
+            }
+            Call::Trash { task } => {
+                let task = api.trash(&task).await?;
+                let purge_at = printable(task.purge_at.as_deref().unwrap_or_default());
+                vec![text(&format!(
+                    "task {} is in the trash; restore_object brings it back until {purge_at}",
+                    task.id
+                ))]
+            }
+            Call::Restore { task } => vec![text(&objects::described(&[api.restore(&task).await?]))],
+        })
     }
 
     async fn save(
@@ -334,133 +343,5 @@ impl Tools {
         lines.extend(warnings::lines(&task, network_warnings.iter().chain(&own_warnings)));
         lines.extend(about_best(&task, HOW_TO_CHOOSE));
         Ok(lines.join("\n"))
-    }
-}
-
-/// The same as [`look`], but an error still tells the task's id.
-async fn look_at_new(
-    api: &Api,
-    Ordered { task, warnings: own_warnings }: Ordered,
-    remark: Option<String>,
-    context: &RequestContext<RoleServer>,
-) -> anyhow::Result<Vec<ContentBlock>> {
-    let id = task.id.clone();
-    let warning_lines = warnings::lines(&task, &own_warnings);
-    let mut said = look(api, task, None, context).await.with_context(|| format!("task {id}"))?;
-    said.extend(remark.iter().chain(&warning_lines).map(|line| text(line)));
-    Ok(said)
-}
-
-/// Waits a while for the task, and shows a result from four sides.
-async fn look(
-    api: &Api,
-    mut task: TaskReply,
-    rank: Option<usize>,
-    context: &RequestContext<RoleServer>,
-) -> anyhow::Result<Vec<ContentBlock>> {
-    let begun = Instant::now();
-    while is_open(&task) && begun.elapsed() < WAIT && !context.ct.is_cancelled() {
-        if let Some(token) = context.meta.get_progress_token() {
-            let note = ProgressNotificationParam::new(token, begun.elapsed().as_secs_f64());
-            context.peer.notify_progress(note.with_message(printable(&progress(&task)))).await?;
-        }
-        task = api.task(&task.id).await?;
-    }
-    let mut lines = vec![summary(&task)];
-    lines.extend(warnings::lines(&task, &task.warnings));
-    // What is there is shown if nothing more comes for now.
-    let has_something_to_show = blocked(&task).is_some() && !task.results.is_empty();
-    if is_open(&task) && !has_something_to_show {
-        return Ok(vec![text(&lines.join("\n"))]);
-    }
-    lines.extend(
-        (1..).zip(&task.results).map(|(rank, result)| format!("rank {rank}: {}", describe(&task, result))),
-    );
-    lines.extend(about_best(&task, HOW_TO_CHOOSE));
-    lines.extend(task.cost.map(|cost| format!("cost: {}", wording::cost(cost))));
-    let picture = api.file(&ranked(&task, rank)?.pictures.grid).await.and_then(|png| picture(&png));
-    Ok(vec![text(&lines.join("\n")), picture.unwrap_or_else(|error| text(&error.to_string()))])
-}
-
-/// How far a task is, and what the assistant should do next.
-fn summary(task: &TaskReply) -> String {
-    let state = format!("task {}: {}", task.id, printable(&progress(task)));
-    match blocked(task) {
-        // An assistant that is told to wait would call again for a week.
-        Some(waiting) => {
-            let end = waiting.fails_at.as_ref().map(|time| format!(" until {}", printable(time)));
-            format!(
-                "{state}. No miner can work on it now, which may last for hours: tell the user why, and do not ask for the \
-                 object again. The task stays open{}; call look_at_object when the user wants to know more.",
-                end.unwrap_or_default()
-            )
-        }
-        None if is_open(task) => format!("{state}. Call look_at_object to wait for it."),
-        None => state,
-    }
-}
-
-fn text(words: &str) -> ContentBlock {
-    let end = words.char_indices().nth(TEXT_CHARS_MAX).map(|(end, _)| end);
-    ContentBlock::text(end.map_or_else(|| words.to_owned(), |end| format!("{}…", &words[..end])))
-}
-
-/// The picture as it is if it is small enough, else as JPEG and if need be smaller.
-fn picture(png: &[u8]) -> anyhow::Result<ContentBlock> {
-    let fitted = Picture::new(png)?.fitted(PICTURE, DECODED_BYTES_MAX)?;
-    Ok(ContentBlock::image(BASE64_STANDARD.encode(&fitted), image::guess_format(&fitted)?.to_mime_type()))
-}
-
-fn ranked(task: &TaskReply, rank: Option<usize>) -> anyhow::Result<&TaskResult> {
-    let rank = rank.unwrap_or(1);
-    task.results.get(rank.wrapping_sub(1)).with_context(|| {
-        let mut lines = vec![format!("there is no result of `rank` {rank}; {}", printable(&progress(task)))];
-        lines.extend(warnings::lines(task, &task.warnings));
-        lines.join("\n")
-    })
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn an_assistant_is_told_to_wait_only_while_a_miner_can_work() {
-        use crate::examples::{paused, task};
-
-        assert!(summary(&task(json!({}))).ends_with("Call look_at_object to wait for it."));
-        let said = summary(&task(paused("20 of 20 paid calls used", "00:00:00")));
-        for words in ["20 of 20 paid calls used", "tell the user why", "open until 2026-01-08T08:00:00Z"] {
-            assert!(said.contains(words), "{said}");
-        }
-    }
-
-    #[test]
-    fn a_result_stays_under_a_megabyte_whatever_it_shows() {
-        // Noise, which no format can compress, in the size of the four views.
-        let mut state = 17_u32;
-        let mut noise = || {
-            state = state.wrapping_mul(1_664_525).wrapping_add(1_013_904_223);
-            state.to_be_bytes()[0]
-        };
-        let pixels = (0..1041 * 1041 * 3).map(|_| noise()).collect();
-        let png = sn17_render::Frame { width: 1041, height: 1041, pixels }.to_png().unwrap();
-        let long = || text(&"\u{1}".repeat(1 << 20));
-        let result =
-            serde_json::to_value(CallToolResult::success(vec![long(), picture(&png).unwrap(), long()]))
-                .unwrap();
-        assert!(result.to_string().len() < 1_000_000);
-        let shown = BASE64_STANDARD.decode(result["content"][1]["data"].as_str().unwrap()).unwrap();
-        assert_eq!(result["content"][1]["mimeType"], "image/jpeg");
-        assert!(
-            image::load_from_memory_with_format(&shown, image::ImageFormat::Jpeg).unwrap().width() >= 400
-        );
-    }
-
-    #[test]
-    fn the_error_for_a_failed_task_has_its_warnings() {
-        let warning = json!({ "code": "unusable_file", "message": "the file is kept" });
-        let task = crate::examples::task(json!({ "status": "failed", "warnings": [warning] }));
-        assert!(ranked(&task, None).unwrap_err().to_string().ends_with("\nwarning: the file is kept"));
     }
 }

@@ -51,6 +51,9 @@ fn typed(name: &str, property: &Value, value: &Value) -> Result<Value, String> {
     if property["type"] == "array" {
         return typed_list(name, property, value);
     }
+    if property["type"] == "object" && property.get("properties").is_none() {
+        return typed_map(value);
+    }
     if let Some(schema) = property.as_object().filter(|_| property["type"] == "object") {
         return typed_object(schema, value);
     }
@@ -97,6 +100,14 @@ fn typed_list(name: &str, property: &Value, value: &Value) -> Result<Value, Stri
         typed(name, &property["items"], item).map_err(|rule| format!("item {number} {rule}"))
     };
     (1..).zip(&items).filter(|(_, item)| item.as_str() != Some("")).map(typed_item).collect()
+}
+
+/// An object with any keys, which some assistants send as a JSON string. The network checks the values.
+fn typed_map(value: &Value) -> Result<Value, String> {
+    let map = value.as_object().cloned().or_else(|| serde_json::from_str(value.as_str()?).ok());
+    let mut map: JsonObject = map.ok_or(r#"must be an object, such as {"pbr": true}"#)?;
+    map.retain(|_, value| !value.is_null());
+    Ok(map.into())
 }
 
 /// One of several objects to make. A text stands for its prompt.
@@ -153,6 +164,7 @@ mod tests {
                 json!({ "toolCallId": "1", "sessionId": 2, "action": {}, "chatInput": "a", "tool": "b" }),
                 json!({}),
             ),
+            (json!({ "options": r#"{"pbr": true, "quad": null}"# }), json!({ "options": { "pbr": true } })),
             (json!({ "seed": 1, "speed": "fast" }), json!({ "seed": 1 })),
         ] {
             assert_eq!(taken("make_object", given), Ok(meant));
@@ -179,6 +191,7 @@ mod tests {
             ("make_object", json!({ "results": 256 }), "`results` must be a whole number from 1 to 255"),
             ("make_object", json!({ "seed": 7.5 }), "`seed` must be a whole number"),
             ("make_object", json!({ "prompt": ["a"] }), "`prompt` must be a text"),
+            ("make_object", json!({ "options": "pbr" }), "`options` must be an object"),
             ("make_object", json!({ "promt": "a" }), "`promt`: did you mean `prompt`?"),
             ("make_object", json!({ "Sede": 1 }), "did you mean `seed`?"),
             ("make_object", json!({ "image_url": "a" }), "did you mean `image`?"),

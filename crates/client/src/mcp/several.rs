@@ -1,25 +1,29 @@
 //! The tool `make_objects`: a list, of which each call does as much as fits into its time.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use serde::Deserialize;
+use serde_json::Value;
+use sn17_domain::asset::MeshSettings;
+use sn17_domain::batch::api::ListRow;
+use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::folder::Folder;
 use crate::api::Api;
-use crate::list::batch::{Batch, Settings};
-use crate::list::row::Cells;
+use crate::list::naming;
+use crate::list::run::{ListRun, Settings};
 use crate::list::source::List;
-use crate::list::{naming, run};
 use crate::mesh::MeshArgs;
 use crate::picture::path_of;
 use crate::saved::Saved;
 
 /// How long a call works. An object that is being saved then is finished, and many assistants give up after a minute.
-const WORK: Duration = Duration::from_secs(35);
+pub(super) const WORK: Duration = Duration::from_secs(35);
 
 #[derive(Debug, Deserialize)]
 pub(super) struct Several {
@@ -27,6 +31,7 @@ pub(super) struct Several {
     #[serde(default)]
     objects: Vec<Wanted>,
     list: Option<PathBuf>,
+    sheet: Option<String>,
     format: Option<String>,
     #[serde(flatten)]
     shape: MeshArgs,
@@ -37,20 +42,40 @@ pub(super) struct Several {
     paid_calls: u64,
     #[serde(default)]
     retry: bool,
+    batch: Option<String>,
+    #[serde(default)]
+    new_batch: bool,
+    #[serde(default)]
+    options: BTreeMap<String, Value>,
 }
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 struct Wanted {
-    name: String,
-    prompt: String,
-    image: PathBuf,
+    name: Option<String>,
+    prompt: Option<String>,
+    image: Option<String>,
     tags: Vec<String>,
     seed: Option<i64>,
+    #[serde(flatten)]
+    mesh: MeshSettings,
+}
+
+impl Wanted {
+    fn to_row(&self) -> ListRow {
+        ListRow {
+            name: self.name.clone(),
+            prompt: self.prompt.clone(),
+            image: self.image.clone(),
+            tags: self.tags.clone(),
+            seed: self.seed,
+            mesh: self.mesh,
+            ..ListRow::default()
+        }
+    }
 }
 
 impl Several {
-    /// Returns what the assistant is told. What it must do next stands first, since a long text is cut.
     pub(super) async fn make(
         self,
         api: &Api,
@@ -64,69 +89,80 @@ impl Several {
         let settings = Settings {
             results: self.results,
             generators: self.generators,
+            batch: self.batch,
+            new_batch: self.new_batch,
+            options: self.options,
             // An assistant calls again just to wait, which must not pay for a failing row each time.
             leaves_failures: !self.retry,
             ..Settings::default()
         };
         let saving = Arc::clone(&settings.saving);
         let locate = |file: &Path| allowed.existing(file);
-        let mut batch = Batch::plan(api, list, &locate, &out, format, settings).await?;
+        let mut batch = ListRun::plan(api, list, &locate, &out, format, settings).await?;
         let announcement = batch.announcement().join("\n");
         let calls = batch.paid_calls_max();
         anyhow::ensure!(
             calls <= self.paid_calls,
             "nothing was asked for. If the user agrees to the cost, call again with `paid_calls`: {calls}.\n{announcement}"
         );
-        run::begin(&mut batch)?;
-        let stopped = async {
-            let _ = tokio::time::timeout_at(deadline, cancelled).await;
-            // On a slow link, a large mesh would otherwise start again in every call, and never be saved.
-            saving.lock().await
+        let advice = Advice {
+            tool: "make_objects",
+            after_failures: "Some have failed. The same call with `retry` tries only those again.",
         };
-        let ended = tokio::select! {
-            worked = run::work(&mut batch) => Some(worked),
-            _ = stopped => None,
-        };
-        let later = "Tell the user, and call again with the same arguments only when they ask.";
-        let next = match (ended, &batch.blocked_by) {
-            (Some(Ok(())), _) if batch.is_complete() => "All are saved.".to_owned(),
-            (Some(Ok(())), _) => {
-                "Some have failed. The same call with `retry` tries only those again.".to_owned()
-            }
-            (Some(Err(error)), _) => format!("Stopped: {error:#}. {later}"),
-            (None, Some(cause)) => format!("No generator can work now: {cause}. {later}"),
-            (None, None) => {
-                "Call make_objects again with the same arguments to wait for the rest.".to_owned()
-            }
-        };
-        let sheet = batch.write_reports()?.sheet;
-        let mut summary = vec![batch.summary()];
-        summary.extend(batch.warning_lines());
-        Ok(format!(
-            "{next}\n{}\ncontact sheet: {}\n{}\nbefore this call:\n{announcement}",
-            summary.join("\n"),
-            sheet.display(),
-            batch.table_of_results()
-        ))
+        let report = work_until(&mut batch, &saving, deadline, cancelled, advice).await?;
+        Ok(format!("{report}\nbefore this call:\n{announcement}"))
     }
 
     fn read_list(&self, allowed: &Folder, out: &Path) -> anyhow::Result<List> {
         if let Some(named) = &self.list {
             anyhow::ensure!(self.objects.is_empty(), "give `objects` or `list`, not both");
             let path = path_of(named).and_then(|path| allowed.inside(&path)).context("`list`")?;
-            return naming::check_is_list(&path).and_then(|()| List::read(&path)).context("`list`");
+            return naming::check_is_list(&path)
+                .and_then(|()| List::read_sheet(&path, self.sheet.as_deref()))
+                .context("`list`");
         }
         anyhow::ensure!(!self.objects.is_empty(), "give `objects` or `list`");
-        let row = |(line, wanted): (usize, &Wanted)| Cells {
-            line,
-            name: wanted.name.clone(),
-            prompt: wanted.prompt.clone(),
-            image: wanted.image.clone(),
-            tags: wanted.tags.join(","),
-            seed: wanted.seed.map(|seed| seed.to_string()).unwrap_or_default(),
-            generators: String::new(),
-        };
         let name = out.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        Ok(List { name, rows: (1..).zip(&self.objects).map(row).collect(), ..List::default() })
+        Ok(List::of_rows(name, self.objects.iter().map(Wanted::to_row).collect()))
     }
+}
+
+/// The parts of a report that depend on the tool.
+pub(super) struct Advice {
+    pub(super) tool: &'static str,
+    pub(super) after_failures: &'static str,
+}
+
+/// Returns the report for the assistant. The next step comes first, because a long text is truncated.
+pub(super) async fn work_until(
+    run: &mut ListRun<'_>,
+    saving: &Mutex<()>,
+    deadline: Instant,
+    cancelled: impl Future<Output = ()>,
+    Advice { tool, after_failures }: Advice,
+) -> anyhow::Result<String> {
+    run.begin()?;
+    let stopped = async {
+        let _ = tokio::time::timeout_at(deadline, cancelled).await;
+        // On a slow link, a large mesh would otherwise start again in every call, and never be saved.
+        saving.lock().await
+    };
+    let ended = tokio::select! {
+        worked = run.work() => Some(worked),
+        _ = stopped => None,
+    };
+    let later = "Tell the user, and call again with the same arguments only when they ask.";
+    let next = match (ended, &run.blocked_by) {
+        (Some(Ok(())), _) if run.is_complete() => "All are saved.".to_owned(),
+        (Some(Ok(())), _) => after_failures.to_owned(),
+        (Some(Err(error)), _) => format!("Stopped: {error:#}. {later}"),
+        (None, Some(cause)) => format!("No generator can work now: {cause}. {later}"),
+        (None, None) => format!("Call {tool} again with the same arguments to wait for the rest."),
+    };
+    let sheet = run.write_reports()?.sheet;
+    let mut lines = vec![next, run.summary()];
+    lines.extend(run.batch_id().map(|id| format!("batch: {id}")));
+    lines.extend(run.warning_lines());
+    lines.extend([format!("contact sheet: {}", sheet.display()), run.table_of_results()]);
+    Ok(lines.join("\n"))
 }
