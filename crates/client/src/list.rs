@@ -1,19 +1,25 @@
-//! A list in, named files out.
+//! Turns a list into named files.
 //!
-//! [`source`] reads the rows. [`batch`] pairs them with the [`journal`]'s jobs and says what is left to do, [`run`] does it, and
-//! [`report`] tells the outcome. A run may be killed at any point, so each step is in the journal before it is taken.
+//! [`source`] reads the rows, and a [`run`] generates and saves them. Where the network has batches, the network decides what each
+//! row needs ([`batch`]). Elsewhere, the output folder's [`journal`] decides ([`unbatched`], [`polling`]). Both share [`save`] and
+//! [`report`]. A run may be killed at any point.
 
-pub(crate) mod batch;
+mod batch;
 mod choices;
-mod estimate;
+pub(crate) mod command;
+mod file_names;
 pub(crate) mod folder;
 mod item;
 mod journal;
 pub(crate) mod naming;
+mod pace;
+mod polling;
+mod previous;
 pub(crate) mod report;
-pub(crate) mod row;
+mod row;
 pub(crate) mod run;
 mod save;
 mod sheet;
 pub(crate) mod source;
+mod unbatched;
 mod warnings;

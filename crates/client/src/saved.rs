@@ -2,10 +2,17 @@
 
 use std::path::Path;
 
+use sn17_domain::asset::MeshSettings;
+use sn17_domain::mesh_export::{self, Scale};
 use sn17_splat::{Export, MeshFormat};
 
-use crate::mesh::{MeshArgs, by_ending, mesh_format_of};
+use crate::mesh::{MeshArgs, Origin, by_ending, mesh_format_of};
 use crate::spz::{Target, format_of};
+
+/// The values of `--format`.
+pub(crate) const FORMATS: [&str; 9] = [
+    "glb", "obj", "stl", "3mf", "usdz", "spz", "sog", "splat", "ply",
+];
 
 /// What a result is saved as.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -22,8 +29,13 @@ impl Saved {
         is_mesh: bool,
         mesh: MeshArgs,
     ) -> anyhow::Result<Self> {
-        anyhow::ensure!(mesh.size.is_none() || mesh.height.is_none(), "give `size` or `height`, not both");
-        let has_mesh_ending = file.and_then(by_ending).is_some_and(|format| format != MeshFormat::Glb);
+        anyhow::ensure!(
+            mesh.size.is_none() || mesh.height.is_none(),
+            "give `size` or `height`, not both"
+        );
+        let has_mesh_ending = file
+            .and_then(by_ending)
+            .is_some_and(|format| format != MeshFormat::Glb);
         if named.is_none() && (is_mesh || has_mesh_ending || mesh != MeshArgs::default()) {
             let format = mesh_format_of(file)?;
             return Ok(Self::Mesh(format, mesh));
@@ -43,14 +55,51 @@ impl Saved {
     ) -> anyhow::Result<Self> {
         let extension = extension.unwrap_or("glb").trim_start_matches('.');
         let is_mesh = is_mesh || extension.eq_ignore_ascii_case("glb");
-        Self::of(Some(Path::new(&format!("object.{extension}"))), named, is_mesh, mesh)
+        Self::of(
+            Some(Path::new(&format!("object.{extension}"))),
+            named,
+            is_mesh,
+            mesh,
+        )
+    }
+
+    /// A row's own mesh settings take precedence over the command's options. Splats have no such settings.
+    pub(crate) fn with_mesh(self, settings: MeshSettings) -> Self {
+        let Self::Mesh(format, common) = self else {
+            return self;
+        };
+        let options = settings.applied_to(common.options());
+        let (size, height) = match options.scale {
+            Some(Scale::LongestSide(size)) => (Some(size), None),
+            Some(Scale::Height(height)) => (None, Some(height)),
+            None => (None, None),
+        };
+        let origin = options.origin.map(|origin| match origin {
+            mesh_export::Origin::Base => Origin::Base,
+            mesh_export::Origin::Center => Origin::Center,
+            mesh_export::Origin::Source => Origin::Source,
+        });
+        // `options` limits the budget, which would change the description of files that are already saved.
+        let triangles = settings.triangles.or(common.triangles);
+        Self::Mesh(
+            format,
+            MeshArgs {
+                triangles,
+                size,
+                height,
+                origin,
+                ..common
+            },
+        )
     }
 
     /// It differs for all that gives another file. Lists' journals hold it.
     pub(crate) fn description(self) -> String {
         match self {
             Self::Splats(format) => format!("splats {format:?}"),
-            Self::Mesh(format, shape) => format!("mesh {} {}", format.ending(), shape.description()),
+            Self::Mesh(format, shape) => {
+                format!("mesh {} {}", format.ending(), shape.description())
+            }
         }
     }
 
@@ -75,21 +124,69 @@ mod tests {
     }
 
     #[test]
+    fn a_rows_height_replaces_the_commands_size_and_keeps_the_other_options() {
+        let common = MeshArgs {
+            size: Some(80.0),
+            triangles: Some(20_000_000),
+            ..MeshArgs::default()
+        };
+        let format = Saved::Mesh(MeshFormat::Glb, common);
+        assert_eq!(format.with_mesh(MeshSettings::default()), format);
+        assert_eq!(
+            format.with_mesh(MeshSettings {
+                height: Some(5.0),
+                ..MeshSettings::default()
+            }),
+            Saved::Mesh(
+                MeshFormat::Glb,
+                MeshArgs {
+                    size: None,
+                    height: Some(5.0),
+                    ..common
+                }
+            )
+        );
+    }
+
+    #[test]
     fn a_glb_holds_splats_unless_a_mesh_is_asked_for() {
         let plain = MeshArgs::default();
         assert_eq!(saved("a.glb", false, plain), Ok(Saved::Splats(Export::Glb)));
-        assert_eq!(saved("a.glb", true, plain), Ok(Saved::Mesh(MeshFormat::Glb, plain)));
-        assert_eq!(saved("A.STL", false, plain), Ok(Saved::Mesh(MeshFormat::Stl, plain)));
-        let few = MeshArgs { triangles: Some(500), ..plain };
-        assert_eq!(saved("a.glb", false, few), Ok(Saved::Mesh(MeshFormat::Glb, few)));
+        assert_eq!(
+            saved("a.glb", true, plain),
+            Ok(Saved::Mesh(MeshFormat::Glb, plain))
+        );
+        assert_eq!(
+            saved("A.STL", false, plain),
+            Ok(Saved::Mesh(MeshFormat::Stl, plain))
+        );
+        let few = MeshArgs {
+            triangles: Some(500),
+            ..plain
+        };
+        assert_eq!(
+            saved("a.glb", false, few),
+            Ok(Saved::Mesh(MeshFormat::Glb, few))
+        );
         assert_eq!(
             Saved::of(Some(Path::new("a.stl")), Some(Target::Ply), false, plain).unwrap(),
             Saved::Splats(Export::Ply)
         );
-        assert!(saved("a.ply", true, plain).unwrap_err().contains("unsupported extension .ply; use .glb"));
+        assert!(
+            saved("a.ply", true, plain)
+                .unwrap_err()
+                .contains("unsupported extension .ply; use .glb")
+        );
         assert!(saved("a.fbx", false, plain).unwrap_err().contains(".usdz"));
-        assert_eq!(saved("a.glb", true, plain).unwrap().description(), "mesh glb [null,null,false]");
-        let both = MeshArgs { size: Some(1.0), height: Some(1.0), ..plain };
+        assert_eq!(
+            saved("a.glb", true, plain).unwrap().description(),
+            "mesh glb [null,null,false]"
+        );
+        let both = MeshArgs {
+            size: Some(1.0),
+            height: Some(1.0),
+            ..plain
+        };
         assert!(saved("a.glb", true, both).unwrap_err().contains("not both"));
     }
 }

@@ -151,7 +151,7 @@ fn forty_props_survive_an_outage_and_a_redeployment_and_are_paid_once() {
         let service = service.lock().unwrap();
         assert_eq!((service.jobs.len(), service.outage_requests_left), (PROPS_PER_SERVICE, 0), "{name}");
         for number in 0..PROPS_PER_SERVICE {
-            let file = fs::read(operator.path(&format!("props-3d/{name}-{number}.glb"))).unwrap();
+            let file = fs::read(operator.path(&format!("props-3d/{name} {number}.glb"))).unwrap();
             assert!(file == service.mesh, "{name} {number} is not the service's file");
         }
         let bill = json!({ "calls": PROPS_PER_SERVICE, "usd": price * 20.0 }).to_string();

@@ -214,7 +214,7 @@ fn who_was_overruled_by_a_colleague_can_prefer_the_same_result_again() {
 }
 
 #[test]
-fn a_list_follows_a_choice_and_its_withdrawal_without_replacing_or_paying() {
+fn a_list_follows_a_choice_and_its_withdrawal_without_losing_a_file_or_paying() {
     let studio = Studio::new("--simulate");
     let user = &studio.user;
     let read = |name: &str| fs::read(user.path("props-3d").join(name)).unwrap();
@@ -234,15 +234,15 @@ fn a_list_follows_a_choice_and_its_withdrawal_without_replacing_or_paying() {
         user.is_told(&format!("choices withdraw {id}"), 0, &[]);
         assert_eq!(run_again(), format!("pot.spz, {best}, too close to call"));
         user.is_told(&format!("choices prefer {id} {second}"), 0, &[]);
-        assert_eq!(run_again(), format!("pot-2.spz, {second}, preferred by operator"));
+        assert_eq!(run_again(), format!("pot.spz, {second}, preferred by operator"));
     }
     user.is_told(&format!("objects delete {id}"), 0, &[]);
-    assert_eq!(run_again(), format!("pot-2.spz, {second}, preferred by operator"));
+    assert_eq!(run_again(), format!("pot.spz, {second}, preferred by operator"));
 
-    assert!(read("pot.spz") == first_file && read("pot-2.spz") != first_file);
+    assert!(read("previous/pot.v1.spz") == first_file && read("pot.spz") != first_file);
     for report in ["results.csv", "contact-sheet.html"] {
         let text = String::from_utf8(read(report)).unwrap();
-        assert!(text.contains("pot-2.spz") && text.contains("preferred by operator"), "{text}");
+        assert!(text.contains("pot.spz") && text.contains("preferred by operator"), "{text}");
     }
     for generator in &studio.generators {
         assert_eq!(generator.asked().iter().filter(|asked| asked.line.starts_with("POST")).count(), 1);

@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails there")]
 
+mod batches;
+
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -36,11 +38,18 @@ struct Studio {
 
 impl Studio {
     fn new() -> Self {
+        Self::with("")
+    }
+
+    /// `more_options` are for `serve`.
+    fn with(more_options: &str) -> Self {
         let user = User::new();
         // No miner seems away, however slow the machine is.
         user.write("policy.json", r#"{"on_demand": {"absent_secs": 300}}"#);
-        let splats = procedural::object("a red ball", Quality::Intact, 17);
-        let spz = sn17_splat::encode_spz(&splats, SpzDialect::Network, 1).unwrap();
+        let [red, blue] = ["a red ball", "a blue ball"].map(|prompt| {
+            let splats = procedural::object(prompt, Quality::Intact, 17);
+            sn17_splat::encode_spz(&splats, SpzDialect::Network, 1).unwrap()
+        });
         let refuses_dragons = Arc::new(AtomicBool::new(true));
         let refuses = Arc::clone(&refuses_dragons);
         let runtime = Runtime::new().unwrap();
@@ -48,10 +57,13 @@ impl Studio {
             if asked.has("dragon") && refuses.load(Ordering::SeqCst) {
                 return answer(400, "", b"no dragons");
             }
-            answer(200, "", if asked.line.starts_with("POST") { &spz } else { b"" })
+            let spz = if asked.has("blue") { &blue } else { &red };
+            answer(200, "", if asked.line.starts_with("POST") { spz } else { b"" })
         }));
-        let options =
-            format!("--simulate --policy policy.json --generator {} --name studio", generator.url());
+        let options = format!(
+            "--simulate --policy policy.json --generator {} --name studio {more_options}",
+            generator.url()
+        );
         let (server, _) = serve_with(&user, &options);
         Self { _server: server, url: url_of(&user), user, generator, refuses_dragons, runtime }
     }
@@ -65,6 +77,7 @@ impl Studio {
         let files = self.user.files("props-3d");
         files
             .keys()
+            .filter(|file| file.parent().is_some_and(|folder| folder.ends_with("props-3d")))
             .filter_map(|file| Some(file.file_name()?.to_str()?.strip_suffix(".spz")?.to_owned()))
             .collect()
     }
@@ -106,15 +119,15 @@ fn a_list_that_is_killed_edited_and_sent_to_another_address_pays_nothing_twice()
     let studio = Studio::new();
     let user = &studio.user;
     user.write("props.csv", "name,prompt\nGreen Chair,a green chair\n../x,a table\nCON,a lamp\n");
-    user.write("props-3d/green-chair.spz", "mine");
+    user.write("props-3d/Green Chair.spz", "mine");
     user.write("props-3d/results.csv", "mine");
 
-    // The network accepts the second row, but the command never learns that.
+    // The network accepts the rows, but the command never learns that.
     let (accepted, was_accepted) = mpsc::channel();
     let url = studio.url.clone();
     let relay = studio.runtime.block_on(Mock::start(move |asked| {
         let reply = forwarded(asked, &url);
-        if !asked.has("a table") {
+        if !asked.line.ends_with("/rows") {
             return reply;
         }
         let _ = accepted.send(());
@@ -129,9 +142,13 @@ fn a_list_that_is_killed_edited_and_sent_to_another_address_pays_nothing_twice()
     let edited =
         "\u{feff}Props;\r\nName;Prompt\r\nCON;a lamp\r\n;\r\n../x;a table\r\nGreen Chair;a green chair\r\n";
     user.write("props.csv", format!("{edited}=<b>椅子;a stool\r\n"));
-    user.is_told(MAKE, 0, &["4 rows, 1 open, 3 to make", "4 rows, 4 saved", "0.80 SYNTHETIC"]);
-    assert_eq!(studio.objects(), ["b-椅子", "con-object", "green-chair-2", "green-chair", "x"]);
-    assert_eq!(studio.text_of("props-3d/green-chair.spz"), "mine");
+    user.is_told(
+        MAKE,
+        0,
+        &["4 rows, 3 open, 1 to make", "was not written by sn17", "4 rows, 4 saved", "0.80 SYNTHETIC"],
+    );
+    assert_eq!(studio.objects(), ["=-b-椅子", "CON-object", "Green Chair", "x"]);
+    assert_eq!(studio.text_of("props-3d/previous/Green Chair.untracked.spz"), "mine");
     assert_eq!(studio.text_of("props-3d/results.csv"), "mine");
     assert!(studio.text_of("props-3d/results-2.csv").contains("\"'=<b>椅子\""));
     assert!(studio.text_of("props-3d/contact-sheet.html").contains(">=&lt;b&gt;椅子<"));
@@ -140,7 +157,7 @@ fn a_list_that_is_killed_edited_and_sent_to_another_address_pays_nothing_twice()
     fs::remove_file(user.path("props-3d/x.spz")).unwrap();
     user.is_told(&format!("{MAKE} --key {}", new_key(user, "")), 1, &["--remake-missing"]);
     user.write("props.csv", format!("{edited}Hocker;a stool\r\n"));
-    user.is_told(MAKE, 0, &["] x.spz", "] hocker.spz"]);
+    user.is_told(MAKE, 0, &["] x.spz", "to Hocker.spz"]);
     assert_eq!(found(user, "hocker")[0]["prompt"], "a stool");
     assert_eq!(found(user, "--tag props").len(), 4);
     assert_eq!(studio.calls(), 4);
@@ -223,9 +240,9 @@ fn a_colleague_logs_in_by_link_and_makes_repeats_labels_and_deletes_an_object() 
 
     let make =
         "make 'a chair' --name 'Green Chair' --tag old --generator studio --seed 7 --keep --to network";
-    ann.is_told(make, 0, &["green-chair.spz", "\nkept until 9999-", "until it is deleted"]);
+    ann.is_told(make, 0, &["Green Chair.spz", "\nkept until 9999-", "until it is deleted"]);
     let id = found(&ann, "green")[0]["id"].as_str().unwrap().to_owned();
-    ann.is_told(&format!("make --again {id} --same-seed --to network"), 0, &["green-chair-2.spz"]);
+    ann.is_told(&format!("make --again {id} --same-seed --to network"), 0, &["Green Chair-2.spz"]);
     ann.is_told(&format!("objects name {id} Стул"), 0, &["Стул", "Ann"]);
     ann.is_told(&format!("objects tag {id} final --remove OLD"), 0, &[]);
     assert_eq!(found(&ann, "стул --generator studio --status succeeded")[0]["tags"], json!(["final"]));
@@ -252,6 +269,7 @@ fn make_lists_and_objects_show_the_warnings_of_the_network_and_the_client() {
     let url = studio.url.clone();
     let relay = studio.runtime.block_on(Mock::start(move |asked| {
         let body = match asked.line.as_str() {
+            "POST /v1/batches" => return answer(404, "", b""),
             "POST /v1/tasks" => &pending,
             line if line.starts_with("GET /v1/tasks?") => &json!({ "tasks": [task] }),
             line if line.starts_with("GET /v1/tasks/") && !line.contains("/results/") => &task,

@@ -112,7 +112,8 @@ fn a_list_exports_the_source_mesh_and_reports_a_rebuild_in_every_run() {
     assert_eq!(stl_triangles(&user, "props-3d/a-pyramid.stl"), 6);
     for _run in 0..2 {
         let rebuilt = row("--rebuild --triangles 500");
-        assert_eq!(rebuilt["file"], "a-pyramid-2.stl");
+        assert_eq!(rebuilt["file"], "a-pyramid.stl");
+        assert_eq!(stl_triangles(&user, "props-3d/previous/a-pyramid.v1.stl"), 6);
         assert_eq!(rebuilt["warnings"][0]["code"], "mesh_rebuilt");
     }
     assert_eq!(fs::read(user.path("calls")).unwrap(), b"\n");

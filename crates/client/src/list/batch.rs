@@ -1,289 +1,180 @@
-//! A list in its folder: what earlier runs have done, what is left, and what that can cost.
+//! Runs a list as a batch on the network, which knows what the team has ordered and paid for.
 
-use std::collections::BTreeSet;
+mod following;
+mod planning;
+mod progress;
+mod submitting;
+
 use std::path::Path;
-use std::sync::Arc;
 
-use sn17_core::library::labels::{TAG_CHARS_MAX, read_tags};
-use sn17_domain::warnings::RESULT_PENDING;
-use sn17_wire::v1::{GeneratorList, TaskReply, UsageReply, Warning};
-use tokio::sync::Mutex;
+use sn17_domain::asset::{AssetId, BatchId};
+use sn17_domain::batch::api::{PlanRequest, RowSubmission};
+use sn17_domain::batch::responses::{AssetBody, BatchSummary, RowAction};
+use tokio::time::Instant;
 
-use super::choices::changed_tasks;
-use super::estimate::{self, Estimate};
-use super::folder::Folder;
-use super::item::{self, Item, State};
-use super::journal::{self, Job, Request};
-use super::row::Locate;
-use super::source::List;
-use crate::api::{Api, NO_CHOICE, OWN_CLOCK, is_open, progress, warning};
-use crate::file_name::TakenNames;
+use super::item::{Item, State};
+use super::run::{ListRun, Settings};
+use crate::api::Api;
 use crate::saved::Saved;
-use crate::warnings::INPUT_IGNORED;
-use crate::wording::counted;
+use crate::wording::{counted, some_of};
 
-pub(super) const MISSING: &str = "its task has expired, was deleted, or is on another network or key: check the login, \
-                                  or have it made anew with --remake-missing";
-
-/// What holds for all rows. A row's own seed and generators come first.
+/// What a run knows about its batch.
 #[derive(Debug, Default)]
-pub(crate) struct Settings {
-    pub(crate) results: Option<u8>,
-    pub(crate) seed: Option<i64>,
-    pub(crate) generators: Vec<String>,
-    pub(crate) tags: Vec<String>,
-    pub(crate) queue_secs: Option<u64>,
-    /// To outlast pauses, outages, quotas and a full library.
-    pub(crate) waits: bool,
-    pub(crate) takes_refused: bool,
-    pub(crate) remakes_missing: bool,
-    /// Not to try again what has failed in an earlier run.
-    pub(crate) leaves_failures: bool,
-    /// Locked while an object is downloaded and written, so that a caller with a deadline can let that finish.
-    pub(crate) saving: Arc<Mutex<()>>,
+pub(super) struct Batch {
+    /// `None` until the batch is created.
+    pub(super) summary: Option<BatchSummary>,
+    request: PlanRequest,
+    /// The index of the item for each row of the request.
+    places: Vec<usize>,
+    /// The batch's `run` in the plan. A cancellation changes the batch's `run`.
+    run: u32,
+    /// The revision up to which the assets have been read.
+    revision: u64,
+    unlisted: Vec<String>,
+    /// When the expected end was last printed.
+    told_end_at: Option<Instant>,
 }
 
-pub(crate) struct Batch<'a> {
-    pub(super) api: &'a Api,
-    pub(super) name: String,
-    pub(super) settings: Settings,
-    pub(super) format: Saved,
-    pub(super) folder: Folder,
-    pub(super) items: Vec<Item>,
-    /// The jobs of rows that were edited or removed.
-    pub(super) rowless: Vec<Job>,
-    pub(super) names: TakenNames,
-    pub(super) account: UsageReply,
-    /// None if the network does not say what it costs.
-    pub(super) estimate: Option<Estimate>,
-    /// Why no miner could work at the last look.
-    pub(crate) blocked_by: Option<String>,
-    /// The rows, columns and files of the list that were skipped.
-    pub(super) warnings: Vec<Warning>,
-    notes: Vec<String>,
+/// Connects a row with its asset.
+#[derive(Debug)]
+pub(super) struct AssetLink {
+    pub(super) id: AssetId,
+    /// `None` until the asset is created.
+    pub(super) body: Option<AssetBody>,
+    /// `None` if the batch is downloaded without a list.
+    pub(super) action: Option<RowAction>,
+    /// The number of the version that the row describes.
+    version: Option<u32>,
+    /// What the server has said about the row.
+    message: Option<String>,
+    /// Set until the network has accepted the row.
+    submission: Option<RowSubmission>,
+    /// Set until the row's version is selected, if the user has changed the row back to that version.
+    is_reverted: bool,
+    /// The failed task that has turned out to have no rejected result to save.
+    empty_task: Option<String>,
 }
 
-impl Settings {
-    pub(super) fn request_for(&self, item: &Item) -> Request {
-        let own = &item.wish.generators;
-        item.job.unanswered.clone().unwrap_or_else(|| Request {
-            results: self.results,
-            seed: item.wish.seed.or(self.seed),
-            generators: if own.is_empty() { self.generators.clone() } else { own.clone() },
-        })
+impl AssetLink {
+    const fn new(id: AssetId, body: Option<AssetBody>) -> Self {
+        Self {
+            id,
+            body,
+            action: None,
+            version: None,
+            message: None,
+            submission: None,
+            is_reverted: false,
+            empty_task: None,
+        }
     }
 
-    /// Whether a task has something to save. A failed one may have got a late result.
-    pub(super) fn has_object(&self, task: &TaskReply) -> bool {
-        let has_refused = self.takes_refused && !task.refused.is_empty();
-        has_refused || !task.results.is_empty()
+    /// Whether the network does not match the row yet.
+    pub(super) const fn is_pending(&self) -> bool {
+        self.submission.is_some() || self.is_reverted
     }
 }
 
-impl<'a> Batch<'a> {
-    /// Finds out what is left to do. It changes nothing, neither in the folder nor in the network.
-    pub(crate) async fn plan(
+impl<'a> ListRun<'a> {
+    /// A run that saves a batch's current versions without the list. Such a run never creates a task.
+    pub(crate) async fn of_batch(
         api: &'a Api,
-        list: List,
-        locate: Locate<'_>,
+        summary: BatchSummary,
         out: &Path,
         format: Saved,
         settings: Settings,
     ) -> anyhow::Result<Self> {
-        let own_tag: String = list.name.replace(',', " ").chars().take(TAG_CHARS_MAX).collect();
-        let tags = read_tags([&own_tag].into_iter().chain(&settings.tags).map(String::as_str));
-        let tags = tags.map_err(|error| anyhow::anyhow!("the list {error}"))?;
-        let from_base = |file: &Path| locate(&list.base.join(file));
-        let mut items: Vec<Item> =
-            list.rows.iter().map(|cells| Item::new(cells, &tags, &from_base)).collect();
-
-        let folder = Folder::open(out)?;
-        let rowless = item::pair(&mut items, journal::read(&folder)?);
-        let account = api.account().await?;
-        anyhow::ensure!(account.library.is_some() || settings.queue_secs.is_none(), OWN_CLOCK);
-        let mut batch = Self {
-            api,
-            name: list.name,
-            settings,
-            format,
-            folder,
-            items,
-            rowless,
-            names: TakenNames::default(),
-            account,
-            estimate: None,
-            blocked_by: None,
-            warnings: list.notes.iter().map(|note| Warning::new(INPUT_IGNORED, note)).collect(),
-            notes: list.notes,
-        };
-        batch.review_jobs().await?;
-        batch.note_rowless_tasks().await?;
-        batch.estimate_cost(api.generators().await?)?;
-        batch.name_files()?;
-        Ok(batch)
-    }
-
-    /// Whether the network takes labels, and lets tasks wait for days.
-    pub(super) const fn has_library(&self) -> bool {
-        self.account.library.is_some()
-    }
-
-    /// The rows in this state, by their places.
-    pub(super) fn places(&self, state: &State) -> Vec<usize> {
-        (0..self.items.len()).filter(|place| self.items[*place].state == *state).collect()
-    }
-
-    pub(crate) fn paid_calls_max(&self) -> u64 {
-        self.estimate.as_ref().map_or(0, |estimate| estimate.at_most.calls)
-    }
-
-    pub(crate) fn pays_several_for_a_row(&self) -> bool {
-        self.estimate.as_ref().is_some_and(|estimate| estimate.pays_several)
-    }
-
-    async fn review_jobs(&mut self) -> anyhow::Result<()> {
-        let format = self.format.description();
-        let changed = changed_tasks(self.api, &self.items).await?;
-        if !changed.is_empty() {
-            let rows = counted(changed.len(), "row");
-            self.notes.push(format!("people's choices have changed for {rows}; no file is replaced"));
-        }
-        for item in &mut self.items {
-            let Some(id) = &item.job.task else { continue };
-            let noted = item.job.object.as_ref().map(|object| &object.choice);
-            if let Some(file) = noted.and_then(|choice| item.saved_file(choice, &format, &self.folder)) {
-                item.file = file.name.clone();
-                item.state = if changed.contains(id) { State::Open } else { State::Saved };
-                continue;
-            }
-            let Some(task) = self.api.task_if_any(id).await? else {
-                // With the wrong login every task is missing, and would be paid for again.
-                if !item.job.has_failed && !self.settings.remakes_missing {
-                    item.state = State::Failed(MISSING.to_owned());
-                }
-                continue;
-            };
-            item.observe(&task);
-            if is_open(&task) || self.settings.has_object(&task) {
-                item.state = State::Open;
-            } else if task.warnings.iter().any(|warning| warning.code == RESULT_PENDING) {
-                item.job.has_failed = true;
-                item.job.write(&self.folder)?;
-                item.state = State::Failed(format!(
-                    "its paid job may still deliver, so run this again later; to pay for a new job instead, first run: sn17 objects delete {}",
-                    task.id
-                ));
-            } else if self.settings.leaves_failures {
-                item.state = State::Failed(progress(&task));
+        let mut run = Self::open(api, summary.name.clone(), out, format, settings).await?;
+        for asset in api.assets(summary.id, 0).await? {
+            if asset.removed {
+                run.note_removed(&asset);
+            } else {
+                let mut item = Item::of_asset(&asset, &summary.name, format);
+                item.link = Some(AssetLink::new(asset.id, Some(asset)));
+                run.items.push(item);
             }
         }
-        Ok(())
+        let (revision, run_number) = (summary.revision, summary.run);
+        run.batch = Some(Batch { summary: Some(summary), revision, run: run_number, ..Batch::default() });
+        run.pair_with_assets();
+        run.note_changed_votes().await?;
+        run.name_files();
+        for place in 0..run.items.len() {
+            run.items[place].state = run.known_state(place);
+        }
+        Ok(run)
     }
 
-    /// They are not cancelled: they may be another list's, or their rows may come back.
-    async fn note_rowless_tasks(&mut self) -> anyhow::Result<()> {
-        let mut open = Vec::new();
-        for job in &self.rowless {
-            if let Some(id) = &job.task
-                && job.object.is_none()
-                && !job.has_failed
-                && self.api.task_if_any(id).await?.is_some_and(|task| is_open(&task))
-            {
-                open.push(id.as_str());
-            }
-        }
-        if !open.is_empty() {
+    fn note_removed(&mut self, asset: &AssetBody) {
+        let files = self.rowless.iter().filter(|job| job.asset == Some(asset.id)).flat_map(|job| &job.files);
+        for file in files.filter(|file| self.folder.has(&file.name)) {
             self.notes.push(format!(
-                "tasks of edited or removed rows are still open; this ends them: sn17 objects delete {}",
-                open.join(" ")
+                "{} was removed from the batch; {} stays in the folder",
+                asset.name, file.name
             ));
         }
-        Ok(())
     }
 
-    fn estimate_cost(&mut self, generators: Option<GeneratorList>) -> anyhow::Result<()> {
-        let can_choose = self.has_library();
-        anyhow::ensure!(can_choose || self.settings.generators.is_empty(), NO_CHOICE);
-        let is_known = generators.is_some();
-        let generators = generators.unwrap_or_default();
-        estimate::chosen(&generators, &self.settings.generators)?;
-        let mut estimate = Estimate::default();
-        for item in self.items.iter_mut().filter(|item| item.state == State::ToMake) {
-            let request = self.settings.request_for(item);
-            if !can_choose && !request.generators.is_empty() {
-                item.state = State::Failed(NO_CHOICE.to_owned());
-            } else if let Err(error) = estimate.add(&generators, &request, item.wish.image.is_some()) {
-                item.state = State::Failed(error.to_string());
-            }
-        }
-        self.estimate = is_known.then_some(estimate);
-        Ok(())
+    /// `None` on a network without batches, and before a new batch is created.
+    pub(crate) fn batch_id(&self) -> Option<BatchId> {
+        Some(self.batch_summary()?.id)
     }
 
-    /// Names go by the order of the rows, not by which object is ready first.
-    fn name_files(&mut self) -> anyhow::Result<()> {
-        self.names.read(&self.folder.path)?;
-        let extension = self.format.ending();
-        // A second "rock" must not take the name of a later "rock 2".
-        for may_get_number in [false, true] {
-            for item in self.items.iter_mut().filter(|item| item.file.is_empty()) {
-                if may_get_number || self.names.is_free(&item.stem, extension) {
-                    item.file = self.names.take(&item.stem, extension);
-                }
-            }
-        }
-        Ok(())
+    pub(super) fn batch_summary(&self) -> Option<&BatchSummary> {
+        self.batch.as_ref()?.summary.as_ref()
     }
 
-    /// What the user should know before anything is asked for.
-    pub(crate) fn announcement(&self) -> Vec<String> {
-        let mut lines = self.notes.clone();
-        let mut seen = BTreeSet::new();
-        let mut repeats = Vec::new();
-        for item in &self.items {
-            if let State::Failed(reason) = &item.state {
-                lines.push(format!("row {} cannot be made: {reason}", item.line));
-            } else if !seen.insert(&item.wish.fingerprint) && item.state == State::ToMake {
-                repeats.push(item.line);
-            }
-        }
-        if let Some(first) = repeats.first() {
-            let rows = counted(repeats.len(), "row");
-            lines.push(format!(
-                "made once more, though an earlier row asks for the same: {rows}, from row {first}"
-            ));
-        }
-        lines.extend(warning(&self.account));
-        lines.push(format!("{}: {}", self.name, self.tally()));
+    /// Sentences about files and votes, for a run without an announcement.
+    pub(crate) fn notes(&self) -> &[String] {
+        &self.notes
+    }
 
-        let to_make = self.places(&State::ToMake).len();
-        for limit in &self.account.usage.limits {
-            let left = limit.limit.map(|most| most.saturating_sub(limit.used.unwrap_or(0)));
-            if let Some(left) = left.filter(|left| to_make > *left as usize) {
+    /// Says which batch the list continues, and how the list differs from the batch.
+    pub(super) fn batch_lines(&self) -> Vec<String> {
+        let Some(batch) = self.batch.as_ref().filter(|batch| !batch.places.is_empty()) else {
+            return Vec::new();
+        };
+        let mut lines = Vec::new();
+        for item in self.items.iter().filter(|item| !matches!(item.state, State::Failed(_))) {
+            let Some(link) = &item.link else { continue };
+            if let Some(version) = link.version.filter(|_| link.is_reverted) {
                 lines.push(format!(
-                    "the key's quota allows {} this {}",
-                    counted(left, "more task"),
-                    limit.name
+                    "row {} ({}) returns to version {version}, at no cost",
+                    item.line, item.title
                 ));
+            } else if let Some(message) = &link.message {
+                lines.push(format!("row {} ({}): {message}", item.line, item.title));
             }
         }
-        lines.push(match &self.estimate {
-            _ if to_make == 0 => "nothing new is asked for".to_owned(),
-            Some(estimate) => format!("this makes {}", estimate.words()),
-            None => "this network is an older release, and does not say which calls are paid".to_owned(),
+        lines.push(match &batch.summary {
+            Some(BatchSummary { name, id, created_by, created_at, .. }) => {
+                let day = created_at.split('T').next().unwrap_or_default();
+                format!("this list continues the batch {name} ({id}), which {created_by} started on {day}")
+            }
+            None => "this list starts a new batch".to_owned(),
         });
-        lines
-    }
-
-    /// Such as `40 rows, 12 saved, 28 to make`.
-    pub(super) fn tally(&self) -> String {
-        let [saved, open, to_make] =
-            [State::Saved, State::Open, State::ToMake].map(|state| self.places(&state).len());
-        let failed = self.items.len() - saved - open - to_make;
-        let mut parts = vec![counted(self.items.len(), "row")];
-        for (count, state) in [(saved, "saved"), (open, "open"), (to_make, "to make"), (failed, "failed")] {
-            parts.extend((count > 0).then(|| format!("{count} {state}")));
+        if let Some(person) = batch.summary.as_ref().and_then(|summary| summary.cancelled_by.as_ref()) {
+            lines.push(format!("{person} has cancelled this batch"));
         }
-        parts.join(", ")
+        for (action, label) in [
+            (RowAction::New, "new"),
+            (RowAction::Changed, "changed"),
+            (RowAction::Retry, "retried"),
+            (RowAction::Reused, "already paid for"),
+        ] {
+            let has_action =
+                |item: &&Item| item.link.as_ref().is_some_and(|link| link.action == Some(action));
+            let titles: Vec<&str> =
+                self.items.iter().filter(has_action).map(|item| item.title.as_str()).collect();
+            if !titles.is_empty() {
+                lines.push(format!("{label}: {} ({})", counted(titles.len(), "row"), some_of(&titles)));
+            }
+        }
+        if !batch.unlisted.is_empty() {
+            let names: Vec<&str> = batch.unlisted.iter().map(String::as_str).collect();
+            let assets = counted(names.len(), "asset");
+            lines.push(format!("not in the list, but kept in the batch: {assets} ({})", some_of(&names)));
+        }
+        lines
     }
 }

@@ -13,11 +13,14 @@ use crate::api::{Api, task_id};
 pub(super) async fn changed_tasks(api: &Api, items: &[Item]) -> anyhow::Result<BTreeSet<String>> {
     let saved: BTreeMap<&String, &Choice> = items
         .iter()
-        .filter_map(|item| Some((item.job.task.as_ref()?, &item.job.object.as_ref()?.choice)))
+        .filter_map(|item| item.job.object.as_ref())
+        .map(|object| (&object.task, &object.choice))
         .collect();
     let mut changed = BTreeSet::new();
     // An id begins with its task's time.
-    let Some(oldest) = saved.keys().next() else { return Ok(changed) };
+    let Some(oldest) = saved.keys().next() else {
+        return Ok(changed);
+    };
     let mut decided = decided_since(api, oldest).await?;
     for (id, noted) in saved {
         let task = match decided.remove(id) {

@@ -1,13 +1,12 @@
-//! The folder into which a list is made. A file appears whole or not at all, and none of the user's is replaced.
+//! The folder into which a list is made. A file appears whole or not at all, and no file of the user is overwritten.
 
 use std::fs::{self, File, TryLockError};
 use std::io::{ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use sn17_domain::file_name::numbered;
 use sn17_program::output::check_folder;
-
-use crate::file_name::numbered;
 
 /// The folder within it for the journal, the lock and the contact sheet's pictures.
 const OWN: &str = ".sn17";
@@ -81,6 +80,19 @@ impl Folder {
         self.path.join(name).symlink_metadata().is_ok()
     }
 
+    /// Whether this is a plain file whose content has this [`hash`].
+    pub(super) fn holds(&self, name: &str, expected: &str) -> bool {
+        hash_of(&self.path.join(name)).is_some_and(|found| found == expected)
+    }
+
+    /// Fails if the new name is taken.
+    pub(super) fn rename(&self, name: &str, new_name: &str) -> anyhow::Result<()> {
+        let (from, to) = (self.path.join(name), self.path.join(new_name));
+        let renamed =
+            if self.has(new_name) { Err(ErrorKind::AlreadyExists.into()) } else { fs::rename(&from, &to) };
+        renamed.with_context(|| format!("cannot move {} to {}", from.display(), to.display()))
+    }
+
     /// Writes or replaces a file in our own part.
     pub(super) fn write_own(&self, name: &str, bytes: &[u8]) -> anyhow::Result<()> {
         self.replace(&self.own().join(name), bytes)?;
@@ -105,13 +117,13 @@ impl Folder {
     /// Writes a report in place of the last one. If the user has changed that, or has a file of this name, it gets a number.
     pub(super) fn write_report(&self, stem: &str, extension: &str, bytes: &[u8]) -> anyhow::Result<PathBuf> {
         // Each report that we write leaves an empty file that is named by its hash.
-        let receipt = |hash: blake3::Hash| format!("{}.report", hash.to_hex());
+        let receipt = |hash: String| format!("{hash}.report");
         let is_ours = |name: &String| {
             hash_of(&self.path.join(name)).is_some_and(|hash| self.own().join(receipt(hash)).exists())
         };
         let mut names = numbered(stem).map(|stem| format!("{stem}.{extension}"));
         let file = self.path.join(names.find(|name| !self.has(name) || is_ours(name)).unwrap_or_default());
-        self.write_own(&receipt(blake3::hash(bytes)), &[])?;
+        self.write_own(&receipt(hash(bytes)), &[])?;
         self.replace(&file, bytes)?;
         Ok(file)
     }
@@ -134,11 +146,15 @@ impl Folder {
     }
 }
 
-/// None if it is no plain file, or larger than any report.
-fn hash_of(file: &Path) -> Option<blake3::Hash> {
-    const REPORT_BYTES_MAX: u64 = 512 << 20;
+pub(super) fn hash(bytes: &[u8]) -> String {
+    blake3::hash(bytes).to_string()
+}
+
+/// `None` unless this is a plain file that sn17 may have written.
+fn hash_of(file: &Path) -> Option<String> {
+    const FILE_BYTES_MAX: u64 = 2 << 30;
     file.symlink_metadata().ok().filter(fs::Metadata::is_file)?;
-    Some(blake3::hash(&sn17_input_file::read_within(file, REPORT_BYTES_MAX).ok()?))
+    Some(hash(&sn17_input_file::read_within(file, FILE_BYTES_MAX).ok()?))
 }
 
 #[cfg(test)]

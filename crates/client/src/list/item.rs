@@ -2,14 +2,19 @@
 
 use std::collections::BTreeMap;
 
-use sn17_wire::v1::{Status, TaskReply, Warning};
+use sn17_core::library::Labels;
+use sn17_domain::batch::responses::AssetBody;
+use sn17_domain::file_name::{stem_of_name, stem_of_prompt};
+use sn17_wire::v1::{Cost, Status, TaskReply, Warning};
 use tokio::time::Instant;
 
+use super::batch::AssetLink;
 use super::folder::Folder;
-use super::journal::{Choice, Job, SavedFile};
-use super::row::{Cells, Locate, Wish};
+use super::journal::{Job, Object, SavedFile};
+use super::row::{Locate, Row, Wish};
+use super::source::list_tag;
 use crate::api::{blocked, is_open};
-use crate::file_name::stem_of;
+use crate::saved::Saved;
 use crate::warnings::{INPUT_IGNORED, may_grow};
 use crate::wording;
 
@@ -67,10 +72,16 @@ pub(super) struct Item {
     pub(super) stem: String,
     /// The name that its file has or will have.
     pub(super) file: String,
-    /// Empty if the row is wrong.
+    /// Includes the row's own mesh settings.
+    pub(super) format: Saved,
+    /// Empty if the row is wrong, or if a batch is downloaded without its list.
     pub(super) wish: Wish,
     pub(super) job: Job,
+    /// `None` outside a batch.
+    pub(super) link: Option<AssetLink>,
     pub(super) state: State,
+    /// Whether the saved file's task must be read again, because of a vote or a new name.
+    pub(super) is_outdated: bool,
     /// Whether no miner had its task when that was last seen.
     pub(super) is_queued: bool,
     pub(super) seen: Seen,
@@ -85,29 +96,84 @@ pub(super) struct Item {
 }
 
 impl Item {
-    pub(super) fn new(cells: &Cells, common_tags: &[String], locate: Locate<'_>) -> Self {
-        let wish = cells.wish(common_tags, locate);
+    pub(super) fn new(row: &Row, common_tags: &[String], locate: Locate<'_>, format: Saved) -> Self {
+        let wish = row.wish(common_tags, locate);
         let state = wish.as_ref().map_or_else(|error| State::Failed(format!("{error:#}")), |_| State::ToMake);
         let wish = wish.unwrap_or_default();
-        let title = cells.title();
-        let has_both = !cells.prompt.is_empty() && !cells.image.as_os_str().is_empty();
+        let has_both = !row.prompt.is_empty() && !row.image.as_os_str().is_empty();
         Self {
-            line: cells.line,
-            stem: stem_of(&title),
-            title,
-            subject: cells.subject(),
-            file: String::new(),
-            job: Job::new(wish.fingerprint.clone(), cells.line),
-            wish,
+            title: row.title(),
+            subject: row.subject(),
+            stem: row.stem(),
             state,
+            ignored_prompt: has_both
+                .then(|| Warning::new(INPUT_IGNORED, "the prompt is ignored because the row has an image")),
+            ..Self::blank(row.line, format.with_mesh(wish.mesh), wish)
+        }
+    }
+
+    /// The row for an asset whose list is not at hand.
+    pub(super) fn of_asset(asset: &AssetBody, batch_name: &str, format: Saved) -> Self {
+        let labels = Labels { name: Some(asset.name.clone()), tags: vec![list_tag(batch_name)] };
+        let version = asset.current_version().or(asset.versions.last());
+        Self {
+            title: asset.name.clone(),
+            subject: version.and_then(|version| version.prompt.clone()).unwrap_or_default(),
+            // The server's text must not become a path.
+            stem: stem_of_name(&asset.file),
+            ..Self::blank(
+                asset.position as usize,
+                format.with_mesh(asset.mesh),
+                Wish { labels, ..Wish::default() },
+            )
+        }
+    }
+
+    fn blank(line: usize, format: Saved, wish: Wish) -> Self {
+        Self {
+            line,
+            title: String::new(),
+            subject: String::new(),
+            stem: String::new(),
+            file: String::new(),
+            format,
+            job: Job::new(wish.fingerprint.clone(), line),
+            wish,
+            link: None,
+            state: State::Open,
+            is_outdated: false,
             is_queued: false,
             seen: Seen::Moving,
             polled_in: 0,
             awaits_original_since: None,
             has_current_warnings: false,
-            ignored_prompt: has_both
-                .then(|| Warning::new(INPUT_IGNORED, "the prompt is ignored because the row has an image")),
+            ignored_prompt: None,
         }
+    }
+
+    pub(super) const fn is_valid(&self) -> bool {
+        self.link.is_some() || !self.wish.fingerprint.is_empty()
+    }
+
+    pub(super) fn awaits_submission(&self) -> bool {
+        self.link.as_ref().is_some_and(AssetLink::is_pending)
+    }
+
+    /// What is known about the saved result. The job of an unsaved row may still describe an earlier version.
+    pub(super) fn object(&self) -> Option<&Object> {
+        self.job.object.as_ref().filter(|_| self.state == State::Saved)
+    }
+
+    /// The task of the saved file, or else the row's latest task.
+    pub(super) fn task(&self) -> Option<&str> {
+        let saved = self.object().map(|object| object.task.as_str());
+        saved.or_else(|| self.link.as_ref()?.latest_task()).or(self.job.task.as_deref())
+    }
+
+    /// The cost of all the row's versions and attempts.
+    pub(super) fn cost(&self) -> Cost {
+        let asset = self.link.as_ref().and_then(|link| link.body.as_ref());
+        asset.map_or_else(|| self.job.total_cost(), |asset| asset.cost)
     }
 
     /// Records the latest state of the row's task.
@@ -128,57 +194,113 @@ impl Item {
         if let State::Failed(reason) = &self.state {
             return reason;
         }
-        self.job.object.as_ref().map_or("", |object| &object.note)
+        self.object().map_or("", |object| &object.note)
     }
 
     /// The warnings about the row, its task and its saved file.
-    pub(super) fn warnings(&self) -> Vec<&Warning> {
-        let mut all = Vec::from_iter(&self.ignored_prompt);
-        all.extend(&self.job.warnings.request);
-        all.extend(&self.job.warnings.network);
+    pub(super) fn warnings(&self) -> Vec<Warning> {
+        let mut all = Vec::from_iter(self.ignored_prompt.clone());
+        all.extend_from_slice(&self.job.warnings.request);
+        all.extend_from_slice(&self.job.warnings.network);
         if self.state == State::Saved
             && let Some(file) = self.job.files.iter().find(|file| file.name == self.file)
         {
-            all.extend(&file.warnings);
+            all.extend_from_slice(&file.warnings);
+            all.extend(self.link.as_ref().and_then(|link| link.warning(&file.task)));
         }
         all
     }
 
     /// Whose choice its object is, or that it is too close to call.
     pub(super) fn choice(&self) -> &str {
-        self.job.object.as_ref().map_or("", |object| &object.choice.label)
+        self.object().map_or("", |object| &object.choice.label)
     }
 
-    /// The file of an earlier run that has the result which this choice gives.
-    pub(super) fn saved_file(&self, choice: &Choice, format: &str, folder: &Folder) -> Option<&SavedFile> {
-        let mut of_result = self.job.files.iter().filter(|file| file.overruling == choice.overruling);
-        of_result.find(|file| file.stem == self.stem && file.format == format && folder.has(&file.name))
+    /// The existing file that has this task's last known result in the row's format.
+    pub(super) fn file_of(&self, task: &str, folder: &Folder) -> Option<&SavedFile> {
+        let object = self.job.object.as_ref().filter(|object| object.task == task)?;
+        let format = self.format.description();
+        let mut of_task = self.job.files.iter().filter(|file| file.task == task && file.format == format);
+        of_task.rfind(|file| file.overruling == object.choice.overruling && folder.has(&file.name))
+    }
+
+    /// The existing file whose name the row keeps. Earlier releases may have saved several numbered files for one row.
+    pub(super) fn own_file(&self, folder: &Folder) -> Option<&SavedFile> {
+        let extension = self.format.ending();
+        let plain_name = format!("{}.{extension}", self.stem);
+        let latest = self.job.object.as_ref().and_then(|object| self.file_of(&object.task, folder));
+        latest.into_iter().chain(self.job.files.iter().rev()).find(|file| {
+            let has_name =
+                file.name == plain_name || (file.stem == self.stem && file.has_extension(extension));
+            has_name && folder.has(&file.name)
+        })
+    }
+
+    pub(super) fn has_written(&self, name: &str) -> bool {
+        self.job.files.iter().any(|file| file.name == name)
     }
 
     pub(super) fn score(&self) -> Option<String> {
-        let object = self.job.object.as_ref()?;
+        let object = self.object()?;
         Some(wording::score(object.score?, object.is_synthetic))
     }
 }
 
-/// Gives each row the job that asked for the same object, wherever the row stands now. Returns the jobs that have no row.
-pub(super) fn pair(items: &mut [Item], jobs: Vec<Job>) -> Vec<Job> {
+/// Gives each row the job that requested the same object, wherever the row is now. Returns the jobs that have no row.
+pub(super) fn pair(items: &mut [Item], jobs: Vec<Job>, list_tag: &str) -> Vec<Job> {
     let mut unpaired: BTreeMap<String, Vec<Job>> = BTreeMap::new();
     for job in jobs {
         unpaired.entry(job.fingerprint.clone()).or_default().push(job);
     }
-    let mut items: Vec<&mut Item> = items.iter_mut().collect();
-    // Rows with one prompt keep their own objects by their names. What is left then has been renamed.
-    for needs_same_name in [true, false] {
-        items.retain_mut(|item| {
-            let Some(jobs) = unpaired.get_mut(&item.wish.fingerprint) else { return true };
-            let fits = |job: &Job| !needs_same_name || job.labels.name == item.wish.labels.name;
-            let Some(place) = jobs.iter().position(fits) else { return true };
+    let mut left: Vec<&mut Item> = items.iter_mut().filter(|item| item.is_valid()).collect();
+    // Rows with the same prompt keep their own objects by their names. The remaining rows have been renamed.
+    for is_renamed in [false, true] {
+        left.retain_mut(|item| {
+            let Some(jobs) = unpaired.get_mut(&item.wish.fingerprint) else {
+                return true;
+            };
+            // The network recognises a renamed asset, and another list's asset must keep its file.
+            let fits = |job: &Job| {
+                job.labels.name == item.wish.labels.name
+                    || (is_renamed && (job.asset.is_none() || job.is_of_list(list_tag)))
+            };
+            let Some(place) = jobs.iter().position(fits) else {
+                return true;
+            };
             item.job = jobs.remove(place);
+            if is_renamed && !item.job.is_of_list(list_tag) {
+                item.job.files.clear();
+            }
             false
         });
     }
-    unpaired.into_values().flatten().collect()
+    let rowless: Vec<Job> = unpaired.into_values().flatten().collect();
+    inherit_files(items, &rowless, list_tag);
+    rowless
+}
+
+/// Outside a batch, an edited row has a new job, which takes over the files of the row's previous job.
+fn inherit_files(items: &mut [Item], rowless: &[Job], list_tag: &str) {
+    let mut former: Vec<&Job> = rowless
+        .iter()
+        .filter(|job| job.asset.is_none() && !job.files.is_empty() && job.is_of_list(list_tag))
+        .collect();
+    // An id begins with its task's time, so the latest job of each name remains.
+    former.sort_by_key(|job| &job.task);
+    let mut by_name: BTreeMap<&String, &Job> =
+        former.into_iter().filter_map(|job| Some((job.labels.name.as_ref()?, job))).collect();
+    for item in items.iter_mut().filter(|item| item.is_valid() && item.job.asset.is_none()) {
+        if item.job.files.is_empty()
+            && let Some(job) = item.wish.labels.name.as_ref().and_then(|name| by_name.remove(name))
+        {
+            item.job.files.clone_from(&job.files);
+        }
+        // Earlier releases converted names to lower case, and an engine may refer to those files.
+        let slug = stem_of_prompt(&item.title);
+        if item.job.files.iter().any(|file| file.stem == slug) {
+            item.stem = slug;
+        }
+    }
 }
 
 #[cfg(test)]
@@ -186,8 +308,8 @@ mod tests {
     use super::*;
 
     fn item((name, prompt): (&str, &str)) -> Item {
-        let cells = Cells { name: name.into(), prompt: prompt.into(), ..Cells::default() };
-        Item::new(&cells, &[], &|file| Ok(file.to_owned()))
+        let row = Row { name: name.into(), prompt: prompt.into(), ..Row::default() };
+        Item::new(&row, &[], &|file| Ok(file.to_owned()), Saved::Splats(sn17_splat::Export::Ply))
     }
 
     #[test]
@@ -201,7 +323,7 @@ mod tests {
         let mut after =
             [("new", "a rock"), ("d", "a red cup"), ("b", "a rock"), ("pot", "a pot"), ("a", "a rock")]
                 .map(item);
-        let left = pair(&mut after, jobs.into());
+        let left = pair(&mut after, jobs.into(), "");
         let tasks = after.map(|item| item.job.task.unwrap_or_default());
         assert_eq!(tasks, ["", "", "b", "c", "a"]);
         assert_eq!(left.into_iter().filter_map(|job| job.task).collect::<Vec<_>>(), ["d"]);

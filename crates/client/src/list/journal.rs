@@ -1,18 +1,24 @@
-//! What has been asked for and saved: one small file for each object. It has no address and no key, so it outlasts a move of the
-//! network. Later releases must be able to read it.
+//! The output folder's journal: one small file for each row, with the files that sn17 has written for the row.
+//!
+//! On a network without batches, the journal is also the only record of the row's task. The journal has no URL and no API key, so
+//! it stays valid if the network moves. Later releases must be able to read it.
 
+use std::collections::BTreeMap;
 use std::io::ErrorKind;
 
 use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use sn17_core::library::Labels;
+use sn17_domain::asset::AssetId;
+use sn17_domain::batch::matching::is_same_list_name;
+use sn17_domain::cost;
+use sn17_domain::file_name::stem_of_prompt;
 use sn17_input_file::{TextFile, WRITTEN_BYTES_MAX};
 use sn17_program::host;
 use sn17_wire::v1::{Cost, TaskReply, Warning};
 
 use super::folder::Folder;
 use crate::choices::remarks;
-use crate::file_name::stem_of;
 use crate::warnings::attributed;
 
 /// One object, through all the tasks that it takes.
@@ -43,6 +49,12 @@ pub(super) struct Job {
     pub(super) files: Vec<SavedFile>,
     #[serde(default)]
     pub(super) warnings: TaskWarnings,
+    /// Set once a batch has the row.
+    #[serde(default)]
+    pub(super) asset: Option<AssetId>,
+    /// The highest version of the asset that this folder's list has described.
+    #[serde(default)]
+    pub(super) version: u32,
 }
 
 /// The warnings of a job's current task.
@@ -77,6 +89,8 @@ pub(super) struct Request {
 /// What the reports say of a saved result.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Object {
+    #[serde(default)]
+    pub(super) task: String,
     pub(super) maker: String,
     pub(super) score: Option<f64>,
     pub(super) is_synthetic: bool,
@@ -109,7 +123,7 @@ impl Choice {
     }
 }
 
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct SavedFile {
     pub(super) name: String,
     /// The name that was wanted, without number and extension.
@@ -124,6 +138,29 @@ pub(super) struct SavedFile {
     /// What this client has substituted or dropped in the file.
     #[serde(default)]
     pub(super) warnings: Vec<Warning>,
+    #[serde(default)]
+    pub(super) task: String,
+    /// The hotkey of the result's miner. Earlier releases did not record it.
+    #[serde(default)]
+    pub(super) hotkey: Option<String>,
+    /// The number of the asset's version. `None` outside a batch.
+    #[serde(default)]
+    pub(super) version: Option<u32>,
+    /// The hashes of the file and its companions as they were written, by name. Earlier releases recorded none.
+    #[serde(default)]
+    pub(super) hashes: BTreeMap<String, String>,
+}
+
+impl SavedFile {
+    pub(super) fn has_extension(&self, extension: &str) -> bool {
+        self.name.rsplit_once('.').is_some_and(|(_, own)| own == extension)
+    }
+
+    /// Files are moved by these names, and a journal may come from a shared drive.
+    fn has_plain_names(&self) -> bool {
+        let mut names = self.hashes.keys().chain([&self.name]);
+        names.all(|name| !name.is_empty() && !name.starts_with('.') && !name.contains(['/', '\\']))
+    }
 }
 
 impl Job {
@@ -146,8 +183,22 @@ impl Job {
         self.earlier_cost = self.total_cost();
         self.cost = Cost::default();
         self.object = None;
-        self.files.clear();
         self.warnings = TaskWarnings::default();
+    }
+
+    /// Whether the row was last run in a list with this tag. A row's first tag is the name of its list.
+    pub(super) fn is_of_list(&self, tag: &str) -> bool {
+        self.labels.tags.first().is_some_and(|own| is_same_list_name(own, tag))
+    }
+
+    /// Earlier releases kept only the files of the job's own task, and did not name that task again.
+    fn name_tasks(&mut self) {
+        let of_files = self.files.iter_mut().map(|file| &mut file.task);
+        for task in of_files.chain(self.object.as_mut().map(|object| &mut object.task)) {
+            if task.is_empty() {
+                *task = self.task.clone().unwrap_or_default();
+            }
+        }
     }
 
     pub(super) const fn is_retry(&self) -> bool {
@@ -155,30 +206,19 @@ impl Job {
     }
 
     pub(super) fn total_cost(&self) -> Cost {
-        sum_of([self.earlier_cost, self.cost])
+        cost::sum([self.earlier_cost, self.cost])
     }
 
     /// The name of its picture for the contact sheet.
     pub(super) fn thumbnail(&self) -> String {
         let overruling = self.object.as_ref().and_then(|object| object.choice.overruling.as_deref());
-        let result = overruling.map(|hotkey| format!("-{}", stem_of(hotkey))).unwrap_or_default();
+        let result = overruling.map(|hotkey| format!("-{}", stem_of_prompt(hotkey))).unwrap_or_default();
         format!("{:032x}-{}{result}.jpg", self.id, self.retries)
     }
 
     pub(super) fn write(&self, folder: &Folder) -> anyhow::Result<()> {
         folder.write_own(&format!("{:032x}.json", self.id), &serde_json::to_vec_pretty(self)?)
     }
-}
-
-pub(super) fn sum_of(costs: impl IntoIterator<Item = Cost>) -> Cost {
-    let mut sum = Cost::default();
-    for cost in costs {
-        sum.calls = sum.calls.saturating_add(cost.calls);
-        if let Some(usd) = cost.usd {
-            *sum.usd.get_or_insert(0.0) += usd;
-        }
-    }
-    sum
 }
 
 /// The jobs of earlier runs. Of equal rows, those that were paid for come first.
@@ -191,11 +231,15 @@ pub(super) fn read(folder: &Folder) -> anyhow::Result<Vec<Job>> {
     for entry in entries {
         let file = entry?.path();
         let stem = file.file_name().and_then(|name| name.to_str()?.strip_suffix(".json"));
-        let Some(id) = stem.and_then(|stem| u128::from_str_radix(stem, 16).ok()) else { continue };
-        let job: Job =
+        let Some(id) = stem.and_then(|stem| u128::from_str_radix(stem, 16).ok()) else {
+            continue;
+        };
+        let mut job: Job =
             TextFile::read(&file, WRITTEN_BYTES_MAX).and_then(|text| text.json()).with_context(|| {
                 format!("{} is damaged; restore it, or delete it to have its row made again", file.display())
             })?;
+        job.name_tasks();
+        job.files.retain(SavedFile::has_plain_names);
         jobs.push(Job { id, ..job });
     }
     jobs.sort_by_key(|job| (job.has_failed, job.task.is_none(), job.line, job.id));

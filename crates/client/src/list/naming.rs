@@ -2,19 +2,19 @@
 
 use std::path::{Path, PathBuf};
 
+use sn17_list_file::EXTENSIONS as LISTS;
+
 use crate::picture;
 
-const LISTS: [&str; 8] = ["csv", "tsv", "tab", "txt", "text", "md", "list", "lst"];
 /// Files that people may take for lists.
-const DOCUMENTS: [&str; 15] = [
-    "doc", "docx", "gz", "json", "jsonl", "numbers", "ods", "odt", "pdf", "rtf", "xls", "xlsx", "yaml",
-    "yml", "zip",
+const DOCUMENTS: [&str; 14] = [
+    "doc", "docx", "gz", "json", "jsonl", "numbers", "ods", "odt", "pdf", "rtf", "xls", "yaml", "yml", "zip",
 ];
 const OBJECTS: [&str; 11] = ["3mf", "fbx", "glb", "gltf", "obj", "ply", "sog", "splat", "spz", "stl", "usdz"];
 /// Text with this many words is a prompt even if it ends with a file name.
 const SENTENCE_WORDS_MIN: usize = 4;
 
-pub(super) fn has_extension(file: &Path, among: &[&str]) -> bool {
+fn has_extension(file: &Path, among: &[&str]) -> bool {
     file.extension().is_some_and(|extension| among.iter().any(|known| extension.eq_ignore_ascii_case(known)))
 }
 
@@ -37,7 +37,9 @@ pub(crate) fn looks_like_file(words: &str) -> bool {
 /// Tells "a floppy disk labelled secrets.txt" from a mistyped "Copy of props (1).csv", which must not be paid for.
 pub(crate) fn is_sentence(text: &str) -> bool {
     let words: Vec<&str> = picture::meant(text).split_whitespace().collect();
-    let Some(first) = words.first().filter(|first| !first.contains(['/', '\\'])) else { return false };
+    let Some(first) = words.first().filter(|first| !first.contains(['/', '\\'])) else {
+        return false;
+    };
     let is_spreadsheet =
         has_extension(Path::new(picture::meant(text)), &["csv", "tsv", "xls", "xlsx", "ods"]);
     // Titles of spreadsheets often begin with "The".
@@ -49,13 +51,19 @@ pub(crate) fn is_sentence(text: &str) -> bool {
 
 /// The list that the words name. None if they are a prompt, or name a picture.
 pub(crate) fn list_named_by(words: &str) -> anyhow::Result<Option<PathBuf>> {
-    let Ok(path) = picture::path_of(Path::new(picture::meant(words))) else { return Ok(None) };
+    let Ok(path) = picture::path_of(Path::new(picture::meant(words))) else {
+        return Ok(None);
+    };
     if path.is_dir() {
         return Ok(Some(path));
     }
     if !path.is_file() {
         anyhow::ensure!(!looks_like_file(words), "there is no file or folder {}", path.display());
         return Ok(None);
+    }
+    // A cell may contain SVG, which would make the file look like an image.
+    if has_extension(&path, &LISTS) {
+        return Ok(Some(path));
     }
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     // "node.js" and "three.js" are names of things, also in a folder that has them.
@@ -70,7 +78,7 @@ pub(crate) fn list_named_by(words: &str) -> anyhow::Result<Option<PathBuf>> {
 pub(crate) fn check_is_list(path: &Path) -> anyhow::Result<()> {
     anyhow::ensure!(
         path.is_dir() || path.extension().is_none() || has_extension(path, &LISTS),
-        "{} is neither a list nor a picture: save a list as .csv or .txt",
+        "{} is neither a list nor a picture: save a list as .csv, .xlsx or .txt",
         path.display()
     );
     Ok(())
@@ -104,6 +112,14 @@ mod tests {
             ["a.csv", "props", "a.png", "a.py"].map(is_list),
             [Some(true), Some(true), Some(false), None]
         );
+    }
+
+    #[test]
+    fn a_list_with_svg_in_a_cell_is_not_an_image() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("icons.csv");
+        std::fs::write(&file, "prompt,note\na pot,<svg xmlns='http://www.w3.org/2000/svg'/>\n").unwrap();
+        assert_eq!(list_named_by(file.to_str().unwrap()).unwrap(), Some(file));
     }
 
     #[test]

@@ -4,12 +4,16 @@ use std::path::PathBuf;
 
 use serde::Serialize;
 use serde_json::{Value, json};
+use sn17_domain::asset::AssetId;
+use sn17_domain::batch::responses::RowAction;
+use sn17_domain::cost;
 use sn17_wire::v1::{Cost, Warning};
 
-use super::batch::Batch;
 use super::item::{Item, State};
-use super::journal::sum_of;
+use super::journal::Job;
+use super::run::ListRun;
 use super::sheet;
+use super::source::list_tag;
 use crate::spreadsheet::csv_of;
 use crate::wording::{self, shortened};
 
@@ -50,13 +54,37 @@ struct Outcome<'a> {
     task: Option<&'a str>,
     note: &'a str,
     choice: &'a str,
-    warnings: Vec<&'a Warning>,
+    warnings: Vec<Warning>,
+}
+
+/// A row in JSON. The CSV file has no further columns, because scripts take its last column for the warnings.
+#[derive(Debug, Serialize)]
+struct JsonRow<'a> {
+    #[serde(flatten)]
+    outcome: Outcome<'a>,
+    asset: Option<AssetId>,
+    /// The number of the version in the file.
+    version: Option<u32>,
+    action: Option<RowAction>,
+}
+
+impl<'a> JsonRow<'a> {
+    fn of(item: &'a Item) -> Self {
+        let link = item.link.as_ref();
+        let version = link.zip(item.object()).and_then(|(link, object)| link.version_with(&object.task));
+        Self {
+            outcome: Outcome::of(item),
+            asset: link.and_then(|link| link.body.as_ref()).map(|asset| asset.id),
+            version: version.map(|version| version.number),
+            action: link.and_then(|link| link.action),
+        }
+    }
 }
 
 impl<'a> Outcome<'a> {
     fn of(item: &'a Item) -> Self {
-        let object = item.job.object.as_ref();
-        let cost = item.job.total_cost();
+        let object = item.object();
+        let cost = item.cost();
         let rounded = |number: f64| (number * 1e4).round() / 1e4;
         Self {
             row: item.line,
@@ -71,7 +99,7 @@ impl<'a> Outcome<'a> {
             used_seed: object.and_then(|object| object.seed),
             paid_calls: cost.calls,
             usd: cost.usd.map(rounded),
-            task: item.job.task.as_deref(),
+            task: item.task(),
             note: item.note(),
             choice: item.choice(),
             warnings: item.warnings(),
@@ -95,19 +123,28 @@ pub(crate) struct Reports {
     pub(crate) sheet: PathBuf,
 }
 
-impl Batch<'_> {
+impl ListRun<'_> {
     pub(crate) fn is_complete(&self) -> bool {
         self.items.iter().all(|item| item.state == State::Saved)
     }
 
     /// The number of rows whose results are too close to call.
     pub(crate) fn close_calls(&self) -> usize {
-        let objects = self.items.iter().filter_map(|item| item.job.object.as_ref());
+        let objects = self.items.iter().filter_map(Item::object);
         objects.filter(|object| object.choice.is_needed).count()
     }
 
+    pub(crate) fn has_failures(&self) -> bool {
+        self.items.iter().any(|item| matches!(item.state, State::Failed(_)))
+    }
+
+    /// Includes the cost of replaced versions, and of rows that are no longer in the list.
     fn cost(&self) -> Cost {
-        sum_of(self.items.iter().map(|item| item.job.total_cost()))
+        let tag = list_tag(&self.name);
+        let in_no_batch = self.items.iter().filter(|item| item.link.is_none()).map(|item| &item.job);
+        let former_rows = self.rowless.iter().filter(|job| job.asset.is_none() && job.is_of_list(&tag));
+        let batch = self.batch_summary().map(|batch| batch.cost);
+        cost::sum(in_no_batch.chain(former_rows).map(Job::total_cost).chain(batch))
     }
 
     /// The rows by their states, and what they have cost in all runs.
@@ -115,9 +152,9 @@ impl Batch<'_> {
         let mut parts = vec![self.tally()];
         let cost = self.cost();
         if cost.calls > 0 {
-            parts.push(format!("so far {}", wording::cost(cost)));
+            parts.push(format!("so far {}", cost::describe(cost)));
         }
-        if self.items.iter().filter_map(|item| item.job.object.as_ref()).any(|object| object.is_synthetic) {
+        if self.items.iter().filter_map(Item::object).any(|object| object.is_synthetic) {
             parts.push("SYNTHETIC scores mean nothing".to_owned());
         }
         let warned = self.items.iter().filter(|item| !item.warnings().is_empty()).count();
@@ -154,7 +191,7 @@ impl Batch<'_> {
                 outcome.file.unwrap_or_default().to_owned(),
                 outcome.made_by.unwrap_or_default().to_owned(),
                 item.score().unwrap_or_default(),
-                outcome.usd.map(wording::dollars).unwrap_or_default(),
+                outcome.usd.map(cost::dollars).unwrap_or_default(),
                 outcome.choice.to_owned(),
                 outcome.note.to_owned(),
             ]
@@ -167,12 +204,13 @@ impl Batch<'_> {
     pub(crate) fn to_json(&self, reports: Option<&Reports>) -> Value {
         json!({
             "folder": self.folder.path.to_string_lossy(),
+            "batch": self.batch_id(),
             "table": reports.map(|reports| reports.table.to_string_lossy()),
             "sheet": reports.map(|reports| reports.sheet.to_string_lossy()),
             "at_most": self.estimate.as_ref().map(|estimate| estimate.at_most),
             "cost": self.cost(),
             "warnings": self.warnings,
-            "rows": self.items.iter().map(Outcome::of).collect::<Vec<_>>(),
+            "rows": self.items.iter().map(JsonRow::of).collect::<Vec<_>>(),
         })
     }
 

@@ -1,31 +1,68 @@
-//! One row of a list: its cells, and what they ask for.
+//! One row of a list, and what the row requests.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
+use base64::Engine as _;
+use base64::prelude::BASE64_STANDARD;
+use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
 use sn17_core::library::Labels;
 use sn17_core::library::labels::{read_name, read_tags};
+use sn17_domain::asset::MeshSettings;
+use sn17_domain::batch::api::ListRow;
+use sn17_domain::batch::list_file::RowProblem;
+use sn17_domain::batch::row::check_mesh;
+use sn17_domain::file_name::{stem_of_name, stem_of_prompt};
 use sn17_input_file::{PICTURE_BYTES_MAX, read_within};
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::naming::is_object_file;
-use crate::numbers;
 use crate::picture::{self, Source};
 
 /// Finds the picture that a row names, or refuses to.
 pub(crate) type Locate<'a> = &'a (dyn Fn(&Path) -> anyhow::Result<PathBuf> + Sync);
 
-/// A row as it is written. What it leaves out is empty.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Cells {
-    /// Its line in the file, or else its place in the list.
-    pub(crate) line: usize,
-    pub(crate) name: String,
-    pub(crate) prompt: String,
-    pub(crate) image: PathBuf,
-    pub(crate) tags: String,
-    pub(crate) seed: String,
-    pub(crate) generators: String,
+/// A row as the list has it. A missing value is empty.
+#[derive(Debug, Default)]
+pub(super) struct Row {
+    /// The row's line in the file, or else its position in the list.
+    pub(super) line: usize,
+    pub(super) name: String,
+    pub(super) prompt: String,
+    /// A path rather than text, because the name of an image in a folder need not be UTF-8.
+    pub(super) image: PathBuf,
+    pub(super) tags: Vec<String>,
+    pub(super) seed: Option<i64>,
+    pub(super) generators: Vec<String>,
+    pub(super) options: BTreeMap<String, Value>,
+    pub(super) mesh: MeshSettings,
+    /// Why the list reader has rejected the row.
+    pub(super) problem: Option<String>,
+}
+
+impl From<ListRow> for Row {
+    fn from(row: ListRow) -> Self {
+        Self {
+            line: row.line as usize,
+            name: row.name.unwrap_or_default(),
+            prompt: row.prompt.unwrap_or_default(),
+            image: row.image.unwrap_or_default().into(),
+            tags: row.tags,
+            seed: row.seed,
+            generators: row.generators,
+            options: row.options,
+            mesh: row.mesh,
+            problem: None,
+        }
+    }
+}
+
+impl From<RowProblem> for Row {
+    fn from(RowProblem { line, name, message }: RowProblem) -> Self {
+        Self { line: line as usize, name, problem: Some(message), ..Self::default() }
+    }
 }
 
 /// What a row asks for.
@@ -33,14 +70,20 @@ pub(crate) struct Cells {
 pub(super) struct Wish {
     pub(super) prompt: Option<String>,
     pub(super) image: Option<Source>,
+    /// Set for an image that is uploaded.
+    pub(super) image_sha256: Option<String>,
+    /// Includes the tags of all rows.
     pub(super) labels: Labels,
+    pub(super) own_tags: Vec<String>,
     pub(super) seed: Option<i64>,
     pub(super) generators: Vec<String>,
+    pub(super) options: BTreeMap<String, Value>,
+    pub(super) mesh: MeshSettings,
     /// The same for rows that ask for the same object, whatever they call it. Journals hold it, so it must never change.
     pub(super) fingerprint: String,
 }
 
-impl Cells {
+impl Row {
     /// The picture in its own column, or the one that the prompt names.
     pub(super) fn picture(&self) -> Option<&Path> {
         let own = Some(self.image.as_path()).filter(|image| !image.as_os_str().is_empty());
@@ -62,9 +105,17 @@ impl Cells {
         }
     }
 
+    /// The file name without an extension, unless a batch gives another name.
+    pub(super) fn stem(&self) -> String {
+        let is_named = !self.name.is_empty() || self.picture().is_some();
+        if is_named { stem_of_name(&self.title()) } else { stem_of_prompt(&self.title()) }
+    }
+
     /// Its prompt or picture, for a report. That is passed around, and an address's query may be a secret.
     pub(super) fn subject(&self) -> String {
-        let Some(picture) = self.picture() else { return one_line(&self.prompt) };
+        let Some(picture) = self.picture() else {
+            return one_line(&self.prompt);
+        };
         match Source::of(picture) {
             Ok(Source::Web(url)) => sn17_outbound::address::shown(&url),
             Ok(Source::File(file)) => file.display().to_string(),
@@ -73,46 +124,72 @@ impl Cells {
     }
 
     pub(super) fn wish(&self, common_tags: &[String], locate: Locate<'_>) -> anyhow::Result<Wish> {
+        if let Some(problem) = &self.problem {
+            anyhow::bail!("{problem}");
+        }
+        check_mesh(self.mesh).map_err(anyhow::Error::msg)?;
         let image = match self.picture().map(Source::of).transpose()? {
             Some(Source::File(file)) => Some(Source::File(locate(&file)?)),
             other => other,
         };
         let prompt = image.is_none().then(|| one_line(&self.prompt));
-        anyhow::ensure!(
-            !prompt.as_deref().is_some_and(is_formula),
-            "its prompt is a spreadsheet's formula or error: save the values instead"
-        );
-        let seed = (!self.seed.is_empty()).then(|| numbers::seed(&self.seed)).transpose();
-        let seed = seed.map_err(|rule| anyhow::anyhow!("its seed `{}` {rule}", self.seed))?;
 
         // Without a name the library shows the prompt, which a picture's task does not have.
         let name = if self.name.is_empty() && image.is_none() { String::new() } else { self.title() };
-        let tags = common_tags.iter().map(String::as_str).chain(items(&self.tags));
+        let tags = common_tags.iter().chain(&self.tags).map(String::as_str);
         let labels = Labels {
             name: read_name(&name).map_err(|error| anyhow::anyhow!("its name {error}"))?,
             tags: read_tags(tags).map_err(|error| anyhow::anyhow!("it {error}"))?,
         };
-        let mut generators: Vec<String> = items(&self.generators).map(str::to_owned).collect();
+        let mut generators = self.generators.clone();
         generators.sort_by_key(|name| name.to_lowercase());
-        let mut wish = Wish { prompt, image, labels, seed, generators, fingerprint: String::new() };
-        wish.fingerprint = fingerprint_of(&wish)?;
+        let mut wish = Wish {
+            prompt,
+            image,
+            labels,
+            own_tags: self.tags.clone(),
+            seed: self.seed,
+            generators,
+            options: self.options.clone(),
+            mesh: self.mesh,
+            ..Wish::default()
+        };
+        wish.identify()?;
         Ok(wish)
     }
 }
 
-fn fingerprint_of(wish: &Wish) -> anyhow::Result<String> {
-    let content = match &wish.image {
-        Some(Source::File(file)) => read_within(file, PICTURE_BYTES_MAX)?,
-        Some(Source::Web(address) | Source::Data(address)) => address.clone().into_bytes(),
-        None => wish.prompt.clone().filter(|text| !text.is_empty()).context("it has no prompt")?.into_bytes(),
-    };
-    let seed = wish.seed.unwrap_or(-1);
-    let generators = wish.generators.join(",").to_lowercase();
-    Ok(format!("{} {seed} {generators}", blake3::hash(&content).to_hex()))
+impl Wish {
+    /// Sets the fingerprint and the image's hash.
+    fn identify(&mut self) -> anyhow::Result<()> {
+        let content = match &self.image {
+            Some(Source::File(file)) => read_within(file, PICTURE_BYTES_MAX)?,
+            Some(Source::Web(address) | Source::Data(address)) => address.clone().into_bytes(),
+            None => {
+                self.prompt.clone().filter(|text| !text.is_empty()).context("it has no prompt")?.into_bytes()
+            }
+        };
+        self.image_sha256 = match &self.image {
+            Some(Source::File(_)) => Some(sha256(&content)),
+            Some(Source::Data(url)) => Some(sha256(data_of(url).as_deref().unwrap_or(&content))),
+            Some(Source::Web(_)) | None => None,
+        };
+        let seed = self.seed.unwrap_or(-1);
+        let generators = self.generators.join(",").to_lowercase();
+        self.fingerprint = format!("{} {seed} {generators}", blake3::hash(&content).to_hex());
+        if !self.options.is_empty() {
+            self.fingerprint += &format!(" {}", json!(self.options));
+        }
+        Ok(())
+    }
 }
 
-fn items(cell: &str) -> impl Iterator<Item = &str> {
-    cell.split([',', ';', '|', '\n', '、', '，']).map(str::trim).filter(|item| !item.is_empty())
+fn data_of(url: &str) -> Option<Vec<u8>> {
+    BASE64_STANDARD.decode(url.split_once(',')?.1).ok()
+}
+
+fn sha256(bytes: &[u8]) -> String {
+    format!("{:x}", Sha256::digest(bytes))
 }
 
 /// Saving a list with another program must not make its rows new ones.
@@ -120,21 +197,15 @@ fn one_line(text: &str) -> String {
     sn17_environment::trimmed(text).split_whitespace().collect::<Vec<_>>().join(" ").nfc().collect()
 }
 
-/// Such as `=A2&" chair"`, `#REF!` and `#N/A`.
-fn is_formula(prompt: &str) -> bool {
-    let is_error = prompt.starts_with('#') && prompt.ends_with(['!', '?']) && !prompt.contains(' ');
-    prompt.starts_with('=') || prompt == "#N/A" || is_error
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn asking(prompt: &str) -> Cells {
-        Cells { prompt: prompt.to_owned(), ..Cells::default() }
+    fn asking(prompt: &str) -> Row {
+        Row { prompt: prompt.to_owned(), ..Row::default() }
     }
 
-    fn fingerprint(cells: &Cells) -> anyhow::Result<String> {
+    fn fingerprint(cells: &Row) -> anyhow::Result<String> {
         Ok(cells.wish(&[], &|file| Ok(file.to_owned()))?.fingerprint)
     }
 
@@ -144,10 +215,11 @@ mod tests {
         assert_eq!(plain, format!("{} -1 ", blake3::hash("a café".as_bytes()).to_hex()));
         for (cells, is_same) in [
             (asking(" a\u{a0} cafe\u{301}"), true),
-            (Cells { name: "bar".into(), tags: "town".into(), seed: "-1".into(), ..asking("a café") }, true),
+            (Row { name: "bar".into(), tags: vec!["town".into()], seed: Some(-1), ..asking("a café") }, true),
             (asking("a red café"), false),
-            (Cells { seed: "7".into(), ..asking("a café") }, false),
-            (Cells { generators: "meshy".into(), ..asking("a café") }, false),
+            (Row { seed: Some(7), ..asking("a café") }, false),
+            (Row { generators: vec!["meshy".into()], ..asking("a café") }, false),
+            (Row { options: [("pbr".into(), true.into())].into(), ..asking("a café") }, false),
         ] {
             assert_eq!(fingerprint(&cells).unwrap() == plain, is_same, "{cells:?}");
         }
@@ -156,10 +228,9 @@ mod tests {
     #[test]
     fn a_row_that_would_waste_a_call_says_why() {
         for (cells, words) in [
-            (asking("=A2&\" chair\""), "formula"),
-            (asking("#REF!"), "formula"),
+            (Row { problem: Some("a formula".into()), ..asking("a pot") }, "a formula"),
             (asking("missing.png"), "cannot read missing.png"),
-            (Cells { seed: "1,5".into(), ..asking("a pot") }, "its seed `1,5` must be a whole number"),
+            (asking(" "), "it has no prompt"),
         ] {
             let error = fingerprint(&cells).unwrap_err().to_string();
             assert!(error.contains(words), "{error}");
@@ -168,7 +239,7 @@ mod tests {
 
     #[test]
     fn a_title_has_no_extension_and_no_secret() {
-        assert_eq!(Cells { name: "Chair.glb".into(), ..asking("a seat") }.title(), "Chair");
+        assert_eq!(Row { name: "Chair.glb".into(), ..asking("a seat") }.title(), "Chair");
         assert_eq!(asking("photos/my mug.jpg").title(), "my mug");
         assert_eq!(asking("https://a.example/mug.png?token=a.b").title(), "mug");
     }

@@ -7,19 +7,23 @@ use std::time::Duration;
 use anyhow::Context as _;
 use sn17_domain::mesh_export::MESH_INCOMPLETE;
 use sn17_picture::Picture;
-use sn17_wire::v1::{Original, Pictures, TaskReply, Warning};
+use sn17_program::terminal::printable;
+use sn17_wire::v1::{Original, Pictures, TaskReply};
 use tokio::time::Instant;
 
-use super::batch::Batch;
-use super::folder::Folder;
-use super::item::{Seen, State};
+use super::folder::hash;
+use super::item::{Item, Seen, State};
 use super::journal::{Choice, Object, SavedFile};
+use super::previous::{self, Moved};
+use super::run::ListRun;
 use super::sheet::THUMBNAIL_PX;
 use crate::api::error::CallError;
 use crate::download::{self, ORIGINAL_WITHIN, SourceMesh, best_refused};
-use crate::file_name::TakenNames;
 use crate::mesh::Files;
 use crate::{warnings, wording};
+
+/// The start of the note for a rejected result.
+const REFUSED: &str = "REFUSED: ";
 
 /// The result that is saved, accepted or refused.
 struct Pick<'a> {
@@ -33,6 +37,7 @@ struct Pick<'a> {
 impl<'a> Pick<'a> {
     fn of(task: &'a TaskReply) -> Option<Self> {
         let object = |hotkey: &str, score, is_synthetic, note| Object {
+            task: task.id.clone(),
             maker: wording::maker(task, hotkey),
             score,
             is_synthetic,
@@ -55,24 +60,66 @@ impl<'a> Pick<'a> {
             spz: &best.file,
             original: best.original.as_ref(),
             pictures: best.pictures.as_ref(),
-            object: object(&best.hotkey, best.score, best.synthetic, format!("REFUSED: {}", best.reason)),
+            object: object(&best.hotkey, best.score, best.synthetic, format!("{REFUSED}{}", best.reason)),
         })
     }
 }
 
-impl Batch<'_> {
-    /// Returns the row's new state, which is still open while the generator's own mesh is on its way. An error is one of the
-    /// network or the disk, and so not this row's alone.
+/// The record of a file with this result, before the file is exported.
+fn record_of(item: &Item, pick: &Pick<'_>) -> SavedFile {
+    let version = item.link.as_ref().and_then(|link| link.version_with(&pick.object.task));
+    SavedFile {
+        name: item.file.clone(),
+        stem: item.stem.clone(),
+        format: item.format.description(),
+        overruling: pick.object.choice.overruling.clone(),
+        task: pick.object.task.clone(),
+        hotkey: Some(pick.hotkey.to_owned()),
+        version: version.map(|version| version.number),
+        ..SavedFile::default()
+    }
+}
+
+fn has_same_content(saved: &SavedFile, wanted: &SavedFile) -> bool {
+    let is_same_result = if saved.hotkey.is_some() {
+        saved.hotkey == wanted.hotkey
+    } else {
+        saved.overruling == wanted.overruling
+    };
+    is_same_result
+        && (&saved.name, &saved.task, &saved.format) == (&wanted.name, &wanted.task, &wanted.format)
+}
+
+/// Whether a row's new file takes the place of one of the row's files. Files in other formats stay.
+fn replaces(new: &SavedFile, old: &SavedFile, extension: &str) -> bool {
+    // Earlier releases kept several numbered files for one row, and an engine may use any of them.
+    let has_former_name = !old.hashes.is_empty() && old.has_extension(extension);
+    old.name == new.name || has_former_name
+}
+
+impl ListRun<'_> {
+    /// Returns the row's new state, which stays open while the source mesh is pending. An error concerns the network or the disk,
+    /// and so is not this row's alone.
     pub(super) async fn save(&mut self, place: usize, task: &TaskReply) -> anyhow::Result<State> {
         let mut pick = Pick::of(task).with_context(|| format!("task {} names no file", task.id))?;
         pick.original = pick.original.filter(|_| self.format.is_mesh());
         let item = &mut self.items[place];
-        // A choice has confirmed the saved result, or returned to an earlier one.
-        if let Some(file) = item.saved_file(&pick.object.choice, &self.format.description(), &self.folder) {
-            pick.object.note.clone_from(&file.note);
-            item.file = file.name.clone();
-            item.job.object = Some(pick.object);
-            item.job.write(&self.folder)?;
+        // A batch's download has no list, and so has not noted the asset yet.
+        if let Some(link) = item.link.as_ref().filter(|link| link.action.is_none()) {
+            item.job.asset = Some(link.id);
+            if item.job.fingerprint.is_empty() {
+                item.job.labels = item.wish.labels.clone();
+            }
+        }
+        let mut record = record_of(item, &pick);
+        // A vote has confirmed the saved result.
+        let saved = item.job.files.iter_mut().find(|file| has_same_content(file, &record));
+        if let Some(file) = saved.filter(|file| self.folder.has(&file.name)) {
+            (file.overruling, file.hotkey, file.version) = (record.overruling, record.hotkey, record.version);
+            if pick.object.note.is_empty() && !file.note.starts_with(REFUSED) {
+                pick.object.note.clone_from(&file.note);
+            }
+            self.note_object(place, pick).await?;
             return Ok(State::Saved);
         }
         if pick.original.is_some_and(|original| !original.ready) {
@@ -82,42 +129,89 @@ impl Batch<'_> {
                 return Ok(State::Open);
             }
         }
-        // The name may be that of another result, or the user may have saved something under it since the run began.
-        if is_taken(&self.folder, &item.file)? {
-            self.names.read(&self.folder.path)?;
-            item.file = self.names.take(&item.stem, self.format.ending());
-        }
-        let name = item.file.clone();
         let _saving = Arc::clone(&self.settings.saving).lock_owned().await;
         // A file that the network has lost gives 500, and must not hold up the other rows.
         let is_lost = |error: &anyhow::Error| CallError::of(error).is_some_and(|call| call.is("internal"));
-        let files = match self.fetch(task, &pick, &name).await {
+        let mut files = match self.fetch(task, &pick, &self.items[place]).await {
             Ok(files) => files,
             Err(error) if CallError::may_pass(&error) && !is_lost(&error) => return Err(error),
-            Err(error) => return Ok(State::Failed(format!("it is made, but cannot be saved: {error:#}"))),
+            Err(error) => {
+                return Ok(State::Failed(format!("it is made, but cannot be saved: {error:#}")));
+            }
         };
         if pick.object.note.is_empty() {
-            pick.object.note = files.note.unwrap_or_default();
+            pick.object.note = files.note.take().unwrap_or_default();
         }
-        self.note_file(place, pick.object, files.warnings)?;
-        if let Some(jpeg) = self.thumbnail(pick.pictures).await {
-            self.folder.write_own(&self.items[place].job.thumbnail(), &jpeg)?;
-        }
-        for (companion, bytes) in &files.beside {
-            self.folder.write_new(companion, bytes)?;
-        }
-        // Last, since the next run takes it as the sign that all is there.
-        self.folder.write_new(Path::new(&name), &files.main)?;
+        record.note.clone_from(&pick.object.note);
+        record.warnings = std::mem::take(&mut files.warnings);
+        self.write_files(place, record, &files)?;
+        self.note_object(place, pick).await?;
         Ok(State::Saved)
     }
 
-    async fn fetch(&self, task: &TaskReply, pick: &Pick<'_>, name: &str) -> anyhow::Result<Files> {
+    /// A kill at any step leaves the previous file in place or in `previous`, and the next run saves whatever is missing.
+    fn write_files(&mut self, place: usize, mut record: SavedFile, files: &Files) -> anyhow::Result<()> {
+        let companions =
+            files.beside.iter().map(|(path, bytes)| (path.to_string_lossy().into_owned(), bytes));
+        // The main file is last, because the next run takes that file as the sign that everything is there.
+        let contents: Vec<(String, &Vec<u8>)> =
+            companions.chain([(record.name.clone(), &files.main)]).collect();
+        record.hashes = contents.iter().map(|(name, bytes)| (name.clone(), hash(bytes))).collect();
+
+        let extension = self.format.ending();
+        let own_files = &self.items[place].job.files;
+        let mut outdated: Vec<SavedFile> =
+            own_files.iter().filter(|old| replaces(&record, old, extension)).cloned().collect();
+        let all_jobs = self.items.iter().map(|item| &item.job).chain(&self.rowless);
+        outdated.extend(all_jobs.flat_map(|job| &job.files).filter(|old| old.name == record.name).cloned());
+        for old in &outdated {
+            let moved = previous::retire(&self.folder, old)?;
+            self.tell_moved(moved);
+        }
+        for (name, hash) in &record.hashes {
+            if self.folder.has(name) && !self.folder.holds(name, hash) {
+                let moved = previous::move_untracked(&self.folder, name)?;
+                self.tell_moved(Some(moved));
+            }
+        }
+        let names: Vec<String> = outdated.into_iter().map(|old| old.name).collect();
+        self.release_names(place, &names)?;
+        let job = &mut self.items[place].job;
+        job.files.retain(|old| !names.contains(&old.name));
+        job.files.push(record);
+        job.write(&self.folder)?;
+        for (name, bytes) in contents.iter().filter(|(name, _)| !self.folder.has(name)) {
+            self.folder.write_new(Path::new(name), bytes)?;
+        }
+        Ok(())
+    }
+
+    fn tell_moved(&mut self, moved: Option<Moved>) {
+        let Some(moved) = moved else { return };
+        eprintln!("{}", printable(&moved.message()));
+        self.warnings.extend(moved.warning());
+    }
+
+    /// Records what the reports say about the saved result.
+    async fn note_object(&mut self, place: usize, pick: Pick<'_>) -> anyhow::Result<()> {
+        let thumbnail = self.thumbnail(pick.pictures).await;
+        let item = &mut self.items[place];
+        item.is_outdated = false;
+        item.awaits_original_since = None;
+        item.job.has_failed &= item.job.task.as_ref() != Some(&pick.object.task);
+        item.job.object = Some(pick.object);
+        // An empty file replaces the previous version's image.
+        self.folder.write_own(&item.job.thumbnail(), &thumbnail.unwrap_or_default())?;
+        item.job.write(&self.folder)
+    }
+
+    async fn fetch(&self, task: &TaskReply, pick: &Pick<'_>, item: &Item) -> anyhow::Result<Files> {
         let source = match pick.original.filter(|original| original.ready) {
             Some(original) => SourceMesh::Downloaded(self.api.source_mesh(&original.glb).await?),
             None => SourceMesh::not_downloaded(task, pick.hotkey),
         };
         let object = download::Object { hotkey: pick.hotkey, spz: pick.spz, source };
-        let mut files = download::export(self.api, self.format, object, Some(Path::new(name))).await?;
+        let mut files = download::export(self.api, item.format, object, Some(Path::new(&item.file))).await?;
         // Scripts for 0.6.0 read these two cases from the `note` column.
         let incomplete = files.warnings.iter().find(|warning| warning.code == MESH_INCOMPLETE);
         files.note = incomplete.map(|warning| warnings::line(&warning.message));
@@ -133,35 +227,4 @@ impl Batch<'_> {
         let png = self.api.file(&pictures?.front).await.ok()?;
         Picture::new(&png).ok()?.on_white(THUMBNAIL_PX, THUMBNAIL_PX).ok()
     }
-
-    fn note_file(&mut self, place: usize, object: Object, warnings: Vec<Warning>) -> anyhow::Result<()> {
-        let name = self.items[place].file.clone();
-        // A job whose file of this name was deleted must not take the new one for its own.
-        for job in self.items.iter_mut().map(|item| &mut item.job).chain(&mut self.rowless) {
-            if let Some(stale) = job.files.iter().position(|file| file.name == name) {
-                job.files.remove(stale);
-                job.write(&self.folder)?;
-            }
-        }
-        let item = &mut self.items[place];
-        item.job.files.push(SavedFile {
-            name,
-            stem: item.stem.clone(),
-            format: self.format.description(),
-            overruling: object.choice.overruling.clone(),
-            note: object.note.clone(),
-            warnings,
-        });
-        item.job.object = Some(object);
-        item.job.has_failed = false;
-        item.job.write(&self.folder)
-    }
-}
-
-/// Whether a file of this name, or one of an OBJ's companions, exists.
-fn is_taken(folder: &Folder, name: &str) -> anyhow::Result<bool> {
-    let Some(stem) = name.strip_suffix(".obj") else { return Ok(folder.has(name)) };
-    let mut present = TakenNames::default();
-    present.read(&folder.path)?;
-    Ok(!present.is_free(stem, "obj"))
 }

@@ -44,19 +44,21 @@ pub(super) fn page(
 fn card(item: &Item, folder: &Folder) -> String {
     let subject = escaped(&item.subject);
     let picture = match read_within(&folder.own().join(item.job.thumbnail()), PICTURE_BYTES_MAX) {
-        Ok(jpeg) => {
+        Ok(jpeg) if !jpeg.is_empty() => {
             format!(r#"<img alt="{subject}" src="data:image/jpeg;base64,{}">"#, BASE64_STANDARD.encode(jpeg))
         }
-        Err(_) => format!(r#"<p class="blank">{}</p>"#, item.state.word()),
+        Ok(_) | Err(_) => format!(r#"<p class="blank">{}</p>"#, item.state.word()),
     };
     let mut caption = format!(r#"<h2 dir="auto">{}</h2>"#, escaped(&item.title));
     if item.state == State::Saved {
-        caption += &format!(r#"<a href="./{0}">{0}</a>"#, escaped(&item.file));
+        // These are the only characters in a file name that change the meaning of a relative URL.
+        let path = item.file.replace('%', "%25").replace('#', "%23");
+        caption += &format!(r#"<a href="./{}">{}</a>"#, escaped(&path), escaped(&item.file));
     }
     if item.subject != item.title {
         caption += &format!(r#"<p dir="auto">{subject}</p>"#);
     }
-    if let Some(object) = &item.job.object {
+    if let Some(object) = item.object() {
         let score = item.score().map(|score| format!(" · {score}")).unwrap_or_default();
         caption += &format!("<p>{}{score}</p>", escaped(&object.maker));
     }
@@ -69,7 +71,7 @@ fn card(item: &Item, folder: &Folder) -> String {
     if !item.note().is_empty() && !repeats_warning {
         caption += &format!(r#"<p class="note">{}</p>"#, escaped(item.note()));
     }
-    caption.extend(warnings.into_iter().map(paragraph));
+    caption.extend(warnings.iter().map(paragraph));
     format!("<figure>{picture}<figcaption>{caption}</figcaption></figure>\n")
 }
 

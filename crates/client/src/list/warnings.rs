@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use super::batch::Batch;
 use super::item::State;
+use super::run::ListRun;
 use crate::warnings::line;
 use crate::wording::counted;
 
 /// Maximum number of different row warnings in a summary. The reports have all of them.
 const SHOWN_MAX: usize = 10;
 
-impl Batch<'_> {
+impl ListRun<'_> {
     /// Fetches the warnings that tasks have gained since their files were saved. A list may have thousands of rows, so a task
     /// is read again only once unless a source mesh is still pending.
     pub(super) async fn refresh_warnings(&mut self) -> anyhow::Result<()> {
@@ -21,7 +21,7 @@ impl Batch<'_> {
             if item.state != State::Saved || item.has_current_warnings || item.job.warnings.are_final {
                 continue;
             }
-            let Some(id) = &item.job.task else { continue };
+            let Some(id) = item.task() else { continue };
             let task = self.api.task_if_any(id).await?;
             if let Some(task) = &task {
                 item.observe(task);
@@ -34,10 +34,10 @@ impl Batch<'_> {
 
     /// The warnings of the list and its rows. Rows with the same message share a line.
     pub(crate) fn warning_lines(&self) -> Vec<String> {
-        let mut rows_by_message: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+        let mut rows_by_message: BTreeMap<String, Vec<usize>> = BTreeMap::new();
         for item in &self.items {
             for warning in item.warnings() {
-                rows_by_message.entry(&warning.message).or_default().push(item.line);
+                rows_by_message.entry(warning.message).or_default().push(item.line);
             }
         }
         let mut groups = Vec::from_iter(rows_by_message);

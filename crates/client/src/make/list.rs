@@ -1,25 +1,24 @@
 //! `sn17 make` with a list.
 
-use std::io::{IsTerminal as _, stdin};
 use std::path::{Path, PathBuf};
 
 use sn17_program::output::Output;
+use sn17_program::runtime;
 use sn17_program::terminal::{print, print_json, printable};
-use sn17_program::{runtime, stop_signal};
 
 use super::arguments::MakeArgs;
-use crate::file_name::stem_of;
-use crate::list::batch::{Batch, Settings};
+use crate::list::command::{confirm, default_folder};
 use crate::list::folder::has_journal;
 use crate::list::naming::{is_object_file, is_sentence, list_named_by, looks_like_file};
-use crate::list::run;
+use crate::list::run::{ListRun, Settings};
 use crate::list::source::List;
 use crate::picture;
-use crate::wording::counted;
 
 /// The list that the command names, if it names one.
 pub(super) fn named(args: &MakeArgs) -> anyhow::Result<Option<List>> {
-    let Some(words) = &args.prompt else { return Ok(None) };
+    let Some(words) = &args.prompt else {
+        return Ok(None);
+    };
     // In `sn17 make chair -o chair/a.glb` the folder is not meant.
     if wants_one_object(args) && is_bare_name(words) {
         if let Some(option) = option_for_one_object(args).filter(|_| Path::new(words).exists()) {
@@ -36,11 +35,18 @@ pub(super) fn named(args: &MakeArgs) -> anyhow::Result<Option<List>> {
         eprintln!("{}", printable(&note));
         return Ok(None);
     }
-    let with_advice =
-        |error| anyhow::anyhow!("{error:#}; if these are the words to make, give them with --prompt");
-    let Some(path) = list_named_by(words).map_err(with_advice)? else { return Ok(None) };
-    let list = List::read(&path).map(Some);
-    if path.extension().is_none() { list.map_err(with_advice) } else { list }
+    let with_advice = |error| {
+        anyhow::anyhow!("{error:#}; if these are the words to make, give them with --prompt")
+    };
+    let Some(path) = list_named_by(words).map_err(with_advice)? else {
+        return Ok(None);
+    };
+    let list = List::read_sheet(&path, args.sheet.as_deref()).map(Some);
+    if path.extension().is_none() {
+        list.map_err(with_advice)
+    } else {
+        list
+    }
 }
 
 fn is_bare_name(words: &str) -> bool {
@@ -48,15 +54,20 @@ fn is_bare_name(words: &str) -> bool {
 }
 
 fn wants_one_object(args: &MakeArgs) -> bool {
-    let wants_one_file = args.out.as_ref().is_some_and(|out| out.file().is_none_or(is_object_file));
+    let wants_one_file = args
+        .out
+        .as_ref()
+        .is_some_and(|out| out.file().is_none_or(is_object_file));
     wants_one_file || (option_for_one_object(args).is_some() && !wants_list(args))
 }
 
 /// Whether an option makes sense only for a list. With `--to`, a single file needs no extension.
 fn wants_list(args: &MakeArgs) -> bool {
     let out = args.out.as_ref().and_then(Output::file);
-    let names_folder = out.is_some_and(|out| out.is_dir() || (!is_object_file(out) && args.to.is_none()));
-    args.yes || args.dry_run || args.remake_missing || names_folder
+    let names_folder =
+        out.is_some_and(|out| out.is_dir() || (!is_object_file(out) && args.to.is_none()));
+    let names_batch = args.batch.is_some() || args.new_batch || args.sheet.is_some();
+    args.yes || args.dry_run || args.remake_missing || names_batch || names_folder
 }
 
 /// Returns a note for the user if the words could name a list, but are more likely a prompt.
@@ -71,8 +82,11 @@ fn prompt_despite_file_name(args: &MakeArgs, words: &str) -> Option<String> {
     if !is_bare_name(words) || has_journal(&default_folder(words)) {
         return None;
     }
-    let is_prompt =
-        if path.is_dir() { List::is_folder_without_images(path) } else { !picture::is_picture(path) };
+    let is_prompt = if path.is_dir() {
+        List::is_folder_without_images(path)
+    } else {
+        !picture::is_picture(path)
+    };
     is_prompt.then(|| format!("`{words}` is the prompt; to read it as a list, write ./{words}"))
 }
 
@@ -83,7 +97,9 @@ fn option_for_one_object(args: &MakeArgs) -> Option<&'static str> {
         ("--keep", args.keep),
         ("--share", args.share),
     ];
-    options.into_iter().find_map(|(option, is_given)| is_given.then_some(option))
+    options
+        .into_iter()
+        .find_map(|(option, is_given)| is_given.then_some(option))
 }
 
 pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
@@ -97,6 +113,9 @@ pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
         seed: args.seed,
         generators: args.generators.clone(),
         tags: args.tags.clone(),
+        options: args.generator_options()?,
+        batch: args.batch.clone(),
+        new_batch: args.new_batch,
         queue_secs: args.wait_for,
         waits: args.terms().waits,
         takes_refused: args.refused,
@@ -106,35 +125,29 @@ pub(super) fn run(args: &MakeArgs, list: List) -> anyhow::Result<()> {
     runtime()?.block_on(async {
         let api = args.access.api()?;
         let anywhere = |file: &Path| anyhow::Ok(file.to_owned());
-        let mut batch = Batch::plan(&api, list, &anywhere, &out, format, settings).await?;
-        for line in batch.announcement() {
+        let mut run =
+            Box::pin(ListRun::plan(&api, list, &anywhere, &out, format, settings)).await?;
+        for line in run.announcement() {
             eprintln!("{}", printable(&line));
         }
-        if batch.pays_several_for_a_row() && args.results.is_none() {
-            eprintln!("several generators make each row, and the best object is saved; -n 1 asks only one");
-        }
-        if args.dry_run {
-            return if args.json { print_json(&batch.to_json(None)) } else { print(&batch.table_of_plan()) };
-        }
-        if batch.paid_calls_max() > 0 && !args.yes {
-            confirm()?;
-        }
-        run::begin(&mut batch)?;
-        let worked = tokio::select! {
-            worked = run::work(&mut batch) => worked,
-            _ = stop_signal() => Err(anyhow::anyhow!("stopped")),
-        };
-        let reported = report(&batch, args.json);
-        worked.map_err(|error| anyhow::anyhow!("{error:#}; run the same command again to go on"))?;
-        reported?;
-        if batch.close_calls() > 0 {
-            let rows = counted(batch.close_calls(), "row");
+        if run.pays_several_for_a_row() && args.results.is_none() {
             eprintln!(
-                "too close to call: {rows}; choose with `sn17 votes blind`, and run this command again"
+                "several generators make each row, and the best object is saved; -n 1 asks only one"
             );
         }
+        if args.dry_run {
+            return if args.json {
+                print_json(&run.to_json(None))
+            } else {
+                print(&run.table_of_plan())
+            };
+        }
+        if run.paid_calls_max() > 0 && !args.yes {
+            confirm()?;
+        }
+        Box::pin(run.work_and_report(args.json)).await?;
         anyhow::ensure!(
-            batch.is_complete(),
+            run.is_complete(),
             "some rows have failed; the same command tries only those again"
         );
         Ok(())
@@ -145,34 +158,10 @@ fn folder_for(args: &MakeArgs, list: &List) -> anyhow::Result<PathBuf> {
     match &args.out {
         Some(Output::File(folder)) if !is_object_file(folder) => Ok(folder.clone()),
         Some(_) => {
-            anyhow::bail!("a list gives many files: name a folder with --out, and their format with --format")
+            anyhow::bail!(
+                "a list gives many files: name a folder with --out, and their format with --format"
+            )
         }
         None => Ok(default_folder(&list.name)),
     }
-}
-
-/// Not the list's own name, which a folder of pictures has already.
-fn default_folder(list_name: &str) -> PathBuf {
-    format!("{}-3d", stem_of(list_name)).into()
-}
-
-/// Ctrl-C is not caught yet, and ends the program.
-fn confirm() -> anyhow::Result<()> {
-    anyhow::ensure!(stdin().is_terminal(), "nothing was asked for: add --yes to agree to the paid calls");
-    eprintln!("Go on? [y/N]");
-    let answer = stdin().lines().next().transpose()?.unwrap_or_default();
-    anyhow::ensure!(["y", "yes"].contains(&&*answer.trim().to_lowercase()), "stopped before any paid call");
-    Ok(())
-}
-
-fn report(batch: &Batch<'_>, as_json: bool) -> anyhow::Result<()> {
-    let reports = batch.write_reports()?;
-    for line in batch.warning_lines() {
-        eprintln!("{line}");
-    }
-    if as_json {
-        return print_json(&batch.to_json(Some(&reports)));
-    }
-    let files = format!("see {} and {}", reports.sheet.display(), reports.table.display());
-    print(&format!("{}\n{}\n{}\n", batch.table_of_results(), batch.summary(), printable(&files)))
 }

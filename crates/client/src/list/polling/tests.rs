@@ -1,4 +1,4 @@
-//! Rounds of a list against a mock network whose tasks the test changes.
+//! Rounds of a list against a mock network without batches, whose tasks the test changes.
 
 use std::ops::Range;
 use std::path::Path;
@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 
 use serde_json::{Value, json};
+use sn17_domain::batch::api::ListRow;
 use sn17_program::trust::Trust;
 use sn17_splat::MeshFormat;
 use sn17_test_support::mock_server::{Mock, answer};
@@ -13,8 +14,7 @@ use sn17_test_support::mock_server::{Mock, answer};
 use super::*;
 use crate::api::Api;
 use crate::examples::{paused, task, tetrahedron, with_source_mesh};
-use crate::list::batch::Settings;
-use crate::list::row::Cells;
+use crate::list::run::Settings;
 use crate::list::source::List;
 use crate::mesh::MeshArgs;
 use crate::saved::Saved;
@@ -59,21 +59,22 @@ impl Network {
         self.tasks.lock().unwrap()[rows].fill(fields);
     }
 
-    async fn batch(&self) -> Batch<'_> {
-        self.batch_of(MeshFormat::Glb).await
+    async fn run(&self) -> ListRun<'_> {
+        self.run_as(MeshFormat::Glb).await
     }
 
-    async fn batch_of(&self, format: MeshFormat) -> Batch<'_> {
+    async fn run_as(&self, format: MeshFormat) -> ListRun<'_> {
         let count = self.tasks.lock().unwrap().len();
-        let rows = (1..=count).map(|line| Cells { line, prompt: format!("pot {line}"), ..Cells::default() });
-        let list = List { name: "props".to_owned(), rows: rows.collect(), ..List::default() };
+        let rows =
+            (1..=count).map(|line| ListRow { prompt: Some(format!("pot {line}")), ..ListRow::default() });
+        let list = List::of_rows("props".to_owned(), rows.collect());
         let format = Saved::Mesh(format, MeshArgs::default());
         let settings = Settings { waits: true, ..Settings::default() };
         let anywhere = |file: &Path| anyhow::Ok(file.to_owned());
-        let mut batch =
-            Batch::plan(&self.api, list, &anywhere, self.folder.path(), format, settings).await.unwrap();
-        begin(&mut batch).unwrap();
-        batch
+        let mut run =
+            ListRun::plan(&self.api, list, &anywhere, self.folder.path(), format, settings).await.unwrap();
+        run.begin().unwrap();
+        run
     }
 }
 
@@ -86,16 +87,15 @@ async fn rows_behind_stalled_rows_are_saved_in_the_first_round() {
     let network = Network::start(7).await;
     network.set(2..4, with_source_mesh(false));
     network.set(4..7, with_source_mesh(true));
-    let mut batch = network.batch().await;
-    Run::new(&mut batch).round(false).await.unwrap();
-    assert_eq!(batch.places(&State::Saved), [4, 5, 6]);
+    let mut run = network.run().await;
+    run.round(false).await.unwrap();
+    assert_eq!(run.places(&State::Saved), [4, 5, 6]);
 }
 
 #[tokio::test]
 async fn a_blocked_list_costs_two_requests_a_round_and_notices_rows_that_resume() {
     let network = Network::start(12).await;
-    let mut batch = network.batch().await;
-    let mut run = Run::new(&mut batch);
+    let mut run = network.run().await;
     run.round(false).await.unwrap();
     network.server.asked();
     for _round in 0..5 {
@@ -105,7 +105,7 @@ async fn a_blocked_list_costs_two_requests_a_round_and_notices_rows_that_resume(
     network.set(2..4, with_source_mesh(true));
     network.set(4..12, json!({}));
     assert_eq!(run.round(false).await.unwrap(), None);
-    assert_eq!(batch.places(&State::Saved), [2, 3]);
+    assert_eq!(run.places(&State::Saved), [2, 3]);
 }
 
 /// Each call of `make_objects` is a resumed run with few rounds.
@@ -113,11 +113,11 @@ async fn a_blocked_list_costs_two_requests_a_round_and_notices_rows_that_resume(
 async fn a_resumed_run_saves_rows_behind_slow_rows_at_once() {
     let network = Network::start(6).await;
     network.set(0..6, json!({ "status": "running" }));
-    Run::new(&mut network.batch().await).round(false).await.unwrap();
+    network.run().await.round(false).await.unwrap();
     network.set(4..6, with_source_mesh(true));
-    let mut batch = network.batch().await;
-    Run::new(&mut batch).round(false).await.unwrap();
-    assert_eq!(batch.places(&State::Saved), [4, 5]);
+    let mut run = network.run().await;
+    run.round(false).await.unwrap();
+    assert_eq!(run.places(&State::Saved), [4, 5]);
 }
 
 #[tokio::test]
@@ -125,21 +125,21 @@ async fn a_late_warning_reaches_the_reports_of_every_later_run() {
     let network = Network::start(2).await;
     let mut fields = with_source_mesh(true);
     network.set(0..2, fields.clone());
-    work(&mut network.batch().await).await.unwrap();
+    network.run().await.work().await.unwrap();
     fields["warnings"] = json!([{ "code": "conversion", "message": "<b>;=1\u{1b}", "hotkey": "5F" }]);
     network.set(0..2, fields);
     for task_reads in [2, 0] {
         network.server.asked();
-        let mut batch = network.batch().await;
-        work(&mut batch).await.unwrap();
+        let mut run = network.run().await;
+        run.work().await.unwrap();
         assert_eq!(
             network.server.asked().iter().filter(|asked| asked.line.contains(ID_PREFIX)).count(),
             task_reads
         );
-        assert_eq!(batch.summary(), "2 rows, 2 saved; 2 rows with warnings");
-        assert_eq!(batch.warning_lines(), [r"warning: row 1 and 1 more: studio: <b>;=1\u{1b}"]);
-        assert_eq!(batch.to_json(None)["rows"][1]["warnings"][0]["code"], "conversion");
-        let reports = batch.write_reports().unwrap();
+        assert_eq!(run.summary(), "2 rows, 2 saved; 2 rows with warnings");
+        assert_eq!(run.warning_lines(), [r"warning: row 1 and 1 more: studio: <b>;=1\u{1b}"]);
+        assert_eq!(run.to_json(None)["rows"][1]["warnings"][0]["code"], "conversion");
+        let reports = run.write_reports().unwrap();
         let csv = std::fs::read_to_string(reports.table).unwrap();
         assert!(csv.contains("\"choice\",\"warnings\"\n"), "{csv}");
         assert!(csv.trim_end().ends_with(r#""conversion: studio: <b>;'=1\u{1b}""#), "{csv}");
@@ -153,27 +153,31 @@ async fn a_failed_row_is_not_ordered_again_while_its_paid_job_may_deliver() {
     network
         .set(0..1, json!({ "status": "failed", "warnings": [{ "code": "result_pending", "message": "" }] }));
     network.set(1..2, json!({ "status": "failed" }));
-    Run::new(&mut network.batch().await).round(false).await.unwrap();
-    assert_eq!(network.batch().await.places(&State::ToMake), [1]);
+    network.run().await.round(false).await.unwrap();
+    assert_eq!(network.run().await.places(&State::ToMake), [1]);
 }
 
 #[tokio::test]
 async fn every_mesh_format_waits_for_the_source_mesh() {
     let network = Network::start(1).await;
     network.set(0..1, with_source_mesh(false));
-    let mut batch = network.batch_of(MeshFormat::Stl).await;
-    Run::new(&mut batch).round(false).await.unwrap();
-    assert_eq!(batch.items[0].seen, Seen::AwaitingMesh);
+    let mut run = network.run_as(MeshFormat::Stl).await;
+    run.round(false).await.unwrap();
+    assert_eq!(run.items[0].seen, Seen::AwaitingMesh);
 }
 
 #[tokio::test]
-async fn an_obj_gets_another_name_if_the_user_has_taken_that_of_a_companion() {
+async fn a_users_file_with_the_name_of_a_companion_is_moved_and_reported() {
     let network = Network::start(1).await;
     network.set(0..1, with_source_mesh(true));
-    let mut batch = network.batch_of(MeshFormat::Obj).await;
+    let mut run = network.run_as(MeshFormat::Obj).await;
     let own = network.folder.path().join("pot-1.obj.mtl");
     std::fs::write(&own, "mine").unwrap();
-    work(&mut batch).await.unwrap();
-    assert_eq!((batch.items[0].file.as_str(), &batch.items[0].state), ("pot-1-2.obj", &State::Saved));
-    assert_eq!(std::fs::read(own).unwrap(), b"mine");
+    run.work().await.unwrap();
+    assert_eq!((run.items[0].file.as_str(), &run.items[0].state), ("pot-1.obj", &State::Saved));
+    assert_eq!(
+        std::fs::read(network.folder.path().join("previous/pot-1.obj.untracked.mtl")).unwrap(),
+        b"mine"
+    );
+    assert!(run.warning_lines()[0].ends_with("is now previous/pot-1.obj.untracked.mtl"));
 }

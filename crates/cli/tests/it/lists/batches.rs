@@ -1,0 +1,188 @@
+//! A team's list over several days: versions, colleagues, hand edits, earlier releases and cancellations.
+
+use std::fs;
+use std::process::Stdio;
+use std::sync::{Mutex, mpsc};
+
+use serde_json::{Value, json};
+use sn17_test_support::mock_server::{Mock, answer};
+use tokio::task::block_in_place;
+
+use super::{MAKE, PATIENCE, Studio, forwarded, found, new_key};
+use crate::own_network::{Running, printed_json, saved_key};
+use crate::paid_queue::until;
+use crate::user::User;
+
+const DAY_1: &str = "name,prompt\nSM_Chair_A,a green chair\nMug,a mug\n";
+const DAY_2: &str = "name,prompt\nSM_Chair_A,a blue chair\nMug,a mug\n";
+const CHAIR: &str = "props-3d/SM_Chair_A.spz";
+
+fn colleague(studio: &Studio, name: &str) -> User {
+    let key = studio.user.run(&format!("keys add --owner {name} --team props")).stdout;
+    let mut user = User::new();
+    user.variables.push(("SN17_URL", studio.url.clone()));
+    user.variables.push(("SN17_KEY", String::from_utf8(key).unwrap().trim().to_owned()));
+    user
+}
+
+fn read(user: &User, name: &str) -> Vec<u8> {
+    fs::read(user.path(name)).unwrap()
+}
+
+#[test]
+fn two_colleagues_pay_once_for_each_version_and_lose_no_file() {
+    let studio = Studio::new();
+    let [ann, bob] = ["Ann", "Bob"].map(|name| colleague(&studio, name));
+    until(|| studio.user.run("miners price studio 0.25").status.success());
+    ann.write("props.csv", DAY_1);
+    ann.is_told(&format!("{MAKE} --yes"), 0, &["starts a new batch", "new: 2 rows (SM_Chair_A, Mug)"]);
+    let green = read(&ann, CHAIR);
+
+    bob.write("props (1).csv", DAY_1);
+    let bobs_make = "make 'props (1).csv' --to network -o props-3d";
+    bob.is_told(bobs_make, 0, &["which Ann started", "nothing new is asked for"]);
+    assert_eq!(read(&bob, CHAIR), green);
+
+    ann.write("props.csv", DAY_2);
+    ann.is_told(
+        &format!("{MAKE} --yes"),
+        0,
+        &["changed: 1 row (SM_Chair_A)", "so far 3 paid calls, about $0.75"],
+    );
+    let blue = read(&ann, CHAIR);
+    assert!(blue != green && read(&ann, "props-3d/previous/SM_Chair_A.v1.spz") == green);
+
+    // Bob's old copy of the list does not undo the correction.
+    bob.write(CHAIR, "sculpted");
+    bob.is_told(
+        bobs_make,
+        0,
+        &["now uses version 2", "edited by hand, and is now previous/SM_Chair_A.v1.edited.spz"],
+    );
+    assert_eq!(read(&bob, CHAIR), blue);
+    assert_eq!(read(&bob, "props-3d/previous/SM_Chair_A.v1.edited.spz"), b"sculpted");
+
+    // Ann's own revert does, and a renamed row keeps its edited file.
+    ann.write("props-3d/Mug.spz", "painted");
+    ann.write("props.csv", DAY_1.replace("Mug,", "Cup,"));
+    ann.is_told(MAKE, 0, &["returns to version 1", "renamed Mug.spz to Cup.spz"]);
+    assert_eq!((read(&ann, CHAIR), read(&ann, "props-3d/Cup.spz")), (green, b"painted".to_vec()));
+
+    bob.is_told("assets use sm_chair_a 2 --batch props", 0, &["2 (current)"]);
+    ann.is_told("batches download props --to network", 0, &["2 rows, 2 saved"]);
+    assert_eq!(read(&ann, CHAIR), blue);
+    assert_eq!(studio.calls(), 3);
+
+    bob.is_told("assets redo Cup --batch props --prompt 'a blue mug'", 0, &["a blue mug"]);
+    let rows = printed_json(&ann, "batches download props --to network --wait --json")["rows"].take();
+    assert_eq!((&rows[1]["file"], &rows[1]["version"]), (&json!("Cup.spz"), &json!(2)));
+    assert_eq!(read(&ann, "props-3d/previous/Cup.v1.edited.spz"), b"painted");
+
+    // Another list with one of the same names takes no file of the first list.
+    ann.write("tavern.csv", "name,prompt\nCup,a tankard\n");
+    ann.is_told("make tavern.csv --to network -o props-3d --yes", 0, &["] Cup-2.spz"]);
+    bob.is_told("batches tag props level2", 0, &["4 objects"]);
+    assert_eq!(found(&ann, "--tag level2").len(), 4);
+    bob.is_told("assets remove Cup --batch props", 0, &["removed from its batch"]);
+    ann.is_told("batches download props --to network", 0, &["Cup.spz stays in the folder", "1 row, 1 saved"]);
+    bob.is_told("batches delete tavern", 0, &[]);
+    assert_eq!(printed_json(&ann, "batches --json")["batches"][0]["cost"], json!({ "calls": 4, "usd": 1.0 }));
+}
+
+/// Removes what release 0.6.0 did not write into its journal, and converts the file names to lower case as that release did.
+fn downgrade(user: &User) {
+    for (path, bytes) in user.files("props-3d/.sn17") {
+        let Ok(Value::Object(mut job)) = serde_json::from_slice(&bytes) else { continue };
+        job.retain(|field, _| !["asset", "version"].contains(&field.as_str()));
+        job["object"].as_object_mut().map(|object| object.remove("task"));
+        for file in job["files"].as_array_mut().unwrap() {
+            let stem = file["stem"].as_str().unwrap().to_lowercase().replace(' ', "-");
+            let folder = user.path("props-3d");
+            fs::rename(folder.join(file["name"].as_str().unwrap()), folder.join(format!("{stem}.spz")))
+                .unwrap();
+            *file = json!({ "name": format!("{stem}.spz"), "stem": stem, "format": file["format"], "overruling": null });
+        }
+        fs::write(path, Value::Object(job).to_string()).unwrap();
+    }
+}
+
+#[test]
+fn a_folder_from_before_batches_is_adopted_without_paying_or_downloading_again() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    // An older network, which accepts the table but whose response gets lost.
+    let (accepted, was_accepted) = mpsc::channel();
+    let url = studio.url.clone();
+    let older = studio.runtime.block_on(Mock::start(move |asked| {
+        if asked.line.contains("/v1/batches") {
+            return answer(404, "", b"");
+        }
+        let reply = forwarded(asked, &url);
+        if asked.has("a table") && accepted.send(()).is_ok() { Vec::new() } else { reply }
+    }));
+    let make_older = format!("{MAKE} --url {} --key {}", older.url(), saved_key(user));
+    let list = "name,prompt\nGreen Chair,a green chair\nOld Lamp,a lamp\n";
+    user.write("props.csv", list);
+    user.is_told(&make_older, 0, &[]);
+    let list = format!("{list}Table,a table\n");
+    user.write("props.csv", &list);
+    let killed = Running(user.command(&make_older).stderr(Stdio::null()).spawn().unwrap());
+    was_accepted.recv_timeout(PATIENCE).unwrap();
+    drop(killed);
+    downgrade(user);
+    user.write("props-3d/green-chair.spz", "sculpted");
+
+    user.write("props.csv", list.replace("a lamp", "a blue lamp"));
+    user.is_told(MAKE, 0, &["already paid for: 1 row (Green Chair)", "3 rows, 3 saved"]);
+    assert_eq!(studio.objects(), ["Table", "green-chair", "old-lamp"]);
+    assert_eq!(studio.text_of("props-3d/green-chair.spz"), "sculpted");
+    assert_ne!(read(user, "props-3d/previous/old-lamp.spz"), read(user, "props-3d/old-lamp.spz"));
+    user.is_told(&format!("{MAKE} -o elsewhere"), 0, &["] green-chair.spz", "nothing new is asked for"]);
+    assert_eq!(studio.calls(), 4);
+}
+
+#[test]
+fn waiting_rows_delay_no_download_and_a_cancellation_ends_the_command() {
+    let studio = Studio::with(&format!("--generator {} --name broken", crate::user::closed()));
+    let user = &studio.user;
+    until(|| printed_json(user, "generators --json")["generators"].as_array().unwrap().len() == 2);
+    user.write("props.csv", "prompt,generator\npot 1,broken\npot 2,broken\npot 3,broken\npot 4,studio\n");
+    let mut making = Running(
+        user.command(&format!("{MAKE} --wait")).stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap(),
+    );
+    until(|| studio.objects() == ["pot-4"]);
+    user.is_told("batches download props --to network -o copy", 1, &["1 saved, 3 open", "add --wait"]);
+    user.is_told("batches cancel props --running", 0, &["1 done, 3 cancelled"]);
+    assert_eq!(making.0.wait().unwrap().code(), Some(1));
+    user.is_told("batches show props", 0, &["cancelled by operator"]);
+    user.is_told("batches retry props", 0, &["3 assets to retry", "retried 3 assets"]);
+    user.is_told("batches delete props", 1, &["cancel"]);
+}
+
+#[test]
+fn a_batch_that_is_cancelled_during_its_submission_gets_no_task() {
+    let studio = Studio::new();
+    let user = &studio.user;
+    let (arrived, has_arrived) = mpsc::channel();
+    let (cancelled, is_cancelled) = mpsc::channel::<()>();
+    let is_cancelled = Mutex::new(is_cancelled);
+    let url = studio.url.clone();
+    let relay = studio.runtime.block_on(Mock::start(move |asked| {
+        if asked.line.ends_with("/rows") && arrived.send(()).is_ok() {
+            let _ = block_in_place(|| is_cancelled.lock().unwrap().recv_timeout(PATIENCE));
+        }
+        forwarded(asked, &url)
+    }));
+    user.write("props.csv", DAY_1);
+    let key = new_key(user, "");
+    let make = format!("{MAKE} --url {} --key {key}", relay.url());
+    std::thread::scope(|scope| {
+        scope.spawn(|| {
+            user.is_told(&make, 1, &["ann has cancelled the batch, so this command has not submitted 2 rows"])
+        });
+        has_arrived.recv_timeout(PATIENCE).unwrap();
+        user.is_told(&format!("batches cancel props --key {key}"), 0, &[]);
+        drop(cancelled);
+    });
+    assert!(found(user, &format!("--key {key}")).is_empty());
+}

@@ -1,0 +1,213 @@
+//! The calls about batches and their assets.
+
+use reqwest::{Method, Url};
+use serde_json::json;
+use sn17_domain::asset::changes::AssetChange;
+use sn17_domain::asset::{AssetId, BatchId};
+use sn17_domain::batch::api::{CancelRequest, PlanRequest, RetryRequest, SubmitRequest};
+use sn17_domain::batch::estimate::Estimate;
+use sn17_domain::batch::responses::{
+    AssetBody, AssetPage, BatchPage, BatchSummary, CancelResponse, PlanResponse, RetryResponse, RowOutcome,
+    SubmitResponse,
+};
+use sn17_domain::file_name::folded;
+use sn17_program::host;
+use sn17_wire::v1::TaskReply;
+
+use super::Api;
+use super::error::CallError;
+
+pub(crate) const NO_BATCHES: &str =
+    "this network stores no batches: it is a competition, has no library, or is an older release";
+
+/// The largest page of `GET /v1/batches`.
+const PAGE_BATCHES_MAX: usize = 100;
+/// A cancellation gives up after this many responses that report no progress.
+const STALLED_CANCELS_MAX: u32 = 5;
+
+impl Api {
+    /// Returns `None` if the network stores no batches.
+    pub(crate) async fn plan_batch(&self, request: &PlanRequest) -> anyhow::Result<Option<PlanResponse>> {
+        let planned = self.call(self.request(Method::POST, "/v1/batches")?.json(request)).await;
+        match planned.as_ref().err().and_then(status_of) {
+            Some(404 | 405 | 409) if request.batch.is_none() => Ok(None),
+            Some(413) => anyhow::bail!("the list is too large for one batch: split it into several lists"),
+            _ => planned.map(Some),
+        }
+    }
+
+    pub(crate) async fn submit_rows(
+        &self,
+        id: BatchId,
+        request: &SubmitRequest,
+    ) -> anyhow::Result<SubmitResponse> {
+        self.call(self.request(Method::POST, &format!("/v1/batches/{id}/rows"))?.json(request)).await
+    }
+
+    /// The latest `limit` batches of the key or its team.
+    pub(crate) async fn batches(&self, limit: usize) -> anyhow::Result<Vec<BatchSummary>> {
+        // Reports a wrong URL at once, without retries.
+        self.account().await?;
+        let first_page = format!("/v1/batches?limit={}", limit.clamp(1, PAGE_BATCHES_MAX));
+        let mut batches = Vec::new();
+        let mut cursor = None;
+        loop {
+            let page =
+                self.call(self.request(Method::GET, &self.page_path(&first_page, cursor.as_deref())?)?).await;
+            anyhow::ensure!(page.as_ref().err().and_then(status_of) != Some(404), NO_BATCHES);
+            let page: BatchPage = page?;
+            batches.extend(page.batches);
+            if batches.len() >= limit || !self.advance(&mut cursor, page.next_cursor)? {
+                batches.truncate(limit);
+                return Ok(batches);
+            }
+        }
+    }
+
+    /// Finds a batch by its id, its URL in the web UI, or its name. A name must be unique.
+    pub(crate) async fn find_batch(&self, name_or_id: &str) -> anyhow::Result<BatchSummary> {
+        let wanted = name_or_id.trim();
+        if let Ok(id) = wanted.rsplit('/').next().unwrap_or_default().parse() {
+            return self.batch(id).await;
+        }
+        let mut found = self.batches(usize::MAX).await?;
+        found.retain(|batch| folded(&batch.name) == folded(wanted));
+        if found.len() > 1 {
+            let choices: Vec<String> = found
+                .iter()
+                .map(|batch| format!("{} (by {} at {})", batch.id, batch.created_by, batch.created_at))
+                .collect();
+            anyhow::bail!(
+                "several batches are named `{wanted}`; use one of these IDs: {}",
+                choices.join(", ")
+            );
+        }
+        found
+            .pop()
+            .ok_or_else(|| anyhow::anyhow!("no batch is named `{wanted}`; `sn17 batches` lists your batches"))
+    }
+
+    pub(crate) async fn batch(&self, id: BatchId) -> anyhow::Result<BatchSummary> {
+        self.call(self.request(Method::GET, &format!("/v1/batches/{id}"))?).await
+    }
+
+    /// The assets that have changed after the revision `since`, in the list's order. Includes removed assets.
+    pub(crate) async fn assets(&self, id: BatchId, since: u64) -> anyhow::Result<Vec<AssetBody>> {
+        let first_page = format!("/v1/batches/{id}/assets?since={since}");
+        let mut assets = Vec::new();
+        let mut cursor = None;
+        loop {
+            let path = self.page_path(&first_page, cursor.as_deref())?;
+            let page: AssetPage = self.call(self.request(Method::GET, &path)?).await?;
+            assets.extend(page.assets);
+            if !self.advance(&mut cursor, page.next_cursor)? {
+                assets.sort_by_key(|asset| asset.position);
+                return Ok(assets);
+            }
+        }
+    }
+
+    /// Cancels every waiting task. With `running`, also cancels the tasks that generators are working on.
+    pub(crate) async fn cancel_batch(&self, id: BatchId, running: bool) -> anyhow::Result<BatchSummary> {
+        let mut fewest = u32::MAX;
+        let mut stalled = 0;
+        loop {
+            let request = self.request(Method::POST, &format!("/v1/batches/{id}/cancel"))?;
+            let CancelResponse { batch, remaining } =
+                self.call(request.json(&CancelRequest { running })).await?;
+            if remaining == 0 {
+                return Ok(batch);
+            }
+            stalled += u32::from(remaining >= fewest);
+            fewest = fewest.min(remaining);
+            anyhow::ensure!(
+                stalled < STALLED_CANCELS_MAX,
+                "{remaining} tasks are not cancelled yet: cancel the batch again"
+            );
+        }
+    }
+
+    /// What [`retry_batch`](Self::retry_batch) would cost.
+    pub(crate) async fn estimate_retry(&self, id: BatchId) -> anyhow::Result<Estimate> {
+        Ok(self.retry_page(id, &RetryRequest { dry_run: true, cursor: None }).await?.estimate)
+    }
+
+    /// Adds a version to every failed or cancelled asset.
+    pub(crate) async fn retry_batch(&self, id: BatchId) -> anyhow::Result<Vec<RowOutcome>> {
+        let mut request = RetryRequest::default();
+        let mut rows = Vec::new();
+        loop {
+            let page = self.retry_page(id, &request).await?;
+            rows.extend(page.rows);
+            if !self.advance(&mut request.cursor, page.next_cursor)? {
+                return Ok(rows);
+            }
+        }
+    }
+
+    pub(crate) async fn delete_batch(&self, id: BatchId) -> anyhow::Result<()> {
+        self.send_often(self.request(Method::DELETE, &format!("/v1/batches/{id}"))?, 0).await.map(drop)
+    }
+
+    pub(crate) async fn asset(&self, id: AssetId) -> anyhow::Result<AssetBody> {
+        self.call(self.request(Method::GET, &format!("/v1/assets/{id}"))?).await
+    }
+
+    pub(crate) async fn change_asset(&self, id: AssetId, change: &AssetChange) -> anyhow::Result<AssetBody> {
+        self.call(self.request(Method::PATCH, &format!("/v1/assets/{id}"))?.json(change)).await
+    }
+
+    pub(crate) async fn select_version(&self, id: AssetId, number: u32) -> anyhow::Result<AssetBody> {
+        self.change_asset(id, &AssetChange { current: Some(number), ..AssetChange::default() }).await
+    }
+
+    /// Adds a version that repeats `task` with a new seed, and with `prompt` if one is given.
+    pub(crate) async fn add_version(
+        &self,
+        id: AssetId,
+        task: &str,
+        prompt: Option<&str>,
+    ) -> anyhow::Result<TaskReply> {
+        let request =
+            self.about(Method::POST, task, "/again")?.json(&json!({ "asset": id, "prompt": prompt }));
+        self.call(request.header("idempotency-key", format!("{:x}", host::random()))).await
+    }
+
+    /// Leaves the task's other tags unchanged.
+    pub(crate) async fn change_tags_of(
+        &self,
+        task: &str,
+        added: &[String],
+        removed: &[String],
+    ) -> anyhow::Result<()> {
+        let request =
+            self.about(Method::PATCH, task, "")?.json(&json!({ "add_tags": added, "remove_tags": removed }));
+        self.send_often(request, 0).await.map(drop)
+    }
+
+    async fn retry_page(&self, id: BatchId, request: &RetryRequest) -> anyhow::Result<RetryResponse> {
+        self.call(self.request(Method::POST, &format!("/v1/batches/{id}/retry"))?.json(request)).await
+    }
+
+    /// `first_page` already has a query.
+    fn page_path(&self, first_page: &str, cursor: Option<&str>) -> anyhow::Result<String> {
+        let Some(cursor) = cursor else { return Ok(first_page.to_owned()) };
+        let url = Url::parse_with_params(&self.url, [("cursor", cursor)])?;
+        Ok(format!("{first_page}&{}", url.query().unwrap_or_default()))
+    }
+
+    /// Returns whether there is another page.
+    fn advance(&self, cursor: &mut Option<String>, next: Option<String>) -> anyhow::Result<bool> {
+        anyhow::ensure!(
+            next.is_none() || next != *cursor,
+            "{} responds with the same page again",
+            self.shown
+        );
+        *cursor = next;
+        Ok(cursor.is_some())
+    }
+}
+
+fn status_of(error: &anyhow::Error) -> Option<u16> {
+    CallError::of(error)?.status
+}

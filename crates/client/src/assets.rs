@@ -1,0 +1,218 @@
+//! `sn17 assets`: shows an asset's versions, selects a version, adds a version, or takes the asset out of its batch.
+
+use anyhow::Context as _;
+use clap::{Args, Subcommand};
+use serde_json::json;
+use sn17_domain::asset::Status;
+use sn17_domain::asset::changes::AssetChange;
+use sn17_domain::batch::responses::{AssetBody, VersionBody};
+use sn17_domain::cost;
+use sn17_domain::file_name::folded;
+use sn17_program::runtime;
+use sn17_program::terminal::{print, print_json, printable};
+use sn17_wire::v1::{Cost, TaskReply};
+
+use crate::api::{Api, task_id};
+use crate::login::AccessArgs;
+use crate::wording::{minute_of, shortened, table};
+
+#[derive(Debug, Subcommand)]
+pub enum AssetsCommand {
+    /// List an asset's versions.
+    Show(OneAsset),
+    /// Make an earlier version the current version. This is free.
+    Use {
+        #[command(flatten)]
+        asset: OneAsset,
+        /// The version's number, as `sn17 assets show` lists it.
+        #[arg(value_name = "VERSION")]
+        number: u32,
+    },
+    /// Generate a new version with a new random seed, or from a corrected prompt.
+    Redo {
+        #[command(flatten)]
+        asset: OneAsset,
+        /// The text prompt for the new version.
+        #[arg(long, value_name = "WORDS")]
+        prompt: Option<String>,
+    },
+    /// Take an asset out of its batch. The asset's objects stay in the library, and saved files stay in their folders.
+    Remove(OneAsset),
+}
+
+#[derive(Args, Debug)]
+pub struct OneAsset {
+    /// The asset's ID, the task ID of one of its versions, or its name together with --batch.
+    asset: String,
+    /// The name or ID of the batch in which to look for the asset's name.
+    #[arg(long, value_name = "NAME|ID")]
+    batch: Option<String>,
+    /// Print the asset as JSON.
+    #[arg(long)]
+    json: bool,
+    #[command(flatten)]
+    access: AccessArgs,
+}
+
+pub fn run(command: &AssetsCommand) -> anyhow::Result<()> {
+    let (AssetsCommand::Show(args)
+    | AssetsCommand::Use { asset: args, .. }
+    | AssetsCommand::Redo { asset: args, .. }
+    | AssetsCommand::Remove(args)) = command;
+    runtime()?.block_on(async {
+        let api = args.access.api()?;
+        let found = find_asset(&api, &args.asset, args.batch.as_deref()).await?;
+        let asset = match command {
+            AssetsCommand::Show(_) => found,
+            AssetsCommand::Use { number, .. } => api.select_version(found.id, *number).await?,
+            AssetsCommand::Redo { prompt, .. } => {
+                let task = redo(&api, &found, prompt.as_deref()).await?;
+                eprintln!("{}", printable(&how_to_save(&found, &task)));
+                api.asset(found.id).await?
+            }
+            AssetsCommand::Remove(_) => {
+                anyhow::ensure!(found.batch.is_some(), "{} is in no batch", found.name);
+                api.change_asset(
+                    found.id,
+                    &AssetChange {
+                        removed: Some(true),
+                        ..AssetChange::default()
+                    },
+                )
+                .await?
+            }
+        };
+        if args.json {
+            print_json(&asset)
+        } else {
+            print(&describe_asset(&asset))
+        }
+    })
+}
+
+/// Finds an asset by its id, by the id of one of its tasks, or by its name or file name in a batch.
+pub(crate) async fn find_asset(
+    api: &Api,
+    wanted: &str,
+    batch: Option<&str>,
+) -> anyhow::Result<AssetBody> {
+    let wanted = wanted.trim();
+    if let Ok(id) = wanted.parse() {
+        return api.asset(id).await;
+    }
+    let Some(batch) = batch else {
+        anyhow::ensure!(
+            task_id(wanted).is_ok(),
+            "`{wanted}` is not an ID: to find an asset by name, also name its batch with --batch"
+        );
+        let asset = api.task_now(wanted).await?.asset;
+        let asset = asset.context("this task is in no batch and has no other versions; `sn17 make --again` adds a version")?;
+        return api.asset(asset.parse()?).await;
+    };
+    let batch = api.find_batch(batch).await?;
+    let mut found = api.assets(batch.id, 0).await?;
+    let name = folded(wanted);
+    found.retain(|asset| {
+        let has_task = asset.versions.iter().any(|version| version.task == wanted);
+        folded(&asset.name) == name || folded(&asset.file) == name || has_task
+    });
+    if found.len() > 1 {
+        let choices: Vec<String> = found
+            .iter()
+            .map(|asset| format!("{} ({})", asset.id, asset.file))
+            .collect();
+        anyhow::bail!(
+            "several assets are named `{wanted}`; use one of these IDs: {}",
+            choices.join(", ")
+        );
+    }
+    found.pop().with_context(|| {
+        format!(
+            "the batch has no asset `{wanted}`; `sn17 batches show {}` lists its assets",
+            batch.id
+        )
+    })
+}
+
+/// Adds a version that repeats the current version with a new seed, and with `prompt` if one is given.
+pub(crate) async fn redo(
+    api: &Api,
+    asset: &AssetBody,
+    prompt: Option<&str>,
+) -> anyhow::Result<TaskReply> {
+    let last = asset
+        .versions
+        .iter()
+        .rfind(|version| version.status != Status::Deleted);
+    // After a correction that has no object yet, the current version still has the wrong prompt.
+    let repeated = if asset.status == Status::Done {
+        asset.current_version()
+    } else {
+        last
+    };
+    let repeated = repeated.context("every version of this asset is deleted: restore one, or run its list with --remake-missing")?;
+    api.add_version(asset.id, &repeated.task, prompt).await
+}
+
+fn how_to_save(asset: &AssetBody, task: &TaskReply) -> String {
+    let command = match asset.batch {
+        Some(batch) => format!("sn17 batches download {batch} --wait"),
+        None => format!("sn17 make --task {}", task.id),
+    };
+    format!("the new version becomes current when it has an object; `{command}` saves it")
+}
+
+pub(crate) fn describe_asset(asset: &AssetBody) -> String {
+    let removed = if asset.removed {
+        ", removed from its batch"
+    } else {
+        ""
+    };
+    let heading = format!(
+        "{} ({}){removed}; file name: {}",
+        asset.name, asset.id, asset.file
+    );
+    let rows: Vec<_> = asset
+        .versions
+        .iter()
+        .map(|version| version_row(asset, version))
+        .collect();
+    let versions = table(
+        [
+            "version", "status", "created", "by", "cost", "task", "prompt", "note",
+        ],
+        &rows,
+    );
+    format!("{}\n{versions}", printable(&heading))
+}
+
+fn version_row(asset: &AssetBody, version: &VersionBody) -> [String; 8] {
+    let mark = if asset.current == Some(version.number) {
+        " (current)"
+    } else {
+        ""
+    };
+    [
+        format!("{}{mark}", version.number),
+        status_word(version.status),
+        minute_of(&version.created_at),
+        version.created_by.clone(),
+        price(version.cost),
+        version.task.clone(),
+        shortened(version.prompt.as_deref().unwrap_or_default()),
+        version.failure.clone().unwrap_or_default(),
+    ]
+}
+
+pub(crate) fn status_word(status: Status) -> String {
+    json!(status).as_str().unwrap_or_default().to_owned()
+}
+
+/// A cost for a table. Empty if nothing was paid.
+pub(crate) fn price(spent: Cost) -> String {
+    match spent.usd {
+        _ if spent.calls == 0 => String::new(),
+        Some(usd) => cost::dollars(usd),
+        None => cost::describe(spent),
+    }
+}

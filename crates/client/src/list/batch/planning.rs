@@ -1,0 +1,265 @@
+//! Asks the network what each row needs, and pairs the rows' assets with the folder's journal.
+
+use std::collections::BTreeMap;
+use std::mem;
+
+use anyhow::Context as _;
+use sn17_domain::asset::{AssetId, BatchId};
+use sn17_domain::batch::api::{ListRow, PlanRequest, RowDefaults};
+use sn17_domain::batch::responses::{AssetBody, PlanResponse, PlannedRow, RowAction};
+use sn17_domain::file_name::stem_of_name;
+
+use super::{AssetLink, Batch};
+use crate::api::batches::NO_BATCHES;
+use crate::list::folder::Folder;
+use crate::list::item::{Item, State};
+use crate::list::journal::Job;
+use crate::list::run::{ListRun, Settings};
+use crate::list::source::{batch_name, list_tag};
+use crate::picture::Source;
+use crate::saved::Saved;
+
+type Assets = BTreeMap<AssetId, AssetBody>;
+
+impl ListRun<'_> {
+    /// Plans the list in a dry run. Returns false if the network has no batches.
+    pub(in crate::list) async fn plan_batch(&mut self) -> anyhow::Result<bool> {
+        let mut places = self.places(&State::ToMake);
+        if !self.has_library() || places.is_empty() {
+            return Ok(false);
+        }
+        let mut request = self.plan_request(&places).await?;
+        let Some(mut plan) = self.api.plan_batch(&request).await? else {
+            return Ok(false);
+        };
+        let mut assets = self.assets_of(&plan).await?;
+        if self.spare_rows(&mut places, &mut request, &plan, &assets).await? {
+            if places.is_empty() {
+                plan.rows.clear();
+                plan.estimate = Default::default();
+            } else {
+                plan = self.api.plan_batch(&request).await?.context(NO_BATCHES)?;
+                assets = self.assets_of(&plan).await?;
+            }
+        }
+        self.batch = Some(Batch { request, places, ..Batch::default() });
+        self.apply_plan(plan, assets)?;
+        self.note_rowless_tasks().await?;
+        Ok(true)
+    }
+
+    /// Creates the batch that the dry run has announced. A colleague may have created the same batch meanwhile.
+    pub(super) async fn create_batch(&mut self) -> anyhow::Result<()> {
+        let Some(batch) = self.batch.as_mut().filter(|batch| batch.summary.is_none()) else {
+            return Ok(());
+        };
+        if !self.items.iter().any(Item::awaits_submission) {
+            return Ok(());
+        }
+        batch.request.dry_run = false;
+        let plan = self.api.plan_batch(&batch.request).await?.context(NO_BATCHES)?;
+        anyhow::ensure!(plan.batch.is_some(), "the network has not created the batch");
+        anyhow::ensure!(
+            plan.estimate.at_most.calls <= self.paid_calls_max(),
+            "nothing was requested, because the estimate has risen to {}",
+            plan.estimate.summary
+        );
+        let assets = self.assets_of(&plan).await?;
+        self.apply_plan(plan, assets)?;
+        self.rename_files()
+    }
+
+    async fn plan_request(&self, places: &[usize]) -> anyhow::Result<PlanRequest> {
+        let settings = &self.settings;
+        let batch = match &settings.batch {
+            Some(name_or_id) => Some(self.api.find_batch(name_or_id).await?.id),
+            None => None,
+        };
+        Ok(PlanRequest {
+            name: batch_name(&self.name),
+            rows: places.iter().map(|place| list_row(&self.items[*place], settings, &self.folder)).collect(),
+            defaults: RowDefaults {
+                results: settings.results,
+                seed: settings.seed,
+                generators: settings.generators.clone(),
+                tags: settings.tags.clone(),
+                options: settings.options.clone(),
+                queue_secs: settings.queue_secs,
+            },
+            batch,
+            previous_batch: self.previous_batch(),
+            new_batch: settings.new_batch,
+            dry_run: true,
+        })
+    }
+
+    /// The batch of most of the files that a list with this name has saved in this folder.
+    fn previous_batch(&self) -> Option<BatchId> {
+        let tag = list_tag(&self.name);
+        // The jobs of unchanged rows are the better evidence.
+        let mut counts: BTreeMap<BatchId, (usize, usize)> = BTreeMap::new();
+        let paired = self.items.iter().map(|item| (&item.job, true));
+        for (job, is_paired) in paired.chain(self.rowless.iter().map(|job| (job, false))) {
+            if let Some(batch) = job.asset.and_then(|asset| asset.batch).filter(|_| job.is_of_list(&tag)) {
+                let (unchanged, all) = counts.entry(batch).or_default();
+                *unchanged += usize::from(is_paired);
+                *all += 1;
+            }
+        }
+        counts.into_iter().max_by_key(|(_, count)| *count).map(|(batch, _)| batch)
+    }
+
+    async fn assets_of(&self, plan: &PlanResponse) -> anyhow::Result<Assets> {
+        let Some(batch) = &plan.batch else {
+            return Ok(Assets::new());
+        };
+        Ok(self.api.assets(batch.id, 0).await?.into_iter().map(|asset| (asset.id, asset)).collect())
+    }
+
+    /// Changes the request so that the user does not pay for what the folder or a failed task already has. Returns whether the
+    /// request has changed.
+    ///
+    /// The batch cannot adopt a task that has expired or that belongs to another login. Such a row stays outside the batch.
+    async fn spare_rows(
+        &mut self,
+        places: &mut Vec<usize>,
+        request: &mut PlanRequest,
+        plan: &PlanResponse,
+        assets: &Assets,
+    ) -> anyhow::Result<bool> {
+        let mut has_changed = false;
+        let rows = mem::take(&mut request.rows);
+        for ((place, mut row), planned) in mem::take(places).into_iter().zip(rows).zip(&plan.rows) {
+            if matches!(planned.action, RowAction::New | RowAction::Changed) {
+                self.review_job(place).await?;
+            } else if planned.action == RowAction::Retry && self.has_refused_result(planned, assets).await? {
+                row.keep_failure = true;
+                has_changed = true;
+            }
+            if self.items[place].state == State::ToMake {
+                places.push(place);
+                request.rows.push(row);
+            } else {
+                has_changed = true;
+            }
+        }
+        Ok(has_changed)
+    }
+
+    async fn has_refused_result(&self, planned: &PlannedRow, assets: &Assets) -> anyhow::Result<bool> {
+        let asset = planned.asset.and_then(|id| assets.get(&id)).filter(|_| self.settings.takes_refused);
+        let Some(version) = asset.and_then(|asset| asset.version(planned.version?)) else {
+            return Ok(false);
+        };
+        Ok(self.api.task_if_any(&version.task).await?.is_some_and(|task| self.settings.has_object(&task)))
+    }
+
+    fn apply_plan(&mut self, plan: PlanResponse, mut assets: Assets) -> anyhow::Result<()> {
+        let batch = self.batch.as_mut().context("the list has no batch")?;
+        anyhow::ensure!(plan.rows.len() == batch.places.len(), "the network's plan does not match the list");
+        (batch.run, batch.revision) =
+            plan.batch.as_ref().map_or((0, 0), |summary| (summary.run, summary.revision));
+        batch.summary = plan.batch;
+        batch.unlisted = plan.unlisted;
+        self.estimate = Some(plan.estimate);
+        for (place, planned) in batch.places.iter().zip(plan.rows) {
+            link(&mut self.items[*place], planned, &mut assets, self.format);
+        }
+        self.pair_with_assets();
+        self.items.iter_mut().for_each(detect_revert);
+        self.name_files();
+        for place in 0..self.items.len() {
+            if self.items[place].link.is_some() {
+                self.items[place].state = self.known_state(place);
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives each row the job that has its asset's files. The row's prompt may have changed since that job was written.
+    pub(super) fn pair_with_assets(&mut self) {
+        let mut linked: Vec<&mut Item> = self.items.iter_mut().filter(|item| item.link.is_some()).collect();
+        let mut jobs: Vec<Option<Job>> =
+            linked.iter_mut().map(|item| Some(mem::take(&mut item.job))).collect();
+        jobs.extend(mem::take(&mut self.rowless).into_iter().map(Some));
+        let mut by_asset = BTreeMap::new();
+        let mut by_task = BTreeMap::new();
+        for (index, job) in jobs.iter().flatten().enumerate() {
+            by_asset.extend(job.asset.map(|asset| (asset, index)));
+            by_task.extend(job.task.clone().map(|task| (task, index)));
+        }
+        let mut found: Vec<Option<Job>> = Vec::new();
+        for link in linked.iter().filter_map(|item| item.link.as_ref()) {
+            found.push(by_asset.get(&link.id).and_then(|index| jobs[*index].take()));
+        }
+        for (index, (item, found)) in linked.into_iter().zip(found).enumerate() {
+            let Some(link) = &item.link else { continue };
+            // The job may be from an earlier release, or from a batch that had the same tasks.
+            let mut candidates = Vec::from_iter(link.action.map(|_| index));
+            let versions = link.body.iter().flat_map(|asset| asset.versions.iter().rev());
+            candidates.extend(versions.filter_map(|version| by_task.get(&version.task)));
+            let is_free = |job: &mut Job| job.asset.is_none_or(|asset| asset.batch != link.id.batch);
+            let job = found.or_else(|| candidates.into_iter().find_map(|index| jobs[index].take_if(is_free)));
+            item.job = job.unwrap_or_else(|| Job::new(item.wish.fingerprint.clone(), item.line));
+        }
+        self.rowless =
+            jobs.into_iter().flatten().filter(|job| job.task.is_some() || job.asset.is_some()).collect();
+    }
+}
+
+fn list_row(item: &Item, settings: &Settings, folder: &Folder) -> ListRow {
+    let wish = &item.wish;
+    let saved = item.job.task.as_ref().and_then(|task| item.file_of(task, folder));
+    // An engine may refer to the file that an earlier release has named.
+    let adopted = item.own_file(folder).filter(|_| item.job.asset.is_none());
+    ListRow {
+        line: u32::try_from(item.line).unwrap_or(u32::MAX),
+        name: wish.labels.name.clone(),
+        prompt: wish.prompt.clone(),
+        image: if let Some(Source::Web(url)) = &wish.image { Some(url.clone()) } else { None },
+        image_sha256: wish.image_sha256.clone(),
+        tags: wish.own_tags.clone(),
+        seed: wish.seed,
+        generators: wish.generators.clone(),
+        options: wish.options.clone(),
+        mesh: wish.mesh,
+        task: item.job.task.clone(),
+        file: adopted.and_then(|file| Some(file.name.rsplit_once('.')?.0.to_owned())),
+        // A saved file of a failed task is a rejected result that the user has accepted.
+        keep_failure: settings.leaves_failures || (saved.is_some() && !item.is_outdated),
+        remake_deleted: settings.remakes_missing && saved.is_none(),
+    }
+}
+
+fn link(item: &mut Item, planned: PlannedRow, assets: &mut Assets, format: Saved) {
+    let (Some(id), Some(file)) = (planned.asset, planned.file) else {
+        item.link = None;
+        item.state = State::Failed(planned.message.unwrap_or_else(|| "the row is invalid".to_owned()));
+        return;
+    };
+    let body = assets.remove(&id);
+    // A colleague may have changed the asset's settings. Those stay until the row's own settings change.
+    if let Some(asset) = body.as_ref().filter(|_| planned.submit.is_none()) {
+        item.format = format.with_mesh(asset.mesh);
+    }
+    // The server's text must not become a path.
+    item.stem = stem_of_name(&file);
+    item.link = Some(AssetLink {
+        action: Some(planned.action),
+        version: planned.version,
+        message: planned.message,
+        submission: planned.submit,
+        ..AssetLink::new(id, body)
+    });
+}
+
+/// A superseded row is usually from an old copy of the list, and must not undo a colleague's correction. The row is a revert
+/// only if it has changed in this folder, to a version that this folder's list has already reached.
+fn detect_revert(item: &mut Item) {
+    let Some(link) = &mut item.link else { return };
+    let job = &item.job;
+    link.is_reverted = link.action == Some(RowAction::Superseded)
+        && job.asset == Some(link.id)
+        && job.fingerprint != item.wish.fingerprint
+        && link.version.is_some_and(|version| version <= job.version);
+}

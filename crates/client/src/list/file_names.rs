@@ -1,0 +1,105 @@
+//! Gives each row its file name, and renames the files of renamed rows.
+
+use std::collections::BTreeSet;
+
+use sn17_domain::file_name::{folded, numbered};
+use sn17_program::terminal::printable;
+
+use super::item::{Item, State};
+use super::previous::companion_stem;
+use super::run::ListRun;
+use crate::wording::some_of;
+
+/// Names with the same key would be one file on macOS, or would share an OBJ's materials.
+fn key_of(name: &str) -> String {
+    folded(&if name.ends_with(".obj") { companion_stem(name) } else { name.to_owned() })
+}
+
+impl ListRun<'_> {
+    /// A row gets a numbered name only if another row or another list has its name. The row then keeps that number.
+    pub(super) fn name_files(&mut self) {
+        let extension = self.format.ending();
+        let mut taken = BTreeSet::new();
+        let mut items: Vec<&mut Item> = self.items.iter_mut().filter(|item| item.is_valid()).collect();
+        for item in &mut items {
+            let kept = item.own_file(&self.folder).filter(|file| taken.insert(key_of(&file.name)));
+            item.file = kept.map(|file| file.name.clone()).unwrap_or_default();
+        }
+        let other_files = self.rowless.iter().flat_map(|job| &job.files);
+        taken.extend(other_files.filter(|file| self.folder.has(&file.name)).map(|file| key_of(&file.name)));
+        // A second "rock" must not take the name of a later "rock-2".
+        for candidates in [1, usize::MAX] {
+            for item in items.iter_mut().filter(|item| item.file.is_empty()) {
+                let mut names =
+                    numbered(&item.stem).take(candidates).map(|stem| format!("{stem}.{extension}"));
+                item.file = names.find(|name| taken.insert(key_of(name))).unwrap_or_default();
+                if candidates > 1 && item.link.is_some() {
+                    self.notes.push(format!(
+                        "row {} is saved as {}, because {}.{extension} belongs to another list or row in this folder",
+                        item.line, item.file, item.stem
+                    ));
+                }
+            }
+        }
+        self.note_untracked_files();
+    }
+
+    fn note_untracked_files(&mut self) {
+        let is_in_the_way = |item: &&Item| {
+            !item.file.is_empty() && self.folder.has(&item.file) && !item.has_written(&item.file)
+        };
+        let names: Vec<&str> =
+            self.items.iter().filter(is_in_the_way).map(|item| item.file.as_str()).collect();
+        if !names.is_empty() {
+            let files = some_of(&names);
+            self.notes.push(format!(
+                "these files move to the subfolder `previous` if their rows' objects differ: {files}"
+            ));
+        }
+    }
+
+    /// A renamed row takes its file along, including any edits. An OBJ names its materials, so it is exported again instead.
+    pub(super) fn rename_files(&mut self) -> anyhow::Result<()> {
+        let extension = self.format.ending();
+        for place in 0..self.items.len() {
+            let item = &mut self.items[place];
+            if item.file.is_empty() || (item.has_written(&item.file) && self.folder.has(&item.file)) {
+                continue;
+            }
+            let exists = |name: &str| name.ends_with(&format!(".{extension}")) && self.folder.has(name);
+            let Some(file) = item.job.files.iter_mut().rfind(|file| exists(&file.name)) else {
+                continue;
+            };
+            if extension == "obj" || self.folder.has(&item.file) {
+                item.is_outdated = true;
+                if item.state == State::Saved {
+                    item.state = State::Open;
+                }
+                continue;
+            }
+            self.folder.rename(&file.name, &item.file)?;
+            let former = std::mem::replace(&mut file.name, item.file.clone());
+            file.stem.clone_from(&item.stem);
+            if let Some(hash) = file.hashes.remove(&former) {
+                file.hashes.insert(file.name.clone(), hash);
+            }
+            item.job.write(&self.folder)?;
+            eprintln!("{}", printable(&format!("renamed {former} to {}", item.file)));
+            let name = item.file.clone();
+            self.release_names(place, &[former, name])?;
+        }
+        Ok(())
+    }
+
+    /// Removes these names from every job except the row's own, so that no other job takes the row's file for its own.
+    pub(super) fn release_names(&mut self, place: usize, names: &[String]) -> anyhow::Result<()> {
+        let others = self.items.iter_mut().enumerate().filter(|(other, _)| *other != place);
+        for job in others.map(|(_, item)| &mut item.job).chain(&mut self.rowless) {
+            if job.files.iter().any(|file| names.contains(&file.name)) {
+                job.files.retain(|file| !names.contains(&file.name));
+                job.write(&self.folder)?;
+            }
+        }
+        Ok(())
+    }
+}
