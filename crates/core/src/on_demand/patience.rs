@@ -8,6 +8,7 @@ use alloc::vec::Vec;
 use super::backlog::Backlog;
 use super::crowd::Crowd;
 use super::presence::{Activity, Presence};
+use crate::choices::Estimate;
 use crate::state::Task;
 use crate::{Hotkey, TaskId, UnixMs};
 
@@ -27,7 +28,10 @@ impl<'a> BetterMiners<'a> {
     pub(super) fn than(miner: &Presence, crowd: &'a Crowd, backlog: &'a Backlog) -> Self {
         let is_clearly_better = |other: &&Presence| {
             let are_rated = miner.is_rated && other.is_rated;
-            let judges_lead = are_rated.then_some(other.rating - miner.rating);
+            let judges_lead = are_rated.then(|| Estimate {
+                rating: other.rating - miner.rating,
+                deviation: libm::hypot(other.deviation, miner.deviation),
+            });
             other.hotkey != miner.hotkey
                 && crowd.precedence.is_clearly_behind(miner.hotkey, other.hotkey, judges_lead, &crowd.rules)
         };

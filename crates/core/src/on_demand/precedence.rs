@@ -7,7 +7,7 @@ use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
 use crate::Hotkey;
-use crate::choices::Ratings;
+use crate::choices::{Estimate, Ratings};
 use crate::policy::OnDemandRules;
 
 /// What is known of a miner besides people's choices.
@@ -79,18 +79,23 @@ impl Precedence {
     }
 
     /// Whether `miner` should wait for `other`. `judges_lead` is that of `other`, if the judge has rated both.
+    ///
+    /// The lead must exceed its margin of error. Otherwise a few early rejections would leave a miner idle for a whole batch.
     pub(super) fn is_clearly_behind(
         &self,
         miner: Hotkey,
         other: Hotkey,
-        judges_lead: Option<f64>,
+        judges_lead: Option<Estimate>,
         rules: &OnDemandRules,
     ) -> bool {
-        let is_clear = |lead: f64| lead >= f64::from(rules.lead_points);
+        let is_clear = |lead: Estimate| {
+            lead.rating >= f64::from(rules.lead_points) && lead.rating > rules.certainty * lead.deviation
+        };
         let (Some(own), Some(others)) = (self.standings.get(&miner), self.standings.get(&other)) else {
             return judges_lead.is_some_and(is_clear);
         };
-        let lead = judges_lead.map(|lead| lead.max(others.lifted_rating - own.lifted_rating));
+        let lifted_lead = others.lifted_rating - own.lifted_rating;
+        let lead = judges_lead.map(|lead| Estimate { rating: lead.rating.max(lifted_lead), ..lead });
         let has_clear_lead = own.behind.contains(&other) || lead.is_some_and(is_clear);
         others.place < own.place && has_clear_lead
     }

@@ -56,6 +56,9 @@ pub struct Presence {
     pub until: UnixMs,
     pub(super) abilities: Abilities,
     pub(super) rating: f64,
+    /// The standard deviation of its rating. Release 0.6.0 did not store it.
+    #[serde(default)]
+    pub(super) deviation: f64,
     /// Whether a comparison stands behind its rating.
     #[serde(default)]
     pub(super) is_rated: bool,
@@ -130,6 +133,7 @@ impl Presence {
             until,
             abilities,
             rating: record.rating.rating,
+            deviation: record.rating.deviation,
             is_rated: record.duels > 0,
             median_ms: performance.median_ms(),
             accepted_share: performance.accepted_share(),
@@ -180,6 +184,7 @@ impl Presence {
             until: never,
             abilities: Abilities::default(),
             rating: 0.0,
+            deviation: 0.0,
             is_rated: false,
             median_ms: None,
             accepted_share: None,

@@ -44,7 +44,8 @@ pub struct OnDemandRules {
     pub reserve_secs: u64,
     /// Share of the tasks with several results that prefer miners at random instead of by rating, so that all are rated.
     pub random_share: f64,
-    /// A free miner leaves a task with one result to a miner whose rating is higher by so many points.
+    /// A free miner leaves a task with one result to a miner whose rating is higher by so many points, if `certainty` also
+    /// tells the two ratings apart.
     pub lead_points: u32,
     /// It does so if that miner is expected to begin within so many seconds. With 0 it never does.
     pub patience_secs: u64,

@@ -93,6 +93,16 @@ fn nothing_is_left_to_a_miner_that_is_not_clearly_better_or_not_on_schedule() {
 }
 
 #[test]
+fn nothing_is_left_to_a_miner_whose_lead_is_within_the_margin_of_error() {
+    let line = line_of(300, 1, WEEK_SECS);
+    // The lead is 300 points, and 1.96 * hypot(108, 108) is 299.4.
+    for (deviation, left) in [(108, 48), (109, 0)] {
+        let change = json!({ "deviation": deviation });
+        assert_eq!(left_of(&line, &[miner(1, 1400, &change), best_with(&change)]), left, "{deviation}");
+    }
+}
+
+#[test]
 fn od_5_a_task_is_left_for_at_most_half_of_its_wait_and_only_if_it_has_one_result() {
     let miners = [worst(), best_with(&json!({}))];
     assert_eq!(left_of(&line_of(300, 1, 3600), &miners), 6);

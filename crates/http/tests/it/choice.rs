@@ -28,17 +28,20 @@ async fn ask_of(world: &World, miners: &[&str], results: u8) -> String {
     answer.json()["id"].as_str().unwrap().to_owned()
 }
 
-/// `m2` has won against `m1`, and takes a minute for an object. Both are free.
-async fn rated_pair() -> World {
+/// `m2` has a certain lead over `m1`, and takes a minute for an object. Both are free.
+pub(crate) async fn rated_pair() -> World {
     let mut world = present(2).await;
     world.key =
         world.app.add_key("batches", KeyLimits { hourly: Some(0), daily: Some(0) }).await.unwrap().text;
-    let id = ask(&world, 2).await;
-    pull(&world, 1).await.unwrap();
-    pull(&world, 2).await.unwrap();
-    deliver(&world, 1, &id, 0.8).await;
-    world.advance(60);
-    deliver(&world, 2, &id, 0.95).await;
+    for _ in 0..11 {
+        let id = ask(&world, 2).await;
+        pull(&world, 1).await.unwrap();
+        pull(&world, 2).await.unwrap();
+        deliver(&world, 1, &id, 0.8).await;
+        world.advance(60);
+        deliver(&world, 2, &id, 0.95).await;
+    }
+    assert_eq!(world.get("/leaderboard").await.json()["rows"][0]["level_with"], json!([]));
     assert_eq!([pull(&world, 1).await, pull(&world, 2).await], [None, None]);
     world
 }

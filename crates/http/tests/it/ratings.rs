@@ -61,12 +61,20 @@ async fn verify(world: &World, number: u8) {
         .await;
 }
 
-/// Which of two free miners gets a task with one result, though the task is no longer reserved. It delivers.
+async fn has_judge_decided(world: &World) -> bool {
+    world.get("/leaderboard").await.json()["rows"][0]["level_with"] == json!([])
+}
+
+/// Which of two free miners gets a task with one result. It delivers.
+///
+/// A miner with a certain lead must get the task even after the reservation has ended.
 async fn taker_of_one_result(world: &World, order_of_pulls: [u8; 2]) -> u8 {
     world.advance(120);
     assert_eq!([pull(world, 1).await, pull(world, 2).await], [None, None]);
     let id = ask(world, 1).await;
-    world.advance(10);
+    if has_judge_decided(world).await || do_people_decide(world).await {
+        world.advance(10);
+    }
     for number in order_of_pulls {
         if pull(world, number).await.is_some() {
             deliver(world, number, &id, 0.9).await;
@@ -308,6 +316,7 @@ async fn a_better_generator_that_fails_eight_times_in_ten_gets_no_single_results
         }
     }
     assert_eq!(games_of(&world, 1).await, [10, 40]);
+    assert!(has_judge_decided(&world).await);
     let last = &world.get("/leaderboard").await.json()["rows"][1];
     assert_eq!(json!([last["name"], last["people"]["level_with"]]), json!(["m1", []]));
     assert_eq!(first_generator(&world).await, "m2");
