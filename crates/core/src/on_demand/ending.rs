@@ -181,7 +181,10 @@ impl Crowd {
             _ if self.registered().next().is_none() => {
                 "no miner is present: ask the operator to start one, or to look at its generator"
             }
-            Prompt::Text(_) => "no present miner takes texts: send a picture",
+            Prompt::Text(_) => {
+                "no present miner takes texts: send an image, or ask the operator for a generator that accepts text \
+                 (such as fal or meshy) or for --image-server"
+            }
             Prompt::Image { .. } => "no present miner takes pictures: send a text",
         };
         reason.to_string()
